@@ -24,8 +24,7 @@ constexpr std::array<RightName, 9> right_names = {{{Right::none, "none"},
                                                    {Right::backup, "backup"},
                                                    {Right::operate, "operate"},
                                                    {Right::member, "member"}}};
-constexpr std::array plain_rights = {Right::read, Right::append, Right::services, Right::backup,
-                                     Right::operate};
+constexpr std::array plain_rights = {Right::services, Right::backup, Right::operate};
 
 bool is_letter_of_name(char c) {
   return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '.' || c == '_' ||
@@ -124,6 +123,8 @@ Result<void> Grant::add(std::string_view word) {
   if (word == "all") {
     rights_.insert(plain_rights.begin(), plain_rights.end());
     writable_.emplace_back();
+    readable_logs_.emplace_back();
+    appendable_logs_.emplace_back();
     return {};
   }
   const auto plain = std::ranges::find(right_names, word, &RightName::word);
@@ -135,11 +136,13 @@ Result<void> Grant::add(std::string_view word) {
   }
   const auto equals = std::min(word.find('='), word.size());
   const auto verb = word.substr(0, equals);
+  for (const Right right : {Right::read, Right::append}) {
+    if (verb == to_string(right)) return add_logs(right, word);
+  }
   if (verb != get && verb != put) {
-    return bad_grant(
-        "'" + printable(word) +
-        "' is no right: there are read, append, get, get=PREFIX, put, put=PREFIX, services, backup, operate "
-        "and all");
+    return bad_grant("'" + printable(word) +
+                     "' is no right: there are read, append, get and put, each alone or with =PREFIX, and "
+                     "services, backup, operate and all");
   }
   const auto prefix = read_prefix(word.substr(std::min(equals + 1, word.size())));
   if (equals < word.size() && (!prefix || prefix->empty())) {
@@ -151,14 +154,34 @@ Result<void> Grant::add(std::string_view word) {
   return {};
 }
 
+Result<void> Grant::add_logs(Right right, std::string_view word) {
+  const std::string verb(to_string(right));
+  const auto prefix = word.substr(std::min(verb.size() + 1, word.size()));
+  const auto is_letter_of_log = [](char c) { return is_letter_of_name(c) && c != '@'; };
+  if (word != verb && (prefix.empty() || !std::ranges::all_of(prefix, is_letter_of_log))) {
+    return bad_grant("'" + printable(word) + "' names no logs: write " + verb +
+                     "=PREFIX, with the letters, digits and . _ - that their names begin with; or " + verb +
+                     " alone for all logs");
+  }
+  (right == Right::read ? readable_logs_ : appendable_logs_).emplace_back(prefix);
+  return {};
+}
+
 bool Grant::has(Right right) const {
   if (right == Right::none || right == Right::token) return true;
+  if (right == Right::read) return !readable_logs_.empty();
+  if (right == Right::append) return !appendable_logs_.empty();
   if (right == Right::keys) return !readable_.empty() || !writable_.empty();
   return rights_.contains(right);
 }
 
 bool Grant::may_get(std::string_view keys) const { return covers(readable_, keys) || may_put(keys); }
 bool Grant::may_put(std::string_view keys) const { return covers(writable_, keys); }
+
+bool Grant::may_use_log(Right right, std::string_view name) const {
+  if (right == Right::read) return covers(readable_logs_, name);
+  return right == Right::append && covers(appendable_logs_, name);
+}
 
 std::string as_name(std::string_view text) {
   std::string name(text.substr(0, name_bytes_max));

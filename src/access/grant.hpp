@@ -20,7 +20,8 @@ namespace bellwether::access {
 enum class Right {
   none,   // not even a token
   token,  // any token
-  read,   // messages
+  // These two are for some log. Grant::may_use_log() says for which.
+  read,
   append,
   // For some key of the store. Grant::may_get() and may_put() say for which.
   keys,
@@ -53,9 +54,12 @@ class Grant {
   bool may_get(std::string_view keys) const;
   bool may_put(std::string_view keys) const;
   bool may_put_some() const { return !writable_.empty(); }
+  // `right` is `read` or `append`. The empty name stands for all logs (LG8).
+  bool may_use_log(Right right, std::string_view name) const;
 
  private:
   Result<void> add(std::string_view word);
+  Result<void> add_logs(Right right, std::string_view word);
 
   std::string name_;
   std::string text_of_rights_;
@@ -65,6 +69,9 @@ class Grant {
   // Prefixes of keys. An empty prefix stands for all keys.
   std::vector<std::string> readable_;
   std::vector<std::string> writable_;
+  // Prefixes of the names of logs. An empty prefix stands for all logs.
+  std::vector<std::string> readable_logs_;
+  std::vector<std::string> appendable_logs_;
 };
 
 constexpr std::size_t grant_bytes_max = 256;

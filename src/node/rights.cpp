@@ -13,6 +13,8 @@ namespace {
 using access::Grant;
 using access::Right;
 
+constexpr std::string_view first_log = "messages";
+
 ErrorAnswer denial(std::string message, std::string hint = {}) {
   ErrorAnswer error;
   error.code = ErrorCode::refused;
@@ -36,6 +38,14 @@ struct Missing {
 
   Text operator()(Right right) const {
     return grant.has(right) ? Text() : "the right " + std::string(to_string(right));
+  }
+  Text operator()(const OfLog& log) const {
+    constexpr std::size_t shown_bytes_max = 256;
+    if (!grant.has(log.right) && log.name == first_log) return (*this)(log.right);
+    if (grant.may_use_log(log.right, log.name)) return std::nullopt;
+    const std::string verb(to_string(log.right));
+    return log.name.empty() ? verb + " for all logs"
+                            : verb + "=" + printable(log.name.substr(0, shown_bytes_max));
   }
   Text operator()(Deed deed) const {
     switch (deed) {
@@ -98,6 +108,14 @@ std::optional<ErrorAnswer> refuse_lock(const Grant* grant, const AppendRequest& 
   if (grant == nullptr || !append.lock || grant->may_get(append.lock->key)) return std::nullopt;
   return denial("the token of " + grant->name() + " may not read the key of the lock",
                 "make a token with get=KEY as well, under another name");
+}
+
+Need need_of(const AppendRequest&) { return OfLog{Right::append, first_log}; }
+Need need_of(const TailRequest&) { return OfLog{Right::read, first_log}; }
+
+std::optional<ErrorAnswer> refuse_append_for(const Grant* grant, const AppendRequest& append) {
+  auto refusal = refuse_for(grant, need_of(append));
+  return refusal ? refusal : refuse_lock(grant, append);
 }
 
 void add_sessions(const command::Transaction& transaction, std::vector<SessionId>& used) {
@@ -163,8 +181,11 @@ std::optional<ErrorAnswer> refuse_command(const GrantPtr& grant, const command::
 }
 
 std::optional<ErrorAnswer> refuse_append(const GrantPtr& grant, const AppendRequest& append) {
-  auto refusal = refuse(grant, Right::append);
-  return refusal ? refusal : refuse_lock(grant.get(), append);
+  return refuse_append_for(grant.get(), append);
+}
+
+std::optional<ErrorAnswer> refuse_tail(const GrantPtr& grant, const TailRequest& tail) {
+  return refuse(grant, need_of(tail));
 }
 
 std::optional<ErrorAnswer> refuse_packet(const transport::Standing& standing, const Packet& packet) {
@@ -177,9 +198,10 @@ std::optional<ErrorAnswer> refuse_packet(const transport::Standing& standing, co
     return denial("only a member may say that, and a token makes none",
                   "start the node with the cluster's --secret");
   }
-  if (auto refusal = refuse_for(&*standing.grant, Need(right))) return refusal;
-  const auto* append = std::get_if<AppendRequest>(&packet);
-  return append == nullptr ? std::nullopt : refuse_lock(&*standing.grant, *append);
+  const Grant* grant = &*standing.grant;
+  if (const auto* append = std::get_if<AppendRequest>(&packet)) return refuse_append_for(grant, *append);
+  if (const auto* tail = std::get_if<TailRequest>(&packet)) return refuse_for(grant, need_of(*tail));
+  return refuse_for(grant, Need(right));
 }
 
 std::vector<SessionId> sessions_used(const Grant& grant, const command::Command& command) {
@@ -216,6 +238,11 @@ bool may_see_key(const GrantPtr& grant, std::string_view key) { return !grant ||
 
 // What a check has said can be a page that only a member can fetch.
 bool may_see_outputs(const GrantPtr& grant) { return !grant || grant->has(Right::services); }
+
+bool may_use_log(const GrantPtr& grant, std::string_view name) {
+  return !grant || grant->may_use_log(Right::read, name) || grant->may_use_log(Right::append, name) ||
+         grant->has(Right::operate);
+}
 
 // The keys share what both limits have in common. They share more if the range ends with a prefix: [app/b, app0) lies in app/.
 // Behind the byte 0xff no other one can come, so the keys also share those that `first` goes on with.

@@ -27,14 +27,22 @@ inline const GrantPtr own_work;
 
 // These deeds in the store name no keys.
 enum class Deed { see_sessions, hold_sessions, end_sessions, transact, change_services, hash_keys };
-// A need is a right, a deed, the right to read a range, or the rights of all compares and operations of a transaction.
-using Need = std::variant<access::Right, Deed, const KeyRange*, const command::Transaction*>;
+// The right `read` or `append` for the log of that name, whether it exists or not (LG8). The bare right is met by a token for any
+// log, so it is not enough where a log is touched.
+struct OfLog {
+  access::Right right;
+  std::string_view name;
+};
+// A need is a right, a deed, a right for a log, the right to read a range, or the rights of all compares and operations of a
+// transaction.
+using Need = std::variant<access::Right, Deed, OfLog, const KeyRange*, const command::Transaction*>;
 
 // These functions return why the grant is not enough, or nullopt.
 std::optional<ErrorAnswer> refuse(const GrantPtr& grant, const Need& need);
 // The sessions that the command uses are left to refuse_use().
 std::optional<ErrorAnswer> refuse_command(const GrantPtr& grant, const command::Command& command);
 std::optional<ErrorAnswer> refuse_append(const GrantPtr& grant, const AppendRequest& append);
+std::optional<ErrorAnswer> refuse_tail(const GrantPtr& grant, const TailRequest& tail);
 std::optional<ErrorAnswer> refuse_packet(const transport::Standing& standing, const Packet& packet);
 
 // Returns the sessions and leases that have to be the grant's own for this command, each once.
@@ -49,6 +57,8 @@ Effort effort_of_use(const access::Grant& grant, const state::Sessions& sessions
 // Answers that name keys of the store's own choice, or tell what checks have said, ask these two.
 bool may_see_key(const GrantPtr& grant, std::string_view key);
 bool may_see_outputs(const GrantPtr& grant);
+// Lists and suggestions name a log only to a token that may read it, append to it, or change it by `operate` (LG8).
+bool may_use_log(const GrantPtr& grant, std::string_view name);
 
 // Returns what all keys of the range begin with. A grant has to cover that: a list with silent gaps would look like a deletion.
 std::string_view front_of(const KeyRange& keys);

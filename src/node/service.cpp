@@ -15,7 +15,7 @@ void Service::new_producer(const GrantPtr& grant, OnAnswered done) {
 
 std::unique_ptr<Service::Reading> Service::read(const TailRequest& request, const GrantPtr& grant,
                                                 OnMore on_more) {
-  if (auto refusal = refuse(grant, access::Right::read))
+  if (auto refusal = refuse_tail(grant, request))
     return std::make_unique<RefusedReading>(*std::move(refusal));
   return read(request, std::move(on_more));
 }

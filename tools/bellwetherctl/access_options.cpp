@@ -62,15 +62,16 @@ settings::Command define_token(Options& options) {
           "print a token, by which a program logs in to a closed cluster: token NAME RIGHT... > FILE. Works "
           "without "
           "the cluster",
-      .flags = {{.names = "NAME", .help = "who the program is", .reader = add_word, .is_required = true},
-                {.names = "RIGHTS",
-                 .help = "what it may do: read, append, get, get=PREFIX, put, put=PREFIX, services, backup, "
-                         "operate or all; "
-                         "without any it sees status and metrics. At the end perhaps its last day, UTC: "
-                         "until=2027-06-30",
-                 .reader = add_word,
-                 .may_repeat = true},
-                keyring_flag(options)}};
+      .flags = {
+          {.names = "NAME", .help = "who the program is", .reader = add_word, .is_required = true},
+          {.names = "RIGHTS",
+           .help = "what it may do: read, read=PREFIX, append, append=PREFIX (logs), get, get=PREFIX, put, "
+                   "put=PREFIX (keys), services, backup, operate or all; "
+                   "without any it sees status and metrics. At the end perhaps its last day, UTC: "
+                   "until=2027-06-30",
+           .reader = add_word,
+           .may_repeat = true},
+          keyring_flag(options)}};
 }
 
 settings::Command define_certificate(Options& options) {

@@ -53,6 +53,29 @@ TEST(Grant, OfAPrefixIsForItsKeysAlone) {
     EXPECT_FALSE(grant.may_get(keys)) << keys;
 }
 
+TEST(Grant, OfAPrefixOfLogsIsForTheseLogsAlone) {
+  const Grant grant = grant_of("billing append=orders read=audit. read=Mail");
+  EXPECT_TRUE(grant.has(Right::append));
+  EXPECT_TRUE(grant.may_use_log(Right::append, "orders"));
+  EXPECT_TRUE(grant.may_use_log(Right::append, "orders-eu"));
+  EXPECT_TRUE(grant.may_use_log(Right::read, "audit.2027"));
+  EXPECT_TRUE(grant.may_use_log(Right::read, "Mail"));
+  for (const char* name : {"", "order", "messages", "audit.2027"})
+    EXPECT_FALSE(grant.may_use_log(Right::append, name)) << name;
+  for (const char* name : {"", "orders", "messages", "audit", "mail"})
+    EXPECT_FALSE(grant.may_use_log(Right::read, name)) << name;
+  EXPECT_FALSE(grant.has(Right::keys));
+}
+
+TEST(Grant, WithoutAPrefixIsForAllLogs) {
+  for (const char* text : {"billing read append", "billing all"}) {
+    for (const char* name : {"", "messages", "orders"}) {
+      EXPECT_TRUE(grant_of(text).may_use_log(Right::read, name)) << text << name;
+      EXPECT_TRUE(grant_of(text).may_use_log(Right::append, name)) << text << name;
+    }
+  }
+}
+
 TEST(Grant, EndsWhenItsLastDayIsOver) {
   const Grant grant = grant_of("billing all until=2027-06-30");
   EXPECT_FALSE(grant.has_ended(first_of_july_2027_ms - 1000));
@@ -74,7 +97,12 @@ TEST(Grant, IsRefusedWholeIfAnyPartIsUnknownOrRepeated) {
                            "billing token",
                            "billing get=",
                            "billing put=",
-                           "billing append=x",
+                           "billing append=",
+                           "billing read=",
+                           "billing read=a/",
+                           "billing read=a%20",
+                           "billing append=a@b",
+                           "billing operate=x",
                            "billing get=a%2",
                            "billing get=a*",
                            "billing all until=",

@@ -76,6 +76,29 @@ GrantPtr grant_of(const std::string& text) {
   return std::make_shared<const access::Grant>(access::Grant::read(text).value());
 }
 
+TEST(LogRights, OfAPrefixReachTheFirstLogOnlyIfItCoversThatName) {
+  for (const Packet& packet : std::vector<Packet>{TailRequest{}, AppendRequest{}}) {
+    EXPECT_TRUE(refuse_packet(program_with("read=orders append=orders"), packet)) << packet.index();
+    EXPECT_FALSE(refuse_packet(program_with("read=mess append=messages"), packet)) << packet.index();
+  }
+  EXPECT_TRUE(refuse_tail(grant_of("billing read=orders"), {}));
+  EXPECT_TRUE(refuse_append(grant_of("billing append=orders"), {}));
+  EXPECT_FALSE(refuse_packet(program_with("append=orders"), RegisterRequest{}));
+}
+
+TEST(LogRights, ThatAreMissingAreNamedAsATokenTakesThem) {
+  const auto refusal = refuse(grant_of("billing append=orders"), OfLog{access::Right::read, "orders"});
+  ASSERT_TRUE(refusal);
+  EXPECT_EQ(refusal->message, "the token of billing lacks read=orders");
+}
+
+TEST(LogRights, ShowANameToWhoMayReadAppendOrOperate) {
+  for (const char* text : {"billing read=ord", "billing append=orders", "billing operate"})
+    EXPECT_TRUE(may_use_log(grant_of(text), "orders")) << text;
+  EXPECT_FALSE(may_use_log(grant_of("billing read=audit append=orders-eu put services"), "orders"));
+  EXPECT_TRUE(may_use_log(own_work, "orders"));
+}
+
 TEST(RangeFront, IsWhatAllKeysBeginWith) {
   EXPECT_EQ(front_of(one_key("app/limit")), "app/limit");
   EXPECT_EQ(front_of({"app/", "app0"}), "app/");
