@@ -72,6 +72,13 @@ class Service {
   // Whether that is the host of a member, or another name of this node; whatever the case of its letters.
   virtual bool is_known_as(std::string_view host) = 0;
   virtual std::string metrics() = 0;  // Prometheus' text format, version 0.0.4
+  // The metrics by log and by reader, which follow those of metrics(). There may be thousands, so `text` has copies of all that
+  // it needs, and may run on a worker (CA1). It is empty at a node that is no member yet.
+  struct LogMetrics {
+    Effort effort;
+    std::function<std::string()> text;
+  };
+  virtual LogMetrics log_metrics() { return {}; }
   enum class Speaker { http, syslog };
   virtual void on_refused(Speaker speaker,
                           ErrorCode reason) = 0;  // what came in could not be done: to count it
@@ -79,6 +86,13 @@ class Service {
   virtual void on_grpc_call(std::string_view method, std::string_view code) {
     static_cast<void>(method), static_cast<void>(code);
   }
+  // Counts a call of Kafka's that has ended: "Produce", "NONE". Both names come from fixed lists, and never from a client. An
+  // answer with several errors counts under its first one.
+  virtual void on_kafka_call(std::string_view call, std::string_view error) {
+    static_cast<void>(call), static_cast<void>(error);
+  }
+  // Counts a connection in Kafka's protocol, once when it begins and once when it ends.
+  virtual void on_kafka_connection(bool has_begun) { static_cast<void>(has_begun); }
   // Writes a line for the operator into the node's log.
   virtual void warn(const std::string& text) { static_cast<void>(text); }
   // One group, stored whole or not at all, once, whoever leads; under the producer and sequence or the key that it names,

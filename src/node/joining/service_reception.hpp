@@ -33,12 +33,17 @@ class ServiceReception : public Service {
   std::vector<Check> readiness() override;
   bool is_known_as(std::string_view host) override;
   std::string metrics() override { return metrics_.text(); }
+  LogMetrics log_metrics() override { return member_ == nullptr ? LogMetrics() : member_->log_metrics(); }
   void on_refused(Speaker speaker, ErrorCode reason) override {
     metrics_.on_refused(Metrics::protocol_of(speaker), reason);
   }
   void on_grpc_call(std::string_view method, std::string_view code) override {
     metrics_.on_grpc_call(method, code);
   }
+  void on_kafka_call(std::string_view call, std::string_view error) override {
+    metrics_.on_kafka_call(call, error);
+  }
+  void on_kafka_connection(bool has_begun) override { metrics_.on_kafka_connection(has_begun); }
   void warn(const std::string& text) override { log::warn(text); }
   void append(AppendRequest request, OnAnswered done) override;
   void register_producer(ClientName client, OnAnswered done) override;

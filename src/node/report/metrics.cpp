@@ -29,15 +29,36 @@ void Metrics::on_refused(Protocol protocol, ErrorCode reason) {
   ++refused_[static_cast<std::size_t>(protocol)][static_cast<std::size_t>(reason)];
 }
 
-void Metrics::on_grpc_call(std::string_view method, std::string_view code) {
-  auto by_code = grpc_calls_.find(method);
-  if (by_code == grpc_calls_.end()) by_code = grpc_calls_.try_emplace(std::string(method)).first;
-  const auto count = by_code->second.find(code);
-  if (count != by_code->second.end()) {
+void Metrics::count(CallCounts& counts, std::string_view call, std::string_view outcome) {
+  auto by_outcome = counts.find(call);
+  if (by_outcome == counts.end()) by_outcome = counts.try_emplace(std::string(call)).first;
+  const auto count = by_outcome->second.find(outcome);
+  if (count != by_outcome->second.end()) {
     ++count->second;
   } else {
-    by_code->second.emplace(code, 1);
+    by_outcome->second.emplace(outcome, 1);
   }
+}
+
+std::vector<metrics::Exposition::Sample> Metrics::samples_of(const CallCounts& counts, const char* call_label,
+                                                             const char* outcome_label) {
+  std::vector<metrics::Exposition::Sample> samples;
+  for (const auto& [call, by_outcome] : counts)
+    for (const auto& [outcome, count] : by_outcome)
+      samples.push_back({{{call_label, call}, {outcome_label, outcome}}, as_double(count)});
+  return samples;
+}
+
+void Metrics::on_grpc_call(std::string_view method, std::string_view code) {
+  count(grpc_calls_, method, code);
+}
+
+void Metrics::on_kafka_call(std::string_view call, std::string_view error) {
+  count(kafka_calls_, call, error);
+}
+
+void Metrics::on_kafka_connection(bool has_begun) {
+  ++(has_begun ? kafka_connections_begun_ : kafka_connections_ended_);
 }
 
 void Metrics::on_role_change(replication::Role role) {
@@ -119,12 +140,16 @@ void Metrics::add_requests(metrics::Exposition& exposition) const {
   exposition.counters("bellwether_requests_refused_total",
                       "Requests that were answered with an error, by its code; bad-packet is malformed.",
                       refused);
-  std::vector<metrics::Exposition::Sample> calls;
-  for (const auto& [method, by_code] : grpc_calls_)
-    for (const auto& [code, count] : by_code)
-      calls.push_back({{{"method", method}, {"code", code}}, as_double(count)});
   exposition.counters("bellwether_grpc_calls_total", "Calls by gRPC that have ended, by method and code.",
-                      calls);
+                      samples_of(grpc_calls_, "method", "code"));
+  exposition.counters("bellwether_kafka_calls_total",
+                      "Calls in Kafka's protocol that have ended, by call and error.",
+                      samples_of(kafka_calls_, "call", "error"));
+  exposition.gauge("bellwether_kafka_connections", "Open connections that speak Kafka's protocol.",
+                   as_double(kafka_connections_begun_ - kafka_connections_ended_));
+  exposition.counter("bellwether_kafka_connections_total",
+                     "Connections that began to speak Kafka's protocol.",
+                     as_double(kafka_connections_begun_));
 }
 
 }  // namespace bellwether::node

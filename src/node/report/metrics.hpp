@@ -41,6 +41,8 @@ class Metrics {
   void on_sync(Duration took);
   void on_refused(Protocol protocol, ErrorCode reason);
   void on_grpc_call(std::string_view method, std::string_view code);
+  void on_kafka_call(std::string_view call, std::string_view error);
+  void on_kafka_connection(bool has_begun);
   void on_role_change(replication::Role role);
   void on_decided(const Entry& entry);
   void on_acknowledged(Duration took);                // an append request, to its client
@@ -52,13 +54,21 @@ class Metrics {
  private:
   static constexpr std::size_t reasons = static_cast<std::size_t>(ErrorCode::not_built) + 1;  // the last one
 
+  // By call and outcome: neither has more than a few dozen values.
+  using CallCounts = std::map<std::string, std::map<std::string, std::uint64_t, std::less<>>, std::less<>>;
+
+  static void count(CallCounts& counts, std::string_view call, std::string_view outcome);
+  static std::vector<metrics::Exposition::Sample> samples_of(const CallCounts& counts, const char* call_label,
+                                                             const char* outcome_label);
   void add_requests(metrics::Exposition& exposition) const;
   void add_counts(metrics::Exposition& exposition) const;
 
   std::vector<Source> sources_;
   std::array<std::array<std::uint64_t, reasons>, 3> refused_{};  // by protocol and reason
-  // By method and code: neither has more than a few dozen values.
-  std::map<std::string, std::map<std::string, std::uint64_t, std::less<>>, std::less<>> grpc_calls_;
+  CallCounts grpc_calls_;
+  CallCounts kafka_calls_;
+  std::uint64_t kafka_connections_begun_ = 0;
+  std::uint64_t kafka_connections_ended_ = 0;
   std::uint64_t elections_started_ = 0;
   std::uint64_t elections_won_ = 0;
   std::uint64_t leader_changes_ = 0;
