@@ -100,6 +100,22 @@ add_library(bellwether_nghttp2 INTERFACE)
 target_include_directories(bellwether_nghttp2 SYSTEM INTERFACE ${NGHTTP2_INCLUDE})
 target_link_libraries(bellwether_nghttp2 INTERFACE ${NGHTTP2_LIBRARY})
 
+# --- what Kafka's record batches are compressed with, beside zlib, and ISA-L for their CRC-32C
+add_library(bellwether_packing INTERFACE)
+function(bellwether_packing_library name header)
+  find_path(${name}_INCLUDE ${header})
+  find_library(${name}_LIBRARY ${name})
+  if(NOT ${name}_INCLUDE OR NOT ${name}_LIBRARY)
+    message(FATAL_ERROR "lib${name} was not found. Run tools/setup (Debian), or install its development files.")
+  endif()
+  target_include_directories(bellwether_packing SYSTEM INTERFACE ${${name}_INCLUDE})
+  target_link_libraries(bellwether_packing INTERFACE ${${name}_LIBRARY})
+endfunction()
+bellwether_packing_library(snappy snappy.h)
+bellwether_packing_library(lz4 lz4frame.h)
+bellwether_packing_library(zstd zstd.h)
+bellwether_packing_library(isal isa-l/crc.h)
+
 # --- protobuf: the messages of etcd, as bytes and as JSON
 find_package(Protobuf 3.21 QUIET)
 if(NOT Protobuf_FOUND OR NOT Protobuf_PROTOC_EXECUTABLE)
