@@ -33,6 +33,10 @@ Verdict verdict_on(ErrorCode code) {
     case ErrorCode::id_in_use:
     case ErrorCode::not_a_member:
     case ErrorCode::version:
+    case ErrorCode::no_log:
+    case ErrorCode::log_exists:
+    case ErrorCode::log_limit:
+    case ErrorCode::stale_epoch:
     case ErrorCode::not_built:
       return Verdict::final;
   }

@@ -182,6 +182,7 @@ int status_of(ErrorCode code) {
     case ErrorCode::refused:
       return 400;
     case ErrorCode::unknown_type:
+    case ErrorCode::no_log:
       return 404;
     case ErrorCode::unknown_producer:
     case ErrorCode::sequence_gap:
@@ -190,6 +191,9 @@ int status_of(ErrorCode code) {
     case ErrorCode::id_in_use:
     case ErrorCode::not_a_member:
     case ErrorCode::lock_lost:
+    case ErrorCode::log_exists:
+    case ErrorCode::log_limit:
+    case ErrorCode::stale_epoch:
       return 409;
     case ErrorCode::offset_dropped:
       return 410;

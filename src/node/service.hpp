@@ -21,6 +21,8 @@
 
 namespace bellwether::node {
 
+class LogService;
+class PartService;
 class StoreService;
 
 class Service {
@@ -110,6 +112,9 @@ class Service {
   // A node that is no member yet has no heartbeats to answer, and does all work at once.
   virtual WorkService& workers() { return at_once_; }
   virtual StoreService* store() { return nullptr; }  // null: this node is no member yet
+  // These two are null as well while this node is no member.
+  virtual LogService* logs() { return nullptr; }
+  virtual PartService* parts() { return nullptr; }
   // Calls `joined` when this node is a member, at once if it is one. Letting go of what is returned takes it back.
   [[nodiscard]] virtual std::shared_ptr<void> when_member(std::function<void()> joined) {
     joined();

@@ -56,7 +56,8 @@ const PacketRow& row_of(const Packet& packet) {
 const PacketRow* row_of(std::string_view type, const JsonReader& in) {
   const PacketRow* found = nullptr;
   for (const PacketRow* row : all_rows()) {
-    if (row == nullptr || row->type != type) continue;
+    if (row == nullptr || (row->type != type && (row->is_newer == nullptr || row->newer_type != type)))
+      continue;
     if (row->known_by.empty()) {
       found = row;
     } else if (in.has(row->known_by)) {
@@ -111,7 +112,8 @@ std::size_t EncodedPacket::bytes() const {
 
 EncodedPacket encode(const Packet& packet, std::string_view id, std::string front) {
   const PacketRow& row = row_of(packet);
-  PacketWriter out(row.type, id, std::move(front));
+  const bool is_newer = row.is_newer != nullptr && row.is_newer(packet);
+  PacketWriter out(is_newer ? row.newer_type : row.type, id, std::move(front));
   row.write(out, packet);
   return out.finish();
 }

@@ -70,6 +70,7 @@ void fields(auto& io, Is<Registered> auto& registered) {
 void fields(auto& io, Is<Appended> auto& appended) {
   io.nullable("offset", appended.offset);
   io.field("count", appended.count);
+  io.optional("part", appended.part);
 }
 
 void fields(auto& io, Is<Ran> auto& ran) {

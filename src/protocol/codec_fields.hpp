@@ -134,7 +134,7 @@ struct Numbers {
 // ---- how a value of each type looks. A type that only one packet has stands with that packet.
 
 template <typename T>
-concept WholeNumber = Is<T, std::uint32_t, std::uint64_t, NodeId, ProducerId, CallerId>;
+concept WholeNumber = Is<T, std::uint32_t, std::uint64_t, NodeId, ProducerId, CallerId, LogId>;
 
 template <WholeNumber T>
 void read_field(PacketReader& in, std::string_view name, T& value) {
@@ -247,6 +247,9 @@ struct PacketOptions {
   bool takes_body = false;  // other packets are refused if they come with one
   // Of two packets with one "type", this one is meant if the line has this field.
   std::string_view known_by = {};
+  // A packet for which the function returns true has this type instead, so that older releases refuse it.
+  std::string_view newer_type = {};
+  bool (*is_newer)(const Packet&) = nullptr;
 };
 
 struct PacketRow : PacketOptions {

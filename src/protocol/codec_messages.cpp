@@ -18,7 +18,8 @@ bool has_its_messages(const Entry& entry) {
   const Bytes messages = messages_of(entry);
   std::size_t at = 0;
   for (const Group& group : batch->groups) {
-    if (count_messages(messages.span().subspan(at, group.bytes)) != group.count) return false;
+    if (!group.is_record_batch && count_messages(messages.span().subspan(at, group.bytes)) != group.count)
+      return false;
     at += group.bytes;
   }
   return true;

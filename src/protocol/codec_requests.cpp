@@ -1,4 +1,5 @@
 // Requests of clients.
+#include <algorithm>
 #include <array>
 #include <cstring>
 #include <memory>
@@ -12,6 +13,16 @@ namespace bellwether {
 namespace {
 
 constexpr std::size_t article_id_bytes_max = 64;
+constexpr std::string_view append_to_type = "append-to";
+// In the order of ChangeLogRequest::Action.
+constexpr std::array<std::string_view, 6> log_actions = {"prepare", "ensure", "make",
+                                                         "set",     "remove", "trim"};
+
+bool needs_logs(const Packet& append) { return std::get<AppendRequest>(append).needs_logs(); }
+
+void check_log_name(PacketReader& in, const std::string& name) {
+  if (!is_log_name(name)) in.fail("\"log\" is no name of a log", std::string(log_name_rule));
+}
 
 // A message typed into the line, in the form that a body has.
 Bytes with_length(std::string_view message) {
@@ -32,7 +43,11 @@ void check_numbering(PacketReader& in, const AppendRequest&) {
 
 // The messages stand in the body. A person may type a single one into the line instead.
 void read_messages(PacketReader& in, AppendRequest& append) {
-  if (in.has("bytes")) {
+  if (append.is_record_batch) {
+    // The node checks the batch itself, since the codec does not know its format.
+    in.require(append.count <= limits::record_batch_messages_max, "\"count\" is too large for a record batch",
+               "send several batches");
+  } else if (in.has("bytes")) {
     in.require(!in.has("message"), "there is a \"message\" and a body",
                "send the message in the line or messages in a body, not both");
     check_messages(in, append.messages.span(), append.count);
@@ -108,7 +123,35 @@ void write_field(PacketWriter& out, std::string_view name, const ReadFrom& from)
   }
 }
 
+void read_field(PacketReader& in, std::string_view name, ChangeLogRequest::Action& action) {
+  const auto found = std::ranges::find(log_actions, in.text(name));
+  in.expect(found != log_actions.end(), name, "prepare, ensure, make, set, remove or trim");
+  action = static_cast<ChangeLogRequest::Action>(found - log_actions.begin());
+}
+
+void write_field(PacketWriter& out, std::string_view name, ChangeLogRequest::Action action) {
+  out.text(name, log_actions[static_cast<std::size_t>(action)]);
+}
+
 // ---- packets
+
+void fields(auto& io, Is<Destination> auto& to) {
+  io.optional("log", to.log);
+  if (io.has("log", false)) io.check(check_log_name, to.log);
+  io.optional("part", to.part);
+  io.optional("hash", to.hash);
+}
+
+void fields(auto& io, Is<ChangeLogRequest> auto& change) {
+  io.field("action", change.action);
+  if (change.action == ChangeLogRequest::Action::prepare) return;
+  io.field("log", change.log);
+  io.check(check_log_name, change.log);
+  if (io.has("log_id", change.id != no_log_id)) io.field("log_id", change.id, rule::Positive{});
+  io.optional("parts", change.parts);
+  io.optional("retain_ms", change.retain_ms);
+  io.optional("firsts", change.firsts, rule::Numbers{"a list of offsets"});
+}
 
 void fields(auto& io, Is<RegisterRequest> auto& registration) {
   io.optional("client", registration.client, rule::AtMost{limits::client_name_bytes_max});
@@ -116,6 +159,12 @@ void fields(auto& io, Is<RegisterRequest> auto& registration) {
 
 template <typename Io>
 void fields(Io& io, Is<AppendRequest> auto& append) {
+  bool is_append_to = append.needs_logs();
+  if constexpr (Io::reads) is_append_to = io.is_word("type", append_to_type);
+  if (is_append_to) {
+    fields(io, append.to);
+    io.optional("record_batch", append.is_record_batch);
+  }
   io.check(check_numbering, append);
   if (io.has("producer", append.producer != no_producer)) {
     io.field("producer", append.producer, rule::Positive{});
@@ -197,7 +246,9 @@ std::span<const PacketRow> request_rows() {
       packet_row<StatusRequest>("status"),
       packet_row<MembersRequest>("members"),
       packet_row<RegisterRequest>("register"),
-      packet_row<AppendRequest>("append", {.takes_body = true}),
+      packet_row<AppendRequest>("append",
+                                {.takes_body = true, .newer_type = append_to_type, .is_newer = needs_logs}),
+      packet_row<ChangeLogRequest>("change-log"),
       packet_row<RunRequest>("run", {.takes_body = true}),
       packet_row<RenewRequest>("renew"),
       packet_row<TailRequest>("tail"),

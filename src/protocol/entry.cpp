@@ -18,6 +18,7 @@ namespace {
 constexpr std::uint8_t entry_version = 1;
 constexpr std::size_t sum_at = 40;
 static_assert(sum_at + sizeof(std::uint64_t) == entry_header_bytes);
+constexpr std::size_t groups_at = entry_header_bytes + sizeof(std::uint32_t);
 
 struct Header {
   std::uint32_t body_bytes = 0;
@@ -82,8 +83,7 @@ std::uint64_t sum_of(Index index, std::span<const std::byte> entry) {
 }
 
 // What follows the headers of the groups.
-Bytes payload_behind(const Entry& entry, std::size_t group_headers_bytes) {
-  const std::size_t head_bytes = entry_header_bytes + sizeof(std::uint32_t) + group_headers_bytes;
+Bytes payload_behind(const Entry& entry, std::size_t head_bytes) {
   const std::size_t payload_bytes = entry.encoded_bytes - head_bytes;
   if (payload_bytes == 0) return {};
   if (entry.encoded.size() == 1) return entry.encoded.front().slice(head_bytes, payload_bytes);
@@ -104,7 +104,15 @@ std::uint32_t Entry::message_count() const {
   const auto* batch = std::get_if<Batch>(&content);
   if (batch == nullptr) return 0;
   return std::accumulate(batch->groups.begin(), batch->groups.end(), std::uint32_t{0},
-                         [](std::uint32_t messages, const Group& group) { return messages + group.count; });
+                         [](std::uint32_t messages, const Group& group) {
+                           return messages + (group.part == messages_part ? group.count : 0);
+                         });
+}
+
+std::size_t messages_position(const Batch& batch) {
+  return std::accumulate(
+      batch.groups.begin(), batch.groups.end(), groups_at,
+      [](std::size_t bytes, const Group& group) { return bytes + header_bytes_of(group); });
 }
 
 EntryPtr make_entry(Index index, Ballot ballot, std::uint64_t time_ms, EntryContent content,
@@ -164,13 +172,14 @@ EntryPtr parse_unreadable_entry(Index index, const Bytes& bytes) {
 
 Bytes messages_of(const Entry& entry) {
   const auto* batch = std::get_if<Batch>(&entry.content);
-  return batch == nullptr ? Bytes() : payload_behind(entry, batch->groups.size() * group_header_bytes);
+  return batch == nullptr ? Bytes() : payload_behind(entry, messages_position(*batch));
 }
 
 Bytes commands_of(const Entry& entry) {
   const auto* commands = std::get_if<Commands>(&entry.content);
-  return commands == nullptr ? Bytes()
-                             : payload_behind(entry, commands->groups.size() * command_group_header_bytes);
+  return commands == nullptr
+             ? Bytes()
+             : payload_behind(entry, groups_at + commands->groups.size() * command_group_header_bytes);
 }
 
 }  // namespace bellwether

@@ -6,7 +6,7 @@
 //   32  u64 time_ms   40  u64 sum
 // Body of a batch: u32 number of groups, then a 32-byte header for each group
 //    0  u8 version   1  u8 flags   2  u16 reserved (0)   4  u32 count   8  u64 producer   16  u64 sequence
-//   24  u32 bytes   28  u32 reserved (0)
+//   24  u32 bytes   28  u32 part   and, only if the part is not 0:   32  u64 offset of the first message
 // and then the groups' messages in that order, byte for byte as the clients sent them: each message a u32 length and
 // its bytes.
 // Body of commands: u32 number of groups, then a 24-byte header for each group
@@ -14,6 +14,8 @@
 // and then the groups' commands in that order (command.hpp). Bodies of the other kinds: see entry_body.hpp.
 // Flag 1 of a group: it has a key, whose high and low half stand in the place of producer and sequence. Only a group with
 // a key has the flag, so that a log without keys is read by older releases, too.
+// Flag 2: the group's bytes are one record batch of Kafka's, as it came. Flag 4, only with flag 2: a Kafka producer has numbered
+// it, and `sequence` is its epoch times 2^32 plus the number of its first message. Parts and these flags need level 3.
 //
 // The sum is XXH3-64, seeded with the entry's index, over header (with sum = 0) and body: an entry at the wrong place
 // fails. The leader makes it once; every receiver and reader checks it.
@@ -36,14 +38,33 @@
 
 namespace bellwether {
 
-// What one append request brought. With neither a producer nor a key: always appended, never remembered. Never with both.
+// How a Kafka producer names a record batch (docs/internals/kafka.md, KA6).
+struct BatchNumber {
+  // A hash of the producer's id and of its client's name. 0: the batch has no number.
+  std::uint64_t producer = 0;
+  // The number of the first message, which is less than 2^31.
+  std::uint32_t first = 0;
+  std::uint16_t epoch = 0;
+
+  friend bool operator==(const BatchNumber&, const BatchNumber&) = default;
+};
+
+// What one append request brought. It has at most one of a producer, a key and a number. With none of them it is always appended,
+// and never remembered.
 struct Group {
   ProducerId producer = no_producer;
   Sequence sequence = 0;
   std::uint32_t count = 0;  // messages
   std::uint32_t bytes = 0;  // of all messages with their length prefixes
   AppendKey key = no_key;
+  PartId part = messages_part;
+  bool is_record_batch = false;
+  // The first message has this offset in its part. It stays 0 in `messages`, whose offsets follow from the entries before.
+  Offset offset = 0;
+  BatchNumber number = {};
 
+  // Returns true for the only kind of group that releases before level 3 know.
+  bool is_plain_in_messages() const { return part == messages_part && !is_record_batch; }
   friend bool operator==(const Group&, const Group&) = default;
 };
 
@@ -120,9 +141,28 @@ struct RaiseLevel {
   friend bool operator==(const RaiseLevel&, const RaiseLevel&) = default;
 };
 
+// Makes the log with this name, or changes it. It never gets fewer parts (docs/internals/logs.md, LG2).
+struct SetLog {
+  std::string name;
+  std::uint32_t parts = 1;
+  std::uint64_t retain_ms = 0;
+  friend bool operator==(const SetLog&, const SetLog&) = default;
+};
+struct RemoveLog {
+  LogId id = no_log_id;
+  friend bool operator==(const RemoveLog&, const RemoveLog&) = default;
+};
+// Moves the first offsets of a log's parts on, which stand here by their numbers (LG6).
+struct TrimLog {
+  LogId id = no_log_id;
+  std::vector<Offset> firsts;
+  friend bool operator==(const TrimLog&, const TrimLog&) = default;
+};
+
 // The order is the kind number of the format.
-using EntryContent = std::variant<Noop, Batch, RegisterProducer, InitCluster, AddMember, PromoteMember,
-                                  RemoveMember, UpdateMember, ResetCluster, Commands, RaiseLevel>;
+using EntryContent =
+    std::variant<Noop, Batch, RegisterProducer, InitCluster, AddMember, PromoteMember, RemoveMember,
+                 UpdateMember, ResetCluster, Commands, RaiseLevel, SetLog, RemoveLog, TrimLog>;
 
 struct Entry {
   Ballot ballot;              // of the leader that first appended it; never changes
@@ -132,7 +172,8 @@ struct Entry {
   std::vector<Bytes> encoded;     // header and body in pieces, in order
   std::size_t encoded_bytes = 0;  // sum of the pieces
 
-  std::uint32_t message_count() const;  // messages that it brings; 0 for everything but batches
+  // Returns how many messages the entry brings to the log `messages`. Groups of other parts do not count.
+  std::uint32_t message_count() const;
 };
 
 using EntryPtr = std::shared_ptr<const Entry>;
@@ -140,6 +181,12 @@ using EntryPtr = std::shared_ptr<const Entry>;
 constexpr std::size_t entry_header_bytes = 48;
 constexpr std::size_t group_header_bytes = 32;
 constexpr std::size_t command_group_header_bytes = 24;
+
+constexpr std::size_t header_bytes_of(const Group& group) {
+  return group_header_bytes + (group.part == messages_part ? 0 : sizeof(Offset));
+}
+// Returns where in the entry's bytes the messages of its first group begin.
+std::size_t messages_position(const Batch& batch);
 
 // The messages of a batch's groups, or the commands of theirs, one or more pieces each, in the groups' order; empty for the
 // other kinds.
@@ -154,7 +201,7 @@ Result<EntryPtr> parse_entry(Index index, const Bytes& bytes);
 // time; which messages it brought is lost. Null: the sum fits, or that is no header of this version.
 EntryPtr parse_unreadable_entry(Index index, const Bytes& bytes);
 
-// The bytes of a batch's messages (after its group headers), in one piece: shared if it already is, else copied.
+// The bytes of all groups of a batch, of whichever part (after its group headers), in one piece: shared if it already is, else copied.
 Bytes messages_of(const Entry& entry);
 // The same for the commands of an entry that brings some.
 Bytes commands_of(const Entry& entry);

@@ -1,19 +1,25 @@
 #include "protocol/entry_body.hpp"
 
+#include <algorithm>
 #include <numeric>
 #include <variant>
 
 #include "base/assert.hpp"
 #include "protocol/byte_fields.hpp"
 #include "protocol/command.hpp"
+#include "protocol/limits.hpp"
 
 namespace bellwether {
 namespace {
 
 constexpr std::uint8_t group_version = 1;
 constexpr std::uint8_t key_flag = 1;
+constexpr std::uint8_t record_batch_flag = 2;
+constexpr std::uint8_t number_flag = 4;
+constexpr unsigned epoch_shift = 32;
 
 bool has_room_for_its_messages(const Group& group) {
+  if (group.is_record_batch) return group.count > 0 && group.count <= limits::record_batch_messages_max;
   return group.count > 0 && group.bytes / sizeof(std::uint32_t) >= group.count;
 }
 
@@ -34,30 +40,43 @@ bool has_its_commands(const Commands& commands, std::span<const std::byte> paylo
 
 }  // namespace
 
-// A key stands in the place of producer and sequence.
+// A key or a batch's number stands in the place of producer and sequence.
 template <typename Io>
 void fields(Io& io, Is<Group> auto& group) {
-  const bool has_key = group.key != no_key;
   std::uint8_t version = group_version;
-  std::uint8_t flags = has_key ? key_flag : 0;
-  std::uint64_t high = has_key ? group.key.high : number(group.producer);
-  std::uint64_t low = has_key ? group.key.low : group.sequence;
+  std::uint8_t flags = group.is_record_batch ? record_batch_flag : 0;
+  std::uint64_t high = number(group.producer);
+  std::uint64_t low = group.sequence;
+  if (group.key != no_key) {
+    flags |= key_flag;
+    high = group.key.high;
+    low = group.key.low;
+  } else if (group.number.producer != 0) {
+    flags |= number_flag;
+    high = group.number.producer;
+    low = std::uint64_t{group.number.epoch} << epoch_shift | group.number.first;
+  }
   std::uint16_t reserved = 0;
-  std::uint32_t reserved_too = 0;
-  io.numbers(version, flags, reserved, group.count, high, low, group.bytes, reserved_too);
+  io.numbers(version, flags, reserved, group.count, high, low, group.bytes, group.part);
+  if (group.part != messages_part) io.numbers(group.offset);
   if constexpr (Io::reads) {
-    if (flags == key_flag) {
+    group.is_record_batch = (flags & record_batch_flag) != 0;
+    const int naming = flags & ~record_batch_flag;
+    if (naming == key_flag) {
       group.key = {high, low};
       io.require(group.key != no_key);
+    } else if (naming == number_flag) {
+      group.number = {high, static_cast<std::uint32_t>(low), static_cast<std::uint16_t>(low >> epoch_shift)};
+      io.require(group.is_record_batch && high != 0 && (low & ~std::uint64_t{0xffff'7fff'ffff}) == 0);
     } else {
       group.producer = ProducerId{high};
       group.sequence = low;
+      io.require(naming == 0);
     }
-    io.require(version == group_version && (flags & ~key_flag) == 0 && reserved == 0 && reserved_too == 0);
-    io.require(has_room_for_its_messages(group));
+    io.require(version == group_version && reserved == 0 && has_room_for_its_messages(group));
   } else {
     BELLWETHER_ASSERT(has_room_for_its_messages(group));
-    BELLWETHER_ASSERT(!has_key || group.producer == no_producer);
+    BELLWETHER_ASSERT((flags & ~record_batch_flag) == 0 || group.producer == no_producer);
   }
 }
 
@@ -106,6 +125,22 @@ void fields(auto& io, Is<ResetCluster> auto& reset) {
 }
 
 void fields(auto& io, Is<RaiseLevel> auto& raise) { io.numbers(raise.level); }
+
+void fields(auto& io, Is<SetLog> auto& set) {
+  io.text(set.name);
+  io.numbers(set.parts, set.retain_ms);
+}
+
+void fields(auto& io, Is<RemoveLog> auto& removal) { io.numbers(removal.id); }
+
+template <typename Io>
+void fields(Io& io, Is<TrimLog> auto& trim) {
+  auto count = static_cast<std::uint32_t>(trim.firsts.size());
+  io.numbers(trim.id, count);
+  io.require(count <= limits::log_parts_max);
+  if constexpr (Io::reads) trim.firsts.resize(std::min<std::size_t>(count, limits::log_parts_max));
+  for (auto& first : trim.firsts) io.numbers(first);
+}
 
 std::size_t payload_bytes_of(const EntryContent& content) {
   if (const auto* batch = std::get_if<Batch>(&content)) return bytes_of(batch->groups);

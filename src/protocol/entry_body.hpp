@@ -12,6 +12,9 @@
 //   8 reset     string cluster, string former, u64 epoch, u64 id, string token, string address, u32 priority
 //   9 commands  see entry.hpp
 //   10 level    u32 level
+//   11 set log  string name, u32 parts, u64 retain_ms
+//   12 remove log  u64 id
+//   13 trim log u64 id, u32 count, and so many u64 first offsets
 //
 // Errors:  a body that is cut short, has more than its fields, or whose groups do not add up is no body.
 // Threads: no state; any thread.

@@ -6,12 +6,13 @@
 namespace bellwether {
 namespace {
 
-constexpr std::array<std::string_view, 24> names = {
+constexpr std::array<std::string_view, 28> names = {
     "bad-packet",  "too-large",    "unknown-type", "not-leader",       "no-leader",
     "no-majority", "retry",        "unknown",      "unknown-producer", "sequence-gap",
     "disk-full",   "lock-lost",    "store-full",   "offset-dropped",   "busy",
     "refused",     "leaving",      "removed",      "wrong-cluster",    "wrong-node",
-    "id-in-use",   "not-a-member", "version",      "not-built"};
+    "id-in-use",   "not-a-member", "version",      "no-log",           "log-exists",
+    "log-limit",   "stale-epoch",  "not-built"};
 static_assert(names.size() == static_cast<std::size_t>(ErrorCode::not_built) + 1);
 
 }  // namespace

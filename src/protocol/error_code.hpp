@@ -31,6 +31,10 @@ enum class ErrorCode {
   id_in_use,
   not_a_member,
   version,
+  no_log,  // or no such part
+  log_exists,
+  log_limit,
+  stale_epoch,  // of a Kafka producer
   not_built,
 };
 

@@ -26,6 +26,13 @@ constexpr std::size_t append_key_bytes_max = 255;
 constexpr std::uint64_t ballot_round_max = std::uint64_t{1} << 53;  // no cluster has that many elections
 constexpr std::size_t members_max = 64;
 constexpr std::size_t voters_max = 9;
+constexpr std::size_t log_name_bytes_max = 249;
+constexpr std::size_t log_parts_max = 256;
+// These two limits do not count `messages`.
+constexpr std::size_t logs_max = 1'000;
+constexpr std::size_t parts_max = 10'000;
+// A record batch only claims its count while it is compressed, so its bytes are no bound.
+constexpr std::uint32_t record_batch_messages_max = 8 * 1024 * 1024;
 
 static_assert(entry_bytes_max + 64 * kib < peer_body_bytes_max, "the largest entry travels between members");
 

@@ -12,6 +12,7 @@
 #include "protocol/ballot.hpp"
 #include "protocol/error_code.hpp"
 #include "protocol/ids.hpp"
+#include "protocol/log_change.hpp"
 #include "protocol/messages.hpp"
 #include "protocol/read_from.hpp"
 #include "protocol/session.hpp"
@@ -79,6 +80,12 @@ struct AppendRequest {
   std::string key = {};  // instead of producer and sequence; empty: none
   std::optional<HeldLock> lock = {};
   ClientName client = {};  // as of a RegisterRequest
+  Destination to = {};
+  // The messages are one record batch of Kafka's instead, which has room for keys and headers. Its own producer does not count.
+  bool is_record_batch = false;
+
+  // Such an append has the type `append-to`, because an older release would ignore the fields and store in `messages`.
+  bool needs_logs() const { return is_record_batch || !to.is_messages(); }
 };
 struct RunRequest {  // from a member whose client changes the store
   CallerId caller = no_caller;
@@ -141,6 +148,8 @@ struct Registered {
 struct Appended {
   std::optional<Offset> offset;  // none: stored, but so long ago that the place is forgotten
   std::uint32_t count = 1;
+  // The number of the part within its log. It says nothing without an offset.
+  std::uint32_t part = 0;
 };
 struct Ran {
   std::uint32_t count = 1;
@@ -221,9 +230,9 @@ struct ErrorAnswer {
 
 using Packet =
     std::variant<Hello, Join, Joined, Login, LeaderRequest, RegisterRequest, AppendRequest, RunRequest,
-                 RenewRequest, TailRequest, RemoveRequest, MoveLeaderRequest, RevokeRequest, SnapshotRequest,
-                 BackupRequest, StatusRequest, MembersRequest, ArticlePacket, LeaderAnswer, Registered,
-                 Appended, Ran, Renewed, Messages, TextMessage, End, Done, BackupAnswer, StatusAnswer,
-                 MembersAnswer, ErrorAnswer, Message>;
+                 RenewRequest, ChangeLogRequest, TailRequest, RemoveRequest, MoveLeaderRequest, RevokeRequest,
+                 SnapshotRequest, BackupRequest, StatusRequest, MembersRequest, ArticlePacket, LeaderAnswer,
+                 Registered, Appended, Ran, Renewed, Messages, TextMessage, End, Done, BackupAnswer,
+                 StatusAnswer, MembersAnswer, ErrorAnswer, Message>;
 
 }  // namespace bellwether

@@ -6,6 +6,7 @@
 
 #include "protocol/append_key.hpp"
 #include "protocol/ids.hpp"
+#include "protocol/log_change.hpp"
 #include "protocol/session.hpp"
 
 namespace bellwether::replication {
@@ -17,6 +18,10 @@ struct AppendTerms {
   ClientName client = {};
   // The idempotency key has had this fingerprint while the client had no name.
   AppendKey former_key = no_key;
+  // Null stands for `messages`. The destination outlives the call that takes these terms.
+  const Destination* to = nullptr;
+  // The leader makes a log that is not there, unless its options forbid that (LG5).
+  bool may_make_log = true;
 };
 
 }  // namespace bellwether::replication

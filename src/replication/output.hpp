@@ -32,6 +32,7 @@ struct AppendDone {  // decided: on a majority's disks, for ever
   Index index = 0;
   std::optional<Offset> offset;  // of the first message; none: stored long ago, the place is forgotten
   std::uint32_t count = 0;
+  std::uint32_t part = 0;  // its number
 };
 struct RunDone {            // the commands are decided
   std::uint32_t count = 0;  // commands

@@ -72,6 +72,7 @@ class Replica {
   // ---- requests; each is answered once in Output::answers, at once or later
   // Places the group in the open batch, which becomes an entry at seal(). `messages` are group.bytes long.
   void append(RequestId request, const Group& group, Bytes messages, const AppendTerms& terms = {});
+  void change_log(RequestId request, const ChangeLogRequest& change);
   // Gives sessions their full time again, or only asks how much they have left.
   void renew(RequestId request, std::vector<SessionId> sessions, bool only_asks = false);
   void register_producer(RequestId request, std::string owner = {});

@@ -23,7 +23,9 @@ inline bool fills_disks(const Entry& entry) {
                                [](const CommandGroup& group) { return group.caller != no_caller; });
   }
   return std::holds_alternative<Batch>(entry.content) ||
-         std::holds_alternative<RegisterProducer>(entry.content);
+         std::holds_alternative<RegisterProducer>(entry.content) ||
+         std::holds_alternative<SetLog>(entry.content) || std::holds_alternative<RemoveLog>(entry.content) ||
+         std::holds_alternative<TrimLog>(entry.content);
 }
 
 }  // namespace bellwether::replication

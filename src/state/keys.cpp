@@ -25,7 +25,7 @@ const PlacedKey* Keys::find(const AppendKey& key) const {
   return found == numbers_.end() ? nullptr : &placed_[found->second - first_];
 }
 
-void Keys::encode(FieldWriter& out) const {
+void Keys::encode(FieldWriter& out, bool with_parts) const {
   out.put(static_cast<std::uint32_t>(placed_.size()));
   for (const PlacedKey& placed : placed_) {
     out.put(placed.key.high);
@@ -33,10 +33,11 @@ void Keys::encode(FieldWriter& out) const {
     out.put(placed.index);
     out.put(placed.offset);
     out.put(placed.count);
+    if (with_parts) out.put_all(placed.part, placed.elsewhere);
   }
 }
 
-bool Keys::decode(FieldReader& in, Index applied, Offset next_offset) {
+bool Keys::decode(FieldReader& in, Index applied, std::uint64_t total, bool with_parts) {
   const auto count = in.take<std::uint32_t>();
   if (count > keys_max_) return false;
   Index last_index = 1;
@@ -48,12 +49,16 @@ bool Keys::decode(FieldReader& in, Index applied, Offset next_offset) {
     placed.index = in.take<std::uint64_t>();
     placed.offset = in.take<std::uint64_t>();
     placed.count = in.take<std::uint32_t>();
-    const bool follows = placed.index >= last_index && placed.index <= applied && placed.offset >= end;
+    if (with_parts) {
+      placed.part = in.take<std::uint32_t>();
+      placed.elsewhere = in.take<std::uint64_t>();
+    }
+    const bool follows = placed.index >= last_index && placed.index <= applied && placed.position() >= end;
     const bool fits =
-        placed.count > 0 && placed.offset <= next_offset && placed.count <= next_offset - placed.offset;
+        placed.count > 0 && placed.position() <= total && placed.count <= total - placed.position();
     if (!follows || !fits || placed.key == no_key || numbers_.contains(placed.key)) return false;
     last_index = placed.index;
-    end = placed.offset + placed.count;
+    end = placed.position() + placed.count;
     remember(placed);
   }
   return true;

@@ -25,7 +25,11 @@ struct PlacedKey {
   Index index = 0;
   Offset offset = 0;
   std::uint32_t count = 0;
+  // These two are as in a PlacedGroup (producers.hpp).
+  std::uint32_t part = 0;
+  std::uint64_t elsewhere = 0;
 
+  std::uint64_t position() const { return offset + elsewhere; }
   friend bool operator==(const PlacedKey&, const PlacedKey&) = default;
 };
 
@@ -39,8 +43,8 @@ class Keys {
   std::size_t size() const { return placed_.size(); }
 
   // state_encoding.hpp; decode() into an empty one, false: not as it is written.
-  void encode(FieldWriter& out) const;
-  bool decode(FieldReader& in, Index applied, Offset next_offset);
+  void encode(FieldWriter& out, bool with_parts = false) const;
+  bool decode(FieldReader& in, Index applied, std::uint64_t total, bool with_parts = false);
 
  private:
   void remember(const PlacedKey& placed);

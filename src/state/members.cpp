@@ -60,6 +60,9 @@ struct Change {
   bool operator()(const RegisterProducer&) { return false; }
   bool operator()(const Commands&) { return false; }
   bool operator()(const RaiseLevel&) { return false; }
+  bool operator()(const SetLog&) { return false; }
+  bool operator()(const RemoveLog&) { return false; }
+  bool operator()(const TrimLog&) { return false; }
 };
 
 }  // namespace

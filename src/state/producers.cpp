@@ -72,17 +72,17 @@ void Producers::drop_least_active() {
 
 void Producers::queue(ProducerId id, Producer& producer) {
   if (producer.groups.size() < 2) return;  // the newest is none that was superseded
-  producer.queued_at = producer.groups[1].offset;
+  producer.queued_at = producer.groups[1].position();
   by_oldest_.emplace(*producer.queued_at, id);
 }
 
 // Or finds out that its own producer's bound has forgotten the one at the front, which every group does once at most.
 void Producers::forget_longest_superseded() {
-  const auto [offset, id] = *by_oldest_.begin();
+  const auto [position, id] = *by_oldest_.begin();
   by_oldest_.erase(by_oldest_.begin());
   Producer& producer = table_.find(id)->second;
   producer.queued_at.reset();
-  if (producer.groups.size() > 1 && producer.groups[1].offset == offset) {
+  if (producer.groups.size() > 1 && producer.groups[1].position() == position) {
     producer.groups.pop_front();
     --remembered_;
   }

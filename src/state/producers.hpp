@@ -31,7 +31,8 @@ struct ProducerLimits {  // of all that is remembered of appends
   std::size_t producers_max = 10'000;
   std::size_t groups_per_producer_max = 1'024;
   std::size_t groups_max = 262'144;
-  std::size_t keys_max = 65'536;  // keys.hpp
+  std::size_t keys_max = 65'536;   // keys.hpp
+  std::size_t pairs_max = 65'536;  // batch_numbers.hpp
 };
 
 struct PlacedGroup {
@@ -39,7 +40,12 @@ struct PlacedGroup {
   Index index = 0;
   Offset offset = 0;
   std::uint32_t count = 0;
+  // The number of the part within its log.
+  std::uint32_t part = 0;
+  // Other parts had used so many offsets before this group. With `offset` that orders the groups of all parts.
+  std::uint64_t elsewhere = 0;
 
+  std::uint64_t position() const { return offset + elsewhere; }
   friend bool operator==(const PlacedGroup&, const PlacedGroup&) = default;
 };
 
@@ -62,11 +68,11 @@ class Producers {
   std::size_t remembered_groups() const { return remembered_; }
 
   // state_encoding.hpp; decode() into an empty one, false: not as it is written.
-  void encode(FieldWriter& out) const;
+  void encode(FieldWriter& out, bool with_parts = false) const;
   bool has_owners() const;
   void encode_owners(FieldWriter& out) const;
   bool decode_owners(FieldReader& in);  // behind decode()
-  bool decode(FieldReader& in, Index applied, Offset next_offset);
+  bool decode(FieldReader& in, Index applied, std::uint64_t total, bool with_parts = false);
 
  private:
   struct Producer {
@@ -83,8 +89,8 @@ class Producers {
 
   ProducerLimits limits_;
   std::unordered_map<ProducerId, Producer> table_;
-  // Each producer that has a superseded group, by the offset of the group that superseded its oldest one: groups are
-  // placed in the order of their offsets. Or by that of an earlier one: it is put right when it comes to the front.
+  // Each producer that has a superseded group, by the position of the group that superseded its oldest one: groups are
+  // placed in the order of their positions. Or by that of an earlier one: it is put right when it comes to the front.
   std::set<std::pair<Offset, ProducerId>> by_oldest_;
   std::size_t remembered_ = 0;
 };

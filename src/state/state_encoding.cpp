@@ -17,6 +17,7 @@ constexpr std::uint32_t recovered_flag = 1;
 constexpr std::uint32_t keys_flag = 2;
 constexpr std::uint32_t store_flag = 4;
 constexpr std::uint32_t owners_flag = 8;
+constexpr std::uint32_t logs_flag = 16;
 constexpr std::uint8_t votes_flag = 1;
 constexpr std::uint8_t stays_learner_flag = 2;
 
@@ -64,7 +65,7 @@ bool Members::decode(FieldReader& in) {
 }
 
 // ---- producers
-void Producers::encode(FieldWriter& out) const {
+void Producers::encode(FieldWriter& out, bool with_parts) const {
   std::vector<ProducerId> ids;
   ids.reserve(table_.size());
   for (const auto& [id, producer] : table_) ids.push_back(id);
@@ -80,6 +81,7 @@ void Producers::encode(FieldWriter& out) const {
       out.put(group.index);
       out.put(group.offset);
       out.put(group.count);
+      if (with_parts) out.put_all(group.part, group.elsewhere);
     }
   }
 }
@@ -109,7 +111,7 @@ bool Producers::decode_owners(FieldReader& in) {
   return count > 0;
 }
 
-bool Producers::decode(FieldReader& in, Index applied, Offset next_offset) {
+bool Producers::decode(FieldReader& in, Index applied, std::uint64_t total, bool with_parts) {
   const auto count = in.take<std::uint32_t>();
   if (count > limits_.producers_max) return false;
   ProducerId before = no_producer;
@@ -130,10 +132,14 @@ bool Producers::decode(FieldReader& in, Index applied, Offset next_offset) {
       group.index = in.take<std::uint64_t>();
       group.offset = in.take<std::uint64_t>();
       group.count = in.take<std::uint32_t>();
-      const bool follows = producer.groups.empty() ||
-                           group.offset >= producer.groups.back().offset + producer.groups.back().count;
-      if (!follows || group.count == 0 || group.offset > next_offset ||
-          group.count > next_offset - group.offset || group.index > producer.last_activity) {
+      if (with_parts) {
+        group.part = in.take<std::uint32_t>();
+        group.elsewhere = in.take<std::uint64_t>();
+      }
+      const bool follows = producer.groups.empty() || group.position() >= producer.groups.back().position() +
+                                                                              producer.groups.back().count;
+      if (!follows || group.count == 0 || group.position() > total ||
+          group.count > total - group.position() || group.index > producer.last_activity) {
         return false;
       }
       producer.groups.push_back(group);
@@ -148,36 +154,49 @@ bool Producers::decode(FieldReader& in, Index applied, Offset next_offset) {
 void Tables::encode(FieldWriter& out) const {
   out.put(encoding_version);
   out.put((former_.empty() ? 0 : recovered_flag) | (keys_.size() == 0 ? 0 : keys_flag) |
-          (has_store() ? store_flag : 0) | (producers_.has_owners() ? owners_flag : 0));
+          (has_store() ? store_flag : 0) | (producers_.has_owners() ? owners_flag : 0) |
+          (has_logs() ? logs_flag : 0));
   out.put(applied_);
-  out.put(next_offset_);
+  out.put(next_offset());
   out.put(epoch_);
   out.put(std::string_view(cluster_));
+  if (has_logs()) {
+    logs_.encode(out);
+    out.put(leaderships_);
+    batch_numbers_.encode(out);
+  }
   if (!former_.empty()) out.put(static_cast<std::uint32_t>(former_.size()));
   for (const std::string& cluster : former_) out.put(std::string_view(cluster));
   members_.encode(out);
-  producers_.encode(out);
-  if (keys_.size() > 0) keys_.encode(out);
+  producers_.encode(out, has_logs());
+  if (keys_.size() > 0) keys_.encode(out, has_logs());
   if (producers_.has_owners()) producers_.encode_owners(out);
   if (has_store()) out.put(level_);
 }
 
 bool Tables::decode(FieldReader& in) {
   const auto flags = in.take<std::uint32_t>();
-  if ((flags & ~(recovered_flag | keys_flag | store_flag | owners_flag)) != 0) return false;
+  if ((flags & ~(recovered_flag | keys_flag | store_flag | owners_flag | logs_flag)) != 0) return false;
   applied_ = in.take<std::uint64_t>();
-  next_offset_ = in.take<std::uint64_t>();
+  logs_.decode_messages(in.take<std::uint64_t>());
   epoch_ = in.take<std::uint64_t>();
   cluster_ = in.take_text();
+  const bool with_logs = (flags & logs_flag) != 0;
+  if (with_logs) {
+    if (!logs_.decode(in)) return false;
+    leaderships_ = in.take<std::uint64_t>();
+    if (!batch_numbers_.decode(in, applied_)) return false;
+  }
   if ((flags & recovered_flag) != 0 && !decode_former(in)) return false;
   const bool has_members = members_.decode(in) && members_.changed_at() <= applied_;
-  if (!has_members || !producers_.decode(in, applied_, next_offset_)) return false;
-  if ((flags & keys_flag) != 0 && (!keys_.decode(in, applied_, next_offset_) || keys_.size() == 0))
+  if (!has_members || !producers_.decode(in, applied_, logs_.total(), with_logs)) return false;
+  if ((flags & keys_flag) != 0 &&
+      (!keys_.decode(in, applied_, logs_.total(), with_logs) || keys_.size() == 0))
     return false;
   if ((flags & owners_flag) != 0 && !producers_.decode_owners(in)) return false;
-  if ((flags & store_flag) == 0) return true;
+  if ((flags & store_flag) == 0) return !with_logs;
   level_ = in.take<std::uint32_t>();
-  return has_store();
+  return has_store() && has_logs() == with_logs;
 }
 
 bool State::decode(FieldReader& in) {

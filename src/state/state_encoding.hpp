@@ -3,7 +3,13 @@
 //
 // Format, version 1, little-endian; a text is a u16 length and its bytes:
 //   u32 version, u32 flags (1: it was recovered, 2: it has keys, 4: it has a store, 8: producers have
-//              owners), u64 applied, u64 next offset, u64 epoch, text cluster
+//              owners, 16: it has level 3), u64 applied, u64 next offset, u64 epoch, text cluster
+//   logs, only with flag 16: u64 offsets used by all parts, u64 bytes of `messages`, u32 next id of a part,
+//              u32 count of the logs beside `messages`, then each, ascending by name:
+//                text name, u64 id, u64 retain_ms, u32 parts, then each: u32 id, u64 first offset, u64 next offset, u64 bytes
+//              u64 leaderships, u64 numbered batches so far, u32 count of pairs, then each, ascending:
+//                u64 producer, u32 part, u64 turn, u16 epoch, u32 known, u8 batches, then each: u32 first, u32 count, u64 index, u64 offset
+//              With that flag each group of a producer and each key below ends with: u32 part, u64 elsewhere
 //   former clusters, only with that flag: u32 count, not 0, then each, the newest last: text cluster
 //   members:   u64 next id, u64 index of the last change, u32 count, then each, ascending by id:
 //              u64 id, u8 flags (1 votes, 2 stays a learner), u32 priority, text token, text address

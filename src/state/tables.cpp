@@ -6,6 +6,12 @@
 #include "base/assert.hpp"
 
 namespace bellwether::state {
+namespace {
+
+// Clients may have seen leaders of which a recovered log knows nothing.
+constexpr std::uint64_t leaderships_passed_over = 1'000;
+
+}  // namespace
 
 ProducerId producer_id(std::uint64_t epoch, Index index) {
   return ProducerId{epoch * producers_per_epoch + index};
@@ -26,11 +32,22 @@ bool Tables::follow(Index index, const Entry& entry) {
   } else if (const auto* raise = std::get_if<RaiseLevel>(&entry.content)) {
     level_ = std::max(level_, raise->level);
   } else if (!std::holds_alternative<Commands>(entry.content)) {
+    if (!follow_logs(index, entry.content)) return false;
     if (const auto* init = std::get_if<InitCluster>(&entry.content)) cluster_ = init->cluster;
     members_.apply(index, entry.content);
     if (const auto* recovery = std::get_if<ResetCluster>(&entry.content)) reset(*recovery);
   }
   applied_ = index;
+  return true;
+}
+
+bool Tables::follow_logs(Index index, const EntryContent& content) {
+  if (const auto* set = std::get_if<SetLog>(&content))
+    return has_logs() && logs_.set(*set, LogId{number(producer_id(epoch_, index))});
+  if (const auto* removal = std::get_if<RemoveLog>(&content)) return logs_.remove(*removal);
+  if (const auto* trim = std::get_if<TrimLog>(&content)) return logs_.trim(*trim);
+  // Each leader begins with a noop, and appends no other.
+  if (has_logs() && std::holds_alternative<Noop>(content)) ++leaderships_;
   return true;
 }
 
@@ -40,25 +57,30 @@ void Tables::reset(const ResetCluster& reset) {
   epoch_ = reset.epoch;
   former_.push_back(reset.former);
   if (former_.size() > former_clusters_max) former_.erase(former_.begin());
+  logs_.pass_over_lost_offsets();
+  if (has_logs()) leaderships_ += leaderships_passed_over;
 }
 
 Offset Tables::place_group(const Group& group) {
-  const Offset offset = next_offset_;
+  const Offset offset = group.part == messages_part ? next_offset() : group.offset;
   const bool is_placed = place(group);
   BELLWETHER_ASSERT(is_placed);
   return offset;
 }
 
 bool Tables::place(const Group& group) {
-  const Offset offset = next_offset_;
-  next_offset_ += group.count;
-  if (group.producer != no_producer &&
-      !producers_.place(
-          group.producer,
-          {.sequence = group.sequence, .index = applied_ + 1, .offset = offset, .count = group.count}))
-    return false;
-  return group.key == no_key ||
-         keys_.place({.key = group.key, .index = applied_ + 1, .offset = offset, .count = group.count});
+  if (group.is_record_batch && !has_logs()) return false;
+  const Part* part = logs_.place(group, has_logs());
+  if (part == nullptr) return false;
+  const Index index = applied_ + 1;
+  const Offset offset = part->next - group.count;
+  const std::uint64_t elsewhere = logs_.total() - part->next;
+  if (group.producer != no_producer)
+    return producers_.place(group.producer,
+                            {group.sequence, index, offset, group.count, part->number, elsewhere});
+  if (group.key != no_key)
+    return keys_.place({group.key, index, offset, group.count, part->number, elsewhere});
+  return group.number.producer == 0 || batch_numbers_.place(group, index, offset);
 }
 
 }  // namespace bellwether::state

@@ -1,4 +1,4 @@
-// state/tables.hpp: the replicated state without the store: members, producers, keys of appends, and the next message's offset.
+// state/tables.hpp: the replicated state without the store: members, producers, keys of appends, and the logs with their offsets.
 // A node has them twice, behind the last decided entry and behind the last one of its log.
 // Threads: none, no lock. Copying costs as much as the tables of producers and keys.
 #pragma once
@@ -10,7 +10,9 @@
 
 #include "protocol/entry.hpp"
 #include "protocol/ids.hpp"
+#include "state/batch_numbers.hpp"
 #include "state/keys.hpp"
+#include "state/logs.hpp"
 #include "state/members.hpp"
 #include "state/producers.hpp"
 
@@ -23,6 +25,8 @@ constexpr std::size_t former_clusters_max =
 
 // A log of this level may have commands.
 constexpr std::uint32_t store_level = 2;
+// A log of this level may have named logs, record batches and readers.
+constexpr std::uint32_t logs_level = 3;
 
 // The id of the producer that the reg entry at `index` makes (P1): never given twice, not even after a
 // recovery.
@@ -31,7 +35,8 @@ ProducerId producer_id(std::uint64_t epoch, Index index);
 class Tables {
  public:
   Tables() = default;
-  explicit Tables(ProducerLimits limits) : producers_(limits), keys_(limits.keys_max) {}
+  explicit Tables(ProducerLimits limits)
+      : producers_(limits), keys_(limits.keys_max), batch_numbers_(limits.pairs_max) {}
 
   void apply(Index index, const Entry& entry);  // index == applied() + 1
   // Returns false if the entry belongs to another history: it has a group of an unknown producer, say, or a key that is known
@@ -43,12 +48,17 @@ class Tables {
   void close_batch() { ++applied_; }       // the entry exists now
 
   Index applied() const { return applied_; }
-  Offset next_offset() const { return next_offset_; }
+  Offset next_offset() const { return logs_.messages().next; }
+  const Logs& logs() const { return logs_; }
+  const BatchNumbers& batch_numbers() const { return batch_numbers_; }
+  // Counts the leaders since the log has logs_level, and 1,000 more for each forced recovery (docs/internals/kafka.md, KA2).
+  std::uint64_t leaderships() const { return leaderships_; }
   const Members& members() const { return members_; }
   const Producers& producers() const { return producers_; }
   const Keys& keys() const { return keys_; }
   std::uint32_t level() const { return level_; }  // what the log may have: see RaiseLevel
   bool has_store() const { return level_ >= store_level; }
+  bool has_logs() const { return level_ >= logs_level; }
   const std::string& cluster() const { return cluster_; }
   std::uint64_t epoch() const { return epoch_; }  // how often the cluster was recovered
   // What the cluster was called before each recovery, the newest last; at most former_clusters_max of them.
@@ -60,17 +70,20 @@ class Tables {
 
  private:
   bool place(const Group& group);
+  bool follow_logs(Index index, const EntryContent& content);
   void reset(const ResetCluster& reset);
   bool decode_former(FieldReader& in);
 
   Index applied_ = 0;
-  Offset next_offset_ = 0;
+  Logs logs_;
+  std::uint64_t leaderships_ = 0;
   std::uint64_t epoch_ = 0;
   std::string cluster_;
   std::vector<std::string> former_;
   Members members_;
   Producers producers_;
   Keys keys_{ProducerLimits{}.keys_max};
+  BatchNumbers batch_numbers_{ProducerLimits{}.pairs_max};
   std::uint32_t level_ = 1;
 };
 

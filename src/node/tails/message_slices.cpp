@@ -15,7 +15,7 @@ constexpr std::size_t prefix_bytes = 4;
 // The pieces of the entry's bytes behind its header and its group headers, from a position on.
 std::vector<Bytes> message_pieces(const Entry& entry, std::size_t position) {
   const auto& batch = std::get<Batch>(entry.content);
-  std::size_t skip = entry_header_bytes + prefix_bytes + batch.groups.size() * group_header_bytes + position;
+  std::size_t skip = messages_position(batch) + position;
   std::vector<Bytes> pieces;
   for (const auto& piece : entry.encoded) {
     const auto cut = std::min(skip, piece.size());

@@ -1,0 +1,71 @@
+// protocol/log_change.hpp: the names of logs, and what a client may ask to be done to one (docs/internals/logs.md, LG1 to LG6).
+// Threads: none, values.
+#pragma once
+
+#include <algorithm>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "protocol/ids.hpp"
+#include "protocol/limits.hpp"
+
+namespace bellwether {
+
+// This log is always there, has one part, and cannot be changed.
+constexpr std::string_view messages_log_name = "messages";
+
+inline bool is_log_name(std::string_view name) {
+  const auto is_allowed = [](char c) {
+    return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '.' ||
+           c == '_' || c == '-';
+  };
+  return !name.empty() && name.size() <= limits::log_name_bytes_max && name != "." && name != ".." &&
+         std::ranges::all_of(name, is_allowed);
+}
+constexpr std::string_view log_name_rule =
+    "the name of a log has 1 to 249 letters, digits, dots, underscores or hyphens, and is not . or ..";
+
+struct ChangeLogRequest {
+  enum class Action : std::uint8_t {
+    // Changes no log. The cluster gets the level that logs and readers need, or says which members are too old for it.
+    prepare,
+    // Makes the log unless it is there, as its first message would. `--no-new-logs` refuses that with `no_log`.
+    ensure,
+    // Makes the log, or fails with `log_exists`.
+    make,
+    // Makes the log or changes it. With an `id` it makes none, and fails with `no_log`.
+    set,
+    // Removes the log that has the `id`. A log that is gone already is no error, so the request can be repeated.
+    remove,
+    // Moves the first offsets of the log that has the `id` on.
+    trim,
+  };
+  Action action = Action::prepare;
+  std::string log = {};
+  // Keeps a request that is repeated from changing a later log of the same name.
+  LogId id = no_log_id;
+  // A new log has one part and no retention of its own unless these say otherwise. A retention of 0 is none.
+  std::optional<std::uint32_t> parts = {};
+  std::optional<std::uint64_t> retain_ms = {};
+  // The new first offset of each part, by its number. An offset behind a part's end counts as its end, and none goes back.
+  std::vector<Offset> firsts = {};
+};
+
+// Where an append goes. The leader chooses the part, since only its table of logs is certain to be up to date (LG3).
+struct Destination {
+  // An empty name stands for `messages`.
+  std::string log = {};
+  std::optional<std::uint32_t> part = {};
+  // Without a part the leader takes this number, modulo the parts: murmur2 of the message's key without its highest bit.
+  // Without either it takes the part whose turn it is.
+  std::optional<std::uint32_t> hash = {};
+
+  // Returns true for what releases without named logs can do.
+  bool is_messages() const { return (log.empty() || log == messages_log_name) && part.value_or(0) == 0; }
+  std::string_view name() const { return log.empty() ? messages_log_name : std::string_view(log); }
+};
+
+}  // namespace bellwether

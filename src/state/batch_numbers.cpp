@@ -1,0 +1,101 @@
+#include "state/batch_numbers.hpp"
+
+#include <algorithm>
+#include <optional>
+#include <span>
+
+#include "protocol/entry_fields.hpp"
+
+namespace bellwether::state {
+namespace {
+
+constexpr std::uint32_t known_numbers_max = batch_numbers_end / 2;
+
+}  // namespace
+
+BatchNumbers::Judged BatchNumbers::judge(const BatchNumber& number, PartId part, std::uint32_t count) const {
+  using enum Judged::Verdict;
+  const Pair* pair = pairs_.find({number.producer, part});
+  if (pair == nullptr) return {next};
+  if (number.epoch < pair->epoch) return {stale_epoch};
+  if (number.epoch > pair->epoch) return {number.first == 0 ? next : gap};
+  for (const PlacedBatch& batch : std::span(pair->batches).first(pair->size)) {
+    if (batch.first == number.first && batch.count == count) return {remembered, batch};
+  }
+  const PlacedBatch& last = pair->batches[pair->size - 1];
+  const std::uint32_t behind = (last.first + last.count - number.first) % batch_numbers_end;
+  if (behind == 0) return {next};
+  // A pair begins with any number. What stands before that number was perhaps never stored, and must not be called so.
+  return {behind >= count && behind <= pair->known ? stored : gap};
+}
+
+bool BatchNumbers::place(const Group& group, Index index, Offset offset) {
+  if (judge(group.number, group.part, group.count).verdict != Judged::Verdict::next) return false;
+  const PairName name{group.number.producer, group.part};
+  const Pair* known = pairs_.find(name);
+  const bool goes_on = known != nullptr && known->epoch == group.number.epoch;
+  Pair pair = goes_on ? *known : Pair{.name = name, .epoch = group.number.epoch};
+  if (pair.size == batches_remembered) {
+    std::shift_left(pair.batches.begin(), pair.batches.end(), 1);
+    --pair.size;
+  }
+  pair.batches[pair.size++] = {group.number.first, group.count, index, offset};
+  pair.known = std::min(pair.known + group.count, known_numbers_max);
+  pair.turn = ++turns_;
+  pairs_.put(pair);
+  if (pairs_.size() > pairs_max_) forget_oldest();
+  return true;
+}
+
+void BatchNumbers::forget_oldest() {
+  const std::uint64_t turn = pairs_.summary().turn;
+  PairName oldest;
+  const auto has_it = [turn](const OldestTurn& below) { return below.turn == turn; };
+  pairs_.visit({}, has_it, [&](const Pair& pair) {
+    oldest = pair.name;
+    return pair.turn != turn;
+  });
+  pairs_.erase(oldest);
+}
+
+void BatchNumbers::encode(FieldWriter& out) const {
+  out.put_all(turns_, static_cast<std::uint32_t>(pairs_.size()));
+  const auto all = [](const OldestTurn&) { return true; };
+  pairs_.visit({}, all, [&out](const Pair& pair) {
+    out.put_all(pair.name.first, number(pair.name.second), pair.turn, pair.epoch, pair.known, pair.size);
+    for (const PlacedBatch& batch : std::span(pair.batches).first(pair.size))
+      out.put_all(batch.first, batch.count, batch.index, batch.offset);
+    return true;
+  });
+}
+
+bool BatchNumbers::decode(FieldReader& in, Index applied) {
+  turns_ = in.take<std::uint64_t>();
+  const auto count = in.take<std::uint32_t>();
+  if (count > pairs_max_) return false;
+  PairName before{0, messages_part};
+  for (std::uint32_t i = 0; i < count; ++i) {
+    Pair pair;
+    pair.name.first = in.take<std::uint64_t>();
+    pair.name.second = PartId{in.take<std::uint32_t>()};
+    pair.turn = in.take<std::uint64_t>();
+    pair.epoch = in.take<std::uint16_t>();
+    pair.known = in.take<std::uint32_t>();
+    pair.size = in.take<std::uint8_t>();
+    const bool fits = pair.name.first != 0 && pair.name > before && pair.turn <= turns_ &&
+                      pair.known <= known_numbers_max && pair.size > 0 && pair.size <= batches_remembered;
+    if (!fits) return false;
+    for (PlacedBatch& batch : std::span(pair.batches).first(pair.size)) {
+      batch.first = in.take<std::uint32_t>();
+      batch.count = in.take<std::uint32_t>();
+      batch.index = in.take<std::uint64_t>();
+      batch.offset = in.take<std::uint64_t>();
+      if (batch.first >= batch_numbers_end || batch.count == 0 || batch.index > applied) return false;
+    }
+    before = pair.name;
+    pairs_.put(pair);
+  }
+  return true;
+}
+
+}  // namespace bellwether::state

@@ -1,0 +1,96 @@
+// state/batch_numbers.hpp: the last record batches of each pair of a Kafka producer and a part, so that a batch that is sent again
+// is stored once (docs/internals/kafka.md, KA6).
+// Bounds:  pairs_max pairs; the pair whose last batch is the oldest goes first. Only the log's order decides, no clock.
+// Cost:    logarithmic for a batch; a copy costs nothing.
+// Threads: none, no lock.
+#pragma once
+
+#include <array>
+#include <cstddef>
+#include <cstdint>
+#include <utility>
+
+#include "protocol/entry.hpp"
+#include "protocol/ids.hpp"
+#include "state/tree.hpp"
+
+namespace bellwether {
+class FieldReader;
+class FieldWriter;
+}  // namespace bellwether
+
+namespace bellwether::state {
+
+// Kafka's clients have at most so many batches under way for a part.
+constexpr std::size_t batches_remembered = 5;
+// A producer's numbers begin again with 0 here.
+constexpr std::uint32_t batch_numbers_end = std::uint32_t{1} << 31;
+
+struct PlacedBatch {
+  // The producer's number of the first message.
+  std::uint32_t first = 0;
+  std::uint32_t count = 0;
+  Index index = 0;
+  Offset offset = 0;
+};
+
+class BatchNumbers {
+ public:
+  struct Judged {
+    enum class Verdict {
+      next,        // may be appended
+      remembered,  // see `placed`
+      stored,      // its place is forgotten
+      gap,
+      stale_epoch,
+    };
+    Verdict verdict = Verdict::next;
+    PlacedBatch placed = {};
+  };
+
+  explicit BatchNumbers(std::size_t pairs_max) : pairs_max_(pairs_max) {}
+
+  Judged judge(const BatchNumber& number, PartId part, std::uint32_t count) const;
+  // Returns false, and changes nothing, unless the group's verdict is `next`.
+  bool place(const Group& group, Index index, Offset offset);
+  std::size_t size() const { return pairs_.size(); }
+
+  // state_encoding.hpp has the format. decode() is for an empty table, and returns false for what encode() does not write.
+  void encode(FieldWriter& out) const;
+  bool decode(FieldReader& in, Index applied);
+
+ private:
+  using PairName = std::pair<std::uint64_t, PartId>;
+  struct Pair {
+    PairName name;
+    // The pair's last batch was the so-manieth one of all.
+    std::uint64_t turn = 0;
+    std::uint16_t epoch = 0;
+    std::uint8_t size = 0;
+    // So many messages are known to be stored without a gap, up to the end of the last batch. It stops at half of all numbers.
+    std::uint32_t known = 0;
+    // The oldest batch stands first.
+    std::array<PlacedBatch, batches_remembered> batches = {};
+  };
+  struct OldestTurn {
+    std::uint64_t turn = ~std::uint64_t{0};
+  };
+  struct Order {
+    using Item = Pair;
+    using Key = PairName;
+    using Summary = OldestTurn;
+    static const Key& key_of(const Pair& pair) { return pair.name; }
+    static Summary summary_of(const Pair& pair) { return {pair.turn}; }
+    static Summary join(const Summary& left, const Summary& right) {
+      return left.turn < right.turn ? left : right;
+    }
+  };
+
+  void forget_oldest();
+
+  std::size_t pairs_max_;
+  std::uint64_t turns_ = 0;
+  Tree<Order> pairs_;
+};
+
+}  // namespace bellwether::state

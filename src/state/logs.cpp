@@ -1,0 +1,146 @@
+#include "state/logs.hpp"
+
+#include <algorithm>
+#include <limits>
+#include <utility>
+
+#include "protocol/entry_fields.hpp"
+#include "protocol/limits.hpp"
+#include "protocol/log_change.hpp"
+
+namespace bellwether::state {
+
+Logs::Logs() {
+  const std::string name(messages_log_name);
+  by_name_.emplace(name, NamedLog{.id = messages_log, .name = name, .parts = {messages_part}});
+  names_.emplace(messages_log, name);
+}
+
+const NamedLog* Logs::find(std::string_view name) const {
+  const auto found = by_name_.find(name);
+  return found == by_name_.end() ? nullptr : &found->second;
+}
+
+const NamedLog* Logs::find(LogId id) const {
+  const auto found = names_.find(id);
+  return found == names_.end() ? nullptr : find(found->second);
+}
+
+const Part* Logs::find(PartId id) const {
+  if (id == messages_part) return &messages_;
+  const auto found = parts_.find(id);
+  return found == parts_.end() ? nullptr : &found->second;
+}
+
+bool Logs::has_room_for(std::size_t more_logs, std::size_t more_parts) const {
+  return by_name_.size() - 1 + more_logs <= limits::logs_max &&
+         parts_.size() + more_parts <= limits::parts_max &&
+         more_parts <= std::numeric_limits<std::uint32_t>::max() - next_part_;
+}
+
+bool Logs::set(const SetLog& change, LogId id_if_new) {
+  const NamedLog* known = find(change.name);
+  const std::size_t had = known == nullptr ? 0 : known->parts.size();
+  const bool fits = is_log_name(change.name) && change.name != messages_log_name && change.parts > 0 &&
+                    change.parts >= had && change.parts <= limits::log_parts_max;
+  if (!fits || !has_room_for(known == nullptr ? 1 : 0, change.parts - had)) return false;
+  NamedLog& log = by_name_[change.name];
+  if (known == nullptr) {
+    log.id = id_if_new;
+    log.name = change.name;
+    names_.emplace(log.id, log.name);
+  }
+  log.retain_ms = change.retain_ms;
+  for (auto number = static_cast<std::uint32_t>(had); number < change.parts; ++number) {
+    log.parts.push_back(PartId{next_part_++});
+    parts_.emplace(log.parts.back(), Part{.log = log.id, .number = number});
+  }
+  return true;
+}
+
+bool Logs::remove(const RemoveLog& removal) {
+  const NamedLog* log = find(removal.id);
+  if (log == nullptr || log->id == messages_log) return false;
+  for (const PartId part : log->parts) parts_.erase(part);
+  by_name_.erase(names_.extract(removal.id).mapped());
+  return true;
+}
+
+bool Logs::trim(const TrimLog& trimming) {
+  const NamedLog* log = find(trimming.id);
+  if (log == nullptr || log->id == messages_log || trimming.firsts.size() > log->parts.size()) return false;
+  for (std::size_t number = 0; number < trimming.firsts.size(); ++number) {
+    Part& part = parts_.at(log->parts[number]);
+    part.first = std::clamp(trimming.firsts[number], part.first, part.next);
+  }
+  return true;
+}
+
+const Part* Logs::place(const Group& group, bool counts_bytes) {
+  Part* part = &messages_;
+  if (group.part != messages_part) {
+    const auto found = parts_.find(group.part);
+    if (found == parts_.end() || found->second.next != group.offset) return nullptr;
+    part = &found->second;
+  }
+  part->next += group.count;
+  if (counts_bytes) part->bytes += group.bytes;
+  total_ += group.count;
+  return part;
+}
+
+void Logs::pass_over_lost_offsets() {
+  for (auto& [id, part] : parts_) part.next += offsets_passed_over;
+  total_ += parts_.size() * offsets_passed_over;
+}
+
+void Logs::encode(FieldWriter& out) const {
+  out.put_all(total_, messages_.bytes, next_part_, static_cast<std::uint32_t>(by_name_.size() - 1));
+  for (const auto& [name, log] : by_name_) {
+    if (log.id == messages_log) continue;
+    out.put(std::string_view(name));
+    out.put_all(number(log.id), log.retain_ms, static_cast<std::uint32_t>(log.parts.size()));
+    for (const PartId id : log.parts) {
+      const Part& part = parts_.at(id);
+      out.put_all(number(id), part.first, part.next, part.bytes);
+    }
+  }
+}
+
+bool Logs::decode(FieldReader& in) {
+  total_ = in.take<std::uint64_t>();
+  messages_.bytes = in.take<std::uint64_t>();
+  next_part_ = in.take<std::uint32_t>();
+  const auto count = in.take<std::uint32_t>();
+  if (total_ < messages_.next || next_part_ == 0 || count > limits::logs_max) return false;
+  std::string before;
+  for (std::uint32_t i = 0; i < count; ++i) {
+    std::string name = in.take_text();
+    if (name <= before || !decode_log(in, name)) return false;
+    before = std::move(name);
+  }
+  return parts_.size() <= limits::parts_max;
+}
+
+bool Logs::decode_log(FieldReader& in, const std::string& name) {
+  NamedLog log;
+  log.name = name;
+  log.id = LogId{in.take<std::uint64_t>()};
+  log.retain_ms = in.take<std::uint64_t>();
+  const auto count = in.take<std::uint32_t>();
+  if (!is_log_name(name) || log.id == no_log_id || count == 0 || count > limits::log_parts_max) return false;
+  for (std::uint32_t at = 0; at < count; ++at) {
+    const PartId id{in.take<std::uint32_t>()};
+    Part part{.log = log.id, .number = at};
+    part.first = in.take<std::uint64_t>();
+    part.next = in.take<std::uint64_t>();
+    part.bytes = in.take<std::uint64_t>();
+    const bool fits =
+        id != messages_part && number(id) < next_part_ && part.first <= part.next && part.next <= total_;
+    if (!fits || !parts_.emplace(id, part).second) return false;
+    log.parts.push_back(id);
+  }
+  return names_.emplace(log.id, name).second && by_name_.emplace(name, std::move(log)).second;
+}
+
+}  // namespace bellwether::state

@@ -1,0 +1,90 @@
+// state/logs.hpp: the logs of a cluster, their parts, and how far each part has come (docs/internals/logs.md).
+// Bounds:  limits::logs_max logs beside `messages`, with limits::parts_max parts together.
+// Threads: none, no lock. A pointer into the table is good until the next entry is applied.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <string>
+#include <string_view>
+#include <unordered_map>
+#include <vector>
+
+#include "protocol/entry.hpp"
+#include "protocol/ids.hpp"
+
+namespace bellwether {
+class FieldReader;
+class FieldWriter;
+}  // namespace bellwether
+
+namespace bellwether::state {
+
+// A forced recovery moves the parts of named logs on by so many offsets (LG13).
+constexpr Offset offsets_passed_over = 1'000'000;
+
+struct Part {
+  LogId log = messages_log;
+  // Clients know a part by this number within its log.
+  std::uint32_t number = 0;
+  // The log has given up the messages before this offset (LG6). A member may have dropped more of them.
+  Offset first = 0;
+  Offset next = 0;
+  // Counts all that was ever appended, as it is stored; for `messages` since the cluster has logs_level.
+  std::uint64_t bytes = 0;
+};
+
+struct NamedLog {
+  LogId id = no_log_id;
+  std::string name;
+  // 0: the log keeps what the nodes keep.
+  std::uint64_t retain_ms = 0;
+  std::vector<PartId> parts;
+};
+
+class Logs {
+ public:
+  using ByName = std::map<std::string, NamedLog, std::less<>>;
+
+  Logs();
+
+  // These functions return null for what is not there. `messages` always is.
+  const NamedLog* find(std::string_view name) const;
+  const NamedLog* find(LogId id) const;
+  const Part* find(PartId id) const;
+  const ByName& all() const { return by_name_; }
+  const Part& messages() const { return messages_; }
+  // Returns how many parts the logs beside `messages` have.
+  std::size_t named_parts() const { return parts_.size(); }
+  bool has_room_for(std::size_t more_logs, std::size_t more_parts) const;
+  // Returns how many offsets all parts have used together, the removed ones included. It gives groups one order.
+  std::uint64_t total() const { return total_; }
+
+  // These functions return false, and change nothing, for what no leader would have appended here.
+  bool set(const SetLog& change, LogId id_if_new);
+  bool remove(const RemoveLog& removal);
+  bool trim(const TrimLog& trimming);
+  // Returns the part as it is behind the group, or null if the group does not stand at the end of a part.
+  const Part* place(const Group& group, bool counts_bytes);
+  void pass_over_lost_offsets();
+
+  // state_encoding.hpp has the format. Both decode functions are for a table that has only an empty `messages`.
+  void encode(FieldWriter& out) const;
+  void decode_messages(Offset next_offset) { total_ = messages_.next = next_offset; }
+  bool decode(FieldReader& in);
+
+ private:
+  bool decode_log(FieldReader& in, const std::string& name);
+
+  ByName by_name_;
+  std::unordered_map<LogId, std::string> names_;
+  // This part stands apart, so that a cluster with one log looks nothing up.
+  Part messages_;
+  std::unordered_map<PartId, Part> parts_;
+  std::uint32_t next_part_ = 1;
+  std::uint64_t total_ = 0;
+};
+
+}  // namespace bellwether::state
