@@ -1,4 +1,4 @@
 bellwether_layer(records
-  SOURCES key_hash.cpp
+  SOURCES batch.cpp builder.cpp compression.cpp key_hash.cpp message_set.cpp unpacked.cpp
   DEPENDS protocol base)
-target_link_libraries(records PRIVATE bellwether_packing ZLIB::ZLIB)
+target_link_libraries(records PRIVATE bellwether_packing bellwether_xxhash ZLIB::ZLIB)

@@ -18,7 +18,8 @@ std::uint32_t murmur2(std::string_view key) {
     hash = (hash * factor) ^ ((word ^ (word >> 24)) * factor);
   }
   if (!rest.empty()) {
-    for (std::size_t at = 0; at < rest.size(); ++at) hash ^= std::to_integer<std::uint32_t>(rest[at]) << (8 * at);
+    for (std::size_t at = 0; at < rest.size(); ++at)
+      hash ^= std::to_integer<std::uint32_t>(rest[at]) << (8 * at);
     hash *= factor;
   }
   hash = (hash ^ (hash >> 13)) * factor;

@@ -27,7 +27,8 @@ bool is_message_set(std::span<const std::byte> bytes);
 
 // Returns one batch without compression that has all messages of `set`, with wrappers unpacked. Messages without a time get `now_ms`.
 // Errors: `message_size` if the batch would be larger than `bytes_max`, and `bad_message` for everything else.
-Result<Bytes> batch_of_message_set(std::span<const std::byte> set, std::int64_t now_ms, std::size_t bytes_max);
+Result<Bytes> batch_of_message_set(std::span<const std::byte> set, std::int64_t now_ms,
+                                   std::size_t bytes_max);
 
 // Returns the most that `batch_of_message_set` can cost. Cost: that of going through 64 KiB at most.
 Effort effort_to_convert(std::span<const std::byte> set);

@@ -1,0 +1,95 @@
+#include "records/batch.hpp"
+
+#include <isa-l/crc.h>
+
+#include <climits>
+#include <string>
+
+#include "base/assert.hpp"
+#include "records/fields.hpp"
+
+namespace bellwether::records {
+namespace {
+
+constexpr unsigned transactional_bit = 16;
+constexpr unsigned control_bit = 32;
+
+auto corrupt_batch(const std::string& why) { return failure(std::errc::bad_message, why); }
+
+}  // namespace
+
+std::uint32_t crc32c(std::span<const std::byte> bytes) {
+  BELLWETHER_ASSERT(bytes.size() <= INT_MAX);
+  // ISA-L does not write to the bytes, and leaves it to its caller to invert the sum at both ends.
+  auto* const data = reinterpret_cast<unsigned char*>(const_cast<std::byte*>(bytes.data()));
+  return ~crc32_iscsi(data, static_cast<int>(bytes.size()), ~0U);
+}
+
+Result<BatchHeader> read_header(std::span<const std::byte> batch) {
+  using std::to_string;
+  const std::byte* const header = batch.data();
+  if (batch.size() > at::format && load_big_endian<std::int8_t>(header + at::format) != batch_format) {
+    return corrupt_batch("the batch has format " +
+                         to_string(load_big_endian<std::int8_t>(header + at::format)) + " instead of 2");
+  }
+  if (batch.size() < batch_header_bytes)
+    return corrupt_batch("the batch has " + to_string(batch.size()) + " bytes, less than its header");
+  const std::int64_t said_bytes =
+      std::int64_t{load_big_endian<std::int32_t>(header + at::length)} + std::int64_t{at::epoch};
+  if (said_bytes != static_cast<std::int64_t>(batch.size()) || said_bytes > INT_MAX) {
+    return corrupt_batch("the batch says that it has " + to_string(said_bytes) + " bytes, but " +
+                         to_string(batch.size()) + " came; send exactly one batch for a part");
+  }
+  const unsigned attributes = load_big_endian<std::uint16_t>(header + at::attributes);
+  const auto compression = static_cast<Compression>(attributes & compression_bits);
+  if (compression > Compression::zstd) {
+    return corrupt_batch("the batch has the unknown compression " + to_string(attributes & compression_bits));
+  }
+  // Each message uses up an offset, so a batch may not claim more of them than it has room for.
+  const std::size_t room =
+      compression == Compression::none ? batch.size() - batch_header_bytes : unpacked_bytes_max;
+  const auto count = load_big_endian<std::int32_t>(header + at::count);
+  if (count < 1 || static_cast<std::size_t>(count) > room / message_bytes_min) {
+    return corrupt_batch("the batch cannot have " + to_string(count) + " messages, as it says");
+  }
+  if (const auto last = load_big_endian<std::int32_t>(header + at::last_offset); last != count - 1) {
+    return corrupt_batch("the batch has " + to_string(count) + " messages, but its last offset is " +
+                         to_string(last));
+  }
+  return BatchHeader{.count = static_cast<std::uint32_t>(count),
+                     .compression = compression,
+                     .producer_id = load_big_endian<std::int64_t>(header + at::producer),
+                     .producer_epoch = load_big_endian<std::int16_t>(header + at::producer_epoch),
+                     .base_sequence = load_big_endian<std::int32_t>(header + at::sequence),
+                     .is_transactional = (attributes & transactional_bit) != 0,
+                     .is_control = (attributes & control_bit) != 0,
+                     .has_one_time = (attributes & one_time_bit) != 0,
+                     .base_time_ms = load_big_endian<std::int64_t>(header + at::base_time),
+                     .max_time_ms = load_big_endian<std::int64_t>(header + at::max_time)};
+}
+
+Result<BatchHeader> check_batch(std::span<const std::byte> batch) {
+  auto header = read_header(batch);
+  if (header &&
+      crc32c(batch.subspan(at::attributes)) != load_big_endian<std::uint32_t>(batch.data() + at::crc)) {
+    return corrupt_batch("the batch does not fit its CRC, so it was damaged on its way; send it again");
+  }
+  return header;
+}
+
+Effort effort_to_check(std::size_t batch_bytes) {
+  // With this, the check of a batch of 1 MiB, which is the most that clients send by default, is small work.
+  constexpr std::size_t faster_than_a_parser = 16;
+  return {.bytes = batch_bytes / faster_than_a_parser};
+}
+
+std::array<std::byte, fetch_head_bytes> fetch_head(Offset first, std::size_t batch_bytes) {
+  std::array<std::byte, fetch_head_bytes> head{};
+  store_big_endian<std::uint64_t>(head.data(), first);
+  store_big_endian<std::uint32_t>(head.data() + at::length,
+                                  static_cast<std::uint32_t>(batch_bytes - at::epoch));
+  store_big_endian<std::int32_t>(head.data() + at::epoch, -1);
+  return head;
+}
+
+}  // namespace bellwether::records

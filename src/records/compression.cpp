@@ -1,0 +1,188 @@
+#include "records/compression.hpp"
+
+#define XXH_INLINE_ALL
+#include <lz4frame.h>
+#include <snappy.h>
+#include <xxhash.h>
+#include <zlib.h>
+#include <zstd.h>
+
+#include <algorithm>
+#include <memory>
+
+#include "records/fields.hpp"
+
+namespace bellwether::records {
+namespace {
+
+auto is_not(std::string_view compression) {
+  return failure(std::errc::bad_message, "its bytes are not valid " + std::string(compression));
+}
+auto grows_beyond(std::size_t bytes_max) {
+  const bool is_round = bytes_max % limits::mib == 0;
+  return failure(std::errc::message_size,
+                 "it unpacks to more than " + (is_round ? std::to_string(bytes_max / limits::mib) + " MiB"
+                                                        : std::to_string(bytes_max) + " bytes"));
+}
+
+// What one call of a library has done.
+struct Advance {
+  std::size_t read = 0;
+  std::size_t written = 0;
+  bool ends_frame = false;
+  bool has_failed = false;
+};
+
+// Calls `advance(packed, out, room)` until the input ends with a frame.
+template <typename Call>
+Result<std::string> drain(std::string_view name, std::string_view packed, std::size_t bytes_max,
+                          Call advance) {
+  std::string plain;
+  std::size_t filled = 0;
+  for (;;) {
+    // One byte more than the bound shows whether the bound is crossed.
+    if (filled == plain.size())
+      plain.resize(std::min(bytes_max + 1, std::max(2 * filled, 4 * packed.size() + limits::kib)));
+    const Advance done = advance(packed, plain.data() + filled, plain.size() - filled);
+    if (done.has_failed) return is_not(name);
+    packed.remove_prefix(done.read);
+    filled += done.written;
+    if (filled > bytes_max) return grows_beyond(bytes_max);
+    if (done.ends_frame && packed.empty()) break;
+    if (done.read == 0 && done.written == 0) return is_not(name);
+  }
+  plain.resize(filled);
+  return plain;
+}
+
+Result<std::string> undo_gzip(std::string_view packed, std::size_t bytes_max) {
+  constexpr int with_gzip_header = 16;
+  z_stream zlib{};
+  if (inflateInit2(&zlib, MAX_WBITS + with_gzip_header) != Z_OK) throw std::bad_alloc();
+  const std::unique_ptr<z_stream, int (*)(z_stream*)> ender(&zlib, inflateEnd);
+  return drain("gzip", packed, bytes_max, [&](std::string_view in, char* out, std::size_t room) {
+    // zlib does not write to its input.
+    zlib.next_in = reinterpret_cast<Bytef*>(const_cast<char*>(in.data()));
+    zlib.avail_in = static_cast<uInt>(in.size());
+    zlib.next_out = reinterpret_cast<Bytef*>(out);
+    zlib.avail_out = static_cast<uInt>(room);
+    const int status = inflate(&zlib, Z_NO_FLUSH);
+    const Advance done{in.size() - zlib.avail_in, room - zlib.avail_out, status == Z_STREAM_END,
+                       status != Z_STREAM_END && status != Z_OK};
+    if (done.ends_frame) inflateReset(&zlib);
+    return done;
+  });
+}
+
+Result<std::string> undo_lz4(std::string_view packed, std::size_t bytes_max) {
+  LZ4F_dctx* context = nullptr;
+  if (LZ4F_isError(LZ4F_createDecompressionContext(&context, LZ4F_VERSION)) != 0) throw std::bad_alloc();
+  const std::unique_ptr<LZ4F_dctx, LZ4F_errorCode_t (*)(LZ4F_dctx*)> ender(context,
+                                                                           LZ4F_freeDecompressionContext);
+  return drain("lz4", packed, bytes_max, [&](std::string_view in, char* out, std::size_t room) {
+    std::size_t read = in.size();
+    const std::size_t status = LZ4F_decompress(context, out, &room, in.data(), &read, nullptr);
+    return Advance{read, room, status == 0, LZ4F_isError(status) != 0};
+  });
+}
+
+Result<std::string> undo_zstd(std::string_view packed, std::size_t bytes_max) {
+  const std::unique_ptr<ZSTD_DCtx, std::size_t (*)(ZSTD_DCtx*)> context(ZSTD_createDCtx(), ZSTD_freeDCtx);
+  if (!context) throw std::bad_alloc();
+  return drain("zstd", packed, bytes_max, [&](std::string_view in, char* out, std::size_t room) {
+    ZSTD_inBuffer from{in.data(), in.size(), 0};
+    ZSTD_outBuffer to{out, room, 0};
+    const std::size_t status = ZSTD_decompressStream(context.get(), &to, &from);
+    return Advance{from.pos, to.pos, status == 0, ZSTD_isError(status) != 0};
+  });
+}
+
+Result<void> append_snappy_block(std::string& plain, std::string_view block, std::size_t bytes_max) {
+  std::size_t length = 0;
+  // The length is only a claim, for which no memory is taken unless the block can be that long.
+  if (!snappy::GetUncompressedLength(block.data(), block.size(), &length) ||
+      length > block.size() * growth_max(Compression::snappy)) {
+    return is_not("snappy");
+  }
+  const std::size_t filled = plain.size();
+  if (length > bytes_max - filled) return grows_beyond(bytes_max);
+  plain.resize(filled + length);
+  if (!snappy::RawUncompress(block.data(), block.size(), plain.data() + filled)) return is_not("snappy");
+  return {};
+}
+
+// Java's stream has a header of a mark and two versions, and then blocks with a big-endian length in front of each.
+Result<std::string> undo_snappy(std::string_view packed, std::size_t bytes_max) {
+  constexpr std::string_view java_mark("\x82SNAPPY\0", 8);
+  constexpr std::int64_t java_header_bytes = 16;
+  std::string plain;
+  if (!packed.starts_with(java_mark)) {
+    if (auto done = append_snappy_block(plain, packed, bytes_max); !done) return tl::unexpected(done.error());
+    return plain;
+  }
+  FieldReader stream(packed);
+  while (!stream.rest().empty()) {
+    if (stream.rest().starts_with(java_mark)) {
+      stream.bytes(java_header_bytes);
+      continue;
+    }
+    const std::string_view block = stream.bytes(stream.fixed<std::int32_t>());
+    if (auto done = append_snappy_block(plain, block, bytes_max); !done) return tl::unexpected(done.error());
+  }
+  if (!stream.is_good()) return is_not("snappy");
+  return plain;
+}
+
+}  // namespace
+
+Result<std::string> decompress(Compression compression, std::string_view packed, std::size_t bytes_max) {
+  switch (compression) {
+    case Compression::gzip:
+      return undo_gzip(packed, bytes_max);
+    case Compression::snappy:
+      return undo_snappy(packed, bytes_max);
+    case Compression::lz4:
+      return undo_lz4(packed, bytes_max);
+    case Compression::zstd:
+      return undo_zstd(packed, bytes_max);
+    case Compression::none:
+      break;
+  }
+  return failure(std::errc::bad_message, "its compression is unknown");
+}
+
+std::size_t growth_max(Compression compression) {
+  switch (compression) {
+    // Two bits can stand for 258 bytes.
+    case Compression::gzip:
+      return 1032;
+    // Three bytes can stand for 64.
+    case Compression::snappy:
+      return 22;
+    // Each further byte of a match's length adds 255.
+    case Compression::lz4:
+      return 255;
+    // A block of four bytes can say that one byte is repeated up to 2 MiB times.
+    case Compression::zstd:
+      return 512 * limits::kib;
+    case Compression::none:
+      break;
+  }
+  return 1;
+}
+
+std::string with_mended_lz4_header(std::string_view frame) {
+  // The checksum covers what stands between the frame's mark and itself: flags, block size, and perhaps the size of the content.
+  constexpr std::size_t mark_bytes = 4;
+  constexpr unsigned has_content_size = 8;
+  std::string mended(frame);
+  if (frame.size() <= mark_bytes) return mended;
+  const std::size_t covered =
+      (static_cast<unsigned char>(frame[mark_bytes]) & has_content_size) != 0 ? 10 : 2;
+  if (frame.size() > mark_bytes + covered) {
+    mended[mark_bytes + covered] = static_cast<char>(XXH32(frame.data() + mark_bytes, covered, 0) >> 8);
+  }
+  return mended;
+}
+
+}  // namespace bellwether::records

@@ -1,0 +1,3 @@
+bellwether_test(records_test
+  SOURCES records_test.cpp
+  DEPENDS records bellwether_packing ZLIB::ZLIB)
