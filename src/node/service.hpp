@@ -75,12 +75,13 @@ class Service {
   virtual bool is_known_as(std::string_view host) = 0;
   virtual std::string metrics() = 0;  // Prometheus' text format, version 0.0.4
   // The metrics by log and by reader, which follow those of metrics(). There may be thousands, so `text` has copies of all that
-  // it needs, and may run on a worker (CA1). It is empty at a node that is no member yet.
+  // it needs, and may run on a worker (CA1). It names only the logs that the grant may use (LG8), and is empty at a
+  // node that is no member yet.
   struct LogMetrics {
     Effort effort;
     std::function<std::string()> text;
   };
-  virtual LogMetrics log_metrics() { return {}; }
+  virtual LogMetrics log_metrics(const GrantPtr&) { return {}; }
   enum class Speaker { http, syslog };
   virtual void on_refused(Speaker speaker,
                           ErrorCode reason) = 0;  // what came in could not be done: to count it

@@ -33,7 +33,9 @@ class ServiceReception : public Service {
   std::vector<Check> readiness() override;
   bool is_known_as(std::string_view host) override;
   std::string metrics() override { return metrics_.text(); }
-  LogMetrics log_metrics() override { return member_ == nullptr ? LogMetrics() : member_->log_metrics(); }
+  LogMetrics log_metrics(const GrantPtr& grant) override {
+    return member_ == nullptr ? LogMetrics() : member_->log_metrics(grant);
+  }
   void on_refused(Speaker speaker, ErrorCode reason) override {
     metrics_.on_refused(Metrics::protocol_of(speaker), reason);
   }
