@@ -7,7 +7,6 @@
 #include <vector>
 
 #include "backup/entry_file.hpp"
-#include "state/state_encoding.hpp"
 #include "storage/checkpoint_file.hpp"
 #include "storage/file_handle.hpp"
 
@@ -79,7 +78,7 @@ std::uint64_t stored_bytes(const std::filesystem::path& path, const Contents& co
 
 Result<state::State> state_of(const replication::SnapshotPtr& base) {
   if (!base) return state::State();
-  return state::decode_state(base->state.span());
+  return replication::decoded_state_of(*base);
 }
 
 Result<state::State> check(Reader& reader, const Progress& progress) {

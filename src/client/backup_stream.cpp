@@ -79,6 +79,8 @@ Result<BackupStream::Step> BackupStream::on_message(const std::string& address, 
 Result<BackupStream::Step> BackupStream::on_chunk(const std::string& address, const SnapshotChunk& chunk) {
   if (!base_ && last_ == 0 && chunk.position == 0) base_ = chunk.of;
   if (!base_ || !(*base_ == chunk.of) || chunk.position != state_.size()) return unfit(address);
+  // A string that grew by doubling would hold the bytes twice for a moment. Room that is only reserved takes no memory.
+  if (state_.empty()) state_.reserve(base_->total);
   state_ += chunk.bytes.text();
   if (state_.size() < base_->total) return Step::more;
   last_ = base_->index;

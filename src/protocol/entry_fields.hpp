@@ -65,7 +65,19 @@ class FieldWriter {
 
 class FieldReader {
  public:
+  // Has bytes that are not all in memory at once.
+  class Source {
+   public:
+    // Returns the last `unread` bytes of what it returned before, and more behind them: `wanted` in all, or more. Returns fewer
+    // if it has no more.
+    virtual std::span<const std::byte> extend(std::size_t unread, std::size_t wanted) = 0;
+
+   protected:
+    ~Source() = default;
+  };
+
   explicit FieldReader(std::span<const std::byte> bytes) : rest_(bytes) {}
+  FieldReader(Source& source, std::uint64_t bytes) : source_(&source), in_source_(bytes) {}
 
   template <std::unsigned_integral T>
   T take() {
@@ -73,13 +85,13 @@ class FieldReader {
     return bytes.empty() ? T{0} : load_little_endian<T>(bytes.data());
   }
   std::string take_text() { return std::string(take_view()); }
-  // These two show the reader's own bytes and copy nothing.
+  // These two show the reader's own bytes and copy nothing. With a Source they hold only until the next field is taken.
   std::string_view take_view() { return text_of(take_bytes(take<std::uint16_t>())); }
   std::string_view take_long_view() { return text_of(take_bytes(take<std::uint32_t>())); }
 
-  bool complete() const { return !overrun_ && rest_.empty(); }  // all was there, and nothing is left
-  bool has_run_over() const { return overrun_; }                // something was not there
-  std::size_t left() const { return rest_.size(); }
+  bool complete() const { return !overrun_ && left() == 0; }  // all was there, and nothing is left
+  bool has_run_over() const { return overrun_; }              // something was not there
+  std::size_t left() const { return rest_.size() + in_source_; }
 
  private:
   static std::string_view text_of(std::span<const std::byte> bytes) {
@@ -87,9 +99,10 @@ class FieldReader {
   }
 
   std::span<const std::byte> take_bytes(std::size_t count) {
-    if (count > rest_.size()) {
+    if (count > rest_.size() && !extend_to(count)) {
       overrun_ = true;
       rest_ = {};
+      in_source_ = 0;
       return {};
     }
     const auto taken = rest_.first(count);
@@ -97,7 +110,18 @@ class FieldReader {
     return taken;
   }
 
+  // Returns false if there are not so many bytes, or if the source has more than it was said to have.
+  [[gnu::cold, gnu::noinline]] bool extend_to(std::size_t count) {
+    const std::size_t all = left();
+    if (count > all) return false;
+    rest_ = source_->extend(rest_.size(), count);
+    in_source_ = all - rest_.size();
+    return count <= rest_.size() && rest_.size() <= all;
+  }
+
   std::span<const std::byte> rest_;
+  Source* source_ = nullptr;
+  std::uint64_t in_source_ = 0;
   bool overrun_ = false;
 };
 

@@ -112,7 +112,9 @@ std::optional<PacketError> FrameReader::find_line() {
 
 void FrameReader::receive_body_apart() {
   const std::size_t size = frame_->header.body_bytes;
-  if (size > std::max(body_bytes_trusted_, chunk_bytes)) {
+  // The chunks of a snapshot are freed while another thread decodes them, and that thread cannot use what this one's heap keeps.
+  const bool goes_back_to_system = frame_->line.text().starts_with(R"({"type":"snapshot")");
+  if (size > std::max(goes_back_to_system ? 0 : body_bytes_trusted_, chunk_bytes)) {
     body_ = Buffer{lazy_memory(size), size, unread().size(), true};
     std::memcpy(body_->bytes.get(), unread().data(), unread().size());
   } else {

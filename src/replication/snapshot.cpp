@@ -1,6 +1,7 @@
 #include "replication/snapshot.hpp"
 
 #include <algorithm>
+#include <utility>
 
 #include "base/assert.hpp"
 #include "state/state_encoding.hpp"
@@ -12,12 +13,21 @@ Offset Snapshot::next_offset() const {
 }
 
 SnapshotPtr without_state(const SnapshotPtr& snapshot) {
-  if (!snapshot || snapshot->state.empty()) return snapshot;
+  if (!snapshot || !snapshot->has_state()) return snapshot;
   return std::make_shared<const Snapshot>(Snapshot{
       .index = snapshot->index,
       .ballot = snapshot->ballot,
       .state = {},
       .stored = StoredState{.bytes = snapshot->state_bytes(), .next_offset = snapshot->next_offset()}});
+}
+
+state::Pieces pieces_of(const Snapshot& snapshot) {
+  if (snapshot.open) return snapshot.open();
+  return [bytes = snapshot.state]() mutable -> Result<Bytes> { return std::exchange(bytes, {}); };
+}
+
+Result<state::State> decoded_state_of(const Snapshot& snapshot, state::ProducerLimits limits) {
+  return state::decode_pieces(pieces_of(snapshot), snapshot.state_bytes(), limits);
 }
 
 SnapshotChunk chunk_of(const Snapshot& snapshot, std::uint64_t position, std::uint64_t bytes_max) {

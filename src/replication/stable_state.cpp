@@ -5,7 +5,6 @@
 #include <utility>
 
 #include "base/assert.hpp"
-#include "state/state_encoding.hpp"
 
 namespace bellwether::replication {
 namespace {
@@ -150,7 +149,7 @@ Result<void> StableState::replay_one(const InstallRecord& record) {
 }
 
 Result<void> StableState::begin_with(const Snapshot& base) {
-  auto state = state::decode_state(base.state.span(), decided_state_.producers().limits());
+  auto state = decoded_state_of(base, decided_state_.producers().limits());
   if (!state) return tl::unexpected(state.error());
   if (state->applied() != base.index) {
     return does_not_follow("the snapshot of entry " + std::to_string(base.index) + " is one of entry " +
@@ -165,7 +164,8 @@ Result<void> StableState::begin_with(const Snapshot& base) {
 
 // The checkpoint's ballots may begin behind a base that later records have moved on.
 Result<void> StableState::rebase(const SnapshotPtr& base) {
-  base_ = base;
+  // Pieces would keep a file open, or a store in memory.
+  base_ = base->open ? without_state(base) : base;
   if (base->index < ballots_.base().index) return {};
   if (ballots_.at(base->index) != base->ballot) {
     return does_not_follow("the snapshot of entry " + std::to_string(base->index) + " has another ballot");

@@ -234,6 +234,10 @@ Offset next_offset_in(std::span<const std::byte> encoded) {
 
 Result<State> decode_state(std::span<const std::byte> bytes, ProducerLimits limits) {
   FieldReader in(bytes);
+  return decode_state(in, limits);
+}
+
+Result<State> decode_state(FieldReader& in, ProducerLimits limits) {
   if (in.take<std::uint32_t>() != encoding_version) return not_a_state("its version is unknown");
   State state(limits);
   if (!state.decode(in)) return not_a_state("it contradicts itself, or a newer release has written it");

@@ -52,5 +52,6 @@ std::string encode_tables(const Tables& tables);
 Offset next_offset_in(
     std::span<const std::byte> encoded);  // of what encode() has written, without decoding it
 Result<State> decode_state(std::span<const std::byte> bytes, ProducerLimits limits = {});
+Result<State> decode_state(FieldReader& in, ProducerLimits limits);
 
 }  // namespace bellwether::state

@@ -12,9 +12,9 @@
 #include "base/little_endian.hpp"
 #include "protocol/entry_fields.hpp"
 #include "protocol/limits.hpp"
-#include "state/state_encoding.hpp"
 #include "storage/file_names.hpp"
 #include "storage/side_file.hpp"
+#include "storage/state_file.hpp"
 
 namespace bellwether::storage {
 namespace {
@@ -27,8 +27,10 @@ constexpr std::size_t run_bytes = 32;
 constexpr std::size_t runs_at = 12;
 constexpr std::size_t state_bytes_at = 32;
 constexpr std::size_t is_for_base_at = 40;
-constexpr std::uint64_t file_bytes_max = std::uint64_t{1} << 30;  // far more than the state's bounds allow
-static_assert(file_bytes_max > 2 * limits::snapshot_bytes_max);
+constexpr std::uint64_t file_bytes_max =
+    2 * limits::snapshot_bytes_max;  // far more than the state's bounds allow
+// The ballots are read before the sum is known, so damage must not make them take gigabytes.
+constexpr std::size_t front_bytes_max = 1024 * limits::mib;
 constexpr std::size_t read_step_bytes = limits::mib;
 
 tl::unexpected<Error> broken(Index index, const std::string& why) {
@@ -48,29 +50,27 @@ struct Contents {
   Index index;
   const replication::BallotRuns& ballots;
   std::span<const std::byte> state;
-  const StatePieces& more;
+  state::Pieces more;  // none: `state` is all
   bool is_for_base;
 };
 
 Contents contents_of(const EncodedCheckpoint& checkpoint) {
+  state::Pieces more;
+  if (checkpoint.more) more = [&checkpoint]() -> Result<Bytes> { return Bytes::of(checkpoint.more()); };
   return {.index = checkpoint.index,
           .ballots = checkpoint.ballots,
           .state = std::as_bytes(std::span(checkpoint.state)),
-          .more = checkpoint.more,
+          .more = std::move(more),
           .is_for_base = false};
 }
 
-replication::BallotRuns ballots_of(const BaseCheckpoint& checkpoint) {
-  return replication::BallotRuns({.index = checkpoint.base->index, .ballot = checkpoint.base->ballot});
-}
-
-Contents contents_of(const BaseCheckpoint& checkpoint, const replication::BallotRuns& ballots) {
-  static const StatePieces no_more;
-  return {.index = checkpoint.base->index,
+Contents contents_of(const replication::Snapshot& snapshot, const replication::BallotRuns& ballots,
+                     bool is_for_base) {
+  return {.index = snapshot.index,
           .ballots = ballots,
-          .state = checkpoint.base->state.span(),
-          .more = no_more,
-          .is_for_base = true};
+          .state = snapshot.state.span(),
+          .more = snapshot.open ? snapshot.open() : state::Pieces(),
+          .is_for_base = is_for_base};
 }
 
 // The header and the ballots, without the sum.
@@ -100,13 +100,6 @@ void seal_front(std::span<std::byte> front, std::span<const std::byte> state) {
   sum.seal(front);
 }
 
-std::vector<std::byte> encode(LogId log, const Contents& contents) {
-  std::vector<std::byte> bytes = encode_front(log, contents);
-  seal_front(bytes, contents.state);
-  bytes.insert(bytes.end(), contents.state.begin(), contents.state.end());
-  return bytes;
-}
-
 // The sum begins with the header, which says how large the state is. That is known only when all pieces are written, so
 // the file is read once more. Its second sum tells whether it reads as it was written: else the seal would hide damage.
 Result<void> seal_what_was_written(StagedFile& file, std::vector<std::byte>& front, std::uint64_t written) {
@@ -131,8 +124,11 @@ Result<void> seal_what_was_written(StagedFile& file, std::vector<std::byte>& fro
 Result<void> append_pieces(StagedFile& file, std::vector<std::byte>& front, const Contents& contents) {
   Checksum written(0);
   written.add(contents.state);
-  for (std::string text = contents.more(); !text.empty(); text = contents.more()) {
-    const Piece piece = std::as_bytes(std::span(text));
+  for (;;) {
+    const auto bytes = contents.more();
+    if (!bytes) return tl::unexpected(bytes.error());
+    if (bytes->empty()) break;
+    const Piece piece = bytes->span();
     written.add(piece);
     if (auto appended = file.append({&piece, 1}); !appended) return appended;
   }
@@ -175,16 +171,18 @@ std::optional<replication::BallotRuns> decode_runs(std::span<const std::byte> by
   return replication::BallotRuns::of(std::move(runs), last, base);
 }
 
-Result<std::vector<std::byte>> read_bytes(Folder& folder, Index index) {
-  return read_file(folder, checkpoint_name(index), file_bytes_max);
-}
-
-// The whole file, which fails no check.
-Result<CheckpointFront> check(LogId log, Index index, std::span<const std::byte> bytes) {
-  const auto front_bytes = checkpoint_front_bytes(index, bytes, bytes.size());
-  if (!front_bytes) return tl::unexpected(front_bytes.error());
-  if (!has_its_sum(bytes)) return broken(index, "it fails its check");
-  return decode_checkpoint_front(log, index, bytes.first(*front_bytes), bytes.size());
+// Takes the file, which is checked, and returns its snapshot with the state.
+replication::Snapshot snapshot_in(StateFile checked) {
+  const auto file = std::make_shared<StateFile>(std::move(checked));
+  replication::Snapshot snapshot = *file->snapshot();
+  snapshot.open = [file]() -> state::Pieces {
+    return [file, position = std::uint64_t{0}]() mutable {
+      const std::uint64_t count =
+          std::min<std::uint64_t>(read_step_bytes, file->front().state_bytes - position);
+      return file->read(std::exchange(position, position + count), count);
+    };
+  };
+  return snapshot;
 }
 
 }  // namespace
@@ -192,11 +190,11 @@ Result<CheckpointFront> check(LogId log, Index index, std::span<const std::byte>
 std::string checkpoint_name(Index index) { return numbered_name(index, checkpoint_suffix); }
 
 std::vector<std::byte> encode_checkpoint(LogId log, const EncodedCheckpoint& checkpoint) {
-  return encode(log, contents_of(checkpoint));
-}
-
-std::vector<std::byte> encode_checkpoint(LogId log, const BaseCheckpoint& checkpoint) {
-  return encode(log, contents_of(checkpoint, ballots_of(checkpoint)));
+  const Contents contents = contents_of(checkpoint);
+  std::vector<std::byte> bytes = encode_front(log, contents);
+  seal_front(bytes, contents.state);
+  bytes.insert(bytes.end(), contents.state.begin(), contents.state.end());
+  return bytes;
 }
 
 Result<std::size_t> checkpoint_front_bytes(Index index, std::span<const std::byte> header,
@@ -205,7 +203,7 @@ Result<std::size_t> checkpoint_front_bytes(Index index, std::span<const std::byt
     return broken(index, "it does not start as a checkpoint does");
   const std::size_t bytes =
       side_header_bytes + run_bytes * load_little_endian<std::uint32_t>(header.data() + runs_at);
-  if (bytes > file_bytes || file_bytes > file_bytes_max)
+  if (bytes > file_bytes || bytes > front_bytes_max || file_bytes > file_bytes_max)
     return broken(index, "it has not the size and index that it says");
   return bytes;
 }
@@ -231,38 +229,25 @@ Result<CheckpointFront> decode_checkpoint_front(LogId log, Index index, std::spa
       .is_for_base = load_little_endian<std::uint64_t>(front.data() + is_for_base_at) != 0};
 }
 
-Result<StoredCheckpoint> decode_checkpoint(LogId log, Index index, std::span<const std::byte> bytes) {
-  auto front = check(log, index, bytes);
-  if (!front) return tl::unexpected(std::move(front.error()));
-  auto state = state::decode_state(bytes.subspan(front->state_at));
-  if (!state) return broken(index, state.error().what);
-  if (state->applied() != index) return broken(index, "its state is that of another entry");
-  return StoredCheckpoint{.checkpoint = {.ballots = std::move(front->ballots), .state = *std::move(state)},
-                          .is_for_base = front->is_for_base};
-}
-
 Result<StagedFile> stage_checkpoint(Folder& folder, LogId log, const EncodedCheckpoint& checkpoint) {
   return stage(folder, log, contents_of(checkpoint));
 }
 
 Result<StagedFile> stage_checkpoint(Folder& folder, LogId log, const BaseCheckpoint& checkpoint) {
-  const auto ballots = ballots_of(checkpoint);
-  return stage(folder, log, contents_of(checkpoint, ballots));
+  const replication::BallotRuns ballots({.index = checkpoint.base->index, .ballot = checkpoint.base->ballot});
+  return stage(folder, log, contents_of(*checkpoint.base, ballots, true));
 }
 
 // Only the mark is another one, and the sum.
 Result<std::optional<StagedFile>> stage_settled(Folder& folder, LogId log, Index index) {
-  auto bytes = read_bytes(folder, index);
-  if (!bytes) return std::nullopt;
-  const auto front = check(log, index, *bytes);
-  if (!front || !front->is_for_base) return std::nullopt;
-  store_little_endian(bytes->data() + is_for_base_at, std::uint64_t{0});
-  seal_side_file(*bytes, checkpoint_magic);
-  auto file = StagedFile::create(folder, checkpoint_name(index));
+  if (const auto unchecked = StateFile::open(folder, log, index); !unchecked || !unchecked->is_for_base())
+    return std::nullopt;
+  auto stored = open_checked(folder, log, index);
+  if (!stored) return std::nullopt;
+  const replication::BallotRuns ballots = stored->front().ballots;
+  const replication::Snapshot snapshot = snapshot_in(*std::move(stored));
+  auto file = stage(folder, log, contents_of(snapshot, ballots, false));
   if (!file) return tl::unexpected(std::move(file.error()));
-  const Piece piece(*bytes);
-  if (auto written = file->append({&piece, 1}); !written) return tl::unexpected(std::move(written.error()));
-  if (auto synced = file->sync(); !synced) return tl::unexpected(std::move(synced.error()));
   return std::optional(*std::move(file));
 }
 
@@ -287,22 +272,30 @@ Result<std::vector<Index>> list_checkpoints(Folder& folder) {
   return found;
 }
 
+std::uint64_t staged_checkpoint_bytes(Folder& folder) {
+  std::uint64_t bytes = 0;
+  for (const std::string& name : folder.list().value_or(std::vector<std::string>())) {
+    if (!name.ends_with(staging_suffix) || name.find(checkpoint_suffix) == std::string::npos) continue;
+    if (const auto disk = folder.open(name)) bytes += (*disk)->size();
+  }
+  return bytes;
+}
+
 Result<StoredCheckpoint> read_checkpoint(Folder& folder, LogId log, Index index) {
-  const auto bytes = read_bytes(folder, index);
-  if (!bytes) return tl::unexpected(bytes.error());
-  return decode_checkpoint(log, index, *bytes);
+  auto file = open_checked(folder, log, index);
+  if (!file) return tl::unexpected(std::move(file.error()));
+  CheckpointFront front = file->front();
+  auto state = replication::decoded_state_of(snapshot_in(*std::move(file)));
+  if (!state) return broken(index, state.error().what);
+  if (state->applied() != index) return broken(index, "its state is that of another entry");
+  return StoredCheckpoint{.checkpoint = {.ballots = std::move(front.ballots), .state = *std::move(state)},
+                          .is_for_base = front.is_for_base};
 }
 
 Result<replication::SnapshotPtr> read_snapshot(Folder& folder, LogId log, Index index) {
-  auto read = read_bytes(folder, index);
-  if (!read) return tl::unexpected(std::move(read.error()));
-  const auto bytes = std::make_shared<const std::vector<std::byte>>(*std::move(read));
-  const auto front = check(log, index, *bytes);
-  if (!front) return tl::unexpected(front.error());
-  return std::make_shared<const replication::Snapshot>(
-      replication::Snapshot{.index = index,
-                            .ballot = front->ballots.last_ballot(),
-                            .state = Bytes(bytes, std::span(*bytes).subspan(front->state_at))});
+  auto file = open_checked(folder, log, index);
+  if (!file) return tl::unexpected(std::move(file.error()));
+  return std::make_shared<const replication::Snapshot>(snapshot_in(*std::move(file)));
 }
 
 }  // namespace bellwether::storage

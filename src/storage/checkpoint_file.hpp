@@ -56,8 +56,6 @@ struct StoredCheckpoint {
 std::string checkpoint_name(Index index);
 
 std::vector<std::byte> encode_checkpoint(LogId log, const EncodedCheckpoint& checkpoint);  // without `more`
-std::vector<std::byte> encode_checkpoint(LogId log, const BaseCheckpoint& checkpoint);
-Result<StoredCheckpoint> decode_checkpoint(LogId log, Index index, std::span<const std::byte> bytes);
 
 // What stands before the state.
 struct CheckpointFront {
@@ -83,8 +81,11 @@ Result<void> write_checkpoint(Folder& folder, LogId log, const EncodedCheckpoint
 Result<void> write_checkpoint(Folder& folder, LogId log, const BaseCheckpoint& checkpoint);
 
 Result<std::vector<Index>> list_checkpoints(Folder& folder);  // the newest first
+// How much is written of the checkpoints that have no name yet. What cannot be looked at does not count.
+std::uint64_t staged_checkpoint_bytes(Folder& folder);
+// Both check the whole file, and then read the state in pieces (storage/state_file.hpp).
 Result<StoredCheckpoint> read_checkpoint(Folder& folder, LogId log, Index index);
-// The same file, with its state as bytes. To read the state in pieces there is storage/state_file.hpp.
+// The snapshot has its state, and keeps the file open for that.
 Result<replication::SnapshotPtr> read_snapshot(Folder& folder, LogId log, Index index);
 
 }  // namespace bellwether::storage

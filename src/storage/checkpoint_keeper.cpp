@@ -106,7 +106,10 @@ void CheckpointKeeper::on_written(Index index) {
   if (index == broken_) broken_ = 0;
 }
 
+// A file system frees a file when it has neither a name nor a reader, which takes seconds for gigabytes. So the file that loses
+// its name is kept open until the lock is free again: the disk thread may be waiting for that in hold().
 Result<void> CheckpointKeeper::name(StagedFile& file, Index index) {
+  const auto replaced = folder_.open(checkpoint_name(index));
   const std::scoped_lock files(files_);
   if (auto named = file.commit(); !named) return named;
   add(index, file.size());
@@ -122,7 +125,7 @@ bool CheckpointKeeper::hold(Index index) {
 
 Result<void> CheckpointKeeper::make_base(const replication::SnapshotPtr& base) {
   hold(base->index);
-  return base->state.empty() ? Result<void>() : write_base(base);
+  return base->has_state() ? write_base(base) : Result<void>();
 }
 
 Result<void> CheckpointKeeper::write_base(const replication::SnapshotPtr& base) {
@@ -199,7 +202,9 @@ void CheckpointKeeper::remove_surplus() {
   }
 }
 
+// The file is kept open for the same reason as in name().
 Result<void> CheckpointKeeper::remove(Index index) {
+  const auto kept_open = folder_.open(checkpoint_name(index));
   const std::scoped_lock files(files_);
   {
     const std::scoped_lock lock(mutex_);

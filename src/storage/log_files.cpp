@@ -44,10 +44,16 @@ LogWriter::Events LogFiles::writer_events() {
                 keep_index(place.header, index);
                 drop_cached_before(place.header.number);
                 checkpoints_.on_segment_full(place);
-                supply_.leave_room_for(checkpoints_.newest_bytes());
+                expect_checkpoint_of(expected_checkpoint_bytes_);
               },
           .make_base = [this](const replication::SnapshotPtr& base) { return make_base(base); },
           .on_base_durable = [this](Index base) { drop_before(base); }};
+}
+
+// A state may have grown to many times its last checkpoint. That one counts, too, because it has the tables.
+void LogFiles::expect_checkpoint_of(std::uint64_t bytes) {
+  expected_checkpoint_bytes_ = bytes;
+  supply_.leave_room_for(std::max(bytes, checkpoints_.newest_bytes()));
 }
 
 Result<void> LogFiles::make_base(const replication::SnapshotPtr& base) {

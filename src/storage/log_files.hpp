@@ -5,6 +5,7 @@
 // Threads: writer() and sync() by one, the others by any.
 #pragma once
 
+#include <atomic>
 #include <functional>
 #include <memory>
 #include <optional>
@@ -50,6 +51,7 @@ class LogFiles {
   // ---- checkpoints and what is dropped for them
   CheckpointKeeper& checkpoints() { return checkpoints_; }
   const CheckpointKeeper& checkpoints() const { return checkpoints_; }
+  void expect_checkpoint_of(std::uint64_t bytes);  // see LogStore
   // Both are for one thread at a time, and do some milliseconds' work: nullopt means that there is more to do, so call it again.
   // The snapshot comes without its state, as the name of the checkpoint, which stays (CheckpointKeeper::hold). One that
   // cannot be read is not asked for again.
@@ -85,6 +87,7 @@ class LogFiles {
   SegmentSupply supply_;
   CheckpointKeeper checkpoints_;
   StateFiles state_files_;
+  std::atomic<std::uint64_t> expected_checkpoint_bytes_ = 0;
   LogTrimmer trimmer_;
   LogWriter writer_;
 };

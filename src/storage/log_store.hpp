@@ -110,7 +110,7 @@ class LogStore {
   using SnapshotDone = std::function<void(Result<replication::SnapshotPtr>)>;
   using StateDone = std::function<void(Result<Bytes>)>;
   static constexpr std::chrono::milliseconds slow_sync{500};  // one that took longer is worth a word
-  // By segments that are made ahead, or more if the last checkpoint was larger.
+  // By segments that are made ahead, or more if the next checkpoint needs more.
   static constexpr std::uint64_t left_for_side_files = 8 * limits::mib;
 
   // Reads the log in this directory, which is made if need be, cuts a torn end off and leaves the store ready to
@@ -158,6 +158,8 @@ class LogStore {
   // Of a decided entry. It is written in the background, once everything that was handed over before is durable.
   // `done`, on a thread of the store: it is on the disk, or a later one is that took its place.
   virtual void write_checkpoint(EncodedCheckpoint checkpoint, CheckpointDone done = {}) = 0;
+  // A checkpoint that was written now would have about so many bytes. The segments leave it that room on the disk.
+  virtual void expect_checkpoint_of(std::uint64_t /*bytes*/) {}
   static constexpr Index no_checkpoint_due = std::numeric_limits<Index>::max();
 
   // Where in the log the entries behind this one begin, or somewhat further on: to say how much there is.

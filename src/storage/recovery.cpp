@@ -211,7 +211,7 @@ Result<void> Recovery::replay_base(const StoredRecord& stored) {
   if (stored.header.kind == RecordKind::compact) return compact(*base);
   const bool is_known = base->index <= reading_.state.decided();
   auto snapshot = is_known ? snapshot_of(*base) : whole_snapshot_of(*base);
-  if (!is_known && snapshot->state.empty()) {
+  if (!is_known && !snapshot->has_state()) {
     return failure(std::errc::bad_message,
                    checkpoint_name(base->index) + ", which it goes on from, cannot be read");
   }

@@ -1,6 +1,7 @@
 #include "storage/salvage.hpp"
 
 #include "state/state_encoding.hpp"
+#include "state/store_encoding.hpp"
 #include "storage/batch_encoder.hpp"
 #include "storage/checkpoint_file.hpp"
 #include "storage/index_file.hpp"
@@ -17,8 +18,11 @@ Result<void> sync_segment(Folder& folder, const SegmentHeader& segment) {
 }
 
 Result<void> write_checkpoint_at(Folder& folder, LogId log, const replication::StableState& state) {
+  const state::State& decided = state.decided_state();
+  state::StoreEncoder store(decided.store());
   EncodedCheckpoint checkpoint{
-      .index = state.decided(), .ballots = state.ballots(), .state = state::encode(state.decided_state())};
+      .index = state.decided(), .ballots = state.ballots(), .state = state::encode_tables(decided)};
+  if (decided.has_store()) checkpoint.more = [&store] { return store.next(); };
   if (state.last() > state.decided()) checkpoint.ballots.truncate(state.decided() + 1);
   return write_checkpoint(folder, log, checkpoint);
 }

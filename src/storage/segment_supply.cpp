@@ -4,6 +4,8 @@
 #include <string>
 #include <utility>
 
+#include "storage/checkpoint_file.hpp"
+
 namespace bellwether::storage {
 
 SegmentHeader header_after(const SegmentHeader& last, std::uint64_t bytes, FileId file) {
@@ -112,8 +114,13 @@ Result<OpenSegment> SegmentSupply::make_after(const SegmentHeader& last) {
 Result<void> SegmentSupply::check_room() const {
   const auto free = folder_.free_bytes();
   const std::uint64_t at_least = std::min(LogStore::left_for_side_files, segment_bytes_);
-  const std::uint64_t needed = segment_bytes_ + std::max(at_least, checkpoint_bytes_ + checkpoint_bytes_ / 4);
+  const std::uint64_t for_checkpoint = checkpoint_bytes_ + checkpoint_bytes_ / 4;
+  std::uint64_t needed = segment_bytes_ + std::max(at_least, for_checkpoint);
   if (!free || *free >= needed) return {};
+  // A checkpoint that is being written has a part of its room already.
+  const std::uint64_t staged = std::min(staged_checkpoint_bytes(folder_), for_checkpoint);
+  needed = segment_bytes_ + std::max(at_least, for_checkpoint - staged);
+  if (*free >= needed) return {};
   return failure(std::errc::no_space_on_device, "the disk of " + folder_.name() + " has " +
                                                     std::to_string(*free) + " bytes left, " +
                                                     std::to_string(needed) + " are needed");

@@ -38,6 +38,7 @@ class SegmentedLog final : public LogStore {
   void write_repair(std::vector<replication::RepairedEntry> entries, RepairDone done) override;
   Index checkpoint_due() const override { return files_.checkpoints().due(); }
   void write_checkpoint(EncodedCheckpoint checkpoint, CheckpointDone done) override;
+  void expect_checkpoint_of(std::uint64_t bytes) override { files_.expect_checkpoint_of(bytes); }
   std::uint64_t position_behind(Index index) const override { return files_.map().position_behind(index); }
   BaseMark base() const override { return files_.map().base(); }
   Index base_due(std::uint64_t now_ms) const override { return files_.base_due(now_ms); }

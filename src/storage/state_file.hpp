@@ -1,5 +1,5 @@
-// storage/state_file.hpp: a checkpoint from which the encoded state is read in pieces, to be sent to a member that needs
-// it. The state is not decoded for that. First the whole file is checked against its sum, a piece at a time, and each
+// storage/state_file.hpp: a checkpoint from which the encoded state is read in pieces, to be decoded, or sent to a member
+// that needs it. First the whole file is checked against its sum, a piece at a time, and each
 // block of the state gets a sum of its own. So no byte is given away later that was not in the file as it was written.
 //
 // The file stays readable while it is open, also after it was removed: a member can be sent the rest of a base that has
@@ -28,8 +28,11 @@ class StateFile {
   // Checks some MiB more. Returns true when the whole file is checked, and the following may be called.
   Result<bool> check_some();
   const replication::SnapshotPtr& snapshot() const { return snapshot_; }  // without its state
-  bool is_for_base() const { return front_.is_for_base; }
   Result<Bytes> read(std::uint64_t position, std::uint64_t count);
+
+  // Until the whole file is checked, these two may say what damage has made of it.
+  const CheckpointFront& front() const { return front_; }
+  bool is_for_base() const { return front_.is_for_base; }
 
  private:
   StateFile(std::unique_ptr<Disk> disk, Index index, CheckpointFront front,

@@ -12,6 +12,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     BELLWETHER_ASSERT(again.size() == size &&
                       std::equal(again.begin(), again.end(), reinterpret_cast<const char*>(data)));
   }
-  static_cast<void>(storage::decode_checkpoint(storage::LogId{7}, 5, bytes));
+  if (const auto front = storage::checkpoint_front_bytes(5, bytes, size))
+    static_cast<void>(storage::decode_checkpoint_front(storage::LogId{7}, 5, bytes.first(*front), size));
   return 0;
 }

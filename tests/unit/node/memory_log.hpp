@@ -8,6 +8,7 @@
 #include <utility>
 #include <vector>
 
+#include "state/state_encoding.hpp"
 #include "storage/log_store.hpp"
 
 namespace bellwether::node::test {
@@ -94,7 +95,7 @@ class MemoryLog : public storage::LogStore {
     reads.push_back([done = std::move(done), bytes = found->second.slice(position, count)] { done(bytes); });
   }
   void write_snapshot(replication::SnapshotPtr snapshot, CheckpointDone done) override {
-    states[snapshot->index] = snapshot->state;
+    states[snapshot->index] = Bytes::of(state::encode(replication::decoded_state_of(*snapshot).value()));
     done({});
   }
   void close() override {}

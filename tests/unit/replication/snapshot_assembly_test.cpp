@@ -44,7 +44,12 @@ TEST(SnapshotAssembly, JoinsTheChunksOfALargeState) {
   ASSERT_TRUE(assembly.is_whole());
   const auto whole = assembly.decode();
   ASSERT_TRUE(whole) << whole.error().what;
-  EXPECT_EQ(whole->base->state.text(), encoded);
+  EXPECT_EQ(whole->base->state_bytes(), encoded.size());
+  EXPECT_EQ(whole->base->next_offset(), state.next_offset());
+  std::string for_disk;
+  const state::Pieces pieces = pieces_of(*whole->base);
+  for (Bytes piece = pieces().value(); !piece.empty(); piece = pieces().value()) for_disk += piece.text();
+  EXPECT_TRUE(for_disk == encoded);
   EXPECT_EQ(whole->state.applied(), state.applied());
 }
 

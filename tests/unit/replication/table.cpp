@@ -4,6 +4,8 @@
 #include <string>
 #include <utility>
 
+#include "state/state_encoding.hpp"
+
 namespace bellwether::replication {
 
 Table::Table(NodeId self, std::uint64_t voters, std::uint64_t learners, state::ProducerLimits limits)
@@ -51,7 +53,7 @@ void Table::take() {
     if (const auto* compact = std::get_if<CompactRecord>(&record.record))
       states_[compact->base->index] = compact->base->state;
     if (const auto* install = std::get_if<InstallRecord>(&record.record))
-      states_[install->base->index] = install->base->state;
+      states_[install->base->index] = Bytes::of(state::encode(decoded_state_of(*install->base).value()));
     written_.push_back(record.record);
     unsynced_.push_back(std::move(record));
   }

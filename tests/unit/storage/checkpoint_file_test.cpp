@@ -27,6 +27,14 @@ replication::StableState state_with(Index decided) {
   return state;
 }
 
+// Reads a checkpoint whose file has these bytes.
+Result<StoredCheckpoint> decode_checkpoint(LogId log, Index index, Piece bytes) {
+  MemoryFolder memory;
+  const auto folder = memory.folder();
+  EXPECT_TRUE(replace_file(*folder, checkpoint_name(index), {&bytes, 1}));
+  return read_checkpoint(*folder, log, index);
+}
+
 TEST(CheckpointFile, ComesBackAsWritten) {
   const auto checkpoint = test::checkpoint_of(state_with(5));
   const auto decoded = decode_checkpoint(log_id, 5, encode_checkpoint(log_id, checkpoint));
@@ -67,7 +75,10 @@ TEST(CheckpointFile, KeepsTheBallotsFromTheBaseOn) {
 
 TEST(CheckpointFile, OneForABaseSaysSo) {
   const auto snapshot = test::snapshot_of(state_with(5));
-  const auto decoded = decode_checkpoint(log_id, 5, encode_checkpoint(log_id, BaseCheckpoint{snapshot}));
+  MemoryFolder memory;
+  const auto folder = memory.folder();
+  ASSERT_TRUE(write_checkpoint(*folder, log_id, BaseCheckpoint{snapshot}));
+  const auto decoded = read_checkpoint(*folder, log_id, 5);
   ASSERT_TRUE(decoded) << decoded.error().what;
   EXPECT_TRUE(decoded->is_for_base);
   EXPECT_EQ(decoded->checkpoint.ballots.base().index, 5u);
@@ -83,7 +94,8 @@ TEST(CheckpointFile, IsReadAsTheSnapshotThatItIs) {
   ASSERT_TRUE(snapshot) << snapshot.error().what;
   EXPECT_EQ((*snapshot)->index, 5u);
   EXPECT_EQ((*snapshot)->ballot, state.ballots().at(5));
-  EXPECT_EQ((*snapshot)->state.text(), state::encode(state.decided_state()));
+  EXPECT_EQ(state::encode(replication::decoded_state_of(**snapshot).value()),
+            state::encode(state.decided_state()));
 }
 
 // As they were written before anything could be dropped.

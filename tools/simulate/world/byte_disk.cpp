@@ -90,7 +90,7 @@ replication::SnapshotPtr ByteDisk::base_of(const StableState& found) const {
   const auto segments = storage::list_segments(*folder);
   if (!segments || segments->empty()) return nullptr;
   auto snapshot = storage::read_snapshot(*folder, segments->front().header.log, found.base()->index);
-  return snapshot ? *std::move(snapshot) : nullptr;
+  return snapshot ? with_bytes(**snapshot) : nullptr;
 }
 
 Result<std::map<Index, EntryPtr>> ByteDisk::read_entries() const {

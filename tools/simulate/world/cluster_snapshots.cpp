@@ -71,6 +71,7 @@ void Cluster::decode(Machine& machine, const std::shared_ptr<replication::Snapsh
     const auto snapshot = std::make_shared<Result<replication::SnapshotAssembly::Whole>>(received->decode());
     // As a node does, to have the state on the disk before the record. The record's own write does it otherwise.
     if (*snapshot && decoding.bytes && random.chance(0.5)) decoding.bytes->write_snapshot((*snapshot)->base);
+    if (*snapshot) (*snapshot)->base = with_bytes(*(*snapshot)->base);
     step(id, [snapshot](Replica& replica) { replica.on_decoded(std::move(*snapshot)); });
   });
 }

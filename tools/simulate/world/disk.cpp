@@ -44,6 +44,17 @@ bool Disk::holds(Index index, Ballot ballot) const {
   return index <= log_.base() || (index <= log_.size() && log_[index - 1]->ballot == ballot);
 }
 
+replication::SnapshotPtr with_bytes(const replication::Snapshot& snapshot) {
+  const state::Pieces pieces = replication::pieces_of(snapshot);
+  std::string bytes;
+  auto piece = pieces();
+  for (; piece && !piece->empty(); piece = pieces()) bytes += piece->text();
+  if (!piece) return nullptr;
+  if (bytes.size() != snapshot.state_bytes()) throw Violation("K2: a snapshot has not the size that it says");
+  return std::make_shared<const replication::Snapshot>(replication::Snapshot{
+      .index = snapshot.index, .ballot = snapshot.ballot, .state = Bytes::of(std::move(bytes))});
+}
+
 void Disk::keep(const replication::SnapshotPtr& snapshot) {
   if (snapshot && !snapshot->state.empty()) snapshots_[snapshot->index] = snapshot;
 }

@@ -22,6 +22,9 @@ enum class Crash {
   keep_all,  // all of it survives
 };
 
+// Returns the same snapshot with all bytes of its state in memory, where the checks can compare them. Null if they cannot be read.
+replication::SnapshotPtr with_bytes(const replication::Snapshot& snapshot);
+
 class Disk {
  public:
   explicit Disk(Mutant mutant = Mutant::none, state::ProducerLimits limits = {})
