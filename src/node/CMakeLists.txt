@@ -32,5 +32,5 @@ bellwether_layer(node
   LIBRARIES spdlog::spdlog)
 
 add_executable(bellwether-node main.cpp)
-target_link_libraries(bellwether-node PRIVATE node http http2 catalog consul etcd syslog)
+target_link_libraries(bellwether-node PRIVATE node http http2 catalog consul etcd syslog kafka)
 install(TARGETS bellwether-node RUNTIME)

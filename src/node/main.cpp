@@ -16,6 +16,7 @@
 #include "http/front_ends.hpp"
 #include "http/server.hpp"
 #include "http2/server.hpp"
+#include "kafka/server.hpp"
 #include "node/descriptors.hpp"
 #include "node/options/options.hpp"
 #include "node/program.hpp"
@@ -60,10 +61,12 @@ int run(const bellwether::node::Options& options) {
         service.on_grpc_call(method, code);
       };
       const bellwether::transport::ConnectionLimits limits;
+      const bellwether::kafka::Server::Options kafka_options{options.keyring, limits};
       return {
           std::make_shared<bellwether::http::Server>(service, limits, std::move(front_ends), options.keyring),
           std::make_shared<bellwether::http2::Server>(std::move(etcd), limits, std::move(count_call)),
-          std::make_shared<bellwether::syslog::Server>(service), std::move(checker)};
+          std::make_shared<bellwether::syslog::Server>(service),
+          std::make_shared<bellwether::kafka::Server>(service, executor, kafka_options), std::move(checker)};
     };
     Program program(options, make_languages, &environment);
     status = program.run();

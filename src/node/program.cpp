@@ -112,6 +112,7 @@ bool Program::listen() {
   listener_->speak_http(std::move(languages.http));
   listener_->speak_http2(std::move(languages.http2));
   listener_->speak_syslog(std::move(languages.syslog));
+  listener_->speak_kafka(std::move(languages.kafka));
   metrics_.add([this](metrics::Exposition& exposition) { tell_connections(exposition); });
   metrics_.add([this](metrics::Exposition& exposition) { steps_.tell_metrics(exposition); });
   door_ = std::make_unique<DoorWatch>(io_, listener_->guests(), options_.keyring, options_.allow_open);

@@ -41,6 +41,7 @@ class Program {
     std::shared_ptr<transport::SessionMaker> http;
     std::shared_ptr<transport::SessionMaker> http2;
     std::shared_ptr<transport::SessionMaker> syslog;
+    std::shared_ptr<transport::SessionMaker> kafka;
     std::shared_ptr<void> companion;  // lives as long as the program
   };
   using MakeLanguages = std::function<Languages(Service&, asio::any_io_executor)>;

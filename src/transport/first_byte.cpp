@@ -30,6 +30,7 @@ Speech speech_of(std::string_view text) {
 }  // namespace
 
 FirstByte recognise(std::string_view start) {
+  if (start.starts_with('\0')) return {0, Speech::kafka};
   const std::size_t at = start.find_first_not_of(" \t\r\n");
   if (at == std::string_view::npos) return {start.size(), std::nullopt};
   const std::string_view text = start.substr(at);

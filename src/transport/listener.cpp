@@ -153,6 +153,7 @@ struct Listener::Impl : std::enable_shared_from_this<Impl> {
   std::shared_ptr<SessionMaker> http_;
   std::shared_ptr<SessionMaker> http2_;
   std::shared_ptr<SessionMaker> syslog_;
+  std::shared_ptr<SessionMaker> kafka_;
   std::unique_ptr<Doorkeeper> doorkeeper_;  // null: this node was started without a secret
   Door door_;
   GuestBook guests_;
@@ -297,9 +298,10 @@ asio::awaitable<void> Listener::Impl::serve(std::shared_ptr<Newcomer> newcomer, 
                                             Speech speech) {
   if (speech == Speech::http && http_) co_return become_session(*newcomer, std::move(standing), *http_);
   if (speech == Speech::http2 && http2_) co_return become_session(*newcomer, std::move(standing), *http2_);
+  if (speech == Speech::kafka && kafka_) co_return become_session(*newcomer, std::move(standing), *kafka_);
   if (speech == Speech::syslog && !standing.is_known())
     standing = standing_of_syslog(newcomer->stream.socket()).value_or(std::move(standing));
-  if (!standing.is_known()) {  // HTTP and gRPC bring a token with each request; others log in first
+  if (!standing.is_known()) {  // HTTP, gRPC and Kafka bring their tokens later; others log in first
     handler_.on_refused(ErrorCode::refused);
     if (speech != Speech::packets) co_return;
     ErrorAnswer why = needs_login();
@@ -466,6 +468,8 @@ void Listener::speak_http2(std::shared_ptr<SessionMaker> http2) { impl_->http2_ 
 
 void Listener::speak_syslog(std::shared_ptr<SessionMaker> syslog) { impl_->syslog_ = std::move(syslog); }
 
+void Listener::speak_kafka(std::shared_ptr<SessionMaker> kafka) { impl_->kafka_ = std::move(kafka); }
+
 void Listener::close_to_strangers(Door door) {
   impl_->doorkeeper_ = std::make_unique<Doorkeeper>(door.keyring, std::move(door.names), impl_->limits_);
   impl_->doorkeeper_->tell_missing_names(
@@ -498,7 +502,7 @@ void Listener::start() {
 
 void Listener::stop() { impl_->close(); }
 void Listener::say_goodbye() {
-  for (const auto& maker : {impl_->http_, impl_->http2_, impl_->syslog_})
+  for (const auto& maker : {impl_->http_, impl_->http2_, impl_->syslog_, impl_->kafka_})
     if (maker) maker->stop();
 }
 void Listener::close_connections() { impl_->close_connections(); }

@@ -1,6 +1,6 @@
 // transport/listener.hpp: accepts on the node's one port and looks at the first byte: `{` becomes a
 // Connection, an upper-case letter an HTTP session, PRI one of HTTP/2, `<`, a digit or the name of a month one that takes
-// syslog. On a closed node this is the first byte inside TLS; an open node refuses TLS in its own manner.
+// syslog, and 0 one of Kafka's. On a closed node this is the first byte inside TLS; an open node refuses TLS in its own manner.
 // Errors:  a failed accept (no file descriptors left) is tried again a little later; it never ends the
 //          listener.
 // Threads: the I/O thread.
@@ -43,6 +43,7 @@ class Listener {
   void speak_http(std::shared_ptr<SessionMaker> http);
   void speak_http2(std::shared_ptr<SessionMaker> http2);
   void speak_syslog(std::shared_ptr<SessionMaker> syslog);
+  void speak_kafka(std::shared_ptr<SessionMaker> kafka);
   // From the start on only those are served who log in, by TLS.
   void close_to_strangers(Door door);
   // From now on clients see this certificate if it is for the name or address that they have dialled. Members and Bellwether's

@@ -64,11 +64,14 @@ std::string refusal_of(Speech speech) {
       return error_line(ErrorCode::not_built, "this port does not speak HTTP", "send JSON packets");
     case Speech::http2:
       return go_away(Http2Error::http_1_1_required, "this port does not speak HTTP/2");
+    case Speech::kafka:
+      return {};
     case Speech::packets:
     case Speech::unknown:
       break;
   }
-  return error_line(ErrorCode::bad_packet, "the first byte is none of a packet's, HTTP's, TLS's or syslog's",
+  return error_line(ErrorCode::bad_packet,
+                    "the first byte is none of a packet's, HTTP's, TLS's, syslog's or Kafka's",
                     R"(a packet is one line of JSON, for example {"type":"status"})");
 }
 
@@ -98,6 +101,8 @@ asio::awaitable<void> refuse_busy(Stream& stream, std::string first_words, Conne
   const Packet why = error_of(ErrorCode::busy, "this node has all the connections that it takes",
                               "try again later, or ask another member");
   const auto speech = recognise(first_words).speech;
+  // A client of Kafka would take the first four bytes of any text for a length, and reserve gigabytes (KAFKA-4090).
+  if (speech == Speech::kafka) co_return;
   const bool has_body = !first_words.starts_with("HEAD ");
   std::string text = speech == Speech::http ? unavailable(why, has_body) : encode(why).header;
   if (speech == Speech::http2)
@@ -106,6 +111,7 @@ asio::awaitable<void> refuse_busy(Stream& stream, std::string first_words, Conne
 }
 
 asio::awaitable<void> refuse_plain(Stream& stream, Speech speech, ConnectionLimits limits) {
+  if (speech == Speech::kafka) co_return;
   const ErrorAnswer why = needs_tls();
   const Packet packet = why;
   std::string text =

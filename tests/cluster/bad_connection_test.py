@@ -107,7 +107,7 @@ class Connections(LongSiege):
                 self.assert_error("bad-packet", connection.receive())
                 self.assert_closed(connection)
         for name, data in (("SSH", b"ssh-2.0\r\n"), ("a PROXY header of version 2", b"\r\n\r\n\0\r\nQUIT\n"),
-                           ("a MySQL greeting", b"\x4a\0\0\0\x0a"), ("zeros", bytes(1000))):
+                           ("a MySQL greeting", b"\x4a\0\0\0\x0a"), ("ones", b"\1" * 1000)):
             with self.attack(name):
                 with self.connect() as connection:
                     connection.send_raw(data)

@@ -32,8 +32,10 @@ MAY_INCLUDE = {
     "http2": {"base", "transport"},
     "etcd": {"base", "access", "protocol", "state", "transport", "settings", "http", "http2"},
     "syslog": {"base", "protocol", "transport"},
+    "kafka": {"base", "access", "protocol", "state", "records", "transport"},
 }
-MAY_INCLUDE["tools"] = set(MAY_INCLUDE) - {"dashboard", "node", "http", "catalog", "consul", "http2", "etcd", "syslog", "producer"}
+MAY_INCLUDE["tools"] = set(MAY_INCLUDE) - {"dashboard", "node", "http", "catalog", "consul", "http2", "etcd", "syslog", "kafka",
+                                           "producer"}
 
 # The subjects of the node, and which of the others each may include. The files of src/node itself may include all of them.
 INSIDE_NODE = {
@@ -62,6 +64,7 @@ EXTRA = {("src/http/*", "node/service.hpp"), ("src/syslog/*", "node/service.hpp"
          ("src/node/joining/*", "node/rights.hpp"), ("src/http/*", "node/rights.hpp"), ("src/etcd/*", "node/rights.hpp"),
          ("src/consul/*", "protocol/json_writer.hpp"), ("src/consul/key_line.cpp", "protocol/json_text.hpp"),
          ("src/node/main.cpp", "http/*"), ("src/node/main.cpp", "syslog/*"),
+         ("src/kafka/*", "node/*service.hpp"), ("src/kafka/*", "node/rights.hpp"), ("src/node/main.cpp", "kafka/*"),
          ("tools/simulate/*", "node/links/hello_check.hpp"), ("tools/simulate/world/*", "memory_folder.hpp"),
          ("tools/micro_bench/log_cases.cpp", "memory_folder.hpp"),
          ("src/settings/config_file.cpp", "protocol/json_text.hpp")}
@@ -74,7 +77,7 @@ BANNED_IN_CORE = re.compile(
     r"random|fstream|iostream|filesystem|cstdio|stdio\.h|unistd\.h|fcntl\.h|pthread\.h)$")
 
 # Libraries that cost each file seconds of compiler time: only where they are needed, the heaviest never in a header.
-ASIO_LAYERS = {"transport", "client", "producer", "node", "http", "catalog", "consul", "http2", "etcd", "syslog", "tools"}
+ASIO_LAYERS = {"transport", "client", "producer", "node", "http", "catalog", "consul", "http2", "etcd", "syslog", "kafka", "tools"}
 JSON_LAYERS = {"codec", "storage", "backup", "node", "client", "http", "consul", "tools"}
 NEVER_IN_HEADER = re.compile(r"nlohmann/json\.hpp$")
 # The codec's own headers may hold the heavy one, since no other layer may include them.
@@ -82,7 +85,7 @@ CODEC_PRIVATE = "protocol/json*"
 
 # A front end parses a client's JSON in one place, which bounds it first.
 # `ordered_json` only lays out the node's own answers.
-FRONT_ENDS = {"http", "http2", "catalog", "consul", "etcd", "syslog"}
+FRONT_ENDS = {"http", "http2", "catalog", "consul", "etcd", "syslog", "kafka"}
 PARSES_JSON = re.compile(r"\b[Jj]son::(sax_)?parse\(|JsonToBinary|JsonStringToMessage")
 MAY_PARSE_JSON = {"src/consul/json_fields.cpp", "src/etcd/json.cpp"}
 

@@ -1,0 +1,5 @@
+# Stands on the node's interfaces alone, as http does.
+bellwether_layer(kafka
+  SOURCES
+    call.cpp calls.cpp code.cpp frames.cpp server.cpp session.cpp wire.cpp
+  DEPENDS node_service base access protocol state records transport)

@@ -1,0 +1,139 @@
+// kafka/call.hpp: one request that is under way, as the code that answers it sees it: who asks, in which version, and where the
+// answer goes. Whoever answers later keeps the CallPtr, which also keeps the bytes alive that the request's views point into.
+// Errors:  a call that is let go of without an answer closes its connection, so that no client waits for ever.
+// Threads: the I/O thread, but for encode().
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <string>
+#include <string_view>
+#include <utility>
+
+#include "base/bytes.hpp"
+#include "base/effort.hpp"
+#include "kafka/wire.hpp"
+#include "node/service.hpp"
+#include "transport/standing.hpp"
+
+namespace bellwether::kafka {
+
+class Call;
+using CallPtr = std::shared_ptr<Call>;
+
+// What is known about the other end of a connection. It lives as long as the connection or one of its calls.
+struct Client {
+  // The client's address, without the port.
+  std::string host;
+  // The address of this node that the client has reached.
+  std::string dialled_host;
+  transport::Standing standing;
+  // Null allows everything, so no call that needs a login is begun before `standing` is known.
+  node::GrantPtr grant;
+  // Whether SaslHandshake was answered, so that SaslAuthenticate may follow.
+  bool has_shaken_hands = false;
+  // If this is set, it is called once with the next frame, which has no header. The answer of that call has none either.
+  std::function<void(const CallPtr&, Bytes)> on_bare_frame;
+};
+
+// What a call asks of its connection.
+class Line {
+ public:
+  virtual ~Line() = default;
+  virtual bool is_open() const = 0;
+  // Fills the slot of a call with a whole frame. No pieces stand for no answer.
+  virtual void fill(const Call& call, Pieces frame, Code outcome) = 0;
+  // Begins no further call, and closes when the answers that were given so far are out.
+  virtual void hang_up() = 0;
+  virtual void log_in(transport::Standing standing) = 0;
+};
+
+struct Encoded {
+  Pieces body;
+  // The metrics count a call under this code.
+  Code first_error = Code::none;
+};
+
+// Returns the fields of an answer as bytes, on any thread.
+template <typename Answer>
+Encoded encode(Answer& answer, Version version) {
+  Wire io = Wire::writing(version);
+  io.field(answer);
+  return {io.take_output(), io.first_error()};
+}
+
+class Call : public std::enable_shared_from_this<Call> {
+ public:
+  enum class AnswerHeader { none, plain, flexible };
+  struct Header {
+    std::string_view name;
+    Version version;
+    std::int32_t correlation = 0;
+    std::string_view client_id;
+    AnswerHeader answer = AnswerHeader::plain;
+  };
+
+  Call(node::Service& service, std::weak_ptr<Line> line, std::shared_ptr<Client> client, std::uint64_t slot,
+       Bytes frame, const Header& header);
+  ~Call();
+  Call(const Call&) = delete;
+  Call& operator=(const Call&) = delete;
+
+  node::Service& service() const { return service_; }
+  Client& client() const { return *client_; }
+  const node::GrantPtr& grant() const { return client_->grant; }
+  std::string_view client_id() const { return header_.client_id; }
+  std::string_view name() const { return header_.name; }
+  std::uint64_t slot() const { return slot_; }
+  std::size_t request_bytes() const { return frame_.size(); }
+  Version version() const { return header_.version; }
+  // Whether the connection is closed, so that nobody would get an answer.
+  bool is_gone() const;
+  bool is_answered() const { return is_answered_; }
+  // For WorkService and StoreService: the connection takes its turns, and its jobs are dropped when it is gone.
+  node::Customer customer() const;
+
+  // The first of these four counts, and later ones do nothing.
+  template <typename Answer>
+  void answer(Answer fields) {
+    send(encode(fields, version()));
+  }
+  // An answer that may be large is encoded by a worker (CA1). Its views must point into the request or into what never changes.
+  template <typename Answer>
+  void answer(Answer fields, const Effort& effort) {
+    service_.workers().run(
+        effort, [fields = std::move(fields), in = version()]() mutable { return encode(fields, in); },
+        [self = shared_from_this()](Encoded encoded) { self->send(std::move(encoded)); }, customer());
+  }
+  // Sends what encode() has made, behind the length and the header.
+  void send(Encoded answer);
+  void answer_nothing(Code outcome = Code::none);
+
+  // Closes the connection behind the answers that were given so far, this call's included.
+  void hang_up();
+  // From now on the connection has the grant of `standing`. It is closed when that ends or is revoked.
+  void log_in(transport::Standing standing);
+
+  // A call that waits of its own will sets this. It is called once: when a request of another kind waits behind the call (KA9), when
+  // the client is gone, or when the node stops. The answer clears it.
+  void on_hurry(std::function<void()> hurry) { hurry_ = std::move(hurry); }
+  // Whether one of those things has happened already.
+  bool is_hurried() const { return is_hurried_; }
+  void hurry();
+
+ private:
+  void fill(Pieces frame, Code outcome);
+
+  node::Service& service_;
+  const std::weak_ptr<Line> line_;
+  const std::shared_ptr<Client> client_;
+  const std::uint64_t slot_;
+  const Bytes frame_;
+  const Header header_;
+  std::function<void()> hurry_;
+  bool is_hurried_ = false;
+  bool is_answered_ = false;
+};
+
+}  // namespace bellwether::kafka

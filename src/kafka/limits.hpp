@@ -1,0 +1,22 @@
+// kafka/limits.hpp: what a client of Kafka's protocol may ask for. docs/limits.md says what happens at each limit.
+#pragma once
+
+#include <chrono>
+#include <cstddef>
+
+namespace bellwether::kafka::limits {
+
+// The first byte of a request's length is 0, by which the listener knows the speech.
+constexpr std::size_t request_bytes_max = 16 * 1024 * 1024 - 1;
+constexpr std::size_t request_bytes_before_login_max = 16 * 1024;
+// All arrays of one request together. That is enough to name every log and part of a cluster twice.
+constexpr std::size_t request_elements_max = 25'000;
+constexpr std::size_t batch_bytes_max = 8 * 1024 * 1024;
+// The messages in one answer to Fetch, unless its first batch alone is larger.
+constexpr std::size_t fetch_bytes_max = 8 * 1024 * 1024;
+// Java's clients close their quiet connections after 9 minutes, and take it badly if the other side is first.
+constexpr std::chrono::milliseconds idle_within{600'000};
+// Metadata and FindCoordinator wait so long for a leader, since some clients try only three times (KA2).
+constexpr std::chrono::milliseconds leader_within{2'000};
+
+}  // namespace bellwether::kafka::limits

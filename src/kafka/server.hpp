@@ -1,0 +1,37 @@
+// kafka/server.hpp: makes the sessions of the connections that speak Kafka's protocol, and owns the table of their calls.
+// Threads: the I/O thread.
+#pragma once
+
+#include <asio/any_io_executor.hpp>
+#include <memory>
+
+#include "access/keyring.hpp"
+#include "node/service.hpp"
+#include "transport/limits.hpp"
+#include "transport/session.hpp"
+
+namespace bellwether::kafka {
+
+struct Shared;
+
+class Server : public transport::SessionMaker {
+ public:
+  struct Options {
+    // Null at an open node.
+    std::shared_ptr<const access::Keyring> keyring;
+    transport::ConnectionLimits limits = {};
+  };
+
+  Server(node::Service& service, const asio::any_io_executor& executor, const Options& options);
+  ~Server() override;
+
+  std::shared_ptr<transport::Session> make(transport::Stream stream, transport::Standing standing,
+                                           std::shared_ptr<transport::MemoryBudget> memory) override;
+  // Calls that wait of their own will are answered at once.
+  void stop() override;
+
+ private:
+  std::shared_ptr<Shared> shared_;
+};
+
+}  // namespace bellwether::kafka

@@ -1,0 +1,114 @@
+// kafka/session.hpp: one connection that speaks Kafka's protocol. It reads requests, begins their calls in order, and writes the answers
+// in that order. What it holds counts in the budget that all speeches share.
+// Errors:  the protocol has no answer to a request that cannot be read, or to an unknown call. The connection is closed behind the
+//          answers that were given, and the node's log says why.
+// Threads: the I/O thread.
+#pragma once
+
+#include <asio/awaitable.hpp>
+#include <asio/steady_timer.hpp>
+#include <map>
+#include <memory>
+#include <set>
+#include <string>
+
+#include "kafka/call.hpp"
+#include "kafka/calls.hpp"
+#include "kafka/frames.hpp"
+#include "transport/answer_slots.hpp"
+#include "transport/coroutine.hpp"
+#include "transport/output_queue.hpp"
+#include "transport/read_turns.hpp"
+#include "transport/session.hpp"
+
+namespace bellwether::kafka {
+
+class Session;
+
+// What all sessions of a node have in common.
+struct Shared {
+  Shared(node::Service& of_node, const transport::ConnectionLimits& of_connections)
+      : service(of_node), limits(of_connections) {}
+  // Writes a line into the node's log, once a minute for each host, because clients try again at once.
+  void complain(const std::string& host, const std::string& what);
+  void stop();
+
+  node::Service& service;
+  const transport::ConnectionLimits limits;
+  const StepName step{"Kafka"};
+  Calls calls;
+  std::set<Session*> sessions;
+  std::map<std::string, transport::Clock::time_point> complained;
+  bool is_stopping = false;
+};
+
+class Session : public transport::Session, public Line, public std::enable_shared_from_this<Session> {
+ public:
+  Session(transport::Stream stream, transport::Standing standing,
+          std::shared_ptr<transport::MemoryBudget> memory, std::shared_ptr<Shared> shared);
+  ~Session() override;
+
+  void start() override;
+  void close() override;
+  void hurry();
+
+  bool is_open() const override { return is_open_; }
+  void fill(const Call& call, Pieces frame, Code outcome) override;
+  void hang_up() override;
+  void log_in(transport::Standing standing) override;
+
+ private:
+  using Clock = transport::Clock;
+
+  asio::awaitable<void> read_loop();
+  bool wants_input() const;
+
+  void begin_calls();
+  void begin_calls_soon();
+  bool may_begin(const Bytes& frame) const;
+  void begin(const Bytes& frame);
+  CallPtr open_call(const Bytes& frame, const Call::Header& header);
+  void read_request(const Calls::Entry& entry, const CallPtr& call, Bytes body);
+  void refuse(std::string_view client_id, const std::string& what);
+
+  asio::awaitable<void> write_loop();
+  void on_change();
+
+  asio::awaitable<void> watch_loop();
+  bool is_overdue() const;
+
+  transport::Stream socket_;
+  const std::shared_ptr<Shared> shared_;
+  const std::shared_ptr<Client> client_;
+  Frames input_;
+  transport::OutputQueue output_;
+  transport::AnswerSlots slots_{output_};
+  transport::ReadTurns::Turn turn_;
+  transport::Wakeup reader_;
+  transport::Wakeup writer_;
+  asio::steady_timer watch_timer_;
+  std::unique_ptr<transport::Deadline> end_of_token_;
+  transport::MemoryBudget::Part memory_;
+
+  // The call that was begun last, and its row. A bare frame has no row.
+  std::weak_ptr<Call> last_call_;
+  const Row* last_row_ = nullptr;
+  // The bytes of the requests that are begun and not answered.
+  std::size_t in_hand_bytes_ = 0;
+
+  bool is_open_ = false;
+  // A worker reads a request. The next one waits, so that a producer's batches keep their order.
+  bool is_reading_aside_ = false;
+  bool begins_calls_soon_ = false;
+  // The client has closed its side. Its whole requests are still carried out, since those with `acks=0` wait for no answer.
+  bool is_input_over_ = false;
+  bool is_hung_up_ = false;
+  // All answers are out, and this side is closed.
+  bool is_flushed_ = false;
+  const Clock::time_point began_ = Clock::now();
+  Clock::time_point last_input_ = began_;
+  Clock::time_point frame_began_ = began_;
+  Clock::time_point last_output_ = began_;
+};
+
+}  // namespace bellwether::kafka
