@@ -1,0 +1,118 @@
+// node/part_service.hpp: the one way to read parts, that of `messages` included: their decided groups, the search by time, and
+// waiting for more. All answers tell what this member has. Whoever needs more than that has it confirmed first (KA11).
+// Errors:  an ErrorAnswer for a whole call: `refused` if the grant may not read one of the parts, and `leaving`. All else is the
+//          PartFault of one part.
+// Cost:    a call looks once at each part that it names. What it does beyond that is bounded, or done by the reader thread.
+// Threads: the I/O thread.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <limits>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <tl/expected.hpp>
+#include <vector>
+
+#include "node/rights.hpp"
+#include "protocol/ids.hpp"
+#include "protocol/packets.hpp"
+#include "protocol/stored_group.hpp"
+
+namespace bellwether::node {
+
+// The messages [first, next) of a part can be read at this member. Offsets within a gap of LG13 have no message.
+struct PartSpan {
+  Offset first = 0;
+  Offset next = 0;
+
+  friend bool operator==(const PartSpan&, const PartSpan&) = default;
+};
+
+enum class PartFault {
+  none,
+  unknown,  // the part's log was removed, or this member has not heard of the part yet
+  dropped,  // the offset lies before PartSpan::first
+  // The disk cannot give an entry back, and other members are asked for it (S6). Read again after a pause: wait() would not wait.
+  unreadable,
+};
+
+struct PartFrom {
+  PartId part{};
+  Offset offset = 0;
+  // The part's first group may be larger than this.
+  std::size_t bytes_max = std::numeric_limits<std::size_t>::max();
+};
+
+// The first group of an answer comes whatever these say. Neither is a promise: an answer may end earlier.
+struct ReadLimits {
+  std::size_t bytes_max = 1024 * 1024;
+  std::size_t groups_max = 2048;
+};
+
+struct PartRead {
+  PartFault fault = PartFault::none;  // `unreadable` may come with the groups that stand before the damage
+  PartSpan span;                      // when the answer was made
+  Offset next = 0;  // where to go on: behind the part's groups, and behind a gap that follows them
+};
+
+struct PartsRead {
+  // The groups stand in the order in which the cluster stored them. Each part begins with the group that contains its offset, or with
+  // the first one behind the gap that the offset lies in. There is at least one if a part without a fault has anything to read.
+  std::vector<StoredGroup> groups;
+  std::vector<PartRead> parts;  // in the order of the request
+  std::string damage;           // says to a person why a part is unreadable
+};
+
+struct PartSince {
+  PartId part{};
+  std::uint64_t time_ms =
+      0;  // 0 finds the oldest message that is kept, which is remembered and so costs little
+};
+
+struct PartTime {
+  PartFault fault = PartFault::none;
+  Offset offset = 0;  // of the first message whose entry has that time or a later one, or the next offset
+  std::optional<std::uint64_t> time_ms;  // of that entry; nullopt if no message is that young
+};
+
+class PartService {
+ public:
+  using OnRead = std::function<void(tl::expected<PartsRead, ErrorAnswer>)>;
+  using OnTimes =
+      std::function<void(tl::expected<std::vector<PartTime>, ErrorAnswer>)>;  // in the order of the request
+
+  virtual ~PartService() = default;
+
+  // Returns nullopt if there is no such part, or if the grant may not use its log.
+  std::optional<PartSpan> span(PartId part, const GrantPtr& grant) const;
+  // Never waits for messages: a part whose offset is its next one, or beyond that, has no groups and no fault. A part that is named
+  // twice is read at one of its places only. `done` is called once: at once if memory has the groups, or else later. Then the caller
+  // may be gone, so let `done` hold it by a weak pointer.
+  void read(std::vector<PartFrom> parts, const ReadLimits& limits, const GrantPtr& grant, OnRead done);
+  // Messages that are dropped do not count. A part may be named once. `done` is called as that of read() is.
+  void find_times(std::vector<PartSince> parts, const GrantPtr& grant, OnTimes done);
+  // Calls `woken` once, never from within this call: when one of the parts has a next offset beyond the given one or is unknown, when
+  // one of their logs gets other parts or settings, after a snapshot, and when this member stops (KA9). Pass PartRead::next. Letting go
+  // of what is returned takes it back, at any time. Returns null if the grant may not read the parts.
+  [[nodiscard]] std::shared_ptr<void> wait(const std::vector<PartFrom>& parts, const GrantPtr& grant,
+                                           std::function<void()> woken);
+
+ protected:
+  // Returns nullopt if there is no such part. The name lives until the next step.
+  virtual std::optional<std::string_view> log_of(PartId part) const = 0;
+  // These functions do what was allowed. Front ends cannot call them, so none forgets a right.
+  virtual std::optional<PartSpan> span(PartId part) const = 0;
+  virtual void read(std::vector<PartFrom> parts, const ReadLimits& limits, OnRead done) = 0;
+  virtual void find_times(std::vector<PartSince> parts, OnTimes done) = 0;
+  virtual std::shared_ptr<void> wait(const std::vector<PartFrom>& parts, std::function<void()> woken) = 0;
+
+ private:
+  template <typename Parts>
+  std::optional<ErrorAnswer> refuse_parts(const GrantPtr& grant, const Parts& parts) const;
+};
+
+}  // namespace bellwether::node
