@@ -146,14 +146,14 @@ constexpr bool is_one_of = (std::is_same_v<Kind, Kinds> || ...);
 template <typename Kind>
 constexpr Right right_of_kind() {
   if (is_one_of<Kind, RegisterRequest, AppendRequest>) return Right::append;
-  if (is_one_of<Kind, TailRequest>) return Right::read;
+  if (is_one_of<Kind, TailRequest, ReadRequest>) return Right::read;
   if (is_one_of<Kind, BackupRequest>) return Right::backup;
   if (is_one_of<Kind, RemoveRequest, MoveLeaderRequest, RevokeRequest, SnapshotRequest>)
     return Right::operate;
   if (is_one_of<Kind, LeaderRequest, StatusRequest, MembersRequest, ArticlePacket>) return Right::token;
   // These packets are no requests, and their senders are told so.
   if (is_one_of<Kind, Login, Joined, LeaderAnswer, Registered, Appended, Ran, Renewed, Messages, TextMessage,
-                End, Done, BackupAnswer, StatusAnswer, MembersAnswer, ErrorAnswer>)
+                End, Done, BackupAnswer, StatusAnswer, MembersAnswer, ErrorAnswer, LogMessages, ReadPlace>)
     return Right::token;
   // Hello, Join, Message, RunRequest and RenewRequest are for members alone, and so is a new packet that was forgotten here.
   return Right::member;
@@ -201,6 +201,8 @@ std::optional<ErrorAnswer> refuse_packet(const transport::Standing& standing, co
   const Grant* grant = &*standing.grant;
   if (const auto* append = std::get_if<AppendRequest>(&packet)) return refuse_append_for(grant, *append);
   if (const auto* tail = std::get_if<TailRequest>(&packet)) return refuse_for(grant, need_of(*tail));
+  if (const auto* read = std::get_if<ReadRequest>(&packet))
+    return refuse_for(grant, Need(OfLog{Right::read, read->log}));
   return refuse_for(grant, Need(right));
 }
 

@@ -20,6 +20,13 @@ std::unique_ptr<Service::Reading> Service::read(const TailRequest& request, cons
   return read(request, std::move(on_more));
 }
 
+std::unique_ptr<Service::Reading> Service::read_log(const ReadRequest& request, const GrantPtr& grant,
+                                                    OnMore on_more) {
+  if (auto refusal = refuse(grant, OfLog{access::Right::read, request.log}))
+    return std::make_unique<RefusedReading>(*std::move(refusal));
+  return begin_reading(request, grant, std::move(on_more));
+}
+
 void Service::move_leader(NodeId member, const GrantPtr& grant, OnAnswered done) {
   if (auto refusal = refuse(grant, access::Right::operate)) return done(*std::move(refusal));
   move_leader(member, std::move(done));

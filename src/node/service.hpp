@@ -106,6 +106,9 @@ class Service {
   // `on_more` may be called at once, before this returns. The node may be gone when a Reading is destroyed, not when it
   // is asked.
   std::unique_ptr<Reading> read(const TailRequest& request, const GrantPtr& grant, OnMore on_more);
+  // Does the same for a log with a name. The pieces are a ReadPlace, then LogMessages and more places, and at last a place with an
+  // `end`, or an ErrorAnswer.
+  std::unique_ptr<Reading> read_log(const ReadRequest& request, const GrantPtr& grant, OnMore on_more);
   // Calls `done` with Done once this node knows whose tokens were revoked while it was away, or with an ErrorAnswer.
   virtual void learn_revoked(OnAnswered done) { done(Done{}); }
   // Hands the leadership from this member to another one.
@@ -133,6 +136,10 @@ class Service {
   virtual void append(AppendRequest request, OnAnswered done) = 0;
   virtual void register_producer(ClientName client, OnAnswered done) = 0;
   virtual std::unique_ptr<Reading> read(const TailRequest& request, OnMore on_more) = 0;
+  // The grant decides which other log an error may suggest.
+  virtual std::unique_ptr<Reading> begin_reading(const ReadRequest&, const GrantPtr&, OnMore) {
+    return std::make_unique<RefusedReading>(ErrorAnswer{});
+  }
   virtual void move_leader(NodeId, OnAnswered done) { done(ErrorAnswer{}); }
 
  private:

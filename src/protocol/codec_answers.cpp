@@ -23,6 +23,13 @@ void check_outcomes(PacketReader& in, const Ran& ran) {
     in.fail("the body is not one outcome for each command", {});
 }
 
+void check_runs(PacketReader& in, const LogMessages& messages) {
+  std::uint64_t count = 0;
+  for (const MessageRun& run : messages.runs) count += run.count;
+  if (count_messages(in.body().span()) != count)
+    in.fail("the body is not as many messages as the \"runs\" have", {});
+}
+
 // An unknown leader is left out, and the reader takes null for the same.
 void optional_leader(auto& io, auto& leader) {
   if (io.has("leader", leader.has_value())) io.nullable("leader", leader);
@@ -102,6 +109,28 @@ void fields(Io& io, Is<Messages> auto& messages) {
   io.expect(messages.times_ms.size() == messages.count, "times", "a list of one time for each message");
   io.optional("next", messages.next);
   optional_leader(io, messages.leader);
+  io.optional("detailed", messages.is_detailed);
+}
+
+void fields(auto& io, Is<MessageRun> auto& run) {
+  io.field("part", run.part);
+  io.field("offset", run.offset);
+  io.field("count", run.count);
+  io.field("time", run.time_ms);
+  io.optional("detailed", run.is_detailed);
+}
+
+void fields(auto& io, Is<LogMessages> auto& messages) {
+  io.field("runs", messages.runs);
+  io.body(messages.body);
+  io.check(check_runs, messages);
+}
+
+void fields(auto& io, Is<ReadPlace> auto& place) {
+  io.field("log_id", place.log_id);
+  io.field("next", place.next, rule::Numbers{"a list of offsets"});
+  optional_leader(io, place.leader);
+  io.optional("end", place.end);
 }
 
 void fields(auto& io, Is<TextMessage> auto& message) {
@@ -178,6 +207,8 @@ std::span<const PacketRow> answer_rows() {
       packet_row<Ran>("ran", {.takes_body = true}),
       packet_row<Renewed>("renewed"),
       packet_row<Messages>("messages", {.takes_body = true}),
+      packet_row<LogMessages>("log-messages", {.takes_body = true}),
+      packet_row<ReadPlace>("place"),
       packet_row<TextMessage>("message"),
       packet_row<End>("end"),
       packet_row<Done>("done"),

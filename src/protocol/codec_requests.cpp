@@ -204,6 +204,22 @@ void fields(auto& io, Is<TailRequest> auto& tail) {
   io.optional("follow", tail.follow);
   io.optional("local", tail.local);
   io.optional("text", tail.text);
+  io.optional("details", tail.details);
+}
+
+void fields(auto& io, Is<ReadRequest> auto& read) {
+  io.field("log", read.log);
+  io.check(check_log_name, read.log);
+  io.optional("log_id", read.log_id);
+  io.optional("part", read.part);
+  io.optional("from", read.from);
+  io.optional("offsets", read.offsets, rule::Numbers{"a list of offsets"});
+  io.optional("reader", read.reader, rule::AtMost{255});
+  io.require(int{read.from.has_value()} + int{!read.offsets.empty()} + int{!read.reader.empty()} <= 1,
+             "there is more than one of \"from\", \"offsets\" and \"reader\"", "send one of them, or none");
+  io.optional("limit", read.limit);
+  io.optional("follow", read.follow);
+  io.optional("local", read.local);
 }
 
 void fields(auto& io, Is<RemoveRequest, MoveLeaderRequest> auto& request) {
@@ -252,6 +268,7 @@ std::span<const PacketRow> request_rows() {
       packet_row<RunRequest>("run", {.takes_body = true}),
       packet_row<RenewRequest>("renew"),
       packet_row<TailRequest>("tail"),
+      packet_row<ReadRequest>("read"),
       packet_row<RemoveRequest>("remove"),
       packet_row<MoveLeaderRequest>("move-leader"),
       packet_row<RevokeRequest>("revoke"),

@@ -17,6 +17,7 @@ constexpr std::size_t chunk_bytes = 4 * mib;                 // entries in a pac
 constexpr std::size_t snapshot_bytes_max = 4096 * mib;       // an encoded state; its tables are bounded
 constexpr std::size_t messages_answer_bytes_max = 1 * mib;   // a tail's `messages` body, or one message
 constexpr std::size_t messages_answer_count_max = 4096;      // so that their times fit the header line
+constexpr std::size_t message_runs_max = 512;                // of `log-messages`, for the same reason
 constexpr std::size_t json_depth_max = 16;                   // nesting in a header line
 constexpr std::size_t address_bytes_max = 255;
 constexpr std::size_t token_bytes_max = 64;

@@ -103,6 +103,25 @@ struct TailRequest {
   bool follow = false;
   bool local = false;
   bool text = false;
+  bool details = false;  // the reader understands Messages that are detailed
+};
+// Asks for messages of a log by its name. A ReadPlace comes first, then LogMessages and more places, and a last place or an error.
+struct ReadRequest {
+  std::string log;
+  // The id that a ReadPlace has told. If the name now belongs to another log, the request gets `no-log` (LG5).
+  std::optional<LogId> log_id = {};
+  // Without a part all are read, in the order in which the cluster stored their messages (LG2).
+  std::optional<std::uint32_t> part = {};
+  // At most one of the next three says where to begin. Without any, each part begins with its oldest message.
+  // An offset counts in each part, and the last messages are those of all parts together.
+  std::optional<ReadFrom> from = {};
+  // The `next` of a ReadPlace. Parts beyond the list begin with their oldest message.
+  std::vector<Offset> offsets = {};
+  // The places of this reader, which the request does not move (LG10).
+  std::string reader = {};
+  std::optional<std::uint64_t> limit = {};
+  bool follow = false;
+  bool local = false;
 };
 struct RemoveRequest {
   NodeId member = nobody;
@@ -166,6 +185,30 @@ struct Messages {  // a tail's body; empty ones keep a follower of the log infor
   std::vector<Bytes> body;              // as in AppendRequest::messages, in pieces
   std::optional<Offset> next;           // in an empty one
   std::optional<LeaderInfo> leader;
+  bool is_detailed = false;  // each message has the form of protocol/log_message.hpp
+};
+// Messages of one part that follow each other, and that the leader took at one time.
+struct MessageRun {
+  std::uint32_t part = 0;
+  // Of the first one. It is greater than expected where offsets were left out (LG13).
+  Offset offset = 0;
+  std::uint32_t count = 0;
+  std::uint64_t time_ms = 0;
+  bool is_detailed = false;  // each message has the form of protocol/log_message.hpp
+};
+struct LogMessages {
+  std::vector<MessageRun> runs;
+  // The messages of all runs, as in AppendRequest::messages. Each piece holds whole ones.
+  std::vector<Bytes> body;
+};
+// Where the answer to a ReadRequest goes on.
+struct ReadPlace {
+  LogId log_id = no_log_id;
+  // The next offset of each part that is read: of the one that was asked for, or of all, from part 0 on.
+  std::vector<Offset> next;
+  std::optional<LeaderInfo> leader = {};
+  // Only the last packet of the answer has this: the reason, as in End.
+  std::string end = {};
 };
 struct TextMessage {
   Offset offset = 0;
@@ -233,6 +276,6 @@ using Packet =
                  RenewRequest, ChangeLogRequest, TailRequest, RemoveRequest, MoveLeaderRequest, RevokeRequest,
                  SnapshotRequest, BackupRequest, StatusRequest, MembersRequest, ArticlePacket, LeaderAnswer,
                  Registered, Appended, Ran, Renewed, Messages, TextMessage, End, Done, BackupAnswer,
-                 StatusAnswer, MembersAnswer, ErrorAnswer, Message>;
+                 StatusAnswer, MembersAnswer, ErrorAnswer, ReadRequest, LogMessages, ReadPlace, Message>;
 
 }  // namespace bellwether

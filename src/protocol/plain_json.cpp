@@ -9,6 +9,41 @@
 #include "protocol/json_text.hpp"
 
 namespace bellwether {
+namespace {
+
+// A producer may give a message any time, but RFC 3339 has four digits for the year.
+constexpr std::uint64_t year_10000_ms = 253'402'300'800'000;
+
+// Bytes that are no UTF-8 are shown in base64, under the other name.
+void add_bytes(std::string& text, std::string_view name, std::string_view base64_name,
+               std::optional<std::string_view> bytes) {
+  const std::size_t end = text.size();
+  text += name;
+  if (!bytes) {
+    text += "null";
+  } else if (!append_json_text(text, *bytes)) {
+    text.resize(end);
+    text.append(base64_name).append("\"").append(to_base64(*bytes)).append("\"");
+  }
+}
+
+void add_content(std::string& text, const LogMessage& message) {
+  if (message.key) {
+    add_bytes(text, "\"key\":", "\"key_base64\":", message.key);
+    text += ',';
+  }
+  for (const LogMessage::Header& header : message.headers) {
+    text += &header == &message.headers.front() ? "\"headers\":[{" : "{";
+    add_bytes(text, "\"name\":", "\"name_base64\":", header.name);
+    add_bytes(text, ",\"value\":", ",\"base64\":", header.value);
+    text += &header == &message.headers.back() ? "}]," : "},";
+  }
+  add_bytes(text, "\"message\":", "\"base64\":", message.value);
+  text += "}\n";
+}
+
+}  // namespace
+
 std::string rfc3339(std::uint64_t time_ms) {
   const auto seconds = static_cast<std::time_t>(time_ms / 1000);
   std::tm parts{};
@@ -27,22 +62,33 @@ std::string json_of(const Packet& answer) {
 }
 
 void MessageLines::add(std::string& text, Offset offset, std::uint64_t time_ms, std::string_view message) {
+  add(text, Stamp{0, offset, time_ms}, LogMessage{.value = message});
+}
+
+void MessageLines::add(std::string& text, const Stamp& stamp, const LogMessage& message) {
+  text += '{';
+  add_stamp(text, stamp.offset, stamp.time_ms);
+  add_content(text, message);
+}
+
+void MessageLines::add_of_part(std::string& text, const Stamp& stamp, const LogMessage& message) {
+  text.append("{\"part\":").append(std::to_string(stamp.part)).append(",");
+  add_stamp(text, stamp.offset, stamp.time_ms);
+  if (message.own_time_ms && *message.own_time_ms < year_10000_ms)
+    text.append("\"own_time\":\"").append(rfc3339(*message.own_time_ms)).append("\",");
+  add_content(text, message);
+}
+
+void MessageLines::add_stamp(std::string& text, Offset offset, std::uint64_t time_ms) {
   if (time_.empty() || time_ms != time_ms_) {
     time_ms_ = time_ms;
     time_ = rfc3339(time_ms);
   }
-  text.append("{\"offset\":")
+  text.append("\"offset\":")
       .append(std::to_string(offset))
       .append(",\"time\":\"")
       .append(time_)
       .append("\",");
-  const std::size_t end = text.size();
-  text += "\"message\":";
-  if (!append_json_text(text, message)) {
-    text.resize(end);
-    text.append("\"base64\":\"").append(to_base64(message)).append("\"");
-  }
-  text += "}\n";
 }
 
 }  // namespace bellwether

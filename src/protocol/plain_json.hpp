@@ -7,6 +7,7 @@
 #include <string_view>
 
 #include "protocol/ids.hpp"
+#include "protocol/log_message.hpp"
 #include "protocol/packets.hpp"
 
 namespace bellwether {
@@ -17,8 +18,14 @@ std::string json_of(const Packet& answer);  // one line
 class MessageLines {
  public:
   void add(std::string& text, Offset offset, std::uint64_t time_ms, std::string_view message);
+  // Shows "key" and "headers", too, if the message has some, and null for no value (LG4).
+  void add(std::string& text, const Stamp& stamp, const LogMessage& message);
+  // Does the same for a reader of a named log, who also gets "part", and "own_time" if the message has one.
+  void add_of_part(std::string& text, const Stamp& stamp, const LogMessage& message);
 
  private:
+  void add_stamp(std::string& text, Offset offset, std::uint64_t time_ms);
+
   std::uint64_t time_ms_ = 0;
   std::string time_;  // time_ms_ in words: those of one entry have the same
 };

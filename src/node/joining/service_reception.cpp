@@ -56,6 +56,12 @@ std::unique_ptr<Service::Reading> ServiceReception::read(const TailRequest& requ
   return member_->read(request, std::move(on_more));
 }
 
+std::unique_ptr<Service::Reading> ServiceReception::begin_reading(const ReadRequest& request,
+                                                                  const GrantPtr& grant, OnMore on_more) {
+  if (member_ == nullptr) return std::make_unique<RefusedReading>(not_yet());
+  return member_->begin_reading(request, grant, std::move(on_more));
+}
+
 void ServiceReception::learn_revoked(OnAnswered done) {
   if (member_ == nullptr) return done(not_yet());
   member_->learn_revoked(std::move(done));

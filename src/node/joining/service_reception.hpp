@@ -50,6 +50,8 @@ class ServiceReception : public Service {
   void append(AppendRequest request, OnAnswered done) override;
   void register_producer(ClientName client, OnAnswered done) override;
   std::unique_ptr<Reading> read(const TailRequest& request, OnMore on_more) override;
+  std::unique_ptr<Reading> begin_reading(const ReadRequest& request, const GrantPtr& grant,
+                                         OnMore on_more) override;
   void learn_revoked(OnAnswered done) override;
   void move_leader(NodeId member, OnAnswered done) override;
   WorkService& workers() override { return member_ == nullptr ? Service::workers() : member_->workers(); }

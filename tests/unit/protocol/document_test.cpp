@@ -53,7 +53,9 @@ Bytes body_for(const nlohmann::json& line) {
     return Bytes::copy_of(body);
   }
   if (type == "ran") return Bytes::copy_of(write_outcomes(std::vector<Outcome>(1)));
-  const auto count = line.value("count", std::size_t{1});
+  auto count = line.value("count", line.contains("runs") ? 0 : std::size_t{1});
+  for (const auto& run : line.value("runs", nlohmann::json::array()))
+    count += run["count"].get<std::size_t>();
   std::string body = message_bytes(std::string(line["bytes"].get<std::size_t>() - 4 * count, 'x'));
   for (std::size_t i = 1; i < count; ++i) body += message_bytes("");
   return Bytes::copy_of(body);

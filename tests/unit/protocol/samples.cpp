@@ -99,6 +99,15 @@ void add_requests(std::vector<Sample>& all) {
   all.push_back({TailRequest{{ReadFrom::Kind::end, 0}}, R"({"type":"tail","from":"end"})"});
   all.push_back({TailRequest{{ReadFrom::Kind::time, 1'700'000'000'123}},
                  R"({"type":"tail","from":{"time":1700000000123}})"});
+  all.push_back({TailRequest{.from = {}, .details = true}, R"({"type":"tail","from":0,"details":true})"});
+  all.push_back({ReadRequest{.log = "orders"}, R"({"type":"read","log":"orders"})"});
+  all.push_back(
+      {ReadRequest{.log = "orders", .part = 0, .from = ReadFrom{ReadFrom::Kind::last, 10}, .limit = 5},
+       R"({"type":"read","log":"orders","part":0,"from":{"last":10},"limit":5})"});
+  all.push_back({ReadRequest{.log = "orders", .log_id = LogId{7}, .offsets = {18, 0}, .follow = true},
+                 R"({"type":"read","log":"orders","log_id":7,"offsets":[18,0],"follow":true})"});
+  all.push_back({ReadRequest{.log = "orders", .reader = "billing", .local = true},
+                 R"({"type":"read","log":"orders","reader":"billing","local":true})"});
   all.push_back({RemoveRequest{NodeId{3}}, R"({"type":"remove","member":3})"});
   all.push_back({MoveLeaderRequest{NodeId{2}}, R"({"type":"move-leader","member":2})"});
   all.push_back({RevokeRequest{"billing"}, R"({"type":"revoke","name":"billing"})"});
@@ -169,6 +178,13 @@ void add_answers(std::vector<Sample>& all) {
   nothing_new.leader = LeaderInfo{NodeId{3}, "127.0.0.1:8003"};
   all.push_back({nothing_new, R"({"type":"messages","offset":14,"count":0,"times":[],"next":14,)"
                               R"("leader":{"id":3,"address":"127.0.0.1:8003"}})"});
+  all.push_back({LogMessages{{{1, 12, 1, 1700000000123}, {0, 3, 1, 1700000000124, true}}, messages.body},
+                 R"({"type":"log-messages","runs":[{"part":1,"offset":12,"count":1,"time":1700000000123},)"
+                 R"({"part":0,"offset":3,"count":1,"time":1700000000124,"detailed":true}],"bytes":10})"});
+  all.push_back({ReadPlace{LogId{7}, {4, 13}}, R"({"type":"place","log_id":7,"next":[4,13]})"});
+  all.push_back({ReadPlace{LogId{7}, {4}, nothing_new.leader, "limit"},
+                 R"({"type":"place","log_id":7,"next":[4],"leader":{"id":3,"address":"127.0.0.1:8003"},)"
+                 R"("end":"limit"})"});
   all.push_back({TextMessage{12, "one\ntwo"}, R"({"type":"message","offset":12,"message":"one\ntwo"})"});
   all.push_back({End{76, "caught-up"}, R"({"type":"end","next":76,"reason":"caught-up"})"});
   all.push_back({Done{}, R"({"type":"done"})"});
