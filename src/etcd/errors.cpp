@@ -21,12 +21,9 @@ KnownError known_error_of(FailedOperation::Why why) {
       return errors::future_revision;
     case Why::revoked:
       return errors::permission_denied;
-    case Why::key:
-    case Why::lock_delay:
-    case Why::key_absent:
+    default:
       return errors::key_not_found;
   }
-  return errors::key_not_found;
 }
 
 }  // namespace

@@ -93,6 +93,12 @@ struct Missing {
   Text operator()(const command::Lift&) const { return (*this)(Right::member); }
   Text operator()(const command::Compact&) const { return (*this)(Right::operate); }
   Text operator()(const command::Revoke&) const { return (*this)(Right::operate); }
+  // The logs that these three touch are left to refuse_parts().
+  Text operator()(const command::SetPlaces&) const { return (*this)(Right::read); }
+  Text operator()(const command::RemovePlaces&) const { return (*this)(Right::read); }
+  Text operator()(const command::RemoveReader&) const { return (*this)(Right::read); }
+  Text operator()(const command::SetAgreement&) const { return (*this)(Right::member); }
+  Text operator()(const command::ForgetParts&) const { return (*this)(Right::member); }
 };
 
 template <typename Variant>
@@ -234,6 +240,35 @@ Effort effort_of_use(const Grant& grant, const state::Sessions& sessions,
   const bool is_by_keys =
       !grant.may_put({}) && (used.size() > looked_up_max || std::ranges::any_of(used, has_no_name));
   return {.records = used.size() + (is_by_keys ? sessions.held() : 0)};
+}
+
+std::optional<ErrorAnswer> refuse_parts(const GrantPtr& grant, const std::vector<PartId>& parts,
+                                        const LogOfPart& log_of) {
+  if (!grant || grant->may_use_log(Right::read, {})) return std::nullopt;
+  for (const PartId part : parts) {
+    const auto name = log_of(part);
+    if (name && !grant->may_use_log(Right::read, *name)) {
+      return denial("the token of " + grant->name() + " may not read every log that this reader is in",
+                    "make a token with read=PREFIX for these logs, under another name");
+    }
+  }
+  return std::nullopt;
+}
+
+std::vector<PartId> parts_named_by(const command::Command& command) {
+  if (const auto* removal = std::get_if<command::RemovePlaces>(&command)) return removal->parts;
+  std::vector<PartId> parts;
+  if (const auto* setting = std::get_if<command::SetPlaces>(&command)) {
+    for (const command::Place& place : setting->places) parts.push_back(place.part);
+  }
+  return parts;
+}
+
+std::vector<PartId> parts_read_by(const state::Reader* reader) {
+  std::vector<PartId> parts;
+  if (reader != nullptr)
+    reader->visit_places([&](const state::Place& place) { parts.push_back(place.part); });
+  return parts;
 }
 
 bool may_see_key(const GrantPtr& grant, std::string_view key) { return !grant || grant->may_get(key); }

@@ -5,6 +5,7 @@
 // Threads: no state.
 #pragma once
 
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string_view>
@@ -15,6 +16,7 @@
 #include "base/effort.hpp"
 #include "protocol/command.hpp"
 #include "protocol/packets.hpp"
+#include "state/readers.hpp"
 #include "state/sessions.hpp"
 #include "transport/standing.hpp"
 
@@ -53,6 +55,16 @@ std::optional<ErrorAnswer> refuse_use(const access::Grant& grant, const state::S
                                       const std::vector<SessionId>& used);
 Effort effort_of_use(const access::Grant& grant, const state::Sessions& sessions,
                      const std::vector<SessionId>& used);
+
+// Returns the name of the log that has the part, or nullopt if the part is gone.
+using LogOfPart = std::function<std::optional<std::string_view>(PartId)>;
+// Who may read a log may move readers in it (LG8). To remove a whole reader, or to join its group, a token has to be able to read
+// every log in which the reader has a place. The refusal names no log, since the token may not know of it.
+std::optional<ErrorAnswer> refuse_parts(const GrantPtr& grant, const std::vector<PartId>& parts,
+                                        const LogOfPart& log_of);
+std::vector<PartId> parts_named_by(const command::Command& command);
+// The reader may be null.
+std::vector<PartId> parts_read_by(const state::Reader* reader);
 
 // Answers that name keys of the store's own choice, or tell what checks have said, ask these two.
 bool may_see_key(const GrantPtr& grant, std::string_view key);

@@ -33,6 +33,15 @@ void StoreService::judge_use(Freshness freshness, const GrantPtr& grant, const s
   ask(freshness, own_work, access::Right::token, std::move(size), std::move(look), std::move(tell), customer);
 }
 
+void StoreService::remove_reader(std::string name, const GrantPtr& grant, OnOutcome done) {
+  read(Freshness::latest, [this, name = std::move(name), grant, done = std::move(done)](const auto& store) {
+    if (!store) return done(tl::unexpected(store.error()));
+    const auto refusal = refuse_parts(grant, parts_read_by(store->readers().find(name)),
+                                      std::bind_front(&StoreService::log_of, this));
+    refusal ? done(tl::unexpected(*refusal)) : run(command::RemoveReader{name}, done);
+  });
+}
+
 void StoreService::run(const command::Command& command, const GrantPtr& grant, OnOutcome done,
                        const Customer& customer) {
   if (!grant) return run(command, std::move(done));
@@ -42,6 +51,11 @@ void StoreService::run(const command::Command& command, const GrantPtr& grant, O
     owned.session.owner = grant->name();
     return run(owned, std::move(done));
   }
+  if (const auto* removal = std::get_if<command::RemoveReader>(&command))
+    return remove_reader(std::string(removal->reader), grant, std::move(done));
+  if (auto refusal =
+          refuse_parts(grant, parts_named_by(command), std::bind_front(&StoreService::log_of, this)))
+    return done(tl::unexpected(*std::move(refusal)));
   const std::vector<SessionId> used = sessions_used(*grant, command);
   if (used.empty()) return run(command, std::move(done));
   // The command shows texts of the caller, which may be gone when the store has answered.

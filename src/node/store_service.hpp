@@ -85,9 +85,12 @@ class StoreService {
   virtual void renew(const SessionId& session, OnRenewed done) = 0;
   virtual void ask_time_left(const SessionId& session, OnTimeLeft done) = 0;
   virtual std::shared_ptr<void> watch(KeyRange range, std::function<void()> changed) = 0;
+  // Serves as a LogOfPart. The empty name stands for all logs.
+  virtual std::optional<std::string_view> log_of(PartId) const { return std::string_view(); }
 
  private:
   using OnJudged = std::function<void(const std::optional<ErrorAnswer>&)>;
+  void remove_reader(std::string name, const GrantPtr& grant, OnOutcome done);
   void read_for(const GrantPtr& grant, const Need& need, Freshness freshness, OnStore done);
   void judge_use(Freshness freshness, const GrantPtr& grant, const std::vector<SessionId>& used,
                  const Customer& customer, OnJudged done);

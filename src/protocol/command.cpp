@@ -11,6 +11,8 @@ void fields(auto& io, Is<std::string_view> auto& text) { io.text(text); }
 
 void fields(auto& io, Is<SessionId> auto& id) { io.numbers(id.high, id.low); }
 
+void fields(auto& io, Is<PartId> auto& part) { io.numbers(part); }
+
 void fields(auto& io, Is<KeyRange> auto& range) {
   io.text(range.first);
   io.text(range.end);
@@ -132,8 +134,51 @@ void fields(auto& io, Is<Revoke> auto& revoke) {
   io.require(!revoke.name.empty());
 }
 
+// ---- readers
+
+void fields(auto& io, Is<ReaderTerms> auto& terms) {
+  io.options(terms.generation, terms.epoch);
+  if (terms.generation) io.numbers(*terms.generation);
+  if (terms.epoch) io.numbers(*terms.epoch);
+}
+
+void fields(auto& io, Is<Place> auto& place) {
+  io.numbers(place.part, place.next);
+  io.text(place.text);
+  io.require(place.text.size() <= place_text_bytes_max);
+}
+
+void fields(auto& io, Is<SetPlaces> auto& setting) {
+  io.text(setting.reader);
+  fields(io, setting.terms);
+  io.flag(setting.back);
+  io.list(setting.places);
+  io.require(is_reader_name(setting.reader));
+}
+
+void fields(auto& io, Is<RemovePlaces> auto& removal) {
+  io.text(removal.reader);
+  fields(io, removal.terms);
+  io.list(removal.parts);
+}
+
+void fields(auto& io, Is<RemoveReader> auto& removal) { io.text(removal.reader); }
+
+void fields(auto& io, Is<SetAgreement> auto& setting) {
+  io.text(setting.reader);
+  fields(io, setting.terms);
+  io.numbers(setting.generation, setting.members);
+  io.text(setting.kind);
+  io.long_text(setting.bytes);
+  io.require(is_reader_name(setting.reader));
+}
+
+void fields(auto& io, Is<ForgetParts> auto& forgetting) { io.list(forgetting.parts); }
+
 namespace {
 
+constexpr std::uint8_t first_kind_for_readers = 7;
+static_assert(std::is_same_v<std::variant_alternative_t<first_kind_for_readers - 1, Command>, SetPlaces>);
 constexpr std::uint8_t command_version = 1;
 constexpr std::size_t usual_bytes = 200;  // of a command
 
@@ -179,6 +224,15 @@ std::optional<std::vector<Command>> read(std::span<const std::byte> bytes, std::
   }
   if (!bytes.empty()) return std::nullopt;
   return commands;
+}
+
+bool has_one_for_readers(std::span<const std::byte> bytes) {
+  for (FieldReader in(bytes); in.left() > 0; in.take_long_view()) {
+    if (in.take<std::uint8_t>() >= first_kind_for_readers) return true;
+    in.take<std::uint8_t>();   // version
+    in.take<std::uint16_t>();  // flags
+  }
+  return false;
 }
 
 std::uint32_t count_of(const std::vector<Operation>& operations) {

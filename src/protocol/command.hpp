@@ -10,6 +10,12 @@
 //   4 lift          string key, u64 revision
 //   5 compact       u64 revision
 //   6 revoke        string name, u8 drops_others, u32 secrets, a string each
+//   7 set places    string reader, terms, u8 back, u32 places, each: u32 part, u64 next offset, string text
+//   8 remove places string reader, terms, u32 parts, a u32 each
+//   9 remove reader string reader
+//  10 set agreement string reader, terms, u32 generation, u32 members, string kind, long string bytes
+//  11 forget parts  u32 parts, a u32 each
+// Terms are u8 options (1: they have a generation, 2: an epoch), [u32 generation,] [u32 epoch].
 // Operations are a u32 count, and each of them a u8 kind, then
 //   1 put           string key, u8 options, [long string value,] [u64 flags,] [u64 expected revision,] [u64 lease]
 //                   options: 1 must_exist, 2 keeps_value (there is none), 4 always, 8 with_previous, and for each of
@@ -194,7 +200,79 @@ struct Revoke {
 
   friend bool operator==(const Revoke&, const Revoke&) = default;
 };
-using Command = std::variant<Transaction, Open, End, Lift, Compact, Revoke>;
+
+// ---- readers (docs/internals/logs.md, LG9 to LG11)
+// These commands need state::logs_level. A command beyond one of the following limits is no command, and the leader would refuse
+// all others that travel with it, so a front end has to check them.
+
+constexpr std::size_t reader_name_bytes_max = 255;
+constexpr std::size_t place_text_bytes_max = 4 * 1024;
+constexpr bool is_reader_name(std::string_view name) {
+  return !name.empty() && name.size() <= reader_name_bytes_max;
+}
+
+// Says when a reader may be changed. The default is right for everybody but the coordinator of Kafka's groups.
+struct ReaderTerms {
+  // The command fails unless the reader has agreed on this generation (`other_generation`), which is 0 before the first
+  // agreement. Without a generation it fails if the reader has members (`has_members`).
+  std::optional<std::uint32_t> generation = {};
+  // The command fails if a coordinator with a greater epoch has changed the reader (`deposed`).
+  std::optional<std::uint32_t> epoch = {};
+
+  friend bool operator==(const ReaderTerms&, const ReaderTerms&) = default;
+};
+struct Place {
+  PartId part{};
+  Offset next = 0;
+  std::string_view text = {};
+
+  friend bool operator==(const Place&, const Place&) = default;
+};
+// Sets all of the places or none, and makes the reader if there is none. Without `back` it fails if a place would go back
+// (`behind`): the failure has the number of that place as its `operation`, and the offset that stays as `modified`. It also
+// fails if readers with members leave no room (`readers_full`).
+struct SetPlaces {
+  std::string_view reader;
+  std::vector<Place> places;
+  bool back = false;
+  ReaderTerms terms = {};
+
+  friend bool operator==(const SetPlaces&, const SetPlaces&) = default;
+};
+// Fails if there is no such reader (`reader_absent`). A reader that never was a group goes with its last place.
+struct RemovePlaces {
+  std::string_view reader;
+  std::vector<PartId> parts;
+  ReaderTerms terms = {};
+
+  friend bool operator==(const RemovePlaces&, const RemovePlaces&) = default;
+};
+// Removes a reader with all its places. Fails with `reader_absent` or `has_members`.
+struct RemoveReader {
+  std::string_view reader;
+
+  friend bool operator==(const RemoveReader&, const RemoveReader&) = default;
+};
+// Stores what a rebalance has led to (state::Agreement). Only the coordinator makes this command. It may fail with `readers_full`.
+struct SetAgreement {
+  std::string_view reader;
+  ReaderTerms terms = {};
+  std::uint32_t generation = 0;
+  std::uint32_t members = 0;
+  std::string_view kind = {};
+  std::string_view bytes = {};
+
+  friend bool operator==(const SetAgreement&, const SetAgreement&) = default;
+};
+// Removes the places of all readers in these parts. Only the leader makes this command, behind the entry that removes their log.
+struct ForgetParts {
+  std::vector<PartId> parts;
+
+  friend bool operator==(const ForgetParts&, const ForgetParts&) = default;
+};
+
+using Command = std::variant<Transaction, Open, End, Lift, Compact, Revoke, SetPlaces, RemovePlaces,
+                             RemoveReader, SetAgreement, ForgetParts>;
 
 // Appends the command's bytes.
 void write(std::string& bytes, const Command& command);
@@ -204,5 +282,8 @@ std::optional<std::vector<Command>> read(std::span<const std::byte> bytes, std::
 
 // Whether the store may be larger after the command.
 bool may_grow(const Command& command);
+
+// Returns true if one of the commands in these bytes changes readers. It looks only at their headers.
+bool has_one_for_readers(std::span<const std::byte> bytes);
 
 }  // namespace bellwether::command

@@ -36,6 +36,13 @@ struct FailedOperation {
     compacted,   // the revision that is to be compacted
     future,      // likewise: it is still to come
     revoked,     // the name of whoever asks for a session
+    // The commands for readers say when they fail for the following reasons (protocol/command.hpp).
+    behind,
+    has_members,
+    other_generation,
+    deposed,
+    reader_absent,
+    readers_full,
   };
   std::uint32_t operation = 0;  // its number in the transaction (protocol/command.hpp)
   Why why = Why::key;

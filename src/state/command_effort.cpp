@@ -53,6 +53,41 @@ void CommandEffort::count(const command::Revoke&) {
   sum_.records += records_per_change * (1 + store_.sessions().size() + 2 * store_.sessions().held());
 }
 
+void CommandEffort::count(const command::SetPlaces& setting) {
+  const Reader* reader = store_.readers().find(setting.reader);
+  if (reader == nullptr) ++new_readers_;
+  sum_.records += records_per_change * setting.places.size();
+  if (!is_within_limit()) return;
+  Effort added{.bytes = setting.reader.size()};
+  for (const command::Place& place : setting.places)
+    added +=
+        {.records = reader == nullptr || reader->find(place.part) == nullptr, .bytes = place.text.size()};
+  count_for_reader(added.records, added.bytes);
+}
+
+void CommandEffort::count(const command::RemovePlaces& removal) {
+  sum_.records += records_per_change * (1 + removal.parts.size());
+}
+
+void CommandEffort::count(const command::SetAgreement& setting) {
+  if (store_.readers().find(setting.reader) == nullptr) ++new_readers_;
+  count_for_reader(0, setting.reader.size() + setting.kind.size() + setting.bytes.size());
+}
+
+// Nobody knows beforehand how many readers have to go to make room (LG11).
+void CommandEffort::count_for_reader(std::uint64_t places, std::uint64_t bytes) {
+  sum_ += {.records = records_per_change, .bytes = bytes};
+  new_places_ += {.records = places, .bytes = bytes};
+  if (!store_.readers().has_room_for(new_readers_, new_places_.records, new_places_.bytes))
+    count_all_readers();
+}
+
+void CommandEffort::count_all_readers() {
+  const Readers& readers = store_.readers();
+  sum_.records +=
+      records_per_change * (1 + readers.size() + new_readers_ + readers.place_count() + new_places_.records);
+}
+
 void CommandEffort::count(const command::Put& put) {
   if (put.with_previous || put.keeps_value) sum_ += content_of_key(put.key);
   count_write(put.value);

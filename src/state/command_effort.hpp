@@ -34,6 +34,11 @@ class CommandEffort {
   void count(const command::Lift&) { sum_.records += records_per_change; }
   void count(const command::Compact& compaction);
   void count(const command::Revoke&);
+  void count(const command::SetPlaces& setting);
+  void count(const command::RemovePlaces& removal);
+  void count(const command::RemoveReader&) { sum_.records += records_per_change; }
+  void count(const command::SetAgreement& setting);
+  void count(const command::ForgetParts&) { count_all_readers(); }
 
   void count(const command::Put& put);
   void count(const command::Delete& removal);
@@ -46,6 +51,8 @@ class CommandEffort {
 
   void count_write(std::string_view value);
   void count_locking(std::string_view value);
+  void count_for_reader(std::uint64_t places, std::uint64_t bytes);
+  void count_all_readers();
   Effort content_of(const KeyRange& range) const;
   Effort content_of_key(std::string_view key) const;
 
@@ -55,6 +62,9 @@ class CommandEffort {
   // The commands so far write this much, which a later one may find in its range.
   Effort written_;
   std::uint64_t longest_value_ = 0;
+  // The commands so far may add so many readers, and so many places and bytes to them.
+  std::uint64_t new_readers_ = 0;
+  Effort new_places_;
 };
 
 }  // namespace bellwether::state

@@ -132,6 +132,16 @@ std::vector<Outcome> Store::run_group(Index index, const CommandGroup& group,
   return outcomes;
 }
 
+template <typename ForReaders>
+Outcome Store::run(const ForReaders& command, std::vector<Event>&) {
+  Outcome outcome;
+  if (const auto failure = readers_.run(command)) {
+    outcome.verdict = Outcome::Verdict::failed;
+    outcome.failures.push_back(*failure);
+  }
+  return outcome;
+}
+
 Outcome Store::run_one(const command::Command& command, std::vector<Event>& events) {
   const std::size_t events_before = events.size();
   Outcome outcome = std::visit([&](const auto& one) { return run(one, events); }, command);

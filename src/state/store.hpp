@@ -1,5 +1,5 @@
 // state/store.hpp: the key-value store, a function of the log's prefix as the rest of the state: its keys, their history since
-// the compacted revision, and the callers whose commands must not run twice (docs/internals/store.md).
+// the compacted revision, the readers of logs, and the callers whose commands must not run twice (docs/internals/store.md).
 // Threads: a copy costs nothing and never changes when another one does; each copy belongs to one thread.
 #pragma once
 
@@ -19,6 +19,7 @@
 #include "state/callers.hpp"
 #include "state/history.hpp"
 #include "state/key_tree.hpp"
+#include "state/readers.hpp"
 #include "state/revoked.hpp"
 #include "state/sessions.hpp"
 
@@ -53,6 +54,7 @@ class Store {
   const History& history() const { return history_; }
   const Sessions& sessions() const { return sessions_; }
   const Revoked& revoked() const { return revoked_; }
+  const Readers& readers() const { return readers_; }
   Revision sessions_index() const { return sessions_index_; }  // the last time that one was opened or ended
   // Returns how many keys clients have.
   std::uint64_t key_count() const { return keys_.summary_of_range(keys_with_prefix({})).keys; }
@@ -84,6 +86,8 @@ class Store {
   Outcome run(const command::Lift& lift, std::vector<Event>& events);
   Outcome run(const command::Compact& compact, std::vector<Event>& events);
   Outcome run(const command::Revoke& revocation, std::vector<Event>& events);
+  template <typename ForReaders>
+  Outcome run(const ForReaders& command, std::vector<Event>& events);
   void let_go(const Session& session, const std::string& key, std::vector<Event>& events);
   std::vector<Outcome> forgotten(std::size_t count) const;
   std::vector<Outcome> recall(const Caller& caller, const std::vector<command::Command>& commands) const;
@@ -101,6 +105,7 @@ class Store {
   Revision sessions_index_ = 1;
   Callers callers_;
   Revoked revoked_;
+  Readers readers_;
 };
 
 }  // namespace bellwether::state

@@ -91,6 +91,7 @@ void Store::encode_rest(FieldWriter& out) const {
   sessions_.encode(out);
   callers_.encode(out);
   revoked_.encode(out);
+  readers_.encode(out);
 }
 
 bool Store::decode(FieldReader& in, Index applied) {
@@ -115,7 +116,8 @@ bool Store::decode(FieldReader& in, Index applied) {
   if (!decode_events(in)) return false;
   sessions_index_ = in.take<std::uint64_t>();
   if (sessions_index_ < 1 || sessions_index_ > revision_ || !sessions_.decode(in, revision_)) return false;
-  return has_sound_locks() && callers_.decode(in, applied, revision_) && revoked_.decode(in);
+  return has_sound_locks() && callers_.decode(in, applied, revision_) && revoked_.decode(in) &&
+         readers_.decode(in);
 }
 
 // Finds out which keys each session holds, and which are attached to each lease. Returns false if one of them is not there.

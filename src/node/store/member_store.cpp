@@ -31,6 +31,13 @@ bool MemberStore::is_too_old(const state::Store& copy) const {
   return more - less > engine_.replica().store_bytes_max();
 }
 
+std::optional<std::string_view> MemberStore::log_of(PartId part) const {
+  const state::Logs& logs = engine_.replica().decided_state().logs();
+  const state::Part* found = logs.find(part);
+  if (found == nullptr) return std::nullopt;
+  return logs.find(found->log)->name;
+}
+
 void MemberStore::renew(const SessionId& session, OnRenewed done) {
   renewals_.add(session, [done = std::move(done)](const auto& left) {
     if (!left) return done(tl::unexpected(left.error()));

@@ -20,6 +20,8 @@ void StoreRelay::run(const command::Command& command, StoreService::OnOutcome do
   if (waiting_bytes_ + call.command.size() > waiting_bytes_max)
     return done(tl::unexpected(explain({ErrorCode::busy, nobody, {}, {}}, engine_.replica())));
   call.done = std::move(done);
+  call.goes_alone = engine_.replica().decided_state().level() < state::logs_level &&
+                    command::has_one_for_readers(std::as_bytes(std::span(call.command)));
   waiting_bytes_ += call.command.size();
   lanes_.add(std::move(call));
 }
@@ -42,7 +44,8 @@ StoreRelay::Group StoreRelay::take_group(std::deque<Call>& waiting) {
   std::size_t bytes = 0;
   while (!waiting.empty() && group.size() < group_commands_max) {
     bytes += waiting.front().command.size();
-    if (!group.empty() && bytes > group_bytes_max) break;
+    if (!group.empty() && (bytes > group_bytes_max || group.front().goes_alone || waiting.front().goes_alone))
+      break;
     group.push_back(std::move(waiting.front()));
     waiting.pop_front();
   }
@@ -53,10 +56,12 @@ void StoreRelay::on_answer(Group group, const Packet& answer) {
   const auto* ran = std::get_if<Ran>(&answer);
   if (ran == nullptr) {
     ErrorAnswer error = std::get<ErrorAnswer>(answer);
-    if (error.code == ErrorCode::unknown_type) {
+    const bool is_for_readers = group.front().goes_alone;
+    if (error.code == ErrorCode::unknown_type || (is_for_readers && error.code == ErrorCode::bad_packet)) {
       const auto leader = leader_info(engine_.replica());
       const std::string name = leader ? names_of({*leader}) + ", which leads," : "the member that leads";
-      error = refusal(ErrorCode::version, name + " runs an older release, which has no store",
+      error = refusal(ErrorCode::version,
+                      name + " runs an older release, which has no " + (is_for_readers ? "readers" : "store"),
                       "install the same release on all members");
     }
     for (const Call& call : group) call.done(tl::unexpected(error));

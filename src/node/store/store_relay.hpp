@@ -39,6 +39,8 @@ class StoreRelay {
   struct Call {
     std::string command;  // encoded
     StoreService::OnOutcome done;
+    // A leader of an older release refuses a whole group for one command that it does not know (KV11).
+    bool goes_alone = false;
     LeaderLine::Clock::time_point began = LeaderLine::Clock::now();
     StepName name = StepName::current();
   };

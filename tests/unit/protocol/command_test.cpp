@@ -74,7 +74,7 @@ TEST(Command, BytesThatNoWriterMakesAreNone) {
   }
   for (const std::size_t at : {0u, 1u, 2u, 8u}) {  // kind, version, flags, with_records
     std::string other = bytes;
-    other[at] = 9;
+    other[at] = 99;
     EXPECT_FALSE(command::read(bytes_of(other), count)) << at;
   }
   std::string no_key;

@@ -1,0 +1,152 @@
+#include "state/readers.hpp"
+
+#include <algorithm>
+#include <utility>
+#include <vector>
+
+namespace bellwether::state {
+namespace {
+
+Readers::Failure refused_for(FailedOperation::Why why) { return FailedOperation{.why = why}; }
+
+}  // namespace
+
+std::uint64_t Reader::bytes() const {
+  const std::uint64_t agreed = agreement_ ? agreement_->kind.size() + agreement_->terms.size() : 0;
+  return name_.size() + places_.summary().text_bytes + agreed;
+}
+
+Readers::Order::Summary Readers::Order::summary_of(const Item& reader) {
+  const bool has_members = reader->members() > 0;
+  return {.places = reader->place_count(),
+          .bytes = reader->bytes(),
+          .last_change = reader->changed_,
+          .has_members = has_members,
+          .first_to_go = has_members ? nullptr : reader.get()};
+}
+
+// Tools make a group with a random name for each look at a log. Readers without places go first, so that these groups do not
+// push out a job that runs once a month (LG11).
+Readers::Order::Summary Readers::Order::join(const Summary& left, const Summary& right) {
+  const auto rank = [](const Reader* reader) {
+    return std::pair(reader->place_count() > 0, reader->changed_);
+  };
+  const bool is_left_first =
+      right.first_to_go == nullptr ||
+      (left.first_to_go != nullptr && rank(left.first_to_go) <= rank(right.first_to_go));
+  return {.places = left.places + right.places,
+          .bytes = left.bytes + right.bytes,
+          .last_change = std::max(left.last_change, right.last_change),
+          .has_members = left.has_members || right.has_members,
+          .first_to_go = is_left_first ? left.first_to_go : right.first_to_go};
+}
+
+const Reader* Readers::find(std::string_view name) const {
+  const ReaderPtr* found = tree_.find(name);
+  return found == nullptr ? nullptr : found->get();
+}
+
+bool Readers::has_room_for(std::uint64_t readers, std::uint64_t places, std::uint64_t bytes) const {
+  const Order::Summary all = tree_.summary();
+  return size() + readers <= limits_.readers_max && all.places + places <= limits_.places_max &&
+         all.bytes + bytes <= limits_.bytes_max;
+}
+
+Reader Readers::copy_of(std::string_view name) const {
+  const Reader* found = find(name);
+  return found == nullptr ? Reader(name) : *found;
+}
+
+// A member passes commands on to whoever leads, so those of a deposed coordinator arrive, and may arrive late. They must not undo
+// what its successor has stored.
+Readers::Failure Readers::admit(Reader& reader, const command::ReaderTerms& terms) {
+  if (terms.epoch && *terms.epoch < reader.epoch_) return refused_for(FailedOperation::Why::deposed);
+  if (terms.generation && *terms.generation != reader.generation())
+    return refused_for(FailedOperation::Why::other_generation);
+  if (!terms.generation && reader.members() > 0) return refused_for(FailedOperation::Why::has_members);
+  reader.epoch_ = terms.epoch.value_or(reader.epoch_);
+  return std::nullopt;
+}
+
+Readers::Failure Readers::store(Reader reader) {
+  reader.changed_ = tree_.summary().last_change + 1;
+  const auto stored = std::make_shared<const Reader>(std::move(reader));
+  if (has_room_for(1, stored->place_count(), stored->bytes())) {
+    tree_.put(stored);
+    return std::nullopt;
+  }
+  Tree<Order> before = tree_;
+  tree_.put(stored);
+  while (!has_room_for(0, 0, 0)) {
+    const Reader* going = tree_.summary().first_to_go;
+    if (going == nullptr || going == stored.get()) {
+      tree_ = std::move(before);
+      return refused_for(FailedOperation::Why::readers_full);
+    }
+    tree_.erase(std::string(going->name()));
+  }
+  return std::nullopt;
+}
+
+// A group stays without places, because its clients go on from its generation.
+void Readers::store_shrunk(Reader reader) {
+  if (reader.place_count() == 0 && !reader.agreement_) return tree_.erase(reader.name());
+  tree_.put(std::make_shared<const Reader>(std::move(reader)));
+}
+
+Readers::Failure Readers::run(const command::SetPlaces& command) {
+  Reader reader = copy_of(command.reader);
+  if (auto failure = admit(reader, command.terms)) return failure;
+  if (command.places.empty()) return std::nullopt;
+  for (std::uint32_t i = 0; i < command.places.size(); ++i) {
+    const command::Place& place = command.places[i];
+    const Place* old = reader.find(place.part);
+    if (old != nullptr && place.next < old->next && !command.back)
+      return FailedOperation{.operation = i, .why = FailedOperation::Why::behind, .modified = old->next};
+    auto text = place.text.empty() ? nullptr : std::make_shared<const std::string>(place.text);
+    reader.places_.put({place.part, place.next, std::move(text)});
+  }
+  return store(std::move(reader));
+}
+
+Readers::Failure Readers::run(const command::RemovePlaces& command) {
+  if (find(command.reader) == nullptr) return refused_for(FailedOperation::Why::reader_absent);
+  Reader reader = copy_of(command.reader);
+  if (auto failure = admit(reader, command.terms)) return failure;
+  for (const PartId part : command.parts) reader.places_.erase(part);
+  store_shrunk(std::move(reader));
+  return std::nullopt;
+}
+
+Readers::Failure Readers::run(const command::RemoveReader& command) {
+  const Reader* reader = find(command.reader);
+  if (reader == nullptr) return refused_for(FailedOperation::Why::reader_absent);
+  if (reader->members() > 0) return refused_for(FailedOperation::Why::has_members);
+  tree_.erase(command.reader);
+  return std::nullopt;
+}
+
+Readers::Failure Readers::run(const command::SetAgreement& command) {
+  Reader reader = copy_of(command.reader);
+  if (auto failure = admit(reader, command.terms)) return failure;
+  reader.agreement_ = std::make_shared<const Agreement>(
+      Agreement{command.generation, command.members, std::string(command.kind), std::string(command.bytes)});
+  return store(std::move(reader));
+}
+
+Readers::Failure Readers::run(const command::ForgetParts& command) {
+  std::vector<PartId> parts = command.parts;
+  std::ranges::sort(parts);
+  std::vector<Reader> shrunk;
+  visit([&](const Reader& reader) {
+    Reader rest = reader;
+    reader.visit_places([&](const Place& place) {
+      if (std::ranges::binary_search(parts, place.part)) rest.places_.erase(place.part);
+    });
+    if (rest.place_count() < reader.place_count()) shrunk.push_back(std::move(rest));
+  });
+  for (Reader& reader : shrunk) store_shrunk(std::move(reader));
+  return std::nullopt;
+}
+
+}  // namespace bellwether::state

@@ -1,0 +1,178 @@
+// state/readers.hpp: the readers of logs, the place of each in the parts that it reads, and what Kafka's groups have agreed on
+// (docs/internals/logs.md, LG9 to LG11). A change here has no revision and no history, and wakes no watch. So only a read of the
+// `latest` store is sure to show it.
+// Bounds:  ReaderLimits. Beyond them readers without members are forgotten, the longest unchanged first. No clock.
+// Threads: none, no lock. Copying costs nothing.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "protocol/command.hpp"
+#include "protocol/ids.hpp"
+#include "protocol/outcome.hpp"
+#include "state/tree.hpp"
+
+namespace bellwether {
+class FieldReader;
+class FieldWriter;
+}  // namespace bellwether
+
+namespace bellwether::state {
+
+// A command that races with the removal of a log may leave a place in a part that is gone. No other part gets that id, so
+// whoever shows places leaves out those whose part it does not find.
+struct Place {
+  PartId part{};
+  Offset next = 0;
+  // The text that the reader has stored beside the offset, or null for an empty one.
+  std::shared_ptr<const std::string> shared_text;
+
+  std::string_view text() const { return shared_text ? std::string_view(*shared_text) : std::string_view(); }
+};
+
+// What the last rebalance of a group has led to (KA7).
+struct Agreement {
+  std::uint32_t generation = 0;
+  std::uint32_t members = 0;
+  // Kafka's protocol type, such as "consumer".
+  std::string kind;
+  // Who the members are and what each of them reads. Only the coordinator understands these bytes.
+  std::string terms;
+};
+
+class Reader {
+ public:
+  explicit Reader(std::string_view name) : name_(name) {}
+
+  const std::string& name() const { return name_; }
+  // Returns null if the reader never was a group of Kafka's.
+  const std::shared_ptr<const Agreement>& agreement() const { return agreement_; }
+  std::uint32_t generation() const { return agreement_ ? agreement_->generation : 0; }
+  std::uint32_t members() const { return agreement_ ? agreement_->members : 0; }
+
+  // Returns null if the reader has no place in the part.
+  const Place* find(PartId part) const { return places_.find(part); }
+  std::size_t place_count() const { return places_.size(); }
+  // Returns what the name, the texts and the agreement count for the limit.
+  std::uint64_t bytes() const;
+  // Calls `visit` with each place, in the order of the parts' ids.
+  template <typename Visit>
+  void visit_places(const Visit& visit) const {
+    places_.visit(
+        {}, [](const auto&) { return true; },
+        [&](const Place& place) {
+          visit(place);
+          return true;
+        });
+  }
+
+ private:
+  friend class Readers;
+
+  struct Order {
+    using Item = Place;
+    using Key = PartId;
+    struct Summary {
+      std::uint64_t text_bytes = 0;
+    };
+    static Key key_of(const Item& place) { return place.part; }
+    static Summary summary_of(const Item& place) { return {place.text().size()}; }
+    static Summary join(const Summary& left, const Summary& right) {
+      return {left.text_bytes + right.text_bytes};
+    }
+  };
+
+  std::string name_;
+  // The reader that was changed last has the greatest number.
+  std::uint64_t changed_ = 0;
+  // The epoch of the latest coordinator that has changed this reader.
+  std::uint32_t epoch_ = 0;
+  std::shared_ptr<const Agreement> agreement_;
+  Tree<Order> places_;
+};
+
+struct ReaderLimits {
+  std::uint64_t readers_max = 10'000;
+  std::uint64_t places_max = 100'000;
+  std::uint64_t bytes_max = 64 * 1024 * 1024;
+};
+
+class Readers {
+ public:
+  // These functions return why the command has failed and changed nothing, or nullopt.
+  using Failure = std::optional<FailedOperation>;
+
+  Readers() = default;
+  explicit Readers(const ReaderLimits& limits) : limits_(limits) {}
+
+  Failure run(const command::SetPlaces& command);
+  Failure run(const command::RemovePlaces& command);
+  Failure run(const command::RemoveReader& command);
+  Failure run(const command::SetAgreement& command);
+  Failure run(const command::ForgetParts& command);
+
+  // Returns null if there is no such reader. The pointer is good for as long as this copy does not change.
+  const Reader* find(std::string_view name) const;
+  std::size_t size() const { return tree_.size(); }
+  std::uint64_t place_count() const { return tree_.summary().places; }
+  std::uint64_t bytes() const { return tree_.summary().bytes; }
+  // Returns true if so much more would make no reader go.
+  bool has_room_for(std::uint64_t readers, std::uint64_t places, std::uint64_t bytes) const;
+
+  // Calls `visit` with each reader, in the order of their names.
+  template <typename Visit>
+  void visit(const Visit& visit) const {
+    tree_.visit(
+        {}, [](const auto&) { return true; },
+        [&](const ReaderPtr& reader) {
+          visit(*reader);
+          return true;
+        });
+  }
+  // Calls `visit` with the readers that have members, from the name `first` on, until it returns false. Returns true if all
+  // were visited.
+  template <typename Visit>
+  bool visit_with_members(std::string_view first, const Visit& visit) const {
+    return tree_.visit(
+        {.first = &first, .end = nullptr}, [](const Order::Summary& summary) { return summary.has_members; },
+        [&](const ReaderPtr& reader) { return reader->members() == 0 || visit(*reader); });
+  }
+
+  // The readers stand at the very end of the encoded store, and take no byte if there are none (readers_encoding.cpp).
+  void encode(FieldWriter& out) const;
+  // Decodes into an empty one. Returns false unless the bytes are as encode() writes them.
+  bool decode(FieldReader& in);
+
+ private:
+  using ReaderPtr = std::shared_ptr<const Reader>;
+  struct Order {
+    using Item = ReaderPtr;
+    using Key = std::string_view;
+    struct Summary {
+      std::uint64_t places = 0;
+      std::uint64_t bytes = 0;
+      std::uint64_t last_change = 0;
+      bool has_members = false;
+      // The reader without members that is forgotten first, or null.
+      const Reader* first_to_go = nullptr;
+    };
+    static Key key_of(const Item& reader) { return reader->name(); }
+    static Summary summary_of(const Item& reader);
+    static Summary join(const Summary& left, const Summary& right);
+  };
+
+  Reader copy_of(std::string_view name) const;
+  static Failure admit(Reader& reader, const command::ReaderTerms& terms);
+  Failure store(Reader reader);
+  void store_shrunk(Reader reader);
+
+  ReaderLimits limits_;
+  Tree<Order> tree_;
+};
+
+}  // namespace bellwether::state

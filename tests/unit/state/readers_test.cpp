@@ -1,0 +1,189 @@
+// Readers, their places and what groups have agreed on (docs/internals/logs.md, LG9 to LG11).
+#include "state/readers.hpp"
+
+#include <gtest/gtest.h>
+
+#include <string>
+
+#include "protocol/entry_fields.hpp"
+#include "state/command_effort.hpp"
+#include "store_samples.hpp"
+
+namespace bellwether::readers_test {
+namespace {
+
+using namespace store_samples;
+using command::SetAgreement;
+using command::SetPlaces;
+using Why = FailedOperation::Why;
+
+constexpr PartId one{1}, two{2}, three{3};
+
+std::optional<Why> why(const Outcome& outcome) {
+  return outcome.failures.empty() ? std::nullopt : std::optional(outcome.failures.front().why);
+}
+std::optional<Why> why(const state::Readers::Failure& failure) {
+  return failure ? std::optional(failure->why) : std::nullopt;
+}
+
+std::optional<Offset> place_of(const state::Store& store, std::string_view name, PartId part) {
+  const state::Reader* reader = store.readers().find(name);
+  const state::Place* place = reader == nullptr ? nullptr : reader->find(part);
+  return place == nullptr ? std::nullopt : std::optional(place->next);
+}
+
+SetAgreement agreement(std::string_view name, std::uint32_t generation, std::uint32_t members,
+                       std::uint32_t epoch = 1) {
+  return {name, {generation - 1, epoch}, generation, members, "consumer", "terms"};
+}
+
+std::string names_in(const state::Readers& readers) {
+  std::string names;
+  readers.visit([&](const state::Reader& reader) { names += reader.name(); });
+  return names;
+}
+
+TEST(Readers, APlaceHasNoRevisionAndLeavesCopiesAlone) {
+  Writer writer;
+  writer.run(SetPlaces{"billing", {{one, 5, "note"}}});
+  const state::Store copy = writer.store;
+  writer.run(SetPlaces{"billing", {{one, 6}}});
+  EXPECT_EQ(copy.readers().find("billing")->find(one)->text(), "note");
+  EXPECT_EQ(place_of(copy, "billing", one), 5u);
+  EXPECT_EQ(place_of(writer.store, "billing", one), 6u);
+  EXPECT_EQ(writer.store.revision(), 1u);
+}
+
+TEST(Readers, APlaceGoesBackOnlyIfTheCommandSaysSo) {
+  Writer writer;
+  writer.run(SetPlaces{"billing", {{one, 5}, {two, 9}}});
+  const Outcome refused = writer.run(SetPlaces{"billing", {{one, 6}, {two, 8}}});
+  ASSERT_EQ(refused.verdict, Outcome::Verdict::failed);
+  EXPECT_EQ(refused.failures.front(), (FailedOperation{.operation = 1, .why = Why::behind, .modified = 9}));
+  EXPECT_EQ(place_of(writer.store, "billing", one), 5u) << "a command sets all places or none";
+  EXPECT_EQ(why(writer.run(SetPlaces{"billing", {{two, 9}}})), std::nullopt);
+  writer.run(SetPlaces{"billing", {{two, 0}}, true});
+  EXPECT_EQ(place_of(writer.store, "billing", two), 0u);
+}
+
+TEST(Readers, OnlyTheAgreedGenerationChangesAGroupWithMembers) {
+  Writer writer;
+  writer.run(agreement("g", 1, 2));
+  EXPECT_EQ(why(writer.run(SetPlaces{"g", {{one, 5}}})), Why::has_members);
+  EXPECT_EQ(why(writer.run(command::RemovePlaces{"g", {one}})), Why::has_members);
+  EXPECT_EQ(why(writer.run(command::RemoveReader{"g"})), Why::has_members);
+  EXPECT_EQ(why(writer.run(SetPlaces{"g", {{one, 5}}, true, {1, 1}})), std::nullopt);
+  EXPECT_EQ(why(writer.run(agreement("g", 1, 3))), Why::other_generation);
+  writer.run(agreement("g", 2, 0));
+  EXPECT_EQ(why(writer.run(SetPlaces{"g", {{one, 6}}, true, {1, 1}})), Why::other_generation);
+  EXPECT_EQ(why(writer.run(SetPlaces{"g", {{one, 7}}})), std::nullopt);
+  EXPECT_EQ(why(writer.run(command::RemoveReader{"g"})), std::nullopt);
+  EXPECT_EQ(why(writer.run(command::RemoveReader{"g"})), Why::reader_absent);
+}
+
+TEST(Readers, ADeposedCoordinatorUndoesNothingOfItsSuccessor) {
+  Writer writer;
+  writer.run(agreement("g", 1, 2, 4));
+  writer.run(SetPlaces{"g", {{one, 20}}, true, {1, 5}});
+  EXPECT_EQ(why(writer.run(SetPlaces{"g", {{one, 10}}, true, {1, 4}})), Why::deposed);
+  EXPECT_EQ(why(writer.run(agreement("g", 2, 0, 4))), Why::deposed);
+  EXPECT_EQ(place_of(writer.store, "g", one), 20u);
+}
+
+TEST(Readers, ARepeatedCommandRunsOnce) {
+  Writer writer;
+  const std::vector<Command> rewind = {SetPlaces{"r", {{one, 3}}, true}, command::RemoveReader{"other"}};
+  writer.send(CallerId{7}, 1, rewind);
+  writer.run(SetPlaces{"r", {{one, 9}}});
+  const auto again = writer.send(CallerId{7}, 1, rewind);
+  EXPECT_EQ(why(again[0]), std::nullopt);
+  EXPECT_EQ(why(again[1]), Why::reader_absent);
+  EXPECT_EQ(place_of(writer.store, "r", one), 9u);
+}
+
+TEST(Readers, LoseTheirPlacesInPartsThatAreForgotten) {
+  Writer writer;
+  writer.run(SetPlaces{"a", {{one, 1}, {three, 1}}});
+  writer.run(SetPlaces{"b", {{one, 1}, {two, 1}}});
+  writer.run(SetPlaces{"c", {{one, 1}}});
+  writer.run(agreement("c", 1, 1));
+  writer.run(command::ForgetParts{{three, one}});
+  EXPECT_EQ(names_in(writer.store.readers()), "bc") << "a group stays without places";
+  EXPECT_EQ(writer.store.readers().place_count(), 1u);
+  writer.run(command::RemovePlaces{"b", {two}});
+  EXPECT_EQ(names_in(writer.store.readers()), "c");
+}
+
+TEST(Readers, TheLongestUnchangedWithoutMembersMakesRoom) {
+  state::Readers readers({.readers_max = 4});
+  readers.run(agreement("a", 1, 1));
+  for (const char* name : {"b", "c", "b"}) readers.run(SetPlaces{name, {{one, 1}}});
+  readers.run(agreement("d", 1, 0));
+  readers.run(SetPlaces{"e", {{one, 1}}});
+  EXPECT_EQ(names_in(readers), "abce") << "a reader without places goes first";
+  readers.run(SetPlaces{"f", {{one, 1}}});
+  EXPECT_EQ(names_in(readers), "abef");
+}
+
+TEST(Readers, PlacesAndBytesAreBoundedAndARefusalForgetsNobody) {
+  state::Readers readers({.places_max = 2, .bytes_max = 20});
+  readers.run(SetPlaces{"a", {{one, 1}}});
+  readers.run(SetPlaces{"b", {{one, 1}, {two, 1}}});
+  EXPECT_EQ(names_in(readers), "b");
+  EXPECT_EQ(why(readers.run(SetPlaces{"c", {{one, 1}, {two, 1}, {three, 1}}})), Why::readers_full);
+  EXPECT_EQ(why(readers.run(agreement("d", 1, 1))), std::nullopt);
+  EXPECT_EQ(why(readers.run(agreement("e", 1, 1))), Why::readers_full);
+  EXPECT_EQ(names_in(readers), "bd");
+}
+
+TEST(Readers, TakeNoByteUntilThereIsOneAndComeBackAsTheyWere) {
+  Writer writer;
+  const std::string without = encoded(writer.store);
+  writer.run(SetPlaces{"r", {{PartId{0}, 3, "note"}, {two, 4}}});
+  writer.run(agreement("g", 1, 2, 6));
+  const std::string bytes = encoded(writer.store);
+  EXPECT_TRUE(bytes.starts_with(without));
+  for (std::size_t size = without.size() + 1; size <= bytes.size(); ++size) {
+    FieldReader in(std::as_bytes(std::span(bytes).first(size)));
+    state::Store store;
+    ASSERT_EQ(store.decode(in, writer.index) && in.complete(), size == bytes.size()) << size;
+    if (size < bytes.size()) continue;
+    EXPECT_EQ(encoded(store), bytes);
+    EXPECT_EQ(store.readers().find("g")->agreement()->terms, "terms");
+  }
+  writer.run(command::RemoveReader{"r"});
+  EXPECT_LT(encoded(writer.store).size(), bytes.size());
+}
+
+TEST(Readers, ACommandIsLargeIfItMayMakeReadersGo) {
+  Writer writer;
+  const auto is_small = [&](const Command& command) {
+    state::CommandEffort effort(writer.store, {.records = 2'500, .bytes = 1024 * 1024});
+    effort.add(command);
+    return effort.is_within_limit();
+  };
+  for (std::uint64_t i = 0; i < state::ReaderLimits().readers_max; ++i)
+    writer.run(SetPlaces{std::to_string(i), {{one, 1}}});
+  EXPECT_TRUE(is_small(SetPlaces{"17", {{one, 2}}}));
+  EXPECT_FALSE(is_small(SetPlaces{"new", {{one, 2}}}));
+  EXPECT_FALSE(is_small(command::ForgetParts{{one}}));
+}
+
+TEST(Readers, TheirCommandsAreToldFromOthersByTheirHeaders) {
+  const std::vector<Command> commands = {put("key", "\7\7\7"),
+                                         command::Revoke{"name", {}},
+                                         SetPlaces{"r", {{one, 1, "note"}}, true, {1, 2}},
+                                         command::RemovePlaces{"r", {one, two}, {.epoch = 2}},
+                                         command::RemoveReader{"r"},
+                                         agreement("g", 3, 2),
+                                         command::ForgetParts{{one}}};
+  std::string bytes;
+  for (std::size_t i = 0; i < commands.size(); ++i) {
+    command::write(bytes, commands[i]);
+    EXPECT_EQ(command::has_one_for_readers(std::as_bytes(std::span(bytes))), i >= 2) << i;
+  }
+  EXPECT_EQ(command::read(std::as_bytes(std::span(bytes)), 7), commands);
+}
+
+}  // namespace
+}  // namespace bellwether::readers_test
