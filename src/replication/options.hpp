@@ -40,7 +40,7 @@ struct Options {
   // Beyond that the leader compacts the history of the store. Its bytes come on top of the store's.
   state::HistoryLimits history;
   // Older releases refuse a snapshot of more than 384 MiB. So below state::logs_level the store has no more than the first of these
-  // limits, and together with its history no more than the second. The rest is for the tables (KV14).
+  // limits, and together with its history no more than the second. The rest is for the tables (KV11).
   std::uint64_t older_store_bytes_max = 256 * limits::mib;
   std::uint64_t older_state_bytes_max = 336 * limits::mib;
   // An entry whose commands are more work than this runs outside of the steps. A step begins no further entry once it has done
