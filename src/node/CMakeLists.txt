@@ -6,12 +6,12 @@ bellwether_layer(node_options SOURCES options/options.cpp DEPENDS settings trans
 bellwether_runs_once(node_options)
 
 # The interfaces that the front ends stand on, and the rights that are judged in them.
-bellwether_layer(node_service SOURCES rights.cpp service.cpp store_service.cpp DEPENDS access state transport protocol base)
+bellwether_layer(node_service SOURCES log_service.cpp rights.cpp service.cpp store_service.cpp DEPENDS access settings state transport protocol base)
 
 # Everything but main is a library, so that the tests can stand on it.
 bellwether_layer(node
   SOURCES
-    access_files.cpp departure.cpp descriptors.cpp dispatcher.cpp member_service.cpp node.cpp program.cpp relay.cpp
+    access_files.cpp departure.cpp descriptors.cpp dispatcher.cpp member_logs.cpp member_service.cpp node.cpp program.cpp relay.cpp
     service_manager.cpp
     options/host_names.cpp
     report/catch_up.cpp report/clock_watch.cpp report/door_watch.cpp report/election_history.cpp report/log.cpp
@@ -28,7 +28,7 @@ bellwether_layer(node
     joining/other_machines.cpp joining/own_data.cpp
     joining/reception.cpp joining/recovered_elsewhere.cpp joining/rejoining.cpp joining/service_reception.cpp
     joining/start_check.cpp
-  DEPENDS client node_hello node_options node_service settings transport storage replication state election codec protocol metrics base
+  DEPENDS client node_hello node_options node_service settings transport storage replication state election records codec protocol metrics base
   LIBRARIES spdlog::spdlog)
 
 add_executable(bellwether-node main.cpp)

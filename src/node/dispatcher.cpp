@@ -9,6 +9,7 @@
 #include "base/step_name.hpp"
 #include "node/report/log.hpp"
 #include "node/report/refusals.hpp"
+#include "records/batch.hpp"
 #include "transport/address.hpp"
 
 namespace bellwether::node {
@@ -41,6 +42,7 @@ auto steps_of_packets() {
   name(AppendRequest{}, "append");
   name(RunRequest{}, "run");
   name(RenewRequest{}, "renew");
+  name(ChangeLogRequest{}, "change-log");
   name(TailRequest{}, "tail");
   name(RemoveRequest{}, "remove");
   name(MoveLeaderRequest{}, "move-leader");
@@ -62,6 +64,17 @@ void answer(const Asker& asker, Packet packet) { asker.connection->answer(asker.
 void refuse_and_close(const Asker& asker, ErrorAnswer why) {
   answer(asker, Packet(std::move(why)));
   asker.connection->close_after_output();
+}
+
+// Kafka's consumers would stop for ever at a batch whose header or checksum is wrong (KA4).
+std::optional<ErrorAnswer> refuse_record_batch(const AppendRequest& request) {
+  const auto header = records::check_batch(request.messages.span());
+  if (!header)
+    return refusal(ErrorCode::bad_packet, header.error().what, "send one record batch of format 2");
+  if (header->count == request.count && !header->is_transactional && !header->is_control) return std::nullopt;
+  return refusal(ErrorCode::bad_packet,
+                 "the record batch has not \"count\" messages, or belongs to a transaction",
+                 "send a batch of plain messages, and its own count");
 }
 
 ArticleNode article_node(NodeId id, const std::string& address) {
@@ -154,6 +167,9 @@ void Dispatcher::take(const Asker& asker, Message message) {
 
 // ---- requests that change something
 void Dispatcher::take(const Asker& asker, AppendRequest request) {
+  if (request.is_record_batch) {
+    if (auto refused = refuse_record_batch(request)) return answer(asker, Packet(*std::move(refused)));
+  }
   const auto step = engine_.step();
   if (!engine_.takes_append_of(request.messages.size())) {
     return answer(asker, Packet(explain({ErrorCode::busy, nobody, {}, {}}, engine_.replica())));
@@ -170,6 +186,10 @@ void Dispatcher::take(const Asker& asker, const RunRequest& request) {
     return answer(asker, Packet(explain({ErrorCode::busy, nobody, {}, {}}, engine_.replica())));
   }
   step->run(engine_.requests().add(asker), group_of(request), request.commands);
+}
+
+void Dispatcher::take(const Asker& asker, const ChangeLogRequest& request) {
+  engine_.step()->change_log(engine_.requests().add(asker), request);
 }
 
 void Dispatcher::take(const Asker& asker, RenewRequest request) {

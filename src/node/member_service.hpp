@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "node/engine/engine.hpp"
+#include "node/member_logs.hpp"
 #include "node/relay.hpp"
 #include "node/report/election_history.hpp"
 #include "node/report/metrics.hpp"
@@ -33,6 +34,7 @@ class MemberService : public Service {
         tails_(tails),
         metrics_(metrics),
         relay_(io, status.self, engine),
+        logs_(io, status.self, engine, relay_),
         store_(io, status.self, engine),
         revocations_(std::move(keyring), store_, std::move(on_revoked)) {}
 
@@ -43,6 +45,7 @@ class MemberService : public Service {
   void on_step() {
     relay_.on_step();
     store_.on_step();
+    logs_.on_step();
     revocations_.on_step(engine_.replica().store(), engine_.replica().leader().has_value());
     elections_.on_step(engine_.replica());
   }
@@ -71,6 +74,7 @@ class MemberService : public Service {
   void move_leader(NodeId member, OnAnswered done) override;
   WorkService& workers() override { return engine_.workers(); }
   StoreService* store() override { return &store_; }
+  LogService* logs() override { return &logs_; }
   std::size_t store_watches() const { return store_.watches(); }
 
  private:
@@ -84,6 +88,7 @@ class MemberService : public Service {
   Tails& tails_;
   Metrics& metrics_;
   Relay relay_;
+  MemberLogs logs_;
   MemberStore store_;
   Revocations revocations_;
   ElectionHistory elections_;

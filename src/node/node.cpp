@@ -44,6 +44,7 @@ replication::Options core_options(const Options& options, const storage::Identit
   core.heartbeat = static_cast<replication::Ticks>(options.heartbeat.count());
   core.evict_rounds = options.evict_rounds;
   core.serves_strangers = options.allow_open;
+  core.makes_logs = !options.no_new_logs;
   core.store_bytes_max = options.store_bytes;
   core.history.bytes_max = options.store_bytes / 4;
   // A snapshot has the store and its history, and members take none over their limit. The tables need a part of that, too.

@@ -21,6 +21,10 @@ void Relay::register_producer(ClientName client, Done done) {
   lanes_.add({RegisterRequest{std::move(client)}, std::move(done)});
 }
 
+void Relay::change_log(ChangeLogRequest request, Done done) {
+  lanes_.add({std::move(request), std::move(done)});
+}
+
 asio::awaitable<void> Relay::carry_next(LeaderLine::Pointer lane, std::deque<Call>& waiting) {
   Call call = std::move(waiting.front());
   waiting.pop_front();

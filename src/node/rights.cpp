@@ -116,12 +116,20 @@ std::optional<ErrorAnswer> refuse_lock(const Grant* grant, const AppendRequest& 
                 "make a token with get=KEY as well, under another name");
 }
 
-Need need_of(const AppendRequest&) { return OfLog{Right::append, first_log}; }
+Need need_of(const AppendRequest& append) { return OfLog{Right::append, append.to.name()}; }
 Need need_of(const TailRequest&) { return OfLog{Right::read, first_log}; }
 
 std::optional<ErrorAnswer> refuse_append_for(const Grant* grant, const AppendRequest& append) {
   auto refusal = refuse_for(grant, need_of(append));
   return refusal ? refusal : refuse_lock(grant, append);
+}
+
+// Who may append to a log may make it (LG8). Readers need the level as well, so every token may ask for it.
+std::optional<ErrorAnswer> refuse_change_for(const Grant* grant, const ChangeLogRequest& change) {
+  using enum ChangeLogRequest::Action;
+  if (change.action == prepare || grant == nullptr || grant->has(Right::operate)) return std::nullopt;
+  const bool makes = change.action == ensure || change.action == make;
+  return refuse_for(grant, makes ? Need(OfLog{Right::append, change.log}) : Need(Right::operate));
 }
 
 void add_sessions(const command::Transaction& transaction, std::vector<SessionId>& used) {
@@ -151,7 +159,7 @@ constexpr bool is_one_of = (std::is_same_v<Kind, Kinds> || ...);
 
 template <typename Kind>
 constexpr Right right_of_kind() {
-  if (is_one_of<Kind, RegisterRequest, AppendRequest>) return Right::append;
+  if (is_one_of<Kind, RegisterRequest, AppendRequest, ChangeLogRequest>) return Right::append;
   if (is_one_of<Kind, TailRequest, ReadRequest>) return Right::read;
   if (is_one_of<Kind, BackupRequest>) return Right::backup;
   if (is_one_of<Kind, RemoveRequest, MoveLeaderRequest, RevokeRequest, SnapshotRequest>)
@@ -190,6 +198,10 @@ std::optional<ErrorAnswer> refuse_append(const GrantPtr& grant, const AppendRequ
   return refuse_append_for(grant.get(), append);
 }
 
+std::optional<ErrorAnswer> refuse_change(const GrantPtr& grant, const ChangeLogRequest& change) {
+  return refuse_change_for(grant.get(), change);
+}
+
 std::optional<ErrorAnswer> refuse_tail(const GrantPtr& grant, const TailRequest& tail) {
   return refuse(grant, need_of(tail));
 }
@@ -206,6 +218,7 @@ std::optional<ErrorAnswer> refuse_packet(const transport::Standing& standing, co
   }
   const Grant* grant = &*standing.grant;
   if (const auto* append = std::get_if<AppendRequest>(&packet)) return refuse_append_for(grant, *append);
+  if (const auto* change = std::get_if<ChangeLogRequest>(&packet)) return refuse_change_for(grant, *change);
   if (const auto* tail = std::get_if<TailRequest>(&packet)) return refuse_for(grant, need_of(*tail));
   if (const auto* read = std::get_if<ReadRequest>(&packet))
     return refuse_for(grant, Need(OfLog{Right::read, read->log}));

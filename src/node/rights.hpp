@@ -45,6 +45,7 @@ std::optional<ErrorAnswer> refuse(const GrantPtr& grant, const Need& need);
 std::optional<ErrorAnswer> refuse_command(const GrantPtr& grant, const command::Command& command);
 std::optional<ErrorAnswer> refuse_append(const GrantPtr& grant, const AppendRequest& append);
 std::optional<ErrorAnswer> refuse_tail(const GrantPtr& grant, const TailRequest& tail);
+std::optional<ErrorAnswer> refuse_change(const GrantPtr& grant, const ChangeLogRequest& change);
 std::optional<ErrorAnswer> refuse_packet(const transport::Standing& standing, const Packet& packet);
 
 // Returns the sessions and leases that have to be the grant's own for this command, each once.

@@ -190,16 +190,19 @@ void Leader::append(RequestId request, const Group& group, Bytes messages, const
   }
   const Index index = core_.log.last() + 1;
   const Offset offset = core_.log.open_tail().place_group(group);
+  const std::uint32_t part =
+      group.part == messages_part ? 0 : core_.log.tail_state().logs().find(group.part)->number;
   batch_.add(group, std::move(messages));
   core_.waiters.add(index, core_.promised, request,
-                    AppendDone{.index = index, .offset = offset, .count = group.count}, core_.now,
-                    {.producer = group.producer, .sequence = group.sequence, .key = group.key});
+                    AppendDone{.index = index, .offset = offset, .count = group.count, .part = part},
+                    core_.now, {.producer = group.producer, .sequence = group.sequence, .key = group.key});
 }
 
 // ---- the store
 
 void Leader::run(RequestId request, const CommandGroup& group, const Bytes& commands) {
-  if (core_.log.tail_state().level() < state::store_level && !raise_level(request)) return;
+  if (core_.log.tail_state().level() < state::store_level && !raise_level(request, state::store_level))
+    return;
   if (answer_repeated(request, group, commands.text())) return;
   if (core_.log.commands().decided_bytes() + postponed_.bytes() >= core_.options.waiting_commands_bytes_max)
     return core_.refuse(request, ErrorCode::busy);
@@ -273,27 +276,31 @@ void Leader::await_commands(RequestId request, std::uint32_t count, const Comman
                     taken_since_.value_or(core_.now), {.commands = place.group});
 }
 
-// KV11. A member that runs an older release would stop at the first entry with commands.
-bool Leader::raise_level(RequestId request) {
-  const std::string older = members_of_older_releases();
+// KV11. A member that runs an older release would stop at the first entry of a kind that it does not know.
+bool Leader::raise_level(RequestId request, std::uint32_t level) {
+  const std::string older = members_of_older_releases(level);
   if (older.empty()) {
-    append_entry(RaiseLevel{state::store_level});
+    append_entry(RaiseLevel{level});
     return true;
   }
-  core_.refuse(request, ErrorCode::version,
-               "the store is used once every member runs a release that has it: " + older);
+  core_.refuse(
+      request, ErrorCode::version,
+      (level == state::store_level ? "the store is used once every member runs a release that has it: "
+                                   : "named logs, readers and Kafka's producers are served once every member "
+                                     "runs a release that has them: ") +
+          older);
   return false;
 }
 
 // A member counts until its removal is decided. Until then it may stand for election, and would be sent what it lacks.
-std::string Leader::members_of_older_releases() const {
+std::string Leader::members_of_older_releases(std::uint32_t level) const {
   std::map<NodeId, state::Member> members = core_.log.decided_state().members().all();
   members.insert(core_.config().all().begin(), core_.config().all().end());
   std::string older;
   for (const auto& [id, member] : members) {
-    const auto level = core_.levels.find(id);
-    const bool is_known = level != core_.levels.end();
-    if (id == core_.options.self || (is_known && level->second >= state::store_level)) continue;
+    const auto its = core_.levels.find(id);
+    const bool is_known = its != core_.levels.end();
+    if (id == core_.options.self || (is_known && its->second >= level)) continue;
     older += (older.empty() ? "" : "; ") + name_of(id) + " (" + member.address + ") " +
              (is_known ? "runs an older release" : "has not said yet which release it runs");
   }
@@ -381,7 +388,7 @@ void Leader::doubt(RequestId request, const Group& group, const ClientName& clie
 void Leader::answer_repeated(RequestId request, const Group& group, Ticks since) {
   const state::PlacedGroup* placed = core_.log.tail_state().producers().find(group.producer, group.sequence);
   if (placed == nullptr) return answer_forgotten(request, group);
-  answer_placed(request, {placed->index, placed->offset, placed->count},
+  answer_placed(request, {placed->index, placed->offset, placed->count, placed->part},
                 {.producer = group.producer, .sequence = group.sequence}, since);
 }
 
@@ -395,7 +402,8 @@ void Leader::answer_placed(RequestId request, const AppendDone& done, const Wait
 bool Leader::answer_known_key(RequestId request, const AppendKey& key) {
   const state::PlacedKey* placed = core_.log.tail_state().keys().find(key);
   if (placed == nullptr) return false;
-  answer_placed(request, {placed->index, placed->offset, placed->count}, {.key = key}, core_.now);
+  answer_placed(request, {placed->index, placed->offset, placed->count, placed->part}, {.key = key},
+                core_.now);
   return true;
 }
 
@@ -411,6 +419,7 @@ void Leader::answer_forgotten(RequestId request, const Group& group) {
 
 // A majority has confirmed this leader since: what its log says now, counts.
 void Leader::answer_doubtful(const DoubtfulAppend& append) {
+  if (append.verdict) return give_verdict(append.request, *append.verdict, append.since);
   const state::Producers& producers = core_.log.tail_state().producers();
   if (!may_use(producers, append.producer, append.client)) {
     const bool is_known = may_use(core_.log.decided_state().producers(), append.producer, append.client);
@@ -454,7 +463,8 @@ void Leader::register_producer(RequestId request, std::string owner) {
   if (!has_room_for_messages()) return core_.refuse(request, ErrorCode::disk_full);
   seal();
   if (!owner.empty() && core_.log.tail_state().level() < state::store_level) {
-    const bool may_be_older = core_.options.serves_strangers && !members_of_older_releases().empty();
+    const bool may_be_older =
+        core_.options.serves_strangers && !members_of_older_releases(state::store_level).empty();
     if (may_be_older) owner.clear();
     if (!may_be_older) append_entry(RaiseLevel{state::store_level});
   }

@@ -22,6 +22,7 @@
 #include "replication/core.hpp"
 #include "replication/deadlines.hpp"
 #include "replication/hand_over.hpp"
+#include "replication/log_changes.hpp"
 #include "replication/membership.hpp"
 #include "replication/open_batch.hpp"
 #include "replication/open_commands.hpp"
@@ -58,6 +59,9 @@ class Leader {
 
   // ---- from clients; the caller has checked whether this node may serve them at all
   void append(RequestId request, const Group& group, Bytes messages, const AppendTerms& terms);
+  // Finds the group's part, makes its log if need be, and appends it there.
+  void append_to(RequestId request, Group group, Bytes messages, AppendTerms terms);
+  void change_log(RequestId request, const ChangeLogRequest& change);
   void run(RequestId request, const CommandGroup& group, const Bytes& commands);
   void renew(RequestId request, std::vector<SessionId> sessions, bool only_asks) {
     reads_.ask(SessionQuestion{request, Renewal{std::move(sessions), only_asks}});
@@ -98,8 +102,8 @@ class Leader {
   bool may_use(const state::Producers& producers, ProducerId producer, const ClientName& client) const;
   void end_what_is_over();
   void append_due_ends();
-  bool raise_level(RequestId request);  // false: not now, and the request was told why
-  std::string members_of_older_releases() const;
+  bool raise_level(RequestId request, std::uint32_t level);  // false: not now, and the request was told why
+  std::string members_of_older_releases(std::uint32_t level) const;
   void answer_repeated(RequestId request, const Group& group, Ticks since);
   bool answer_repeated(RequestId request, const CommandGroup& group,
                        std::string_view commands);  // false: it is new
@@ -111,6 +115,10 @@ class Leader {
   void doubt(RequestId request, const Group& group, const ClientName& client);
   void answer_doubtful(const DoubtfulAppend& append);
   bool may_have_lost_groups_of(ProducerId producer) const;
+  const state::NamedLog* log_for(RequestId request, const Destination& to, bool may_make);
+  bool answer_out_of_turn(RequestId request, const Group& group);
+  void answer_once_confirmed(RequestId request, Answer answer);
+  void give_verdict(RequestId request, const Verdict& verdict, Ticks since);
 
   void try_decide();
   void tell_removed(std::size_t first_decided);
@@ -127,6 +135,7 @@ class Leader {
   Replicator replicator_;
   HandOver hand_over_;
   OpenBatch batch_;
+  PartChoice parts_;
   OpenCommands commands_;
   Compactions compactions_;
   ReadRounds reads_;

@@ -22,9 +22,11 @@ class OpenBatch {
   // That the entry would have with one more group of so many bytes: the limit of an entry is checked by it.
   std::size_t bytes_with(std::size_t more) const { return bytes_ + group_header_bytes + more; }
   std::size_t bytes() const { return bytes_; }
+  std::uint64_t count() const { return count_; }  // messages
 
   void add(const Group& group, Bytes messages) {
-    bytes_ += group_header_bytes + messages.size();
+    bytes_ += header_bytes_of(group) + messages.size();
+    count_ += group.count;
     groups_.push_back(group);
     if (messages.size() <= copied_bytes_max) {
       copied_ += messages.text();
@@ -36,6 +38,7 @@ class OpenBatch {
 
   EntryPtr take(Index index, Ballot ballot, std::uint64_t wall_ms) {
     bytes_ = empty_batch_bytes;
+    count_ = 0;
     close_copied();
     return make_entry(index, ballot, wall_ms, Batch{std::exchange(groups_, {})},
                       std::exchange(messages_, {}));
@@ -46,6 +49,7 @@ class OpenBatch {
     messages_.clear();
     copied_.clear();
     bytes_ = empty_batch_bytes;
+    count_ = 0;
   }
 
  private:
@@ -65,6 +69,7 @@ class OpenBatch {
       entry_header_bytes + sizeof(std::uint32_t);  // and the count
 
   std::size_t bytes_ = empty_batch_bytes;
+  std::uint64_t count_ = 0;
 };
 
 }  // namespace bellwether::replication

@@ -29,6 +29,12 @@ struct RemoteReader {  // a follower that asks for one of its clients
 };
 using Reader = std::variant<RequestId, RemoteReader>;
 
+// An answer that the leader has read from the end of its log, which was the entry `rests_on` then.
+struct Verdict {
+  Answer answer;
+  Index rests_on = 0;
+};
+
 // An append that can't be stored as things look to this leader. That is final for its client, so a leader that
 // was deposed without knowing must not say it.
 struct DoubtfulAppend {
@@ -38,6 +44,8 @@ struct DoubtfulAppend {
   std::uint32_t count = 0;  // messages
   Ticks since = 0;
   ClientName client = {};
+  // Without a verdict the leader looks at the producer again once it is confirmed.
+  std::optional<Verdict> verdict = {};
 };
 // A leader that was deposed without knowing must not tell a client that its session lives on (SE4), nor that its lock is lost
 // (LO5).

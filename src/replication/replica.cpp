@@ -113,7 +113,14 @@ void Replica::on_snapshot_gone(Index index) {
 }
 
 void Replica::append(RequestId request, const Group& group, Bytes messages, const AppendTerms& terms) {
-  if (impl_->may_serve(request)) impl_->leader->append(request, group, std::move(messages), terms);
+  if (!impl_->may_serve(request)) return;
+  if (terms.to != nullptr || group.is_record_batch)
+    return impl_->leader->append_to(request, group, std::move(messages), terms);
+  impl_->leader->append(request, group, std::move(messages), terms);
+}
+
+void Replica::change_log(RequestId request, const ChangeLogRequest& change) {
+  if (impl_->may_serve(request)) impl_->leader->change_log(request, change);
 }
 
 void Replica::run(RequestId request, const CommandGroup& group, const Bytes& commands) {

@@ -69,7 +69,7 @@ ClientAnswer Waiters::by_table(Waiter waiter, const state::Tables& state) {
   if (placed == nullptr) {
     *done = {.index = 0, .offset = std::nullopt, .count = done->count};
   } else {
-    *done = {.index = placed->index, .offset = placed->offset, .count = placed->count};
+    *done = {.index = placed->index, .offset = placed->offset, .count = placed->count, .part = placed->part};
   }
   return {.request = waiter.request, .answer = std::move(waiter.answer)};
 }
@@ -78,8 +78,10 @@ ClientAnswer Waiters::by_table(Waiter waiter, const state::Tables& state) {
 ClientAnswer Waiters::by_keys(Waiter waiter, const state::Keys& keys) {
   const state::PlacedKey* placed = keys.find(waiter.group.key);
   if (placed == nullptr) return refusal(waiter.request, ErrorCode::unknown);
-  return {.request = waiter.request,
-          .answer = AppendDone{.index = placed->index, .offset = placed->offset, .count = placed->count}};
+  return {
+      .request = waiter.request,
+      .answer = AppendDone{
+          .index = placed->index, .offset = placed->offset, .count = placed->count, .part = placed->part}};
 }
 
 std::vector<ClientAnswer> Waiters::refuse_at(Index index, Ballot ballot, ErrorCode code) {

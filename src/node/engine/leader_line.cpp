@@ -30,17 +30,27 @@ Attempts::Kind kind_of_request(const Packet& request) {
   if (const auto* group = std::get_if<AppendRequest>(&request))
     return group->producer == no_producer && group->key.empty() ? append : named_append;
   if (std::holds_alternative<RunRequest>(request)) return commands;
+  // A change of a log can be repeated as it is, like an append with a name.
+  if (std::holds_alternative<ChangeLogRequest>(request)) return named_append;
   return std::holds_alternative<RenewRequest>(request) ? renewal : registration;
 }
 
 bool belongs_to(const Packet& answer, const Packet& request) {
   if (std::holds_alternative<AppendRequest>(request)) return std::holds_alternative<Appended>(answer);
   if (std::holds_alternative<RunRequest>(request)) return std::holds_alternative<Ran>(answer);
+  if (std::holds_alternative<ChangeLogRequest>(request)) return std::holds_alternative<Done>(answer);
   const auto* renew = std::get_if<RenewRequest>(&request);
   if (renew == nullptr) return std::holds_alternative<Registered>(answer);
   const auto* renewed = std::get_if<Renewed>(&answer);
   return renewed != nullptr && renewed->are_alive.size() == renew->sessions.size() &&
          (!renew->only_asks || renewed->left_ms.size() == renew->sessions.size());
+}
+
+// A leader of an older release does not know the packets for named logs.
+ErrorAnswer in_own_words(const ErrorAnswer& error) {
+  if (error.code != ErrorCode::unknown_type) return error;
+  return refusal(ErrorCode::version, "the leader runs an older release, which cannot do that",
+                 "upgrade all members, one after the other");
 }
 
 }  // namespace
@@ -72,7 +82,7 @@ asio::awaitable<Packet> LeaderLine::carry(Packet request, Clock::time_point bega
     if (answer == nullptr) {
       if (attempt.may_be_done) attempts.on_silence(leader);
     } else if (const auto* error = std::get_if<ErrorAnswer>(answer)) {
-      last = *error;
+      last = in_own_words(*error);
       next = attempts.on_error(last.code, leader);
     } else if (const auto* own = std::get_if<Registered>(answer);
                own != nullptr && attempts.needs_producer()) {
@@ -94,6 +104,9 @@ asio::awaitable<Packet> LeaderLine::carry(Packet request, Clock::time_point bega
     if (next == Attempts::Next::repeat && numbering_.sender == sender) co_await pause();
   }
   if (next == Attempts::Next::unknown) last = unknown_fate(kind);
+  if (next == Attempts::Next::unknown && std::holds_alternative<ChangeLogRequest>(request))
+    last = refusal(ErrorCode::unknown, "it could not be told in time whether the log was changed",
+                   "look at the log, or ask again");
   co_return Packet(std::move(last));
 }
 
@@ -175,6 +188,11 @@ std::optional<replication::RequestId> LeaderLine::submit(Asker asker, const Pack
   if (const auto* renew = std::get_if<RenewRequest>(&request)) {
     id = engine_.requests().add(std::move(asker));
     step->renew(*id, renew->sessions, renew->only_asks);
+    return id;
+  }
+  if (const auto* change = std::get_if<ChangeLogRequest>(&request)) {
+    id = engine_.requests().add(std::move(asker));
+    step->change_log(*id, *change);
     return id;
   }
   if (!engine_.takes_append_of(body_bytes(request))) return id;

@@ -39,11 +39,13 @@ Group group_of(const AppendRequest& request) {
   group.key = key_in(request);
   group.count = request.count;
   group.bytes = static_cast<std::uint32_t>(request.messages.size());
+  group.is_record_batch = request.is_record_batch;
   return group;
 }
 
 replication::AppendTerms terms_of(const AppendRequest& request) {
-  return {request.lock, request.client, request.client ? key_of(request.key) : no_key};
+  return {request.lock, request.client, request.client ? key_of(request.key) : no_key,
+          request.to.is_messages() ? nullptr : &request.to};
 }
 
 CommandGroup group_of(const RunRequest& request) {
@@ -55,7 +57,7 @@ CommandGroup group_of(const RunRequest& request) {
 
 Packet packet_for(const replication::Answer& answer, const replication::Replica& replica) {
   if (const auto* done = std::get_if<replication::AppendDone>(&answer))
-    return Appended{done->offset, done->count};
+    return Appended{done->offset, done->count, done->part};
   if (const auto* done = std::get_if<replication::RunDone>(&answer)) return Ran{done->count, done->outcomes};
   if (const auto* done = std::get_if<replication::RenewDone>(&answer))
     return Renewed{done->are_alive, done->left_ms};

@@ -56,6 +56,7 @@ class ServiceReception : public Service {
   void move_leader(NodeId member, OnAnswered done) override;
   WorkService& workers() override { return member_ == nullptr ? Service::workers() : member_->workers(); }
   StoreService* store() override { return member_ == nullptr ? nullptr : member_->store(); }
+  LogService* logs() override { return member_ == nullptr ? nullptr : member_->logs(); }
   std::shared_ptr<void> when_member(std::function<void()> joined) override;
 
  private:

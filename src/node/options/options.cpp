@@ -149,6 +149,9 @@ void define_membership(std::vector<settings::Flag>& flags, Raw& raw) {
        .value = "DURATION",
        .help = "drop the segments whose messages are all older than that: 7d (default: keep all)",
        .reader = settings::into_duration(raw.retain_age, std::nullopt, nanoseconds(0), nanoseconds::max())});
+  flags.push_back({.names = "--no-new-logs",
+                   .help = "as leader, make no log for its first message; give it to every member",
+                   .reader = settings::into_switch(raw.options.no_new_logs)});
   flags.push_back(
       {.names = "--store-bytes",
        .value = "SIZE",

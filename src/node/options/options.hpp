@@ -47,6 +47,7 @@ struct Options {
   std::vector<std::string> certificate_files;
   std::vector<transport::Network> syslog_from;  // these hosts send syslog without a login
   std::vector<std::string> names;               // others by which clients know this node
+  bool no_new_logs = false;
   std::uint32_t priority = 0;
   std::chrono::milliseconds heartbeat{100};
   std::uint64_t evict_rounds = 0;  // heartbeat rounds of silence; 0: never

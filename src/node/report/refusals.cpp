@@ -43,6 +43,16 @@ Words words_for(ErrorCode code) {
       return {"the store holds as much as it may (--store-bytes)",
               "nothing was changed; delete what is not needed any more, or restart the members with a higher "
               "limit"};
+    case ErrorCode::no_log:
+      return {"there is no such log",
+              "bellwetherctl logs shows the logs, and bellwetherctl log NAME --parts N makes one"};
+    case ErrorCode::log_exists:
+      return {"there is such a log already", "use it, or choose another name"};
+    case ErrorCode::log_limit:
+      return {"that is beyond the limits of logs",
+              "nothing was changed; bellwetherctl logs shows the logs and their parts"};
+    case ErrorCode::stale_epoch:
+      return {"the producer has sent batches with a greater epoch", "nothing was stored"};
     case ErrorCode::leaving:
       return {"this node is leaving the cluster", "ask another member"};
     case ErrorCode::removed:

@@ -1,0 +1,91 @@
+#include "node/member_logs.hpp"
+
+#include <asio/post.hpp>
+#include <limits>
+#include <utility>
+#include <variant>
+
+#include "node/report/refusals.hpp"
+#include "protocol/limits.hpp"
+
+namespace bellwether::node {
+
+LogService::Leadership MemberLogs::leadership() const {
+  const replication::Replica& replica = engine_.replica();
+  const state::Tables& decided = replica.decided_state();
+  Leadership known{.self = self_};
+  const auto leader = replica.leader();
+  if (leader && replica.ballot_at(replica.decided()) == replica.leader_ballot()) known.leader = *leader;
+  if (decided.has_logs())
+    known.epoch = static_cast<std::int32_t>(decided.leaderships() & std::numeric_limits<std::int32_t>::max());
+  return known;
+}
+
+std::shared_ptr<void> MemberLogs::watch_leadership(std::function<void()> changed) {
+  // Watchers that are gone are swept out only when the list would grow, so that a thousand of them cost no more than a look each.
+  if (watchers_.size() == watchers_.capacity())
+    std::erase_if(watchers_, [](const auto& watcher) { return watcher.expired(); });
+  auto watcher = std::make_shared<std::function<void()>>(std::move(changed));
+  watchers_.push_back(watcher);
+  return watcher;
+}
+
+void MemberLogs::on_step() {
+  if (const Leadership now = leadership(); std::exchange(told_, now) != now) tell_watchers();
+}
+
+// The list is copied, because a watcher may add another.
+void MemberLogs::tell_watchers() {
+  for (const auto& weak : std::vector(watchers_)) {
+    if (const auto changed = weak.lock()) (*changed)();
+  }
+}
+
+void MemberLogs::confirm(OnAnswered done) {
+  const auto question = std::make_shared<DecidedQuestion>(io_, engine_, "try again soon");
+  const auto place = questions_.insert(questions_.end(), question);
+  question->ask([this, place, done = std::move(done)](const tl::expected<Index, ErrorAnswer>& decided) {
+    // The question is still at work while it calls this function.
+    asio::post(io_, [this, place, alive = std::weak_ptr(alive_)] {
+      if (!alive.expired()) questions_.erase(place);
+    });
+    done(decided ? Packet(Done{}) : Packet(decided.error()));
+  });
+}
+
+void MemberLogs::change(ChangeLogRequest request, OnAnswered done) {
+  relay_.change_log(std::move(request), [this, done = std::move(done)](const Packet& answer) {
+    if (!std::holds_alternative<Done>(answer)) return done(answer);
+    confirm([done](const Packet& seen) {
+      if (std::holds_alternative<Done>(seen)) return done(seen);
+      done(refusal(ErrorCode::unknown,
+                   "the log was changed, but this member has lost its leader and may not show that yet",
+                   "look at the log again in a moment"));
+    });
+  });
+}
+
+void MemberLogs::append(RecordBatch batch, OnAnswered done) {
+  if (batch.bytes.size() > limits::client_body_bytes_max || batch.count > limits::record_batch_messages_max)
+    return done(refusal(ErrorCode::too_large, "the batch is too large", "send smaller batches"));
+  if (batch.count == 0 || batch.number.first >= state::batch_numbers_end)
+    return done(refusal(ErrorCode::bad_packet, "the batch has no messages, or a negative number"));
+  if (!is_log_name(batch.log)) return done(refusal(ErrorCode::no_log, std::string(log_name_rule)));
+  const auto step = engine_.step();
+  if (!engine_.takes_append_of(batch.bytes.size()))
+    return done(explain({ErrorCode::busy, nobody, {}, {}}, engine_.replica()));
+  Asker asker;
+  asker.asked_at = engine_.step_began();
+  asker.callback = [this, done = std::move(done)](const replication::Answer& answer) {
+    done(packet_for(answer, engine_.replica()));
+  };
+  const Group group{.count = batch.count,
+                    .bytes = static_cast<std::uint32_t>(batch.bytes.size()),
+                    .is_record_batch = true,
+                    .number = batch.number};
+  const Destination to{.log = std::move(batch.log), .part = batch.part};
+  step->append(engine_.requests().add(std::move(asker)), group, std::move(batch.bytes),
+               {.to = &to, .may_make_log = false});
+}
+
+}  // namespace bellwether::node

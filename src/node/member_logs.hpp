@@ -1,0 +1,46 @@
+// node/member_logs.hpp: the LogService of a node that is a member.
+// Threads: the I/O thread.
+#pragma once
+
+#include <asio/io_context.hpp>
+#include <functional>
+#include <list>
+#include <memory>
+#include <vector>
+
+#include "node/engine/engine.hpp"
+#include "node/log_service.hpp"
+#include "node/relay.hpp"
+#include "node/tails/decided_question.hpp"
+
+namespace bellwether::node {
+
+class MemberLogs : public LogService {
+ public:
+  MemberLogs(asio::io_context& io, NodeId self, Engine& engine, Relay& relay)
+      : io_(io), self_(self), engine_(engine), relay_(relay) {}
+
+  void on_step();
+
+  const state::Logs& logs() const override { return engine_.replica().decided_state().logs(); }
+  bool is_prepared() const override { return engine_.replica().decided_state().has_logs(); }
+  Leadership leadership() const override;
+  std::shared_ptr<void> watch_leadership(std::function<void()> changed) override;
+  void confirm(OnAnswered done) override;
+
+ private:
+  void change(ChangeLogRequest request, OnAnswered done) override;
+  void append(RecordBatch batch, OnAnswered done) override;
+  void tell_watchers();
+
+  asio::io_context& io_;
+  const NodeId self_;
+  Engine& engine_;
+  Relay& relay_;
+  Leadership told_;
+  std::vector<std::weak_ptr<std::function<void()>>> watchers_;
+  std::list<std::shared_ptr<DecidedQuestion>> questions_;
+  std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
+};
+
+}  // namespace bellwether::node

@@ -1,0 +1,102 @@
+// The leader's part in named logs and in Kafka's record batches (docs/internals/logs.md).
+#include <utility>
+#include <variant>
+
+#include "replication/leader.hpp"
+
+namespace bellwether::replication {
+namespace {
+
+// The count of an entry's messages has 32 bits, and a few small record batches may claim millions each.
+constexpr std::uint64_t entry_messages_max = std::uint64_t{1} << 30;
+
+}  // namespace
+
+void Leader::append_to(RequestId request, Group group, Bytes messages, AppendTerms terms) {
+  static const Destination usual;
+  const Destination& to = terms.to == nullptr ? usual : *terms.to;
+  // A repetition gets the first answer, whatever has become of its log since.
+  const state::Producers& producers = core_.log.tail_state().producers();
+  if (producers.knows(group.producer) && group.sequence <= producers.last_sequence(group.producer))
+    return append(request, group, std::move(messages), terms);
+
+  const state::NamedLog* log = log_for(request, to, terms.may_make_log);
+  if (log == nullptr) return;
+  const auto part = parts_.choose(*log, to);
+  if (!part) return answer_once_confirmed(request, no_such_log(to, log));
+  group.part = *part;
+  group.key = key_in_log(group.key, log->id);
+  terms.former_key = key_in_log(terms.former_key, log->id);
+  if (*part != messages_part) group.offset = core_.log.tail_state().logs().find(*part)->next;
+  if (group.number.producer != 0 && answer_out_of_turn(request, group)) return;
+  const bool is_full = batch_.bytes_with(group.bytes + sizeof(Offset)) > core_.options.batch_bytes_max;
+  if (is_full || batch_.count() > entry_messages_max) seal();
+  append(request, group, std::move(messages), terms);
+}
+
+// Returns null if the request has got its answer, or will get it.
+const state::NamedLog* Leader::log_for(RequestId request, const Destination& to, bool may_make) {
+  if (!core_.log.tail_state().has_logs() && !raise_level(request, state::logs_level)) return nullptr;
+  const state::Logs& logs = core_.log.tail_state().logs();
+  if (const state::NamedLog* log = logs.find(to.name())) return log;
+  // A new log has one part, so it would be of no use to an append that names another.
+  if (!may_make || to.part.value_or(0) > 0)
+    return answer_once_confirmed(request, no_such_log(to, nullptr)), nullptr;
+  auto decision = decide_change(logs, {.action = ChangeLogRequest::Action::ensure, .log = to.log},
+                                core_.options.makes_logs);
+  if (auto* answer = std::get_if<Answer>(&decision))
+    return answer_once_confirmed(request, std::move(*answer)), nullptr;
+  if (!has_room_for_messages()) return core_.refuse(request, ErrorCode::disk_full), nullptr;
+  append_entry(std::get<EntryContent>(std::move(decision)));
+  return logs.find(to.name());
+}
+
+// Returns false if the batch has the next number of its producer (KA6).
+bool Leader::answer_out_of_turn(RequestId request, const Group& group) {
+  using enum state::BatchNumbers::Judged::Verdict;
+  const state::Tables& tail = core_.log.tail_state();
+  const auto [verdict, placed] = tail.batch_numbers().judge(group.number, group.part, group.count);
+  if (verdict == remembered) {
+    const std::uint32_t part = tail.logs().find(group.part)->number;
+    answer_placed(request, {placed.index, placed.offset, placed.count, part}, {}, core_.now);
+  } else if (verdict == stored) {
+    // The place is forgotten, but it is not behind the end of the log. The answer waits until all of that is decided.
+    seal();
+    const AppendDone done{.index = core_.log.last(), .offset = std::nullopt, .count = group.count};
+    answer_placed(request, done, {}, core_.now);
+  } else if (verdict == gap) {
+    Refused refused;
+    refused.code = ErrorCode::sequence_gap;
+    answer_once_confirmed(request, std::move(refused));
+  } else if (verdict == stale_epoch) {
+    // The producer itself has raised its epoch, so this holds whatever becomes of the entry that shows it.
+    core_.refuse(request, ErrorCode::stale_epoch);
+  }
+  return verdict != next;
+}
+
+void Leader::change_log(RequestId request, const ChangeLogRequest& change) {
+  if (!core_.log.tail_state().has_logs() && !raise_level(request, state::logs_level)) return;
+  auto decision = decide_change(core_.log.tail_state().logs(), change, core_.options.makes_logs);
+  if (auto* answer = std::get_if<Answer>(&decision))
+    return answer_once_confirmed(request, std::move(*answer));
+  if (!has_room_for_messages()) return core_.refuse(request, ErrorCode::disk_full);
+  seal();
+  core_.waiters.add(core_.log.last() + 1, core_.promised, request, AdminDone{}, core_.now);
+  if (change.action == ChangeLogRequest::Action::remove) parts_.forget(change.id);
+  append_entry(std::get<EntryContent>(std::move(decision)));
+}
+
+// A leader that was deposed without knowing may lack logs and batches, and what it has appended may still be undone (KA11).
+void Leader::answer_once_confirmed(RequestId request, Answer answer) {
+  if (reads_.doubtful() >= doubtful_appends_max) return core_.refuse(request, ErrorCode::busy);
+  reads_.doubt(
+      {.request = request, .since = core_.now, .verdict = Verdict{std::move(answer), core_.log.last()}});
+}
+
+void Leader::give_verdict(RequestId request, const Verdict& verdict, Ticks since) {
+  if (verdict.rests_on <= core_.log.decided()) return core_.answer(request, verdict.answer);
+  core_.waiters.add(verdict.rests_on, core_.log.ballot_at(verdict.rests_on), request, verdict.answer, since);
+}
+
+}  // namespace bellwether::replication

@@ -1,0 +1,100 @@
+#include "replication/log_changes.hpp"
+
+#include <string>
+#include <utility>
+
+#include "protocol/limits.hpp"
+
+namespace bellwether::replication {
+namespace {
+
+using LogDecision = std::variant<Answer, EntryContent>;
+
+Refused refused_change(ErrorCode code, std::string reason) {
+  Refused refused;
+  refused.code = code;
+  refused.reason = std::move(reason);
+  return refused;
+}
+
+LogDecision decide_set(const state::Logs& logs, const state::NamedLog* log, const ChangeLogRequest& change) {
+  const auto had = static_cast<std::uint32_t>(log == nullptr ? 0 : log->parts.size());
+  const SetLog set{.name = change.log,
+                   .parts = change.parts.value_or(log == nullptr ? 1 : had),
+                   .retain_ms = change.retain_ms.value_or(log == nullptr ? 0 : log->retain_ms)};
+  if (log != nullptr && set.parts == had && set.retain_ms == log->retain_ms) return AdminDone{};
+  if (log != nullptr && log->id == messages_log)
+    return refused_change(ErrorCode::bad_packet,
+                          "the log messages has one part, and keeps what the nodes keep");
+  if (set.parts == 0 || set.parts > limits::log_parts_max)
+    return refused_change(ErrorCode::log_limit,
+                          "a log has 1 to " + std::to_string(limits::log_parts_max) + " parts");
+  if (set.parts < had) {
+    return refused_change(ErrorCode::log_limit, "the log " + change.log + " has " + std::to_string(had) +
+                                                    " parts, and a log never gets fewer");
+  }
+  if (logs.has_room_for(log == nullptr ? 1 : 0, set.parts - had)) return set;
+  return refused_change(ErrorCode::log_limit, "a cluster has at most " + std::to_string(limits::logs_max) +
+                                                  " logs with " + std::to_string(limits::parts_max) +
+                                                  " parts together");
+}
+
+LogDecision decide_trim(const state::NamedLog& log, const ChangeLogRequest& change) {
+  if (change.firsts.size() <= log.parts.size()) return TrimLog{log.id, change.firsts};
+  return no_such_log({.log = log.name, .part = static_cast<std::uint32_t>(log.parts.size())}, &log);
+}
+
+}  // namespace
+
+std::variant<Answer, EntryContent> decide_change(const state::Logs& logs, const ChangeLogRequest& change,
+                                                 bool makes_logs) {
+  using enum ChangeLogRequest::Action;
+  if (change.action == prepare) return AdminDone{};
+  if (!is_log_name(change.log)) return refused_change(ErrorCode::bad_packet, std::string(log_name_rule));
+  const state::NamedLog* log = logs.find(change.log);
+  if (change.action == ensure) {
+    if (log != nullptr) return AdminDone{};
+    if (makes_logs) return decide_set(logs, log, change);
+    return refused_change(ErrorCode::no_log, "there is no log " + change.log +
+                                                 ", and the leader makes none by itself (--no-new-logs)");
+  }
+  if (change.action == make) {
+    if (log == nullptr) return decide_set(logs, log, change);
+    return refused_change(ErrorCode::log_exists, "there is a log " + change.log + " already");
+  }
+  if (change.action == set && change.id == no_log_id) return decide_set(logs, log, change);
+  if (change.id == no_log_id)
+    return refused_change(ErrorCode::bad_packet, "to remove or trim a log takes its id, too");
+  if (log == nullptr || log->id != change.id) {
+    if (change.action == remove) return AdminDone{};
+    return no_such_log({.log = change.log}, nullptr);
+  }
+  if (change.action == set) return decide_set(logs, log, change);
+  if (log->id == messages_log)
+    return refused_change(ErrorCode::bad_packet,
+                          "the log messages is always there, and keeps what the nodes keep");
+  if (change.action == remove) return RemoveLog{log->id};
+  return decide_trim(*log, change);
+}
+
+Refused no_such_log(const Destination& to, const state::NamedLog* log) {
+  const std::string name(to.name());
+  if (log == nullptr) return refused_change(ErrorCode::no_log, "there is no log " + name);
+  return refused_change(ErrorCode::no_log, "the log " + name + " has no part " +
+                                               std::to_string(to.part.value_or(0)) + ": its last one is " +
+                                               std::to_string(log->parts.size() - 1));
+}
+
+AppendKey key_in_log(const AppendKey& key, LogId log) {
+  if (key == no_key || log == messages_log) return key;
+  const AppendKey own{key.high ^ number(log), key.low};
+  return own == no_key ? AppendKey{0, 1} : own;
+}
+
+std::optional<PartId> PartChoice::choose(const state::NamedLog& log, const Destination& to) {
+  if (to.part) return *to.part < log.parts.size() ? std::optional(log.parts[*to.part]) : std::nullopt;
+  if (log.parts.size() == 1) return log.parts.front();
+  return log.parts[(to.hash ? *to.hash : turns_[log.id]++) % log.parts.size()];
+}
+
+}  // namespace bellwether::replication

@@ -1,0 +1,37 @@
+// replication/log_changes.hpp: what a leader makes of a request to change a log, and which part an append goes to
+// (docs/internals/logs.md). It looks at the table behind the leader's last entry, and appends nothing itself.
+// Threads: none, no lock.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <variant>
+
+#include "protocol/entry.hpp"
+#include "protocol/log_change.hpp"
+#include "replication/output.hpp"
+#include "state/logs.hpp"
+
+namespace bellwether::replication {
+
+// Returns the entry that does what is asked. If none is needed or possible, returns the answer, which only a confirmed leader may give.
+std::variant<Answer, EntryContent> decide_change(const state::Logs& logs, const ChangeLogRequest& change,
+                                                 bool makes_logs);
+
+Refused no_such_log(const Destination& to, const state::NamedLog* log);
+
+// An idempotency key belongs to one log, and not to a later one of the same name (LG7).
+AppendKey key_in_log(const AppendKey& key, LogId log);
+
+class PartChoice {
+ public:
+  // Returns nullopt if the destination names a part that the log lacks (LG3).
+  std::optional<PartId> choose(const state::NamedLog& log, const Destination& to);
+  void forget(LogId log) { turns_.erase(log); }
+
+ private:
+  std::map<LogId, std::uint32_t> turns_;
+};
+
+}  // namespace bellwether::replication
