@@ -31,8 +31,8 @@
 
 namespace bellwether::storage {
 
-constexpr std::uint32_t log_version = 5;
-// Reads the same: without bases, damage (3), resets (4) and the store (5).
+constexpr std::uint32_t log_version = 6;
+// Reads the same: without bases, damage (3), resets (4), the store (5) and named logs (6).
 constexpr std::uint32_t log_version_oldest = 2;
 constexpr std::size_t segment_header_bytes = 64;
 constexpr std::size_t opening_bytes = 200;
