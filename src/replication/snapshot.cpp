@@ -12,13 +12,19 @@ Offset Snapshot::next_offset() const {
   return stored ? stored->next_offset : state::next_offset_in(state.span());
 }
 
+state::NextOffsets Snapshot::next_offsets() const {
+  return stored ? stored->next_offsets : state::next_offsets_in(state.span());
+}
+
 SnapshotPtr without_state(const SnapshotPtr& snapshot) {
   if (!snapshot || !snapshot->has_state()) return snapshot;
-  return std::make_shared<const Snapshot>(Snapshot{
-      .index = snapshot->index,
-      .ballot = snapshot->ballot,
-      .state = {},
-      .stored = StoredState{.bytes = snapshot->state_bytes(), .next_offset = snapshot->next_offset()}});
+  return std::make_shared<const Snapshot>(
+      Snapshot{.index = snapshot->index,
+               .ballot = snapshot->ballot,
+               .state = {},
+               .stored = StoredState{.bytes = snapshot->state_bytes(),
+                                     .next_offset = snapshot->next_offset(),
+                                     .next_offsets = snapshot->next_offsets()}});
 }
 
 state::Pieces pieces_of(const Snapshot& snapshot) {

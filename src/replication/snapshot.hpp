@@ -14,6 +14,7 @@
 #include "protocol/ballot.hpp"
 #include "protocol/ids.hpp"
 #include "protocol/messages.hpp"
+#include "state/logs.hpp"
 #include "state/state_pieces.hpp"
 
 namespace bellwether::replication {
@@ -21,6 +22,7 @@ namespace bellwether::replication {
 struct StoredState {
   std::uint64_t bytes = 0;  // of the encoded state
   Offset next_offset = 0;   // that the next message gets
+  state::NextOffsets next_offsets = {};
 };
 
 struct Snapshot {
@@ -37,6 +39,8 @@ struct Snapshot {
   // Returns 0 if nobody has the state: a checkpoint that cannot be read.
   std::uint64_t state_bytes() const { return stored ? stored->bytes : state.size(); }
   Offset next_offset() const;
+  // Behind a base each named part begins at that offset.
+  state::NextOffsets next_offsets() const;
 };
 
 using SnapshotPtr = std::shared_ptr<const Snapshot>;  // null: nothing was dropped

@@ -62,7 +62,9 @@ Result<SnapshotAssembly::Whole> SnapshotAssembly::decode() {
   }
   auto open = state::encode_in_pieces(*state);
   // Equal states have equal bytes. They are counted all the same, so that no sender can make a base differ from its file.
-  const StoredState stored{.bytes = bytes_in(open()), .next_offset = state->next_offset()};
+  const StoredState stored{.bytes = bytes_in(open()),
+                           .next_offset = state->next_offset(),
+                           .next_offsets = state->logs().next_offsets()};
   Snapshot base{.index = name_.index,
                 .ballot = name_.last_ballot,
                 .state = {},

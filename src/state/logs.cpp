@@ -32,6 +32,14 @@ const Part* Logs::find(PartId id) const {
   return found == parts_.end() ? nullptr : &found->second;
 }
 
+NextOffsets Logs::next_offsets() const {
+  NextOffsets offsets;
+  offsets.reserve(parts_.size());
+  for (const auto& [id, part] : parts_) offsets.emplace_back(id, part.next);
+  std::ranges::sort(offsets);
+  return offsets;
+}
+
 bool Logs::has_room_for(std::size_t more_logs, std::size_t more_parts) const {
   return by_name_.size() - 1 + more_logs <= limits::logs_max &&
          parts_.size() + more_parts <= limits::parts_max &&

@@ -10,6 +10,7 @@
 #include <string>
 #include <string_view>
 #include <unordered_map>
+#include <utility>
 #include <vector>
 
 #include "protocol/entry.hpp"
@@ -44,6 +45,9 @@ struct NamedLog {
   std::vector<PartId> parts;
 };
 
+// The next offset of each named part, ascending by part.
+using NextOffsets = std::vector<std::pair<PartId, Offset>>;
+
 class Logs {
  public:
   using ByName = std::map<std::string, NamedLog, std::less<>>;
@@ -58,6 +62,7 @@ class Logs {
   const Part& messages() const { return messages_; }
   // Returns how many parts the logs beside `messages` have.
   std::size_t named_parts() const { return parts_.size(); }
+  NextOffsets next_offsets() const;
   bool has_room_for(std::size_t more_logs, std::size_t more_parts) const;
   // Returns how many offsets all parts have used together, the removed ones included. It gives groups one order.
   std::uint64_t total() const { return total_; }

@@ -6,6 +6,7 @@
 
 #include "base/assert.hpp"
 #include "protocol/entry_fields.hpp"
+#include "protocol/limits.hpp"
 #include "state/store_encoding.hpp"
 
 namespace bellwether::state {
@@ -230,6 +231,23 @@ Offset next_offset_in(std::span<const std::byte> encoded) {
   in.take<std::uint32_t>();  // flags
   in.take<std::uint64_t>();  // applied
   return in.take<std::uint64_t>();
+}
+
+// A log takes less than 32 bytes beside its name, and a part 28. The cluster's name is a text.
+static_assert(limits::logs_max * (limits::log_name_bytes_max + 32) + limits::parts_max * 28 +
+                  128 * limits::kib <
+              logs_front_bytes_max);
+
+NextOffsets next_offsets_in(std::span<const std::byte> encoded) {
+  FieldReader in(encoded);
+  in.take<std::uint32_t>();  // version
+  if ((in.take<std::uint32_t>() & logs_flag) == 0) return {};
+  in.take<std::uint64_t>();  // applied
+  Logs logs;
+  logs.decode_messages(in.take<std::uint64_t>());
+  in.take<std::uint64_t>();  // epoch
+  in.take_view();            // cluster
+  return logs.decode(in) ? logs.next_offsets() : NextOffsets();
 }
 
 Result<State> decode_state(std::span<const std::byte> bytes, ProducerLimits limits) {

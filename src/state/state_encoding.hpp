@@ -52,6 +52,9 @@ std::string encode(const State& state);
 std::string encode_tables(const Tables& tables);
 Offset next_offset_in(
     std::span<const std::byte> encoded);  // of what encode() has written, without decoding it
+// The same for the named parts. They stand within the first logs_front_bytes_max of the state.
+constexpr std::size_t logs_front_bytes_max = 1024 * 1024;
+NextOffsets next_offsets_in(std::span<const std::byte> encoded);
 Result<State> decode_state(std::span<const std::byte> bytes, ProducerLimits limits = {});
 Result<State> decode_state(FieldReader& in, ProducerLimits limits);
 

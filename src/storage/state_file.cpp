@@ -73,18 +73,22 @@ Result<bool> StateFile::check_some() {
     const std::uint64_t block = block_sums_.size();
     const auto bytes = read_block(block, buffer);
     if (!bytes) return tl::unexpected(bytes.error());
-    if (block == 0) next_offset_ = state::next_offset_in(*bytes);
+    if (block * state_block_bytes < state::logs_front_bytes_max)
+      state_front_.insert(state_front_.end(), bytes->begin(), bytes->end());
     sum_->add(*bytes);
     block_sums_.push_back(Checksum::of(*bytes, block));
   }
   if (block_sums_.size() < block_count()) return false;
   if (!sum_->fits(header_)) return not_as_written(index_);
   sum_.reset();
+  const std::vector<std::byte> state_front = std::move(state_front_);
   snapshot_ = std::make_shared<const replication::Snapshot>(replication::Snapshot{
       .index = index_,
       .ballot = front_.ballots.last_ballot(),
       .state = {},
-      .stored = replication::StoredState{.bytes = front_.state_bytes, .next_offset = next_offset_}});
+      .stored = replication::StoredState{.bytes = front_.state_bytes,
+                                         .next_offset = state::next_offset_in(state_front),
+                                         .next_offsets = state::next_offsets_in(state_front)}});
   return true;
 }
 

@@ -46,8 +46,8 @@ class StateFile {
   std::vector<std::byte> header_;
   std::unique_ptr<SideFileSum> sum_;
   std::vector<std::uint64_t> block_sums_;  // of the blocks that are checked
-  Offset next_offset_ = 0;
-  replication::SnapshotPtr snapshot_;  // null: not all is checked
+  std::vector<std::byte> state_front_;     // has the offsets, until all is checked
+  replication::SnapshotPtr snapshot_;      // null: not all is checked
 };
 
 // Opens and checks all of it.
