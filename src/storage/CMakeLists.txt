@@ -14,6 +14,7 @@ bellwether_layer(storage
     file_window.cpp
     folder.cpp
     forced_reset.cpp
+    group_picker.cpp
     job_thread.cpp
     identity_file.cpp
     index_file.cpp
@@ -29,6 +30,9 @@ bellwether_layer(storage
     log_trimmer.cpp
     log_writer.cpp
     page_cache.cpp
+    part_finder.cpp
+    part_index.cpp
+    part_reader.cpp
     posix_disk.cpp
     posix_folder.cpp
     record_reader.cpp

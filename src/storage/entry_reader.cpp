@@ -15,33 +15,36 @@ tl::unexpected<Error> not_there(const std::string& what) {
   return failure(std::errc::invalid_argument, what + " is not in the log");
 }
 
-// What is dropped has no ballots any more, and is only passed over.
-bool is_of(const replication::BallotRuns& ballots, const StoredRecord& stored) {
-  const EntryPtr* const entry = stored.entry();
-  if (entry == nullptr) return false;
-  return stored.index() <= ballots.base().index || ballots.has(stored.index(), (*entry)->ballot);
-}
-
 }  // namespace
 
 void EntryReader::read(Index from, Index end, std::size_t bytes_max, LogStore::ReadDone done) {
-  run_soon([this, from, end, bytes_max, done = std::move(done)] {
-    auto entries = collect(from, end, bytes_max);
-    if (entries) return done(std::move(entries));
-    done(tl::unexpected(explained(std::move(entries.error()), from <= map_.base().index)));
-  });
+  run_soon([this, from, end, bytes_max, done = std::move(done)] { done(read_now(from, end, bytes_max)); });
+}
+
+Result<std::vector<EntryPtr>> EntryReader::read_now(Index from, Index end, std::size_t bytes_max) {
+  auto entries = collect(from, end, bytes_max);
+  if (entries) return entries;
+  return tl::unexpected(explained(std::move(entries.error()), from <= map_.base().index));
 }
 
 void EntryReader::read_messages(Offset from, Index end, std::size_t bytes_max, LogStore::MessagesDone done) {
   run_soon([this, from, end, bytes_max, done = std::move(done)] {
-    const auto first = find(from, end);
-    const auto is_dropped = [&] { return from < map_.base().next_offset; };
-    if (!first) return done(tl::unexpected(explained(first.error(), is_dropped())));
-    if (first->index >= end) return done(not_there("message " + std::to_string(from)));
-    auto entries = collect(first->index, end, bytes_max);
-    if (!entries) return done(tl::unexpected(explained(std::move(entries.error()), is_dropped())));
-    done(EntriesFrom{.first = first->index, .offset = first->offset, .entries = *std::move(entries)});
+    done(read_messages_now(from, end, bytes_max));
   });
+}
+
+Result<EntriesFrom> EntryReader::read_messages_now(Offset from, Index end, std::size_t bytes_max) {
+  const auto first = find(from, end);
+  const auto is_dropped = [&] { return from < map_.base().next_offset; };
+  if (!first) return tl::unexpected(explained(first.error(), is_dropped()));
+  if (first->index >= end) return not_there("message " + std::to_string(from));
+  auto entries = collect(first->index, end, bytes_max);
+  if (!entries) return tl::unexpected(explained(std::move(entries.error()), is_dropped()));
+  return EntriesFrom{.first = first->index, .offset = first->offset, .entries = *std::move(entries)};
+}
+
+Result<Offset> EntryReader::offset_before(Index index) {
+  return run_holding(index).map([](const Run& run) { return run.point.offset; });
 }
 
 void EntryReader::find_time(std::uint64_t time_ms, Index end, LogStore::TimeDone done) {
@@ -100,7 +103,10 @@ Error EntryReader::explained(Error error, bool is_dropped) {
 }
 
 void EntryReader::forget_before(std::uint64_t segment) {
-  run_soon([this, segment] { files_.forget_before(segment); });
+  run_soon([this, segment] {
+    files_.forget_before(segment);
+    indexes_.forget_before(segment);
+  });
 }
 
 Result<std::vector<EntryPtr>> EntryReader::collect(Index from, Index end, std::size_t bytes_max) {
@@ -218,7 +224,7 @@ Result<std::optional<StoredRecord>> EntryReader::next_entry(RecordReader& record
       return stored;
     }
     if (*stored) {
-      if (is_of(ballots, **stored)) return stored;
+      if ((*stored)->is_entry_of(ballots)) return stored;
       continue;
     }
     const auto found = records.skip_to_next();

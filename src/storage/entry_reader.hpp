@@ -30,7 +30,7 @@ class EntryReader {
       : map_(map),
         on_damage_(std::move(on_damage)),
         files_(folder),
-        indexes_(folder, files_, std::move(on_rebuilt)),
+        indexes_(folder, map, files_, std::move(on_rebuilt)),
         repairs_(folder, map) {}
   ~EntryReader() { stop(); }
   EntryReader(const EntryReader&) = delete;
@@ -45,6 +45,16 @@ class EntryReader {
   void run_soon(std::function<void()> request) { thread_.add(std::move(request)); }
   // Drops the requests that wait: their `done` is not called.
   void stop() { thread_.stop_now(); }
+
+  // ---- for what runs on the reader thread
+  Result<std::vector<EntryPtr>> read_now(Index from, Index end, std::size_t bytes_max);
+  Result<EntriesFrom> read_messages_now(Offset from, Index end, std::size_t bytes_max);
+  // Returns an entry before which all entries are older than `time_ms`.
+  Result<Index> before_time(std::uint64_t time_ms);
+  // Returns an offset of `messages` that is at most that of this entry, and at most one run of the index before it.
+  Result<Offset> offset_before(Index index);
+  SegmentIndexes& indexes() { return indexes_; }
+  SegmentFiles& files() { return files_; }
 
  private:
   struct Place {  // of an entry
@@ -70,7 +80,6 @@ class EntryReader {
     Index end = 0;
     LogStore::TimeDone done;
   };
-  Result<Index> before_time(std::uint64_t time_ms);
   void go_on(TimeSearch search);
   Result<std::optional<Offset>> look_in_run(TimeSearch& search);
   Error explained(Error error, bool is_dropped);

@@ -1,8 +1,10 @@
 #include "storage/index_file.hpp"
 
+#include <algorithm>
 #include <string_view>
 #include <utility>
 
+#include "base/checksum.hpp"
 #include "base/little_endian.hpp"
 #include "storage/file_names.hpp"
 #include "storage/side_file.hpp"
@@ -12,8 +14,12 @@ namespace {
 
 constexpr std::string_view index_magic = "BELLWIDX";
 constexpr std::string_view index_suffix = ".index";
-constexpr std::uint32_t index_version = 1;
+constexpr std::uint32_t index_version = 2;
+constexpr std::uint32_t version_without_parts = 1;
 constexpr std::size_t point_bytes = 32;
+constexpr std::size_t unread_run_bytes = 16;
+constexpr std::size_t part_line_bytes = 48;
+constexpr std::size_t part_point_bytes = 32;
 constexpr std::uint64_t index_bytes_max = 256 * 1024 * 1024;
 
 tl::unexpected<Error> broken(const SegmentHeader& segment, const char* why) {
@@ -26,6 +32,133 @@ bool follows(const IndexPoint& point, const IndexPoint* before, const SegmentHea
   return point.index > before->index && point.position > before->position && point.offset >= before->offset;
 }
 
+// These two go on behind the field.
+template <typename Field>
+void put_field(std::byte*& at, Field field) {
+  store_little_endian(std::exchange(at, at + sizeof(Field)), field);
+}
+
+template <typename Field>
+Field take_field(const std::byte*& at) {
+  return load_little_endian<Field>(std::exchange(at, at + sizeof(Field)));
+}
+
+struct FrontCounts {
+  std::uint64_t points = 0;
+  std::uint64_t parts = 0;
+  std::uint64_t unread = 0;
+
+  std::uint64_t bytes() const {
+    return side_header_bytes + point_bytes * points + unread_run_bytes * unread + part_line_bytes * parts;
+  }
+};
+
+FrontCounts counts_in(std::span<const std::byte> header) {
+  return {.points = load_little_endian<std::uint32_t>(header.data() + 12),
+          .parts = load_little_endian<std::uint32_t>(header.data() + 32),
+          .unread = load_little_endian<std::uint32_t>(header.data() + 36)};
+}
+
+std::uint64_t sum_of_list(const SegmentHeader& segment, std::span<const std::byte> list) {
+  return Checksum::of(list, static_cast<std::uint64_t>(segment.file));
+}
+
+// Writes each list at `lists`, and its line at `at`.
+void put_parts(const SegmentHeader& segment, const PartIndex& parts, std::byte* at, std::byte* lists) {
+  for (const PartLine& line : lines_of(parts)) {
+    const std::byte* const list = lists;
+    for (const PartPoint& point : parts.lists().at(line.part)) {
+      put_field(lists, point.index);
+      put_field(lists, point.position);
+      put_field(lists, point.offset);
+      put_field(lists, point.count);
+      put_field(lists, point.record_bytes);
+    }
+    put_field(at, number(line.part));
+    put_field(at, line.points);
+    put_field(at, line.entries.first);
+    put_field(at, line.entries.end);
+    put_field(at, line.offset);
+    put_field(at, line.next);
+    put_field(at, sum_of_list(segment, {list, part_point_bytes * line.points}));
+  }
+}
+
+Result<void> check_index_front(const SegmentHeader& segment, std::span<const std::byte> bytes) {
+  if (!has_side_header(bytes, index_magic)) return broken(segment, "it does not start as an index does");
+  const std::uint64_t front_bytes = counts_in(bytes).bytes();
+  if (front_bytes > bytes.size() || !has_its_sum(bytes.first(front_bytes)))
+    return broken(segment, "it fails its check");
+  const auto version = load_little_endian<std::uint32_t>(bytes.data() + 8);
+  if (version != index_version && version != version_without_parts)
+    return broken(segment, "its version is unknown");
+  if (load_little_endian<std::uint64_t>(bytes.data() + 16) != static_cast<std::uint64_t>(segment.file) ||
+      load_little_endian<std::uint64_t>(bytes.data() + 24) != segment.number) {
+    return broken(segment, "it belongs to another segment");
+  }
+  return {};
+}
+
+// `bytes` begin with the front.
+Result<IndexFront> decode_index_front(const SegmentHeader& segment, std::span<const std::byte> bytes,
+                                      std::uint64_t file_bytes) {
+  if (auto checked = check_index_front(segment, bytes); !checked)
+    return tl::unexpected(std::move(checked.error()));
+  const FrontCounts counts = counts_in(bytes);
+  const std::byte* at = bytes.data() + side_header_bytes;
+  std::vector<IndexPoint> points;
+  points.reserve(counts.points);
+  while (points.size() < counts.points) {
+    const IndexPoint point{.index = take_field<Index>(at),
+                           .position = take_field<std::uint64_t>(at),
+                           .offset = take_field<Offset>(at),
+                           .time_ms = take_field<std::uint64_t>(at)};
+    if (!follows(point, points.empty() ? nullptr : &points.back(), segment)) {
+      return broken(segment, "its points contradict each other");
+    }
+    points.push_back(point);
+  }
+  IndexFront front{SegmentIndex(std::move(points)), {}};
+  for (std::uint64_t i = 0; i < counts.unread; ++i)
+    front.index.parts().append_unread({take_field<Index>(at), take_field<Index>(at)});
+  std::uint64_t list_at = counts.bytes();
+  while (front.lines.size() < counts.parts && list_at <= file_bytes) {
+    const PartLine line{.part = PartId{take_field<std::uint32_t>(at)},
+                        .points = take_field<std::uint32_t>(at),
+                        .entries = {take_field<Index>(at), take_field<Index>(at)},
+                        .offset = take_field<Offset>(at),
+                        .next = take_field<Offset>(at),
+                        .sum = take_field<std::uint64_t>(at),
+                        .list_at = list_at};
+    const PartId before = front.lines.empty() ? messages_part : front.lines.back().part;
+    if (line.part <= before || line.points == 0) return broken(segment, "its parts contradict each other");
+    front.lines.push_back(line);
+    list_at += part_point_bytes * line.points;
+  }
+  if (list_at != file_bytes) return broken(segment, "it has not the size that it says");
+  return front;
+}
+
+Result<std::vector<PartPoint>> decode_part_list(const SegmentHeader& segment, const PartLine& line,
+                                                std::span<const std::byte> bytes) {
+  if (sum_of_list(segment, bytes) != line.sum) return broken(segment, "the list of a part fails its check");
+  std::vector<PartPoint> list;
+  list.reserve(line.points);
+  for (const std::byte* at = bytes.data(); list.size() < line.points;) {
+    const PartPoint point{.index = take_field<Index>(at),
+                          .position = take_field<std::uint64_t>(at),
+                          .offset = take_field<Offset>(at),
+                          .count = take_field<std::uint32_t>(at),
+                          .record_bytes = take_field<std::uint32_t>(at)};
+    const bool is_inside = point.position >= segment.records_start() && point.position < segment.limit() &&
+                           point.record_bytes <= segment.limit() - point.position;
+    if (!is_inside || (!list.empty() && point.index <= list.back().index))
+      return broken(segment, "the points of a part contradict each other");
+    list.push_back(point);
+  }
+  return list;
+}
+
 }  // namespace
 
 std::string index_name(std::uint64_t segment_number) { return numbered_name(segment_number, index_suffix); }
@@ -34,55 +167,59 @@ std::optional<std::uint64_t> segment_number_of_index(std::string_view file) {
   return number_in_name(file, index_suffix);
 }
 
-std::vector<std::byte> encode_index(const SegmentHeader& segment, const SegmentIndex& index) {
-  const auto& points = index.points();
-  std::vector<std::byte> bytes(side_header_bytes + point_bytes * points.size());
-  store_little_endian(bytes.data() + 8, index_version);
-  store_little_endian(bytes.data() + 12, static_cast<std::uint32_t>(points.size()));
-  store_little_endian(bytes.data() + 16, static_cast<std::uint64_t>(segment.file));
-  store_little_endian(bytes.data() + 24, segment.number);
-  std::byte* at = bytes.data() + side_header_bytes;
-  for (const IndexPoint& point : points) {
-    store_little_endian(at, point.index);
-    store_little_endian(at + 8, point.position);
-    store_little_endian(at + 16, point.offset);
-    store_little_endian(at + 24, point.time_ms);
-    at += point_bytes;
+std::vector<PartLine> lines_of(const PartIndex& parts) {
+  std::vector<PartLine> lines;
+  lines.reserve(parts.lists().size());
+  for (const auto& [part, list] : parts.lists()) {
+    lines.push_back({.part = part,
+                     .points = static_cast<std::uint32_t>(list.size()),
+                     .entries = {list.front().index, list.back().index + 1},
+                     .offset = list.front().offset,
+                     .next = list.back().next()});
   }
-  seal_side_file(bytes, index_magic);
+  std::ranges::sort(lines, {}, &PartLine::part);
+  return lines;
+}
+
+std::vector<std::byte> encode_index(const SegmentHeader& segment, const SegmentIndex& index) {
+  const PartIndex& parts = index.parts();
+  const FrontCounts counts{
+      .points = index.points().size(), .parts = parts.lists().size(), .unread = parts.unread().size()};
+  std::size_t lists_bytes = 0;
+  for (const auto& [part, list] : parts.lists()) lists_bytes += part_point_bytes * list.size();
+  std::vector<std::byte> bytes(counts.bytes() + lists_bytes);
+  std::byte* at = bytes.data() + index_magic.size();
+  put_field(at, parts.is_empty() ? version_without_parts : index_version);
+  put_field(at, static_cast<std::uint32_t>(counts.points));
+  put_field(at, static_cast<std::uint64_t>(segment.file));
+  put_field(at, segment.number);
+  put_field(at, static_cast<std::uint32_t>(counts.parts));
+  put_field(at, static_cast<std::uint32_t>(counts.unread));
+  at = bytes.data() + side_header_bytes;
+  for (const IndexPoint& point : index.points()) {
+    put_field(at, point.index);
+    put_field(at, point.position);
+    put_field(at, point.offset);
+    put_field(at, point.time_ms);
+  }
+  for (const EntryRun& run : parts.unread()) {
+    put_field(at, run.first);
+    put_field(at, run.end);
+  }
+  put_parts(segment, parts, at, bytes.data() + counts.bytes());
+  seal_side_file(std::span(bytes).first(counts.bytes()), index_magic);
   return bytes;
 }
 
 Result<SegmentIndex> decode_index(const SegmentHeader& segment, std::span<const std::byte> bytes) {
-  if (!has_side_header(bytes, index_magic)) {
-    return broken(segment, "it does not start as an index does");
+  auto front = decode_index_front(segment, bytes, bytes.size());
+  if (!front) return tl::unexpected(std::move(front.error()));
+  for (const PartLine& line : front->lines) {
+    auto list = decode_part_list(segment, line, bytes.subspan(line.list_at, part_point_bytes * line.points));
+    if (!list) return tl::unexpected(std::move(list.error()));
+    front->index.parts().put_list(line.part, *std::move(list));
   }
-  if (!has_its_sum(bytes)) {
-    return broken(segment, "it fails its check");
-  }
-  if (load_little_endian<std::uint32_t>(bytes.data() + 8) != index_version)
-    return broken(segment, "its version is unknown");
-  if (load_little_endian<std::uint64_t>(bytes.data() + 16) != static_cast<std::uint64_t>(segment.file) ||
-      load_little_endian<std::uint64_t>(bytes.data() + 24) != segment.number) {
-    return broken(segment, "it belongs to another segment");
-  }
-  const std::size_t count = load_little_endian<std::uint32_t>(bytes.data() + 12);
-  if (bytes.size() - side_header_bytes != point_bytes * count)
-    return broken(segment, "it has not the size that it says");
-  std::vector<IndexPoint> points;
-  points.reserve(count);
-  for (std::size_t i = 0; i < count; ++i) {
-    const std::byte* at = bytes.data() + side_header_bytes + point_bytes * i;
-    const IndexPoint point{.index = load_little_endian<std::uint64_t>(at),
-                           .position = load_little_endian<std::uint64_t>(at + 8),
-                           .offset = load_little_endian<std::uint64_t>(at + 16),
-                           .time_ms = load_little_endian<std::uint64_t>(at + 24)};
-    if (!follows(point, points.empty() ? nullptr : &points.back(), segment)) {
-      return broken(segment, "its points contradict each other");
-    }
-    points.push_back(point);
-  }
-  return SegmentIndex(std::move(points));
+  return std::move(front->index);
 }
 
 Result<void> write_index(Folder& folder, const SegmentHeader& segment, const SegmentIndex& index) {
@@ -95,6 +232,27 @@ Result<SegmentIndex> read_index(Folder& folder, const SegmentHeader& segment) {
   const auto bytes = read_file(folder, index_name(segment.number), index_bytes_max);
   if (!bytes) return tl::unexpected(bytes.error());
   return decode_index(segment, *bytes);
+}
+
+Result<IndexFront> read_index_front(Folder& folder, const SegmentHeader& segment) {
+  const auto disk = folder.open(index_name(segment.number));
+  if (!disk) return tl::unexpected(disk.error());
+  const std::uint64_t file_bytes = (*disk)->size();
+  if (file_bytes > index_bytes_max) return broken(segment, "it is larger than any index");
+  std::vector<std::byte> bytes(side_header_bytes);
+  if (const auto read = (*disk)->read(0, bytes); !read) return tl::unexpected(read.error());
+  bytes.resize(std::min(counts_in(bytes).bytes(), file_bytes));
+  if (const auto read = (*disk)->read(0, bytes); !read) return tl::unexpected(read.error());
+  return decode_index_front(segment, bytes, file_bytes);
+}
+
+Result<std::vector<PartPoint>> read_part_list(Folder& folder, const SegmentHeader& segment,
+                                              const PartLine& line) {
+  const auto disk = folder.open(index_name(segment.number));
+  if (!disk) return tl::unexpected(disk.error());
+  std::vector<std::byte> bytes(part_point_bytes * line.points);
+  if (const auto read = (*disk)->read(line.list_at, bytes); !read) return tl::unexpected(read.error());
+  return decode_part_list(segment, line, bytes);
 }
 
 }  // namespace bellwether::storage

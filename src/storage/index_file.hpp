@@ -3,8 +3,14 @@
 //
 // Format, little-endian:
 //    0  "BELLWIDX"   8  u32 version   12  u32 points   16  u64 file id and   24  u64 number of the segment
-//   32  u64 reserved (0)   40  u64 reserved (0)   48  u64 reserved (0)   56  u64 sum: XXH3-64, seed 0, of all else
+//   32  u32 parts   36  u32 unread runs   40  16 bytes reserved (0)   56  u64 sum: XXH3-64, seed 0, of all else of the front
 //   64  the points, 32 bytes each: u64 entry index, u64 position, u64 offset, u64 time in ms
+//       the unread runs, 16 bytes each: u64 first entry, u64 the entry behind the last one
+//       a line for each part, ascending, 48 bytes: u32 part, u32 points, u64 first entry, u64 the entry behind the last one,
+//         u64 first offset, u64 next offset, u64 XXH3-64 of its list, seeded with the file id
+// That is the front. The parts' lists follow in the order of their lines, so that a reader takes only the one that it needs. A point
+// of a list has 32 bytes: u64 entry index, u64 position, u64 offset, u32 messages, u32 bytes of the record.
+// An index without parts and unread runs has version 1, and is what older releases write.
 // Errors:  a file that cannot be written; one that is not as it was written.
 // Threads: none of its own.
 #pragma once
@@ -32,6 +38,28 @@ std::vector<std::byte> encode_index(const SegmentHeader& segment, const SegmentI
 Result<SegmentIndex> decode_index(const SegmentHeader& segment, std::span<const std::byte> bytes);
 
 Result<void> write_index(Folder& folder, const SegmentHeader& segment, const SegmentIndex& index);
-Result<SegmentIndex> read_index(Folder& folder, const SegmentHeader& segment);
+Result<SegmentIndex> read_index(Folder& folder, const SegmentHeader& segment);  // all of it
+
+// What the front of an index says about the list of one part.
+struct PartLine {
+  PartId part{};
+  std::uint32_t points = 0;
+  EntryRun entries;
+  Offset offset = 0;
+  Offset next = 0;
+  std::uint64_t sum = 0;
+  std::uint64_t list_at = 0;  // in the file
+};
+
+struct IndexFront {
+  SegmentIndex index;           // without the parts' lists
+  std::vector<PartLine> lines;  // ascending by part
+};
+
+// Returns the lines of these lists, without their sums and places.
+std::vector<PartLine> lines_of(const PartIndex& parts);
+Result<IndexFront> read_index_front(Folder& folder, const SegmentHeader& segment);
+Result<std::vector<PartPoint>> read_part_list(Folder& folder, const SegmentHeader& segment,
+                                              const PartLine& line);
 
 }  // namespace bellwether::storage

@@ -40,8 +40,8 @@ LogFiles::LogFiles(OpenedLog opened, const LogOptions& options, Background& back
 LogWriter::Events LogFiles::writer_events() {
   return {.sync = events_.sync ? events_.sync : [](Disk& disk) { return disk.sync(); },
           .on_segment_full =
-              [this](const SegmentPlace& place, const SegmentIndex& index) {
-                keep_index(place.header, index);
+              [this](const SegmentPlace& place, SegmentIndex index) {
+                keep_index(place.header, std::move(index));
                 drop_cached_before(place.header.number);
                 checkpoints_.on_segment_full(place);
                 expect_checkpoint_of(expected_checkpoint_bytes_);
@@ -116,8 +116,8 @@ void LogFiles::drop_before(Index base) {
   checkpoints_.on_base_durable(base);
 }
 
-void LogFiles::keep_index(const SegmentHeader& segment, const SegmentIndex& index) {
-  background_.add([this, segment, index] {
+void LogFiles::keep_index(const SegmentHeader& segment, SegmentIndex index) {
+  background_.add([this, segment, index = std::move(index)] {
     const auto written = write_index(*folder_, segment, index);
     if (!written && events_.log.on_side_failure) events_.log.on_side_failure(written.error());
   });

@@ -62,7 +62,7 @@ class LogFiles {
   Index base_due(std::uint64_t now_ms) const;
   void drop_before(Index base);  // which is durable
 
-  void keep_index(const SegmentHeader& segment, const SegmentIndex& index);
+  void keep_index(const SegmentHeader& segment, SegmentIndex index);
   void drop_cached_before(std::uint64_t number);
   // Entries that their segments cannot give back. What was dropped meanwhile is missed by nobody.
   Result<void> add_to_repairs(const std::vector<replication::RepairedEntry>& entries);

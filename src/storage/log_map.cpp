@@ -20,7 +20,7 @@ void LogMap::begin(std::vector<SegmentPlace> segments, const Opening& opening,
   base_ = opening.base;
 }
 
-Opening LogMap::open_segment(const SegmentHeader& header) {
+Opening LogMap::open_segment(const SegmentHeader& header, SegmentIndex* full) {
   const std::scoped_lock lock(mutex_);
   Opening opening = tail_.say();
   opening.checkpoint = checkpoint_;
@@ -40,6 +40,7 @@ Opening LogMap::open_segment(const SegmentHeader& header) {
        .first = {.index = tail_.last() + 1, .offset = tail_.next_offset(), .time_ms = last_time_ms_},
        .live_end = SegmentIndex::no_end,
        .before = tail_.last()});
+  if (full != nullptr) *full = std::move(newest_);
   newest_ = {};
   durable_ = header.records_start();
   has_first_ = false;
@@ -56,6 +57,7 @@ void LogMap::append(Index index, const Entry& entry, std::uint64_t position) {
     segments_.back().first = {.index = index, .offset = point.offset, .time_ms = point.time_ms};
   }
   newest_.append(point);
+  newest_.parts().append(index, entry, position);
   tail_.append(entry);
 }
 
@@ -66,11 +68,14 @@ void LogMap::append_unreadable(Index index, const Entry& entry, std::uint64_t po
     newest_.truncate(index);
   }
   append(index, entry, position);
+  const std::scoped_lock lock(mutex_);
+  newest_.parts().append_unread({index, index + 1});
 }
 
 void LogMap::append_unplaced(Index index, const Entry& entry) {
   const std::scoped_lock lock(mutex_);
   BELLWETHER_ASSERT(index == tail_.last() + 1);
+  newest_.parts().append_unread({index, index + 1});
   tail_.append(entry);
   note_time(entry);
 }
@@ -274,6 +279,12 @@ SegmentPlace LogMap::as_seen(const SegmentPlace& place) const {
 SegmentIndex LogMap::newest_index() const {
   const std::scoped_lock lock(mutex_);
   return newest_;
+}
+
+std::optional<PartFinding> LogMap::find_in_newest(std::uint64_t segment, const PartQuery& query) const {
+  const std::scoped_lock lock(mutex_);
+  if (segments_.back().header.number != segment) return std::nullopt;
+  return newest_.parts().find(query);
 }
 
 }  // namespace bellwether::storage

@@ -36,7 +36,8 @@ class LogMap {
              std::uint64_t latest_ms = 0);
 
   // ---- what happens to the log, in its order
-  Opening open_segment(const SegmentHeader& header);  // the first record of this one is to say that
+  // Returns what the first record of this segment is to say. `full` gets the index of the segment before it.
+  Opening open_segment(const SegmentHeader& header, SegmentIndex* full = nullptr);
   void append(Index index, const Entry& entry, std::uint64_t position);
   // Behind an entry that cannot be read nobody knows which messages come, until place_next() says so: what is
   // appended in between is found by nobody.
@@ -82,6 +83,8 @@ class LogMap {
   };
   TimePlace before_time(std::uint64_t time_ms) const;
   SegmentIndex newest_index() const;
+  // Returns nullopt if the segment of that number is not the newest one.
+  std::optional<PartFinding> find_in_newest(std::uint64_t segment, const PartQuery& query) const;
 
  private:
   void note_time(const Entry& entry);

@@ -33,6 +33,8 @@
 
 namespace bellwether::storage {
 
+class GroupPicker;
+
 // What recovery found, for the start-up line and `status`.
 struct RecoveryReport {
   bool is_new = false;  // there was no log
@@ -147,6 +149,11 @@ class LogStore {
   // with the log, unless a leader's clock was ahead and later ones were not.
   using TimeDone = std::function<void(Result<std::optional<Offset>>)>;
   virtual void find_time(std::uint64_t time_ms, Index end, TimeDone done) = 0;
+
+  // Gives the picker those entries before `end` that have what it wants; they must be durable and decided. A want for which nothing is
+  // left there is moved on to its `until`. What is dropped meanwhile is passed over without a word, so the caller looks at the base
+  // afterwards. The reader thread has the picker until it calls `done`.
+  virtual void read_parts(std::shared_ptr<GroupPicker> picker, Index end, std::function<void()> done) = 0;
 
   // Decided entries that are in the log and could not be read (Damage), as others have them: from now on they are read
   // where they are kept instead. `done` runs on the reader thread, behind which every read finds them.

@@ -134,8 +134,8 @@ Result<void> LogWriter::go_on_in_next_segment() {
   if (auto done = put(); !done) return done;
   if (auto done = sync_segment(); !done) return done;
   const SegmentPlace full = map_.end_segment(written_to_);
-  SegmentIndex index = map_.newest_index();
-  opening_ = map_.open_segment(next->header);
+  SegmentIndex index;
+  opening_ = map_.open_segment(next->header, &index);
   segment_ = *std::move(next);
   next_asked_for_ = false;
   written_to_ = segment_.header.records_start();

@@ -27,6 +27,11 @@ Index StoredRecord::index() const {
   return load_little_endian<std::uint64_t>(payload.data());
 }
 
+bool StoredRecord::is_entry_of(const replication::BallotRuns& ballots) const {
+  if (entry() == nullptr) return false;
+  return index() <= ballots.base().index || ballots.has(index(), (*entry())->ballot);
+}
+
 Offset StoredRecord::next_offset_after_truncation() const {
   BELLWETHER_ASSERT(header.kind == RecordKind::truncate);
   return load_little_endian<std::uint64_t>(payload.data() + 8);

@@ -9,6 +9,7 @@
 
 #include "base/bytes.hpp"
 #include "base/result.hpp"
+#include "replication/ballot_runs.hpp"
 #include "replication/record.hpp"
 #include "storage/log_format.hpp"
 
@@ -26,6 +27,8 @@ struct StoredRecord {
   Offset next_offset_after_truncation() const;  // of a truncation
   FileId next_file() const;                     // of an ending
   std::optional<BaseMark> base() const;         // of a compact or an install; none: not as it is written
+  // Whether it appends an entry of the log that has these ballots. What is dropped has no ballots any more, and counts.
+  bool is_entry_of(const replication::BallotRuns& ballots) const;
   bool moves_base() const { return header.kind == RecordKind::compact || header.kind == RecordKind::install; }
 };
 

@@ -29,6 +29,8 @@ class SegmentFiles {
   // `count` bytes of the file from `position` on, fewer at `end`: what is before it never changes any more.
   Result<Bytes> view(const SegmentHeader& segment, std::uint64_t position, std::size_t count,
                      std::uint64_t end);
+  // Reads just these bytes, fewer at the end of the file, and does not keep them.
+  Result<Bytes> read(const SegmentHeader& segment, std::uint64_t position, std::size_t count);
 
   void forget_before(std::uint64_t segment);  // lets go of those files and their bytes
 
@@ -44,7 +46,6 @@ class SegmentFiles {
   };
 
   Result<Disk*> file(std::uint64_t number);
-  Result<Bytes> read(const SegmentHeader& segment, std::uint64_t position, std::size_t count);
   void keep(Piece piece);
 
   Folder& folder_;

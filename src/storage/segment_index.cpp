@@ -13,6 +13,7 @@ void SegmentIndex::append(const IndexPoint& entry) {
 
 void SegmentIndex::truncate(Index from) {
   while (!points_.empty() && points_.back().index >= from) points_.pop_back();
+  parts_.truncate(from);
   truncated_ = true;
 }
 

@@ -1,6 +1,6 @@
 // storage/segment_index.hpp: where in one segment its entries are: a point now and then, from which the
 // entries follow one another in the file up to the next point. An entry behind a truncation always gets a
-// point, so that what was truncated is never met on the way.
+// point, so that what was truncated is never met on the way. The entries of named parts are listed beside the points.
 // Bounds:  a point for each spacing_bytes of the segment and for each truncation: some 1,000, 32 bytes each.
 // Threads: none, no lock.
 #pragma once
@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "protocol/ids.hpp"
+#include "storage/part_index.hpp"
 
 namespace bellwether::storage {
 
@@ -53,11 +54,15 @@ class SegmentIndex {
   std::optional<Index> before_time(std::uint64_t time_ms) const;
 
   const std::vector<IndexPoint>& points() const { return points_; }
+  // Whoever appends an entry here appends it there, too. truncate() sees to both.
+  PartIndex& parts() { return parts_; }
+  const PartIndex& parts() const { return parts_; }
 
  private:
   std::optional<IndexRun> run_before(std::vector<IndexPoint>::const_iterator behind) const;
 
   std::vector<IndexPoint> points_;
+  PartIndex parts_;
   bool truncated_ = false;  // since the last entry
 };
 

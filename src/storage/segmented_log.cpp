@@ -33,6 +33,7 @@ SegmentedLog::SegmentedLog(OpenedLog opened, Index checkpoint, const LogOptions&
             files_.keep_index(segment, index);
           },
           events.on_damage),
+      part_reader_(files_.map(), reader_),
       backfill_(files_, reader_, checkpointer_, options.retention, checkpoint, events.on_side_failure) {}
 
 LogFiles::Events SegmentedLog::files_events(const Events& events) {

@@ -14,6 +14,7 @@
 #include "storage/job_thread.hpp"
 #include "storage/log_files.hpp"
 #include "storage/log_store.hpp"
+#include "storage/part_reader.hpp"
 
 namespace bellwether::storage {
 
@@ -34,6 +35,9 @@ class SegmentedLog final : public LogStore {
   void read_messages(Offset from, Index end, std::size_t bytes_max, MessagesDone done) override;
   void find_time(std::uint64_t time_ms, Index end, TimeDone done) override {
     reader_.find_time(time_ms, end, std::move(done));
+  }
+  void read_parts(std::shared_ptr<GroupPicker> picker, Index end, std::function<void()> done) override {
+    part_reader_.read(std::move(picker), end, std::move(done));
   }
   void write_repair(std::vector<replication::RepairedEntry> entries, RepairDone done) override;
   Index checkpoint_due() const override { return files_.checkpoints().due(); }
@@ -60,6 +64,7 @@ class SegmentedLog final : public LogStore {
   LogFiles files_;
   DiskWriter writer_;
   EntryReader reader_;
+  PartReader part_reader_;
   CheckpointBackfill backfill_;
 };
 

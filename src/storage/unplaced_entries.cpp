@@ -1,6 +1,7 @@
 #include "storage/unplaced_entries.hpp"
 
 #include <numeric>
+#include <variant>
 
 namespace bellwether::storage {
 namespace {
@@ -9,7 +10,8 @@ Entry without_bytes(const Entry& entry) {
   Entry kept;
   kept.ballot = entry.ballot;
   kept.time_ms = entry.time_ms;
-  if (const std::uint32_t count = entry.message_count(); count > 0) kept.content = Batch{{{.count = count}}};
+  kept.encoded_bytes = entry.encoded_bytes;
+  if (const auto* batch = std::get_if<Batch>(&entry.content)) kept.content = *batch;
   return kept;
 }
 

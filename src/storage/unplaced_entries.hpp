@@ -1,7 +1,7 @@
 // storage/unplaced_entries.hpp: the entries behind one that cannot be read, which a checkpoint covers: they are whole,
 // but how many messages the unreadable one brought nobody knows, so nor do they know their offsets, until the
 // checkpoint's own entry is reached. Those between two unreadable ones never have a place, and are not found by it.
-// Bounds:  some 200 bytes for each entry up to the checkpoint's.
+// Bounds:  some 200 bytes for each entry up to the checkpoint's, and the headers of its groups.
 // Threads: one.
 #pragma once
 

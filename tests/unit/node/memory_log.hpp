@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "state/state_encoding.hpp"
+#include "storage/group_picker.hpp"
 #include "storage/log_store.hpp"
 
 namespace bellwether::node::test {
@@ -69,6 +70,23 @@ class MemoryLog : public storage::LogStore {
       next += entry->message_count();
     }
     reads.push_back([done = std::move(done), found] { done(found); });
+  }
+  void read_parts(std::shared_ptr<storage::GroupPicker> picker, Index end,
+                  std::function<void()> done) override {
+    reads.push_back([this, picker = std::move(picker), end, done = std::move(done)] {
+      Offset offset = 0;
+      for (Index index = 1; index < end && !is_damaged; ++index) {
+        const Entry& entry = *entries.at(index - 1);
+        if (index > the_base.index) picker->take(index, entry, offset, entry.encoded_bytes);
+        offset += entry.message_count();
+      }
+      for (storage::PartWant& want : picker->wants()) {
+        if (!want.wants_more() || picker->is_full()) continue;
+        if (is_damaged) picker->give_up(want, "it is damaged");
+        if (!is_damaged) want.offset = want.until;
+      }
+      done();
+    });
   }
   void write_repair(std::vector<replication::RepairedEntry> repaired, RepairDone done) override {
     for (auto& one : repaired) repairs.push_back(std::move(one));

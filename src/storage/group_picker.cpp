@@ -1,0 +1,119 @@
+#include "storage/group_picker.hpp"
+
+#include <algorithm>
+#include <utility>
+#include <variant>
+
+#include "protocol/limits.hpp"
+
+namespace bellwether::storage {
+namespace {
+
+constexpr std::size_t kept_alive_ratio_max = 4;
+constexpr std::size_t copied_group_bytes_max = 256 * limits::kib;
+constexpr std::uint64_t work_of_an_entry = 16;
+constexpr std::uint64_t work_of_a_pick = 8;
+constexpr std::uint64_t copied_bytes_per_work = 64;
+
+// Cuts ranges out of an entry's pieces, from the front to the back.
+class PieceCutter {
+ public:
+  explicit PieceCutter(const std::vector<Bytes>& pieces) : pieces_(pieces) {}
+
+  Bytes cut(std::size_t position, std::size_t count) {
+    if (count == 0) return {};
+    while (position >= start_ + pieces_[at_].size()) start_ += pieces_[at_++].size();
+    const std::size_t skipped = position - start_;
+    if (skipped + count <= pieces_[at_].size()) return pieces_[at_].slice(skipped, count);
+    std::string joined(pieces_[at_].text().substr(skipped));
+    for (std::size_t next = at_ + 1; joined.size() < count; ++next)
+      joined += pieces_[next].text().substr(0, count - joined.size());
+    return Bytes::of(std::move(joined));
+  }
+
+ private:
+  const std::vector<Bytes>& pieces_;
+  std::size_t at_ = 0;
+  std::size_t start_ = 0;  // of that piece in the entry
+};
+
+}  // namespace
+
+GroupPicker::GroupPicker(std::vector<PartWant> wants, const Limits& limits)
+    : wants_(std::move(wants)), limits_(limits) {
+  if (!std::ranges::is_sorted(wants_, {}, &PartWant::part))
+    std::ranges::stable_sort(wants_, {}, &PartWant::part);
+  wants_.erase(std::ranges::unique(wants_, {}, &PartWant::part).begin(), wants_.end());
+}
+
+PartWant* GroupPicker::find(PartId part) {
+  const auto found = std::ranges::lower_bound(wants_, part, {}, &PartWant::part);
+  return found == wants_.end() || found->part != part ? nullptr : &*found;
+}
+
+void GroupPicker::take(Index index, const Entry& entry, std::optional<Offset> offset,
+                       std::size_t kept_alive_bytes) {
+  const auto* batch = std::get_if<Batch>(&entry.content);
+  work_ += work_of_an_entry;
+  if (batch == nullptr) return;
+  work_ += batch->groups.size();
+  std::size_t end = messages_position(*batch);
+  PieceCutter cutter(entry.encoded);
+  const std::size_t groups_before = groups_.size();
+  const std::size_t bytes_before = bytes_;
+  for (auto group = batch->groups.begin(); group != batch->groups.end() && !is_full_; ++group) {
+    const std::size_t position = std::exchange(end, end + group->bytes);
+    const bool is_named = group->part != messages_part;
+    if (!is_named && !offset) continue;
+    const Offset first = is_named ? group->offset : std::exchange(*offset, *offset + group->count);
+    PartWant* const want = find(group->part);
+    if (want == nullptr) continue;
+    StoredGroup stored{group->part, first, group->count, group->is_record_batch, index, entry.time_ms, {}};
+    if (!admits(*want, stored, group->bytes)) continue;
+    if (limits_.wants_bytes) stored.bytes = cutter.cut(position, group->bytes);
+    groups_.push_back(std::move(stored));
+    is_full_ = groups_.size() >= limits_.groups_max;
+    work_ += work_of_a_pick;
+  }
+  if (limits_.wants_bytes) copy_if_small(groups_before, bytes_ - bytes_before, kept_alive_bytes);
+}
+
+// Moves the want on behind a group that it takes or passes over.
+bool GroupPicker::admits(PartWant& want, const StoredGroup& group, std::size_t bytes) {
+  if (!want.wants_more() || group.next() <= want.offset || group.count == 0) return false;
+  if (group.time_ms < want.since_ms) {
+    want.offset = group.next();
+    return false;
+  }
+  if (want.has_group && bytes > want.bytes_left) {
+    want.state = PartWant::State::full;
+    return false;
+  }
+  if (!groups_.empty() && bytes_ + bytes > limits_.bytes_max) {
+    is_full_ = true;
+    return false;
+  }
+  bytes_ += bytes;
+  want.bytes_left -= std::min(want.bytes_left, bytes);
+  want.offset = group.next();
+  want.has_group = true;
+  if (want.bytes_left == 0) want.state = PartWant::State::full;
+  return true;
+}
+
+void GroupPicker::copy_if_small(std::size_t first_group, std::size_t bytes, std::size_t kept_alive_bytes) {
+  if (bytes >= kept_alive_bytes / kept_alive_ratio_max) return;
+  for (std::size_t at = first_group; at < groups_.size(); ++at) {
+    Bytes& shared = groups_[at].bytes;
+    if (shared.size() > copied_group_bytes_max) continue;
+    shared = Bytes::copy_of(shared.text());
+    work_ += shared.size() / copied_bytes_per_work;
+  }
+}
+
+void GroupPicker::give_up(PartWant& want, const std::string& why) {
+  want.state = PartWant::State::unreadable;
+  if (damage_.empty()) damage_ = why;
+}
+
+}  // namespace bellwether::storage

@@ -1,0 +1,72 @@
+// storage/group_picker.hpp: takes the groups that a reader of several parts wants out of entries, until its limits are reached. The
+// entries may come from the disk and from memory. They have to come in the log's order, and none may be left out that has a wanted group.
+// Threads: one at a time. The reader thread has it during LogStore::read_parts().
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "protocol/entry.hpp"
+#include "protocol/stored_group.hpp"
+
+namespace bellwether::storage {
+
+// What a reader wants of one part.
+struct PartWant {
+  enum class State { open, full, unreadable };
+
+  PartId part{};
+  Offset offset = 0;           // of the first message that is still wanted
+  Offset until = 0;            // the source that is being read has nothing from this offset on
+  std::uint64_t since_ms = 0;  // groups of older entries are passed over
+  std::size_t bytes_left = 0;  // the part's first group may be larger
+  std::size_t request = 0;     // the reader's own number for it
+  bool has_group = false;
+  State state = State::open;
+
+  bool wants_more() const { return state == State::open && offset < until; }
+};
+
+class GroupPicker {
+ public:
+  struct Limits {
+    std::size_t bytes_max = 0;  // the first group may be larger
+    std::size_t groups_max = 0;
+    bool wants_bytes = true;  // a search by time needs only the places of groups
+  };
+
+  // Of several wants of one part the first one stays.
+  GroupPicker(std::vector<PartWant> wants, const Limits& limits);
+
+  // `offset` is that of the entry's first message of `messages`; without it those groups are passed over. `kept_alive_bytes` is the size
+  // of the buffer that the entry lies in: groups that are small beside it are copied, so that a slow reader keeps little more than it gets.
+  void take(Index index, const Entry& entry, std::optional<Offset> offset, std::size_t kept_alive_bytes);
+  void give_up(PartWant& want, const std::string& why);
+  // The read has cost enough, so it ends if it has a group. A search by time goes on until each part has its answer.
+  void end_early() { is_full_ = is_full_ || (limits_.wants_bytes && !groups_.empty()); }
+
+  bool is_full() const { return is_full_; }
+  // Counts what take() has done so far. A unit takes some nanoseconds.
+  std::uint64_t work() const { return work_; }
+  std::vector<PartWant>& wants() { return wants_; }  // ascending by part
+  std::vector<StoredGroup>& groups() { return groups_; }
+  const std::string& damage() const { return damage_; }  // why the first part was given up
+
+ private:
+  PartWant* find(PartId part);
+  bool admits(PartWant& want, const StoredGroup& group, std::size_t bytes);
+  void copy_if_small(std::size_t first_group, std::size_t bytes, std::size_t kept_alive_bytes);
+
+  std::vector<PartWant> wants_;
+  Limits limits_;
+  std::vector<StoredGroup> groups_;
+  std::size_t bytes_ = 0;
+  std::uint64_t work_ = 0;
+  bool is_full_ = false;
+  std::string damage_;
+};
+
+}  // namespace bellwether::storage

@@ -1,0 +1,72 @@
+#include "storage/part_index.hpp"
+
+#include <algorithm>
+#include <iterator>
+#include <utility>
+#include <variant>
+
+#include "storage/batch_encoder.hpp"
+
+namespace bellwether::storage {
+
+void PartIndex::append(Index index, const Entry& entry, std::uint64_t position) {
+  const auto* batch = std::get_if<Batch>(&entry.content);
+  if (batch == nullptr) return;
+  for (const Group& group : batch->groups) {
+    if (group.part == messages_part || group.count == 0) continue;
+    std::vector<PartPoint>& list = lists_[group.part];
+    if (list.empty() || list.back().index != index) {
+      list.push_back({.index = index,
+                      .position = position,
+                      .offset = group.offset,
+                      .count = 0,
+                      .record_bytes = static_cast<std::uint32_t>(stored_bytes(entry))});
+    }
+    list.back().count += group.count;
+    last_ = index;
+  }
+}
+
+void PartIndex::append_unread(const EntryRun& entries) {
+  if (entries.first >= entries.end) return;
+  if (!unread_.empty() && unread_.back().end == entries.first) {
+    unread_.back().end = entries.end;
+  } else {
+    unread_.push_back(entries);
+  }
+}
+
+void PartIndex::truncate(Index from) {
+  while (!unread_.empty() && unread_.back().first >= from) unread_.pop_back();
+  if (!unread_.empty()) unread_.back().end = std::min(unread_.back().end, from);
+  if (last_ < from) return;
+  for (auto& [part, list] : lists_) {
+    while (!list.empty() && list.back().index >= from) list.pop_back();
+  }
+  std::erase_if(lists_, [](const auto& listed) { return listed.second.empty(); });
+  last_ = from - std::min<Index>(from, 1);
+}
+
+// The list is cut by entries first: outside of the query's entries it may have some that a snapshot or a later segment has replaced,
+// and their offsets follow no order with the others.
+PartFinding PartIndex::find(const PartQuery& query) const {
+  PartFinding finding;
+  finding.unread = unread_;
+  const auto listed = lists_.find(query.part);
+  if (listed == lists_.end()) return finding;
+  const std::vector<PartPoint>& list = listed->second;
+  const auto begin = std::ranges::lower_bound(list, query.entries.first, {}, &PartPoint::index);
+  const auto end = std::ranges::lower_bound(begin, list.end(), query.entries.end, {}, &PartPoint::index);
+  const auto first = std::ranges::upper_bound(begin, end, query.offset, {}, &PartPoint::next);
+  if (first != begin) finding.passed = std::prev(first)->index;
+  if (first != end) finding.begins = first->offset;
+  finding.points.assign(first, first + std::min(end - first, static_cast<std::ptrdiff_t>(query.points_max)));
+  return finding;
+}
+
+void PartIndex::put_list(PartId part, std::vector<PartPoint> list) {
+  last_ = std::max(last_, list.back().index);
+  lists_[part] = std::move(list);
+}
+
+}  // namespace bellwether::storage

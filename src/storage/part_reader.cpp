@@ -1,0 +1,281 @@
+#include "storage/part_reader.hpp"
+
+#include <algorithm>
+#include <cstdint>
+#include <optional>
+#include <queue>
+#include <utility>
+#include <vector>
+
+#include "protocol/limits.hpp"
+#include "storage/record_reader.hpp"
+
+namespace bellwether::storage {
+namespace {
+
+// A few small groups may lie in many large entries. Then an answer ends early rather than late.
+constexpr std::uint64_t read_bytes_per_answer = 16 * limits::mib;
+constexpr std::uint64_t read_bytes_per_turn = 4 * limits::mib;
+// To find a part's entries counts as reading so many bytes.
+constexpr std::uint64_t bytes_of_a_search = 4 * limits::kib;
+// An entry that lies this near behind the one before it is read together with what follows.
+constexpr std::uint64_t near_bytes = 4 * limits::kib;
+constexpr std::size_t read_ahead_bytes = 128 * limits::kib;
+constexpr std::size_t messages_at_once_bytes = 256 * limits::kib;
+// All parts of a read hold about so many points.
+constexpr std::size_t points_at_once = 1024;
+constexpr std::size_t points_of_a_part_min = 8;
+
+}  // namespace
+
+// Each part has a cursor that is aimed at the next entry which it needs. The least of these entries is read, and the cursors that
+// stood there are aimed anew.
+class PartReader::Read {
+ public:
+  Read(PartReader& reader, std::shared_ptr<GroupPicker> picker, Index end)
+      : map_(reader.map_),
+        entries_(reader.entries_),
+        finder_(reader.finder_),
+        picker_(std::move(picker)),
+        end_(end) {}
+
+  // Returns true when the read is over.
+  bool take_turn();
+
+ private:
+  struct Cursor {
+    PartWant* want = nullptr;
+    Index from = 0;  // the entries before it have nothing more for the part
+    bool has_begun = false;
+    bool is_near = false;
+    std::size_t segment = 0;        // that has the points
+    std::vector<PartPoint> points;  // the next one last
+  };
+  using Aim = std::pair<Index, Cursor*>;
+  struct Loaded {
+    EntryPtr entry;
+    std::optional<Offset> offset;
+    std::size_t kept_alive_bytes = 0;
+  };
+
+  void begin_at(const BaseMark& base);
+  Result<bool> aim(Cursor& cursor);
+  Result<void> pass_older_entries(Cursor& cursor);
+  Result<void> aim_at_messages(Cursor& cursor);
+  Result<bool> aim_at_part(Cursor& cursor);
+  bool take_next_entry();
+  Result<Loaded> load(Index index);
+  EntryPtr load_listed(const SegmentHeader& segment, const PartPoint& point);
+  bool has_base_moved() const { return map_.base().index != base_.index; }
+
+  const LogMap& map_;
+  EntryReader& entries_;
+  PartFinder& finder_;
+  const std::shared_ptr<GroupPicker> picker_;
+  const Index end_;
+  BaseMark base_;
+  std::vector<SegmentPlace> segments_;
+  replication::BallotRuns ballots_;
+  std::vector<Cursor> cursors_;
+  std::vector<Cursor*> unaimed_;
+  std::priority_queue<Aim, std::vector<Aim>, std::greater<>> aimed_;
+  EntriesFrom messages_;              // of the part of `messages`
+  std::size_t next_of_messages_ = 0;  // among those entries; messages_.offset is its offset
+  Bytes window_;
+  std::uint64_t window_at_ = 0;  // in the log
+  std::uint64_t last_end_ = 0;   // of the record that was read last
+  std::uint64_t read_bytes_ = 0;
+  std::uint64_t searches_ = 0;
+};
+
+void PartReader::read(std::shared_ptr<GroupPicker> picker, Index end, std::function<void()> done) {
+  take_turn_soon(std::make_shared<Read>(*this, std::move(picker), end), std::move(done));
+}
+
+void PartReader::take_turn_soon(std::shared_ptr<Read> read, std::function<void()> done) {
+  entries_.run_soon([this, read = std::move(read), done = std::move(done)]() mutable {
+    if (!read->take_turn()) return take_turn_soon(std::move(read), std::move(done));
+    read.reset();
+    done();
+  });
+}
+
+// Files may go while they are being read. So an error counts only if the base has stayed, and otherwise the read begins behind the new one.
+bool PartReader::Read::take_turn() {
+  if (segments_.empty() || has_base_moved()) begin_at(map_.base());
+  finder_.begin_turn(segments_);
+  const auto cost = [this] { return read_bytes_ + searches_ * bytes_of_a_search; };
+  for (const std::uint64_t until = cost() + read_bytes_per_turn; cost() < until;) {
+    if (picker_->is_full()) return true;
+    if (unaimed_.empty()) {
+      if (aimed_.empty()) return true;
+      if (!take_next_entry()) return false;
+      continue;
+    }
+    const auto is_aimed = aim(*unaimed_.back());
+    if (is_aimed ? !*is_aimed : has_base_moved()) return false;
+    if (!is_aimed) picker_->give_up(*unaimed_.back()->want, is_aimed.error().what);
+    unaimed_.pop_back();
+  }
+  return false;
+}
+
+void PartReader::Read::begin_at(const BaseMark& base) {
+  base_ = base;
+  segments_ = map_.segments();
+  ballots_ = map_.ballots();
+  aimed_ = {};
+  messages_ = {};
+  next_of_messages_ = 0;
+  cursors_.clear();
+  unaimed_.clear();
+  for (PartWant& want : picker_->wants()) {
+    if (!want.wants_more()) continue;
+    Cursor& cursor = cursors_.emplace_back();
+    cursor.want = &want;
+    cursor.from = base.index + 1;
+  }
+  for (Cursor& cursor : cursors_) unaimed_.push_back(&cursor);
+}
+
+// Returns false if that takes another turn.
+Result<bool> PartReader::Read::aim(Cursor& cursor) {
+  PartWant& want = *cursor.want;
+  if (!want.wants_more()) return true;
+  if (!std::exchange(cursor.has_begun, true) && want.since_ms > 0) {
+    if (auto passed = pass_older_entries(cursor); !passed) return tl::unexpected(std::move(passed.error()));
+  }
+  if (cursor.from >= end_) {
+    want.offset = want.until;
+    return true;
+  }
+  if (want.part != messages_part) return aim_at_part(cursor);
+  return aim_at_messages(cursor).map([] { return true; });
+}
+
+Result<void> PartReader::Read::pass_older_entries(Cursor& cursor) {
+  PartWant& want = *cursor.want;
+  ++searches_;
+  const auto young = entries_.before_time(want.since_ms);
+  if (!young) return tl::unexpected(young.error());
+  cursor.from = std::max(cursor.from, *young);
+  if (want.part != messages_part || cursor.from >= end_) return {};
+  return entries_.offset_before(cursor.from).map([&want](Offset offset) {
+    want.offset = std::clamp(offset, want.offset, want.until);
+  });
+}
+
+Result<void> PartReader::Read::aim_at_messages(Cursor& cursor) {
+  PartWant& want = *cursor.want;
+  want.offset = std::clamp(base_.next_offset, want.offset, want.until);
+  while (want.wants_more()) {
+    if (next_of_messages_ == messages_.entries.size()) {
+      auto more = entries_.read_messages_now(want.offset, end_, messages_at_once_bytes);
+      if (!more) return tl::unexpected(std::move(more.error()));
+      messages_ = *std::move(more);
+      next_of_messages_ = 0;
+      for (const EntryPtr& entry : messages_.entries) read_bytes_ += entry->encoded_bytes;
+    }
+    const Offset next = messages_.offset + messages_.entries[next_of_messages_]->message_count();
+    if (next > want.offset) {
+      aimed_.emplace(messages_.first + next_of_messages_, &cursor);
+      break;
+    }
+    messages_.offset = next;
+    ++next_of_messages_;
+  }
+  return {};
+}
+
+// Where the next listed entry does not go on at the offset, there is a gap of LG13, or the messages are in an entry that could not be
+// read when its segment was indexed. So those entries are tried first, and no message is left out in silence.
+Result<bool> PartReader::Read::aim_at_part(Cursor& cursor) {
+  PartWant& want = *cursor.want;
+  std::vector<PartPoint>& points = cursor.points;
+  while (!points.empty() && (points.back().index < cursor.from || points.back().next() <= want.offset))
+    points.pop_back();
+  if (points.empty()) {
+    ++searches_;
+    const PartQuery query{.part = want.part,
+                          .offset = want.offset,
+                          .entries = {cursor.from, end_},
+                          .points_max = std::max(points_at_once / cursors_.size(), points_of_a_part_min)};
+    const auto found = finder_.find(segments_, query, cursor.is_near);
+    if (!found) return tl::unexpected(found.error());
+    if (!*found) return false;
+    cursor.is_near = true;
+    cursor.segment = (*found)->segment;
+    cursor.from = std::max(cursor.from, (*found)->passed + 1);
+    points.assign((*found)->points.rbegin(), (*found)->points.rend());
+  }
+  Index next = points.empty() ? end_ : points.back().index;
+  if (points.empty() || points.back().offset > want.offset)
+    next = finder_.first_unread(segments_, {cursor.from, next}).value_or(next);
+  if (next < end_) {
+    aimed_.emplace(next, &cursor);
+  } else {
+    want.offset = want.until;
+  }
+  return true;
+}
+
+// Returns false if the entry may have been dropped.
+bool PartReader::Read::take_next_entry() {
+  const Index index = aimed_.top().first;
+  for (; !aimed_.empty() && aimed_.top().first == index; aimed_.pop())
+    unaimed_.push_back(aimed_.top().second);
+  const auto loaded = load(index);
+  if (!loaded && has_base_moved()) return false;
+  for (Cursor* const cursor : unaimed_) {
+    cursor->from = index + 1;
+    if (!loaded && cursor->want->wants_more()) picker_->give_up(*cursor->want, loaded.error().what);
+  }
+  if (loaded) picker_->take(index, *loaded->entry, loaded->offset, loaded->kept_alive_bytes);
+  if (read_bytes_ >= read_bytes_per_answer) picker_->end_early();
+  return true;
+}
+
+// The cursors that stood at the entry are in unaimed_.
+Result<PartReader::Read::Loaded> PartReader::Read::load(Index index) {
+  if (next_of_messages_ < messages_.entries.size() && messages_.first + next_of_messages_ == index) {
+    const EntryPtr& entry = messages_.entries[next_of_messages_];
+    return Loaded{entry, messages_.offset, std::max(entry->encoded_bytes, SegmentFiles::piece_bytes)};
+  }
+  const auto listed = std::ranges::find_if(unaimed_, [index](const Cursor* cursor) {
+    return !cursor->points.empty() && cursor->points.back().index == index;
+  });
+  if (listed != unaimed_.end()) {
+    EntryPtr entry = load_listed(segments_[(*listed)->segment].header, (*listed)->points.back());
+    if (entry) return Loaded{std::move(entry), std::nullopt, window_.size()};
+  }
+  // This way asks the segment's repair, and reports the damage.
+  read_bytes_ += SegmentIndex::spacing_bytes;
+  return entries_.read_now(index, index + 1, 0).map([](const std::vector<EntryPtr>& read) {
+    return Loaded{read.front(), std::nullopt,
+                  std::max(read.front()->encoded_bytes, SegmentFiles::piece_bytes)};
+  });
+}
+
+// Returns null if the entry is not whole at that place.
+EntryPtr PartReader::Read::load_listed(const SegmentHeader& segment, const PartPoint& point) {
+  const std::uint64_t end = point.position + point.record_bytes;
+  const bool is_near =
+      last_end_ != 0 && point.position >= last_end_ && point.position - last_end_ <= near_bytes;
+  last_end_ = end;
+  if (point.position < window_at_ || end > window_at_ + window_.size()) {
+    const std::size_t count = std::max<std::size_t>(point.record_bytes, is_near ? read_ahead_bytes : 0);
+    window_ = entries_.files().read(segment, point.position - segment.start, count).value_or(Bytes());
+    window_at_ = point.position;
+    read_bytes_ += count;
+  }
+  RecordReader records(segment, point.position, [&](std::uint64_t position, std::size_t count) {
+    const std::size_t from = std::min<std::size_t>(segment.start + position - window_at_, window_.size());
+    return Result<Bytes>(window_.slice(from, std::min(count, window_.size() - from)));
+  });
+  const auto stored = records.next();
+  const bool is_whole =
+      stored && *stored && (*stored)->is_entry_of(ballots_) && (*stored)->index() == point.index;
+  return is_whole ? *(*stored)->entry() : nullptr;
+}
+
+}  // namespace bellwether::storage
