@@ -6,7 +6,7 @@ bellwether_layer(node_options SOURCES options/options.cpp DEPENDS settings trans
 bellwether_runs_once(node_options)
 
 # The interfaces that the front ends stand on, and the rights that are judged in them.
-bellwether_layer(node_service SOURCES log_service.cpp rights.cpp service.cpp store_service.cpp DEPENDS access settings state transport protocol base)
+bellwether_layer(node_service SOURCES log_service.cpp part_service.cpp rights.cpp service.cpp store_service.cpp DEPENDS access settings state transport protocol base)
 
 # Everything but main is a library, so that the tests can stand on it.
 bellwether_layer(node
@@ -23,6 +23,7 @@ bellwether_layer(node
     store/member_store.cpp store/renewals.cpp store/revocations.cpp store/store_reads.cpp store/store_relay.cpp store/watches.cpp
     tails/backup_session.cpp tails/decided_question.cpp tails/message_slices.cpp tails/printer.cpp tails/reading.cpp
     tails/tail_session.cpp tails/tails.cpp
+    tails/log_retention.cpp tails/member_parts.cpp tails/part_search.cpp tails/part_waiters.cpp
     joining/bootstrap.cpp joining/data_places.cpp joining/inquiry.cpp joining/introduction.cpp joining/join_plan.cpp
     joining/joiner.cpp joining/kept_copies.cpp joining/member_search.cpp joining/other_clusters.cpp
     joining/other_machines.cpp joining/own_data.cpp

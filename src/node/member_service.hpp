@@ -18,6 +18,8 @@
 #include "node/service.hpp"
 #include "node/store/member_store.hpp"
 #include "node/store/revocations.hpp"
+#include "node/tails/log_retention.hpp"
+#include "node/tails/member_parts.hpp"
 #include "node/tails/tails.hpp"
 
 namespace bellwether::node {
@@ -35,13 +37,20 @@ class MemberService : public Service {
         metrics_(metrics),
         relay_(io, status.self, engine),
         logs_(io, status.self, engine, relay_),
+        parts_(io, engine),
+        retention_(io, logs_, parts_),
         store_(io, status.self, engine),
         revocations_(std::move(keyring), store_, std::move(on_revoked)) {}
 
   // From the leader, which does not say it in every packet.
   void hear(Index decided) { leaders_decided_ = std::max(leaders_decided_, decided); }
   void leave() { is_leaving_ = true; }
-  void end() { store_.end(); }
+  void end() {
+    store_.end();
+    parts_.end();
+  }
+  void on_decided(const Entry& entry) { parts_.on_decided(entry); }
+  void on_installed() { parts_.on_installed(); }
   void on_step() {
     relay_.on_step();
     store_.on_step();
@@ -75,6 +84,7 @@ class MemberService : public Service {
   WorkService& workers() override { return engine_.workers(); }
   StoreService* store() override { return &store_; }
   LogService* logs() override { return &logs_; }
+  PartService* parts() override { return &parts_; }
   std::size_t store_watches() const { return store_.watches(); }
 
  private:
@@ -89,6 +99,8 @@ class MemberService : public Service {
   Metrics& metrics_;
   Relay relay_;
   MemberLogs logs_;
+  MemberParts parts_;
+  LogRetention retention_;
   MemberStore store_;
   Revocations revocations_;
   ElectionHistory elections_;

@@ -174,12 +174,14 @@ Dispatcher::Events Node::dispatcher_events() {
 
 void Node::on_installed(const replication::Snapshot& snapshot) {
   has_new_decided_ = true;
+  service_.on_installed();
   log::info("a snapshot took the place of the log up to message " + std::to_string(snapshot.next_offset()) +
             ": the messages before it are not kept here" + (printer_ ? ", nor printed" : ""));
 }
 
 void Node::on_decided(const replication::DecidedEntry& decided) {
   has_new_decided_ = true;
+  service_.on_decided(*decided.entry);
   metrics_.on_decided(*decided.entry);
   if (printer_ && engine_.replica().role() == replication::Role::leader)
     printer_->print(decided.offset, decided.entry);

@@ -90,8 +90,8 @@ class PartService {
   // Returns nullopt if there is no such part, or if the grant may not use its log.
   std::optional<PartSpan> span(PartId part, const GrantPtr& grant) const;
   // Never waits for messages: a part whose offset is its next one, or beyond that, has no groups and no fault. A part that is named
-  // twice is read at one of its places only. `done` is called once: at once if memory has the groups, or else later. Then the caller
-  // may be gone, so let `done` hold it by a weak pointer.
+  // twice is read at one of its places only. `done` is called once, at once or later. The caller may be gone by then,
+  // so let `done` hold it by a weak pointer.
   void read(std::vector<PartFrom> parts, const ReadLimits& limits, const GrantPtr& grant, OnRead done);
   // Messages that are dropped do not count. A part may be named once. `done` is called as that of read() is.
   void find_times(std::vector<PartSince> parts, const GrantPtr& grant, OnTimes done);

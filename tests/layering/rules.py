@@ -64,6 +64,7 @@ EXTRA = {("src/http/*", "node/service.hpp"), ("src/syslog/*", "node/service.hpp"
          ("src/node/joining/*", "node/rights.hpp"), ("src/http/*", "node/rights.hpp"), ("src/etcd/*", "node/rights.hpp"),
          ("src/consul/*", "protocol/json_writer.hpp"), ("src/consul/key_line.cpp", "protocol/json_text.hpp"),
          ("src/node/main.cpp", "http/*"), ("src/node/main.cpp", "syslog/*"),
+         ("src/node/tails/*", "node/part_service.hpp"), ("src/node/tails/*", "node/log_service.hpp"),
          ("src/kafka/*", "node/*service.hpp"), ("src/kafka/*", "node/rights.hpp"), ("src/node/main.cpp", "kafka/*"),
          ("tools/simulate/*", "node/links/hello_check.hpp"), ("tools/simulate/world/*", "memory_folder.hpp"),
          ("tools/micro_bench/log_cases.cpp", "memory_folder.hpp"),

@@ -39,8 +39,16 @@ Engine::Engine(asio::io_context& io, const replication::Options& options,
       workers_(io, Workers::usual_count()),
       command_thread_(io, 1),
       timer_(io),
-      first_offset_(store.base().next_offset) {
+      first_offset_(store.base().next_offset),
+      handed_on_(replica_.decided()) {
+  if (stable.base()) first_offsets_ = stable.base()->next_offsets();
   arm_timer();
+}
+
+Offset Engine::first_offset(PartId part) const {
+  if (part == messages_part) return first_offset_;
+  const auto found = std::ranges::lower_bound(first_offsets_, std::pair(part, Offset{0}));
+  return found != first_offsets_.end() && found->first == part ? found->second : 0;
 }
 
 void Engine::tick() {
@@ -203,6 +211,8 @@ void Engine::hand_on(replication::Output& output) {
   }
   if (output.installed) events_.on_installed(*output.installed);
   for (const auto& decided : output.decided) cache_.on_decided(decided.index, decided.offset);
+  if (output.installed) handed_on_ = output.installed->index;
+  if (!output.decided.empty()) handed_on_ = std::max(handed_on_, output.decided.back().index);
   for (const auto& decided : output.decided) events_.on_decided(decided);
   if (!output.repaired.empty()) events_.on_repaired(std::move(output.repaired));
   for (const auto& notice : output.notices) events_.on_notice(notice);
@@ -222,8 +232,10 @@ void Engine::persist(std::vector<replication::NumberedRecord> records) {
       attacher_.on_truncated(truncated->from);
     } else if (const auto* compacted = std::get_if<replication::CompactRecord>(&record)) {
       first_offset_ = compacted->base->next_offset();
+      first_offsets_ = compacted->base->next_offsets();
     } else if (const auto* installed = std::get_if<replication::InstallRecord>(&record)) {
       first_offset_ = installed->base->next_offset();
+      first_offsets_ = installed->base->next_offsets();
       attacher_.on_installed();
     }
   }

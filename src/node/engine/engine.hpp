@@ -80,6 +80,10 @@ class Engine {
   const replication::Replica& replica() const { return replica_; }
   const EntryCache& cache() const { return cache_; }
   Offset first_offset() const { return first_offset_; }  // messages before it are dropped
+  // The same for any part. The log may have given up more (state::Part::first).
+  Offset first_offset(PartId part) const;
+  // Within a step the core may have decided entries that the cache and first_offset() do not know of yet.
+  bool is_cache_current() const { return handed_on_ == replica_.decided(); }
   storage::LogStore& store() { return store_; }
   WorkService& workers() { return workers_; }
 
@@ -124,6 +128,8 @@ class Engine {
   const StepName checkpoint_name_{"checkpoint"};
   asio::steady_timer timer_;
   Offset first_offset_;
+  state::NextOffsets first_offsets_;  // of the named parts that the base knows
+  Index handed_on_;                   // the last decided entry that the cache was told of
   std::vector<storage::LogStore::CheckpointDone> checkpoint_asked_;
   std::optional<HalfCheckpoint> half_checkpoint_;
   replication::Ticks armed_for_ = 0;  // 0: not armed

@@ -32,20 +32,56 @@ void EntryCache::on_decided(Index index, Offset offset) {
   if (!has(index)) return;  // decided in a former run, or gone already: that is durable here and large
   if (offsets_.empty()) offsets_first_ = index;
   BELLWETHER_ASSERT(index == offsets_first_ + offsets_.size());
-  offsets_.push_back(offset);
+  const Entry& entry = *at(index);
+  offsets_.push_back({offset, std::max(entry.time_ms, offsets_.empty() ? 0 : offsets_.back().latest_ms)});
+  const auto* batch = std::get_if<Batch>(&entry.content);
+  if (batch == nullptr) return;
+  for (const Group& group : batch->groups) {
+    if (group.part == messages_part) continue;
+    std::deque<PartEntry>& entries = parts_[group.part];
+    if (entries.empty() || entries.back().index != index) entries.push_back({index, group.offset, 0});
+    entries.back().next = group.offset + group.count;
+  }
 }
 
 std::optional<std::pair<Index, Offset>> EntryCache::bringing(Offset offset) const {
   // Entries without messages have the offset of the next one that brings some: the last that fits is the one.
-  const auto behind = std::ranges::upper_bound(offsets_, offset);
+  const auto behind = std::ranges::upper_bound(offsets_, offset, {}, &Decided::offset);
   if (behind == offsets_.begin()) return {};
   const Index index = offsets_first_ + static_cast<Index>(behind - offsets_.begin()) - 1;
-  return std::pair(index, *std::prev(behind));
+  return std::pair(index, std::prev(behind)->offset);
 }
 
 std::optional<Offset> EntryCache::offset_of(Index index) const {
   if (index < offsets_first_ || index >= offsets_first_ + offsets_.size()) return {};
-  return offsets_[index - offsets_first_];
+  return offsets_[index - offsets_first_].offset;
+}
+
+std::optional<Offset> EntryCache::first_offset(PartId part) const {
+  if (part == messages_part) return offset_of(offsets_first_);
+  const auto found = parts_.find(part);
+  return found == parts_.end() ? std::nullopt : std::optional(found->second.front().offset);
+}
+
+std::optional<Index> EntryCache::next_entry(PartId part, Offset offset, Index from) const {
+  if (part == messages_part) {
+    const auto least = offset_of(std::max(from, offsets_first_));
+    if (!least) return {};
+    offset = std::max(offset, *least);
+    const auto found = bringing(offset);
+    if (!found || offset >= found->second + at(found->first)->message_count()) return {};
+    return found->first;
+  }
+  const auto found = parts_.find(part);
+  if (found == parts_.end()) return {};
+  const auto next = std::ranges::partition_point(
+      found->second, [&](const PartEntry& entry) { return entry.index < from || entry.next <= offset; });
+  return next == found->second.end() ? std::nullopt : std::optional(next->index);
+}
+
+Index EntryCache::before_time(std::uint64_t time_ms) const {
+  const auto young = std::ranges::lower_bound(offsets_, time_ms, {}, &Decided::latest_ms);
+  return offsets_first_ + static_cast<Index>(young - offsets_.begin());
 }
 
 const EntryPtr& EntryCache::at(Index index) const {
@@ -87,13 +123,26 @@ void EntryCache::truncate(Index from) {
 void EntryCache::install(Index base) {
   entries_.clear();
   offsets_.clear();
+  parts_.clear();
   bytes_ = 0;
   first_ = base + 1;
   durable_ = base;  // there is nothing before it to wait for
 }
 
+void EntryCache::forget_parts_of_first() {
+  const auto* batch = std::get_if<Batch>(&entries_.front()->content);
+  if (batch == nullptr) return;
+  for (const Group& group : batch->groups) {
+    const auto found = parts_.find(group.part);
+    if (found == parts_.end() || found->second.front().index != first_) continue;
+    found->second.pop_front();
+    if (found->second.empty()) parts_.erase(found);
+  }
+}
+
 void EntryCache::drop_surplus() {
   while (bytes_ > bytes_max_ && first_ <= durable_ && !entries_.empty()) {
+    if (!parts_.empty()) forget_parts_of_first();
     bytes_ -= bytes_in_memory(entries_.front());
     entries_.pop_front();
     ++first_;

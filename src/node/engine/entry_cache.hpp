@@ -5,8 +5,10 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <deque>
 #include <optional>
+#include <unordered_map>
 #include <utility>
 #include <vector>
 
@@ -40,7 +42,27 @@ class EntryCache {
   std::optional<std::pair<Index, Offset>> bringing(Offset offset) const;
   std::optional<Offset> offset_of(Index index) const;  // of its first message; none: not decided, or not here
 
+  // These three know the decided entries alone, and any part.
+  // Returns the offset of the part's first message here. Nullopt, or the part's next offset, says that none is here.
+  std::optional<Offset> first_offset(PartId part) const;
+  // Returns the first entry from `from` on that has messages of the part from `offset` on.
+  std::optional<Index> next_entry(PartId part, Offset offset, Index from) const;
+  // Returns an entry before which all entries here are older than `time_ms`.
+  Index before_time(std::uint64_t time_ms) const;
+
  private:
+  struct Decided {
+    Offset offset = 0;
+    std::uint64_t latest_ms = 0;  // of this entry and of those before it: clocks of leaders may step back
+  };
+  // The messages of one named part in one entry.
+  struct PartEntry {
+    Index index = 0;
+    Offset offset = 0;
+    Offset next = 0;
+  };
+
+  void forget_parts_of_first();
   void append(const replication::AppendRecord& record);
   void truncate(Index from);
   void install(Index base);
@@ -50,8 +72,9 @@ class EntryCache {
   Index first_;
   Index durable_ = 0;
   std::deque<EntryPtr> entries_;
-  std::deque<Offset> offsets_;  // of the decided entries from offsets_first_ on
+  std::deque<Decided> offsets_;  // of the decided entries from offsets_first_ on
   Index offsets_first_ = 0;
+  std::unordered_map<PartId, std::deque<PartEntry>> parts_;  // of the same entries; none is empty
   std::size_t bytes_ = 0;
 };
 

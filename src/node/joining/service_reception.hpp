@@ -57,6 +57,7 @@ class ServiceReception : public Service {
   WorkService& workers() override { return member_ == nullptr ? Service::workers() : member_->workers(); }
   StoreService* store() override { return member_ == nullptr ? nullptr : member_->store(); }
   LogService* logs() override { return member_ == nullptr ? nullptr : member_->logs(); }
+  PartService* parts() override { return member_ == nullptr ? nullptr : member_->parts(); }
   std::shared_ptr<void> when_member(std::function<void()> joined) override;
 
  private:
