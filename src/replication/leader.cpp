@@ -201,8 +201,11 @@ void Leader::append(RequestId request, const Group& group, Bytes messages, const
 // ---- the store
 
 void Leader::run(RequestId request, const CommandGroup& group, const Bytes& commands) {
-  if (core_.log.tail_state().level() < state::store_level && !raise_level(request, state::store_level))
-    return;
+  if (const std::uint32_t level = core_.log.tail_state().level(); level < state::logs_level) {
+    const auto needed =
+        command::has_one_for_readers(commands.span()) ? state::logs_level : state::store_level;
+    if (level < needed && !raise_level(request, needed)) return;
+  }
   if (answer_repeated(request, group, commands.text())) return;
   if (core_.log.commands().decided_bytes() + postponed_.bytes() >= core_.options.waiting_commands_bytes_max)
     return core_.refuse(request, ErrorCode::busy);

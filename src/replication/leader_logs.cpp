@@ -83,8 +83,15 @@ void Leader::change_log(RequestId request, const ChangeLogRequest& change) {
   if (!has_room_for_messages()) return core_.refuse(request, ErrorCode::disk_full);
   seal();
   core_.waiters.add(core_.log.last() + 1, core_.promised, request, AdminDone{}, core_.now);
-  if (change.action == ChangeLogRequest::Action::remove) parts_.forget(change.id);
+  if (change.action != ChangeLogRequest::Action::remove)
+    return append_entry(std::get<EntryContent>(std::move(decision)));
+  // Readers stand in the store, which only commands change. If a crash loses this command, the places stay unseen (LG11).
+  std::string forgetting;
+  command::write(forgetting, command::ForgetParts{core_.log.tail_state().logs().find(change.id)->parts});
+  parts_.forget(change.id);
   append_entry(std::get<EntryContent>(std::move(decision)));
+  commands_.add(forgetting);
+  seal();
 }
 
 // A leader that was deposed without knowing may lack logs and batches, and what it has appended may still be undone (KA11).
