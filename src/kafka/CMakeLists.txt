@@ -2,4 +2,5 @@
 bellwether_layer(kafka
   SOURCES
     call.cpp calls.cpp code.cpp frames.cpp server.cpp session.cpp wire.cpp
+    cluster_view.cpp fetch.cpp list_offsets.cpp metadata.cpp packing.cpp produce.cpp refused_batches.cpp
   DEPENDS node_service base access protocol state records transport)

@@ -57,6 +57,15 @@ void Call::log_in(transport::Standing standing) {
   if (const auto line = line_.lock()) line->log_in(std::move(standing));
 }
 
+std::shared_ptr<void> Call::hold_back_next() {
+  const auto line = line_.lock();
+  return line ? line->hold_back_calls() : nullptr;
+}
+
+void Call::complain(const std::string& what) {
+  if (const auto line = line_.lock()) line->complain(header_.client_id, what);
+}
+
 void Call::hurry() {
   is_hurried_ = true;
   if (const auto hurry = std::exchange(hurry_, nullptr)) hurry();

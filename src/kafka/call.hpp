@@ -13,6 +13,7 @@
 
 #include "base/bytes.hpp"
 #include "base/effort.hpp"
+#include "kafka/refused_batches.hpp"
 #include "kafka/wire.hpp"
 #include "node/service.hpp"
 #include "transport/standing.hpp"
@@ -26,8 +27,6 @@ using CallPtr = std::shared_ptr<Call>;
 struct Client {
   // The client's address, without the port.
   std::string host;
-  // The address of this node that the client has reached.
-  std::string dialled_host;
   transport::Standing standing;
   // Null allows everything, so no call that needs a login is begun before `standing` is known.
   node::GrantPtr grant;
@@ -35,6 +34,7 @@ struct Client {
   bool has_shaken_hands = false;
   // If this is set, it is called once with the next frame, which has no header. The answer of that call has none either.
   std::function<void(const CallPtr&, Bytes)> on_bare_frame;
+  RefusedBatches refused_batches;
 };
 
 // What a call asks of its connection.
@@ -47,6 +47,8 @@ class Line {
   // Begins no further call, and closes when the answers that were given so far are out.
   virtual void hang_up() = 0;
   virtual void log_in(transport::Standing standing) = 0;
+  virtual std::shared_ptr<void> hold_back_calls() = 0;
+  virtual void complain(std::string_view client_id, const std::string& what) = 0;
 };
 
 struct Encoded {
@@ -112,6 +114,10 @@ class Call : public std::enable_shared_from_this<Call> {
 
   // Closes the connection behind the answers that were given so far, this call's included.
   void hang_up();
+  // The connection begins no further call until what is returned is let go of.
+  [[nodiscard]] std::shared_ptr<void> hold_back_next();
+  // Writes into the node's log what the client cannot be told, or would not show. `what` goes on behind the client's name.
+  void complain(const std::string& what);
   // From now on the connection has the grant of `standing`. It is closed when that ends or is revoked.
   void log_in(transport::Standing standing);
 

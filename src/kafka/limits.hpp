@@ -11,6 +11,9 @@ constexpr std::size_t request_bytes_max = 16 * 1024 * 1024 - 1;
 constexpr std::size_t request_bytes_before_login_max = 16 * 1024;
 // All arrays of one request together. That is enough to name every log and part of a cluster twice.
 constexpr std::size_t request_elements_max = 25'000;
+constexpr std::size_t request_logs_max = 2'000;
+// A connection remembers a refused batch for so many parts (KA6).
+constexpr std::size_t refused_parts_max = 1'024;
 constexpr std::size_t batch_bytes_max = 8 * 1024 * 1024;
 // The messages in one answer to Fetch, unless its first batch alone is larger.
 constexpr std::size_t fetch_bytes_max = 8 * 1024 * 1024;

@@ -3,15 +3,19 @@
 #include <utility>
 
 #include "kafka/calls.hpp"
+#include "kafka/log_calls.hpp"
 #include "kafka/session.hpp"
 
 namespace bellwether::kafka {
 
-Server::Server(node::Service& service, [[maybe_unused]] const asio::any_io_executor& executor,
-               const Options& options)
+Server::Server(node::Service& service, const asio::any_io_executor& executor, const Options& options)
     : shared_(std::make_shared<Shared>(service, options.limits)) {
   Calls& calls = shared_->calls;
   add_api_versions(calls);
+  add_metadata(calls, executor);
+  add_produce(calls, executor);
+  add_fetch(calls, executor);
+  add_list_offsets(calls);
 }
 
 Server::~Server() = default;

@@ -26,9 +26,10 @@ constexpr std::size_t waiting_frames_bytes_max = 64 * 1024;
 constexpr std::size_t in_hand_bytes_max = 16 * 1024 * 1024;
 // About what a call costs beside the bytes of its request.
 constexpr std::size_t call_bytes = 512;
-constexpr std::size_t complained_hosts_max = 100;
 constexpr std::size_t shown_client_id_bytes = 64;
-constexpr std::chrono::minutes complaint_pause{1};
+// The node's log gets so many lines about clients within one pause.
+constexpr std::size_t warnings_max = 32;
+constexpr std::chrono::minutes warning_pause{1};
 // A timer cannot wait for much longer.
 constexpr std::chrono::years token_watched_max{100};
 
@@ -42,7 +43,6 @@ std::shared_ptr<Client> client_at(transport::Stream& stream, transport::Standing
   auto client = std::make_shared<Client>();
   std::error_code unknown;
   client->host = transport::plain(stream.socket().remote_endpoint(unknown).address()).to_string();
-  client->dialled_host = transport::plain(stream.socket().local_endpoint(unknown).address()).to_string();
   if (standing.grant) client->grant = std::make_shared<const access::Grant>(*standing.grant);
   client->standing = std::move(standing);
   return client;
@@ -50,10 +50,10 @@ std::shared_ptr<Client> client_at(transport::Stream& stream, transport::Standing
 
 }  // namespace
 
-void Shared::complain(const std::string& host, const std::string& what) {
+void Shared::warn(const std::string& line) {
   const auto now = transport::Clock::now();
-  std::erase_if(complained, [now](const auto& said) { return now - said.second >= complaint_pause; });
-  if (complained.size() < complained_hosts_max && complained.emplace(host, now).second) service.warn(what);
+  std::erase_if(warned, [now](const auto& said) { return now - said.second >= warning_pause; });
+  if (warned.size() < warnings_max && warned.emplace(line, now).second) service.warn(line);
 }
 
 void Shared::stop() {
@@ -181,8 +181,8 @@ void Session::begin_calls() {
   };
   if (!frames.empty()) {
     if (is_input_over_ || is_of_other_kind(frames.front()) || is_of_other_kind(frames.back())) hurry();
-  } else if (is_reading_aside_) {
-    // What follows is looked at when the worker is back.
+  } else if (holds_ > 0) {
+    // What follows is looked at when the last hold is gone.
   } else if (const auto length = input_.refused_length(); length && slots_.is_empty()) {
     refuse({}, "sends a request of " + std::to_string(*length) + " bytes, which is more than a node takes" +
                    (client_->standing.is_known() ? "" : " before a login"));
@@ -201,7 +201,7 @@ void Session::begin_calls_soon() {
 }
 
 bool Session::may_begin(const Bytes& frame) const {
-  if (is_reading_aside_ || output_.bytes() + slots_.held_bytes() > memory_.output_share()) return false;
+  if (holds_ > 0 || output_.bytes() + slots_.held_bytes() > memory_.output_share()) return false;
   if (slots_.is_empty()) return true;
   return last_row_ != nullptr && last_row_->overlaps && key_in(frame) == last_row_->key &&
          in_hand_bytes_ < in_hand_bytes_max && slots_.size() < shared_->limits.requests_outstanding_max;
@@ -274,7 +274,6 @@ void Session::read_request(const Calls::Entry& entry, const CallPtr& call, Bytes
     return Read{std::move(begin), io.problem()};
   };
   auto hand_on = [self = shared_from_this(), call](Read request) {
-    if (std::exchange(self->is_reading_aside_, false)) self->begin_calls_soon();
     if (!self->is_open_ || self->is_hung_up_) return;
     if (request.problem.empty()) return request.begin(call);
     self->refuse(call->client_id(), "sends version " + std::to_string(call->version().number) + " of " +
@@ -282,15 +281,28 @@ void Session::read_request(const Calls::Entry& entry, const CallPtr& call, Bytes
   };
   node::WorkService& workers = shared_->service.workers();
   if (workers.takes_at_once(effort)) return hand_on(read());
-  is_reading_aside_ = true;
-  workers.put_aside(std::move(read), std::move(hand_on), call->customer());
+  auto on_read = [hand_on = std::move(hand_on), hold = hold_back_calls()](Read request) {
+    hand_on(std::move(request));
+  };
+  workers.put_aside(std::move(read), std::move(on_read), call->customer());
+}
+
+std::shared_ptr<void> Session::hold_back_calls() {
+  ++holds_;
+  return {nullptr, [weak = weak_from_this()](void*) {
+            const auto self = weak.lock();
+            if (self && --self->holds_ == 0) self->begin_calls_soon();
+          }};
+}
+
+void Session::complain(std::string_view client_id, const std::string& what) {
+  const std::string name =
+      client_id.empty() ? "" : " \"" + printable(client_id.substr(0, shown_client_id_bytes)) + "\"";
+  shared_->warn("the Kafka client" + name + " at " + client_->host + " " + what);
 }
 
 void Session::refuse(std::string_view client_id, const std::string& what) {
-  const std::string name =
-      client_id.empty() ? "" : " \"" + printable(client_id.substr(0, shown_client_id_bytes)) + "\"";
-  shared_->complain(client_->host, "closing the connection of the Kafka client" + name + " at " +
-                                       client_->host + ": it " + what);
+  complain(client_id, what + "; its connection is closed");
   hang_up();
 }
 

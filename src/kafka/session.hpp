@@ -29,8 +29,8 @@ class Session;
 struct Shared {
   Shared(node::Service& of_node, const transport::ConnectionLimits& of_connections)
       : service(of_node), limits(of_connections) {}
-  // Writes a line into the node's log, once a minute for each host, because clients try again at once.
-  void complain(const std::string& host, const std::string& what);
+  // Writes a line into the node's log unless it was written within the last minute, because clients try again at once.
+  void warn(const std::string& line);
   void stop();
 
   node::Service& service;
@@ -38,7 +38,7 @@ struct Shared {
   const StepName step{"Kafka"};
   Calls calls;
   std::set<Session*> sessions;
-  std::map<std::string, transport::Clock::time_point> complained;
+  std::map<std::string, transport::Clock::time_point> warned;
   bool is_stopping = false;
 };
 
@@ -56,6 +56,8 @@ class Session : public transport::Session, public Line, public std::enable_share
   void fill(const Call& call, Pieces frame, Code outcome) override;
   void hang_up() override;
   void log_in(transport::Standing standing) override;
+  std::shared_ptr<void> hold_back_calls() override;
+  void complain(std::string_view client_id, const std::string& what) override;
 
  private:
   using Clock = transport::Clock;
@@ -95,10 +97,10 @@ class Session : public transport::Session, public Line, public std::enable_share
   const Row* last_row_ = nullptr;
   // The bytes of the requests that are begun and not answered.
   std::size_t in_hand_bytes_ = 0;
+  // While a request is read by a worker, or appended in turns, the next one waits, so that a producer's batches keep their order.
+  int holds_ = 0;
 
   bool is_open_ = false;
-  // A worker reads a request. The next one waits, so that a producer's batches keep their order.
-  bool is_reading_aside_ = false;
   bool begins_calls_soon_ = false;
   // The client has closed its side. Its whole requests are still carried out, since those with `acks=0` wait for no answer.
   bool is_input_over_ = false;

@@ -198,6 +198,10 @@ void Wire::tagged_fields() {
   }
 }
 
+void Wire::limit_logs(std::size_t count) {
+  if (reads_ && count > limits::request_logs_max) fail("it names more logs than a request may");
+}
+
 void Wire::end_piece() {
   if (!written_.empty()) output_.all.push_back(Bytes::of(std::exchange(written_, {})));
 }

@@ -103,6 +103,8 @@ class Wire {
   // Writes an array without elements.
   void empty_array() { count(0); }
   void tagged_fields();
+  // A log costs more work than another element, so a request that names more than limits::request_logs_max is a mistake.
+  void limit_logs(std::size_t count);
   // The header of a request is read before its version is known.
   void set_version(Version version) { version_ = version; }
 

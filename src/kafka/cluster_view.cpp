@@ -1,0 +1,106 @@
+#include "kafka/cluster_view.hpp"
+
+#include <algorithm>
+#include <asio/steady_timer.hpp>
+#include <memory>
+#include <string_view>
+#include <utility>
+#include <variant>
+
+#include "node/log_service.hpp"
+#include "transport/address.hpp"
+
+namespace bellwether::kafka {
+namespace {
+
+// Kafka reserves the ids whose first half is 0.
+constexpr std::string_view uuid_front = "bellweth";
+
+// The timer's handler owns the wait.
+class LeaderWait : public std::enable_shared_from_this<LeaderWait> {
+ public:
+  LeaderWait(node::LogService& logs, const asio::any_io_executor& executor, std::function<void(bool)> then)
+      : logs_(logs), timer_(executor, limits::leader_within), then_(std::move(then)) {}
+
+  void start() {
+    timer_.async_wait([self = shared_from_this()](std::error_code) { self->finish(false); });
+    watch_ = logs_.watch_leadership([weak = weak_from_this()] {
+      if (const auto self = weak.lock()) self->confirm();
+    });
+    confirm();
+  }
+
+ private:
+  bool knows_leader() const { return logs_.leadership().leader != nobody; }
+
+  void confirm() {
+    if (!then_ || !knows_leader() || std::exchange(is_confirming_, true)) return;
+    logs_.confirm([weak = weak_from_this()](const Packet& answer) {
+      const auto self = weak.lock();
+      if (!self) return;
+      self->is_confirming_ = false;
+      if (self->knows_leader()) self->finish(std::holds_alternative<Done>(answer));
+    });
+  }
+
+  void finish(bool is_confirmed) {
+    timer_.cancel();
+    if (const auto then = std::exchange(then_, nullptr)) then(is_confirmed);
+  }
+
+  node::LogService& logs_;
+  asio::steady_timer timer_;
+  std::function<void(bool)> then_;
+  std::shared_ptr<void> watch_;
+  bool is_confirming_ = false;
+};
+
+}  // namespace
+
+ClusterView view_of(node::Service& service) {
+  const auto leadership = service.logs()->leadership();
+  const StatusAnswer status = std::get<StatusAnswer>(service.status());
+  ClusterView view;
+  view.id = status.cluster;
+  view.epoch = leadership.epoch;
+  for (const MemberStatus& member : status.members) {
+    const auto address = transport::parse_address(member.address);
+    if (!address) continue;
+    const Broker broker{static_cast<std::int32_t>(number(member.id)), address->host, address->port};
+    const bool leads = member.id == leadership.leader;
+    const bool is_self = member.id == leadership.self;
+    if (leads) view.leader = broker;
+    if (!is_self || leadership.leader != nobody || status.members.size() == 1) view.brokers.push_back(broker);
+    if (!member.vote && !leads) continue;
+    view.replicas.push_back(broker.id);
+    (member.reachable || leads || is_self ? view.in_sync : view.offline).push_back(broker.id);
+  }
+  return view;
+}
+
+void with_leader(node::Service& service, const asio::any_io_executor& executor,
+                 std::function<void(bool)> then) {
+  std::make_shared<LeaderWait>(*service.logs(), executor, std::move(then))->start();
+}
+
+Uuid uuid_of(LogId log) {
+  Uuid uuid{};
+  std::ranges::copy(uuid_front, uuid.begin());
+  for (std::size_t at = uuid_front.size(); at < uuid.size(); ++at)
+    uuid[at] = static_cast<std::uint8_t>(number(log) >> 8 * (uuid.size() - 1 - at));
+  return uuid;
+}
+
+LogId log_id_of(const Uuid& uuid) {
+  std::uint64_t id = 0;
+  for (std::size_t at = uuid_front.size(); at < uuid.size(); ++at) id = id << 8 | uuid[at];
+  return uuid_of(LogId{id}) == uuid ? LogId{id} : no_log_id;
+}
+
+std::optional<PartId> part_of(const state::NamedLog* log, std::int32_t number) {
+  if (log == nullptr || number < 0 || static_cast<std::size_t>(number) >= log->parts.size())
+    return std::nullopt;
+  return log->parts[static_cast<std::size_t>(number)];
+}
+
+}  // namespace bellwether::kafka

@@ -1,0 +1,55 @@
+// kafka/cluster_view.hpp: the cluster and its logs in Kafka's words: brokers, the leader with its epoch, and the ids of topics (KA2).
+// Threads: the I/O thread. A ClusterView is a value.
+#pragma once
+
+#include <asio/any_io_executor.hpp>
+#include <cstdint>
+#include <functional>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "kafka/wire.hpp"
+#include "node/service.hpp"
+#include "protocol/ids.hpp"
+#include "state/logs.hpp"
+
+namespace bellwether::kafka {
+
+constexpr std::int32_t no_broker = -1;
+
+struct Broker {
+  std::int32_t id = no_broker;
+  std::string host;
+  std::int32_t port = -1;
+};
+
+struct ClusterView {
+  std::string id;
+  // A member that knows no leader leaves itself out unless it is alone, so that clients do not ask for ever one that is cut off.
+  std::vector<Broker> brokers;
+  // The leader is the controller, the leader of every part and the coordinator of every group.
+  Broker leader;
+  std::int32_t epoch = -1;
+  // Every voter is a replica of every part. It is in sync while it answers this member, and offline otherwise.
+  std::vector<std::int32_t> replicas;
+  std::vector<std::int32_t> in_sync;
+  std::vector<std::int32_t> offline;
+};
+
+// The node has to be a member.
+ClusterView view_of(node::Service& service);
+
+// Calls `then` once, maybe at once: with true when a majority has confirmed a leader and this member has all that was decided before
+// (KA11), or with false when that has failed or has not happened within limits::leader_within.
+void with_leader(node::Service& service, const asio::any_io_executor& executor,
+                 std::function<void(bool is_confirmed)> then);
+
+Uuid uuid_of(LogId log);
+// Returns no_log_id for what uuid_of() cannot have made.
+LogId log_id_of(const Uuid& uuid);
+
+// Returns nullopt if the log is null, or has no part with that number.
+std::optional<PartId> part_of(const state::NamedLog* log, std::int32_t number);
+
+}  // namespace bellwether::kafka

@@ -1,0 +1,377 @@
+// Produce, which hands record batches to the leader in the order in which they came (KA3, KA4, KA6), and InitProducerId.
+#include <asio/post.hpp>
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+#include <variant>
+#include <vector>
+
+#include "base/random_name.hpp"
+#include "base/wall_clock.hpp"
+#include "kafka/cluster_view.hpp"
+#include "kafka/log_calls.hpp"
+#include "node/log_service.hpp"
+#include "node/part_service.hpp"
+#include "protocol/limits.hpp"
+#include "records/batch.hpp"
+#include "records/message_set.hpp"
+
+namespace bellwether::kafka {
+namespace {
+
+// So many batches of one request are appended in a step (CA2).
+constexpr std::size_t batches_at_once = 256;
+constexpr std::string_view no_transactions =
+    "this cluster has no transactions: leave transactional.id out, and use enable.idempotence=true";
+
+// The answer has the shape of the request, so one struct holds both.
+struct ProducedPart {
+  std::int32_t number = 0;
+  Bytes batch;
+  records::BatchHeader header;
+
+  Code error = Code::none;
+  std::optional<std::string> message;
+  std::int64_t offset = -1;
+  std::int64_t first_offset = -1;
+
+  void fields(Wire& io) {
+    io.field(number);
+    if (io.reads()) return io.field(batch);
+    io.field(error);
+    io.field(offset);
+    if (io.from(2)) io.constant(std::int64_t{-1});  // the time of the append: messages keep their own
+    if (io.from(5)) io.field(first_offset);
+    if (io.from(8)) io.empty_array();  // errors of single messages
+    if (io.from(8)) io.field(message);
+  }
+
+  void refuse(Code code, std::string_view why) {
+    error = code;
+    message = why;
+  }
+
+  void check() {
+    const auto checked = records::check_batch(batch.span());
+    if (!checked) return refuse(Code::corrupt_message, checked.error().what);
+    header = *checked;
+    if (batch.size() > limits::batch_bytes_max ||
+        header.count > bellwether::limits::record_batch_messages_max)
+      return refuse(Code::message_too_large, "a batch may have 8 MiB, and 8,388,608 messages");
+    if (header.is_transactional) return refuse(Code::transactional_id_authorization_failed, no_transactions);
+    if (header.is_control) refuse(Code::invalid_record, "a client may not send the marker of a transaction");
+  }
+
+  // Turns the older formats 0 and 1 into a batch (KA5).
+  void convert(std::int64_t now_ms) {
+    const auto made = records::batch_of_message_set(batch.span(), now_ms, limits::batch_bytes_max);
+    if (!made) {
+      const bool is_too_large = made.error().code == std::errc::message_size;
+      return refuse(is_too_large ? Code::message_too_large : Code::corrupt_message, made.error().what);
+    }
+    batch = *made;
+    check();
+  }
+
+  BatchNumber batch_number() const {
+    if (header.producer_id < 0 || header.producer_epoch < 0 || header.base_sequence < 0) return {};
+    return {static_cast<std::uint64_t>(header.producer_id) + 1,
+            static_cast<std::uint32_t>(header.base_sequence),
+            static_cast<std::uint16_t>(header.producer_epoch)};
+  }
+};
+
+struct ProducedLog {
+  std::string_view name;
+  std::vector<ProducedPart> parts;
+  void fields(Wire& io) {
+    io.field(name);
+    io.field(parts);
+  }
+};
+
+struct ProduceRequest {
+  std::string_view transaction;
+  std::int16_t acks = -1;
+  std::vector<ProducedLog> logs;
+  // What it costs to convert the parts that have an older format.
+  std::optional<Effort> conversion;
+
+  void fields(Wire& io) {
+    if (io.from(3)) io.field(transaction);
+    io.field(acks);
+    // The timeout is of no use, since a leader that loses its majority answers by itself.
+    io.constant(std::int32_t{0});
+    io.field(logs);
+    io.limit_logs(logs.size());
+  }
+
+  void prepare(std::int16_t) {
+    for (ProducedLog& log : logs) {
+      for (ProducedPart& part : log.parts) {
+        if (acks < -1 || acks > 1) {
+          part.refuse(Code::invalid_required_acks, "acks has to be 0, 1 or all");
+        } else if (!transaction.empty()) {
+          part.refuse(Code::transactional_id_authorization_failed, no_transactions);
+        } else if (records::is_message_set(part.batch.span())) {
+          conversion = conversion.value_or(Effort()) + records::effort_to_convert(part.batch.span());
+        } else {
+          part.check();
+        }
+      }
+    }
+  }
+
+  // A few compressed bytes may become 8 MiB, so all batches together may have only as much as a request.
+  void convert(std::int64_t now_ms) {
+    std::size_t bytes = 0;
+    for (ProducedLog& log : logs) {
+      for (ProducedPart& part : log.parts) {
+        if (part.error != Code::none || !records::is_message_set(part.batch.span())) continue;
+        if (bytes > limits::request_bytes_max) {
+          part.refuse(Code::message_too_large, "the messages of one request may unpack to 16 MiB");
+          continue;
+        }
+        part.convert(now_ms);
+        bytes += part.error == Code::message_too_large ? limits::batch_bytes_max : part.batch.size();
+      }
+    }
+  }
+};
+
+struct ProduceAnswer {
+  std::vector<ProducedLog> logs;
+  void fields(Wire& io) {
+    io.field(logs);
+    if (io.from(1)) io.constant(std::int32_t{0});  // throttle time
+  }
+};
+
+// Clients send a batch again after 6, 19 and 56 and take it for not stored, so a code that leaves its fate open becomes 7 (KA3).
+Code code_of_append(ErrorCode code, Version version) {
+  switch (code) {
+    case ErrorCode::not_leader:
+    case ErrorCode::no_leader:
+    case ErrorCode::retry:
+    case ErrorCode::leaving:
+    case ErrorCode::removed:
+    case ErrorCode::not_a_member:
+      return Code::not_leader_or_follower;
+    case ErrorCode::no_majority:
+    case ErrorCode::busy:
+    case ErrorCode::version:
+      return Code::not_enough_replicas;
+    case ErrorCode::disk_full:
+      // Clients know error 56 from version 4 on.
+      return version.number >= 4 ? Code::kafka_storage_error : Code::not_leader_or_follower;
+    case ErrorCode::no_log:
+      return Code::unknown_topic_or_partition;
+    case ErrorCode::sequence_gap:
+      return Code::out_of_order_sequence_number;
+    case ErrorCode::stale_epoch:
+      return Code::invalid_producer_epoch;
+    case ErrorCode::refused:
+      return Code::topic_authorization_failed;
+    case ErrorCode::too_large:
+      return Code::message_too_large;
+    default:
+      return Code::request_timed_out;
+  }
+}
+
+class Produce : public std::enable_shared_from_this<Produce> {
+ public:
+  Produce(CallPtr call, ProduceRequest request, asio::any_io_executor executor)
+      : call_(std::move(call)),
+        request_(std::move(request)),
+        logs_(*call_->service().logs()),
+        executor_(std::move(executor)) {}
+
+  void start() {
+    if (!request_.conversion) return append_some();
+    hold_ = call_->hold_back_next();
+    const Effort effort = *request_.conversion;
+    auto convert = [request = std::move(request_), now_ms = wall_clock_ms()]() mutable {
+      request.convert(static_cast<std::int64_t>(now_ms));
+      return std::move(request);
+    };
+    auto go_on = [self = shared_from_this()](ProduceRequest converted) {
+      self->request_ = std::move(converted);
+      self->append_some();
+    };
+    call_->service().workers().run(effort, std::move(convert), std::move(go_on), call_->customer());
+  }
+
+ private:
+  struct Place {
+    std::string_view log;
+    ProducedPart* part = nullptr;
+  };
+
+  void append_some() {
+    for (std::size_t done = 0; next_log_ < request_.logs.size(); ++next_log_, next_part_ = 0) {
+      ProducedLog& log = request_.logs[next_log_];
+      for (; next_part_ < log.parts.size(); ++next_part_) {
+        if (++done > batches_at_once) return append_rest_later();
+        append({log.name, &log.parts[next_part_]});
+      }
+    }
+    hold_.reset();
+    if (missing_.empty()) return on_one_less();
+    logs_.confirm([self = shared_from_this()](const Packet& answer) { self->on_confirmed(answer); });
+  }
+
+  void append_rest_later() {
+    if (!hold_) hold_ = call_->hold_back_next();
+    asio::post(executor_, [self = shared_from_this()] {
+      self->step_.begin();
+      if (!self->call_->is_gone()) self->append_some();
+    });
+  }
+
+  void append(const Place& place) {
+    ProducedPart& part = *place.part;
+    if (const auto refusal = node::refuse(call_->grant(), node::OfLog{access::Right::append, place.log}))
+      return part.refuse(Code::topic_authorization_failed, refusal->message);
+    const auto earlier = call_->client().refused_batches.judge(numbered(place));
+    // The client gives such a batch up or splits it, so those behind it follow a gap.
+    if (part.error != Code::none) return note(place, Code::out_of_order_sequence_number);
+    if (!logs_.leadership().is_here())
+      return refuse(place, Code::not_leader_or_follower, "this member does not lead");
+    if (earlier == Code::unknown_topic_or_partition || !find_part(place)) {
+      missing_.push_back(place);
+      return note(place, Code::unknown_topic_or_partition);
+    }
+    if (earlier) return refuse(place, *earlier, "an earlier batch of this producer was refused");
+    ++awaited_;
+    node::LogService::RecordBatch batch{std::string(place.log), static_cast<std::uint32_t>(part.number),
+                                        part.header.count, std::move(part.batch), part.batch_number()};
+    logs_.append(std::move(batch), call_->grant(), [self = shared_from_this(), place](const Packet& answer) {
+      self->on_appended(place, answer);
+    });
+  }
+
+  void on_appended(const Place& place, const Packet& answer) {
+    ProducedPart& part = *place.part;
+    if (const auto* error = std::get_if<ErrorAnswer>(&answer)) {
+      if (error->code == ErrorCode::version) call_->complain("cannot write yet: " + error->message);
+      refuse(place, code_of_append(error->code, call_->version()), error->message);
+    } else if (const auto offset = std::get<Appended>(answer).offset) {
+      part.offset = static_cast<std::int64_t>(*offset);
+      const auto id = find_part(place);
+      const auto span = id ? call_->service().parts()->span(*id, call_->grant()) : std::nullopt;
+      if (span) part.first_offset = static_cast<std::int64_t>(span->first);
+    } else {
+      part.error = Code::duplicate_sequence_number;
+    }
+    on_one_less();
+  }
+
+  // That a log is not there is said only after a confirmation (KA11). If it has come meanwhile, the client sends the batch again.
+  void on_confirmed(const Packet& answer) {
+    step_.begin();
+    const bool is_confirmed = std::holds_alternative<Done>(answer);
+    for (const Place& place : missing_) {
+      const bool is_missing = is_confirmed && !find_part(place);
+      place.part->error = is_missing ? Code::unknown_topic_or_partition : Code::not_leader_or_follower;
+    }
+    on_one_less();
+  }
+
+  std::optional<PartId> find_part(const Place& place) const {
+    return part_of(logs_.logs().find(place.log), place.part->number);
+  }
+
+  static RefusedBatches::Batch numbered(const Place& place) {
+    return {place.log, place.part->number, place.part->batch_number(), place.part->header.count};
+  }
+
+  void refuse(const Place& place, Code code, std::string_view why) {
+    place.part->refuse(code, why);
+    note(place, code);
+  }
+
+  void note(const Place& place, Code for_those_behind) {
+    if (!call_->client().refused_batches.note(numbered(place), for_those_behind)) call_->hang_up();
+  }
+
+  void on_one_less() {
+    if (--awaited_ > 0) return;
+    Effort effort;
+    Code failure = Code::none;
+    for (const ProducedLog& log : request_.logs) {
+      effort.records += 1 + log.parts.size();
+      for (const ProducedPart& part : log.parts)
+        if (failure == Code::none) failure = part.error;
+    }
+    if (request_.acks != 0) return call_->answer(ProduceAnswer{std::move(request_.logs)}, effort);
+    // A closed connection is the only way to tell a client that wants no answer (KA3).
+    call_->answer_nothing(failure);
+    if (failure != Code::none) call_->hang_up();
+  }
+
+  const CallPtr call_;
+  ProduceRequest request_;
+  node::LogService& logs_;
+  const asio::any_io_executor executor_;
+  const StepName step_ = StepName::current();
+  // The connection's next request must not overtake batches that are not appended yet.
+  std::shared_ptr<void> hold_;
+  std::size_t next_log_ = 0;
+  std::size_t next_part_ = 0;
+  // The batches for parts that this member does not know.
+  std::vector<Place> missing_;
+  // The request as a whole, and each batch that the leader has.
+  std::size_t awaited_ = 1;
+};
+
+struct InitProducerIdRequest {
+  std::string_view transaction;
+  void fields(Wire& io) {
+    io.field(transaction);
+    io.constant(std::int32_t{0});  // the transaction's timeout
+    if (!io.from(3)) return;
+    // The producer's former id and epoch. It gets a new id, as from Kafka.
+    io.constant(std::int64_t{0});
+    io.constant(std::int16_t{0});
+  }
+};
+
+struct InitProducerIdAnswer {
+  Code error = Code::none;
+  std::int64_t producer = -1;
+  std::int16_t epoch = -1;
+  void fields(Wire& io) {
+    io.constant(std::int32_t{0});  // throttle time
+    io.field(error);
+    io.field(producer);
+    io.field(epoch);
+  }
+};
+
+// The id is random, so any member gives one and nothing is stored (KA6).
+InitProducerIdAnswer new_producer_id(const Call& call, const InitProducerIdRequest& request) {
+  // After most other errors librdkafka would ask again for ever.
+  if (!request.transaction.empty()) return {Code::transactional_id_authorization_failed};
+  if (node::refuse(call.grant(), access::Right::append)) return {Code::cluster_authorization_failed};
+  return {Code::none, static_cast<std::int64_t>(random_number() >> 1), 0};
+}
+
+}  // namespace
+
+void add_produce(Calls& calls, const asio::any_io_executor& executor) {
+  calls.add<ProduceRequest>({.key = 0, .name = "Produce", .last = 9, .flexible_from = 9, .overlaps = true},
+                            [executor](const CallPtr& call, ProduceRequest request) {
+                              std::make_shared<Produce>(call, std::move(request), executor)->start();
+                            });
+  calls.add<InitProducerIdRequest>(
+      {.key = 22, .name = "InitProducerId", .last = 4, .flexible_from = 2},
+      [](const CallPtr& call, InitProducerIdRequest request) {
+        if (!request.transaction.empty())
+          call->complain("wants a transaction, but " + std::string(no_transactions));
+        call->answer(new_producer_id(*call, request));
+      });
+}
+
+}  // namespace bellwether::kafka

@@ -1,0 +1,48 @@
+// kafka/refused_batches.hpp: what one connection remembers of its refused batches, so that those behind them are refused alike (KA6).
+// A producer has up to five batches under way. If this member begins to lead after it has refused the first, the second would be taken
+// for the producer's beginning, or for a gap.
+//
+// A batch is behind a refused one if its numbers go on where those end. Any other batch ends the memory: the producer has begun again
+// with the oldest one that it still owes.
+// Threads: one.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string_view>
+#include <utility>
+
+#include "kafka/code.hpp"
+#include "protocol/entry.hpp"
+
+namespace bellwether::kafka {
+
+class RefusedBatches {
+ public:
+  struct Batch {
+    std::string_view log;
+    std::int32_t part = 0;
+    BatchNumber number;
+    std::uint32_t count = 0;
+  };
+
+  // Returns the error of the refused batch that this one stands behind, or nullopt.
+  std::optional<Code> judge(const Batch& batch);
+  // Returns false if there is no room for another part. Then the connection has to be closed.
+  bool note(const Batch& batch, Code error);
+
+ private:
+  // A hash of the log's name stands for the name, so that the memory is small. Logs with equal hashes differ by their numbers.
+  using Part = std::pair<std::size_t, std::int32_t>;
+  struct Refusal {
+    BatchNumber next;
+    Code error = Code::none;
+  };
+  static Part part_of(const Batch& batch);
+
+  std::map<Part, Refusal> refusals_;
+};
+
+}  // namespace bellwether::kafka
