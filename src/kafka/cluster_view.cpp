@@ -65,7 +65,7 @@ ClusterView view_of(node::Service& service) {
   view.epoch = leadership.epoch;
   for (const MemberStatus& member : status.members) {
     const auto address = transport::parse_address(member.address);
-    if (!address) continue;
+    if (!address || service.logs()->is_of_older_release(member.id)) continue;
     const Broker broker{static_cast<std::int32_t>(number(member.id)), address->host, address->port};
     const bool leads = member.id == leadership.leader;
     const bool is_self = member.id == leadership.self;

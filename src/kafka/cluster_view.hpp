@@ -27,6 +27,7 @@ struct Broker {
 struct ClusterView {
   std::string id;
   // A member that knows no leader leaves itself out unless it is alone, so that clients do not ask for ever one that is cut off.
+  // Members of older releases are left out, even the leader, because they would answer with a text.
   std::vector<Broker> brokers;
   // The leader is the controller, the leader of every part and the coordinator of every group.
   Broker leader;

@@ -52,6 +52,8 @@ class LogService {
   virtual const state::Logs& logs() const = 0;
   // Returns true if level 3 is decided here, so that the log may have named logs, record batches and readers.
   virtual bool is_prepared() const = 0;
+  // Returns true if the member has said that it runs a release without named logs, which does not speak Kafka's protocol either.
+  virtual bool is_of_older_release(NodeId) const { return false; }
   virtual Leadership leadership() const = 0;
   // Calls `changed` whenever leadership() has changed, until what is returned is let go of.
   [[nodiscard]] virtual std::shared_ptr<void> watch_leadership(std::function<void()> changed) = 0;

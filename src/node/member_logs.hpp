@@ -24,6 +24,10 @@ class MemberLogs : public LogService {
 
   const state::Logs& logs() const override { return engine_.replica().decided_state().logs(); }
   bool is_prepared() const override { return engine_.replica().decided_state().has_logs(); }
+  bool is_of_older_release(NodeId member) const override {
+    return !is_prepared() &&
+           engine_.replica().level_of(member).value_or(state::logs_level) < state::logs_level;
+  }
   Leadership leadership() const override;
   std::shared_ptr<void> watch_leadership(std::function<void()> changed) override;
   void confirm(OnAnswered done) override;

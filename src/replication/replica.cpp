@@ -56,6 +56,11 @@ void Replica::on_link_up(NodeId peer) {
 
 void Replica::on_level(NodeId peer, std::uint32_t level) { impl_->core.levels[peer] = level; }
 
+std::optional<std::uint32_t> Replica::level_of(NodeId peer) const {
+  const auto said = impl_->core.levels.find(peer);
+  return said == impl_->core.levels.end() ? std::nullopt : std::optional(said->second);
+}
+
 void Replica::on_link_down(NodeId peer) {
   Impl& impl = *impl_;
   const bool has_lost_leader = impl.core.bully.on_link_down(peer, impl.is_following_voter());
