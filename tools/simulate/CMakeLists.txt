@@ -2,7 +2,7 @@
 # (generators/) and fixed situations (scenarios/). tests/simulation runs a short selection of the same.
 add_library(simulation STATIC
   checks/answer_checks.cpp checks/checkers.cpp checks/history.cpp checks/key_table.cpp checks/liveness.cpp checks/message_checks.cpp
-  checks/producer_table.cpp checks/session_checks.cpp checks/store_checks.cpp checks/store_model.cpp
+  checks/producer_table.cpp checks/session_checks.cpp checks/store_checks.cpp checks/store_model.cpp checks/reader_model.cpp
   generators/campaign.cpp generators/duel.cpp generators/files.cpp generators/graph.cpp generators/penta.cpp generators/quad.cpp
   generators/theatre.cpp generators/trio.cpp
   scenarios/clients.cpp scenarios/damage.cpp scenarios/disks.cpp scenarios/failover.cpp scenarios/hand_over.cpp scenarios/log.cpp scenarios/membership.cpp

@@ -41,6 +41,9 @@ void StoreChecks::on_entry(Index index, Ballot previous, const Entry& entry) {
   if (raise == nullptr && !is_reset && !has_commands) return;
   if (has_commands && before->level < state::store_level)
     throw Violation("KV11: commands stand in the log before its level is raised" + at(index));
+  if (has_commands && before->level < state::logs_level &&
+      command::has_one_for_readers(commands_of(entry).span()))
+    throw Violation("KV11: a command for readers stands in the log before its level is raised" + at(index));
   auto next = std::make_shared<Version>(*before);
   next->sum.reset();
   next->results.clear();

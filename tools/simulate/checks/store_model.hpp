@@ -9,6 +9,7 @@
 #include <string>
 #include <vector>
 
+#include "checks/reader_model.hpp"
 #include "protocol/command.hpp"
 #include "protocol/entry.hpp"
 #include "protocol/key_range.hpp"
@@ -67,6 +68,7 @@ class StoreModel {
   std::map<std::string, Revision> delays_;  // since when nobody may acquire the key
   std::map<CallerId, Caller> callers_;
   std::set<std::string, std::less<>> revoked_;
+  ReaderModel readers_;
 };
 
 // Ranges whose indexes are compared and watched.

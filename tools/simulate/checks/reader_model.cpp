@@ -1,0 +1,75 @@
+#include "checks/reader_model.hpp"
+
+#include <utility>
+#include <variant>
+
+namespace bellwether::simulation {
+
+std::optional<FailedOperation> ReaderModel::admit(Reader& reader, const command::ReaderTerms& terms) {
+  using Why = FailedOperation::Why;
+  const std::uint32_t epoch = terms.epoch.value_or(reader.epoch);
+  if (epoch < std::exchange(reader.epoch, epoch)) return FailedOperation{.why = Why::deposed};
+  if (terms.generation ? *terms.generation == reader.generation : reader.members == 0) return std::nullopt;
+  return FailedOperation{.why = terms.generation ? Why::other_generation : Why::has_members};
+}
+
+std::optional<FailedOperation> ReaderModel::change(All& all, const command::Command& command) {
+  using Why = FailedOperation::Why;
+  if (const auto* setting = std::get_if<command::SetPlaces>(&command)) {
+    Reader& reader = all[std::string(setting->reader)];
+    if (auto failure = admit(reader, setting->terms)) return failure;
+    for (std::uint32_t i = 0; i < setting->places.size(); ++i) {
+      const auto& [part, next, text] = setting->places[i];
+      if (next < reader.places[part].next && !setting->back)
+        return FailedOperation{.operation = i, .why = Why::behind, .modified = reader.places[part].next};
+      reader.places[part] = {next, std::string(text)};
+    }
+  } else if (const auto* agreeing = std::get_if<command::SetAgreement>(&command)) {
+    Reader& reader = all[std::string(agreeing->reader)];
+    if (auto failure = admit(reader, agreeing->terms)) return failure;
+    reader.is_group = true;
+    reader.generation = agreeing->generation;
+    reader.members = agreeing->members;
+  } else if (const auto* of_places = std::get_if<command::RemovePlaces>(&command)) {
+    const auto found = all.find(std::string(of_places->reader));
+    if (found == all.end()) return FailedOperation{.why = Why::reader_absent};
+    if (auto failure = admit(found->second, of_places->terms)) return failure;
+    for (const PartId part : of_places->parts) found->second.places.erase(part);
+  } else if (const auto* of_reader = std::get_if<command::RemoveReader>(&command)) {
+    const auto removed = all.extract(std::string(of_reader->reader));
+    if (!removed) return FailedOperation{.why = Why::reader_absent};
+    return admit(removed.mapped(), {});
+  } else {
+    for (auto& [name, reader] : all) {
+      for (const PartId part : std::get<command::ForgetParts>(command).parts) reader.places.erase(part);
+    }
+  }
+  return std::nullopt;
+}
+
+std::optional<FailedOperation> ReaderModel::run(const command::Command& command) {
+  All after = readers_;
+  if (auto failure = change(after, command)) return failure;
+  std::erase_if(after, [](const auto& one) { return !one.second.is_group && one.second.places.empty(); });
+  readers_ = std::move(after);
+  return std::nullopt;
+}
+
+std::string ReaderModel::difference(const state::Readers& readers) const {
+  for (const auto& [name, right] : readers_) {
+    const state::Reader* reader = readers.find(name);
+    for (const auto& [part, wanted] : right.places) {
+      const state::Place* place = reader == nullptr ? nullptr : reader->find(part);
+      if (place == nullptr || place->next < wanted.next)
+        return "LG10: a place of the reader " + name + " has gone back by itself";
+      if (place->next != wanted.next || place->text() != wanted.text)
+        return "one history: another place of the reader " + name;
+    }
+    if (reader == nullptr || reader->place_count() != right.places.size() ||
+        reader->generation() != right.generation || reader->members() != right.members)
+      return "one history: another reader " + name;
+  }
+  return readers.size() == readers_.size() ? "" : "one history: other readers";
+}
+
+}  // namespace bellwether::simulation

@@ -1,0 +1,43 @@
+// simulate/checks/reader_model.hpp: readers and their places as docs/internals/logs.md describes them (LG9 to LG11), written the
+// simplest way and apart from the product's. No life has so many readers that one would be forgotten.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+
+#include "protocol/command.hpp"
+#include "protocol/outcome.hpp"
+#include "state/readers.hpp"
+
+namespace bellwether::simulation {
+
+class ReaderModel {
+ public:
+  // The command has to be one for readers. Returns why it has failed, or nullopt.
+  std::optional<FailedOperation> run(const command::Command& command);
+  // Returns in which way the product's readers differ, or an empty text.
+  std::string difference(const state::Readers& readers) const;
+
+ private:
+  struct Place {
+    Offset next = 0;
+    std::string text;
+  };
+  struct Reader {
+    std::map<PartId, Place> places;
+    bool is_group = false;
+    std::uint32_t generation = 0;
+    std::uint32_t members = 0;
+    std::uint32_t epoch = 0;
+  };
+  using All = std::map<std::string, Reader>;
+
+  static std::optional<FailedOperation> admit(Reader& reader, const command::ReaderTerms& terms);
+  static std::optional<FailedOperation> change(All& all, const command::Command& command);
+
+  All readers_;
+};
+
+}  // namespace bellwether::simulation
