@@ -3,4 +3,5 @@ bellwether_layer(kafka
   SOURCES
     call.cpp calls.cpp code.cpp frames.cpp server.cpp session.cpp wire.cpp
     cluster_view.cpp fetch.cpp list_offsets.cpp metadata.cpp packing.cpp produce.cpp refused_batches.cpp
+    admin_cluster.cpp admin_configs.cpp admin_series.cpp admin_settings.cpp admin_topics.cpp sasl_calls.cpp
   DEPENDS node_service base access protocol state records transport)

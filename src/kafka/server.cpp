@@ -2,8 +2,10 @@
 
 #include <utility>
 
+#include "kafka/admin_calls.hpp"
 #include "kafka/calls.hpp"
 #include "kafka/log_calls.hpp"
+#include "kafka/sasl_calls.hpp"
 #include "kafka/session.hpp"
 
 namespace bellwether::kafka {
@@ -12,6 +14,10 @@ Server::Server(node::Service& service, const asio::any_io_executor& executor, co
     : shared_(std::make_shared<Shared>(service, options.limits)) {
   Calls& calls = shared_->calls;
   add_api_versions(calls);
+  add_sasl_calls(calls, options.keyring);
+  add_topic_calls(calls, executor);
+  add_config_calls(calls, executor);
+  add_cluster_calls(calls, executor);
   add_metadata(calls, executor);
   add_produce(calls, executor);
   add_fetch(calls, executor);
@@ -24,6 +30,8 @@ std::shared_ptr<transport::Session> Server::make(transport::Stream stream, trans
                                                  std::shared_ptr<transport::MemoryBudget> memory) {
   return std::make_shared<Session>(std::move(stream), std::move(standing), std::move(memory), shared_);
 }
+
+const Calls& Server::calls() const { return shared_->calls; }
 
 void Server::stop() { shared_->stop(); }
 

@@ -12,6 +12,7 @@
 
 namespace bellwether::kafka {
 
+class Calls;
 struct Shared;
 
 class Server : public transport::SessionMaker {
@@ -29,6 +30,7 @@ class Server : public transport::SessionMaker {
                                            std::shared_ptr<transport::MemoryBudget> memory) override;
   // Calls that wait of their own will are answered at once.
   void stop() override;
+  const Calls& calls() const;
 
  private:
   std::shared_ptr<Shared> shared_;

@@ -298,6 +298,8 @@ asio::awaitable<void> Listener::Impl::serve(std::shared_ptr<Newcomer> newcomer, 
                                             Speech speech) {
   if (speech == Speech::http && http_) co_return become_session(*newcomer, std::move(standing), *http_);
   if (speech == Speech::http2 && http2_) co_return become_session(*newcomer, std::move(standing), *http2_);
+  // Only the login by SASL waits until this node knows whose tokens were revoked, so a login by packet does not count for Kafka.
+  if (speech == Speech::kafka && standing.secret) standing = Standing{Standing::Kind::stranger};
   if (speech == Speech::kafka && kafka_) co_return become_session(*newcomer, std::move(standing), *kafka_);
   if (speech == Speech::syslog && !standing.is_known())
     standing = standing_of_syslog(newcomer->stream.socket()).value_or(std::move(standing));
