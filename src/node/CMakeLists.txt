@@ -22,7 +22,7 @@ bellwether_layer(node
     engine/state_attacher.cpp engine/workers.cpp
     store/member_store.cpp store/renewals.cpp store/revocations.cpp store/store_reads.cpp store/store_relay.cpp store/watches.cpp
     tails/backup_session.cpp tails/decided_question.cpp tails/message_slices.cpp tails/printer.cpp tails/reading.cpp
-    tails/tail_session.cpp tails/tails.cpp
+    tails/tail_session.cpp tails/tails.cpp tails/unpacked_stretch.cpp
     tails/log_retention.cpp tails/member_parts.cpp tails/part_search.cpp tails/part_waiters.cpp
     joining/bootstrap.cpp joining/data_places.cpp joining/inquiry.cpp joining/introduction.cpp joining/join_plan.cpp
     joining/joiner.cpp joining/kept_copies.cpp joining/member_search.cpp joining/other_clusters.cpp

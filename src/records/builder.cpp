@@ -5,7 +5,6 @@
 #include <utility>
 
 #include "base/assert.hpp"
-#include "base/little_endian.hpp"
 #include "records/fields.hpp"
 
 namespace bellwether::records {
@@ -28,17 +27,6 @@ std::int64_t length_in_batch(const Message& message, std::int64_t time_delta_ms,
   for (const Header& header : message.headers)
     bytes += bytes_with_length(header.name) + bytes_with_length(header.value);
   return static_cast<std::int64_t>(bytes);
-}
-
-// Takes the first message off a plain group. Returns nullopt at the group's end.
-OptionalBytes take_plain(std::span<const std::byte>& group) {
-  constexpr std::size_t length_bytes = sizeof(std::uint32_t);
-  if (group.size() < length_bytes) return std::nullopt;
-  const std::size_t length = load_little_endian<std::uint32_t>(group.data());
-  if (length > group.size() - length_bytes) return std::nullopt;
-  const std::string_view message = text_of(group.subspan(length_bytes, length));
-  group = group.subspan(length_bytes + length);
-  return message;
 }
 
 }  // namespace

@@ -1,4 +1,4 @@
-// records/fields.hpp: the numbers and byte strings that Kafka's formats of messages are made of. Only this folder needs them.
+// records/fields.hpp: the numbers and byte strings that Kafka's formats of messages are made of.
 #pragma once
 
 #include <concepts>
@@ -9,6 +9,7 @@
 #include <string_view>
 #include <type_traits>
 
+#include "base/little_endian.hpp"
 #include "records/message.hpp"
 
 namespace bellwether::records {
@@ -83,6 +84,17 @@ inline void append_varint(std::string& to, std::int64_t value) {
 
 inline std::int64_t length_field_of(OptionalBytes bytes) {
   return bytes ? static_cast<std::int64_t>(bytes->size()) : -1;
+}
+
+// Takes the first message off a plain group. Returns nullopt at the group's end.
+inline OptionalBytes take_plain(std::span<const std::byte>& group) {
+  constexpr std::size_t length_bytes = sizeof(std::uint32_t);
+  if (group.size() < length_bytes) return std::nullopt;
+  const std::size_t length = load_little_endian<std::uint32_t>(group.data());
+  if (length > group.size() - length_bytes) return std::nullopt;
+  const std::string_view message = text_of(group.subspan(length_bytes, length));
+  group = group.subspan(length_bytes + length);
+  return message;
 }
 
 // Reads fields from the front of bytes that nobody trusts. After the first field that does not fit, all fields are zero or absent, so

@@ -5,11 +5,11 @@
 #include <utility>
 #include <vector>
 
-#include "client/message_walker.hpp"
 #include "commands.hpp"
 #include "inspect_view.hpp"
 #include "message_line.hpp"
 #include "output.hpp"
+#include "records/values.hpp"
 #include "storage/data_directory.hpp"
 #include "storage/inspection.hpp"
 #include "storage/posix_folder.hpp"
@@ -27,21 +27,27 @@ class Dump {
   explicit Dump(const Options& options) : options_(options) {}
 
   bool print(Offset offset, const Entry& entry) {
-    text_.clear();
-    const Bytes messages = messages_of(entry);
-    client::MessageWalker walker(messages);
-    while (const auto message = walker.next()) {
-      if (offset >= options_.dump[0] && offset < options_.dump[1])
-        add_message_line(text_, options_, offset, entry.time_ms, *message);
-      ++offset;
-    }
-    result_ = write_to_stdout(text_);
-    return result_ == Written::all;
+    const auto add_line = [&](std::string_view message) {
+      if (offset >= options_.dump[0]) add_message_line(text_, options_, offset, entry.time_ms, message);
+      return ++offset < options_.dump[1] && (text_.size() < limits::mib || flush());
+    };
+    records::for_each_group_of_messages(entry, [&](const Group& group, const Bytes& bytes) {
+      if (offset >= options_.dump[1] || result_ != Written::all) return false;
+      records::for_each_value(group, bytes, add_line);
+      return true;
+    });
+    return flush();
   }
 
   bool failed() const { return result_ == Written::failed; }
 
  private:
+  bool flush() {
+    if (result_ == Written::all) result_ = write_to_stdout(text_);
+    text_.clear();
+    return result_ == Written::all;
+  }
+
   const Options& options_;
   std::string text_;
   Written result_ = Written::all;

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <optional>
+#include <string>
 #include <utility>
 #include <variant>
 
@@ -12,16 +13,28 @@ namespace {
 
 constexpr std::size_t prefix_bytes = 4;
 
-// The pieces of the entry's bytes behind its header and its group headers, from a position on.
+// Returns the pieces of the entry that hold its groups of `messages`, without the first `position` bytes of those.
 std::vector<Bytes> message_pieces(const Entry& entry, std::size_t position) {
-  const auto& batch = std::get<Batch>(entry.content);
-  std::size_t skip = messages_position(batch) + position;
   std::vector<Bytes> pieces;
-  for (const auto& piece : entry.encoded) {
-    const auto cut = std::min(skip, piece.size());
-    skip -= cut;
-    if (cut < piece.size()) pieces.push_back(piece.slice(cut, piece.size() - cut));
+  auto piece = entry.encoded.begin();
+  std::size_t piece_begin = 0;
+  const auto take = [&](std::size_t begin, std::size_t end) {
+    const std::size_t skipped = std::min(position, end - begin);
+    position -= skipped;
+    for (begin += skipped; begin < end; begin += pieces.back().size()) {
+      while (begin >= piece_begin + piece->size()) piece_begin += piece++->size();
+      pieces.push_back(piece->slice(begin - piece_begin, std::min(end, piece_begin + piece->size()) - begin));
+    }
+  };
+  // Groups of `messages` that stand side by side are taken as one.
+  const auto& batch = std::get<Batch>(entry.content);
+  std::size_t begin = messages_position(batch);
+  std::size_t end = begin;
+  for (const Group& group : batch.groups) {
+    if (group.part != messages_part) take(std::exchange(begin, end + group.bytes), end);
+    end += group.bytes;
   }
+  take(begin, end);
   return pieces;
 }
 
@@ -92,10 +105,16 @@ MessageSlice slice_messages(const Entry& entry, std::uint32_t skip, std::uint32_
                             std::size_t bytes_max, MessagePlace known) {
   if (!std::holds_alternative<Batch>(entry.content)) return {};
   const Slicer slicer(skip, count_max, bytes_max, known);
-  if (auto slice = slice_pieces(message_pieces(entry, known.position), slicer)) return *std::move(slice);
-  const Bytes all = messages_of(entry);
-  return slice_pieces({all.slice(known.position, all.size() - known.position)}, slicer)
-      .value_or(MessageSlice{});
+  const std::vector<Bytes> pieces = message_pieces(entry, known.position);
+  if (auto slice = slice_pieces(pieces, slicer)) return *std::move(slice);
+  std::string joined;
+  for (const Bytes& piece : pieces) joined += piece.text();
+  return slice_pieces({Bytes::of(std::move(joined))}, slicer).value_or(MessageSlice{});
+}
+
+MessageSlice slice_messages(const std::vector<Bytes>& pieces, std::uint32_t skip, std::uint32_t count_max,
+                            std::size_t bytes_max) {
+  return slice_pieces(pieces, Slicer(skip, count_max, bytes_max, {})).value_or(MessageSlice{});
 }
 
 void for_each_message(const std::vector<Bytes>& body, const std::function<void(std::string_view)>& visit) {

@@ -1,4 +1,5 @@
-// node/tails/message_slices.hpp: cuts messages out of a batch entry for its readers, without copying them.
+// node/tails/message_slices.hpp: cuts the messages of the log `messages` out of an entry for its readers, without copying them. Groups
+// of other parts are passed over. An entry that brings record batches to `messages` has to be unpacked instead (unpacked_stretch.hpp).
 // Threads: no state; any thread.
 #pragma once
 
@@ -29,6 +30,9 @@ struct MessageSlice {
 // message if `count_max` > 0 and the entry has one. The search for the first message begins at `known`, which is not behind it.
 MessageSlice slice_messages(const Entry& entry, std::uint32_t skip, std::uint32_t count_max,
                             std::size_t bytes_max, MessagePlace known = {});
+// Does the same for pieces that hold whole messages.
+MessageSlice slice_messages(const std::vector<Bytes>& pieces, std::uint32_t skip, std::uint32_t count_max,
+                            std::size_t bytes_max);
 
 // Calls `visit` with each message's bytes in `body` (whole messages with their length prefixes).
 void for_each_message(const std::vector<Bytes>& body, const std::function<void(std::string_view)>& visit);

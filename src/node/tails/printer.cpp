@@ -7,17 +7,18 @@
 #include <cerrno>
 #include <climits>
 #include <cstdint>
-#include <limits>
 #include <utility>
 
 #include "base/printable.hpp"
-#include "node/tails/message_slices.hpp"
+#include "records/values.hpp"
 
 namespace bellwether::node {
 namespace {
 
 constexpr int poll_ms = 50;             // how soon a stop is noticed while nobody reads
 constexpr int stop_patience_polls = 5;  // of poll_ms each, for a reader that is there but slow
+constexpr std::chrono::seconds stop_printing_within{2};
+constexpr std::size_t printed_at_once_bytes = limits::mib;
 
 }  // namespace
 
@@ -31,6 +32,7 @@ Printer::~Printer() {
   {
     const std::lock_guard lock(mutex_);
     stopping_ = true;
+    stopped_at_ = std::chrono::steady_clock::now();
   }
   changed_.notify_one();
   thread_.join();
@@ -76,16 +78,28 @@ bool Printer::wait_for_item(Item& item) {
 
 void Printer::print_item(const Item& item) {
   if (closed_) return;
-  const auto slice = slice_messages(*item.entry, 0, std::numeric_limits<std::uint32_t>::max(), SIZE_MAX);
   std::string text;
   Offset offset = item.first;
-  for_each_message(slice.body, [&](std::string_view message) {
+  const auto add_line = [&](std::string_view message) {
     text += std::to_string(offset++);
     text += ' ';
     append_printable(text, message);
     text += '\n';
+    if (text.size() >= printed_at_once_bytes) closed_ = !write_all(std::exchange(text, {})) || is_overdue();
+    return !closed_;
+  };
+  records::for_each_group_of_messages(*item.entry, [&](const Group& group, const Bytes& bytes) {
+    closed_ = group.is_record_batch && is_overdue();
+    if (!closed_) records::for_each_value(group, bytes, add_line);
+    return !closed_;
   });
   if (!write_all(text)) closed_ = true;
+}
+
+// The queue is bounded by what is stored, and compressed batches may stand for far more than a node that stops has time to print.
+bool Printer::is_overdue() {
+  const std::lock_guard lock(mutex_);
+  return stopping_ && std::chrono::steady_clock::now() > stopped_at_ + stop_printing_within;
 }
 
 bool Printer::write_all(std::string_view text) {

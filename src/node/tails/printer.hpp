@@ -4,6 +4,7 @@
 // Threads: print() from the I/O thread; the rest from the thread that owns it.
 #pragma once
 
+#include <chrono>
 #include <condition_variable>
 #include <cstddef>
 #include <cstdint>
@@ -42,6 +43,7 @@ class Printer {
   void run();
   bool wait_for_item(Item& item);  // false: nothing more to print
   void print_item(const Item& item);
+  bool is_overdue();
   bool write_all(std::string_view text);  // false: nobody will read it
   bool wait_writable();
 
@@ -54,6 +56,7 @@ class Printer {
   std::size_t queue_bytes_ = 0;
   std::uint64_t skipped_ = 0;  // since the last report
   bool stopping_ = false;
+  std::chrono::steady_clock::time_point stopped_at_;
   bool closed_ = false;  // the printer's thread alone looks at it
   std::thread thread_;
 };

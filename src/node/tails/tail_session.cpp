@@ -33,6 +33,9 @@ constexpr std::size_t read_at_once_bytes = limits::mib;  // from the disk, and s
 // A turn passes over at most so many messages of an entry, which takes less than a millisecond.
 constexpr std::uint32_t messages_passed_at_once_max = 128 * 1024;
 
+// To give more memory back to the system takes milliseconds, so a worker does it.
+constexpr std::size_t freed_at_once_bytes_max = 8 * limits::mib;
+
 const StepName tail_step("tail");
 
 Offset plus_limited(Offset from, std::uint64_t count) {
@@ -148,7 +151,7 @@ Offset TailSession::offset_behind(Index index) const {
 // ---- streaming
 bool TailSession::send_piece() {
   tail_step.begin();
-  if (done_ || !started_ || fetching_ || is_escaping_ || is_paused()) return false;
+  if (done_ || !started_ || fetching_ || is_escaping_ || is_unpacking_ || is_paused()) return false;
   const bool is_limited = request_.limit && next_ - first_ >= *request_.limit;
   if (is_limited) return end("limit"), false;
   if (until_ && next_ >= *until_) return end("caught-up"), false;
@@ -172,8 +175,15 @@ std::size_t TailSession::piece_bytes_max() const {
 bool TailSession::send_next() {
   const auto found = place();
   if (!found) return fetch(), false;
-  if (!walk_to_next(found->first, found->second)) return true;
-  send(collect(found->first, found->second));
+  const auto [index, entry_offset] = *found;
+  if (EntryPtr entry = entry_at(index); needs_unpacking(*entry)) {
+    if (!unpack_at_once(*entry, entry_offset, next_))
+      return unpack_on_worker(std::move(entry), entry_offset), false;
+  } else if (!walk_to_next(index, entry_offset)) {
+    return true;
+  }
+  send(collect(index, entry_offset));
+  if (unpacked_.bytes() > 0) drop_unpacked_if_sent();
   // What has been sent, and what is too much to keep until its reader has taken that, is read again when needed.
   const bool is_used_up = !place() || engine_.cache().bringing(next_);
   if (fetched_bytes_ > 0 && (is_used_up || (is_paused() && fetched_bytes_ / 2 > reader_->share())))
@@ -185,7 +195,43 @@ void TailSession::keep_fetched(storage::EntriesFrom entries) {
   fetched_ = std::move(entries);
   fetched_bytes_ = 0;
   for (const auto& entry : fetched_.entries) fetched_bytes_ += entry->encoded_bytes;
-  reader_->hold(fetched_bytes_);
+  reader_->hold(held_bytes());
+}
+
+// Returns true if unpacked_ has the message `from`, which it does not if that would be large work (CA1).
+bool TailSession::unpack_at_once(const Entry& entry, Offset entry_offset, Offset from) {
+  if (unpacked_.has(from)) return true;
+  if (!engine_.workers().takes_at_once(UnpackedStretch::effort_for(entry))) return false;
+  unpacked_ = UnpackedStretch(entry, entry_offset, from);
+  return true;
+}
+
+void TailSession::unpack_on_worker(EntryPtr entry, Offset entry_offset) {
+  is_unpacking_ = true;
+  auto unpack = [entry = std::move(entry), entry_offset, from = next_] {
+    return UnpackedStretch(*entry, entry_offset, from);
+  };
+  auto is_gone = [this, weak = weak_from_this()] { return weak.expired() || done_; };
+  auto done = [this](UnpackedStretch stretch) {
+    // The reader may have to give way for the memory, which ends this session.
+    const auto self = shared_from_this();
+    is_unpacking_ = false;
+    unpacked_ = std::move(stretch);
+    reader_->hold(held_bytes());
+    events_.on_ready();
+  };
+  engine_.workers().put_aside(std::move(unpack), std::move(done), {.is_gone = std::move(is_gone)});
+}
+
+void TailSession::drop_unpacked_if_sent() {
+  if (!unpacked_.has(next_)) {
+    UnpackedStretch sent = std::exchange(unpacked_, {});
+    if (sent.bytes() > freed_at_once_bytes_max) {
+      auto drop = [sent = std::move(sent)]() mutable { return std::exchange(sent, {}).bytes(); };
+      engine_.workers().put_aside(std::move(drop), [](std::size_t) {});
+    }
+  }
+  reader_->hold(held_bytes());
 }
 
 std::optional<std::pair<Index, Offset>> TailSession::place() const {
@@ -286,11 +332,16 @@ Messages TailSession::collect(Index index, Offset entry_offset) {
   for (; offset < end; ++index) {
     const auto entry = entry_at(index);
     if (!entry || messages.count == messages_per_packet_max) break;
-    if (entry->message_count() == 0) continue;
-    const auto room = std::min<std::uint64_t>(messages_per_packet_max - messages.count, end - offset);
+    const std::uint32_t count = entry->message_count();
+    if (count == 0) continue;
+    const bool is_packed = needs_unpacking(*entry);
+    if (is_packed && !unpack_at_once(*entry, entry_offset, offset)) break;
+    const auto room = static_cast<std::uint32_t>(
+        std::min<std::uint64_t>(messages_per_packet_max - messages.count, end - offset));
     const auto skip = static_cast<std::uint32_t>(offset - entry_offset);
     const MessagePlace known = index == first ? walked_to_ : MessagePlace{};
-    auto slice = slice_messages(*entry, skip, static_cast<std::uint32_t>(room), bytes_max - bytes, known);
+    auto slice = is_packed ? unpacked_.slice(offset, room, bytes_max - bytes)
+                           : slice_messages(*entry, skip, room, bytes_max - bytes, known);
     if (messages.count > 0 && bytes + slice.bytes > bytes_max) break;
     walked_in_ = index;
     walked_to_ = slice.end;
@@ -299,8 +350,8 @@ Messages TailSession::collect(Index index, Offset entry_offset) {
     messages.count += slice.count;
     messages.times_ms.insert(messages.times_ms.end(), slice.count, entry->time_ms);
     std::ranges::move(slice.body, std::back_inserter(messages.body));
-    if (skip + slice.count < entry->message_count()) break;
-    entry_offset += entry->message_count();
+    if (skip + slice.count < count || bytes >= bytes_max) break;
+    entry_offset += count;
   }
   if (bytes <= copied_piece_bytes_max || bytes < kept_alive_by(first, index + 1) / kept_alive_ratio_max) {
     for (Bytes& piece : messages.body) piece = Bytes::copy_of(piece.text());
@@ -353,11 +404,11 @@ void TailSession::send_long_text(Messages messages, std::size_t bytes) {
   auto is_gone = [this, weak = weak_from_this()] { return weak.expired() || done_; };
   auto done = [this](std::vector<Bytes> parts) {
     is_escaping_ = false;
-    reader_->hold(fetched_bytes_);
+    reader_->hold(held_bytes());
     for (Bytes& part : parts) reader_->add_line(std::move(part));
     events_.on_ready();
   };
-  reader_->hold(fetched_bytes_ + bytes);
+  reader_->hold(held_bytes() + bytes);
   engine_.workers().put_aside(std::move(escape), std::move(done), {.is_gone = std::move(is_gone)});
 }
 
@@ -402,6 +453,7 @@ void TailSession::answer_last(const Packet& packet) {
 
 void TailSession::abandon() {
   done_ = true;
+  unpacked_ = {};
   keep_fetched({});
   timer_.cancel();
   question_->drop();

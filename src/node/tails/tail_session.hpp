@@ -19,6 +19,7 @@
 #include "node/tails/log_session.hpp"
 #include "node/tails/message_slices.hpp"
 #include "node/tails/tail_reader.hpp"
+#include "node/tails/unpacked_stretch.hpp"
 #include "protocol/packets.hpp"
 
 namespace bellwether::node {
@@ -54,7 +55,7 @@ class TailSession : public LogSession, public std::enable_shared_from_this<TailS
 
   bool is_paused() const;
   Offset bound() const;  // as far as this session may go now
-  bool send_next();      // false: it has to wait for the disk
+  bool send_next();      // false: it has to wait for the disk or a worker
   Offset offset_behind(Index index) const;
   // The entry that brings message next_, and its own first message's offset; none: neither memory nor what was
   // fetched last holds it.
@@ -67,6 +68,10 @@ class TailSession : public LogSession, public std::enable_shared_from_this<TailS
   bool wait_for_repair(const Error& damage);  // false: there is no use in it, or no time left
   void fail_unreadable(const Error& error);
   bool walk_to_next(Index index, Offset entry_offset);
+  bool unpack_at_once(const Entry& entry, Offset entry_offset, Offset from);
+  void unpack_on_worker(EntryPtr entry, Offset entry_offset);
+  void drop_unpacked_if_sent();
+  std::size_t held_bytes() const { return fetched_bytes_ + unpacked_.bytes(); }
   Messages collect(Index index, Offset entry_offset);
   std::size_t kept_alive_by(Index first, Index end) const;
   void send(Messages messages);
@@ -89,7 +94,9 @@ class TailSession : public LogSession, public std::enable_shared_from_this<TailS
   std::optional<Offset> until_;   // where it ends by itself
   storage::EntriesFrom fetched_;  // entries that memory no longer holds
   std::size_t fetched_bytes_ = 0;
-  bool started_ = false;  // knows where it begins and ends
+  UnpackedStretch unpacked_;
+  bool is_unpacking_ = false;  // on a worker
+  bool started_ = false;       // knows where it begins and ends
   bool fetching_ = false;
   bool is_escaping_ = false;                                          // on a worker
   std::optional<std::chrono::steady_clock::time_point> repaired_by_;  // it waits for what it could not fetch

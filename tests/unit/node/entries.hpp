@@ -37,6 +37,33 @@ inline EntryPtr batch(Index index, const std::vector<std::vector<std::string>>& 
   return make_entry(index, Ballot{2, 0, NodeId{1}}, 1'000 + index, std::move(batch), std::move(messages));
 }
 
+// A group of any part, in either form.
+struct AnyGroup {
+  Group header;
+  Bytes bytes;
+};
+
+inline AnyGroup plain_group(const std::vector<std::string>& messages, PartId part = messages_part,
+                            Offset offset = 0) {
+  return {{.count = static_cast<std::uint32_t>(messages.size()), .part = part, .offset = offset},
+          packed(messages)};
+}
+
+inline AnyGroup batch_group(Bytes batch, std::size_t count) {
+  return {{.count = static_cast<std::uint32_t>(count), .is_record_batch = true}, std::move(batch)};
+}
+
+inline EntryPtr mixed(Index index, std::vector<AnyGroup> groups) {
+  Batch batch;
+  std::vector<Bytes> messages;
+  for (AnyGroup& group : groups) {
+    group.header.bytes = static_cast<std::uint32_t>(group.bytes.size());
+    batch.groups.push_back(group.header);
+    messages.push_back(group.bytes);
+  }
+  return make_entry(index, Ballot{2, 0, NodeId{1}}, 1'000 + index, std::move(batch), std::move(messages));
+}
+
 inline EntryPtr noop(Index index) {
   return make_entry(index, Ballot{2, 0, NodeId{1}}, 1'000 + index, Noop{});
 }

@@ -14,6 +14,7 @@
 #include "records/key_hash.hpp"
 #include "records/message_set.hpp"
 #include "records/unpacked.hpp"
+#include "records/values.hpp"
 
 namespace bellwether::records::records_test {
 namespace {
@@ -238,6 +239,19 @@ TEST(Unpacking, AnUnreadableBatchHasItsCountOfMessagesThatSayWhy) {
     ASSERT_EQ(messages.size(), count);
     EXPECT_THAT(std::string(messages.back().value.value()), HasSubstr(reason));
   }
+}
+
+TEST(Values, OneThatNoPlainMessageCouldHoldIsASentence) {
+  const std::string longest(value_bytes_max, 'x');
+  const std::string too_long = longest + "x";
+  const std::vector<Message> messages = {{.value = longest}, {.value = too_long}, {}};
+  std::vector<std::string> fronts;
+  for_each_value({.count = 3, .is_record_batch = true}, make_batch(messages), [&](std::string_view value) {
+    fronts.emplace_back(value.substr(0, 60));
+    return true;
+  });
+  EXPECT_THAT(fronts,
+              testing::ElementsAre(longest.substr(0, 60), HasSubstr("8388605 bytes, which is too long"), ""));
 }
 
 TEST(PlainGroup, ASliceHasItsOffsetTheEntrysTimeAndAtLeastOneMessage) {

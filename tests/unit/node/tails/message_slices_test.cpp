@@ -17,6 +17,25 @@ std::vector<std::string> texts(const MessageSlice& slice) {
   return texts;
 }
 
+TEST(MessageSlices, GroupsOfOtherPartsArePassedOverWithoutACopy) {
+  const auto foreign = test::plain_group({"foreign"}, PartId{1});
+  const auto made = test::mixed(
+      1, {foreign, test::plain_group({"a", "b"}), foreign, foreign, test::plain_group({"c"}), foreign});
+  std::string stored;
+  for (const Bytes& piece : made->encoded) stored += piece.text();
+  for (const EntryPtr& entry : {made, parse_entry(1, Bytes::of(stored)).value()}) {
+    EXPECT_THAT(texts(slice_messages(*entry, 0, 100, 1000)), ElementsAre("a", "b", "c"));
+    const auto first = slice_messages(*entry, 0, 1, 1000);
+    const auto second = slice_messages(*entry, 1, 1, 1000, first.end);
+    EXPECT_THAT(texts(second), ElementsAre("b"));
+    const auto third = slice_messages(*entry, 2, 100, 1000, second.end);
+    EXPECT_THAT(texts(third), ElementsAre("c"));
+    if (entry != made) {
+      EXPECT_EQ(third.body[0].text().data(), entry->encoded[0].text().data() + stored.rfind('c') - 4);
+    }
+  }
+}
+
 TEST(MessageSlices, WholeGroupsAreTheEntrysOwnBuffers) {
   const auto entry = batch(1, {{"a", "bb"}, {"ccc"}});
   const auto slice = slice_messages(*entry, 0, 100, 1000);

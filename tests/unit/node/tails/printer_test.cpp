@@ -14,6 +14,7 @@
 #include <utility>
 
 #include "../entries.hpp"
+#include "records/builder.hpp"
 
 namespace bellwether::node::printer_test {
 namespace {
@@ -50,6 +51,15 @@ class PrinterTest : public testing::Test {
   int reader_ = -1;
   int writer_ = -1;
 };
+
+TEST_F(PrinterTest, PrintsTheValuesOfARecordBatchAndNoOtherLog) {
+  const std::vector<records::Message> messages = {{.key = "k", .value = "b"}, {.key = "gone"}};
+  Printer printer(writer_);
+  printer.print(
+      7, test::mixed(1, {test::plain_group({"a"}), test::plain_group({"foreign"}, PartId{1}),
+                         test::batch_group(records::make_batch(messages), 2), test::plain_group({"d"})}));
+  EXPECT_EQ(read_lines(4), "7 a\n8 b\n9 \n10 d\n");
+}
 
 TEST_F(PrinterTest, PrintsOffsetAndMessageOnOneLineEach) {
   Printer printer(writer_);

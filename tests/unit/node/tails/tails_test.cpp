@@ -15,6 +15,7 @@
 #include "../memory_log.hpp"
 #include "node/tails/reading.hpp"
 #include "protocol/codec.hpp"
+#include "records/builder.hpp"
 
 namespace bellwether::node::tails_test {
 namespace {
@@ -145,6 +146,64 @@ TEST_F(TailsTest, FindsAMessageFarIntoAnEntry) {
   EXPECT_THAT(read_lines(3), ElementsAre(R"({"type":"message","offset":300002,"message":"far"})",
                                          R"({"type":"message","offset":300003,"message":""})",
                                          R"({"type":"end","next":300004,"reason":"caught-up"})"));
+}
+
+class TailsWithLogs : public TailsTest {
+ protected:
+  // Entry 7 and those behind it have these groups. Their first message has the offset 4.
+  void decide(const std::vector<std::vector<test::AnyGroup>>& entries) {
+    constexpr Ballot later{2, 0, self};
+    add(stable_, make_entry(5, later, 0, RaiseLevel{state::logs_level}));
+    add(stable_, make_entry(6, later, 0, SetLog{"orders"}));
+    for (const auto& groups : entries) add(stable_, test::mixed(log_.entries.size() + 1, groups));
+    ASSERT_TRUE(stable_.replay(replication::DecidedRecord{log_.entries.size()}));
+    begin();
+  }
+  static test::AnyGroup batch_of(const std::vector<std::string>& values) {
+    records::BatchBuilder builder;
+    for (const std::string& value : values) builder.add({.key = "k", .value = value});
+    return test::batch_group(std::move(builder).finish(), values.size());
+  }
+  static std::string line(Offset offset, const std::string& message) {
+    return R"({"type":"message","offset":)" + std::to_string(offset) + R"(,"message":")" + message + "\"}";
+  }
+};
+
+TEST_F(TailsWithLogs, ShowsTheValuesOfBatchesBetweenPlainMessagesAndNoOtherLog) {
+  decide({{test::plain_group({"order"}, PartId{1}), batch_of({"e", "f"}), test::plain_group({"g"})},
+          {test::plain_group({"order"}, PartId{1}, 1)},
+          {test::batch_group(Bytes::of("no batch"), 2), batch_of({"j"})},
+          {test::plain_group({"k"})}});
+  ask(R"({"type":"tail","from":5,"local":true,"text":true})");
+  EXPECT_THAT(read_lines(7), ElementsAre(line(5, "f"), line(6, "g"), HasSubstr("cannot be read"),
+                                         HasSubstr("cannot be read"), line(9, "j"), line(10, "k"),
+                                         HasSubstr(R"("next":11,)")));
+}
+
+TEST_F(TailsWithLogs, LargeBatchesComeFromAWorkerInTheirOrder) {
+  std::vector<std::string> values;
+  for (int number = 0; number < 1'500; ++number)
+    values.push_back(std::to_string(number) + std::string(700, '.'));
+  decide({{batch_of(values), batch_of(values)}});
+  ask(R"({"type":"tail","from":1304,"limit":400,"local":true,"text":true})");
+  const auto lines = read_lines(401);
+  ASSERT_EQ(lines.size(), 401u);
+  for (Offset at = 0; at < 400; ++at) ASSERT_EQ(lines[at], line(1304 + at, values[(1300 + at) % 1500]));
+}
+
+TEST(UnpackedStretch, EndsBehindAGroupAndKeepsOneCopyOfWhatRepeats) {
+  const auto entry =
+      test::mixed(1, {test::batch_group(Bytes::of("no batch"), 100'000), test::plain_group({"next"})});
+  EXPECT_GE(UnpackedStretch::effort_for(*entry).records, 100'000u);
+  const UnpackedStretch stretch(*entry, 10, 11);
+  EXPECT_FALSE(stretch.has(10));
+  EXPECT_TRUE(stretch.has(100'009));
+  EXPECT_FALSE(stretch.has(100'010));
+  EXPECT_LT(stretch.bytes(), 100'000u);
+  EXPECT_EQ(stretch.slice(500, 4096, limits::mib).count, 4096u);
+  EXPECT_EQ(stretch.slice(100'000, 4096, limits::mib).count, 10u);
+  EXPECT_EQ(UnpackedStretch(*entry, 10, 100'010).slice(100'010, 4096, 1).body.at(0).text(),
+            test::packed({"next"}).text());
 }
 
 TEST_F(TailsTest, ALongLineFromAWorkerKeepsItsPlaceAndItsId) {
