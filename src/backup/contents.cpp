@@ -12,6 +12,8 @@ namespace bellwether::backup {
 namespace {
 
 constexpr std::uint64_t contents_version = 1;
+// This format has the same fields. Its number keeps older releases from restoring a log of which they understand only a part.
+constexpr std::uint64_t contents_version_with_logs = 2;
 
 }  // namespace
 
@@ -30,16 +32,19 @@ std::string encode_contents(const Contents& contents) {
                              {"newest_file", contents.newest_file},
                              {"newest_end", contents.newest_end},
                              {"complete_to_ms", contents.complete_to_ms}},
-                            contents_version);
+                            contents.has_logs ? contents_version_with_logs : contents_version);
 }
 
 Result<Contents> decode_contents(std::string_view text) {
-  const auto object = storage::open_sealed_json(text, contents_version);
+  auto object = storage::open_sealed_json(text, contents_version);
+  const bool has_logs = !object && object.error().code == std::errc::not_supported;
+  if (has_logs) object = storage::open_sealed_json(text, contents_version_with_logs);
   if (!object) return tl::unexpected(object.error());
   storage::JsonFields fields(*object);
   Contents contents;
   contents.cluster = fields.text("cluster");
   contents.is_closed = fields.count("closed") != 0;
+  contents.has_logs = has_logs;
   contents.base = fields.count("base");
   contents.first_offset = fields.count("first_offset");
   contents.last = fields.count("last");

@@ -19,6 +19,8 @@ inline constexpr const char* contents_name = "backup.json";
 struct Contents {
   std::string cluster;
   bool is_closed = false;  // the cluster served only those who log in
+  // The log has level 3, so it may have named logs and readers, and older releases must not touch the backup.
+  bool has_logs = false;
   Index base = 0;  // the entries up to it are missing, and the state behind them has a file; 0: none are
   Offset first_offset = 0;       // of the first message that is there
   Index last = 0;                // the last entry

@@ -7,11 +7,13 @@
 #include <optional>
 #include <string>
 #include <utility>
+#include <variant>
 #include <vector>
 
 #include "backup/log_filler.hpp"
 #include "base/random_name.hpp"
 #include "base/wall_clock.hpp"
+#include "protocol/log_change.hpp"
 #include "state/state_encoding.hpp"
 #include "state/store_encoding.hpp"
 #include "storage/data_directory.hpp"
@@ -144,17 +146,41 @@ std::string second_after(std::uint64_t time_ms) {
   return {text.data(), std::strftime(text.data(), text.size(), "%Y-%m-%dT%H:%M:%SZ", &parts)};
 }
 
+// Returns the part in which the limit's offset counts. A name may have belonged to several logs, of which the last one is meant.
+Result<PartId> part_of_limit(Reader& from, const state::Tables& base, const LogLimit& limit) {
+  if (limit.log.empty() && limit.part == 0) return messages_part;
+  const std::string name = limit.log.empty() ? std::string(messages_log_name) : limit.log;
+  state::Tables tables = base;
+  std::vector<PartId> parts;
+  const auto look = [&] {
+    if (const state::NamedLog* log = tables.logs().find(name)) parts = log->parts;
+  };
+  look();
+  const auto read = from.for_each_entry([&](Index index, const EntryPtr& entry) -> Result<bool> {
+    tables.apply(index, *entry);
+    if (std::holds_alternative<SetLog>(entry->content)) look();
+    return true;
+  });
+  if (!read) return tl::unexpected(read.error());
+  if (limit.part < parts.size()) return parts[limit.part];
+  return failure(std::errc::invalid_argument,
+                 parts.empty() ? "the backup has no log " + name
+                               : "the log " + name + " has no part " + std::to_string(limit.part) +
+                                     ": its last one is " + std::to_string(parts.size() - 1));
+}
+
 // Nothing can be left out of the state that a base stands for, so a limit before the base would bring back what it was to leave out. A
 // base has no time of its own: only a limit behind the time of the first entry is surely behind the base, too.
-Result<void> check_limit(Reader& from, const replication::SnapshotPtr& base, const LogLimit& limit) {
-  if (!base || (!limit.offset && !limit.time_ms)) return {};
+Result<void> check_limit(Reader& from, const state::Tables& base, const LogLimit& limit, PartId part) {
+  if (base.applied() == 0 || (!limit.offset && !limit.time_ms)) return {};
   std::optional<std::uint64_t> first_ms;
   const auto read = from.for_each_entry([&](Index, const EntryPtr& entry) -> Result<bool> {
     first_ms = entry->time_ms;
     return false;
   });
   if (!read) return read;
-  const Offset offset = base->next_offset();
+  const state::Part* at_base = base.logs().find(part);
+  const Offset offset = at_base == nullptr ? 0 : at_base->next;
   const bool is_too_early = (limit.offset && *limit.offset < offset) ||
                             (limit.time_ms && (!first_ms || *limit.time_ms <= *first_ms));
   if (!is_too_early) return {};
@@ -189,9 +215,12 @@ Result<Restored> restore(Reader& from, const fs::path& data_directory, const Log
   if (auto unused = check_unused(data_directory); !unused) return tl::unexpected(std::move(unused.error()));
   const auto base = from.base();
   if (!base) return tl::unexpected(base.error());
-  if (auto fits = check_limit(from, *base, limit); !fits) return tl::unexpected(std::move(fits.error()));
   auto state = state_of(*base);
   if (!state) return tl::unexpected(std::move(state.error()));
+  const auto part = part_of_limit(from, *state, limit);
+  if (!part) return tl::unexpected(part.error());
+  if (auto fits = check_limit(from, *state, limit, *part); !fits)
+    return tl::unexpected(std::move(fits.error()));
   auto directory = storage::DataDirectory::open(data_directory);
   if (!directory) return tl::unexpected(std::move(directory.error()));
   if (auto cleared = clear(*directory); !cleared) return tl::unexpected(std::move(cleared.error()));
@@ -208,7 +237,8 @@ Result<Restored> restore(Reader& from, const fs::path& data_directory, const Log
   auto read = from.for_each_entry([&](Index index, const EntryPtr& entry) -> Result<bool> {
     bytes += entry->encoded_bytes;
     if (progress) progress(static_cast<double>(bytes) / static_cast<double>(from.contents().bytes));
-    const EntryPtr kept = is_over ? nullptr : within(limit, index, entry, restoration.state().next_offset());
+    const EntryPtr kept =
+        is_over ? nullptr : within(limit, *part, index, entry, restoration.state().next_offset());
     is_over = is_over || kept != entry;
     if (is_over) revocations.collect(*entry);
     if (!kept) return true;
@@ -226,6 +256,7 @@ Result<Restored> restore(Reader& from, const fs::path& data_directory, const Log
   restored.cluster = identity->cluster;
   restored.first_offset = from.contents().first_offset;
   restored.next_offset = restoration.state().next_offset();
+  restored.named_logs = restoration.state().logs().all().size() - 1;
   restored.later_revocations = revocations.count();
   return restored;
 }

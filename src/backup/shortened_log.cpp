@@ -8,30 +8,25 @@
 #include "protocol/command.hpp"
 
 namespace bellwether::backup {
-namespace {
 
-EntryPtr first_groups(Index index, const Entry& entry, Offset next, Offset limit) {
-  const auto* batch = std::get_if<Batch>(&entry.content);
-  if (batch == nullptr) return nullptr;
+EntryPtr within(const LogLimit& limit, PartId part, Index index, const EntryPtr& entry, Offset next) {
+  if (limit.time_ms && entry->time_ms >= *limit.time_ms) return nullptr;
+  const auto* batch = std::get_if<Batch>(&entry->content);
+  if (!limit.offset || batch == nullptr) return entry;
   Batch kept;
   std::size_t bytes = 0;
   for (const Group& group : batch->groups) {
-    next += group.count;
-    if (next > limit) break;
+    if (group.part == part) {
+      next = (part == messages_part ? next : group.offset) + group.count;
+      if (next > *limit.offset) break;
+    }
     kept.groups.push_back(group);
     bytes += group.bytes;
   }
+  if (kept.groups.size() == batch->groups.size()) return entry;
   if (kept.groups.empty()) return nullptr;
-  std::vector<Bytes> messages{messages_of(entry).slice(0, bytes)};
-  return make_entry(index, entry.ballot, entry.time_ms, std::move(kept), std::move(messages));
-}
-
-}  // namespace
-
-EntryPtr within(const LogLimit& limit, Index index, const EntryPtr& entry, Offset next) {
-  if (limit.time_ms && entry->time_ms >= *limit.time_ms) return nullptr;
-  if (!limit.offset || next + entry->message_count() <= *limit.offset) return entry;
-  return first_groups(index, *entry, next, *limit.offset);
+  std::vector<Bytes> messages{messages_of(*entry).slice(0, bytes)};
+  return make_entry(index, entry->ballot, entry->time_ms, std::move(kept), std::move(messages));
 }
 
 void LaterRevocations::collect(const Entry& entry) {

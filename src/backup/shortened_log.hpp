@@ -18,11 +18,15 @@ struct LogLimit {
   std::optional<Offset> offset;  // before this message
   std::optional<std::uint64_t>
       time_ms;  // before the first entry that a leader has made at that time or later
+  // The offset counts in this part of this log. No name means `messages`.
+  std::string log = {};
+  std::uint32_t part = 0;
 };
 
-// What of this entry stays, whose first message has the offset `next`: all of it, its first groups, or nothing (null). A group is
-// stored whole or not at all, so the one that brings the message at the limit goes with it.
-EntryPtr within(const LogLimit& limit, Index index, const EntryPtr& entry, Offset next);
+// Returns what of this entry stays: all of it, its first groups, or nothing (null). The limit's offset counts in `part`, and `next` is the
+// next offset of `messages`. A group, and so a record batch, is stored whole or not at all: the one that brings the message at the limit
+// goes with it, and so does all that came behind it, in whichever log.
+EntryPtr within(const LogLimit& limit, PartId part, Index index, const EntryPtr& entry, Offset next);
 
 // The revocations among the commands that a shorter log leaves out: they are for good, whatever the log forgets.
 class LaterRevocations {

@@ -231,8 +231,9 @@ void fields(auto& io, Is<RevokeRequest> auto& revoke) {
   io.optional("secrets", revoke.secrets);
 }
 
-// An empty copy sends neither field, and any other sends both.
 void fields(auto& io, Is<BackupRequest> auto& backup) {
+  if (io.has("level", backup.level != BackupRequest().level)) io.field("level", backup.level);
+  // An empty copy sends neither of the next two fields, and any other sends both.
   const bool has_entries = backup.after > 0;
   if (!io.has("after", has_entries) && !io.has("ballot", has_entries)) return;
   io.field("after", backup.after, rule::Positive{});

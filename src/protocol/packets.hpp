@@ -141,6 +141,8 @@ struct BackupRequest {
   // The last entry that the copy has, and its ballot. 0: the copy is empty.
   Index after = 0;
   Ballot ballot = {};
+  // The greatest level of a log that the program understands (KV11). Releases that do not say it understand level 2.
+  std::uint32_t level = 2;
 };
 struct StatusRequest {};
 struct MembersRequest {};

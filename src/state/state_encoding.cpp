@@ -250,6 +250,12 @@ NextOffsets next_offsets_in(std::span<const std::byte> encoded) {
   return logs.decode(in) ? logs.next_offsets() : NextOffsets();
 }
 
+bool has_logs_in(std::span<const std::byte> encoded) {
+  FieldReader in(encoded);
+  in.take<std::uint32_t>();  // version
+  return (in.take<std::uint32_t>() & logs_flag) != 0;
+}
+
 Result<State> decode_state(std::span<const std::byte> bytes, ProducerLimits limits) {
   FieldReader in(bytes);
   return decode_state(in, limits);

@@ -55,6 +55,8 @@ Offset next_offset_in(
 // The same for the named parts. They stand within the first logs_front_bytes_max of the state.
 constexpr std::size_t logs_front_bytes_max = 1024 * 1024;
 NextOffsets next_offsets_in(std::span<const std::byte> encoded);
+// Returns whether the encoded state has logs_level, without decoding it.
+bool has_logs_in(std::span<const std::byte> encoded);
 Result<State> decode_state(std::span<const std::byte> bytes, ProducerLimits limits = {});
 Result<State> decode_state(FieldReader& in, ProducerLimits limits);
 

@@ -339,6 +339,18 @@ settings::Command define_restore(Options& options) {
            .value = "N",
            .help = "leave out message N and all that came behind it",
            .reader = settings::into_whole_number(options.log_limit.offset)},
+          {.names = "--log",
+           .value = "NAME",
+           .help = "the log in which --to-offset counts, if that is not messages; the other logs end at the "
+                   "same moment",
+           .reader = settings::into_text(options.log_limit.log),
+           .is_never_empty = true,
+           .needs = "--to-offset"},
+          {.names = "--part",
+           .value = "N",
+           .help = "the part in which --to-offset counts, if that is not 0",
+           .reader = settings::into_whole_number(options.log_limit.part),
+           .needs = "--to-offset"},
           {.names = "--to-time",
            .value = "TIME",
            .help = "leave out what is of that time or later: 10m ago, or 2026-12-18T10:00Z; without a zone "

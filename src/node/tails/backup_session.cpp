@@ -26,7 +26,8 @@ BackupSession::BackupSession(asio::io_context& io, Engine& engine, std::shared_p
       events_(std::move(events)),
       question_(std::make_shared<DecidedQuestion>(io, engine, "try again when the cluster has a leader")),
       last_sent_(request.after),
-      last_ballot_(request.ballot) {}
+      last_ballot_(request.ballot),
+      client_level_(request.level) {}
 
 void BackupSession::start() {
   question_->ask([this, weak = weak_from_this()](const tl::expected<Index, ErrorAnswer>& decided) {
@@ -39,6 +40,12 @@ void BackupSession::start() {
 
 void BackupSession::begin(Index upto) {
   upto_ = upto;
+  // An older program would stop at the first entry that it does not know, or store a base that it cannot restore.
+  if (engine_.replica().decided_state().level() > client_level_) {
+    return fail(refusal(ErrorCode::version,
+                        "the log has what this release of bellwetherctl cannot read, such as named logs",
+                        "upgrade bellwetherctl, which goes on with the same backup"));
+  }
   const replication::BallotRuns& ballots = engine_.replica().ballots();
   const Index base = ballots.base().index;
   const bool is_other_history =

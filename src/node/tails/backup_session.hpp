@@ -61,6 +61,7 @@ class BackupSession : public LogSession, public std::enable_shared_from_this<Bac
 
   Index last_sent_;     // or what the copy had
   Ballot last_ballot_;  // of that entry
+  const std::uint32_t client_level_;
   Index upto_ = 0;
   std::optional<SnapshotName> base_;  // that is being sent
   std::uint64_t base_sent_ = 0;       // bytes of it

@@ -90,6 +90,84 @@ TEST_F(Restore, BeginsAgainWhereItWasCutShort) {
   EXPECT_NE(again.error().what.find("is not empty"), std::string::npos);
 }
 
+class RestoreWithLogs : public Restore {
+ protected:
+  // The log `orders` is made twice. The second one has the parts with the ids 2 and 3.
+  static std::vector<EntryPtr> entries() {
+    using node::test::plain_group;
+    auto entries = test::log_of_owls();
+    entries.push_back(make_entry(6, test::ballot, 1'006, RaiseLevel{state::logs_level}));
+    entries.push_back(make_entry(7, test::ballot, 1'007, SetLog{"orders"}));
+    entries.push_back(node::test::mixed(8, {plain_group({"old", "old", "old"}, PartId{1})}));
+    entries.push_back(make_entry(9, test::ballot, 1'009, RemoveLog{LogId{7}}));
+    entries.push_back(make_entry(10, test::ballot, 1'010, SetLog{"orders", 2}));
+    entries.push_back(node::test::mixed(
+        11, {plain_group({"0", "1"}, PartId{2}), plain_group({"g"}), plain_group({"0"}, PartId{3}),
+             node::test::batch_group(Bytes::of("h and i"), 2), plain_group({"2"}, PartId{2}, 2)}));
+    return entries;
+  }
+  void SetUp() override { back_up(entries()); }
+
+  // Returns the next offsets of `messages` and of the parts of `orders`, without what the restore has passed over (LG13).
+  std::vector<Offset> ends_for(const LogLimit& limit) {
+    fs::remove_all(data());
+    const auto restored = restore_to(limit);
+    EXPECT_TRUE(restored && restored->named_logs == 1);
+    const auto found = log();
+    const state::Logs& logs = found.decided_state().logs();
+    std::vector<Offset> ends{logs.messages().next};
+    for (const PartId part : logs.find("orders")->parts)
+      ends.push_back(logs.find(part)->next - state::offsets_passed_over);
+    return ends;
+  }
+};
+
+TEST_F(RestoreWithLogs, AllLogsEndAtTheSameMomentAndNoBatchIsCut) {
+  EXPECT_EQ(ends_for({}), (std::vector<Offset>{9, 3, 1}));
+  EXPECT_EQ(ends_for({.offset = 8, .time_ms = {}}), (std::vector<Offset>{7, 2, 1}));
+  EXPECT_EQ(ends_for({.offset = 2, .time_ms = {}, .log = "orders"}), (std::vector<Offset>{9, 2, 1}));
+  EXPECT_EQ(ends_for({.offset = 0, .time_ms = {}, .log = "orders", .part = 1}),
+            (std::vector<Offset>{7, 2, 0}));
+}
+
+TEST_F(RestoreWithLogs, ALimitInALogOrPartThatIsNotThereIsRefused) {
+  EXPECT_EQ(restore_to({.offset = 1, .time_ms = {}, .log = "ordres"}).error().what,
+            "the backup has no log ordres");
+  EXPECT_EQ(restore_to({.offset = 1, .time_ms = {}, .log = "orders", .part = 2}).error().what,
+            "the log orders has no part 2: its last one is 1");
+  EXPECT_FALSE(fs::exists(data()));
+}
+
+TEST_F(RestoreWithLogs, OnlyABackupWithLevel3HasTheFormatThatOlderReleasesRefuse) {
+  const auto format = [&] {
+    const std::string text = storage::read_whole_file(folder() / contents_name).value();
+    return text.substr(text.find("\"format\": ") + 10, 1);
+  };
+  const auto all = entries();
+  fs::remove_all(folder());
+  back_up({all.begin(), all.begin() + 5});
+  EXPECT_EQ(format(), "1");
+  back_up({all.begin() + 5, all.begin() + 6});
+  back_up({all.begin() + 6, all.end()});
+  EXPECT_EQ(format(), "2");
+}
+
+TEST_F(RestoreWithLogs, ABaseBringsItsLogsAndBoundsTheLimit) {
+  fs::remove_all(folder());
+  const std::string state = state::encode(test::state_behind(entries()));
+  {
+    auto writer = Writer::open(folder());
+    writer->begin("owls");
+    ASSERT_TRUE(writer->add_base({.index = 11, .last_ballot = test::ballot, .total = state.size()},
+                                 Bytes::copy_of(state)));
+    ASSERT_TRUE(writer->commit(7));
+  }
+  EXPECT_TRUE(Reader::open(folder())->contents().has_logs);
+  EXPECT_TRUE(
+      restore_to({.offset = 2, .time_ms = {}, .log = "orders"}).error().what.ends_with("--to-offset 3"));
+  EXPECT_EQ(ends_for({}), (std::vector<Offset>{9, 3, 1}));
+}
+
 class RestoreWithABase : public Restore {
  protected:
   // The first message behind the base is c, in entry 3.

@@ -115,6 +115,7 @@ void add_requests(std::vector<Sample>& all) {
                  R"({"type":"revoke","name":"billing","secrets":["02865e","f1865e"]})"});
   all.push_back({SnapshotRequest{}, R"({"type":"snapshot"})"});
   all.push_back({BackupRequest{}, R"({"type":"backup"})"});
+  all.push_back({BackupRequest{.level = 3}, R"({"type":"backup","level":3})"});
   all.push_back({BackupRequest{.after = 99, .ballot = {4, 0, NodeId{3}}},
                  R"({"type":"backup","after":99,"ballot":{"round":4,"priority":0,"id":3}})"});
   all.push_back({StatusRequest{}, R"({"type":"status"})"});
