@@ -23,12 +23,13 @@ void Checkers::on_append_done(const Machine& machine, Tag tag, const AppendDone&
   if (placed == nullptr) fail(machine, "P4: acknowledges what is not decided" + at(done.index));
   acknowledged_.insert(tag);
   if (!done.offset) {
-    if (!bounds_are_in_reach_)
+    if (!bounds_are_in_reach_ && !history_.is_numbered(tag))
       fail(machine, "P3: has forgotten the place of a recent append" + at(done.index));
     read_floor_ = std::max(read_floor_, placed->index);
     return;
   }
-  if (!history_.has(tag, {.index = done.index, .offset = *done.offset, .count = done.count})) {
+  if (!history_.has(tag,
+                    {.index = done.index, .offset = *done.offset, .count = done.count, .part = done.part})) {
     fail(machine, "I6: acknowledges index " + std::to_string(done.index) + " offset " +
                       std::to_string(*done.offset) + " for what is" + at(placed->index) + " offset " +
                       std::to_string(placed->offset));
@@ -97,6 +98,8 @@ void Checkers::on_refused(const Machine& machine, const AskedAppend& asked, cons
       if (!refused.expected) break;
       [[fallthrough]];  // P10: groups are missing, since the cluster was recovered without them
     case ErrorCode::sequence_gap:
+      // The question of a numbered batch checks its own gaps.
+      if (asked.producer == no_producer && !refused.expected) break;
       if (!refused.expected || *refused.expected >= asked.sequence || *refused.expected <= asked.stored) {
         fail(machine, "P3: a gap before sequence " + std::to_string(asked.sequence) + " that isn't there");
       }

@@ -109,14 +109,15 @@ void Checkers::check_room(const Machine& machine, Index index, const Entry& entr
 
 // KV11: an older release stops at such an entry, whenever it gets it.
 void Checkers::check_level(const Machine& machine, Index index, const Entry& entry) const {
-  const bool raises = std::holds_alternative<RaiseLevel>(entry.content);
-  if (!raises && !std::holds_alternative<Commands>(entry.content)) return;
-  if (machine.level < state::store_level)
+  const auto* raise = std::get_if<RaiseLevel>(&entry.content);
+  if (raise == nullptr && !std::holds_alternative<Commands>(entry.content)) return;
+  const std::uint32_t level = raise == nullptr ? state::store_level : raise->level;
+  if (machine.level < level)
     fail(machine, "KV11: an older release gets what it does not understand" + at(index));
-  if (!raises || !machine.leads || entry.ballot != *machine.leads) return;
+  if (raise == nullptr || !machine.leads || entry.ballot != *machine.leads) return;
   for (const auto& [id, member] : machine.replica->tail_state().members().all()) {
     const auto found = machines_.find(id);
-    if (found != machines_.end() && found->second.level < state::store_level)
+    if (found != machines_.end() && found->second.level < level)
       fail(machine, "KV11: raises the level although node " + text(id) + " runs an older release");
   }
 }
@@ -186,7 +187,8 @@ void Checkers::check_change(const Machine& machine, const AppendRecord& record) 
     const auto& content = entry->content;
     return !std::holds_alternative<Noop>(content) && !std::holds_alternative<Batch>(content) &&
            !std::holds_alternative<RegisterProducer>(content) && !std::holds_alternative<Commands>(content) &&
-           !std::holds_alternative<RaiseLevel>(content);
+           !std::holds_alternative<RaiseLevel>(content) && !std::holds_alternative<SetLog>(content) &&
+           !std::holds_alternative<RemoveLog>(content) && !std::holds_alternative<TrimLog>(content);
   };
   if (!changes(record.entries.back())) return;
   const Index decided = machine.replica->decided();

@@ -4,6 +4,7 @@
 #include <cstring>
 #include <iterator>
 #include <string>
+#include <utility>
 #include <variant>
 
 #include "base/little_endian.hpp"
@@ -63,7 +64,8 @@ History::History(state::ProducerLimits limits)
   after_.push_back({.table = {},
                     .key_table = {},
                     .members = std::make_shared<KnownMembers>(),
-                    .name = std::make_shared<ClusterName>()});
+                    .name = std::make_shared<ClusterName>(),
+                    .logs = std::make_shared<LogModel>()});
 }
 
 Sequence History::last_sequence(ProducerId id) const {
@@ -89,7 +91,7 @@ void History::deny(Tag tag) {
   denied_.insert(tag);
 }
 
-void History::place_groups(Index index, const Entry& entry, After& after) {
+void History::place_groups(Index index, const Entry& entry, LogModel& logs) {
   const auto* batch = std::get_if<Batch>(&entry.content);
   if (batch == nullptr) return;
   const Bytes messages = messages_of(entry);
@@ -102,32 +104,34 @@ void History::place_groups(Index index, const Entry& entry, After& after) {
                       std::to_string(group.sequence) + " at index " + std::to_string(index) + " instead of " +
                       std::to_string(sequences_[group.producer]));
     }
-    if (group.producer != no_producer) place_of_producer(index, after.next_offset, group);
+    const LogModel::Placed placed = logs.place(group);
+    if (group.producer != no_producer) place_of_producer(index, placed, group);
     if (denied_.contains(tag)) throw Violation("L12: stored after its client was told that it is not");
-    const PlacedAppend place{.index = index, .offset = after.next_offset, .count = group.count};
-    place_tag(tag, group.key, place);
-    after.next_offset += group.count;
+    place_tag(tag, group, {index, placed.offset, group.count, placed.part});
+    if (group.key != no_key)
+      keys_.place({group.key, index, placed.offset, group.count, placed.part, placed.elsewhere});
   }
 }
 
-void History::place_tag(Tag tag, const AppendKey& key, const PlacedAppend& place) {
+void History::place_tag(Tag tag, const Group& group, const PlacedAppend& place) {
   const bool is_first = placed_.emplace(tag, place).second;
-  if (!is_first && (key == no_key || keys_.knows(key))) {
+  bool is_forgotten = group.key != no_key && !keys_.knows(group.key);
+  // A batch names its part by the number, so it gets into another part only if its log was removed and made anew.
+  if (group.number.producer != 0) is_forgotten = std::exchange(numbered_[tag], group.part) != group.part;
+  if (!is_first && !is_forgotten) {
     throw Violation("I6: an append is stored twice, at index " + std::to_string(placed_[tag].index) +
                     " and " + std::to_string(place.index));
   }
   if (!is_first) placed_again_.emplace(tag, place);
-  if (key == no_key) return;
-  keys_.place({.key = key, .index = place.index, .offset = place.offset, .count = place.count});
 }
 
-void History::place_of_producer(Index index, Offset offset, const Group& group) {
+void History::place_of_producer(Index index, const LogModel::Placed& placed, const Group& group) {
   if (!producers_.knows(group.producer)) {
     throw Violation("P3: index " + std::to_string(index) + " has a group of a producer that was dropped");
   }
   if (!bounds_are_in_reach_) return;
   producers_.place(group.producer,
-                   {.sequence = group.sequence, .index = index, .offset = offset, .count = group.count});
+                   {group.sequence, index, placed.offset, group.count, placed.part, placed.elsewhere});
 }
 
 void History::change_members(const EntryContent& content, KnownMembers& members) {
@@ -212,7 +216,11 @@ void History::decide(const EntryPtr& entry, Ballot leader) {
   entries_.push_back(entry);
   decided_in_.push_back(leader);
   After after = after_.back();
-  place_groups(last(), *entry, after);
+  auto logs = std::make_shared<LogModel>(*after.logs);
+  logs->follow(entry->content, LogId{number(state::producer_id(after.name->epoch, last()))});
+  place_groups(last(), *entry, *logs);
+  after.next_offset = logs->next_of_messages();
+  after.logs = std::move(logs);
   if (std::holds_alternative<InitCluster>(entry->content) ||
       std::holds_alternative<ResetCluster>(entry->content))
     after.name = std::make_shared<const ClusterName>(name_after(*after.name, entry->content));
@@ -237,6 +245,7 @@ void History::check_state(NodeId node, const state::Tables& state) const {
     throw Violation("node " + text(node) + "'s state at " + std::to_string(state.applied()) + ": " + what);
   };
   if (state.next_offset() != expected.next_offset) fail("another next offset");
+  if (const std::string differs = expected.logs->difference(state); !differs.empty()) fail(differs);
   if (state.producers().size() != expected.producers) fail("another number of producers");
   if (expected.table && !expected.table->equals(state.producers())) fail("P2: another table of producers");
   if (state.keys().size() != expected.keys) fail("P2: another number of keys");

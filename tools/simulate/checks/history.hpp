@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "checks/key_table.hpp"
+#include "checks/log_model.hpp"
 #include "checks/producer_table.hpp"
 #include "protocol/entry.hpp"
 #include "state/state_machine.hpp"
@@ -48,6 +49,7 @@ struct PlacedAppend {
   Index index = 0;
   Offset offset = 0;
   std::uint32_t count = 0;
+  std::uint32_t part = 0;  // its number
   friend bool operator==(const PlacedAppend&, const PlacedAppend&) = default;
 };
 
@@ -63,6 +65,8 @@ class History {
     return decided_in_[index - 1];
   }  // ballot of the leader that decided it
 
+  const LogModel& logs() const { return *after_.back().logs; }
+  bool is_numbered(Tag tag) const { return numbered_.contains(tag); }
   const KnownMembers& members() const { return *after_.back().members; }
   Index members_changed_at() const { return members_changed_at_; }
   const std::set<NodeId>& removed() const { return removed_; }
@@ -90,11 +94,12 @@ class History {
     std::shared_ptr<const KeyTable> key_table;  // null if its bound is out of reach
     std::shared_ptr<const KnownMembers> members;
     std::shared_ptr<const ClusterName> name;
+    std::shared_ptr<const LogModel> logs;
   };
 
-  void place_groups(Index index, const Entry& entry, After& after);
-  void place_tag(Tag tag, const AppendKey& key, const PlacedAppend& place);
-  void place_of_producer(Index index, Offset offset, const Group& group);
+  void place_groups(Index index, const Entry& entry, LogModel& logs);
+  void place_tag(Tag tag, const Group& group, const PlacedAppend& place);
+  void place_of_producer(Index index, const LogModel::Placed& placed, const Group& group);
   void change_members(const EntryContent& content, KnownMembers& members);
   void leave_alone(const ResetCluster& reset, KnownMembers& members);
   static void check_voters(const KnownMembers& before, const KnownMembers& now, bool is_reset);
@@ -110,6 +115,8 @@ class History {
   std::map<ProducerId, Sequence> sequences_;
   std::map<Tag, PlacedAppend> placed_;
   std::multimap<Tag, PlacedAppend> placed_again_;
+  // In which part each batch of a Kafka producer was stored last.
+  std::map<Tag, PartId> numbered_;
   std::set<Tag> denied_;
   std::set<NodeId> removed_;
   Index members_changed_at_ = 0;

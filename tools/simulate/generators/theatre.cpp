@@ -34,6 +34,7 @@ Theatre::Theatre(const Life& life, Shape shape, std::uint64_t plan_seed)
       clients(cluster),
       store_clients(cluster, plan_seed + 2),
       session_clients(cluster, plan_seed + 3),
+      log_clients(cluster, plan_seed + 5),
       compactions_(plan_seed + 1),
       copies_(plan_seed + 4),
       plan_(std::make_shared<Plan>()) {
@@ -47,6 +48,7 @@ Theatre::Theatre(Theatre& former, NodeId survivor, std::uint64_t plan_seed)
       clients(cluster),
       store_clients(cluster, plan_seed + 2),
       session_clients(cluster, plan_seed + 3),
+      log_clients(cluster, plan_seed + 5),
       compactions_(plan_seed + 1),
       copies_(plan_seed + 4),
       plan_(former.plan_),
@@ -65,6 +67,7 @@ void Theatre::begin() {
   const double pause = compactions_.one_of({0.0, 10.0, 30.0, 100.0});
   if (pause > 0) compact_now_and_then(pause);
   session_clients.add_some();
+  log_clients.add_some();
 }
 
 void Theatre::use_store(Random choices) {
@@ -79,7 +82,7 @@ void Theatre::use_store(Random choices) {
     const Machine& machine = cluster.machine(id);
     // A recovered cluster goes on with a log that no older release can read.
     if (machine.is_running() && machine.replica->tail_state().has_store()) continue;
-    cluster.machine(id).level = state::store_level - 1;
+    cluster.machine(id).level = choices.one_of({state::store_level - 1, state::store_level});
     after(choices.between(5, 200), [this, id] { upgrade(id); });
   }
 }
@@ -89,7 +92,7 @@ void Theatre::upgrade(NodeId id) {
   Machine& machine = cluster.machine(id);
   const bool is_running = machine.is_running();
   cluster.crash(id);
-  machine.level = state::store_level;
+  machine.level = state::logs_level;
   if (is_running) after(3, [this, id] { cluster.start(id); });
 }
 
@@ -350,10 +353,12 @@ void Theatre::rejoin(NodeId id, Theatre& other) {
 
 void Theatre::check_calm(Outcome& outcome) {
   store_clients.stop();
+  log_clients.stop();
   session_clients.stop();
   if (can_live(cluster)) {
     check_liveness(cluster, clients);
     store_clients.check_liveness();
+    log_clients.check_liveness();
     session_clients.check_ends();
   } else {
     check_answers(cluster, clients);

@@ -12,6 +12,7 @@
 #include "generators/generators.hpp"
 #include "world/clients.hpp"
 #include "world/cluster.hpp"
+#include "world/log_clients.hpp"
 #include "world/session_clients.hpp"
 #include "world/store_clients.hpp"
 
@@ -31,6 +32,7 @@ class Theatre {
   Clients clients;
   StoreClients store_clients;
   SessionClients session_clients;
+  LogClients log_clients;
 
   void after(double delay_units, std::function<void()> action) {
     cluster.after(units(delay_units), std::move(action));

@@ -1,0 +1,64 @@
+// simulate/checks/log_model.hpp: the logs, their parts and the numbers of Kafka's producers, as the decided entries make them. The
+// model forgets nothing, and shares no code with state::Logs. What does not hold throws Violation.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "protocol/entry.hpp"
+#include "state/tables.hpp"
+
+namespace bellwether::simulation {
+
+class LogModel {
+ public:
+  struct Placed {
+    Offset offset = 0;
+    std::uint32_t part = 0;
+    std::uint64_t elsewhere = 0;
+  };
+
+  // Takes any entry but for its groups. `new_id` is the id of a log that the entry makes.
+  void follow(const EntryContent& content, LogId new_id);
+  Placed place(const Group& group);
+
+  Offset next_of_messages() const { return parts_.at(messages_part).next; }
+  LogId id_of(const std::string& log) const;  // no_log_id: it is not there
+  std::optional<PartId> part_of(const std::string& log, std::uint32_t number) const;
+  bool has(PartId part) const { return parts_.contains(part); }
+  // Returns how many logs of that name were removed.
+  std::uint64_t removals_of(const std::string& log) const;
+  // Returns true if the producer has stored batches in the part, and this number follows on the last one.
+  bool is_next(const BatchNumber& number, PartId part) const;
+  // Returns what the tables have otherwise, or an empty text.
+  std::string difference(const state::Tables& tables) const;
+
+ private:
+  struct Part {
+    std::uint32_t number = 0;
+    Offset first = 0;
+    Offset next = 0;
+  };
+  struct Log {
+    LogId id = no_log_id;
+    std::vector<PartId> parts;
+  };
+
+  void count_on(const Group& group);
+  std::map<std::string, Log>::iterator log_with(LogId id);
+
+  std::map<std::string, Log> logs_{{"messages", {messages_log, {messages_part}}}};
+  std::map<PartId, Part> parts_{{messages_part, {}}};
+  std::map<std::string, std::uint64_t> removals_;
+  std::map<std::pair<std::uint64_t, PartId>, BatchNumber> next_numbers_;
+  std::uint32_t parts_made_ = 0;
+  std::uint64_t total_ = 0;
+  bool has_level_ = false;
+  std::uint64_t leaderships_ = 0;
+};
+
+}  // namespace bellwether::simulation
