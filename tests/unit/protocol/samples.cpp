@@ -163,6 +163,13 @@ void add_answers(std::vector<Sample>& all) {
                  R"({"type":"leader","leader":{"id":3,"address":"127.0.0.1:8003"},)"
                  R"("ballot":{"round":4,"priority":0,"id":3}})"});
   all.push_back({Registered{ProducerId{17}}, R"({"type":"registered","producer":17})"});
+  AppendRequest named;
+  named.messages = Bytes::copy_of(message_bytes("a"));
+  named.to = {.log = "orders", .hash = 5};
+  all.push_back({named, R"({"type":"append-to","log":"orders","hash":5,"count":1,"bytes":5})"});
+  all.push_back({ChangeLogRequest{ChangeLogRequest::Action::trim, "orders", LogId{7}, {}, {}, {3, 0}},
+                 R"({"type":"change-log","action":"trim","log":"orders","log_id":7,"firsts":[3,0]})"});
+  all.push_back({Appended{12, 1, 2}, R"({"type":"appended","offset":12,"count":1,"part":2})"});
   all.push_back({Appended{12, 64}, R"({"type":"appended","offset":12,"count":64})"});
   all.push_back({Appended{std::nullopt, 1}, R"({"type":"appended","offset":null,"count":1})"});
   Messages messages;

@@ -1,0 +1,82 @@
+#include "replication/log_changes.hpp"
+
+#include <gtest/gtest.h>
+
+#include <string>
+
+#include "protocol/limits.hpp"
+
+namespace bellwether::replication::log_changes_test {
+namespace {
+
+using Action = ChangeLogRequest::Action;
+constexpr LogId orders{7};
+
+class LogChangesTest : public testing::Test {
+ protected:
+  LogChangesTest() { logs.set({"orders", 3, 5'000}, orders); }
+
+  EntryContent entry_for(const ChangeLogRequest& change) const {
+    return std::get<EntryContent>(decide_change(logs, change, true));
+  }
+  // Returns nullopt if the answer is that nothing is left to do.
+  std::optional<ErrorCode> refusal_of(const ChangeLogRequest& change, bool makes_logs = true) const {
+    const Answer answer = std::get<Answer>(decide_change(logs, change, makes_logs));
+    const auto* refused = std::get_if<Refused>(&answer);
+    return refused == nullptr ? std::nullopt : std::optional(refused->code);
+  }
+
+  state::Logs logs;
+};
+
+TEST_F(LogChangesTest, WhatAChangeLeavesOutStays) {
+  EXPECT_EQ(entry_for({.action = Action::set, .log = "orders", .parts = 4}),
+            EntryContent(SetLog{"orders", 4, 5'000}));
+  EXPECT_EQ(entry_for({.action = Action::set, .log = "orders", .retain_ms = 0}),
+            EntryContent(SetLog{"orders", 3, 0}));
+  EXPECT_EQ(refusal_of({.action = Action::set, .log = "orders", .parts = 3}), std::nullopt);
+  EXPECT_EQ(refusal_of({.action = Action::set, .log = "orders", .parts = 2}), ErrorCode::log_limit);
+}
+
+TEST_F(LogChangesTest, ALeaderThatMakesNoLogsByItselfMakesThoseThatAreAskedFor) {
+  EXPECT_EQ(refusal_of({.action = Action::ensure, .log = "bills"}, false), ErrorCode::no_log);
+  EXPECT_EQ(refusal_of({.action = Action::ensure, .log = "orders"}, false), std::nullopt);
+  EXPECT_TRUE(std::holds_alternative<EntryContent>(
+      decide_change(logs, {.action = Action::make, .log = "bills"}, false)));
+  EXPECT_EQ(refusal_of({.action = Action::make, .log = "orders"}), ErrorCode::log_exists);
+}
+
+TEST_F(LogChangesTest, ARepeatedRequestLeavesALaterLogOfTheSameNameAlone) {
+  EXPECT_EQ(entry_for({.action = Action::remove, .log = "orders", .id = orders}),
+            EntryContent(RemoveLog{orders}));
+  EXPECT_EQ(refusal_of({.action = Action::remove, .log = "orders", .id = LogId{6}}), std::nullopt);
+  EXPECT_EQ(refusal_of({.action = Action::trim, .log = "orders", .id = LogId{6}}), ErrorCode::no_log);
+}
+
+TEST_F(LogChangesTest, NoLogIsMadeBeyondTheLimits) {
+  for (std::uint64_t i = 1; i < limits::logs_max; ++i)
+    ASSERT_TRUE(logs.set({std::to_string(i), 10, 0}, LogId{10 + i}));
+  EXPECT_EQ(refusal_of({.action = Action::make, .log = "bills"}), ErrorCode::log_limit);
+  EXPECT_EQ(entry_for({.action = Action::set, .log = "orders", .parts = 10}),
+            EntryContent(SetLog{"orders", 10, 5'000}));
+  EXPECT_EQ(refusal_of({.action = Action::set, .log = "orders", .parts = 11}), ErrorCode::log_limit);
+}
+
+TEST_F(LogChangesTest, APartIsNamedOrHashedOrTakesItsTurn) {
+  const state::NamedLog& log = *logs.find(orders);
+  PartChoice choice;
+  EXPECT_EQ(choice.choose(log, {.part = 2, .hash = 4}), log.parts[2]);
+  EXPECT_EQ(choice.choose(log, {.part = 3}), std::nullopt);
+  EXPECT_EQ(choice.choose(log, {.hash = 4}), log.parts[1]);
+  for (const std::size_t turn : {0u, 1u, 2u, 0u}) EXPECT_EQ(choice.choose(log, {}), log.parts[turn]);
+}
+
+TEST(KeyInLog, DiffersFromLogToLogAndStaysInMessages) {
+  const AppendKey key{1, 2};
+  EXPECT_EQ(key_in_log(key, messages_log), key);
+  EXPECT_NE(key_in_log(key, orders), key);
+  EXPECT_NE(key_in_log(key, orders), key_in_log(key, LogId{8}));
+}
+
+}  // namespace
+}  // namespace bellwether::replication::log_changes_test

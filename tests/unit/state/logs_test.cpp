@@ -1,0 +1,152 @@
+// The table of logs and the numbers of Kafka's producers, as entries change them.
+#include <gtest/gtest.h>
+
+#include <string>
+
+#include "protocol/limits.hpp"
+#include "state/state_encoding.hpp"
+
+namespace bellwether::state::logs_test {
+namespace {
+
+using Verdict = BatchNumbers::Judged::Verdict;
+
+class LogsTest : public testing::Test {
+ protected:
+  LogsTest() {
+    follow(InitCluster{.cluster = "owls", .token = "first", .address = "a:1", .priority = 0});
+    follow(RaiseLevel{logs_level});
+    follow(SetLog{"orders", 2, 0});
+  }
+
+  bool follow(EntryContent content, std::vector<Bytes> messages = {}) {
+    const Index index = state.applied() + 1;
+    return state.follow(index,
+                        *make_entry(index, {1, 0, NodeId{1}}, 0, std::move(content), std::move(messages)));
+  }
+  bool append(Group group) {
+    group.bytes = 4 * group.count;
+    return follow(Batch{{group}}, {Bytes::copy_of(std::string(group.bytes, '\0'))});
+  }
+  bool append_batch(BatchNumber number, std::uint32_t count = 1) {
+    return append({.count = count, .is_record_batch = true, .number = number});
+  }
+  Verdict verdict(BatchNumber number, std::uint32_t count = 1) const {
+    return state.batch_numbers().judge(number, messages_part, count).verdict;
+  }
+  const NamedLog& orders() const { return *state.logs().find("orders"); }
+  const Part& part(std::size_t number) const { return *state.logs().find(orders().parts.at(number)); }
+
+  State state{ProducerLimits{.pairs_max = 3}};
+};
+
+TEST_F(LogsTest, EachPartCountsItsOwnOffsets) {
+  ASSERT_TRUE(append({.count = 3}));
+  ASSERT_TRUE(append({.count = 2, .part = orders().parts[1]}));
+  ASSERT_TRUE(append({.count = 5, .part = orders().parts[1], .offset = 2}));
+  EXPECT_EQ(state.next_offset(), 3u);
+  EXPECT_EQ(part(0).next, 0u);
+  EXPECT_EQ(part(1).next, 7u);
+}
+
+TEST_F(LogsTest, AGroupThatIsNotAtTheEndOfAPartIsOfAnotherHistory) {
+  EXPECT_FALSE(append({.count = 1, .part = orders().parts[0], .offset = 1}));
+  EXPECT_FALSE(append({.count = 1, .part = PartId{9}}));
+}
+
+TEST_F(LogsTest, ALogThatIsMadeAnewHasOtherIdsAndBeginsAtZero) {
+  const NamedLog former = orders();
+  ASSERT_TRUE(append({.count = 2, .part = former.parts[0]}));
+  ASSERT_TRUE(follow(RemoveLog{former.id}));
+  ASSERT_TRUE(follow(SetLog{"orders", 1, 0}));
+  EXPECT_NE(orders().id, former.id);
+  EXPECT_EQ(state.logs().find(former.parts[0]), nullptr);
+  EXPECT_EQ(part(0).next, 0u);
+}
+
+TEST_F(LogsTest, NoEntryTakesPartsAwayOrChangesMessages) {
+  EXPECT_FALSE(follow(SetLog{"orders", 1, 0}));
+  EXPECT_FALSE(follow(SetLog{"messages", 2, 0}));
+  EXPECT_FALSE(follow(RemoveLog{messages_log}));
+  EXPECT_FALSE(follow(SetLog{"wide", limits::log_parts_max + 1, 0}));
+}
+
+TEST_F(LogsTest, AFirstOffsetNeverGoesBackNorBeyondTheEnd) {
+  ASSERT_TRUE(append({.count = 5, .part = orders().parts[0]}));
+  ASSERT_TRUE(follow(TrimLog{orders().id, {3, 9}}));
+  ASSERT_TRUE(follow(TrimLog{orders().id, {1}}));
+  EXPECT_EQ(part(0).first, 3u);
+  EXPECT_EQ(part(1).first, 0u);
+}
+
+TEST_F(LogsTest, AForcedRecoveryMovesNamedPartsAndTheEpochOn) {
+  ASSERT_TRUE(follow(Noop{}));
+  ASSERT_TRUE(append({.count = 3}));
+  ASSERT_TRUE(follow(ResetCluster{"crows", "owls", 1, NodeId{1}, "first", "a:1", 0}));
+  EXPECT_EQ(state.next_offset(), 3u);
+  EXPECT_EQ(part(1).next, 1'000'000u);
+  EXPECT_EQ(state.leaderships(), 1'001u);
+}
+
+TEST_F(LogsTest, BatchesAreJudgedByTheirNumbers) {
+  for (std::uint32_t first = 10; first < 24; first += 2) ASSERT_TRUE(append_batch({7, first, 1}, 2));
+  EXPECT_EQ(verdict({7, 24, 1}), Verdict::next);
+  EXPECT_EQ(verdict({7, 25, 1}), Verdict::gap);
+  EXPECT_EQ(verdict({7, 14, 1}, 2), Verdict::remembered);
+  EXPECT_EQ(verdict({7, 10, 1}, 2), Verdict::stored);
+  EXPECT_EQ(verdict({7, 8, 1}, 2), Verdict::gap);
+  EXPECT_EQ(verdict({7, 22, 1}, 3), Verdict::gap);
+  EXPECT_EQ(verdict({7, 24, 0}), Verdict::stale_epoch);
+  EXPECT_EQ(verdict({7, 0, 2}), Verdict::next);
+  EXPECT_EQ(verdict({7, 24, 2}), Verdict::gap);
+}
+
+TEST_F(LogsTest, NumbersBeginAgainWithZero) {
+  ASSERT_TRUE(append_batch({7, batch_numbers_end - 2, 0}, 3));
+  EXPECT_EQ(verdict({7, 1, 0}), Verdict::next);
+  EXPECT_EQ(verdict({7, batch_numbers_end - 2, 0}, 3), Verdict::remembered);
+}
+
+TEST_F(LogsTest, ThePairThatWasQuietForLongestIsForgotten) {
+  for (const std::uint64_t producer : {1u, 2u, 3u}) ASSERT_TRUE(append_batch({producer, 0, 0}));
+  ASSERT_TRUE(append_batch({1, 1, 0}));
+  ASSERT_TRUE(append_batch({4, 0, 0}));
+  EXPECT_EQ(verdict({1, 0, 0}), Verdict::remembered);
+  EXPECT_EQ(verdict({2, 0, 0}), Verdict::next);
+  EXPECT_EQ(verdict({3, 0, 0}), Verdict::remembered);
+}
+
+TEST_F(LogsTest, AStateWithLogsComesBackAsItWasAndNoShorterOneDoes) {
+  ASSERT_TRUE(follow(RegisterProducer{}));
+  const ProducerId producer{state.applied()};
+  ASSERT_TRUE(append({.producer = producer, .sequence = 1, .count = 9}));
+  ASSERT_TRUE(append({.producer = producer, .sequence = 2, .count = 2, .part = orders().parts[1]}));
+  ASSERT_TRUE(append({.count = 1, .key = {1, 2}, .part = orders().parts[0]}));
+  ASSERT_TRUE(append_batch({7, 0, 0}));
+  const std::string bytes = encode(state);
+  const auto decoded = decode_state(std::as_bytes(std::span(bytes)));
+  ASSERT_TRUE(decoded) << decoded.error().what;
+  EXPECT_EQ(encode(*decoded), bytes);
+  EXPECT_EQ(decoded->producers().find(producer, 2)->part, 1u);
+  EXPECT_EQ(decoded->producers().find(producer, 2)->offset, 0u);
+  for (std::size_t size = 0; size < bytes.size(); ++size)
+    EXPECT_FALSE(decode_state(std::as_bytes(std::span(bytes).first(size)))) << size;
+}
+
+TEST(GroupsOfLogs, ComeBackFromTheBytesOfTheirEntry) {
+  const Batch batch{{{.count = 1, .bytes = 4},
+                     {.count = 1, .bytes = 4, .key = {1, 2}, .part = PartId{3}, .offset = 17},
+                     {.count = 99, .bytes = 2, .is_record_batch = true, .number = {5, 6, 7}}}};
+  const std::string messages("\0\0\0\0\0\0\0\0ab", 10);
+  std::string bytes;
+  const EntryPtr made = make_entry(4, {1, 0, NodeId{1}}, 0, batch, {Bytes::copy_of(messages)});
+  for (const Bytes& piece : made->encoded) bytes += piece.text();
+  const auto entry = parse_entry(4, Bytes::copy_of(bytes));
+  ASSERT_TRUE(entry) << entry.error().what;
+  EXPECT_EQ((*entry)->content, EntryContent(batch));
+  EXPECT_EQ(messages_of(**entry).text(), messages);
+  EXPECT_EQ((*entry)->message_count(), 100u);
+}
+
+}  // namespace
+}  // namespace bellwether::state::logs_test
