@@ -44,6 +44,7 @@ auto steps_of_packets() {
   name(RenewRequest{}, "renew");
   name(ChangeLogRequest{}, "change-log");
   name(TailRequest{}, "tail");
+  name(ReadRequest{}, "read");
   name(RemoveRequest{}, "remove");
   name(MoveLeaderRequest{}, "move-leader");
   name(RevokeRequest{}, "revoke");
@@ -225,6 +226,7 @@ void Dispatcher::take(const Asker& asker, const RevokeRequest& request) {
 
 // ---- questions
 void Dispatcher::take(const Asker& asker, const TailRequest& request) { tails_.add(asker, request); }
+void Dispatcher::take(const Asker& asker, const ReadRequest& request) { events_.on_read(asker, request); }
 void Dispatcher::take(const Asker& asker, const BackupRequest& request) { tails_.add(asker, request); }
 
 // Answered when it is on the disk, on this thread.

@@ -25,6 +25,7 @@ class Dispatcher : public transport::PacketHandler {
     std::function<void(NodeId)> on_silent;       // the last connection of that member is gone
     std::function<void(const Accept&)> on_accept;
     std::function<void(const RevokeRequest&, Service::OnAnswered)> on_revoke;
+    std::function<void(const Asker&, const ReadRequest&)> on_read;
   };
 
   Dispatcher(asio::io_context& io, OwnName own, StatusSource status, Engine& engine, Tails& tails,
@@ -50,6 +51,7 @@ class Dispatcher : public transport::PacketHandler {
   void take(const Asker& asker, const MoveLeaderRequest& request);
   void take(const Asker& asker, const RevokeRequest& request);
   void take(const Asker& asker, const TailRequest& request);
+  void take(const Asker& asker, const ReadRequest& request);
   void take(const Asker& asker, const BackupRequest& request);
   void take(const Asker& asker, const SnapshotRequest& request);
   void take(const Asker& asker, const LeaderRequest& request);

@@ -23,6 +23,11 @@ std::unique_ptr<Service::Reading> MemberService::read(const TailRequest& request
   return std::make_unique<TailReading>(tails_, request, std::move(on_more));
 }
 
+std::unique_ptr<Service::Reading> MemberService::begin_reading(const ReadRequest& request,
+                                                               const GrantPtr& grant, OnMore on_more) {
+  return std::make_unique<TailReading>(tails_, request, *this, grant, std::move(on_more));
+}
+
 void MemberService::move_leader(NodeId member, OnAnswered done) {
   Asker asker;
   asker.callback = [this, done = std::move(done)](const replication::Answer& answer) {

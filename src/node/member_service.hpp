@@ -76,6 +76,8 @@ class MemberService : public Service {
   void append(AppendRequest request, OnAnswered done) override;
   void register_producer(ClientName client, OnAnswered done) override;
   std::unique_ptr<Reading> read(const TailRequest& request, OnMore on_more) override;
+  std::unique_ptr<Reading> begin_reading(const ReadRequest& request, const GrantPtr& grant,
+                                         OnMore on_more) override;
   void learn_revoked(OnAnswered done) override { revocations_.learn(std::move(done)); }
   void revoke(const RevokeRequest& request, OnAnswered done) {
     revocations_.revoke(request, std::move(done));

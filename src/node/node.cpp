@@ -169,6 +169,9 @@ Dispatcher::Events Node::dispatcher_events() {
   events.on_revoke = [this](const RevokeRequest& request, Service::OnAnswered done) {
     service_.revoke(request, std::move(done));
   };
+  events.on_read = [this](const Asker& asker, const ReadRequest& request) {
+    tails_.add(asker, request, service_);
+  };
   return events;
 }
 

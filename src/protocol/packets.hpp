@@ -113,7 +113,7 @@ struct ReadRequest {
   // Without a part all are read, in the order in which the cluster stored their messages (LG2).
   std::optional<std::uint32_t> part = {};
   // At most one of the next three says where to begin. Without any, each part begins with its oldest message.
-  // An offset counts in each part, and the last messages are those of all parts together.
+  // An offset other than 0 is for one part, and the last messages are those of all parts together.
   std::optional<ReadFrom> from = {};
   // The `next` of a ReadPlace. Parts beyond the list begin with their oldest message.
   std::vector<Offset> offsets = {};

@@ -21,6 +21,11 @@ void for_each_group_of_messages(const Entry& entry,
   }
 }
 
+std::string too_long(std::size_t bytes) {
+  return "This message has " + std::to_string(bytes) +
+         " bytes, which is too long for this reader; a client of Kafka can read it.";
+}
+
 void for_each_value(const Group& group, const Bytes& bytes,
                     const std::function<bool(std::string_view)>& visit) {
   if (!group.is_record_batch) {
@@ -32,11 +37,7 @@ void for_each_value(const Group& group, const Bytes& bytes,
   const Unpacked unpacked(bytes, group.count);
   for (std::uint32_t position = 0; position < group.count; ++position) {
     const std::string_view value = unpacked.value(position).value_or("");
-    const bool wants_more =
-        value.size() <= value_bytes_max
-            ? visit(value)
-            : visit("This message has " + std::to_string(value.size()) +
-                    " bytes, which is too long for this reader; a client of Kafka can read it.");
+    const bool wants_more = value.size() <= value_bytes_max ? visit(value) : visit(too_long(value.size()));
     if (!wants_more) return;
   }
 }

@@ -6,6 +6,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <string>
 #include <string_view>
 
 #include "base/bytes.hpp"
@@ -16,6 +17,8 @@ namespace bellwether::records {
 
 // No plain message is longer, so readers are not prepared for more. Only a compressed batch can have a longer value.
 constexpr std::size_t value_bytes_max = limits::client_body_bytes_max - sizeof(std::uint32_t);
+// Returns the sentence that a reader gets in the place of a message of so many bytes.
+std::string too_long(std::size_t bytes);
 
 // Calls `visit` with each group that the entry brings to `messages`, and its bytes, until `visit` returns false. The bytes of an entry
 // that is in several pieces are copied once.

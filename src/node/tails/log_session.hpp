@@ -3,15 +3,24 @@
 // Threads: the I/O thread.
 #pragma once
 
+#include <chrono>
+#include <cstddef>
 #include <cstdint>
 #include <functional>
 #include <string>
 #include <utility>
 
+#include "protocol/limits.hpp"
+
 namespace bellwether::node {
 
 class LogSession {
  public:
+  static constexpr std::chrono::seconds keep_alive_every{5};
+  static constexpr std::chrono::seconds repaired_within{5};  // what the log cannot give back (S6)
+  // To write messages as text takes time in which this thread does nothing else.
+  static constexpr std::size_t text_piece_bytes_max = 64 * limits::kib;
+
   struct Events {
     std::function<void()> on_ready;  // there may be something to send: it wants to take a turn
     std::function<void()> on_done;   // the last answer was given; not called by abandon()
@@ -32,6 +41,8 @@ class LogSession {
   virtual void end(const std::string& reason) = 0;  // the node leaves, or was removed
   virtual void abandon() = 0;                       // the reader is gone
   virtual bool is_done() const = 0;
+  // Returns true if the session asks for a turn by itself when it has new messages. Others get one whenever anything is decided.
+  virtual bool is_woken_by_own_parts() const { return false; }
 
  private:
   virtual bool send_piece() = 0;

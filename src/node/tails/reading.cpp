@@ -34,9 +34,11 @@ class TailReading::Queue : public TailReader {
   std::size_t held_bytes() const {
     std::size_t bytes = held_;
     for (const Packet& packet : packets_) {
-      const auto* messages = std::get_if<Messages>(&packet);
-      if (messages == nullptr) continue;
-      for (const Bytes& piece : messages->body) bytes += piece.size();
+      const std::vector<Bytes>* body = nullptr;
+      if (const auto* messages = std::get_if<Messages>(&packet)) body = &messages->body;
+      if (const auto* messages = std::get_if<LogMessages>(&packet)) body = &messages->body;
+      if (body == nullptr) continue;
+      for (const Bytes& piece : *body) bytes += piece.size();
     }
     return bytes;
   }
@@ -52,6 +54,12 @@ TailReading::TailReading(Tails& tails, const TailRequest& request, Service::OnMo
     : tails_(tails),
       queue_(std::make_shared<Queue>(std::move(on_more))),
       session_(tails.open(queue_, request)) {}
+
+TailReading::TailReading(Tails& tails, const ReadRequest& request, Service& service, GrantPtr grant,
+                         Service::OnMore on_more)
+    : tails_(tails),
+      queue_(std::make_shared<Queue>(std::move(on_more))),
+      session_(tails.open(queue_, request, service, std::move(grant))) {}
 
 TailReading::~TailReading() {
   queue_->abandon();

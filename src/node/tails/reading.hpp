@@ -13,6 +13,8 @@ namespace bellwether::node {
 class TailReading : public Service::Reading {
  public:
   TailReading(Tails& tails, const TailRequest& request, Service::OnMore on_more);
+  TailReading(Tails& tails, const ReadRequest& request, Service& service, GrantPtr grant,
+              Service::OnMore on_more);
   ~TailReading() override;
   TailReading(const TailReading&) = delete;
   TailReading& operator=(const TailReading&) = delete;
@@ -26,7 +28,7 @@ class TailReading : public Service::Reading {
 
   Tails& tails_;
   std::shared_ptr<Queue> queue_;
-  std::weak_ptr<TailSession> session_;  // gone when it is over, or the node is
+  std::weak_ptr<LogSession> session_;  // gone when it is over, or the node is
 };
 
 }  // namespace bellwether::node

@@ -21,9 +21,6 @@ namespace {
 constexpr std::uint32_t messages_per_packet_max = limits::messages_answer_count_max;
 static_assert(messages_per_packet_max * 14 + 1024 < limits::header_line_bytes_max);
 
-// To write messages as text takes time in which this thread does nothing else.
-constexpr std::size_t text_piece_bytes_max = 64 * limits::kib;
-
 // A piece keeps alive what its messages were received or read in. A small one, or one that is small beside that, is
 // copied: so what waits for a reader is about what it keeps in memory.
 constexpr std::size_t copied_piece_bytes_max = 16 * limits::kib;
@@ -202,14 +199,14 @@ void TailSession::keep_fetched(storage::EntriesFrom entries) {
 bool TailSession::unpack_at_once(const Entry& entry, Offset entry_offset, Offset from) {
   if (unpacked_.has(from)) return true;
   if (!engine_.workers().takes_at_once(UnpackedStretch::effort_for(entry))) return false;
-  unpacked_ = UnpackedStretch(entry, entry_offset, from);
+  unpacked_ = UnpackedStretch(entry, entry_offset, from, wants_details());
   return true;
 }
 
 void TailSession::unpack_on_worker(EntryPtr entry, Offset entry_offset) {
   is_unpacking_ = true;
-  auto unpack = [entry = std::move(entry), entry_offset, from = next_] {
-    return UnpackedStretch(*entry, entry_offset, from);
+  auto unpack = [entry = std::move(entry), entry_offset, from = next_, is_detailed = wants_details()] {
+    return UnpackedStretch(*entry, entry_offset, from, is_detailed);
   };
   auto is_gone = [this, weak = weak_from_this()] { return weak.expired() || done_; };
   auto done = [this](UnpackedStretch stretch) {
@@ -335,6 +332,10 @@ Messages TailSession::collect(Index index, Offset entry_offset) {
     const std::uint32_t count = entry->message_count();
     if (count == 0) continue;
     const bool is_packed = needs_unpacking(*entry);
+    // All messages of a piece have the same form.
+    const bool is_detailed = is_packed && wants_details();
+    if (messages.count > 0 && is_detailed != messages.is_detailed) break;
+    messages.is_detailed = is_detailed;
     if (is_packed && !unpack_at_once(*entry, entry_offset, offset)) break;
     const auto room = static_cast<std::uint32_t>(
         std::min<std::uint64_t>(messages_per_packet_max - messages.count, end - offset));

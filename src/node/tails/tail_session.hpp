@@ -26,9 +26,6 @@ namespace bellwether::node {
 
 class TailSession : public LogSession, public std::enable_shared_from_this<TailSession> {
  public:
-  static constexpr std::chrono::seconds keep_alive_every{5};
-  static constexpr std::chrono::seconds repaired_within{5};  // what the log cannot give back (S6)
-
   TailSession(asio::io_context& io, Engine& engine, std::shared_ptr<TailReader> reader,
               const TailRequest& request, Events events);
 
@@ -53,6 +50,7 @@ class TailSession : public LogSession, public std::enable_shared_from_this<TailS
   void fail_dropped(Offset offset);
   void answer_last(const Packet& packet);
 
+  bool wants_details() const { return request_.details && !request_.text; }
   bool is_paused() const;
   Offset bound() const;  // as far as this session may go now
   bool send_next();      // false: it has to wait for the disk or a worker

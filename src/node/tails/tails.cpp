@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "node/tails/backup_session.hpp"
+#include "node/tails/read_session.hpp"
 
 namespace bellwether::node {
 namespace {
@@ -36,19 +37,25 @@ Tails::Tails(asio::io_context& io, Engine& engine) : io_(io), engine_(engine), k
 }
 
 void Tails::add(const Asker& reader, const TailRequest& request) {
-  add_session<TailSession>(reader, request);
+  add_session<TailSession>(reader, io_, engine_, std::make_shared<ConnectionReader>(reader), request);
 }
 
 void Tails::add(const Asker& reader, const BackupRequest& request) {
-  add_session<BackupSession>(reader, request);
+  add_session<BackupSession>(reader, io_, engine_, std::make_shared<ConnectionReader>(reader), request);
 }
 
-template <typename Session, typename Request>
-void Tails::add_session(const Asker& reader, const Request& request) {
+void Tails::add(const Asker& reader, const ReadRequest& request, Service& service) {
+  const auto& grant = reader.connection->standing().grant;
+  add_session<ReadSession>(reader, service, std::make_shared<ConnectionReader>(reader), request,
+                           grant ? std::make_shared<const access::Grant>(*grant) : GrantPtr());
+}
+
+template <typename Session, typename... Arguments>
+void Tails::add_session(const Asker& reader, Arguments&&... arguments) {
   auto* connection = reader.connection.get();
   auto& queue = queues_[connection];
   auto on_done = [this, connection] { asio::post(io_, [this, connection] { start_next(connection); }); };
-  queue.push_back(make<Session>(std::make_shared<ConnectionReader>(reader), request, std::move(on_done)));
+  queue.push_back(make<Session>(std::move(on_done), std::forward<Arguments>(arguments)...));
   if (queue.size() > 1) return;
   connection->on_output_drained = [this, connection] {
     const auto found = queues_.find(connection);
@@ -57,23 +64,32 @@ void Tails::add_session(const Asker& reader, const Request& request) {
   queue.front()->start();
 }
 
-template <typename Session, typename Request>
-std::shared_ptr<Session> Tails::make(std::shared_ptr<TailReader> reader, const Request& request,
-                                     std::function<void()> on_done) {
+template <typename Session, typename... Arguments>
+std::shared_ptr<LogSession> Tails::make(std::function<void()> on_done, Arguments&&... arguments) {
   const auto own = std::make_shared<std::weak_ptr<Session>>();
   LogSession::Events events;
   events.on_ready = [this, own] {
     if (const auto session = own->lock()) queue_turn(session);
   };
   events.on_done = std::move(on_done);
-  auto session = std::make_shared<Session>(io_, engine_, std::move(reader), request, std::move(events));
+  auto session = std::make_shared<Session>(std::forward<Arguments>(arguments)..., std::move(events));
   *own = session;
   return session;
 }
 
-std::weak_ptr<TailSession> Tails::open(std::shared_ptr<TailReader> reader, const TailRequest& request) {
+std::weak_ptr<LogSession> Tails::open(std::shared_ptr<TailReader> reader, const TailRequest& request) {
+  return open_session<TailSession>(io_, engine_, std::move(reader), request);
+}
+
+std::weak_ptr<LogSession> Tails::open(std::shared_ptr<TailReader> reader, const ReadRequest& request,
+                                      Service& service, GrantPtr grant) {
+  return open_session<ReadSession>(service, std::move(reader), request, std::move(grant));
+}
+
+template <typename Session, typename... Arguments>
+std::weak_ptr<LogSession> Tails::open_session(Arguments&&... arguments) {
   auto on_done = [this] { asio::post(io_, [this] { forget_done(); }); };
-  const auto session = make<TailSession>(std::move(reader), request, std::move(on_done));
+  const auto session = make<Session>(std::move(on_done), std::forward<Arguments>(arguments)...);
   others_.push_back(session);
   session->start();
   return session;
@@ -91,7 +107,11 @@ std::vector<std::shared_ptr<LogSession>> Tails::being_read() const {
 }
 
 void Tails::advance() {
-  for (const auto& session : being_read()) queue_turn(session);
+  const auto wake = [this](const std::shared_ptr<LogSession>& session) {
+    if (!session->is_woken_by_own_parts()) queue_turn(session);
+  };
+  for (const auto& session : others_) wake(session);
+  for (const auto& [connection, queue] : queues_) wake(queue.front());
 }
 
 void Tails::queue_turn(const std::shared_ptr<LogSession>& session) {
@@ -156,8 +176,10 @@ void Tails::keep_alive_later() {
   keep_alive_timer_.expires_after(std::chrono::milliseconds(500));
   keep_alive_timer_.async_wait([this](const std::error_code& error) {
     if (error) return;
-    for (const auto& session : being_read()) session->keep_alive();
-    advance();
+    for (const auto& session : being_read()) {
+      session->keep_alive();
+      queue_turn(session);
+    }
     keep_alive_later();
   });
 }

@@ -1,4 +1,4 @@
-// node/tails/tails.hpp: whoever reads the log: `tail` and `backup` requests, which on one connection are answered one after the
+// node/tails/tails.hpp: whoever reads the log: `tail`, `read` and `backup` requests, which on one connection are answered one after the
 // other, as answers come in the order of their requests, and tails of readers of another kind.
 // Threads: the I/O thread.
 #pragma once
@@ -12,6 +12,7 @@
 #include <string>
 #include <vector>
 
+#include "node/service.hpp"
 #include "node/tails/tail_session.hpp"
 
 namespace bellwether::node {
@@ -22,8 +23,12 @@ class Tails {
 
   void add(const Asker& reader, const TailRequest& request);
   void add(const Asker& reader, const BackupRequest& request);
+  // The service is that of this member.
+  void add(const Asker& reader, const ReadRequest& request, Service& service);
   // Started, and kept here until it is done or abandoned: then forget_done().
-  std::weak_ptr<TailSession> open(std::shared_ptr<TailReader> reader, const TailRequest& request);
+  std::weak_ptr<LogSession> open(std::shared_ptr<TailReader> reader, const TailRequest& request);
+  std::weak_ptr<LogSession> open(std::shared_ptr<TailReader> reader, const ReadRequest& request,
+                                 Service& service, GrantPtr grant);
   void forget_done();
   void advance();  // more is decided
   void queue_turn(const std::shared_ptr<LogSession>& session);
@@ -34,11 +39,13 @@ class Tails {
  private:
   using Queue = std::deque<std::shared_ptr<LogSession>>;  // the front one is being answered
 
-  template <typename Session, typename Request>
-  std::shared_ptr<Session> make(std::shared_ptr<TailReader> reader, const Request& request,
-                                std::function<void()> on_done);
-  template <typename Session, typename Request>
-  void add_session(const Asker& reader, const Request& request);
+  // `arguments` are those of the session's constructor, which takes its events behind them.
+  template <typename Session, typename... Arguments>
+  std::shared_ptr<LogSession> make(std::function<void()> on_done, Arguments&&... arguments);
+  template <typename Session, typename... Arguments>
+  void add_session(const Asker& reader, Arguments&&... arguments);
+  template <typename Session, typename... Arguments>
+  std::weak_ptr<LogSession> open_session(Arguments&&... arguments);
   void take_turns_soon();
   void take_turns();
   void start_next(const transport::Connection* connection);

@@ -6,7 +6,9 @@
 #include <variant>
 
 #include "base/little_endian.hpp"
+#include "node/tails/detailed_form.hpp"
 #include "protocol/limits.hpp"
+#include "protocol/log_message.hpp"
 #include "records/unpacked.hpp"
 #include "records/values.hpp"
 
@@ -32,24 +34,33 @@ bool needs_unpacking(const Entry& entry) {
   return batch != nullptr && std::ranges::any_of(batch->groups, is_packed);
 }
 
-UnpackedStretch::UnpackedStretch(const Entry& entry, Offset entry_offset, Offset from) : next_(entry_offset) {
+UnpackedStretch::UnpackedStretch(const Entry& entry, Offset entry_offset, Offset from, bool is_detailed)
+    : next_(entry_offset) {
   std::string open;
   Offset open_first = from;
   std::size_t made_bytes = 0;
-  const auto add = [&](std::string_view value) {
-    if (next_++ < from) return true;
-    append_plain(open, value);
-    made_bytes += sizeof(std::uint32_t) + value.size();
-    if (open.size() < stretch_chunk_bytes) return true;
+  const auto add = [&](const auto& append_message) {
+    if (next_++ < from) return;
+    const std::size_t before = open.size();
+    append_message();
+    made_bytes += open.size() - before;
+    if (open.size() < stretch_chunk_bytes) return;
     add_chunk(std::exchange(open_first, next_), open);
     open.clear();
+  };
+  const auto add_value = [&](std::string_view value) {
+    add([&] { is_detailed ? append_detailed(open, {.value = value}) : append_plain(open, value); });
     return true;
   };
   records::for_each_group_of_messages(entry, [&](const Group& group, const Bytes& bytes) {
     if (next_ + group.count <= from) {
       next_ += group.count;
+    } else if (is_detailed && group.is_record_batch) {
+      const records::Unpacked batch(bytes, group.count);
+      for (std::uint32_t at = 0; at < group.count; ++at)
+        add([&] { append_detailed_message(open, batch, at); });
     } else {
-      records::for_each_value(group, bytes, add);
+      records::for_each_value(group, bytes, add_value);
     }
     return made_bytes < stretch_bytes;
   });

@@ -21,8 +21,9 @@ bool needs_unpacking(const Entry& entry);
 class UnpackedStretch {
  public:
   UnpackedStretch() = default;
-  // The stretch begins with the message `from`. The entry's own first message has the offset `entry_offset`.
-  UnpackedStretch(const Entry& entry, Offset entry_offset, Offset from);
+  // The stretch begins with the message `from`. The entry's own first message has the offset `entry_offset`. With `is_detailed` all
+  // messages get the form of protocol/log_message.hpp.
+  UnpackedStretch(const Entry& entry, Offset entry_offset, Offset from, bool is_detailed = false);
 
   // Returns the most that it can cost to make a stretch of this entry.
   static Effort effort_for(const Entry& entry);
