@@ -9,14 +9,21 @@
 #include <string>
 #include <utility>
 
+#include "base/wall_clock.hpp"
 #include "http/body_buffer.hpp"
+#include "http/calls.hpp"
 #include "http/content_coding.hpp"
 #include "http/gzip.hpp"
 #include "http/limits.hpp"
+#include "http/log_bodies.hpp"
+#include "http/message_query.hpp"
 #include "http/ndjson.hpp"
 #include "http/query_names.hpp"
 #include "node/rights.hpp"
+#include "protocol/entry_fields.hpp"
 #include "protocol/limits.hpp"
+#include "records/builder.hpp"
+#include "records/key_hash.hpp"
 
 namespace bellwether::http {
 namespace {
@@ -69,9 +76,48 @@ std::optional<Refusal> read_lock(const Request& request, AppendRequest& append) 
         "send both: the message is stored only if that session holds the key");
   }
   append.lock = HeldLock{key, *session};
-  if (const auto why = node::refuse_append(request.grant, append))
-    return refuse(403, why->code, why->message, why->hint);
   return std::nullopt;
+}
+
+std::optional<std::string> message_key_of(const Request& request) {
+  const auto key = query_value(target_of(request).query, "key");
+  return key ? std::optional(decoded(*key)) : std::nullopt;
+}
+
+std::optional<Refusal> read_destination(const Request& request, Destination& to) {
+  static constexpr std::array<std::string_view, 3> names = {"lines", "part", "key"};
+  const std::string_view query = target_of(request).query;
+  if (auto misspelt = refuse_misspelt(query, names)) return misspelt;
+  auto log = log_in_path(request);
+  if (!log) return std::move(log.error());
+  to.log = *std::move(log);
+  return read_part(query, to.part);
+}
+
+// Only a record batch has room for a key (LG4). All messages of the request get the same one, and so go to one part (LG3).
+std::optional<Refusal> add_message_key(std::string_view key, AppendRequest& append) {
+  const auto now_ms = static_cast<std::int64_t>(wall_clock_ms());
+  records::BatchBuilder batch(append.messages.size());
+  for (FieldReader messages(append.messages.span()); messages.left() > 0;) {
+    batch.add({.key = key, .value = messages.take_long_view(), .time_ms = now_ms});
+    if (batch.bytes() > bellwether::limits::client_body_bytes_max) {
+      return refuse(413, ErrorCode::too_large, "the messages, each with the key, are over 8 MiB",
+                    "split them into several requests");
+    }
+  }
+  append.messages = std::move(batch).finish();
+  append.is_record_batch = true;
+  if (!append.to.part) append.to.hash = records::murmur2(key) & 0x7fff'ffffu;
+  return std::nullopt;
+}
+
+// The packet leaves the part out if it is 0.
+std::string json_with_part(const Appended& appended) {
+  const auto or_null = [&](std::uint64_t number) {
+    return appended.offset ? std::to_string(number) : "null";
+  };
+  return "{\"offset\":" + or_null(appended.offset.value_or(0)) +
+         ",\"count\":" + std::to_string(appended.count) + ",\"part\":" + or_null(appended.part) + "}\n";
 }
 
 // What senders call a body of lines; whoever cannot choose the type says so in the query.
@@ -84,11 +130,11 @@ std::string_view media_type_of(const Request& request) {
 }
 
 // A form (`curl -F file=@...`) wraps the file into parts with headers, all of which would become the message.
-std::optional<Refusal> refuse_form(const Request& request) {
+std::optional<Refusal> refuse_form(const Request& request, AppendCall append_call) {
   if (!is_same_word(media_type_of(request), "multipart/form-data")) return std::nullopt;
   const std::string host(request.header("host"));
-  const std::string call =
-      "curl --data-binary @FILE 'http://" + (host.empty() ? "HOST:PORT" : host) + "/v1/messages";
+  const std::string path(append_call == AppendCall::named_log ? target_of(request).path : "/v1/messages");
+  const std::string call = "curl --data-binary @FILE 'http://" + (host.empty() ? "HOST:PORT" : host) + path;
   return refuse(415, ErrorCode::bad_packet, "the body is a form (multipart/form-data), not messages",
                 "send the file itself, each line as a message: " + call +
                     "?lines'; or all of it as one message: " + call + "'");
@@ -146,7 +192,9 @@ asio::awaitable<Response> append_as(AppendCall call, Request request, Exchange& 
     exchange.service().append(std::move(std::get<AppendRequest>(*read)), exchange.grant(), std::move(done));
   };
   const Packet answer = co_await exchange.ask(std::move(question));
-  Response response = response_of(answer);
+  const auto* appended = call == AppendCall::named_log ? std::get_if<Appended>(&answer) : nullptr;
+  Response response = appended != nullptr ? Response{200, "application/json", json_with_part(*appended), {}}
+                                          : response_of(answer);
   if (call == AppendCall::log_line && response.status == 200) {
     response.type = "text/plain; charset=utf-8";
     response.body = "OK";
@@ -163,24 +211,42 @@ std::optional<ReadAppend> read_small_append(Request& request, AppendCall call) {
     if (unpack(request, limits::worked_at_once_bytes_max) != Decompressor::Step::done) return std::nullopt;
   }
   const bool is_large = request.body().size() > limits::worked_at_once_bytes_max;
-  if (is_large && call == AppendCall::messages && is_lines(request)) return std::nullopt;
+  if (is_large && call != AppendCall::log_line && is_lines(request)) return std::nullopt;
+  if (const auto key = call == AppendCall::named_log ? message_key_of(request) : std::nullopt) {
+    // Each two bytes of the body may be a line, which gets the key and the fields of a record.
+    constexpr std::size_t record_bytes = 8;
+    const std::size_t lines_max = is_lines(request) ? request.body().size() / 2 : 1;
+    if (is_large || lines_max * (key->size() + record_bytes) > limits::worked_at_once_bytes_max)
+      return std::nullopt;
+  }
   return read_append(std::move(request), call);
 }
 
 ReadAppend read_append(Request request, AppendCall call) {
   if (auto refusal = unpack_whole(request)) return *std::move(refusal);
+  const bool is_named = call == AppendCall::named_log;
   AppendRequest append;
-  if (auto refusal = refuse_form(request)) return *std::move(refusal);
+  if (auto refusal = refuse_form(request, call)) return *std::move(refusal);
   if (auto refusal = read_producer(request, append)) return *std::move(refusal);
   if (auto refusal = read_key(request, append)) return *std::move(refusal);
   if (auto refusal = read_lock(request, append)) return *std::move(refusal);
+  if (auto refusal = is_named ? read_destination(request, append.to) : std::nullopt)
+    return *std::move(refusal);
+  if (const auto why = node::refuse_append(request.grant, append)) return Refusal{403, *why};
   append.messages = std::move(request.message);
-  if (call != AppendCall::messages || !is_lines(request)) return append;
-  auto split = split_lines(append.messages.text().substr(limits::message_prefix_bytes));
-  if (auto* refusal = std::get_if<Refusal>(&split)) return std::move(*refusal);
-  append.count = std::get<Lines>(split).count;
-  append.messages = std::move(std::get<Lines>(split).messages);
+  if (call != AppendCall::log_line && is_lines(request)) {
+    auto split = split_lines(append.messages.text().substr(limits::message_prefix_bytes));
+    if (auto* refusal = std::get_if<Refusal>(&split)) return std::move(*refusal);
+    append.count = std::get<Lines>(split).count;
+    append.messages = std::move(std::get<Lines>(split).messages);
+  }
+  const auto key = is_named ? message_key_of(request) : std::nullopt;
+  if (auto refusal = key ? add_message_key(*key, append) : std::nullopt) return *std::move(refusal);
   return append;
+}
+
+asio::awaitable<Response> append_to_log(Request request, Manner& /*manner*/, Exchange& exchange) {
+  return append_as(AppendCall::named_log, std::move(request), exchange);
 }
 
 asio::awaitable<Response> append_messages(Request request, Manner& /*manner*/, Exchange& exchange) {

@@ -1,7 +1,7 @@
 // http/append_call.hpp: the calls that store something. A POST brings one message or a body of lines, and may name it, so
 // that the same one sent again is stored once.
 // Errors:  a name that is none, 400; lines that do not fit, as in ndjson.hpp; a body that is no gzip, 400, or
-//          becomes too large, 413; a lock that the token may not read, 403.
+//          becomes too large, 413; a log or a lock that the token may not use, 403.
 // Threads: the handlers run on the I/O thread; read_append() has no state.
 #pragma once
 
@@ -14,8 +14,9 @@
 
 namespace bellwether::http {
 
-// The original logger's call takes every body as one message, and answers a plain OK.
-enum class AppendCall { messages, log_line };
+// The original logger's call takes every body as one message, and answers a plain OK. The call for a named log also takes a part
+// and a key in its query.
+enum class AppendCall { messages, log_line, named_log };
 
 // Unpacks the body if it is gzip, and splits it if it is lines.
 ReadAppend read_append(Request request, AppendCall call);
@@ -24,6 +25,7 @@ ReadAppend read_append(Request request, AppendCall call);
 std::optional<ReadAppend> read_small_append(Request& request, AppendCall call);
 
 asio::awaitable<Response> append_messages(Request request, Manner& manner, Exchange& exchange);
+asio::awaitable<Response> append_to_log(Request request, Manner& manner, Exchange& exchange);
 asio::awaitable<Response> append_log_line(Request request, Manner& manner, Exchange& exchange);
 asio::awaitable<Response> register_producer(Request request, Manner& manner, Exchange& exchange);
 

@@ -8,9 +8,11 @@
 #include "dashboard/files.hpp"
 #include "http/append_call.hpp"
 #include "http/elections_text.hpp"
+#include "http/log_calls.hpp"
 #include "http/message_pieces.hpp"
 #include "http/openapi.hpp"
 #include "http/query_names.hpp"
+#include "http/reader_calls.hpp"
 #include "http/tokens_text.hpp"
 #include "node/service.hpp"
 
@@ -77,20 +79,48 @@ const std::array all = {
     Route{"/", Method::get, Right::none, page},
     Route{"/dashboard/{file}", Method::get, Right::none, page},
     Route{"/v1/producers", Method::post, Right::append, register_producer, {.needs_body = false}},
+    Route{"/v1/logs", Method::get, Right::token, list_logs, {.judges_grant = true}},
+    Route{"/v1/logs/{log}", Method::get, Right::token, show_log, {.judges_grant = true}},
+    Route{"/v1/logs/{log}", Method::put, Right::token, put_log, {.needs_body = false, .judges_grant = true}},
+    Route{"/v1/logs/{log}", Method::remove, Right::operate, remove_log},
+    Route{"/v1/logs/{log}/messages", Method::get, Right::read, read_log_messages},
+    Route{"/v1/logs/{log}/messages", Method::post, Right::append, append_to_log},
+    Route{"/v1/readers", Method::get, Right::token, list_readers, {.judges_grant = true}},
+    Route{"/v1/readers/{reader}", Method::get, Right::token, show_reader, {.judges_grant = true}},
+    Route{"/v1/readers/{reader}", Method::remove, Right::read, remove_reader},
+    Route{"/v1/readers/{reader}/{log}", Method::put, Right::read, move_reader},
 };
 
-// What the page at / is made of; whether there is such a file is looked up when it is answered.
+// A word in braces stands for any one name, an empty one too. Whether there is such a thing is looked up when the call is answered.
+bool fits(std::string_view path, std::string_view pattern) {
+  for (auto brace = pattern.find('{'); brace != std::string_view::npos; brace = pattern.find('{')) {
+    if (!path.starts_with(pattern.substr(0, brace))) return false;
+    path.remove_prefix(std::min(path.find('/', brace), path.size()));
+    pattern.remove_prefix(pattern.find('}') + 1);
+  }
+  return path == pattern;
+}
+
+// Returns the path of the routes that `path` belongs to, or `path` itself if there is none.
 std::string_view pattern_of(std::string_view path) {
-  constexpr std::string_view folder = "/dashboard/";
-  const bool is_file = path.starts_with(folder) && path.find('/', folder.size()) == std::string_view::npos;
-  return is_file ? "/dashboard/{file}" : path;
+  const auto route = std::ranges::find_if(all, [path](const Route& one) { return fits(path, one.path); });
+  return route == all.end() ? path : route->path;
+}
+
+std::string_view name_of(Method method) {
+  return method == Method::get    ? "GET"
+         : method == Method::post ? "POST"
+         : method == Method::put  ? "PUT"
+                                  : "DELETE";
 }
 
 std::string allowed_at(std::string_view path) {
   std::string methods = "OPTIONS";
   for (const Route& route : all) {
     if (route.path == path || path == "*") {
-      const std::string_view name = route.method == Method::get ? "GET, HEAD" : "POST, PUT";
+      const std::string_view name = route.method == Method::get    ? "GET, HEAD"
+                                    : route.method == Method::post ? "POST, PUT"
+                                                                   : name_of(route.method);
       if (methods.find(name) == std::string::npos) methods.insert(0, std::string(name) + ", ");
     }
   }
@@ -115,7 +145,10 @@ std::string_view without_origin(std::string_view target) {
 }  // namespace
 
 StepName step_of(Method method, std::string_view path) {
-  return StepName((method == Method::get ? "GET " : "POST ") + std::string(path.substr(0, path.find('{'))));
+  std::string name = std::string(name_of(method)) + " " + std::string(path.substr(0, path.find("{file}")));
+  for (auto brace = name.find('{'); brace != std::string::npos; brace = name.find('{'))
+    name.replace(brace, name.find('}') + 1 - brace, "*");
+  return StepName(name);
 }
 
 std::span<const Route> routes() { return all; }
@@ -137,11 +170,11 @@ std::variant<const Route*, Refusal> resolve(const Request& request) {
                   "GET /v1/openapi.json says what there is");
   }
   if (request.method == Method::options) return &options_route;
-  const auto method = request.method == Method::head  ? Method::get
-                      : request.method == Method::put ? Method::post  // of a file, by curl -T: the same here
-                                                      : request.method;
+  const auto method = request.method == Method::head ? Method::get : request.method;
   for (const Route& route : all) {
-    if (route.path == pattern && route.method == method) return &route;
+    // A PUT of a file, by curl -T, is the same as a POST here.
+    const bool takes_it = route.method == method || (route.method == Method::post && method == Method::put);
+    if (route.path == pattern && takes_it) return &route;
   }
   auto refusal = refuse(405, ErrorCode::unknown_type, "this method is not for " + std::string(path));
   refusal.allowed = allowed_at(pattern);

@@ -27,7 +27,7 @@ struct Target {
 };
 Target target_of(const Request& request);
 
-// Returns the name under which the time for a call is counted, such as "GET /v1/status".
+// Returns the name under which the time for a call is counted, such as "GET /v1/status" or "GET /v1/logs/*/messages".
 StepName step_of(Method method, std::string_view path);
 
 struct Route {
@@ -37,10 +37,12 @@ struct Route {
   struct Traits {
     bool is_probe = false;     // load balancers ask it
     bool has_verbose = false;  // ?verbose tells more
-    bool needs_body = true;    // if it is a POST
+    bool needs_body = true;    // if it is a POST or a PUT
+    // Every token may ask, and the handler looks at what it allows.
+    bool judges_grant = false;
   };
 
-  std::string_view path;  // a {file} at its end stands for one name
+  std::string_view path;  // a word in braces stands for one name
   Method method = Method::get;
   access::Right right;  // what it needs at a closed node; without a default, so that none is forgotten
   std::variant<AtOnce, Later> handler;

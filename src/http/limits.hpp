@@ -14,6 +14,9 @@ constexpr std::size_t target_bytes_max = 8 * bellwether::limits::kib;
 // A body becomes one message of an append, which has the limit of a packet's body.
 constexpr std::size_t body_bytes_max = bellwether::limits::client_body_bytes_max - message_prefix_bytes;
 
+// The body of a call that changes a log or moves a reader. An offset for each of 256 parts fits.
+constexpr std::size_t json_body_bytes_max = 16 * bellwether::limits::kib;
+
 // In front of a line, from a stream of lines that was idle. Many readers take no line of more than 64 KiB.
 constexpr std::size_t blanks_per_line_max = 32 * bellwether::limits::kib;
 

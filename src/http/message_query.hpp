@@ -4,9 +4,12 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
+#include <string>
 #include <string_view>
 #include <variant>
 
+#include "base/result.hpp"
 #include "http/request.hpp"
 
 namespace bellwether::http {
@@ -14,10 +17,19 @@ namespace bellwether::http {
 struct MessageQuery {
   TailRequest tail;
   bool as_events = false;  // server-sent events, which follow unless told not to; else NDJSON
+  // What is asked of a log with a name. Of `tail` only `follow` counts then.
+  std::optional<ReadRequest> of_log;
 };
 
 // `now_ms` is what a time such as since=10m counts from.
 std::variant<MessageQuery, Refusal> read_message_query(const Request& request, std::string_view query,
                                                        std::uint64_t now_ms);
+std::variant<MessageQuery, Refusal> read_log_query(const Request& request, std::string log,
+                                                   std::string_view query, std::uint64_t now_ms);
+
+// Sets `part` if the query names one.
+std::optional<Refusal> read_part(std::string_view query, std::optional<std::uint32_t>& part);
+// A time without a zone is read as UTC, as the answers write it, since the client may be in another zone than this machine.
+Result<ReadFrom> read_since(const std::string& text, std::uint64_t now_ms);
 
 }  // namespace bellwether::http

@@ -5,36 +5,22 @@
 #include <string_view>
 #include <utility>
 
-#include "base/little_endian.hpp"
 #include "http/limits.hpp"
+#include "protocol/log_message.hpp"
 #include "protocol/plain_json.hpp"
 
 namespace bellwether::http {
 namespace {
 
-// Each piece holds whole messages, each behind its length.
-template <typename Visit>
-void for_each_message(const Messages& messages, Visit visit) {
-  std::size_t number = 0;
-  for (const Bytes& piece : messages.body) {
-    for (std::size_t at = 0; at < piece.size();) {
-      const auto size = load_little_endian<std::uint32_t>(piece.data() + at);
-      at += limits::message_prefix_bytes;
-      visit(messages.offset + number, messages.times_ms[number], piece.text().substr(at, size));
-      at += size;
-      ++number;
-    }
-  }
-}
+std::string offset_before(Offset next) { return next == 0 ? "-1" : std::to_string(next - 1); }
 
 }  // namespace
 
 std::string lines_of(const Messages& messages) {
   std::string text;
   MessageLines lines;
-  for_each_message(messages, [&](Offset offset, std::uint64_t time_ms, std::string_view message) {
-    lines.add(text, offset, time_ms, message);
-  });
+  for_each_log_message(
+      messages, [&](const Stamp& stamp, const LogMessage& message) { lines.add(text, stamp, message); });
   return text;
 }
 
@@ -42,24 +28,55 @@ std::string events_of(const Messages& messages) {
   if (messages.count == 0) return ":\n\n";
   std::string text;
   MessageLines lines;
-  for_each_message(messages, [&](Offset offset, std::uint64_t time_ms, std::string_view message) {
-    text.append("id: ").append(std::to_string(offset)).append("\ndata: ");
-    lines.add(text, offset, time_ms, message);
+  for_each_log_message(messages, [&](const Stamp& stamp, const LogMessage& message) {
+    text.append("id: ").append(std::to_string(stamp.offset)).append("\ndata: ");
+    lines.add(text, stamp, message);
     text += '\n';
   });
   return text;
 }
 
 std::string StreamText::of(const Messages& messages) {
-  if (std::exchange(names_place_, false) && messages.count == 0) {
-    const std::string before = messages.offset == 0 ? "-1" : std::to_string(messages.offset - 1);
-    return ":\nid: " + before + "\n\n";
-  }
+  if (std::exchange(names_place_, false) && messages.count == 0)
+    return ":\nid: " + offset_before(messages.offset) + "\n\n";
   if (as_events_) return events_of(messages);
   if (messages.count > 0) {
     blanks_ = 0;
     return lines_of(messages);
   }
+  return blank();
+}
+
+std::string StreamText::of(const ReadPlace& place) {
+  const bool is_first = place_.next.empty();
+  place_ = place;
+  if (as_events_) return ":\n" + id_line() + "\n";
+  return is_first ? std::string() : blank();
+}
+
+std::string StreamText::of(const LogMessages& messages) {
+  blanks_ = 0;
+  std::string text;
+  MessageLines lines;
+  for_each_log_message(messages, [&](const Stamp& stamp, const LogMessage& message) {
+    if (as_events_) {
+      place_.next[place_.next.size() == 1 ? 0 : stamp.part] = stamp.offset + 1;
+      text.append(id_line()).append("data: ");
+    }
+    lines.add_of_part(text, stamp, message);
+    if (as_events_) text += '\n';
+  });
+  return text;
+}
+
+std::string StreamText::id_line() const {
+  std::string line = "id: ";
+  for (const Offset next : place_.next) line.append(offset_before(next)).append(",");
+  line.back() = '@';
+  return line.append(std::to_string(number(place_.log_id))).append("\n");
+}
+
+std::string StreamText::blank() {
   if (blanks_ == limits::blanks_per_line_max) return {};
   ++blanks_;
   return " ";

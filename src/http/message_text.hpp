@@ -25,11 +25,21 @@ class StreamText {
   StreamText(bool as_events, const ReadFrom& from)
       : as_events_(as_events), names_place_(as_events && from.kind != ReadFrom::Kind::offset) {}
   std::string of(const Messages& messages);
+  // The stream of a named log begins with a place, and has one in the stead of an empty piece. The id of its events is all that
+  // another member needs to go on: the last offset of each part that is read, and the log's id, as in 17,4,-1@7.
+  std::string of(const ReadPlace& place);
+  std::string of(const LogMessages& messages);
+  // Returns how many offsets the id of an event has beside its own.
+  std::size_t offsets_in_id() const { return as_events_ ? place_.next.size() : 0; }
 
  private:
+  std::string id_line() const;
+  std::string blank();
+
   bool as_events_;
   bool names_place_;        // in the next piece
   std::size_t blanks_ = 0;  // in front of the next line
+  ReadPlace place_;
 };
 
 // What a browser hears under a name of its own.

@@ -56,6 +56,19 @@ std::string decoded(std::string_view value) {
   return text;
 }
 
+std::optional<std::uint64_t> number_of(std::string_view value) {
+  std::uint64_t whole = 0;
+  const auto* end = value.data() + value.size();
+  const auto [at, error] = std::from_chars(value.data(), end, whole);
+  return error == std::errc() && at == end ? std::optional(whole) : std::nullopt;
+}
+
+std::optional<bool> flag_of(std::string_view value) {
+  if (value.empty() || value == "true" || value == "1") return true;
+  if (value == "false" || value == "0") return false;
+  return std::nullopt;
+}
+
 std::optional<Refusal> refuse_misspelt(std::string_view query, std::span<const std::string_view> known) {
   std::optional<Refusal> refusal;
   for_each_part(query, [&](std::string_view name, std::string_view) {

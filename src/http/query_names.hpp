@@ -2,6 +2,7 @@
 // Threads: no state.
 #pragma once
 
+#include <cstdint>
 #include <optional>
 #include <span>
 #include <string>
@@ -16,6 +17,10 @@ std::optional<std::string_view> query_value(std::string_view query, std::string_
 
 // Returns the value with each %XX replaced by the byte that it stands for. A % without two hexadecimal digits behind it stays.
 std::string decoded(std::string_view value);
+
+// Return nullopt for a value that is no whole number, or is none of true, false, 1, 0 and nothing, which is true.
+std::optional<std::uint64_t> number_of(std::string_view value);
+std::optional<bool> flag_of(std::string_view value);
 
 // Returns a refusal if some name in `query` looks like a mistyped one of `known`: if the two differ by one letter, by a swap
 // of two letters or by their case. Without that name the answer would not be what the client asked for. Any other unknown name

@@ -228,7 +228,8 @@ asio::awaitable<bool> Session::serve(Request request) {
   const Route* const own = std::get<const Route*>(resolved);
   if (own != nullptr) step_ = own->step;
   step_.begin();
-  const bool is_for_every_token = own != nullptr && own->right <= access::Right::token;
+  const bool is_for_every_token =
+      own != nullptr && own->right <= access::Right::token && !own->traits.judges_grant;
   if (permission_.may_be_revoked() && !is_for_every_token) {
     auto refused = co_await learn_revoked(request);
     if (refused) co_return co_await send(*std::move(refused), manner);

@@ -1,5 +1,5 @@
-"""The calls of the README and of docs/interfaces.md, run on a new cluster as printed there. A line below a call
-that is none itself is the whole answer."""
+"""The calls of the README, docs/interfaces.md and docs/logs.md, run on a new cluster as printed there. A line below
+a call that is none itself is the whole answer."""
 import pathlib
 import re
 import subprocess
@@ -33,6 +33,9 @@ class Readme(ClusterTest):
 
     def test_calls_of_the_interfaces_are_answered_as_printed(self):
         self.check("docs/interfaces.md", 11)
+
+    def test_calls_of_the_page_on_logs_are_answered_as_printed(self):
+        self.check("docs/logs.md", 18)
 
     def check(self, page, calls_min):
         self.cluster.start(4)

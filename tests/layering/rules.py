@@ -26,7 +26,7 @@ MAY_INCLUDE = {
     "producer": {"base", "protocol", "settings", "client"},
     "node": {"base", "access", "metrics", "protocol", "codec", "election", "state", "replication", "storage", "transport", "settings",
              "client", "records"},
-    "http": {"base", "access", "dashboard", "protocol", "codec", "records", "transport", "settings"},
+    "http": {"base", "access", "dashboard", "protocol", "codec", "records", "state", "transport", "settings"},
     "catalog": {"base", "protocol", "state", "transport"},
     "consul": {"base", "access", "protocol", "state", "transport", "settings", "http", "catalog"},
     "http2": {"base", "transport"},
@@ -65,6 +65,7 @@ EXTRA = {("src/http/*", "node/service.hpp"), ("src/syslog/*", "node/service.hpp"
          ("src/consul/*", "protocol/json_writer.hpp"), ("src/consul/key_line.cpp", "protocol/json_text.hpp"),
          ("src/node/main.cpp", "http/*"), ("src/node/main.cpp", "syslog/*"),
          ("src/node/tails/*", "node/part_service.hpp"), ("src/node/tails/*", "node/log_service.hpp"),
+         ("src/http/*", "node/*service.hpp"), ("src/http/*", "protocol/json_writer.hpp"), ("src/node/tails/*", "node/store_service.hpp"),
          ("src/kafka/*", "node/*service.hpp"), ("src/kafka/*", "node/rights.hpp"), ("src/node/main.cpp", "kafka/*"),
          ("tools/simulate/*", "node/links/hello_check.hpp"), ("tools/simulate/world/*", "memory_folder.hpp"),
          ("tools/micro_bench/log_cases.cpp", "memory_folder.hpp"),
@@ -88,7 +89,7 @@ CODEC_PRIVATE = "protocol/json*"
 # `ordered_json` only lays out the node's own answers.
 FRONT_ENDS = {"http", "http2", "catalog", "consul", "etcd", "syslog", "kafka"}
 PARSES_JSON = re.compile(r"\b[Jj]son::(sax_)?parse\(|JsonToBinary|JsonStringToMessage")
-MAY_PARSE_JSON = {"src/consul/json_fields.cpp", "src/etcd/json.cpp"}
+MAY_PARSE_JSON = {"src/http/log_bodies.cpp", "src/consul/json_fields.cpp", "src/etcd/json.cpp"}
 
 LINES_MAX = 600
 BANNED_WORDS = {

@@ -19,8 +19,10 @@ TEST(OpenApi, DescribesEveryCallAndNoOther) {
   std::map<std::string, std::set<std::string>> taken;
   for (const Route& route : routes()) {
     auto& methods = taken[std::string(route.path)];
-    methods.insert(route.method == Method::post ? "post" : "get");
-    if (route.method == Method::post) methods.insert("put");
+    if (route.method == Method::get) methods.insert("get");
+    if (route.method == Method::post) methods.insert("post");
+    if (route.method == Method::post || route.method == Method::put) methods.insert("put");
+    if (route.method == Method::remove) methods.insert("delete");
   }
   std::map<std::string, std::set<std::string>> described;
   const json whole = json::parse(openapi());
