@@ -4,6 +4,7 @@
 //   look ──▶ read ──enough bytes, an error, or the time is over──▶ pack and answer
 //            read ──otherwise──▶ wait ──▶ look
 #include <algorithm>
+#include <asio/post.hpp>
 #include <asio/steady_timer.hpp>
 #include <chrono>
 #include <map>
@@ -41,6 +42,8 @@ class WaitingFetches : public std::enable_shared_from_this<WaitingFetches> {
 
   Queue::iterator add(FetchClock::time_point until, std::shared_ptr<Fetch> fetch, node::LogService& logs);
   void remove(Queue::iterator place) { queue_.erase(place); }
+
+  asio::any_io_executor executor() { return timer_.get_executor(); }
 
   PlainBatches plain_batches;
 
@@ -117,7 +120,17 @@ class Fetch : public std::enable_shared_from_this<Fetch> {
       }
     }
     if (has_doubt && confirmation_ == Confirmation::none) return confirm();
-    read();
+    in_turn([this] { read(); });
+  }
+
+  // To find thousands of parts, to read them and to wait for them takes a millisecond each, so these are steps of their own (CA1).
+  template <typename Work>
+  void in_turn(Work work) {
+    if (parts_named_ <= woken_parts_at_once) return work();
+    asio::post(waiting_.executor(), [self = shared_from_this(), work = std::move(work)]() mutable {
+      self->step_.begin();
+      work();
+    });
   }
 
   Code look_at(FetchedPart& part, std::optional<PartId> id) {
@@ -154,7 +167,8 @@ class Fetch : public std::enable_shared_from_this<Fetch> {
     if (from_.empty()) return on_read({});
     parts_.read(from_, {.bytes_max = bytes_max()}, call_->grant(), [self = shared_from_this()](auto read) {
       self->step_.begin();
-      if (read) return self->on_read(*std::move(read));
+      if (read)
+        return self->in_turn([self, parts = *std::move(read)]() mutable { self->on_read(std::move(parts)); });
       // The grant was judged before, so this member is stopping.
       self->confirmation_ = Confirmation::failed;
       self->look();
@@ -162,6 +176,7 @@ class Fetch : public std::enable_shared_from_this<Fetch> {
   }
 
   void on_read(node::PartsRead read) {
+    if (call_->is_gone()) return;
     std::size_t bytes = counted_bytes_;
     for (const StoredGroup& group : read.groups) bytes += group.bytes.size();
     bool has_more = false;

@@ -1,7 +1,8 @@
 // ListOffsets: where parts begin and end, and where a time stands in them. Only a leader that a majority has confirmed since the
 // question came says so, because a consumer goes to the offset that it is told (KA11).
-#include <map>
+#include <asio/post.hpp>
 #include <memory>
+#include <unordered_map>
 #include <utility>
 #include <variant>
 #include <vector>
@@ -78,8 +79,9 @@ Code code_of_search(node::PartFault fault) {
 
 class ListOffsets : public std::enable_shared_from_this<ListOffsets> {
  public:
-  ListOffsets(CallPtr call, ListedLogs request)
+  ListOffsets(CallPtr call, ListedLogs request, asio::any_io_executor executor)
       : call_(std::move(call)),
+        executor_(std::move(executor)),
         listed_(std::move(request)),
         logs_(*call_->service().logs()),
         parts_(*call_->service().parts()) {}
@@ -109,7 +111,16 @@ class ListOffsets : public std::enable_shared_from_this<ListOffsets> {
         }
       }
     }
-    find_times();
+    if (searched_.empty()) return read_lasts();
+    in_next_step(&ListOffsets::find_times);
+  }
+
+  // Each search may go through thousands of parts (CA1).
+  void in_next_step(void (ListOffsets::*search)()) {
+    asio::post(executor_, [self = shared_from_this(), search] {
+      self->step_.begin();
+      (self.get()->*search)();
+    });
   }
 
   Code look_at(ListedPart& part, std::optional<PartId> id) {
@@ -156,7 +167,7 @@ class ListOffsets : public std::enable_shared_from_this<ListOffsets> {
     parts_.read(lasts_, {}, call_->grant(), [self = shared_from_this()](const auto& read) {
       self->step_.begin();
       self->on_lasts(read ? &*read : nullptr);
-      self->read_lasts();
+      self->in_next_step(&ListOffsets::read_lasts);
     });
   }
 
@@ -180,22 +191,23 @@ class ListOffsets : public std::enable_shared_from_this<ListOffsets> {
   }
 
   const CallPtr call_;
+  const asio::any_io_executor executor_;
   ListedLogs listed_;
   node::LogService& logs_;
   node::PartService& parts_;
   const StepName step_ = StepName::current();
   Effort effort_;
-  std::map<PartId, ListedPart*> searched_;
+  std::unordered_map<PartId, ListedPart*> searched_;
   std::vector<node::PartSince> since_;
   std::vector<node::PartFrom> lasts_;
 };
 
 }  // namespace
 
-void add_list_offsets(Calls& calls) {
+void add_list_offsets(Calls& calls, const asio::any_io_executor& executor) {
   calls.add<ListedLogs>({.key = 2, .name = "ListOffsets", .last = 7, .flexible_from = 6},
-                        [](const CallPtr& call, ListedLogs request) {
-                          std::make_shared<ListOffsets>(call, std::move(request))->start();
+                        [executor](const CallPtr& call, ListedLogs request) {
+                          std::make_shared<ListOffsets>(call, std::move(request), executor)->start();
                         });
 }
 

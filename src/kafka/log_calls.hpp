@@ -11,6 +11,6 @@ void add_metadata(Calls& calls, const asio::any_io_executor& executor);
 // Adds InitProducerId, too.
 void add_produce(Calls& calls, const asio::any_io_executor& executor);
 void add_fetch(Calls& calls, const asio::any_io_executor& executor);
-void add_list_offsets(Calls& calls);
+void add_list_offsets(Calls& calls, const asio::any_io_executor& executor);
 
 }  // namespace bellwether::kafka

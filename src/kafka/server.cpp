@@ -21,7 +21,7 @@ Server::Server(node::Service& service, const asio::any_io_executor& executor, co
   add_metadata(calls, executor);
   add_produce(calls, executor);
   add_fetch(calls, executor);
-  add_list_offsets(calls);
+  add_list_offsets(calls, executor);
 }
 
 Server::~Server() = default;

@@ -238,7 +238,7 @@ void Session::begin(const Bytes& frame) {
                                         " without a login: give it security.protocol=SASL_SSL, "
                                         "sasl.mechanism=PLAIN and a token as its password");
   // A client whose connection is closed asks another member, or this one again.
-  if (!row.is_for_strangers && shared_->service.store() == nullptr) return hang_up();
+  if (!row.is_for_strangers && shared_->service.logs() == nullptr) return hang_up();
 
   entry->step.begin();
   last_row_ = &row;

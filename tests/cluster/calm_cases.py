@@ -12,6 +12,7 @@ from collections.abc import Callable
 from typing import Any
 
 import small_grpc
+import small_kafka
 from case import SANITIZED
 from full_store import FullStore, b64
 from harness import packets
@@ -209,6 +210,63 @@ def calls_without_arguments(store: FullStore) -> None:
     page = store.call("GET", "/").decode()
     for name in {part.split('"')[0] for part in page.split("dashboard/")[1:]}:
         store.call("GET", f"/dashboard/{name}", headers=GZIP)
+
+
+# ---- Kafka's calls for one writer and one reader
+
+# The parts of these logs are nearly all that a cluster may have.
+WIDE_LOGS, PARTS = max(1, int(36 * min(SCALE, 1))), 256
+
+
+def wide_logs(store: FullStore, **fields: Any) -> list[small_kafka.Fields]:
+    """Makes the logs unless they are there, and names all their parts as a request does."""
+    names = [f"wide-{number}" for number in range(WIDE_LOGS)]
+    store.each(lambda name: store.call("PUT", f"/v1/logs/{name}", {"parts": PARTS}), names)
+    return [{"name": name, "parts": [{"index": index, **fields} for index in range(PARTS)]} for name in names]
+
+
+def parts_in(answer: small_kafka.Fields) -> list[small_kafka.Fields]:
+    parts = [part for log in answer["topics"] for part in log["parts"]]
+    assert parts and not any(part["error"] for part in parts), {part["error"] for part in parts}
+    return parts
+
+
+def remove_wide_logs(store: FullStore) -> None:
+    store.each(lambda number: store.call("DELETE", f"/v1/logs/wide-{number}"), range(WIDE_LOGS))
+
+
+@case("Kafka", *(f"Kafka/{name}" for name in ("Metadata", "Produce", "Fetch", "ListOffsets")))
+def kafka_with_the_most_parts(store: FullStore) -> None:
+    with small_kafka.Connection(store.leader.port) as client, small_kafka.Connection(store.leader.port) as waiting:
+        waiting.send(small_kafka.FETCH, 12, max_wait_ms=600_000, topics=wide_logs(store))
+        parts_in(client.ask(small_kafka.METADATA, 12, topics=None))
+        client.ask(small_kafka.METADATA, 12, topics=[{"name": f"{number:0249}"} for number in range(2_000)])
+        parts_in(client.ask(small_kafka.PRODUCE, 9, topics=wide_logs(store, records=small_kafka.batch([b"a"]))))
+        assert any(part["records"] for part in parts_in(waiting.receive()))
+        for asked in (-1, -3, 1):
+            parts_in(client.ask(small_kafka.LIST_OFFSETS, 7, topics=wide_logs(store, time=asked)))
+    remove_wide_logs(store)
+
+
+@case("Kafka/Produce", "Kafka/Fetch")
+def kafka_with_the_largest_batches(store: FullStore) -> None:
+    """A plain group has to be made a batch, and a batch has to be unpacked for the oldest version."""
+    count = BODY_BYTES // 4
+    first = ask(store.leader, "appended", {"type": "append", "count": count}, bytes(BODY_BYTES))["offset"]
+    parts = [{"records": small_kafka.batch([bytes(MIB)])}] * 15
+    with small_kafka.Connection(store.leader.port) as client:
+        parts_in(client.ask(small_kafka.PRODUCE, 9, topics=[{"name": "messages", "parts": parts}]))
+        for version, offset in itertools.product((0, 12), (first, first + count)):
+            topics = [{"name": "messages", "parts": [{"offset": offset, "max_bytes": BODY_BYTES}]}]
+            assert len(parts_in(client.ask(small_kafka.FETCH, version, topics=topics))[0]["records"]) > MIB
+
+
+@case("Kafka/ApiVersions", "Kafka/InitProducerId")
+def kafka_with_many_requests_in_a_row(store: FullStore) -> None:
+    with small_kafka.Connection(store.follower.port) as client:
+        frames = [small_kafka.request(call, 0) for call in (small_kafka.API_VERSIONS, small_kafka.INIT_PRODUCER_ID)]
+        client.socket.sendall(b"".join(len(frame).to_bytes(4, "big") + frame for frame in frames) * 1_000)
+        assert all(client.receive_frame() for _ in range(2_000))
 
 
 # ---- Consul's calls

@@ -6,7 +6,7 @@ A call is described by the fields of its request and of its answer, separated by
     name:type@3      from version 3 on; @0-12 names the last version, too
     name:type@3=-1   the default, which is otherwise 0, empty or false; `null` is None
 
-Requests are keyword arguments and dicts, in which None is null. Answers are dicts with the fields of the version that was asked.
+Requests are keyword arguments and dicts, in which None is null. Answers are dicts with the fields of their version.
 """
 import dataclasses
 import io
@@ -48,8 +48,11 @@ def described(text: str) -> list[Field]:
         return found
 
     # Each field becomes the words NAME KIND ;TERMS, and the kind of an array of structs is [ FIELDS ].
-    text = re.sub(r"(\w+):(\w+|\[\w+\])([@=][^\s\]]+)?|(\w+):\[|\]([@=][^\s\]]+)?",
-                  lambda m: f" {m[1]} {m[2]} ;{m[3] or ''} " if m[1] else f" {m[4]} [ " if m[4] else f" ] ;{m[5] or ''} ", text)
+    def as_words(found: re.Match[str]) -> str:
+        name, kind, terms, array, array_terms = found.groups("")
+        return f" {name} {kind} ;{terms} " if name else f" {array} [ " if array else f" ] ;{array_terms} "
+
+    text = re.sub(r"(\w+):(\w+|\[\w+\])([@=][^\s\]]+)?|(\w+):\[|\]([@=][^\s\]]+)?", as_words, text)
     return fields(iter(text.split()))
 
 
@@ -188,29 +191,37 @@ class Connection:
 
 API_VERSIONS = Call(18, 3, "software:string@3 software_version:string@3",
                     "error:int16 calls:[key:int16 first:int16 last:int16] throttle:int32@1")
-METADATA = Call(3, 9, "topics:[id:uuid@10 name:string] may_make:bool@4 cluster_rights:bool@8-10 topic_rights:bool@8", """
+METADATA = Call(3, 9, """
+    topics:[id:uuid@10 name:string] may_make:bool@4 cluster_rights:bool@8-10 topic_rights:bool@8""", """
     throttle:int32@3 brokers:[id:int32 host:string port:int32 rack:string@1] cluster:string@2 controller:int32@1
     topics:[error:int16 name:string id:uuid@10 is_internal:bool@1
-            parts:[error:int16 index:int32 leader:int32 epoch:int32@7 replicas:[int32] in_sync:[int32] offline:[int32]@5]
+            parts:[error:int16 index:int32 leader:int32 epoch:int32@7 replicas:[int32] in_sync:[int32]
+                   offline:[int32]@5]
             rights:int32@8]
     rights:int32@8-10""")
-PRODUCE = Call(0, 9, """transaction:string@3=null acks:int16=-1 timeout_ms:int32=30000
-                        topics:[name:string parts:[index:int32 records:bytes]]""", """
+PRODUCE = Call(0, 9, """
+    transaction:string@3=null acks:int16=-1 timeout_ms:int32=30000
+    topics:[name:string parts:[index:int32 records:bytes]]""", """
     topics:[name:string parts:[index:int32 error:int16 offset:int64 append_time:int64@2 first:int64@5
                                record_errors:[index:int32 message:string]@8 message:string@8]]
     throttle:int32@1""")
 FETCH = Call(1, 12, """
-    replica:int32=-1 max_wait_ms:int32 min_bytes:int32=1 max_bytes:int32@3=50000000 isolation:int8@4 session:int32@7 session_epoch:int32@7=-1
+    replica:int32=-1 max_wait_ms:int32 min_bytes:int32=1 max_bytes:int32@3=50000000 isolation:int8@4
+    session:int32@7 session_epoch:int32@7=-1
     topics:[name:string@0-12 id:uuid@13
-            parts:[index:int32 epoch:int32@9=-1 offset:int64 last_epoch:int32@12=-1 first:int64@5=-1 max_bytes:int32=1048576]]
+            parts:[index:int32 epoch:int32@9=-1 offset:int64 last_epoch:int32@12=-1 first:int64@5=-1
+                   max_bytes:int32=1048576]]
     forgotten:[name:string@7-12 id:uuid@13 parts:[int32]]@7 rack:string@11""", """
     throttle:int32@1 error:int16@7 session:int32@7
     topics:[name:string@0-12 id:uuid@13
-            parts:[index:int32 error:int16 next:int64 stable:int64@4 first:int64@5 aborted:[producer:int64 offset:int64]@4
-                   preferred:int32@11 records:bytes]]""")
-LIST_OFFSETS = Call(2, 6, """replica:int32=-1 isolation:int8@2
-                             topics:[name:string parts:[index:int32 epoch:int32@4=-1 time:int64 count:int32@0-0=1]]""", """
-    throttle:int32@2 topics:[name:string parts:[index:int32 error:int16 offsets:[int64]@0-0 time:int64@1 offset:int64@1 epoch:int32@4]]""")
+            parts:[index:int32 error:int16 next:int64 stable:int64@4 first:int64@5
+                   aborted:[producer:int64 offset:int64]@4 preferred:int32@11 records:bytes]]""")
+LIST_OFFSETS = Call(2, 6, """
+    replica:int32=-1 isolation:int8@2
+    topics:[name:string parts:[index:int32 epoch:int32@4=-1 time:int64 count:int32@0-0=1]]""", """
+    throttle:int32@2
+    topics:[name:string parts:[index:int32 error:int16 offsets:[int64]@0-0 time:int64@1 offset:int64@1
+                               epoch:int32@4]]""")
 INIT_PRODUCER_ID = Call(22, 2, "transaction:string=null timeout_ms:int32 producer:int64@3=-1 epoch:int16@3=-1",
                         "throttle:int32 error:int16 producer:int64 epoch:int16")
 
@@ -234,8 +245,10 @@ def crc32c(data: bytes) -> int:
 def batch(values: Sequence[bytes], producer: int = -1, epoch: int = -1, sequence: int = -1, time_ms: int = 0,
           attributes: int = 0) -> bytes:
     """Returns a record batch of messages without keys."""
-    records = [b"\0\0" + varint(2 * number) + b"\1" + varint(2 * len(value)) + value + b"\0" for number, value in enumerate(values)]
-    checked = struct.pack(">hiqqqhii", attributes, len(values) - 1, time_ms, time_ms, producer, epoch, sequence, len(values))
+    records = [b"\0\0" + varint(2 * number) + b"\1" + varint(2 * len(value)) + value + b"\0"
+               for number, value in enumerate(values)]
+    count = len(values)
+    checked = struct.pack(">hiqqqhii", attributes, count - 1, time_ms, time_ms, producer, epoch, sequence, count)
     checked += b"".join(varint(2 * len(record)) + record for record in records)
     return struct.pack(">qiibI", 0, len(checked) + 9, -1, 2, crc32c(checked)) + checked
 

@@ -175,6 +175,15 @@ class FullListener : public TransportTest {
   std::optional<RawClient> first;
 };
 
+// Java's client takes the first four bytes of any text for a length of 2 GB (KAFKA-4090).
+TEST_F(FullListener, SaysNothingToAClientOfKafka) {
+  RawClient client = connect();
+  client.send(std::string("\0\0\0\x0a", 4));
+  ASSERT_TRUE(client.wait_for_end());
+  EXPECT_EQ(client.text, "");
+  EXPECT_EQ(handler.refused, (std::vector<ErrorCode>{ErrorCode::busy}));
+}
+
 constexpr std::string_view hello =
     "{\"type\":\"hello\",\"version\":[1,1],\"cluster\":\"5f0c\",\"epoch\":0,\"former\":[],\"from\":3,\"to\":"
     "1,"
