@@ -21,6 +21,8 @@ from harness import packets, processes
 from harness.cluster import Cluster
 from harness.curl import Reply
 from harness.waiting import until
+from small_kafka import Connection
+from small_kafka_admin import log_in, logged_in
 
 import dashboard_test
 import killing_test
@@ -382,11 +384,14 @@ class TokenWithAnEnd(ClusterTest):
         stream = with_tls(node)
         stream.sendall(f"GET /v1/messages?follow HTTP/1.1\r\nHost: x\r\nAuthorization: Bearer {token}\r\n\r\n".encode())
         self.assertIn(b"200 OK", stream.recv(4096))
+        tls = ssl.create_default_context(cafile=access.authority)
+        kafka = logged_in(node.port, tls, token)
         began = time.monotonic()
-        for end in (connection, stream):
+        for end in (connection, stream, kafka.socket):
             while end.recv(65536):
                 pass
         self.assertLess(time.monotonic() - began, 60)
+        self.assertIn("has ended", log_in(Connection(node.port, tls=tls), token)["message"])
         self.assertIn(b" 401 ", said_to(with_tls(node), f"GET /v1/status HTTP/1.1\r\nHost: x\r\nConnection: close\r\n"
                                                         f"Authorization: Bearer {token}\r\n\r\n".encode()))
 
