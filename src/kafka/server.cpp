@@ -4,6 +4,7 @@
 
 #include "kafka/admin_calls.hpp"
 #include "kafka/calls.hpp"
+#include "kafka/group_calls.hpp"
 #include "kafka/log_calls.hpp"
 #include "kafka/sasl_calls.hpp"
 #include "kafka/session.hpp"
@@ -11,7 +12,8 @@
 namespace bellwether::kafka {
 
 Server::Server(node::Service& service, const asio::any_io_executor& executor, const Options& options)
-    : shared_(std::make_shared<Shared>(service, options.limits)) {
+    : shared_(std::make_shared<Shared>(service, options.limits)),
+      coordination_(std::make_shared<Coordination>(service, executor)) {
   Calls& calls = shared_->calls;
   add_api_versions(calls);
   add_sasl_calls(calls, options.keyring);
@@ -22,6 +24,10 @@ Server::Server(node::Service& service, const asio::any_io_executor& executor, co
   add_produce(calls, executor);
   add_fetch(calls, executor);
   add_list_offsets(calls, executor);
+  add_group_calls(calls, coordination_, executor);
+  add_offset_calls(calls, coordination_);
+  add_group_tool_calls(calls, coordination_);
+  coordination_->start();
 }
 
 Server::~Server() = default;
@@ -33,6 +39,9 @@ std::shared_ptr<transport::Session> Server::make(transport::Stream stream, trans
 
 const Calls& Server::calls() const { return shared_->calls; }
 
-void Server::stop() { shared_->stop(); }
+void Server::stop() {
+  coordination_->stop();
+  shared_->stop();
+}
 
 }  // namespace bellwether::kafka

@@ -13,6 +13,7 @@
 namespace bellwether::kafka {
 
 class Calls;
+class Coordination;
 struct Shared;
 
 class Server : public transport::SessionMaker {
@@ -34,6 +35,7 @@ class Server : public transport::SessionMaker {
 
  private:
   std::shared_ptr<Shared> shared_;
+  std::shared_ptr<Coordination> coordination_;
 };
 
 }  // namespace bellwether::kafka

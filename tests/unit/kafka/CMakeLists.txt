@@ -1,3 +1,3 @@
 bellwether_test(kafka_test
-  SOURCES frames_test.cpp log_calls_test.cpp packing_test.cpp session_test.cpp wire_test.cpp
+  SOURCES coordinator_test.cpp frames_test.cpp log_calls_test.cpp packing_test.cpp session_test.cpp wire_test.cpp
   DEPENDS kafka)

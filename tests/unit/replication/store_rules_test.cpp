@@ -78,6 +78,22 @@ TEST_F(StoreRules, KV11TheFirstCommandWaitsForTheLastOldMember) {
   EXPECT_EQ(table.replica->decided_state().level(), 2u);
 }
 
+TEST_F(StoreRules, KV11ReadersWaitForTheLastMemberWithoutThemAndKeysDoNot) {
+  const command::SetPlaces setting{"billing", {{messages_part, 7}}};
+  tell_level(n1, 3);
+  tell_level(n2, 2);
+  EXPECT_EQ(std::get<Refused>(*table.answer_to(run(setting))).code, ErrorCode::version);
+  sequence = 0;
+  run(command::End{session_id});
+  settle();
+  EXPECT_EQ(table.replica->decided_state().level(), 2u);
+  tell_level(n2, 3);
+  run(setting);
+  settle();
+  EXPECT_EQ(table.replica->decided_state().level(), 3u);
+  EXPECT_EQ(table.replica->store().readers().place_count(), 1u);
+}
+
 TEST_F(StoreRules, SE4ARenewalIsAnsweredWhenAMajorityHasConfirmedTheLeader) {
   tell_level(n1, 2);
   tell_level(n2, 2);

@@ -1,0 +1,43 @@
+// kafka/agreed_terms.hpp: who the members of a group are and what each of them reads, as the bytes of state::Agreement::terms.
+//
+// Format, in the primitive types of Kafka's protocol, not flexible: i16 version (0), string protocol, string leader, and an array of
+// members, each: string id, nullable string instance, string client id, string client host, i32 session timeout, i32 rebalance
+// timeout, bytes subscription for that protocol, bytes assignment.
+// Threads: values.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "base/bytes.hpp"
+#include "kafka/wire.hpp"
+
+namespace bellwether::kafka {
+
+struct AgreedMember {
+  std::string id;
+  std::optional<std::string> instance;
+  std::string client_id;
+  std::string client_host;
+  std::int32_t session_timeout_ms = 0;
+  std::int32_t rebalance_timeout_ms = 0;
+  Bytes subscription;
+  Bytes assignment;
+  void fields(Wire& io);
+};
+
+struct AgreedTerms {
+  std::string protocol;
+  std::string leader;
+  std::vector<AgreedMember> members;
+  void fields(Wire& io);
+};
+
+std::string write_terms(AgreedTerms terms);
+// Returns nullopt for bytes that this release does not write. The members of such a group have to join anew.
+std::optional<AgreedTerms> read_terms(std::string_view bytes);
+
+}  // namespace bellwether::kafka
