@@ -11,6 +11,7 @@
 #include <memory>
 #include <optional>
 #include <unordered_map>
+#include <unordered_set>
 #include <utility>
 #include <variant>
 #include <vector>
@@ -210,6 +211,18 @@ class Fetch : public std::enable_shared_from_this<Fetch> {
     });
   }
 
+  // A part may end with a gap (LG13). Without a batch that leads over it, a consumer would never see that it is at the end.
+  void pass_over_gaps(const node::PartsRead& read) {
+    std::unordered_set<PartId> with_groups;
+    for (const StoredGroup& group : read.groups) with_groups.insert(group.part);
+    for (std::size_t at = 0; at < from_.size(); ++at) {
+      const node::PartFrom& from = from_[at];
+      const node::PartRead& part = read.parts[at];
+      if (part.fault == node::PartFault::none && part.next > from.offset && !with_groups.contains(from.part))
+        readable_.at(from.part)->batches.all = {empty_batch(from.offset, part.next)};
+    }
+  }
+
   void answer(node::PartsRead read) {
     const Version version = call_->version();
     for (std::size_t at = 0; at < from_.size(); ++at) {
@@ -219,6 +232,7 @@ class Fetch : public std::enable_shared_from_this<Fetch> {
       if (read.parts[at].fault == node::PartFault::unreadable)
         part.error = version.number >= 6 ? Code::kafka_storage_error : Code::not_leader_or_follower;
     }
+    if (version.number >= first_version_with_batches) pass_over_gaps(read);
     Packing packing(version.number, bytes_max());
     for (StoredGroup& group : read.groups) {
       FetchedPart& part = *readable_.at(group.part);

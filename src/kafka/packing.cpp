@@ -1,6 +1,7 @@
 #include "kafka/packing.hpp"
 
 #include <algorithm>
+#include <limits>
 #include <mutex>
 #include <string>
 #include <unordered_map>
@@ -8,13 +9,13 @@
 
 #include "records/batch.hpp"
 #include "records/builder.hpp"
+#include "records/fields.hpp"
 #include "records/message_set.hpp"
 #include "records/unpacked.hpp"
 
 namespace bellwether::kafka {
 namespace {
 
-constexpr std::int16_t first_version_with_batches = 4;
 // The wire copies shorter bytes anyway, so they are not worth sharing.
 constexpr std::size_t shared_group_bytes_min = 2048;
 // A message takes at most so much more in a batch than in a plain group.
@@ -28,6 +29,23 @@ std::uint32_t skipped_in(const StoredGroup& group, const FetchedPart& part) {
 }
 
 }  // namespace
+
+Bytes empty_batch(Offset first, Offset next) {
+  namespace at = records::at;
+  using records::store_big_endian;
+  // Most fields are -1: the epochs, the times, the producer and its number.
+  std::string batch(records::batch_header_bytes, '\xff');
+  const auto head = records::fetch_head(first, batch.size());
+  batch.replace(0, head.size(), reinterpret_cast<const char*>(head.data()), head.size());
+  batch[at::format] = records::batch_format;
+  const Offset last = std::min<Offset>(next - first - 1, std::numeric_limits<std::int32_t>::max());
+  store_big_endian<std::uint16_t>(&batch[at::attributes], 0);
+  store_big_endian<std::uint32_t>(&batch[at::last_offset], static_cast<std::uint32_t>(last));
+  store_big_endian<std::uint32_t>(&batch[at::count], 0);
+  store_big_endian<std::uint32_t>(&batch[at::crc],
+                                  records::crc32c(std::as_bytes(std::span(batch)).subspan(at::attributes)));
+  return Bytes::of(std::move(batch));
+}
 
 class PlainBatch {
  public:

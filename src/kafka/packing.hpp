@@ -16,6 +16,11 @@
 
 namespace bellwether::kafka {
 
+constexpr std::int16_t first_version_with_batches = 4;
+
+// Returns a batch without messages that stands for the offsets [first, next), as Kafka leaves one behind when it compacts a log.
+Bytes empty_batch(Offset first, Offset next);
+
 class PlainBatch;
 
 // Consumers at the end of a log all want the same group at the same time. They share the batch that is made of a plain one for as

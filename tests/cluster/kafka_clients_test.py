@@ -25,7 +25,7 @@ needs_kcat = unittest.skipUnless(shutil.which("kcat"), "kcat is not installed; t
 
 class WithPrograms(ClusterTest):
     def addresses(self) -> str:
-        return ",".join(node.address for node in self.cluster.nodes)
+        return ",".join(node.address for node in self.cluster.running())
 
     def output_of(self, *command: object, stdin: str = "") -> str:
         done = subprocess.run([str(word) for word in command], input=stdin, capture_output=True, text=True,
@@ -110,6 +110,24 @@ class KafkaClients(SharedClusterTest, WithPrograms):
         self.assertEqual(messages, [
             [line.get("key"), line["message"], [[one["name"], one["value"]] for one in line.get("headers", [])]]
             for line in self.read_by_http("mixed")])
+
+
+@needs_kcat
+class KafkaAfterRecovery(WithPrograms):
+    def test_a_consumer_finds_the_end_behind_the_offsets_that_were_passed_over(self) -> None:
+        self.cluster.start(2)
+        node = self.cluster.wait_until_whole(2)
+        self.kcat("-P", "-t", "orders", stdin="before\n")
+        cluster = node.status()["cluster"]
+        for member in self.cluster.nodes:
+            member.kill()
+        self.output_of(self.cluster.program("bellwetherctl"), "recover", "--data-dir", node.data, "--accept-loss",
+                       "--confirm", cluster[:8])
+        node.start("--clusterip", node.address)
+        self.cluster.wait_for_leader()
+        self.assertEqual(["before"], self.read_by_kcat("orders"))
+        self.kcat("-P", "-t", "orders", stdin="behind\n")
+        self.assertEqual(["0 before", "1000001 behind"], self.read_by_kcat("orders", "-f", "%o %s\\n"))
 
 
 @needs_kcat

@@ -2,6 +2,7 @@
 #include <gtest/gtest.h>
 
 #include "fixture.hpp"
+#include "records/fields.hpp"
 
 namespace bellwether::kafka::log_calls_test {
 namespace {
@@ -20,16 +21,10 @@ class KafkaLogCalls : public KafkaFixture {
   static Bytes numbered(std::int32_t sequence, std::int16_t epoch = 0) {
     std::string batch(batch_of("a").text());
     batch.replace(43, 14, on_wire(std::int64_t{7}, epoch, sequence));
-    batch.replace(17, 4, on_wire(static_cast<std::int32_t>(crc_of(batch.substr(21)))));
+    batch.replace(
+        17, 4,
+        on_wire(static_cast<std::int32_t>(records::crc32c(std::as_bytes(std::span(batch)).subspan(21)))));
     return Bytes::of(batch);
-  }
-  static std::uint32_t crc_of(const std::string& bytes) {
-    std::uint32_t crc = ~0U;
-    for (const char byte : bytes) {
-      crc ^= static_cast<std::uint8_t>(byte);
-      for (int bit = 0; bit < 8; ++bit) crc = crc >> 1 ^ (crc % 2 == 1 ? 0x82f63b78 : 0);
-    }
-    return ~crc;
   }
   Code produce_numbered(std::int32_t sequence, std::int16_t epoch = 0) {
     send(produce_key, 4, produce(numbered(sequence, epoch)));
