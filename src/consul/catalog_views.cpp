@@ -108,7 +108,7 @@ http::Response aggregated(const Instances& instances, const MemberHealth& health
   for (const Instance& instance : instances) {
     worst = std::max(worst, health.of(instance));
     list.add(R"({"AggregatedStatus":")" + std::string(name_of(health.of(instance))) + R"(","Service":)" +
-             service_json(instance) + R"(,"Checks":)" + health.checks_json(instance, false) + "}");
+             agent_service_json(instance) + R"(,"Checks":)" + health.checks_json(instance, false) + "}");
   }
   http::Response response = json_response(list.take());
   if (is_text) {
@@ -139,18 +139,19 @@ View aggregated_of(const std::string& name, const std::string& id, bool is_text)
 }
 
 // Adds the member's services by their ids.
-Fill fill_with_services(Sight sight, NodeId member, AddMember add_member = {}) {
-  const auto add = [member](const Instance& instance, const Sight& seen, Piece& piece) {
+Fill fill_with_services(Sight sight, NodeId member, std::string (*json_of)(const Instance&),
+                        AddMember add_member = {}) {
+  const auto add = [member, json_of](const Instance& instance, const Sight& seen, Piece& piece) {
     if (instance.member == member && !instance.service.name.empty())
-      seen.add(piece, instance.service.id, service_json(instance));
+      seen.add(piece, instance.service.id, json_of(instance));
   };
   return fill_with(std::move(sight), add, std::move(add_member));
 }
 
 View own_services() {
-  return {Reads::all, Items::services, [](Sight sight) {
+  return {Reads::all, Items::agent_services, [](Sight sight) {
             const NodeId self = sight.nodes.self();
-            return long_answer("{", fill_with_services(std::move(sight), self), "}");
+            return long_answer("{", fill_with_services(std::move(sight), self, agent_service_json), "}");
           }};
 }
 
@@ -248,8 +249,8 @@ View node_with_services(const std::string& name) {
                 seen.add(piece, own_service_name, service_json(service_of(one, seen.nodes)));
             };
             std::string front = R"({"Node":)" + sight.nodes.json_of(*member) + R"(,"Services":{)";
-            return long_answer(std::move(front), fill_with_services(std::move(sight), *member, add_own),
-                               "}}");
+            return long_answer(std::move(front),
+                               fill_with_services(std::move(sight), *member, service_json, add_own), "}}");
           }};
 }
 
@@ -355,6 +356,8 @@ std::string sample_of(View::Items items, const Nodes& nodes) {
   switch (items) {
     case Items::services:
       return service_json(instance);
+    case Items::agent_services:
+      return agent_service_json(instance);
     case Items::catalog_entries:
       return catalog_json(instance, nodes);
     case Items::health_entries:

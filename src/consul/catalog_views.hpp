@@ -41,7 +41,16 @@ struct Sight {
 struct View {
   enum class Reads : std::uint8_t { nothing, all, service, service_and_members };
   // Which items a filter is about.
-  enum class Items : std::uint8_t { none, services, catalog_entries, health_entries, checks, nodes, members };
+  enum class Items : std::uint8_t {
+    none,
+    services,
+    agent_services,
+    catalog_entries,
+    health_entries,
+    checks,
+    nodes,
+    members
+  };
 
   Reads reads = Reads::all;
   Items items = Items::none;

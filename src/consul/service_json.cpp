@@ -91,6 +91,12 @@ std::string service_json(const Instance& instance) {
   return text_of(writer);
 }
 
+std::string agent_service_json(const Instance& instance) {
+  std::string json = service_json(instance);
+  json.insert(json.size() - 1, R"(,"Datacenter":"dc1")");
+  return json;
+}
+
 std::string catalog_json(const Instance& instance, const Nodes& nodes) {
   const catalog::Service& service = instance.service;
   const std::string host = nodes.host_of(instance.member);

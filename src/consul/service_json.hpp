@@ -16,8 +16,10 @@ namespace bellwether::consul {
 std::string_view name_of(catalog::Health health);
 std::optional<catalog::Health> health_named(std::string_view name);
 
-// Returns the service as the calls of an agent and those about health show it.
+// Returns the service as the calls about health and about a node show it.
 std::string service_json(const catalog::Instance& instance);
+// The same with its datacenter, as an agent lists it.
+std::string agent_service_json(const catalog::Instance& instance);
 // With the fields of its node, as the catalogue lists it.
 std::string catalog_json(const catalog::Instance& instance, const Nodes& nodes);
 std::string check_json(const catalog::Instance& instance, std::size_t check);
