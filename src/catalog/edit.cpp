@@ -20,7 +20,9 @@ bool has_session(const std::vector<Instance>& instances, const SessionId& sessio
 }  // namespace
 
 Edit::Edit(const Change& change, const state::Store& store)
-    : was_(records_of_all(change.before)), is_(records_of_all(change.after)) {
+    : was_(records_of_all(change.before)),
+      is_(records_of_all(change.after)),
+      new_sessions_(change.new_sessions) {
   // An instance that an earlier release has registered lacks some of the records.
   std::erase_if(was_, [&](const auto& record) { return store.keys().present(record.first) == nullptr; });
 

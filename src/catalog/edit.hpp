@@ -17,6 +17,8 @@ namespace bellwether::catalog {
 struct Change {
   std::vector<Instance> before;
   std::vector<Instance> after;
+  // Checks of `after` name these sessions, which have to be opened before the change is written.
+  std::vector<Session> new_sessions = {};
 };
 
 class Edit {
@@ -28,6 +30,7 @@ class Edit {
   bool changes_something() const { return changes_something_; }
   // The operations show texts that this edit keeps.
   const command::Transaction& transaction() const { return transaction_; }
+  const std::vector<Session>& new_sessions() const { return new_sessions_; }  // see Change
   // Returns the sessions of the checks that are gone afterwards.
   const std::vector<SessionId>& spare_sessions() const { return spare_sessions_; }
 
@@ -38,6 +41,7 @@ class Edit {
   std::map<std::string, Record> was_;
   std::map<std::string, Record> is_;
   command::Transaction transaction_;
+  std::vector<Session> new_sessions_;
   std::vector<SessionId> spare_sessions_;
   bool changes_something_ = false;
 };

@@ -32,18 +32,36 @@ bool is_taken(const state::Store& store, const Instance& instance, const std::st
   });
 }
 
-// A check that `former` had already keeps its health.
+Session session_of_check(std::uint64_t ttl_ms, NodeId self) {
+  Session session;
+  session.id = session_id_of(random_number(), random_number());
+  session.name = own_session_name;
+  session.ttl_ms = ttl_ms;
+  session.deletes_keys = true;
+  session.has_health_check = false;
+  session.node = self;
+  return session;
+}
+
+// A check that `former` had already keeps its health. A new TTL check with a status comes with its session, or whoever watches
+// would see it critical until its first report (SV4).
 tl::expected<void, ErrorAnswer> put_checks(Instance& instance, const Instance& former,
                                            const state::Store& store,
-                                           const std::vector<Registry::NewCheck>& checks) {
+                                           const std::vector<Registry::NewCheck>& checks, NodeId self,
+                                           std::vector<Session>& new_sessions) {
   for (const auto& [check, finding] : checks) {
     if (is_taken(store, instance, check.id))
       return refused(ErrorCode::refused, "another service has a check with the id " + check.id,
                      "give each check a CheckID of its own");
     CheckState state;
-    if (check.kind != Check::Kind::ttl) state.finding = finding.value_or(Finding());
     const auto at = former.place_of_check(check.id);
-    if (at && former.service.checks[*at].kind == check.kind) state = former.states[*at];
+    if (at && former.service.checks[*at].kind == check.kind) {
+      state = former.states[*at];
+    } else if (finding) {
+      state.finding = *finding;
+      if (check.kind == Check::Kind::ttl)
+        state.session = new_sessions.emplace_back(session_of_check(check.every_ms, self)).id;
+    }
     instance.put_check(check, std::move(state));
     if (instance.states.size() > Registry::checks_max)
       return refused(ErrorCode::refused,
@@ -104,7 +122,8 @@ Registry::Planned plan_to_add(const state::Store& store, std::vector<Instance> w
     next.service.checks.clear();
     next.states.clear();
   }
-  if (auto put = put_checks(next, former, store, checks); !put) return tl::unexpected(put.error());
+  if (auto put = put_checks(next, former, store, checks, members.self, change.new_sessions); !put)
+    return tl::unexpected(put.error());
   change.after.push_back(std::move(next));
   return std::optional(std::move(change));
 }
@@ -152,25 +171,38 @@ void Registry::attempt(const std::shared_ptr<const Task>& task, Done done, int t
     if (!planned) return tl::unexpected(planned.error());
     return *planned ? std::make_shared<const Edit>(**planned, store) : nullptr;
   };
-  auto write = [this, task, done = std::move(done), tries](const tl::expected<Edited, ErrorAnswer>& seen) {
+  auto go_on = [this, task, done = std::move(done), tries](const tl::expected<Edited, ErrorAnswer>& seen) {
     if (!seen || !*seen) return done(tl::unexpected(seen ? seen->error() : seen.error()));
     const std::shared_ptr<const Edit>& edit = **seen;
     if (!edit || !edit->changes_something()) return done(edit != nullptr);
-    auto on_outcome = [this, task, done, tries, spare = edit->spare_sessions()](const auto& outcome) {
+    auto on_outcome = [this, task, done, tries, edit](const auto& outcome) {
       if (!outcome) return done(tl::unexpected(outcome.error()));
+      // Each of these sessions would end by itself after its TTL, which may be a day.
+      const auto end = [this](const SessionId& session) {
+        service_.store()->run(command::End{session}, own_work, [](const auto&) {});
+      };
       if (outcome->verdict == Outcome::Verdict::done) {
-        // Each of these sessions would end by itself after its TTL, which may be a day.
-        for (const SessionId& session : spare)
-          service_.store()->run(command::End{session}, own_work, [](const auto&) {});
+        for (const SessionId& session : edit->spare_sessions()) end(session);
         return done(true);
       }
+      for (const Session& session : edit->new_sessions()) end(session.id);
       if (tries > 1) return attempt(task, done, tries - 1);
       done(refused(ErrorCode::busy, "others change the same service all the time", "try again soon"));
     };
-    service_.store()->run(edit->transaction(), own_work, std::move(on_outcome));
+    write_edit(edit, 0, std::move(on_outcome));
   };
   service_.store()->ask(Freshness::latest, task->grant, Deed::change_services, std::move(size),
-                        std::move(look), std::move(write));
+                        std::move(look), std::move(go_on));
+}
+
+void Registry::write_edit(const std::shared_ptr<const Edit>& edit, std::size_t opened,
+                          node::StoreService::OnOutcome done) {
+  if (opened == edit->new_sessions().size())
+    return service_.store()->run(edit->transaction(), own_work, std::move(done));
+  auto go_on = [this, edit, opened, done = std::move(done)](const auto& outcome) {
+    outcome ? write_edit(edit, opened + 1, done) : done(outcome);
+  };
+  service_.store()->run(command::Open{edit->new_sessions()[opened]}, own_work, std::move(go_on));
 }
 
 Registry::Places Registry::place_of_service(std::string id, bool is_forced) const {
@@ -221,8 +253,10 @@ void Registry::add_check(std::string service_id, NewCheck check, Effort size, co
     Instance next;
     next.member = self;
     if (!found.empty()) next = found.front();
-    if (auto put = put_checks(next, Instance(next), store, checks); !put) return tl::unexpected(put.error());
-    return Change{std::move(found), {std::move(next)}};
+    std::vector<Session> new_sessions;
+    if (auto put = put_checks(next, Instance(next), store, checks, self, new_sessions); !put)
+      return tl::unexpected(put.error());
+    return Change{std::move(found), {std::move(next)}, std::move(new_sessions)};
   };
   change({grant, is_of_member ? just({{}, self(), {}}) : place_of_service(std::move(service_id)),
           std::move(plan), size},
@@ -285,13 +319,7 @@ void Registry::keep_session(const SessionId& session, std::uint64_t ttl_ms, OnSe
                                      keep_session(no_session, ttl_ms, done);
                                    });
   }
-  Session opened;
-  opened.id = session_id_of(random_number(), random_number());
-  opened.name = own_session_name;
-  opened.ttl_ms = ttl_ms;
-  opened.deletes_keys = true;
-  opened.has_health_check = false;
-  opened.node = self();
+  const Session opened = session_of_check(ttl_ms, self());
   service_.store()->run(command::Open{opened}, own_work,
                         [id = opened.id, done = std::move(done)](const auto& outcome) {
                           if (!outcome) return done(tl::unexpected(outcome.error()));

@@ -75,10 +75,14 @@ class Registry {
 
   void change(Task task, Done done);
   void attempt(const std::shared_ptr<const Task>& task, Done done, int tries);
+  // Opens the new sessions of the edit from the one at `opened` on, and then runs its transaction.
+  void write_edit(const std::shared_ptr<const Edit>& edit, std::size_t opened,
+                  node::StoreService::OnOutcome done);
   Places place_of_service(std::string id, bool is_forced = false) const;
   Places place_of_check(std::string id, bool is_forced = false) const;
   static Places just(Place place);
-  // Returns `done`, with a report in front if this is a TTL check for which the client has named a status.
+  // Returns `done`, with a report in front if this is a TTL check for which the client has named a status. A check that was there
+  // before gets its status by that report.
   Done after_first_report(const NewCheck& check, Done done);
   // Renews the session, or opens another one if there is none any more.
   void keep_session(const SessionId& session, std::uint64_t ttl_ms, OnSession done);

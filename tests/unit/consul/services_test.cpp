@@ -25,7 +25,11 @@ TEST_F(ServicesTest, AServiceIsListedInAllForms) {
   const std::string service =
       R"({"ID":"web-1","Service":"web","Tags":["v1"],"Meta":{"a":"b"},"Port":80,"Address":"10.0.0.9",)"
       R"("TaggedAddresses":{},"Weights":{"Passing":1,"Warning":1},"EnableTagOverride":false,"CreateIndex":2,"ModifyIndex":2})";
-  EXPECT_EQ(get("/v1/agent/services").body, R"({"web-1":)" + service + "}");
+  EXPECT_EQ(get("/v1/agent/services").body,
+            R"({"web-1":)" + service.substr(0, service.size() - 1) + R"(,"Datacenter":"dc1"}})");
+  EXPECT_THAT(get("/v1/agent/services?filter=Datacenter==dc1").body, HasSubstr("web-1"));
+  EXPECT_THAT(get("/v1/agent/health/service/id/web-1").body,
+              HasSubstr(R"("ModifyIndex":2,"Datacenter":"dc1"})"));
   const auto one = get("/v1/agent/service/web-1");
   EXPECT_EQ(one.body, service.substr(0, service.size() - 1) + R"(,"ContentHash":")" +
                           header(one, "X-Consul-ContentHash") + R"(","Datacenter":"dc1"})");
@@ -148,6 +152,27 @@ TEST_F(ServicesTest, AFirstStatusIsAReport) {
   EXPECT_THAT(passing("web"), HasSubstr(R"("CheckID":"service:web:2")"));
   register_service(R"({"Name":"db","Check":{"TCP":"127.0.0.1:5432","Interval":"10s","Status":"passing"}})");
   EXPECT_NE(passing("db"), "[]");
+}
+
+// The check was once written without its status, which a report brought a revision later. Whoever watched saw it critical.
+TEST_F(ServicesTest, ATtlCheckHasItsFirstStatusInTheRevisionThatAddsIt) {
+  const auto expect_one_revision = [this](std::size_t checks) {
+    const state::Store& store = node.keys.store;
+    const catalog::Instance web = catalog::find(store, {"web", node.self, "web"}).value();
+    ASSERT_EQ(web.states.size(), checks);
+    EXPECT_EQ(web.states.back().finding.health, catalog::Health::passing);
+    EXPECT_EQ(web.states.back().modified, web.modified);
+    EXPECT_EQ(store.revision(), web.modified) << "nothing was written afterwards";
+    EXPECT_EQ(count_sessions(), checks);
+  };
+  constexpr const char* body =
+      R"({"Name":"web","Checks":[{"TTL":"10s","Status":"passing"},{"TTL":"20s","Status":"passing"}]})";
+  for (int i = 0; i < 2; ++i) {
+    register_service(body);
+    expect_one_revision(2);
+  }
+  put("/v1/agent/check/register", R"({"Name":"ttl","ServiceID":"web","TTL":"10s","Status":"passing"})");
+  expect_one_revision(3);
 }
 
 TEST_F(ServicesTest, RegisteringAgainKeepsTheHealthAndWritesNothing) {
