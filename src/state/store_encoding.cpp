@@ -84,6 +84,14 @@ std::string StoreEncoder::next() {
   return out.bytes();
 }
 
+// A record has 70 bytes beside its key and its value, where the limit of the store counts key_record_overhead_bytes. The keys
+// that the history has added are counted twice.
+std::uint64_t estimate_encoded_bytes(const Store& store) {
+  constexpr std::uint64_t only_in_memory = key_record_overhead_bytes - 70;
+  return store.bytes() - store.keys().summary().keys * only_in_memory + store.history().bytes() +
+         store.readers().bytes();
+}
+
 void Store::encode_front(FieldWriter& out) const { out.put_all(revision_, compacted_, forgotten_deletion_); }
 
 void Store::encode_rest(FieldWriter& out) const {

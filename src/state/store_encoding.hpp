@@ -28,4 +28,7 @@ class StoreEncoder {
   std::size_t done_ = 0;               // of the part that goes on
 };
 
+// Returns at once about how many bytes the pieces will have: rather more, unless the history has replaced long values by short ones.
+std::uint64_t estimate_encoded_bytes(const Store& store);
+
 }  // namespace bellwether::state

@@ -7,6 +7,7 @@
 
 #include "base/wall_clock.hpp"
 #include "node/report/log.hpp"
+#include "state/store_encoding.hpp"
 
 namespace bellwether::node {
 
@@ -24,6 +25,7 @@ void Compactor::look_later() {
 }
 
 void Compactor::look() {
+  engine_.store().expect_checkpoint_of(state::estimate_encoded_bytes(engine_.replica().store()));
   if (reading_) return;
   const Index due = engine_.store().base_due(wall_clock_ms());
   if (due == 0) return engine_.store().prepare_base(wall_clock_ms());

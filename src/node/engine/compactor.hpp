@@ -1,5 +1,6 @@
 // node/engine/compactor.hpp: lets the oldest part of this node's log go, as far as its retention says (consensus.md, K1):
-// looks now and then whether there is a checkpoint that may be the base, and hands it to the core.
+// looks now and then whether there is a checkpoint that may be the base, and hands it to the core. Nothing can be dropped
+// without a checkpoint, so it also tells the disk how much room the next one needs.
 // Threads: the I/O thread.
 #pragma once
 

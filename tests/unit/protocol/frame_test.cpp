@@ -238,5 +238,16 @@ TEST(Frame, ABodyOfUsualSizeIsHeldAsAWhole) {
   EXPECT_EQ(reader.held_bytes(), 100'000U);
 }
 
+// Only a buffer that is held page by page goes back to the system when the decoder has read it.
+TEST(Frame, AChunkOfASnapshotIsHeldPageByPageThoughAMemberSendsIt) {
+  SnapshotChunk chunk;
+  chunk.of.total = 1'000'000;
+  chunk.bytes = Bytes::of(std::string(chunk.of.total, 'x'));
+  FrameReader reader(limits::peer_body_bytes_max);
+  Received received;
+  feed(reader, encode(Message(chunk)).header + std::string(300'000, 'x'), received, whole);
+  EXPECT_EQ(reader.held_bytes(), 300'000U);
+}
+
 }  // namespace
 }  // namespace bellwether::frame_test

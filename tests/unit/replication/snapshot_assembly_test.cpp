@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "base/leftovers.hpp"
 #include "protocol/limits.hpp"
 #include "state/state_encoding.hpp"
 
@@ -51,6 +52,20 @@ TEST(SnapshotAssembly, JoinsTheChunksOfALargeState) {
   for (Bytes piece = pieces().value(); !piece.empty(); piece = pieces().value()) for_disk += piece.text();
   EXPECT_TRUE(for_disk == encoded);
   EXPECT_EQ(whole->state.applied(), state.applied());
+}
+
+// To free gigabytes in one step would hold the node up (CA5).
+TEST(SnapshotAssembly, OneThatIsGivenUpIsFreedInTurns) {
+  constexpr std::uint64_t chunks = 4;
+  Leftovers leftovers([] {});
+  const auto chunk = std::make_shared<const std::string>(limits::chunk_bytes, 'x');
+  {
+    SnapshotAssembly assembly({.index = 1, .last_ballot = {}, .total = chunks * chunk->size() + 1}, {});
+    for (std::uint64_t i = 0; i < chunks; ++i)
+      assembly.add(assembly.held(), Bytes(chunk, std::as_bytes(std::span(*chunk))));
+  }
+  for (long held = chunks - 1; held >= 0; --held, leftovers.free_some())
+    EXPECT_EQ(chunk.use_count() - 1, held);
 }
 
 }  // namespace

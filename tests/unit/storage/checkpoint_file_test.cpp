@@ -143,6 +143,23 @@ TEST(CheckpointFile, OneWrittenInPiecesIsTheSameFile) {
   }
 }
 
+// A restore writes a base from the file of a backup, and a base is copied when it comes to stand for itself.
+TEST(CheckpointFile, ALargeOneIsCopiedInPiecesAndKeepsItsBytes) {
+  EncodedCheckpoint large{
+      .index = 5, .ballots = replication::BallotRuns({.index = 5, .ballot = {}}), .state = {}};
+  for (int number = 0; large.state.size() < 2'500'000; ++number) large.state += std::to_string(number);
+  MemoryFolder backup;
+  ASSERT_TRUE(write_checkpoint(*backup.folder(), LogId{1}, large));
+  const auto base = read_snapshot(*backup.folder(), LogId{1}, 5).value();
+  EXPECT_TRUE(base->state.empty());
+  MemoryFolder memory;
+  const auto folder = memory.folder();
+  ASSERT_TRUE(write_checkpoint(*folder, log_id, BaseCheckpoint{base}));
+  ASSERT_TRUE(stage_settled(*folder, log_id, 5).value().value().commit());
+  EXPECT_TRUE(std::ranges::equal(memory.durable().at(checkpoint_name(5)), encode_checkpoint(log_id, large)));
+  EXPECT_FALSE(stage_settled(*folder, log_id, 5).value());
+}
+
 // A sync of the log that meets it waits for one step, and not for all of it.
 TEST(CheckpointFile, ALargeOneIsSyncedInSteps) {
   const auto whole = test::checkpoint_of(state_with(5));

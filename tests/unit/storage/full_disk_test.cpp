@@ -28,11 +28,40 @@ const LogOptions options{.segment_bytes = test::small_segment_bytes,
 
 std::string text(Index index) { return std::string(900, static_cast<char>('a' + index % 26)); }
 
+// A folder that tells how much of its capacity is left, as a real file system does.
+class TellingFolder : public Folder {
+ public:
+  TellingFolder(MemoryFolder& memory, std::uint64_t capacity) : memory_(memory), capacity_(capacity) {
+    memory.set_capacity(capacity);
+  }
+
+  const std::string& name() const override { return inner_->name(); }
+  Result<std::vector<std::string>> list() override { return inner_->list(); }
+  Result<std::unique_ptr<Disk>> open(const std::string& file) override { return inner_->open(file); }
+  Result<std::unique_ptr<Disk>> create(const std::string& file) override { return inner_->create(file); }
+  Result<void> rename(const std::string& from, const std::string& to) override {
+    return inner_->rename(from, to);
+  }
+  Result<void> remove(const std::string& file) override { return inner_->remove(file); }
+  Result<void> sync() override { return inner_->sync(); }
+  std::optional<std::uint64_t> free_bytes() const override {
+    std::uint64_t left = capacity_;
+    for (const auto& [file, bytes] : memory_.written()) left -= bytes.size();
+    return left;
+  }
+
+ private:
+  MemoryFolder& memory_;
+  const std::uint64_t capacity_;
+  const std::unique_ptr<Folder> inner_ = memory_.folder();
+};
+
 // Writes as a node does: no message that is not sure to find room.
 class Owner {
  public:
-  explicit Owner(MemoryFolder& folder)
-      : log_(SegmentedLog::open(folder.folder(), options, listener_.events(), {})) {
+  explicit Owner(MemoryFolder& folder) : Owner(folder.folder()) {}
+  explicit Owner(std::unique_ptr<Folder> folder)
+      : log_(SegmentedLog::open(std::move(folder), options, listener_.events(), {})) {
     if (log_) last_ = log_->state.last();
   }
 
@@ -71,6 +100,7 @@ class Owner {
     ASSERT_TRUE(write({append(last_ + 1, {test::noop(last_ + 1)})})) << listener_.failure();
     ++last_;
   }
+  void expect_checkpoint_of(std::uint64_t bytes) { log_->store->expect_checkpoint_of(bytes); }
   void close() { log_->store->close(); }
 
  private:
@@ -155,6 +185,35 @@ TEST(FullDisk, AStartOnItIsPossibleAgainAndAgain) {
     owner.close();
   }
   EXPECT_GE(last, 4u);
+}
+
+// The room was once that of the last checkpoint. A store that had grown since then filled the disk, and nothing could be dropped.
+TEST(FullDisk, SegmentsLeaveRoomForTheNextCheckpoint) {
+  constexpr std::uint64_t checkpoint_bytes = 8 * test::small_segment_bytes;
+  MemoryFolder memory;
+  constexpr std::uint64_t capacity = 16 * test::small_segment_bytes;
+  Owner owner(std::make_unique<TellingFolder>(memory, capacity));
+  owner.expect_checkpoint_of(checkpoint_bytes);
+  owner.write_messages(100);
+  ASSERT_FALSE(owner.wait_for_room());
+  EXPECT_GE(TellingFolder(memory, capacity).free_bytes().value(), checkpoint_bytes);
+  owner.expect_checkpoint_of(0);
+  EXPECT_TRUE(owner.wait_until_there_is_room());
+  owner.close();
+}
+
+TEST(FullDisk, ACheckpointThatIsBeingWrittenDoesNotNeedItsRoomTwice) {
+  const std::vector<std::byte> checkpoint(8 * test::small_segment_bytes);
+  const Piece piece(checkpoint);
+  MemoryFolder memory;
+  Owner owner(std::make_unique<TellingFolder>(memory, 20 * test::small_segment_bytes));
+  owner.expect_checkpoint_of(checkpoint.size());
+  const auto folder = memory.folder();
+  auto staged = StagedFile::create(*folder, checkpoint_name(1));
+  ASSERT_TRUE(staged && staged->append({&piece, 1}));
+  owner.write_messages(messages);
+  EXPECT_EQ(owner.last(), Index{messages});
+  owner.close();
 }
 
 TEST(FullDisk, AFirstStartWithoutRoomIsAnError) {
