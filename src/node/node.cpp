@@ -36,6 +36,9 @@ OwnName own_name(const Options& options, const storage::Identity& identity,
   return own;
 }
 
+// A snapshot has the store and its history, which must stay well below limits::snapshot_bytes_max.
+constexpr std::uint64_t history_room_bytes_max = 512 * limits::mib;
+
 replication::Options core_options(const Options& options, const storage::Identity& identity) {
   replication::Options core;
   core.self = identity.id;
@@ -47,9 +50,7 @@ replication::Options core_options(const Options& options, const storage::Identit
   core.makes_logs = !options.no_new_logs;
   core.store_bytes_max = options.store_bytes;
   core.history.bytes_max = options.store_bytes / 4;
-  // A snapshot has the store and its history, and members take none over their limit. The tables need a part of that, too.
-  core.history.room_bytes =
-      std::min(options.store_bytes, limits::snapshot_bytes_max * 7 / 8 - options.store_bytes);
+  core.history.room_bytes = std::min(options.store_bytes, history_room_bytes_max);
   for (const auto& [id, address] : identity.contacts) {
     if (id != identity.id) core.contacts.insert(id);
   }

@@ -217,9 +217,16 @@ void Leader::run(RequestId request, const CommandGroup& group, const Bytes& comm
 // Returns false, and does nothing, if only the store at the end of the log could tell whether there is room, and is not known yet.
 bool Leader::take_commands(RequestId request, const CommandGroup& group, const Bytes& commands) {
   if (!has_room_for_messages()) return core_.refuse(request, ErrorCode::disk_full), true;
-  const auto has_room = core_.store().has_run(group) ? true : has_room_in_store(group, commands.text());
+  const std::uint64_t limit = core_.options.store_bytes_max;
+  const auto has_room = has_room_in_store(group, commands.text(), limit);
   if (!has_room) return false;
   if (!*has_room) return core_.refuse(request, ErrorCode::store_full), true;
+  // Older releases refuse the snapshot of a large store, so the level is raised before the store grows beyond their limit (KV11).
+  if (!core_.log.tail_state().has_logs() && limit > core_.options.older_store_bytes_max) {
+    const auto stays_small = has_room_in_store(group, commands.text(), core_.options.older_store_bytes_max);
+    if (!stays_small) return false;
+    if (!*stays_small && !raise_level(request, state::logs_level)) return true;
+  }
   const bool is_full = commands_.bytes_with(group.bytes) > core_.options.batch_bytes_max ||
                        commands_.count() >= core_.options.entry_commands_max;
   if (is_full || commands_.has_long_group() || OpenCommands::is_long(commands)) seal();
@@ -247,8 +254,9 @@ void Leader::do_postponed() {
 }
 
 // Only where the room might be short it is worth while to run what is undecided to see what it takes.
-std::optional<bool> Leader::has_room_in_store(const CommandGroup& group, std::string_view commands) {
-  const std::uint64_t limit = core_.options.store_bytes_max;
+std::optional<bool> Leader::has_room_in_store(const CommandGroup& group, std::string_view commands,
+                                              std::uint64_t limit) {
+  if (core_.store().has_run(group)) return true;
   const std::uint64_t open = commands_.bytes() + group.bytes;
   const std::uint64_t most = growth_by_byte_max * (core_.log.commands().bytes() + open);
   if (core_.store().bytes() + most <= limit) return true;
@@ -286,12 +294,12 @@ bool Leader::raise_level(RequestId request, std::uint32_t level) {
     append_entry(RaiseLevel{level});
     return true;
   }
-  core_.refuse(
-      request, ErrorCode::version,
-      (level == state::store_level ? "the store is used once every member runs a release that has it: "
-                                   : "named logs, readers and Kafka's producers are served once every member "
-                                     "runs a release that has them: ") +
-          older);
+  core_.refuse(request, ErrorCode::version,
+               (level == state::store_level
+                    ? "the store is used once every member runs a release that has it: "
+                    : "named logs, readers, Kafka's producers and a store of more than 256 MiB are "
+                      "served once every member runs a release that has them: ") +
+                   older);
   return false;
 }
 
@@ -352,7 +360,8 @@ void Leader::append_due_ends() {
 
 // The history is compacted along the way, so that it costs no entry of its own, except behind a long group.
 void Leader::append_commands() {
-  if (const auto upto = compactions_.take_due(core_.store(), core_.options.history, core_.now)) {
+  const state::HistoryLimits limits = history_limits(core_.options, core_.log.tail_state().level());
+  if (const auto upto = compactions_.take_due(core_.store(), limits, core_.now)) {
     if (commands_.has_long_group()) append_open_commands();
     std::string compaction;
     command::write(compaction, command::Compact{*upto});

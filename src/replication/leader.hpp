@@ -107,7 +107,8 @@ class Leader {
   void answer_repeated(RequestId request, const Group& group, Ticks since);
   bool answer_repeated(RequestId request, const CommandGroup& group,
                        std::string_view commands);  // false: it is new
-  std::optional<bool> has_room_in_store(const CommandGroup& group, std::string_view commands);
+  std::optional<bool> has_room_in_store(const CommandGroup& group, std::string_view commands,
+                                        std::uint64_t limit);
   void await_commands(RequestId request, std::uint32_t count, const CommandQueue::Place& place);
   bool answer_known_key(RequestId request, const AppendKey& key);  // false: it is not known
   void answer_placed(RequestId request, const AppendDone& done, const WaitedGroup& group, Ticks since);

@@ -1,6 +1,6 @@
 // node/engine/snapshot_decoder.hpp: turns the bytes of a received snapshot into a state, on a thread of its own: that takes
-// about a second for 64 MiB, in which the node would answer no heartbeat. The bytes are also put on the disk before the core
-// hears of them. So the records behind an installation do not wait for hundreds of MiB (consensus.md D5, L7).
+// seconds for a large one, in which the node would answer no heartbeat. The state is also put on the disk before the core
+// hears of them. So the records behind an installation do not wait for gigabytes (consensus.md D5, L7).
 // Threads: decode() and `done` on the I/O thread. The destructor waits for the snapshot that is being decoded.
 #pragma once
 

@@ -21,7 +21,7 @@ using std::chrono::seconds;
 
 constexpr days retain_age_max{365 * 100};
 constexpr std::uint64_t store_bytes_min = limits::mib;
-constexpr std::uint64_t store_bytes_max = 256 * limits::mib;
+constexpr std::uint64_t store_bytes_max = 2048 * limits::mib;
 constexpr std::uint64_t retain_bytes_min = storage::LogOptions::usual_segment_bytes;
 
 // As the user gave it, before anything is derived from it.
@@ -156,7 +156,7 @@ void define_membership(std::vector<settings::Flag>& flags, Raw& raw) {
       {.names = "--store-bytes",
        .value = "SIZE",
        .usual = "64M",
-       .help = "as leader, take keys and values up to so much, 256M at most; give it to every member",
+       .help = "as leader, take keys and values up to so much, 2G at most; give it to every member",
        .reader = settings::into_size(raw.options.store_bytes, store_bytes_min, store_bytes_max)});
   flags.push_back({.names = "--session-ttl-min",
                    .value = "DURATION",

@@ -137,6 +137,8 @@ replication::Options Cluster::options_of(const Machine& machine) const {
   options.small_entry = shape.small_entry;
   options.waiting_commands_bytes_max = shape.waiting_commands_bytes_max;
   options.store_bytes_max = shape.store_bytes_max;
+  options.older_store_bytes_max = shape.older_store_bytes_max;
+  options.older_state_bytes_max = shape.older_state_bytes_max;
   // A node's segments hold the largest entry many times over. After a long pause a batch could be larger than these small ones.
   if (shape.segment_bytes > 0) options.batch_bytes_max = shape.segment_bytes / 2;
   options.contacts = machine.contacts;

@@ -153,7 +153,8 @@ TEST_F(OptionsTest, RetentionThatMakesNoSenseIsRefused) {
   EXPECT_THAT(bad({"--retain-bytes", "99999999999T"}), HasSubstr("is no size"));
   EXPECT_EQ(good({}).store_bytes, 64ull << 20);
   EXPECT_EQ(good({"--store-bytes", "128M"}).store_bytes, 128ull << 20);
-  EXPECT_THAT(bad({"--store-bytes", "1G"}), HasSubstr("--store-bytes"));
+  EXPECT_EQ(good({"--store-bytes", "2G"}).store_bytes, 2ull << 30);
+  EXPECT_THAT(bad({"--store-bytes", "2049M"}), HasSubstr("--store-bytes"));
   EXPECT_THAT(bad({"--retain-age", "7"}), HasSubstr("write it as 90s, 30m, 12h or 7d"));
   EXPECT_THAT(bad({"--retain-age", "0d"}), HasSubstr("nothing would stay"));
   EXPECT_THAT(bad({"--retain-age", "99999999999d"}), HasSubstr("more than 100 years"));
