@@ -5,6 +5,7 @@ learner with a full store of large values; the most memory and disk that each ne
 of a restore. With the usual sizes it needs 12 GiB of memory and 25 GiB in the folder for temporary files."""
 import argparse
 import contextlib
+import http.client
 import multiprocessing
 import os
 import pathlib
@@ -18,7 +19,6 @@ from collections.abc import Callable, Iterator
 sys.path[:0] = [str(pathlib.Path(__file__).resolve().parents[2] / folder) for folder in ("tools", "tests/cluster")]
 from full_store import FullStore  # noqa: E402
 from harness import packets, processes  # noqa: E402
-from harness.appender import Appender  # noqa: E402
 from harness.cluster import Cluster, Node  # noqa: E402
 from harness.waiting import until  # noqa: E402
 from scale_cost import append_for_ever  # noqa: E402
@@ -110,9 +110,10 @@ class Bench:
         if any(answer["type"] == "error" for answer in answers):
             raise AssertionError(f"a checkpoint was not written: {answers}")
         newest = {node: checkpoints_of(node)[-1] for node in voters}
-        with contextlib.closing(Appender(self.addresses, patience=PATIENCE_S)) as appender:
-            for _ in range(1_400):
-                appender.append("m" * LARGE_VALUE_BYTES)
+        body = packets.pack([bytes(1_000_000)])
+        for _ in range(140):
+            until(lambda: self.store.leader.ask({"type": "append", "count": 1}, body)["type"] == "appended",
+                  "the leader takes a message")
         until(lambda: all(checkpoints_of(node)[0] >= newest[node] for node in voters), "logs are dropped", PATIENCE_S)
         return f"{max(path.stat().st_size for path in voters[0].data.rglob('*.checkpoint')) // MIB:,} MiB"
 
@@ -121,15 +122,10 @@ class Bench:
         def serves() -> bool:
             if not node.is_running():
                 raise RuntimeError(f"{node.name} has exited: {node.said()}")
-            with contextlib.suppress(AssertionError):
-                return bool(self.store.call("GET", "/v1/kv/k/0000000000", at=node))
-            return False
-
-        def on_a_new_connection() -> bool:
-            if connection := self.store.connections.pop((threading.get_ident(), node.address), None):
-                connection.close()
-            return serves()
-        until(on_a_new_connection, f"{node.name} serves the store", PATIENCE_S)
+            with contextlib.closing(http.client.HTTPConnection(node.address, timeout=PATIENCE_S)) as connection:
+                connection.request("GET", "/v1/kv/k/0000000000")
+                return connection.getresponse().status == 200
+        until(serves, f"{node.name} serves the store", PATIENCE_S)
 
     def start_with_snapshot(self, node: Node, *flags: str) -> None:
         before = node.said().count(INSTALLED)
