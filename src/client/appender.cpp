@@ -9,7 +9,9 @@
 
 #include "base/assert.hpp"
 #include "client/describe.hpp"
+#include "client/keyed_group.hpp"
 #include "client/verdict.hpp"
+#include "records/key_hash.hpp"
 
 namespace bellwether::client {
 namespace {
@@ -28,6 +30,11 @@ constexpr std::chrono::seconds members_asked_every{1};
 constexpr std::string_view members_request =
     "\"members\"";  // the id that tells its answer from those to appends
 
+Outbox::Limits outbox_limits_of(const AppenderOptions& options) {
+  const std::size_t fitting = options.key ? keyed_group_bytes_max(*options.key) : options.group_bytes_max;
+  return {options.groups_max, std::min(options.group_bytes_max, fitting), options.window_bytes_max};
+}
+
 }  // namespace
 
 Appender::Appender(asio::any_io_executor executor, Members members, AppenderOptions options, Events events)
@@ -36,7 +43,7 @@ Appender::Appender(asio::any_io_executor executor, Members members, AppenderOpti
       events_(std::move(events)),
       members_(std::move(members)),
       finder_(members_, options.seed, events_.on_waiting),
-      outbox_({options.groups_max, options.group_bytes_max, options.window_bytes_max}),
+      outbox_(outbox_limits_of(options)),
       answer_within_(options.answer_within) {
   BELLWETHER_ASSERT(options_.groups_max <= remembered_groups);
   if (!options_.former) return;
@@ -186,12 +193,8 @@ asio::awaitable<void> Appender::check_cluster() {
 }
 
 asio::awaitable<void> Appender::ask_for_next_sequence() {
-  AppendRequest out_of_reach;
-  out_of_reach.producer = producer_;
-  out_of_reach.sequence = sequence_out_of_reach;
-  out_of_reach.count = 1;
-  out_of_reach.messages = Bytes::copy_of(std::string_view("\0\0\0\0", length_prefix_bytes));
-  Packet request = std::move(out_of_reach);
+  Packet request = request_for(sequence_out_of_reach, 1,
+                               Bytes::copy_of(std::string_view("\0\0\0\0", length_prefix_bytes)));
   const std::optional<Packet> answer = co_await ask(std::move(request));
   if (answer)
     fail(AppendFailure::Kind::refused, leader_->address() + " takes a group that no producer can send");
@@ -276,15 +279,22 @@ void Appender::flush() {
   if (was_idle) watch_for_answers();
 }
 
+AppendRequest Appender::request_for(Sequence sequence, std::uint32_t count, Bytes messages) const {
+  AppendRequest request;
+  request.producer = producer_;
+  request.sequence = sequence;
+  request.count = count;
+  request.to.log = options_.log;
+  request.to.part = options_.part;
+  request.is_record_batch = options_.key.has_value();
+  request.messages = options_.key ? keyed_group(messages, *options_.key) : std::move(messages);
+  if (options_.key && !options_.part) request.to.hash = records::murmur2(*options_.key) & 0x7fff'ffff;
+  return request;
+}
+
 void Appender::send_unsent() {
-  while (const PendingGroup* group = outbox_.window().send_next()) {
-    AppendRequest request;
-    request.producer = producer_;
-    request.sequence = group->sequence;
-    request.count = group->count;
-    request.messages = group->messages;
-    leader_->send(std::move(request));
-  }
+  while (const PendingGroup* group = outbox_.window().send_next())
+    leader_->send(request_for(group->sequence, group->count, group->messages));
 }
 
 void Appender::watch_for_answers() {
@@ -360,6 +370,7 @@ void Appender::on_appended(const Appended& answer) {
   acknowledgement.first_message = group.first_message;
   acknowledgement.count = group.count;
   acknowledgement.offset = answer.offset;
+  acknowledgement.part = answer.part;
   const auto now = steady_clock::now();
   acknowledgement.latency = now - group.since;
   if (events_.on_acknowledged) events_.on_acknowledged(acknowledgement);
@@ -369,6 +380,9 @@ void Appender::on_appended(const Appended& answer) {
 }
 
 void Appender::on_error(const ErrorAnswer& answer) {
+  // Every release knows all packets of an appender but the one for named logs and keys.
+  if (answer.code == ErrorCode::unknown_type)
+    return fail(AppendFailure::Kind::refused, describe_older_release(leader_->address()));
   const Verdict verdict = verdict_on(answer.code);
   const std::string what = describe_refusal(leader_->address(), answer);
   if (verdict == Verdict::final) return fail(AppendFailure::Kind::refused, what);

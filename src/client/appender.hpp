@@ -1,4 +1,4 @@
-// client/appender.hpp: appends messages to the log exactly once, in order, whoever leads. It registers one
+// client/appender.hpp: appends messages to a log exactly once, in order, whoever leads. It registers one
 // producer and numbers its groups from 1 (consensus.md P1 to P5). Messages that wait go together into one
 // group; several groups are under way at once; after any failure all that are unacknowledged are sent
 // again, in the order of their numbers, to whoever leads then. The cluster recognises a number that it has
@@ -50,6 +50,12 @@ struct Registration {
 };
 
 struct AppenderOptions {
+  // The first message makes this log. An empty name stands for `messages`.
+  std::string log;
+  // Without a part, the leader takes the part of the key, or for each group the one whose turn it is (LG3).
+  std::optional<std::uint32_t> part;
+  // Each message gets this key, of at most message_key_bytes_max.
+  std::optional<std::string> key;
   // How many groups may be unacknowledged at once. The cluster remembers the places of a producer's last 1024 groups (P1), so
   // that the answer to a repeated one still has its offset.
   std::size_t groups_max = 64;
@@ -79,6 +85,8 @@ struct Acknowledgement {
   std::uint32_t count = 0;
   // The offset of the first message, or nullopt if the cluster has stored the messages and forgotten where.
   std::optional<Offset> offset;
+  // The part of the log that has the messages. It says nothing without an offset.
+  std::uint32_t part = 0;
   // The time since append() took the first message of the group.
   std::chrono::nanoseconds latency{};
 };
@@ -177,6 +185,7 @@ class Appender : public std::enable_shared_from_this<Appender> {
 
   void flush_soon();
   void flush();
+  AppendRequest request_for(Sequence sequence, std::uint32_t count, Bytes messages) const;
   void send_unsent();
   void watch_for_rivals();
   void on_rival(const std::string& address);

@@ -22,8 +22,21 @@ constexpr transport::Backoff::Range waits{milliseconds(20), milliseconds(1000)};
 }  // namespace
 
 Tail::Tail(Members members, TailOptions options, std::uint64_t seed, Events events)
-    : members_(std::move(members)), options_(options), events_(std::move(events)), backoff_(waits, seed) {
-  if (options.from.kind == ReadFrom::Kind::offset) next_ = options.from.value;
+    : members_(std::move(members)),
+      options_(std::move(options)),
+      events_(std::move(events)),
+      backoff_(waits, seed) {
+  if (options_.log) {
+    reading_.emplace(ReadRequest{.log = options_.log->name,
+                                 .part = options_.log->part,
+                                 .from = options_.log->from,
+                                 .reader = options_.log->reader,
+                                 .limit = options_.limit,
+                                 .follow = options_.follow,
+                                 .local = options_.local});
+  } else if (options_.from.kind == ReadFrom::Kind::offset) {
+    next_ = options_.from.value;
+  }
 }
 
 asio::awaitable<Result<Offset>> Tail::run(milliseconds patience) {
@@ -54,6 +67,7 @@ asio::awaitable<Result<Tail::Step>> Tail::read_from(std::string address) {
 }
 
 asio::awaitable<Result<Tail::Step>> Tail::read_stream(MemberConnection::Pointer member) {
+  has_place_ = false;
   ask(*member);
   for (;;) {
     member->expect_answer(silence_max);
@@ -70,17 +84,26 @@ asio::awaitable<Result<Tail::Step>> Tail::read_stream(MemberConnection::Pointer 
 
 void Tail::ask(MemberConnection& member) const {
   if (!options_.local) member.send(MembersRequest{});
+  if (reading_) return member.send(reading_->request());
   TailRequest request;
   request.from = next_ ? ReadFrom{.value = *next_} : options_.from;
   if (options_.limit) request.limit = *options_.limit - read_;
   request.follow = options_.follow;
   request.local = options_.local;
+  request.details = options_.details;
   member.send(std::move(request));
 }
 
 Result<std::optional<Tail::Step>> Tail::on_packet(const MemberConnection& member, const Packet& packet) {
-  if (const auto* messages = std::get_if<Messages>(&packet)) return on_messages(member, *messages);
-  if (const auto* end = std::get_if<End>(&packet)) return on_end(member, *end);
+  if (reading_) {
+    if (const auto* messages = std::get_if<LogMessages>(&packet)) return on_log_messages(member, *messages);
+    if (const auto* place = std::get_if<ReadPlace>(&packet)) return on_place(member, *place);
+  } else if (const auto* messages = std::get_if<Messages>(&packet)) {
+    return on_messages(member, *messages);
+  } else if (const auto* end = std::get_if<End>(&packet)) {
+    if (!next_) next_ = end->next;
+    return on_end(member, end->reason);
+  }
   if (const auto* error = std::get_if<ErrorAnswer>(&packet)) return on_error(member, *error);
   if (const auto* answer = std::get_if<MembersAnswer>(&packet)) {
     for (const MemberStatus& known : answer->members) members_.learn(known.address);
@@ -90,9 +113,7 @@ Result<std::optional<Tail::Step>> Tail::on_packet(const MemberConnection& member
 
 Result<std::optional<Tail::Step>> Tail::on_messages(const MemberConnection& member,
                                                     const Messages& messages) {
-  last_progress_ = steady_clock::now();
-  backoff_.reset();
-  reason_.clear();
+  on_progress();
   if (!next_) next_ = messages.offset;
   if (messages.count == 0) return std::nullopt;
   if (messages.offset != *next_) {
@@ -107,20 +128,45 @@ Result<std::optional<Tail::Step>> Tail::on_messages(const MemberConnection& memb
   return std::nullopt;
 }
 
-Result<std::optional<Tail::Step>> Tail::on_end(const MemberConnection& member, const End& end) {
-  if (!next_) next_ = end.next;
-  if (end.reason == "caught-up" || end.reason == "limit") return Step::finished;
-  return go_on_elsewhere(member.address(), member.address() + " ended the stream: " + end.reason);
+Result<std::optional<Tail::Step>> Tail::on_log_messages(const MemberConnection& member,
+                                                        const LogMessages& messages) {
+  on_progress();
+  const Result<void> fits = reading_->on_messages(messages);
+  if (!fits) return failure(fits.error().code, member.address() + " " + fits.error().what);
+  const bool wants_more = events_.on_log_messages(messages);
+  if (!wants_more || reading_->has_reached_limit()) return Step::finished;
+  return std::nullopt;
+}
+
+Result<std::optional<Tail::Step>> Tail::on_place(const MemberConnection& member, const ReadPlace& place) {
+  reading_->on_place(place);
+  if (!place.end.empty()) return on_end(member, place.end);
+  // Each answer begins with a place, also one that fails right behind it. Only a later place says that there is nothing new.
+  if (std::exchange(has_place_, true)) on_progress();
+  return std::nullopt;
+}
+
+void Tail::on_progress() {
+  last_progress_ = steady_clock::now();
+  backoff_.reset();
+  reason_.clear();
+}
+
+Tail::Step Tail::on_end(const MemberConnection& member, const std::string& reason) {
+  if (reason == "caught-up" || reason == "limit") return Step::finished;
+  return go_on_elsewhere(member.address(), member.address() + " ended the stream: " + reason);
 }
 
 Result<std::optional<Tail::Step>> Tail::on_error(const MemberConnection& member, const ErrorAnswer& answer) {
+  if (reading_ && answer.code == ErrorCode::unknown_type)
+    return failure(std::errc::not_supported, describe_older_release(member.address()));
   // A member that knows such places finds nothing wrong with the packet.
-  if (answer.code == ErrorCode::bad_packet && !next_) {
+  if (!reading_ && answer.code == ErrorCode::bad_packet && !next_) {
     return failure(std::errc::not_supported,
                    member.address() + " has an older release, which can begin to read only at an offset: " +
                        "name one, or ask a member that is upgraded");
   }
-  if (answer.code == ErrorCode::offset_dropped && answer.first_offset) {
+  if (!reading_ && answer.code == ErrorCode::offset_dropped && answer.first_offset) {
     const std::string first = std::to_string(*answer.first_offset);
     return failure(std::errc::result_out_of_range,
                    "offset " + std::to_string(next_.value_or(0)) + " is no longer kept; the log begins at " +

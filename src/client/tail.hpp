@@ -1,4 +1,4 @@
-// client/tail.hpp: reads the log in order from any member, and goes on at the next offset through another
+// client/tail.hpp: reads a log in order from any member, and goes on at the next offset through another
 // one when that member dies, leaves, or finds this reader too slow.
 // Threads: the one that runs the io_context.
 #pragma once
@@ -13,6 +13,7 @@
 
 #include "base/result.hpp"
 #include "client/leader_finder.hpp"
+#include "client/log_reading.hpp"
 #include "client/member_connection.hpp"
 #include "client/members.hpp"
 #include "protocol/packets.hpp"
@@ -20,8 +21,19 @@
 
 namespace bellwether::client {
 
+// These fields mean what they mean in a ReadRequest.
+struct LogToRead {
+  std::string name;
+  std::optional<std::uint32_t> part = {};
+  std::optional<ReadFrom> from = {};
+  std::string reader = {};
+};
+
 struct TailOptions {
+  // Without a log the tail reads `messages` from `from` on, by packets that every release knows.
+  std::optional<LogToRead> log;
   ReadFrom from;
+  bool details = false;  // as in a TailRequest
   std::optional<std::uint64_t> limit;
   bool follow = false;
   bool local = false;  // only what the asked member has itself; no other member than those named is asked
@@ -31,17 +43,23 @@ class Tail {
  public:
   struct Events {
     std::function<bool(const Messages&)> on_messages;  // never empty, without gap or repetition; false: stop
+    // Takes the place of on_messages if the options name a log.
+    std::function<bool(const LogMessages&)> on_log_messages;
     std::function<void(const std::string& reason)> on_waiting;
   };
 
   Tail(Members members, TailOptions options, std::uint64_t seed, Events events);
 
-  // The offset after the last message that was handed over.
+  // Returns the offset after the last message that was handed over, or 0 if the options name a log.
   // Errors: the log begins after `from`; a member is too old for a `from` that is no offset; a refusal that no other
   //         member would change; patience is over
   //         without progress (it counts from the last messages, so that a long tail never ends by it).
   asio::awaitable<Result<Offset>> run(std::chrono::milliseconds patience);
   std::optional<Offset> next() const { return next_; }  // none: not known yet
+  // Returns how far the tail has come in each part. Only a tail whose options name a log has that.
+  const LogReading& reading() const { return *reading_; }
+  // Returns the members that the tail has heard of, the most promising first.
+  const std::vector<std::string>& members() const { return members_.candidates(); }
 
  private:
   enum class Step { again, finished };
@@ -52,7 +70,10 @@ class Tail {
   bool is_enough() const { return options_.limit && read_ >= *options_.limit; }
   Result<std::optional<Step>> on_packet(const MemberConnection& member, const Packet& packet);
   Result<std::optional<Step>> on_messages(const MemberConnection& member, const Messages& messages);
-  Result<std::optional<Step>> on_end(const MemberConnection& member, const End& end);
+  Result<std::optional<Step>> on_log_messages(const MemberConnection& member, const LogMessages& messages);
+  Result<std::optional<Step>> on_place(const MemberConnection& member, const ReadPlace& place);
+  void on_progress();
+  Step on_end(const MemberConnection& member, const std::string& reason);
   Result<std::optional<Step>> on_error(const MemberConnection& member, const ErrorAnswer& answer);
   Step go_on_elsewhere(const std::string& address, const std::string& reason);
 
@@ -60,6 +81,8 @@ class Tail {
   TailOptions options_;
   Events events_;
   transport::Backoff backoff_;
+  std::optional<LogReading> reading_;
+  bool has_place_ = false;      // on this connection
   std::optional<Offset> next_;  // none: no member has said yet which offset `from` means
   std::uint64_t read_ = 0;      // messages
   std::string reason_;          // why it last went elsewhere

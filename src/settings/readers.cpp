@@ -4,6 +4,7 @@
 #include <array>
 #include <cstdlib>
 
+#include "protocol/log_change.hpp"
 #include "settings/address.hpp"
 #include "settings/amount.hpp"
 #include "settings/number.hpp"
@@ -121,6 +122,14 @@ Reader into_choices(std::vector<std::string>& to, const std::vector<std::string>
     return {};
   };
   return {take, joined(choices)};
+}
+
+Reader into_log(std::string& to) {
+  return {[&to](std::string_view text) -> Result<void> {
+    if (!is_log_name(text)) return unfit(text, " cannot be used: " + std::string(log_name_rule));
+    to = text == messages_log_name ? std::string_view() : text;
+    return {};
+  }};
 }
 
 Reader into_texts(std::vector<std::string>& to) {

@@ -22,7 +22,7 @@ MAY_INCLUDE = {
     "backup": {"base", "protocol", "state", "replication", "storage"},
     "transport": {"base", "access", "protocol", "codec"},
     "settings": {"base", "access", "protocol", "codec", "transport"},
-    "client": {"base", "access", "protocol", "codec", "transport"},
+    "client": {"base", "access", "protocol", "codec", "records", "transport"},
     "producer": {"base", "protocol", "settings", "client"},
     "node": {"base", "access", "metrics", "protocol", "codec", "election", "state", "replication", "storage", "transport", "settings",
              "client", "records"},

@@ -6,6 +6,8 @@
 #include <numeric>
 
 #include "fake_cluster.hpp"
+#include "records/batch.hpp"
+#include "records/key_hash.hpp"
 
 namespace bellwether::client::appender_test {
 namespace {
@@ -445,6 +447,37 @@ TEST_F(Appending, AfterStopNothingIsReported) {
       io, [] { return false; }, milliseconds(50));
   EXPECT_EQ(acknowledged, 0u);
   EXPECT_FALSE(finished);
+}
+
+// A group of plain messages would outgrow a request if each of them got a long key.
+TEST_F(Appending, MessagesWithAKeyGoToTheLogInRecordBatchesThatFit) {
+  options.log = "orders";
+  options.key = std::string(60'000, 'k');
+  cluster.member(0).instead_of_storing = [&](const AppendRequest& request) -> Packet {
+    EXPECT_EQ(request.to.log, "orders");
+    EXPECT_EQ(request.to.hash.value_or(0) % 251, records::part_of_key(*options.key, 251));
+    EXPECT_TRUE(request.is_record_batch);
+    const auto header = records::check_batch(request.messages.span());
+    EXPECT_TRUE(header && header->count == request.count);
+    return Appended{0, request.count};
+  };
+  messages.assign(150, "");
+  start();
+  feed();
+  ASSERT_TRUE(run_to_the_end());
+  EXPECT_TRUE(finished) << said();
+  EXPECT_EQ(acknowledged, 150U);
+}
+
+TEST_F(Appending, ALeaderThatKnowsNoNamedLogsIsCalledOlder) {
+  options.log = "orders";
+  cluster.member(0).instead_of_storing = [](const AppendRequest&) {
+    return error_answer(ErrorCode::unknown_type);
+  };
+  append_all(1);
+  ASSERT_TRUE(run_to_the_end());
+  ASSERT_TRUE(failure.has_value());
+  EXPECT_THAT(failure->what, testing::HasSubstr("has an older release"));
 }
 
 }  // namespace

@@ -62,6 +62,10 @@ constexpr auto lines = std::to_array<Line>({
     {ErrorCode::id_in_use, Verdict::final, "ddddr", "Uddrr"},
     {ErrorCode::not_a_member, Verdict::final, "ddddr", "Uddrr"},
     {ErrorCode::version, Verdict::final, "ddddr", "Uddrr"},
+    {ErrorCode::no_log, Verdict::final, "ddddr", "Uddrr"},
+    {ErrorCode::log_exists, Verdict::final, "ddddr", "Uddrr"},
+    {ErrorCode::log_limit, Verdict::final, "ddddr", "Uddrr"},
+    {ErrorCode::stale_epoch, Verdict::final, "ddddr", "Uddrr"},
     {ErrorCode::not_built, Verdict::final, "ddddr", "Uddrr"},
 });
 

@@ -170,6 +170,11 @@ asio::awaitable<void> FakeMember::serve(std::shared_ptr<Peer> peer) {
         co_await tail(peer, *tailing);
         continue;
       }
+      if (const auto* reading = std::get_if<ReadRequest>(&request->packet)) {
+        std::vector<Packet> answers = answers_to_read(*reading);
+        for (Packet& each : answers) co_await write(peer, std::move(each), request->id);
+        continue;
+      }
       std::optional<Packet> answer = answer_to(request->packet);
       if (answer) co_await write(peer, std::move(*answer), request->id);
     }

@@ -5,6 +5,7 @@
 
 #include <asio/co_spawn.hpp>
 
+#include "client/group_builder.hpp"
 #include "fake_cluster.hpp"
 
 namespace bellwether::client::tail_test {
@@ -28,6 +29,10 @@ class Tailing : public testing::Test {
         for (std::string& message : messages_in(piece)) read.push_back(std::move(message));
       }
       return read.size() < enough;
+    };
+    events.on_log_messages = [this](const LogMessages& messages) {
+      for (std::string& message : messages_in(messages.body.at(0))) read.push_back(std::move(message));
+      return true;
     };
     tail.emplace(Members({cluster.member(0).address(), cluster.member(1).address()}), options, 1,
                  std::move(events));
@@ -157,6 +162,58 @@ TEST_F(Tailing, WithNobodyLeftItEndsWithAnErrorThatNamesAMember) {
   ASSERT_TRUE(run_to_the_end());
   ASSERT_FALSE(end->has_value());
   EXPECT_NE(end->error().what.find("127.0.0.1:"), std::string::npos) << end->error().what;
+}
+
+LogMessages one_message(std::uint32_t part, Offset offset, std::string_view text) {
+  GroupBuilder body;
+  body.add(text);
+  return {{{part, offset, 1}}, {body.take()}};
+}
+
+TailOptions of_orders() {
+  TailOptions options;
+  options.log = {.name = "orders", .reader = "billing"};
+  return options;
+}
+
+TEST_F(Tailing, EachPartOfALogGoesOnAtAnotherMemberWhereItWas) {
+  constexpr LogId orders{7};
+  cluster.member(0).answers_to_read = [&](const ReadRequest& request) -> std::vector<Packet> {
+    EXPECT_EQ(request.reader, "billing");
+    return {ReadPlace{orders, {4, 9}}, one_message(1, 9, "a"), error_answer(ErrorCode::leaving)};
+  };
+  cluster.member(1).answers_to_read = [&](const ReadRequest& request) -> std::vector<Packet> {
+    EXPECT_EQ(request.log_id, orders);
+    EXPECT_THAT(request.offsets, ElementsAre(4, 10));
+    return {ReadPlace{orders, {4, 10}}, one_message(0, 4, "b"), ReadPlace{orders, {5, 10}, {}, "caught-up"}};
+  };
+  start(of_orders());
+  ASSERT_TRUE(run_to_the_end());
+  ASSERT_TRUE(end->has_value()) << end->error().what;
+  EXPECT_THAT(read, ElementsAre("a", "b"));
+  EXPECT_THAT(tail->reading().next(), ElementsAre(5, 10));
+}
+
+TEST_F(Tailing, ItsPatienceEndsIfMembersTellOnlyWhereTheyWouldBegin) {
+  for (const std::size_t member : {0U, 1U}) {
+    cluster.member(member).answers_to_read = [](const ReadRequest&) -> std::vector<Packet> {
+      return {ReadPlace{LogId{7}, {0}}, error_answer(ErrorCode::busy)};
+    };
+  }
+  start(of_orders());
+  ASSERT_TRUE(run_to_the_end());
+  ASSERT_FALSE(end->has_value());
+  EXPECT_EQ(end->error().code, std::errc::timed_out);
+}
+
+TEST_F(Tailing, AMemberThatKnowsNoNamedLogsIsCalledOlder) {
+  cluster.member(0).answers_to_read = [](const ReadRequest&) -> std::vector<Packet> {
+    return {error_answer(ErrorCode::unknown_type)};
+  };
+  start(of_orders());
+  ASSERT_TRUE(run_to_the_end());
+  ASSERT_FALSE(end->has_value());
+  EXPECT_THAT(end->error().what, testing::HasSubstr("has an older release"));
 }
 
 }  // namespace

@@ -1,0 +1,24 @@
+#include "client/keyed_group.hpp"
+
+#include <utility>
+
+#include "client/group_builder.hpp"
+#include "client/message_walker.hpp"
+#include "records/builder.hpp"
+
+namespace bellwether::client {
+
+Bytes keyed_group(const Bytes& group, std::string_view key) {
+  records::BatchBuilder batch(group.size());
+  MessageWalker walker(group);
+  while (const auto message = walker.next()) batch.add({.key = key, .value = *message});
+  return std::move(batch).finish();
+}
+
+// The worst case is a group of empty messages, each of which gets the key and the fields of a record.
+std::size_t keyed_group_bytes_max(std::string_view key) {
+  constexpr std::size_t fields_bytes_max = 32;
+  return limits::client_body_bytes_max / 2 / (key.size() + fields_bytes_max) * length_prefix_bytes;
+}
+
+}  // namespace bellwether::client

@@ -1,0 +1,20 @@
+// client/keyed_group.hpp: gives all messages of a group one key. Only a record batch has room for that (docs/internals/logs.md, LG4).
+// Threads: no state.
+#pragma once
+
+#include <cstddef>
+#include <string_view>
+
+#include "base/bytes.hpp"
+
+namespace bellwether::client {
+
+constexpr std::size_t message_key_bytes_max = 64 * 1024;
+
+// Returns the record batch with the messages of a plain group. They have no time of their own, so a repetition has the same bytes.
+Bytes keyed_group(const Bytes& group, std::string_view key);
+
+// Returns how large a plain group of several messages may be, so that it still fits a request when each of them has the key.
+std::size_t keyed_group_bytes_max(std::string_view key);
+
+}  // namespace bellwether::client

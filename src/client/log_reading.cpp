@@ -1,0 +1,46 @@
+#include "client/log_reading.hpp"
+
+#include <algorithm>
+#include <string>
+
+#include "protocol/limits.hpp"
+
+namespace bellwether::client {
+
+// From the first place on, offsets say where to go on. "The last ten" or a reader's places may mean others by the next request.
+void LogReading::on_place(const ReadPlace& place) {
+  request_.log_id = place.log_id;
+  request_.from.reset();
+  request_.reader.clear();
+  std::vector<Offset>& next = request_.offsets;
+  next.resize(std::max(next.size(), place.next.size()));
+  // A member that lags may tell a smaller offset than the one that it was asked for.
+  for (std::size_t i = 0; i < place.next.size(); ++i) next[i] = std::max(next[i], place.next[i]);
+}
+
+Result<void> LogReading::on_messages(const LogMessages& messages) {
+  if (!request_.log_id) return failure(std::errc::protocol_error, "sent messages before it told their place");
+  std::vector<Offset> next = request_.offsets;
+  std::uint64_t count = 0;
+  for (const MessageRun& run : messages.runs) {
+    if (run.part >= limits::log_parts_max || request_.part.value_or(run.part) != run.part)
+      return failure(std::errc::protocol_error,
+                     "sent part " + std::to_string(run.part) + ", which nobody asked for");
+    // The log may have got more parts since the last place.
+    const std::size_t i = request_.part ? 0 : run.part;
+    next.resize(std::max(next.size(), i + 1));
+    // A greater offset is no mistake, since a forced recovery leaves offsets out (LG13).
+    if (run.offset < next[i]) {
+      return failure(std::errc::protocol_error, "sent offset " + std::to_string(run.offset) + " of part " +
+                                                    std::to_string(run.part) + " where " +
+                                                    std::to_string(next[i]) + " comes next");
+    }
+    next[i] = run.offset + run.count;
+    count += run.count;
+  }
+  request_.offsets = std::move(next);
+  if (request_.limit) *request_.limit -= std::min(count, *request_.limit);
+  return {};
+}
+
+}  // namespace bellwether::client
