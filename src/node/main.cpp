@@ -65,7 +65,7 @@ int run(const bellwether::node::Options& options) {
       return {
           std::make_shared<bellwether::http::Server>(service, limits, std::move(front_ends), options.keyring),
           std::make_shared<bellwether::http2::Server>(std::move(etcd), limits, std::move(count_call)),
-          std::make_shared<bellwether::syslog::Server>(service),
+          std::make_shared<bellwether::syslog::Server>(service, options.syslog_log),
           std::make_shared<bellwether::kafka::Server>(service, executor, kafka_options), std::move(checker)};
     };
     Program program(options, make_languages, &environment);

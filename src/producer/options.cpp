@@ -16,6 +16,11 @@ constexpr std::chrono::days longest_wait{1};
 std::vector<Flag> define_cluster(Options& options) {
   std::vector<Flag> flags = {
       settings::members_flag(options.members, "any live member; may be given several times"),
+      {.names = "--log",
+       .value = "NAME",
+       .usual = "messages",
+       .help = "the log that gets the messages; the first one makes it",
+       .reader = settings::into_log(options.log)},
       {.names = "--reach-timeout",
        .value = "SECONDS",
        .usual = "10",

@@ -12,6 +12,7 @@ namespace bellwether::producer {
 
 struct Options {
   std::vector<std::string> members;  // HOST:PORT
+  std::string log;                   // empty: `messages`
   bool from_stdin = false;
   std::vector<std::string> files;  // paths and patterns
   std::string state;               // where their places are kept; empty: in the default folder

@@ -49,6 +49,7 @@ ExitStatus Producer::run() {
 
 std::shared_ptr<client::Appender> Producer::make_appender() {
   client::AppenderOptions options;
+  options.log = options_.log;
   options.at_least_once = options_.at_least_once;
   options.reach_within = options_.reach_within;
   options.seed = std::random_device{}();

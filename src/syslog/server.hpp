@@ -3,6 +3,8 @@
 #pragma once
 
 #include <memory>
+#include <string>
+#include <utility>
 
 #include "node/service.hpp"
 #include "syslog/limits.hpp"
@@ -15,9 +17,11 @@ namespace bellwether::syslog {
 
 class Server : public transport::SessionMaker {
  public:
-  explicit Server(node::Service& service, const transport::ConnectionLimits& limits = {},
-                  std::size_t in_hand_max = limits::in_hand_max)
+  // All records go to the log of that name, or to `messages` if the name is empty (LG12).
+  Server(node::Service& service, std::string log, const transport::ConnectionLimits& limits = {},
+         std::size_t in_hand_max = limits::in_hand_max)
       : service_(service),
+        log_(std::move(log)),
         limits_(limits),
         places_(std::make_shared<Places>(in_hand_max)),
         refusals_(std::make_shared<RefusalLog>(service)) {}
@@ -27,6 +31,7 @@ class Server : public transport::SessionMaker {
 
  private:
   node::Service& service_;
+  std::string log_;
   transport::ConnectionLimits limits_;
   std::shared_ptr<Places> places_;
   std::shared_ptr<RefusalLog> refusals_;

@@ -39,12 +39,13 @@ std::string address_of(const asio::ip::tcp::socket& socket) {
 }  // namespace
 
 Session::Session(transport::Stream stream, const transport::Standing& standing, Service& service,
-                 std::shared_ptr<Places> places, std::shared_ptr<RefusalLog> refusals,
+                 std::string log, std::shared_ptr<Places> places, std::shared_ptr<RefusalLog> refusals,
                  const transport::ConnectionLimits& limits)
     : socket_(std::move(stream)),
       sender_(address_of(socket_.socket())),
       grant_(standing.grant ? std::make_shared<const access::Grant>(*standing.grant) : nullptr),
       service_(service),
+      log_(std::move(log)),
       places_(std::move(places)),
       refusals_(std::move(refusals)),
       limits_(limits),
@@ -142,7 +143,8 @@ void Session::refuse(ErrorCode code, const std::string& what) {
 // ---- and are stored
 
 asio::awaitable<void> Session::store(Records records) {
-  const AppendRequest request = records.take();
+  AppendRequest request = records.take();
+  request.to.log = log_;
   while (is_open_) {
     AppendRequest again = request;
     const Packet answer = co_await append(std::move(again));

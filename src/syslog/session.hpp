@@ -26,7 +26,7 @@ namespace bellwether::syslog {
 class Session : public transport::Session, public std::enable_shared_from_this<Session> {
  public:
   Session(transport::Stream stream, const transport::Standing& standing, node::Service& service,
-          std::shared_ptr<Places> places, std::shared_ptr<RefusalLog> refusals,
+          std::string log, std::shared_ptr<Places> places, std::shared_ptr<RefusalLog> refusals,
           const transport::ConnectionLimits& limits);
   void start() override;
   void close() override;
@@ -46,6 +46,7 @@ class Session : public transport::Session, public std::enable_shared_from_this<S
   const std::string sender_;  // its address
   const node::GrantPtr grant_;
   node::Service& service_;
+  const std::string log_;
   std::shared_ptr<Places> places_;
   std::shared_ptr<RefusalLog> refusals_;
   const transport::ConnectionLimits limits_;

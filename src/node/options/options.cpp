@@ -125,6 +125,11 @@ void define_access(std::vector<settings::Flag>& flags, Raw& raw) {
        .reader = into_networks(raw.options.syslog_from),
        .may_repeat = true,
        .needs = "--secret"});
+  flags.push_back({.names = "--syslog-log",
+                   .value = "NAME",
+                   .usual = "messages",
+                   .help = "the log that gets what comes to this node by syslog",
+                   .reader = settings::into_log(raw.options.syslog_log)});
   flags.push_back({.names = "--name",
                    .value = "HOST",
                    .help = "what people call this node, instead of the machine's name; browsers and other "

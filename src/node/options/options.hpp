@@ -46,6 +46,7 @@ struct Options {
   bool allow_open = false;  // also takes connections without TLS, which may do everything
   std::vector<std::string> certificate_files;
   std::vector<transport::Network> syslog_from;  // these hosts send syslog without a login
+  std::string syslog_log;                       // gets what comes by syslog; empty: `messages`
   std::vector<std::string> names;               // others by which clients know this node
   bool no_new_logs = false;
   std::uint32_t priority = 0;

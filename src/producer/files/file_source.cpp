@@ -35,6 +35,10 @@ std::string absolute(const std::string& pattern) {
   return std::filesystem::absolute(pattern).lexically_normal().string();
 }
 
+std::string name_of_log(const std::string& destination) {
+  return destination.empty() ? "messages" : destination;
+}
+
 }  // namespace
 
 Result<std::unique_ptr<FileSource>> FileSource::open(const Options& options) {
@@ -47,7 +51,7 @@ Result<std::unique_ptr<FileSource>> FileSource::open(const Options& options) {
     shipping.machine = options.machine.empty() ? settings::name_of_machine() : options.machine;
   std::string path = options.state;
   if (path.empty()) {
-    Result<std::string> found = default_state_path(shipping.files.patterns.front());
+    Result<std::string> found = default_state_path(shipping.files.patterns.front(), options.log);
     if (!found) return tl::unexpected(found.error());
     path = std::move(*found);
   }
@@ -56,8 +60,9 @@ Result<std::unique_ptr<FileSource>> FileSource::open(const Options& options) {
   const Result<std::string> text = (*store)->load();
   if (!text) return tl::unexpected(text.error());
   const bool is_first = text->empty();
-  const std::string other =
-      is_first && options.state.empty() ? state_of_same_files(path, shipping.files.patterns) : std::string();
+  const std::string other = is_first && options.state.empty()
+                                ? state_of_same_files(path, shipping.files.patterns, options.log)
+                                : std::string();
   if (!other.empty()) {
     return failure(std::errc::file_exists,
                    "some of these files are shipped with the state " + other + " already; --state " + other +
@@ -68,6 +73,14 @@ Result<std::unique_ptr<FileSource>> FileSource::open(const Options& options) {
     return failure(std::errc::invalid_argument,
                    "the state file " + path + " cannot be used: " + state.error().what +
                        ". If it is removed, the files are shipped from their beginning once more");
+  }
+  if (is_first) state->destination = options.log;
+  if (state->destination != options.log) {
+    return failure(std::errc::invalid_argument,
+                   "the state file " + path + " says what was shipped to the log " +
+                       name_of_log(state->destination) + ": --log " + name_of_log(state->destination) +
+                       " goes on with it, and --state with a new name ships the files to the log " +
+                       name_of_log(options.log) + " from their beginning");
   }
   return std::unique_ptr<FileSource>(
       new FileSource(std::move(shipping), options.until_end, std::move(*store), std::move(*state)));

@@ -23,6 +23,7 @@ Shipper::Shipper(FileSystem& files, StateStore& store, Outlet& outlet, ShipperOp
       say_(std::move(say)),
       catalogue_(files, options_.files, state, say_),
       reader_(options_.limits),
+      destination_(state.destination),
       cluster_(state.cluster),
       producer_(state.producer),
       next_(state.next),
@@ -284,6 +285,7 @@ void Shipper::on_unreadable(Followed& each, const Error& error) {
 
 State Shipper::state() const {
   State state;
+  state.destination = destination_;
   state.cluster = cluster_;
   state.producer = producer_;
   state.next = next_;

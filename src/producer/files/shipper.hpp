@@ -105,6 +105,7 @@ class Shipper {
   Catalogue catalogue_;
   GroupReader reader_;
 
+  std::string destination_;
   std::string cluster_;
   ProducerId producer_ = no_producer;
   Sequence next_ = 1;

@@ -161,6 +161,7 @@ bool read_line(std::string_view text, State& state) {
   if (kind == "file") return read_file(line, state);
   if (kind == "group") return read_group(line, state);
   if (kind == "producer") return read_producer(line, state);
+  if (kind == "destination") return state.destination = line.rest(), true;
   if (kind == "cluster") return state.cluster = line.rest(), true;
   if (kind == "pattern") return state.patterns.push_back(unescaped(line.rest())), true;
   if (state.files.empty()) return false;
@@ -178,6 +179,8 @@ tl::unexpected<Error> unreadable(std::string what) {
 std::string to_text(const State& state) {
   std::string text = std::string(first_line) +
                      "\n# How far each file was shipped, and the groups of lines without an answer.\n";
+  // This line has no #, so that an older release refuses the state instead of shipping to `messages` with it.
+  if (!state.destination.empty()) text += "destination " + state.destination + "\n";
   if (!state.cluster.empty()) text += "cluster " + state.cluster + "\n";
   if (state.producer != no_producer)
     text += words({{"producer", number(state.producer)}, {"next", state.next}}) + "\n";

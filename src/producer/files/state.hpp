@@ -47,6 +47,8 @@ struct GroupRecord {
 };
 
 struct State {
+  // The cluster's log that the lines go to. Empty: `messages`, as in the states of older releases.
+  std::string destination;
   std::string cluster;  // empty: no producer is registered yet
   ProducerId producer = no_producer;
   Sequence next = 1;                  // of the next new group

@@ -71,8 +71,9 @@ Result<std::string> read_text(const std::string& path) {
 
 }  // namespace
 
-Result<std::string> default_state_path(const std::string& first_pattern) {
-  const std::string name = file_name_of(first_pattern);
+Result<std::string> default_state_path(const std::string& first_pattern, const std::string& destination) {
+  const std::string name =
+      (destination.empty() ? "" : "logs/" + destination + "/") + file_name_of(first_pattern);
   // systemd separates several folders by colons.
   const char* const folders = environment("STATE_DIRECTORY");
   const std::string_view systemd = folders == nullptr ? "" : folders;
@@ -84,14 +85,15 @@ Result<std::string> default_state_path(const std::string& first_pattern) {
       "none of STATE_DIRECTORY, XDG_STATE_HOME and HOME says where the state can be kept; --state FILE does");
 }
 
-std::string state_of_same_files(const std::string& path, const std::vector<std::string>& patterns) {
+std::string state_of_same_files(const std::string& path, const std::vector<std::string>& patterns,
+                                const std::string& destination) {
   std::error_code error;
   for (std::filesystem::directory_iterator at(std::filesystem::path(path).parent_path(), error), end;
        !error && at != end; at.increment(error)) {
     if (at->path().extension() != ".state" || at->path() == path) continue;
     const Result<std::string> text = read_text(at->path().string());
     const Result<State> state = text ? parse_state(*text) : tl::unexpected(text.error());
-    if (!state) continue;
+    if (!state || state->destination != destination) continue;
     const bool has_pattern = std::ranges::find_first_of(state->patterns, patterns) != state->patterns.end();
     const auto is_followed = [&](const FileRecord& file) { return is_named_by(patterns, file.log); };
     if (has_pattern || std::ranges::any_of(state->files, is_followed)) return at->path().string();

@@ -14,13 +14,15 @@
 namespace bellwether::producer::files {
 
 // Returns where the state lies if the user names no file: in $STATE_DIRECTORY, which systemd sets for a service, or else in
-// the user's state folder (settings/state_folder.hpp). The first pattern gives the file its name.
+// the user's state folder (settings/state_folder.hpp). The first pattern gives the file its name. States for another log than
+// `messages` lie in the subfolder logs/NAME, because the two names together may be too long for a file.
 // Errors:  the environment names no such folder.
-Result<std::string> default_state_path(const std::string& first_pattern);
+Result<std::string> default_state_path(const std::string& first_pattern, const std::string& destination);
 
-// Returns another state in the same folder that has one of these patterns, or a file that one of them names. Returns an empty text
-// if there is none.
-std::string state_of_same_files(const std::string& path, const std::vector<std::string>& patterns);
+// Returns another state in the same folder that ships to the same log, and has one of these patterns or a file that one of them
+// names. Returns an empty text if there is none.
+std::string state_of_same_files(const std::string& path, const std::vector<std::string>& patterns,
+                                const std::string& destination);
 
 class StateFile : public StateStore {
  public:

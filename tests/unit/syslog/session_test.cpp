@@ -39,7 +39,7 @@ class SyslogSession : public testing::Test {
     return client;
   }
   Server& server() {
-    if (!server_) server_.emplace(service, limits, in_hand_max);
+    if (!server_) server_.emplace(service, log, limits, in_hand_max);
     return *server_;
   }
   void TearDown() override {
@@ -71,6 +71,7 @@ class SyslogSession : public testing::Test {
   }
 
   FakeService service;
+  std::string log;
   transport::ConnectionLimits limits;
   std::size_t in_hand_max = 2;
   asio::io_context io{1};
@@ -87,6 +88,15 @@ TEST_F(SyslogSession, WhatComesTogetherIsOneAppendAndEachRecordAMessage) {
   EXPECT_EQ(service.appended[0].count, 2U);
   EXPECT_EQ(service.appended[0].messages.text(), std::string("\5\0\0\0<13>a\6\0\0\0<13>bc", 19));
   EXPECT_EQ(service.appended[0].producer, no_producer);
+}
+
+TEST_F(SyslogSession, RecordsGoToTheLogThatTheServerWasGiven) {
+  log = "machines";
+  service.answer = Appended{0, 1};
+  auto client = connect();
+  send(client, "<13>a\n");
+  ASSERT_TRUE(wait_for_appends(1));
+  EXPECT_EQ(service.appended[0].to.log, "machines");
 }
 
 TEST_F(SyslogSession, NothingMoreIsReadUntilItIsStored) {
