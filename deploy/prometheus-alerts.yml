@@ -55,6 +55,13 @@ groups:
         annotations:
           summary: "Member {{ $labels.member }} has been {{ $value | humanize }} entries behind for five minutes"
           description: "Its disk or the network to it does not keep up."
+      - alert: BellwetherReaderFallsBehind
+        expr: min by (job, reader, log) (min_over_time(bellwether_reader_behind_messages[15m])) > 1000 and min by (job, reader, log) (delta(bellwether_reader_behind_messages[15m])) > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "The reader {{ $labels.reader }} is at least {{ $value | humanize }} messages behind in {{ $labels.log }}, and does not catch up"
+          description: "Its program has stopped or is too slow. bellwetherctl readers shows it; if it is gone for good: bellwetherctl reader NAME --remove."
       - alert: BellwetherRefusesRequests
         expr: sum by (job, instance, reason) (rate(bellwether_requests_refused_total{reason=~"busy|disk-full|no-majority|unknown"}[5m])) > 0
         for: 5m

@@ -2,12 +2,14 @@
 
 #include <algorithm>
 #include <array>
+#include <memory>
 #include <string>
 #include <utility>
 
 #include "dashboard/files.hpp"
 #include "http/append_call.hpp"
 #include "http/elections_text.hpp"
+#include "http/exchange.hpp"
 #include "http/log_calls.hpp"
 #include "http/message_pieces.hpp"
 #include "http/openapi.hpp"
@@ -33,8 +35,23 @@ Response leader(const Target&, Service& service) { return response_of(service.le
 Response elections(const Target&, Service& service) { return json_response(json_of(service.elections())); }
 Response tokens(const Target&, Service& service) { return json_response(json_of(service.tokens())); }
 Response description(const Target&, Service&) { return json_response(std::string(openapi())); }
-Response scrape(const Target&, Service& service) {
-  return {200, "text/plain; version=0.0.4; charset=utf-8", service.metrics(), {}};
+
+asio::awaitable<Response> scrape(Request, Manner&, Exchange& exchange) {
+  Service& service = exchange.service();
+  Response response{200, "text/plain; version=0.0.4; charset=utf-8", service.metrics(), {}};
+  Service::LogMetrics of_logs = service.log_metrics(exchange.grant());
+  if (!of_logs.text) co_return response;
+  const auto more = std::make_shared<std::string>();
+  Exchange::Question question = [&](Service::OnAnswered done) {
+    service.workers().run(of_logs.effort, std::move(of_logs.text),
+                          [more, done = std::move(done)](std::string text) {
+                            *more = std::move(text);
+                            done(Done{});
+                          });
+  };
+  co_await exchange.ask(std::move(question));
+  response.body += *more;
+  co_return response;
 }
 
 // One word, as a probe shows it; or each check in a line.

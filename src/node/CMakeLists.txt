@@ -15,7 +15,8 @@ bellwether_layer(node
     service_manager.cpp
     options/host_names.cpp
     report/catch_up.cpp report/clock_watch.cpp report/door_watch.cpp report/election_history.cpp report/log.cpp
-    report/member_metrics.cpp report/metrics.cpp report/notices.cpp report/status.cpp report/step_meter.cpp report/story.cpp
+    report/log_metrics.cpp report/member_metrics.cpp
+    report/metrics.cpp report/notices.cpp report/status.cpp report/step_meter.cpp report/story.cpp
     links/address_book.cpp links/inbound.cpp links/member_names.cpp links/peers.cpp links/remembered_addresses.cpp
     engine/compactor.cpp engine/durable_signal.cpp engine/engine.cpp engine/entry_attacher.cpp engine/entry_cache.cpp
     engine/leader_line.cpp engine/repairs.cpp engine/requests.cpp engine/small_writes.cpp engine/snapshot_decoder.cpp

@@ -5,6 +5,8 @@
 #include <utility>
 
 #include "node/options/host_names.hpp"
+#include "node/part_service.hpp"
+#include "node/report/log_metrics.hpp"
 #include "node/report/story.hpp"
 #include "node/tails/reading.hpp"
 #include "protocol/limits.hpp"
@@ -36,6 +38,15 @@ void MemberService::move_leader(NodeId member, OnAnswered done) {
   const auto step = engine_.step();
   const auto request = engine_.requests().add(std::move(asker));
   step->move_leader(request, member);
+}
+
+Service::LogMetrics MemberService::log_metrics(const GrantPtr& grant) {
+  LogCensus::View view;
+  view.may_name = [&grant](std::string_view log) { return may_use_log(grant, log); };
+  view.first_kept = [this](PartId part) { return parts()->span(part, own_work).value_or(PartSpan()).first; };
+  LogCensus census(logs()->logs(), engine_.replica().store().readers(), view);
+  const Effort effort = census.effort();
+  return {effort, [census = std::move(census)] { return census.text(); }};
 }
 
 bool MemberService::is_known_as(std::string_view host) {

@@ -70,6 +70,7 @@ class MemberService : public Service {
   std::vector<Check> readiness() override;
   bool is_known_as(std::string_view host) override;
   std::string metrics() override { return metrics_.text(); }
+  LogMetrics log_metrics(const GrantPtr& grant) override;
   void on_refused(Speaker speaker, ErrorCode reason) override {
     metrics_.on_refused(Metrics::protocol_of(speaker), reason);
   }

@@ -132,6 +132,35 @@ class Dashboard(InBrowser):
         self.assertEqual([], page.complaints)
         self.picture(page, "store")
 
+    def test_shows_logs_and_their_readers(self):
+        def ctl(*arguments, stdin=None):
+            done = self.cluster.ctl(*arguments, stdin=stdin)
+            self.assertEqual(0, done.returncode, done.stderr)
+
+        def row(table, name):
+            rows = page.value(f"[...document.querySelectorAll('#{table} tr')]"
+                              ".map(row => [...row.cells].map(cell => cell.textContent))")
+            return next((cells[1:] for cells in rows if cells[0].startswith(name)), None)
+        page = self.open(self.followers[0])
+        self.see(page, "#logs", "messages")
+        self.assertTrue(page.value("document.getElementById('logs-card').hidden"))
+        ctl("log", "orders", "--parts", "2")
+        ctl("append", "--log", "orders", stdin=b"order\n" * 1200)
+        until(lambda: (row("logs", "orders") or [])[:2] == ["2", "1,200"], "the log is shown")
+        for reader, limit in (("billing", "200"), (HOSTILE, "1199")):
+            ctl("tail", "--log", "orders", "--reader", reader, "--limit", limit)
+        until(lambda: row("readers", "billing") == ["orders", "0", "1,000"], "the reader is shown")
+        until(lambda: row("readers", '<img src=x onerror="document') == ["orders", "0", "1"], "its name stays text")
+        self.assertEqual(0, page.value("document.querySelectorAll('#logs-card img, #logs-card script').length"))
+
+        def has_rate():
+            ctl("append", "--log", "orders", "more")
+            return row("logs", "orders")[2] not in ("0", "–")
+        until(has_rate, "the log has a rate")
+        self.check_width(page)
+        self.assertEqual([], page.complaints)
+        self.picture(page, "logs")
+
     def test_shows_messages_and_the_next_master(self):
         leader, (follower, other) = self.leader, self.followers
         for number in range(20):

@@ -5,6 +5,7 @@ import { ask, readMetrics } from "./ask.js";
 import { byId, html, memberLink, setText } from "./dom.js";
 import { drawStrip, onElections } from "./history.js";
 import { askForToken, onWelcome } from "./login.js";
+import { onLogMetrics } from "./logs.js";
 import { drawPicture, fillTable } from "./picture.js";
 import { addGap, drawRates, messagesPerSecond, onLeaderChange, onMetrics } from "./rates.js";
 import { onRevision } from "./store.js";
@@ -95,6 +96,7 @@ async function look() {
     const [metrics, elections] = await Promise.all([ask("/metrics"), ask("/v1/elections")]);
     const values = readMetrics(metrics.body);
     onMetrics(values, body.leader?.id === body.id, isGap);
+    onLogMetrics(values);
     await onRevision(values.get("bellwether_store_revision"));
     onElections(elections.body.elections);
   } catch {

@@ -67,11 +67,14 @@ void Metrics::on_role_change(replication::Role role) {
 }
 
 void Metrics::on_decided(const Entry& entry) {
-  const std::uint32_t messages = entry.message_count();
-  if (messages == 0) return;  // no batch
+  const auto* batch = std::get_if<Batch>(&entry.content);
+  if (batch == nullptr) return;
+  std::uint64_t messages = 0;
+  for (const Group& group : batch->groups) messages += group.count;
+  if (messages == 0) return;
   appended_messages_ += messages;
   appended_bytes_ += entry.encoded_bytes;
-  batch_messages_.observe(messages);
+  batch_messages_.observe(as_double(messages));
   batch_bytes_.observe(as_double(entry.encoded_bytes));
 }
 

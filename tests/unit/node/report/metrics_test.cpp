@@ -38,6 +38,26 @@ TEST(Metrics, CountTheMessagesOfDecidedEntriesAndNoOthers) {
   EXPECT_THAT(text, HasSubstr("\nbellwether_batch_messages_sum 5\n"));
 }
 
+TEST(Metrics, CountTheMessagesOfAllLogs) {
+  Metrics metrics;
+  Group of_orders = group_of_messages(3);
+  of_orders.part = PartId{1};
+  metrics.on_decided(*batch_of({group_of_messages(2), of_orders}));
+  EXPECT_THAT(metrics.text(), HasSubstr("\nbellwether_appended_messages_total 5\n"));
+}
+
+TEST(Metrics, CountKafkasCallsAndConnections) {
+  Metrics metrics;
+  for (const bool has_begun : {true, true, false}) metrics.on_kafka_connection(has_begun);
+  for (const char* error : {"NONE", "NONE", "CORRUPT_MESSAGE"}) metrics.on_kafka_call("Produce", error);
+  const std::string text = metrics.text();
+  EXPECT_THAT(text, HasSubstr("\nbellwether_kafka_connections 1\n"));
+  EXPECT_THAT(text, HasSubstr("\nbellwether_kafka_connections_total 2\n"));
+  EXPECT_THAT(text, HasSubstr("\nbellwether_kafka_calls_total{call=\"Produce\",error=\"NONE\"} 2\n"));
+  EXPECT_THAT(text,
+              HasSubstr("\nbellwether_kafka_calls_total{call=\"Produce\",error=\"CORRUPT_MESSAGE\"} 1\n"));
+}
+
 TEST(Metrics, CountElectionsAndEveryOtherLeaderOnce) {
   Metrics metrics;
   metrics.on_role_change(replication::Role::candidate);

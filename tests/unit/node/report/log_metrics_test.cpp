@@ -1,0 +1,103 @@
+#include "node/report/log_metrics.hpp"
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <string>
+
+namespace bellwether::node::log_metrics_test {
+namespace {
+
+using testing::HasSubstr;
+using testing::Not;
+
+class LogMetrics : public testing::Test {
+ protected:
+  // Makes a log whose parts have so many messages, of ten bytes each.
+  std::vector<PartId> make(const std::string& name, const std::vector<std::uint32_t>& counts) {
+    EXPECT_TRUE(logs.set({name, static_cast<std::uint32_t>(counts.size())}, LogId{logs.all().size() + 100}));
+    const std::vector<PartId> parts = logs.find(name)->parts;
+    for (std::size_t i = 0; i < counts.size(); ++i)
+      EXPECT_NE(logs.place({.count = counts[i], .bytes = 10 * counts[i], .part = parts[i]}, true), nullptr);
+    return parts;
+  }
+  void put(const std::string& reader, PartId part, Offset next) {
+    EXPECT_FALSE(readers.run(command::SetPlaces{reader, {{part, next}}}).has_value());
+  }
+  LogCensus census() const { return {logs, readers, view}; }
+
+  state::Logs logs;
+  state::Readers readers;
+  LogCensus::View view{[](std::string_view) { return true; }, [](PartId) { return Offset{0}; }};
+};
+
+std::size_t series_in(const std::string& text, const std::string& name) {
+  std::size_t count = 0;
+  for (auto at = text.find("\n" + name + "{"); at != std::string::npos;
+       at = text.find("\n" + name + "{", at + 1))
+    ++count;
+  return count;
+}
+
+TEST_F(LogMetrics, AddThePartsOfALogUp) {
+  make("orders", {10, 20});
+  view.first_kept = [](PartId) { return Offset{4}; };
+  const std::string text = census().text();
+  EXPECT_THAT(text, HasSubstr("\nbellwether_logs 2\n"));
+  EXPECT_THAT(text, HasSubstr("\nbellwether_log_parts{log=\"orders\"} 2\n"));
+  EXPECT_THAT(text, HasSubstr("\nbellwether_log_messages_total{log=\"orders\"} 30\n"));
+  EXPECT_THAT(text, HasSubstr("\nbellwether_log_message_bytes_total{log=\"orders\"} 300\n"));
+  EXPECT_THAT(text, HasSubstr("\nbellwether_log_kept_messages{log=\"orders\"} 22\n"));
+  EXPECT_THAT(text, HasSubstr("\nbellwether_log_kept_messages{log=\"messages\"} 0\n"));
+}
+
+TEST_F(LogMetrics, AReaderIsBehindByWhatItCanStillRead) {
+  const auto parts = make("orders", {10, 20, 30, 40});
+  view.first_kept = [](PartId) { return Offset{4}; };
+  put("billing", parts[0], 7);
+  put("billing", parts[1], 1);    // before what is kept
+  put("billing", parts[2], 99);   // behind the end
+  put("billing", PartId{77}, 5);  // in a log that is gone
+  const std::string text = census().text();
+  EXPECT_THAT(text, HasSubstr("\nbellwether_reader_behind_messages{reader=\"billing\",log=\"orders\"} " +
+                              std::to_string(3 + 16 + 0 + 36) + "\n"));
+  EXPECT_EQ(series_in(text, "bellwether_reader_behind_messages"), 1U);
+}
+
+TEST_F(LogMetrics, NameTheBusiestLogsAndTheReadersThatAreFurthestBehind) {
+  for (std::uint32_t i = 1; i <= series_by_name_max; ++i) {
+    const PartId part = make("log" + std::to_string(i), {i + 1})[0];
+    put("slow", part, 0);
+    put("quick", part, i + 1);
+  }
+  const std::string text = census().text();
+  EXPECT_EQ(series_in(text, "bellwether_log_messages_total"), series_by_name_max);
+  EXPECT_THAT(text, Not(HasSubstr("log=\"messages\"")));
+  EXPECT_EQ(series_in(text, "bellwether_reader_behind_messages"), series_by_name_max);
+  EXPECT_THAT(text, Not(HasSubstr("quick")));
+  EXPECT_THAT(text, HasSubstr("\nbellwether_logs 1001\n"));
+  EXPECT_GT(census().effort().records, 1000U) << "a worker makes so long a text (CA1)";
+}
+
+TEST_F(LogMetrics, ATokenSeesNoNamesOfOtherLogsButTheirGreatestLag) {
+  put("billing", make("orders", {10})[0], 9);
+  put("payroll", make("salaries", {50})[0], 8);
+  put("taxes", logs.find("salaries")->parts[0], 45);
+  view.may_name = [](std::string_view log) { return log == "orders"; };
+  const std::string text = census().text();
+  EXPECT_THAT(text, HasSubstr("_behind_messages{reader=\"billing\",log=\"orders\"} 1\n"));
+  EXPECT_THAT(text, HasSubstr("_behind_messages{reader=\"(hidden)\",log=\"(hidden)\"} 42\n"));
+  for (const char* name : {"salaries", "payroll", "taxes"}) EXPECT_THAT(text, Not(HasSubstr(name)));
+}
+
+TEST_F(LogMetrics, EachNameOfAReaderBecomesALabelOfItsOwn) {
+  const PartId part = make("orders", {1})[0];
+  put("a\"\xFF\n", part, 0);
+  put("a\"\\xFF\\n", part, 1);
+  const std::string text = census().text();
+  EXPECT_THAT(text, HasSubstr(R"(_behind_messages{reader="a\"\\xFF\\n",log="orders"} 1)"));
+  EXPECT_THAT(text, HasSubstr(R"(_behind_messages{reader="a\"\\\\xFF\\\\n",log="orders"} 0)"));
+}
+
+}  // namespace
+}  // namespace bellwether::node::log_metrics_test
