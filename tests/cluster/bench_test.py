@@ -55,6 +55,15 @@ class Bench(unittest.TestCase):
         self.assertIsNone(result["tails"])
         self.assert_nothing_is_left()
 
+    def test_loads_a_named_log_in_both_protocols(self):
+        for protocol in ("packets", "kafka"):
+            result = self.run_to_its_end("--duration", "0.5", "--warm-up", "0.2", "--log", "orders",
+                                         "--protocol", protocol, "--batch", "10", "--window", "3", "--tails", "1")
+            self.assertEqual(("orders", protocol), (result["load"]["log"], result["load"]["protocol"]))
+            self.assertGreater(result["acknowledged"], 0)
+            self.assertGreater(result["tails"]["messages_per_s"], 0)
+            self.assertEqual(0, result["unacknowledged"])
+
     def test_with_tails_says_what_reached_them(self):
         result = self.run_to_its_end("--duration", "0.5", "--warm-up", "0.2", "--tails", "2")
         self.assertEqual(2, result["tails"]["count"])

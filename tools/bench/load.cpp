@@ -4,6 +4,8 @@
 #include <utility>
 
 #include "base/random_name.hpp"
+#include "kafka_stream.hpp"
+#include "packet_stream.hpp"
 
 namespace bellwether::bench {
 namespace {
@@ -18,8 +20,13 @@ Load::Load(asio::io_context& io, const std::vector<std::string>& members, const 
            Events events)
     : options_(options), events_(std::move(events)), phase_(io), arrival_(io) {
   for (std::size_t number = 0; number < options.connections; ++number) {
-    streams_.push_back(std::make_unique<Stream>(io.get_executor(), members, options, random_number(),
-                                                stream_events(number)));
+    if (options.protocol == "kafka") {
+      streams_.push_back(
+          std::make_shared<KafkaStream>(io.get_executor(), members, options, stream_events(number)));
+    } else {
+      streams_.push_back(std::make_shared<PacketStream>(io.get_executor(), members, options, random_number(),
+                                                        stream_events(number)));
+    }
   }
 }
 
@@ -28,6 +35,7 @@ Stream::Events Load::stream_events(std::size_t number) {
   events.on_connected = [this] { on_connected(); };
   events.on_batch = [this, number](TimePoint arrived) {
     const auto now = steady_clock::now();
+    if (!std::exchange(has_answer_, true)) events_.on_first_answer();
     if (measurement_) measurement_->on_acknowledged(options_.batch, arrived, now);
     if (is_closed_loop() && issuing_) streams_[number]->arrive(now);
   };

@@ -27,6 +27,7 @@ struct LoadFailure {
 class Load {
  public:
   struct Events {
+    std::function<void()> on_first_answer;
     std::function<void()> on_measured_time_begins;
     std::function<void()> on_measured_time_ends;
     std::function<void()> on_end;  // see failure()
@@ -59,13 +60,14 @@ class Load {
   Events events_;
   asio::steady_timer phase_;
   asio::steady_timer arrival_;
-  std::vector<std::unique_ptr<Stream>> streams_;
+  std::vector<std::shared_ptr<Stream>> streams_;
   std::optional<Arrivals> arrivals_;
   std::optional<Measurement> measurement_;
   std::optional<LoadFailure> failure_;
   std::size_t connected_ = 0;
   std::size_t finished_ = 0;
   std::size_t next_stream_ = 0;  // in the open loop they take turns
+  bool has_answer_ = false;
   bool issuing_ = false;
   bool ended_ = false;
 };

@@ -41,11 +41,13 @@ tl::expected<Measured, LoadFailure> measure(InterruptibleLoop& loop, const std::
                                             const std::vector<pid_t>& servers, const LoadOptions& options) {
   CpuMeter meter(servers);
   std::optional<LoadFailure> reading_failed;
-  Readers readers(loop.io(), members, options.tails, [&](const std::string& what) {
+  Readers readers(loop.io(), members, options, [&](const std::string& what) {
     reading_failed = LoadFailure{true, what};
     loop.io().stop();
   });
   Load::Events events;
+  // A named log may not be there before its first message is.
+  events.on_first_answer = [&] { readers.start(); };
   events.on_measured_time_begins = [&] {
     meter.begin();
     readers.begin_measured_time();
@@ -56,7 +58,6 @@ tl::expected<Measured, LoadFailure> measure(InterruptibleLoop& loop, const std::
   };
   events.on_end = [&] { loop.io().stop(); };
   Load load(loop.io(), members, options, events);
-  readers.start();
   load.start();
   loop.run();
   load.stop();

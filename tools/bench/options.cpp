@@ -37,6 +37,17 @@ std::string own_directory() {
 std::vector<settings::Flag> define_load(LoadOptions& load, Texts& texts) {
   constexpr std::chrono::hours day{24};
   return {
+      {.names = "--log",
+       .value = "NAME",
+       .usual = "messages",
+       .help = "the log that gets the messages; the first one makes it",
+       .reader = settings::into_log(load.log)},
+      {.names = "--protocol",
+       .value = "PROTOCOL",
+       .usual = "packets",
+       .help = "kafka: each connection is an idempotent producer to part 0, at an open cluster whose leader "
+               "stays",
+       .reader = settings::into_choice(load.protocol, {"packets", "kafka"})},
       {.names = "--batch",
        .value = "N",
        .usual = "1",
@@ -133,7 +144,7 @@ std::vector<settings::Flag> define_comparison(Texts& texts) {
        .reader = settings::into_choices(texts.versus.peers, {"etcd", "zookeeper"}),
        .may_repeat = true,
        .excludes = {"--clusterip", "--server-pid", "--batch", "--window", "--connections", "--rate",
-                    "--tails"}},
+                    "--tails", "--log", "--protocol"}},
       {.names = "--what",
        .value = "WHAT",
        .usual = "messages",
@@ -209,6 +220,8 @@ std::string contradiction(const std::set<std::string>& given, const LoadOptions&
     return "--vs takes messages of at most " + std::to_string(bytes_to_compare_max) + " bytes";
   if (texts.versus.is_of_store() && texts.versus.peers != std::vector<std::string>{"etcd"})
     return "--what " + texts.versus.what + " goes with --vs etcd alone";
+  if (load.protocol == "kafka" && settings::has_login())
+    return "--protocol kafka cannot log in to a closed cluster";
   const std::size_t body = load.batch * (client::length_prefix_bytes + load.message_bytes);
   if (body > limits::client_body_bytes_max) return "--batch messages of --size bytes are more than 8 MiB";
   return {};

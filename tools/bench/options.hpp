@@ -13,8 +13,10 @@
 namespace bellwether::bench {
 
 struct LoadOptions {
-  std::uint32_t batch = 1;   // messages in one append
-  std::uint32_t window = 1;  // appends that a connection has under way
+  std::string log;                   // empty: `messages`
+  std::string protocol = "packets";  // or "kafka"
+  std::uint32_t batch = 1;           // messages in one append
+  std::uint32_t window = 1;          // appends that a connection has under way
   std::uint32_t connections = 1;
   std::size_t message_bytes = 100;
   std::uint32_t tails = 0;  // beside it, each reading everything

@@ -12,8 +12,9 @@ namespace {
 
 constexpr std::chrono::seconds patience{30};
 
-client::TailOptions all_that_comes() {
+client::TailOptions all_that_comes(const std::string& log) {
   client::TailOptions options;
+  if (!log.empty()) options.log = {log};
   options.follow = true;
   return options;
 }
@@ -21,13 +22,17 @@ client::TailOptions all_that_comes() {
 }  // namespace
 
 struct Readers::Reader {
-  explicit Reader(std::vector<std::string> members)
-      : tail(client::Members(std::move(members)), all_that_comes(), random_number(), events()) {}
+  Reader(std::vector<std::string> members, const std::string& log)
+      : tail(client::Members(std::move(members)), all_that_comes(log), random_number(), events()) {}
 
   client::Tail::Events events() {
     client::Tail::Events all;
     all.on_messages = [this](const Messages& messages) {
       received += messages.count;
+      return !stopped;
+    };
+    all.on_log_messages = [this](const LogMessages& messages) {
+      for (const MessageRun& run : messages.runs) received += run.count;
       return !stopped;
     };
     return all;
@@ -39,13 +44,13 @@ struct Readers::Reader {
   client::Tail tail;
 };
 
-Readers::Readers(asio::io_context& io, const std::vector<std::string>& members, std::uint32_t count,
+Readers::Readers(asio::io_context& io, const std::vector<std::string>& members, const LoadOptions& load,
                  std::function<void(const std::string& what)> on_failed)
     : io_(io), on_failed_(std::move(on_failed)) {
-  counts_.readers = count;
+  counts_.readers = load.tails;
   std::vector<std::string> order = members;
-  for (std::uint32_t i = 0; i < count; ++i) {
-    readers_.push_back(std::make_shared<Reader>(order));
+  for (std::uint32_t i = 0; i < load.tails; ++i) {
+    readers_.push_back(std::make_shared<Reader>(order, load.log));
     std::ranges::rotate(order, order.begin() + 1);  // not all at one member
   }
 }

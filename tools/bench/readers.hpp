@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "client/tail.hpp"
+#include "options.hpp"
 
 namespace bellwether::bench {
 
@@ -22,7 +23,7 @@ struct ReaderCounts {  // within the measured time
 
 class Readers {
  public:
-  Readers(asio::io_context& io, const std::vector<std::string>& members, std::uint32_t count,
+  Readers(asio::io_context& io, const std::vector<std::string>& members, const LoadOptions& load,
           std::function<void(const std::string& what)> on_failed);
   Readers(const Readers&) = delete;
   Readers& operator=(const Readers&) = delete;

@@ -35,6 +35,8 @@ Json timeline_of(const Measurement& measurement) {
 
 Json load_of(const LoadOptions& load) {
   return {{"loop", load.rate > 0 ? "open" : "closed"},
+          {"protocol", load.protocol},
+          {"log", load.log.empty() ? "messages" : load.log},
           {"batch", load.batch},
           {"window", load.window},
           {"connections", load.connections},

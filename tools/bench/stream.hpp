@@ -2,17 +2,12 @@
 // Threads: the one that runs the io_context.
 #pragma once
 
-#include <asio/any_io_executor.hpp>
+#include <chrono>
 #include <cstdint>
-#include <deque>
 #include <functional>
-#include <memory>
-#include <string>
-#include <vector>
 
 #include "client/appender.hpp"
 #include "measurement.hpp"
-#include "options.hpp"
 
 namespace bellwether::bench {
 
@@ -24,31 +19,17 @@ class Stream {
     std::function<void()> on_finished;
     std::function<void(const client::AppendFailure&)> on_failed;
   };
-  Stream(asio::any_io_executor executor, const std::vector<std::string>& members, const LoadOptions& load,
-         std::uint64_t seed, Events events);
+  static constexpr std::chrono::seconds reach_within{10};
 
-  void start() { appender_->start(); }
-  void arrive(TimePoint when);  // a batch, at a moment that may be past
-  void finish();                // no more will arrive
-  void stop() { appender_->stop(); }
+  virtual ~Stream() = default;
 
-  std::uint64_t unacknowledged_batches() const { return waiting_.size() + under_way_.size(); }
-  std::uint64_t leader_changes() const { return leaders_ == 0 ? 0 : leaders_ - 1; }
+  virtual void start() = 0;
+  virtual void arrive(TimePoint when) = 0;  // a batch, at a moment that may be past
+  virtual void finish() = 0;                // no more will arrive
+  virtual void stop() = 0;                  // no event after it
 
- private:
-  client::Appender::Events appender_events();
-  void on_acknowledged(const client::Acknowledgement& acknowledgement);
-  void push();
-  bool append_batch();
-
-  std::uint32_t batch_;
-  std::string message_;
-  Events events_;
-  std::deque<TimePoint> waiting_;    // arrived, and no room for them yet
-  std::deque<TimePoint> under_way_;  // given to the appender
-  std::uint64_t leaders_ = 0;
-  bool finishing_ = false;
-  std::shared_ptr<client::Appender> appender_;
+  virtual std::uint64_t unacknowledged_batches() const = 0;
+  virtual std::uint64_t leader_changes() const = 0;
 };
 
 }  // namespace bellwether::bench

@@ -82,12 +82,12 @@ std::vector<Peer> known_peers() { return {etcd(), zookeeper()}; }
 
 std::string find_file(const std::string& file) {
   const bool is_path = file.find('/') != std::string::npos;
-  if (is_path) return access(file.c_str(), R_OK) == 0 ? file : std::string();
+  if (is_path) return ::access(file.c_str(), R_OK) == 0 ? file : std::string();
   const char* path = std::getenv("PATH");
   std::istringstream folders(path == nullptr ? "/usr/bin:/bin" : path);
   for (std::string folder; std::getline(folders, folder, ':');) {
     const std::string candidate = folder + "/" + file;
-    if (access(candidate.c_str(), X_OK) == 0) return candidate;
+    if (::access(candidate.c_str(), X_OK) == 0) return candidate;
   }
   return {};
 }
