@@ -31,6 +31,9 @@ class Append {
 
   int run() {
     client::AppenderOptions appender_options;
+    appender_options.log = options_.log.name;
+    appender_options.part = options_.log.part;
+    appender_options.key = options_.log.message_key;
     appender_options.reach_within = options_.timeout;
     appender_options.ends_when_refused = true;
     appender_options.seed = std::random_device{}();
@@ -66,11 +69,13 @@ class Append {
 
   void on_acknowledged(const client::Acknowledgement& each) {
     last_progress_ = steady_clock::now();
-    if (stored_ == 0) first_offset_ = each.offset;
+    if (stored_ == 0) first_ = each;
     stored_ += each.count;
     if (!options_.json) return;
     const std::string offset = each.offset ? std::to_string(*each.offset) : "null";
-    write_to_stdout("{\"offset\":" + offset + ",\"count\":" + std::to_string(each.count) + "}\n");
+    std::string line = "{\"offset\":" + offset + ",\"count\":" + std::to_string(each.count);
+    if (!options_.log.name.empty()) line += ",\"part\":" + (each.offset ? std::to_string(each.part) : "null");
+    write_to_stdout(line + "}\n");
   }
 
   void on_finished() {
@@ -85,7 +90,8 @@ class Append {
   }
 
   std::string in_words() const {
-    const std::string place = first_offset_ ? " at offset " + std::to_string(*first_offset_) : "";
+    std::string place = first_.offset ? " at offset " + std::to_string(*first_.offset) : "";
+    if (first_.offset && !options_.log.name.empty()) place += " of part " + std::to_string(first_.part);
     if (stored_ == 1) return "stored" + place + "\n";
     return std::to_string(stored_) + " messages are stored" + (stored_ == 0 ? "" : ", the first" + place) +
            "\n";
@@ -124,7 +130,7 @@ class Append {
   steady_clock::time_point last_progress_ = steady_clock::now();
   std::string waiting_for_;
   std::uint64_t stored_ = 0;
-  std::optional<Offset> first_offset_;
+  client::Acknowledgement first_;
   int status_ = 1;
 };
 

@@ -152,6 +152,14 @@ int run(const Options& options) {
       return run_tail(options);
     case Command::append:
       return run_append(options);
+    case Command::logs:
+      return run_logs(options);
+    case Command::log:
+      return run_log(options);
+    case Command::readers:
+      return run_readers(options);
+    case Command::reader:
+      return run_reader(options);
     case Command::get:
       return run_get(options);
     case Command::put:

@@ -9,6 +9,7 @@
 
 #include "options.hpp"
 #include "protocol/ids.hpp"
+#include "protocol/log_message.hpp"
 
 namespace bellwether::ctl {
 
@@ -16,5 +17,8 @@ namespace bellwether::ctl {
 // took it.
 void add_message_line(std::string& text, const Options& options, Offset offset, std::uint64_t time_ms,
                       std::string_view message);
+// Only JSON shows a key and headers. A message without a value is an empty line otherwise.
+void add_message_line(std::string& text, const Options& options, const Stamp& stamp,
+                      const LogMessage& message);
 
 }  // namespace bellwether::ctl

@@ -8,7 +8,9 @@
 
 #include "access_options.hpp"
 #include "client/group_builder.hpp"
+#include "client/keyed_group.hpp"
 #include "common_flags.hpp"
+#include "log_options.hpp"
 #include "service_options.hpp"
 #include "settings/address.hpp"
 #include "settings/command_line.hpp"
@@ -56,7 +58,7 @@ settings::Command define_watch(Options& options) {
 }
 
 // Where the tail begins: whichever of its three flags says it.
-settings::Reader into_place(ReadFrom& to, Result<ReadFrom> (*read)(std::string_view)) {
+settings::Reader into_place(std::optional<ReadFrom>& to, Result<ReadFrom> (*read)(std::string_view)) {
   return {[&to, read](std::string_view text) -> Result<void> {
     return read(text).map([&to](const ReadFrom& place) { to = place; });
   }};
@@ -67,11 +69,18 @@ Result<ReadFrom> read_since_now(std::string_view text) {
 }
 
 settings::Command define_tail(Options& options) {
-  auto tail = talking(Command::tail, "print the messages of the log, each as it is and a newline", options);
+  auto tail = talking(Command::tail, "print the messages of a log, each as it is and a newline", options);
   tail.dashed_number = "--last";
+  tail.flags.push_back(log_flag(options, "the log to print"));
+  tail.flags.push_back(
+      part_flag(options, "only this part (default: all, in the order in which they were stored)"));
+  tail.flags.push_back({.names = "--reader",
+                        .value = "NAME",
+                        .help = "go on where this reader was, and let the cluster remember what was printed",
+                        .reader = into_reader(options),
+                        .excludes = {"--from", "--last", "--since", "--local"}});
   tail.flags.push_back({.names = "--from",
                         .value = "OFFSET",
-                        .usual = "0",
                         .help = "the first offset to print; -10 for the last ten messages, or end",
                         .reader = into_place(options.from, &settings::read_from),
                         .excludes = {"--last", "--since"}});
@@ -95,6 +104,7 @@ settings::Command define_tail(Options& options) {
                         .help = "go on with the messages to come, through another member if need be",
                         .reader = settings::into_switch(options.follow)});
   tail.flags.push_back(offsets_flag(options));
+  tail.flags.back().help += "; PART:OFFSET for all parts of a --log";
   tail.flags.push_back({.names = "--local",
                         .help = "print only what the asked member has itself, without asking the leader",
                         .reader = settings::into_switch(options.local)});
@@ -105,6 +115,13 @@ Result<void> take_message(std::string_view text, Options& options) {
   if (text.size() > client::message_bytes_max)
     return failure(std::errc::message_size, "the message is longer than 8 MiB");
   if (text != "-") options.message = text;  // a single dash is the standard input, as for other programs
+  return {};
+}
+
+Result<void> take_message_key(std::string_view text, Options& options) {
+  if (text.size() > client::message_key_bytes_max)
+    return failure(std::errc::message_size, "the key is longer than 64 KiB");
+  options.log.message_key = text;
   return {};
 }
 
@@ -120,6 +137,14 @@ settings::Command define_append(Options& options) {
                           .help = "append the lines of this file",
                           .reader = settings::into_path(options.file),
                           .excludes = {"MESSAGE"}});
+  append.flags.push_back(log_flag(options, "the log that gets the messages; the first one makes it"));
+  append.flags.push_back(
+      part_flag(options, "the part of the log (default: that of the key, or each in turn)"));
+  append.flags.push_back(
+      {.names = "--key",
+       .value = "KEY",
+       .help = "the key of each message; messages with one key go to one part",
+       .reader = {[&options](std::string_view text) { return take_message_key(text, options); }}});
   return append;
 }
 
@@ -369,6 +394,11 @@ settings::Command define(Options& options) {
            define_watch(options),
            define_tail(options),
            define_append(options),
+           talking(Command::logs, "list the logs, what they hold, and how far their readers are behind",
+                   options),
+           define_log(options),
+           talking(Command::readers, "list the readers of logs, and how far each is behind", options),
+           define_reader(options),
            define_get(options),
            define_put(options),
            define_delete(options),

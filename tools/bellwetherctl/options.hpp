@@ -23,6 +23,10 @@ enum class Command {
   watch,
   tail,
   append,
+  logs,
+  log,
+  readers,
+  reader,
   get,
   put,
   erase,  // delete: a word of C++
@@ -71,6 +75,29 @@ struct ServiceOptions {
   std::string status = "passing";
 };
 
+// Where `reader --to` puts a reader.
+struct NewPlace {
+  enum class Kind { offset, start, end, time };
+  Kind kind = Kind::start;
+  // An offset, or milliseconds since 1970.
+  std::uint64_t value = 0;
+};
+
+// What `append`, `tail`, `log` and `reader` are told about a log.
+struct LogOptions {
+  std::string name;  // empty: `messages`
+  std::optional<std::uint32_t> part;
+  std::optional<std::string> message_key;
+  std::string reader;
+  std::optional<std::uint32_t> parts;
+  std::optional<std::chrono::milliseconds> retain;  // 0: none
+  std::optional<NewPlace> to;
+  bool removes = false;
+
+  // Returns false for a tail that older releases serve, too, and whose lines name no part.
+  bool is_by_name() const { return !name.empty() || part || !reader.empty(); }
+};
+
 struct Options {
   Command command = Command::status;
   std::vector<std::string> members;  // HOST:PORT
@@ -79,7 +106,9 @@ struct Options {
   bool json = false;
   std::chrono::milliseconds timeout{10'000};
 
-  ReadFrom from;  // tail
+  LogOptions log;
+
+  std::optional<ReadFrom> from;  // tail
   std::optional<std::uint64_t> limit;
   bool follow = false;
   bool offsets = false;

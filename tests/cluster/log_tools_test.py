@@ -1,0 +1,179 @@
+"""Named logs and their readers, as bellwetherctl, bellwether-producer, syslog and the metrics offer them."""
+import json
+import os
+import pathlib
+import socket
+import subprocess
+
+from case import ClusterTest, SharedClusterTest
+from harness import processes
+from harness.cluster import Cluster
+from harness.waiting import until
+from metrics_test import scrape
+
+
+class WithCtl:
+    cluster: Cluster
+
+    def ctl(self, *arguments: str, stdin: str = "") -> str:
+        done = self.cluster.ctl(*arguments, stdin=stdin.encode())
+        assert (done.returncode, done.stderr) == (0, b""), done
+        return done.stdout.decode()
+
+    def objects(self, *arguments: str, stdin: str = "") -> list[dict]:
+        return [json.loads(line) for line in self.ctl(*arguments, "--json", stdin=stdin).splitlines()]
+
+    def refusal(self, status: int, *arguments: str) -> str:
+        done = self.cluster.ctl(*arguments)
+        assert (done.returncode, done.stdout) == (status, b""), done
+        return done.stderr.decode()
+
+
+def cells(table: str) -> list[list[str]]:
+    return [line.split() for line in table.splitlines()]
+
+
+class LogTools(WithCtl, SharedClusterTest):
+    node_flags = ("--syslog-log", "machines")
+
+    def test_append_makes_a_log_and_tail_reads_it(self) -> None:
+        self.assertEqual("stored at offset 0 of part 0\n", self.ctl("append", "--log", "orders", "order 17"))
+        answers = self.objects("append", "--log", "orders", stdin="a\nb\n")
+        self.assertEqual([{"offset": 1, "count": 2, "part": 0}], answers)
+        self.assertEqual("order 17\na\nb\n", self.ctl("tail", "--log", "orders"))
+        self.assertEqual("0:2\tb\n", self.ctl("tail", "--log", "orders", "-n", "1", "--offsets"))
+        self.assertEqual("a\n", self.ctl("tail", "--log", "orders", "--from", "1", "--limit", "1"))
+        self.assertEqual(self.begin, self.leader.status()["next_offset"])
+        self.assertIn("orders", self.refusal(1, "tail", "--log", "ordres"))
+        self.assertIn("letters, digits", self.refusal(2, "append", "--log", "a/b", "x"))
+        self.assertIn("letters, digits", self.refusal(2, "append", "--log", "", "x"))
+
+    def test_a_key_or_a_number_chooses_the_part(self) -> None:
+        self.ctl("log", "keyed", "--parts", "4")
+        # Kafka's Java client sends the key "foobar" to the part (-790332482 & 0x7fffffff) % 4.
+        self.assertEqual(2, self.objects("append", "--log", "keyed", "--key", "foobar", stdin="a\nb\n")[0]["part"])
+        self.assertEqual(1, self.objects("append", "--log", "keyed", "--part", "1", "c")[0]["part"])
+        self.assertEqual([(2, 0, "foobar", "a"), (2, 1, "foobar", "b"), (1, 0, None, "c")],
+                         [(each["part"], each["offset"], each.get("key"), each["message"])
+                          for each in self.objects("tail", "--log", "keyed")])
+        self.assertEqual("0\tc\n", self.ctl("tail", "--log", "keyed", "--part", "1", "--offsets"))
+        self.assertIn("Nothing was stored", self.refusal(1, "append", "--log", "keyed", "--part", "4", "d"))
+        self.ctl("append", "--key", "k", "in messages")
+        [message] = self.objects("tail", "--from", str(self.begin))
+        self.assertEqual(("k", "in messages"), (message["key"], message["message"]))
+
+    def test_log_makes_changes_and_removes(self) -> None:
+        self.assertIn("audit", self.refusal(1, "log", "audit"))
+        [made] = self.objects("log", "audit", "--parts", "2", "--retain", "7d")
+        self.assertEqual((2, 7 * 86_400_000), (made["parts"], made["retain_ms"]))
+        self.ctl("append", "--log", "audit", "--part", "1", "x")
+        self.assertEqual([["0", "0", "0"], ["1", "0", "1"]], cells(self.ctl("log", "audit"))[-2:])
+        self.assertIn(["audit", "2", "1"], [row[:3] for row in cells(self.ctl("logs"))])
+        [changed] = self.objects("log", "audit", "--retain", "none")
+        self.assertEqual((2, None), (changed["parts"], changed["retain_ms"]))
+        self.refusal(1, "log", "audit", "--parts", "1")
+        self.refusal(1, "log", "messages", "--remove")
+        self.assertEqual("the log audit is removed\n", self.ctl("log", "audit", "--remove"))
+        self.assertNotIn("audit", [log["name"] for log in self.objects("logs")[0]["logs"]])
+
+    def test_a_reader_goes_on_where_it_was_and_can_be_moved(self) -> None:
+        reader = "team a/billing"
+        self.ctl("log", "bills", "--parts", "2")
+        for part, lines in (("0", "a\nb\n"), ("1", "c\n"), ("0", "d\n")):
+            self.ctl("append", "--log", "bills", "--part", part, stdin=lines)
+
+        def read(*flags: str) -> list[str]:
+            return self.ctl("tail", "--log", "bills", "--reader", reader, *flags).split()
+
+        def moved(*flags: str) -> list[str]:
+            self.ctl("reader", reader, "--log", "bills", "--to", *flags)
+            return read()
+        self.assertEqual(["a"], read("--limit", "1"))
+        self.assertIn(["team", "a/billing", "0", "bills", "3"], cells(self.ctl("readers")))
+        self.assertIn(f"{reader} 3", self.ctl("logs"))
+        self.assertIn(["bills", "0", "1", "3", "2"], cells(self.ctl("reader", reader)))
+        behind = f'bellwether_reader_behind_messages{{reader="{reader}",log="bills"}}'
+        for node in self.cluster.nodes:
+            until(lambda: scrape(node)[0].get(behind) == 3, f"{node.name} tells how far the reader is behind")
+            self.assertEqual(4, scrape(node)[0]['bellwether_log_messages_total{log="bills"}'])
+        self.assertEqual(["c"], read("--part", "1"))
+        self.assertEqual(["b", "d"], read())
+        self.assertEqual([], read())
+        self.assertEqual(["d"], moved("2", "--part", "0"))
+        self.assertEqual(["a", "b", "c", "d"], moved("start"))
+        self.assertEqual(["a", "b", "c", "d"], moved("2h"))
+        self.ctl("append", "--log", "bills", "e")
+        self.assertEqual([], moved("end"))
+        self.assertIn("--part", self.refusal(1, "reader", reader, "--log", "bills", "--to", "1"))
+        self.refusal(2, "reader", reader, "--to", "start")
+        self.refusal(2, "reader", reader, "--log", "bills", "--to", "soon")
+        self.ctl("reader", reader, "--remove")
+        self.refusal(1, "reader", reader)
+
+    def test_a_tail_of_several_parts_goes_on_at_another_member(self) -> None:
+        self.ctl("log", "steps", "--parts", "3")
+        first = self.followers[0]
+        printed = self.cluster.directory / "steps"
+        with open(printed, "wb") as out:
+            tail = processes.start([self.cluster.program("bellwetherctl"), "tail", "--clusterip", first.address,
+                                    "--log", "steps", "--follow", "--reader", "watcher"],
+                                   stdout=out, stderr=subprocess.DEVNULL)
+        self.addCleanup(processes.kill, tail)
+        sent: list[str] = []
+
+        def send_and_see() -> None:
+            for part in "2010":
+                sent.append(f"step {len(sent)}")
+                self.ctl("append", "--log", "steps", "--part", part, sent[-1])
+            until(lambda: len(printed.read_text().splitlines()) >= len(sent), "the tail has printed all")
+        send_and_see()
+        first.kill()
+        send_and_see()
+        until(lambda: json.loads(self.cluster.ctl("reader", "watcher", "--json").stdout or "{}").get("behind") == 0,
+              "the reader was moved through another member")
+        first.start()
+        self.assertEqual(sent, printed.read_text().splitlines())
+
+    def test_a_reader_that_another_one_has_passed_ends_its_tail(self) -> None:
+        self.ctl("append", "--log", "race", stdin="x" * 500_000 + "\n" + "last\n")
+        tail = processes.start([self.cluster.program("bellwetherctl"), "tail", "--clusterip", self.leader.address,
+                                "--log", "race", "--reader", "twice", "--limit", "1"],
+                               stdout=subprocess.PIPE, stderr=subprocess.PIPE)
+        self.addCleanup(processes.kill, tail)
+        # The message is larger than the pipe, so the tail has not printed it yet and may not have moved the reader.
+        assert tail.stdout is not None
+        self.assertEqual(b"x", tail.stdout.read(1))
+        self.refusal(1, "reader", "twice")
+        self.ctl("reader", "twice", "--log", "race", "--to", "end")
+        _, said = tail.communicate(timeout=60)
+        self.assertEqual(1, tail.returncode)
+        self.assertIn(b"is at 2 in part 0 of race already", said)
+
+    def test_syslog_goes_to_the_log_of_the_flag(self) -> None:
+        with socket.create_connection(("127.0.0.1", self.followers[0].port), timeout=30) as sender:
+            sender.sendall(b"<13>disk is full\n")
+        until(lambda: self.cluster.ctl("tail", "--log", "machines").stdout == b"<13>disk is full\n", "it is stored")
+        self.assertEqual(self.begin, self.leader.status()["next_offset"])
+
+
+class FileIntoLogs(WithCtl, ClusterTest):
+    def ship(self, file: pathlib.Path, *flags: str) -> "subprocess.CompletedProcess[str]":
+        line = [self.cluster.program("bellwether-producer"), "--clusterip", self.cluster.nodes[0].address, "--quiet",
+                "--file", file, "--until-end", *flags]
+        return subprocess.run(line, env={**os.environ, "STATE_DIRECTORY": str(self.cluster.directory / "states")},
+                              capture_output=True, text=True, timeout=120, check=False)
+
+    def test_each_log_gets_each_line_once(self) -> None:
+        self.cluster.add_node()
+        file = self.cluster.directory / "app.log"
+        for text in ("a\n", "a\nb\n"):
+            with open(file, "a") as lines:
+                lines.write(text[-2:])
+            for log in ("messages", "app", "x" * 249):
+                done = self.ship(file, "--log", log)
+                self.assertEqual((0, ""), (done.returncode, done.stderr))
+                self.assertEqual(text, self.ctl("tail", "--log", log))
+        [state] = (self.cluster.directory / "states" / "logs" / "app").glob("*.state")
+        done = self.ship(file, "--state", str(state))
+        self.assertEqual(1, done.returncode)
+        self.assertIn("--log app goes on with it", done.stderr)

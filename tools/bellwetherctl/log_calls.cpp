@@ -1,0 +1,54 @@
+#include "log_calls.hpp"
+
+#include <nlohmann/json.hpp>
+
+#include "base/printable.hpp"
+#include "client/describe.hpp"
+#include "complete.hpp"
+#include "protocol/log_change.hpp"
+
+namespace bellwether::ctl {
+namespace {
+
+Result<std::string> json_or_refusal(const std::string& address, const client::HttpAnswer& answer) {
+  const auto body = nlohmann::json::parse(answer.body, nullptr, false);
+  if (!body.is_object())
+    return failure(std::errc::protocol_error,
+                   address + " answers with the status " + std::to_string(answer.status) + " and no JSON");
+  if (answer.status == 200) return answer.body;
+  const bool is_old =
+      answer.status == 404 && body.value("message", "").starts_with("there is nothing at /v1/");
+  if (is_old) return failure(std::errc::not_supported, client::describe_older_release(address));
+  const std::string hint = body.value("hint", "");
+  const bool may_heal = answer.status >= 500 || answer.status == 429;
+  return failure(may_heal ? std::errc::resource_unavailable_try_again : std::errc::operation_not_permitted,
+                 printable(body.value("message", "") + (hint.empty() ? "" : " (" + hint + ")")));
+}
+
+}  // namespace
+
+std::string log_name_in(const Options& options) {
+  return options.log.name.empty() ? std::string(messages_log_name) : options.log.name;
+}
+
+// A slash may be part of a reader's name.
+std::string path_of_reader(const std::string& reader) {
+  std::string path = "/v1/readers/";
+  for (const char letter : client::percent_encoded(reader))
+    path += letter == '/' ? "%2F" : std::string(1, letter);
+  return path;
+}
+
+Result<std::string> ask_about_logs(const std::vector<std::string>& members, const client::HttpCall& call,
+                                   std::chrono::milliseconds within) {
+  Result<std::string> json = failure(std::errc::invalid_argument, "no member is named");
+  for (const std::string& address : members) {
+    asio::io_context io(1);
+    const auto answer = complete(io, client::http_call(address, call, within));
+    json = answer ? json_or_refusal(address, *answer) : tl::unexpected(answer.error());
+    if (json || json.error().code == std::errc::operation_not_permitted) break;
+  }
+  return json;
+}
+
+}  // namespace bellwether::ctl
