@@ -32,37 +32,57 @@ std::uint64_t kept_bytes(const state::Part& part, const node::PartSpan& span) {
   return static_cast<std::uint64_t>(static_cast<double>(part.bytes) * share);
 }
 
-// The caller has chosen the logs by the token's rights. A token that only appends to a log is told these facts, too.
-void gather_facts(const LogCall::Ptr& call, const std::vector<const state::NamedLog*>& logs,
-                  std::function<void(const AllFacts&)> done) {
-  node::PartService& parts = *call->service().parts();
-  const auto gathered = std::make_shared<std::vector<LogFacts>>();
-  std::vector<node::PartSince> searched;
-  std::vector<std::size_t> searched_for;
-  for (const state::NamedLog* log : logs) {
-    LogFacts facts{log->name, log->id, log->retain_ms};
-    for (const PartId part : log->parts) {
-      const node::PartSpan span = parts.span(part, node::own_work).value_or(node::PartSpan{});
-      facts.spans.push_back(span);
-      if (span.first >= span.next) continue;
-      facts.bytes += kept_bytes(*call->logs().find(part), span);
-      searched.push_back({part, 0});
-      searched_for.push_back(gathered->size());
-    }
-    gathered->push_back(std::move(facts));
-  }
-  auto found = [call, gathered, searched_for = std::move(searched_for),
-                done = std::move(done)](const auto& times) {
+struct OldestSearch {
+  struct Part {
+    PartId id{};
+    // The place of its log among the facts.
+    std::size_t log = 0;
+  };
+  AllFacts facts = std::make_shared<std::vector<LogFacts>>();
+  // The parts that have messages, and are still to be searched.
+  std::vector<Part> parts;
+  std::function<void(const AllFacts&)> done;
+};
+
+// To search 10,000 parts in one step would take too long (CA1). The way to a worker and back gives others their turn.
+void find_oldest(const LogCall::Ptr& call, const std::shared_ptr<OldestSearch>& search) {
+  constexpr std::size_t parts_at_once_max = 1024;
+  const std::size_t first = search->parts.size() - std::min(search->parts.size(), parts_at_once_max);
+  std::vector<node::PartSince> asked;
+  for (std::size_t at = first; at < search->parts.size(); ++at) asked.push_back({search->parts[at].id, 0});
+  auto found = [call, search, first](const auto& times) {
     call->resume();
     if (!times) return call->refuse(times.error());
     for (std::size_t at = 0; at < times->size(); ++at) {
-      std::optional<std::uint64_t>& oldest_ms = (*gathered)[searched_for[at]].oldest_ms;
+      std::optional<std::uint64_t>& oldest_ms = (*search->facts)[search->parts[first + at].log].oldest_ms;
       if (const auto time_ms = (*times)[at].time_ms)
         oldest_ms = std::min(oldest_ms.value_or(*time_ms), *time_ms);
     }
-    done(gathered);
+    search->parts.resize(first);
+    if (first == 0) return search->done(search->facts);
+    call->service().workers().put_aside([] { return true; },
+                                        [call, search](bool) { find_oldest(call, search); });
   };
-  parts.find_times(std::move(searched), node::own_work, std::move(found));
+  call->service().parts()->find_times(std::move(asked), node::own_work, std::move(found));
+}
+
+// The caller has chosen the logs by the token's rights. A token that only appends to a log is told these facts, too.
+void gather_facts(const LogCall::Ptr& call, const std::vector<const state::NamedLog*>& logs,
+                  std::function<void(const AllFacts&)> done) {
+  const auto search = std::make_shared<OldestSearch>();
+  search->done = std::move(done);
+  for (const state::NamedLog* log : logs) {
+    LogFacts facts{log->name, log->id, log->retain_ms};
+    for (const PartId part : log->parts) {
+      const auto span = call->service().parts()->span(part, node::own_work).value_or(node::PartSpan{});
+      facts.spans.push_back(span);
+      if (span.first >= span.next) continue;
+      facts.bytes += kept_bytes(*call->logs().find(part), span);
+      search->parts.push_back({part, search->facts->size()});
+    }
+    search->facts->push_back(std::move(facts));
+  }
+  find_oldest(call, search);
 }
 
 void write_facts(JsonWriter& out, const LogFacts& log) {

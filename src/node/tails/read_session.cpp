@@ -17,6 +17,10 @@ const StepName read_step("read");
 // The id of a server-sent event has an offset for each part. So a piece of text has fewer messages if there are more parts than this.
 constexpr std::size_t parts_in_short_id_max = 8;
 
+// Tails measures a turn by its bytes. Groups and messages take their time even if they are empty, so each counts as so many more.
+constexpr std::size_t bytes_for_a_group = 256;
+constexpr std::size_t bytes_for_a_message = 16;
+
 }  // namespace
 
 ReadSession::ReadSession(Service& service, std::shared_ptr<TailReader> reader, ReadRequest request,
@@ -244,7 +248,8 @@ ReadSession::Cursor& ReadSession::cursor_of(PartId part) {
 void ReadSession::read() {
   pause_ = Pause::for_answer;
   const std::vector<PartFrom> asked = parts_to_read();
-  const ReadLimits bounds{.bytes_max = std::min(limits::messages_answer_bytes_max, reader_->share())};
+  const ReadLimits bounds{.bytes_max = std::min(limits::messages_answer_bytes_max, reader_->share()),
+                          .groups_max = limits::message_runs_max};
   auto done = while_running([this, asked](tl::expected<PartsRead, ErrorAnswer> answer) {
     if (answer) return on_read(asked, *std::move(answer));
     answer.error().code == ErrorCode::leaving ? end("leaving") : fail(answer.error());
@@ -273,6 +278,7 @@ void ReadSession::on_read(const std::vector<PartFrom>& asked, PartsRead read) {
   }
   if (is_damaged && read.groups.empty()) return wait_for_repair(read.damage);
   repaired_by_.reset();
+  sent_bytes_ += (asked.size() + read.groups.size()) * bytes_for_a_group;
   for (StoredGroup& group : read.groups) {
     take(std::move(group));
     if (phase_ == Phase::skipping && counted_ == 0) return begin_sending();
@@ -344,6 +350,7 @@ void ReadSession::send(LogMessages messages) {
     Cursor& cursor = cursors_[run.part - cursors_.front().number];
     cursor.next = run.offset + run.count;
     sent_count_ += run.count;
+    sent_bytes_ += bytes_for_a_group + run.count * bytes_for_a_message;
   }
   for (const Bytes& piece : messages.body) sent_bytes_ += piece.size();
   last_sent_ = Clock::now();

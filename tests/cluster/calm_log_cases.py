@@ -1,0 +1,48 @@
+"""The calls for named logs and readers at their limits, for calm_test.py. Each case removes what it has made."""
+import json
+
+from calm_cases import BODY_BYTES, GZIP, KIB, MIB, SCALE, ask, case, line, send_all
+from full_store import FullStore
+
+PARTS = 256
+# Together these have nearly all the parts that a cluster may have.
+WIDE_LOGS, NARROW_LOGS, READERS = (max(1, int(count * min(SCALE, 1))) for count in (35, 900, 300))
+EVENTS = {"Accept": "text/event-stream"}
+
+
+@case("GET /v1/logs", "GET /v1/readers", *(f"{method} /v1/logs/*" for method in ("GET", "PUT", "DELETE")),
+      "GET /v1/readers/*", "DELETE /v1/readers/*", "PUT /v1/readers/*/*")
+def lists_of_the_most_logs_and_places(store: FullStore) -> None:
+    names = [f"{number:0249}" for number in range(WIDE_LOGS + NARROW_LOGS)]
+    wide = names[:WIDE_LOGS]
+    store.each(lambda name: store.call("PUT", f"/v1/logs/{name}", {"parts": PARTS if name in wide else 1}), names)
+    appends = b"".join(line(type="append-to", log=name, part=part, message="m") for name in wide for part in range(PARTS))
+    assert send_all(store.leader, appends).count(b'"appended"') == WIDE_LOGS * PARTS
+    store.each(lambda number: store.call("PUT", f"/v1/readers/{number:0255}/{wide[0]}", {"next": [1] * PARTS}),
+               range(READERS))
+    store.each(lambda name: store.call("PUT", f"/v1/readers/of-all/{name}", {"since": "1h"}), wide)
+    for path in ("/v1/logs", f"/v1/logs/{wide[0]}", "/v1/readers", "/v1/readers/of-all"):
+        store.call("GET", path, at=store.follower, headers=GZIP)
+    store.call("GET", f"/v1/logs/{'x' * 249}", status=404)
+    store.call("PUT", f"/v1/logs/{wide[0]}", b"[" * (16 * KIB), status=400)
+    store.call("DELETE", "/v1/readers/of-all")
+    store.each(lambda name: store.call("DELETE", f"/v1/logs/{name}"), names)
+
+
+@case("read", "GET /v1/logs/*/messages", "POST /v1/logs/*/messages")
+def named_log_with_the_most_and_the_longest_messages(store: FullStore) -> None:
+    path, count = "/v1/logs/large/messages", BODY_BYTES // 4
+    store.call("PUT", "/v1/logs/large", {"parts": PARTS})
+    ask(store.leader, "appended", {"type": "append-to", "log": "large", "part": 0, "count": count}, bytes(BODY_BYTES))
+    store.call("POST", f"{path}?part=1&key=k", b"\1" * (BODY_BYTES - KIB), at=store.follower)
+    keyed = json.loads(store.call("POST", f"{path}?part=2&key=k&lines", b"a\n" * (MIB // 2)))["count"]
+    store.call("POST", f"{path}?key={'k' * 8_000}&lines", b"a\n" * (32 * KIB), status=413)
+    appends = b"".join(line(type="append-to", log="large", part=number % PARTS, message="") for number in range(10_000))
+    assert send_all(store.leader, appends).count(b'"appended"') == 10_000
+    for place in ({"part": 0, "from": count - 20_000}, {"part": 1}, {"part": 2, "from": keyed - 20_000},
+                  {"from": {"last": 9_000}}):
+        assert b'"end"' in send_all(store.follower, line(type="read", log="large", limit=20_000, **place))[-1_000:]
+    for query in (f"part=0&from={count // 2}", "part=1", "part=2", "from=-5000", "since=1h"):
+        for headers in (GZIP, EVENTS):
+            store.call("GET", f"{path}?{query}&limit=5000&follow=false", headers=headers)
+    store.call("DELETE", "/v1/logs/large")
