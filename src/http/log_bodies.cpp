@@ -29,13 +29,16 @@ std::string_view name_in_path(const Request& request, std::size_t place) {
   return rest.substr(0, rest.find('/'));
 }
 
-// A body is short, so neither its depth nor its count of values can hold up the node (CA18). An unknown field is refused, because
-// the call would otherwise succeed without doing what was meant.
+// A body is short and flat, so it cannot hold up the node (CA18). An unknown field is refused, because the call would
+// otherwise succeed without doing what was meant.
 tl::expected<Json, Refusal> parse_object(std::string_view body,
                                          std::initializer_list<std::string_view> fields,
                                          std::string_view example) {
   if (body.size() > limits::json_body_bytes_max)
     return tl::unexpected(refuse(413, ErrorCode::too_large, "the body is over 16 KiB", std::string(example)));
+  constexpr std::ptrdiff_t brackets_max = 64;
+  if (std::ranges::count(body, '[') + std::ranges::count(body, '{') > brackets_max)
+    return not_understood("the body is no object with plain fields", example);
   Json object = body.empty() ? Json::object() : Json::parse(body, nullptr, false);
   if (!object.is_object()) return not_understood("the body is no object of JSON", example);
   for (const auto& [name, value] : object.get_ref<const Json::object_t&>()) {

@@ -1,4 +1,4 @@
-"""The calls for named logs and readers at their limits, for calm_test.py. Each case removes what it has made."""
+"""The calls for named logs and readers at their limits, for calm_test.py. No case leaves a log behind."""
 import json
 
 from calm_cases import BODY_BYTES, GZIP, KIB, MIB, SCALE, ask, case, line, send_all
@@ -10,13 +10,20 @@ WIDE_LOGS, NARROW_LOGS, READERS = (max(1, int(count * min(SCALE, 1))) for count 
 EVENTS = {"Accept": "text/event-stream"}
 
 
+def remove_logs(store: FullStore) -> None:
+    names = {log["name"] for log in json.loads(store.call("GET", "/v1/logs"))["logs"]} - {"messages"}
+    store.each(lambda name: store.call("DELETE", f"/v1/logs/{name}"), names)
+
+
 @case("GET /v1/logs", "GET /v1/readers", *(f"{method} /v1/logs/*" for method in ("GET", "PUT", "DELETE")),
       "GET /v1/readers/*", "DELETE /v1/readers/*", "PUT /v1/readers/*/*")
 def lists_of_the_most_logs_and_places(store: FullStore) -> None:
+    remove_logs(store)
     names = [f"{number:0249}" for number in range(WIDE_LOGS + NARROW_LOGS)]
     wide = names[:WIDE_LOGS]
     store.each(lambda name: store.call("PUT", f"/v1/logs/{name}", {"parts": PARTS if name in wide else 1}), names)
-    appends = b"".join(line(type="append-to", log=name, part=part, message="m") for name in wide for part in range(PARTS))
+    appends = b"".join(line(type="append-to", log=name, part=part, message="m")
+                       for name in wide for part in range(PARTS))
     assert send_all(store.leader, appends).count(b'"appended"') == WIDE_LOGS * PARTS
     store.each(lambda number: store.call("PUT", f"/v1/readers/{number:0255}/{wide[0]}", {"next": [1] * PARTS}),
                range(READERS))
@@ -24,9 +31,9 @@ def lists_of_the_most_logs_and_places(store: FullStore) -> None:
     for path in ("/v1/logs", f"/v1/logs/{wide[0]}", "/v1/readers", "/v1/readers/of-all"):
         store.call("GET", path, at=store.follower, headers=GZIP)
     store.call("GET", f"/v1/logs/{'x' * 249}", status=404)
-    store.call("PUT", f"/v1/logs/{wide[0]}", b"[" * (16 * KIB), status=400)
+    store.call("PUT", f"/v1/logs/{wide[0]}", b'{"parts":[' + b"0," * 8_000 + b"0]}", status=400)
     store.call("DELETE", "/v1/readers/of-all")
-    store.each(lambda name: store.call("DELETE", f"/v1/logs/{name}"), names)
+    remove_logs(store)
 
 
 @case("read", "GET /v1/logs/*/messages", "POST /v1/logs/*/messages")

@@ -181,7 +181,8 @@ class NamedLogs(SharedClusterTest):
         self.assertIsNone(call(self.leader, "PUT", "/v1/logs/short", {"retain": None})["retain_ms"])
         new = post(self.leader, "short", "new")
         for query in ("from=0", "reader=late&follow=true"):
-            self.assertEqual(1, call(self.leader, "GET", f"/v1/logs/short/messages?{query}", status=410)["first_offset"])
+            gone = call(self.leader, "GET", f"/v1/logs/short/messages?{query}", status=410)
+            self.assertEqual(1, gone["first_offset"])
         call(self.leader, "PUT", "/v1/readers/late/short", {"next": "start"})
         self.assertEqual([[new], [new]], [read(self.followers[1], "short", query) for query in ("", "reader=late")])
 
