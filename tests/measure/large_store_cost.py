@@ -106,7 +106,8 @@ class Bench:
     def drop_log(self) -> str:
         """Has the voters write a checkpoint, and appends until their logs begin there. Others need a snapshot then."""
         voters = self.cluster.nodes[:len(self.addresses)]
-        answers = self.store.each(lambda node: packets.ask(node.address, {"type": "snapshot"}, timeout=PATIENCE_S), voters)
+        answers = self.store.each(lambda node: packets.ask(node.address, {"type": "snapshot"}, timeout=PATIENCE_S),
+                                  voters)
         if any(answer["type"] == "error" for answer in answers):
             raise AssertionError(f"a checkpoint was not written: {answers}")
         newest = {node: checkpoints_of(node)[-1] for node in voters}
@@ -142,7 +143,8 @@ class Bench:
         self.wait_until_it_serves(self.cluster.nodes[-1].start())
 
     def ctl(self, *arguments: object) -> str:
-        child = processes.start([self.cluster.program("bellwetherctl"), *arguments], stdout=processes.subprocess.DEVNULL)
+        child = processes.start([self.cluster.program("bellwetherctl"), *arguments],
+                                stdout=processes.subprocess.DEVNULL)
         _, status, usage = os.wait4(child.pid, 0)
         child.returncode = os.waitstatus_to_exitcode(status)
         if child.returncode != 0:
@@ -152,7 +154,8 @@ class Bench:
 
 @contextlib.contextmanager
 def new_bench(options: argparse.Namespace, voters: int, store_mib: int) -> Iterator[Bench]:
-    flags = ("--quiet", "--store-bytes", f"{store_mib}M", "--retain-bytes", "64M", "--heartbeat", str(options.heartbeat))
+    flags = ("--quiet", "--store-bytes", f"{store_mib}M", "--retain-bytes", "64M",
+             "--heartbeat", str(options.heartbeat))
     with contextlib.closing(Cluster(options.bin, flags)) as cluster:
         cluster.start(voters)
         cluster.wait_until_whole(voters)
