@@ -1,5 +1,4 @@
 """Debian's clients of Kafka as they are: kcat and python3-confluent-kafka, both on librdkafka, and python3-kafka."""
-import itertools
 import json
 import pathlib
 import shutil
@@ -152,10 +151,11 @@ class KafkaWhileLeadersDie(WithPrograms):
         written: dict[str, list[str]] = {"a": [], "b": []}
 
         def feed(name: str, stdin: IO[bytes]) -> None:
-            numbers = itertools.count()
+            """Stays 500 messages ahead of the consumer, so that batches are under way whenever a leader dies."""
             with stdin:
-                while not ends.wait(0.005):
-                    lines = [f"{name} {number}" for number in itertools.islice(numbers, 20)]
+                while not ends.wait(0.01):
+                    numbers = range(len(written[name]), seen.read_bytes().count(name.encode()) + 500)
+                    lines = [f"{name} {number}" for number in numbers]
                     written[name] += lines
                     stdin.write("".join(f"{line}\n" for line in lines).encode())
                     stdin.flush()
