@@ -20,8 +20,8 @@
 namespace bellwether::kafka {
 namespace {
 
-// So many batches of one request are appended in a step (CA2).
-constexpr std::size_t batches_at_once = 256;
+// When so many batches or bytes of one request were appended in a step, the rest waits for the next one (CA2).
+constexpr Effort appended_at_once{.records = 255, .bytes = 2 * 1024 * 1024};
 constexpr std::string_view no_transactions =
     "this cluster has no transactions: leave transactional.id out, and use enable.idempotence=true";
 
@@ -210,10 +210,11 @@ class Produce : public std::enable_shared_from_this<Produce> {
   };
 
   void append_some() {
-    for (std::size_t done = 0; next_log_ < request_.logs.size(); ++next_log_, next_part_ = 0) {
+    for (Effort done; next_log_ < request_.logs.size(); ++next_log_, next_part_ = 0) {
       ProducedLog& log = request_.logs[next_log_];
       for (; next_part_ < log.parts.size(); ++next_part_) {
-        if (++done > batches_at_once) return append_rest_later();
+        if (!done.is_within(appended_at_once)) return append_rest_later();
+        done += {1, log.parts[next_part_].batch.size()};
         append({log.name, &log.parts[next_part_]});
       }
     }
