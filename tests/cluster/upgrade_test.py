@@ -5,6 +5,7 @@ import pathlib
 import signal
 import unittest
 
+import small_kafka
 from case import ClusterTest, thorough
 from harness.curl import curl
 from harness.waiting import until
@@ -30,11 +31,32 @@ class Upgrade(ClusterTest):
     def put(self, node):
         return curl(node, "/v1/kv/a", "-X", "PUT", "-d", "1")
 
-    def test_member_by_member_keeps_every_message_and_brings_the_store(self):
+    def produce(self):
+        """Returns what the leader tells a client of Kafka about its batch."""
+        topics = [{"name": "messages", "parts": [{"index": 0, "records": small_kafka.batch([b"by Kafka"])}]}]
+        with small_kafka.Connection(self.cluster.wait_for_leader().port) as connection:
+            return connection.ask(small_kafka.PRODUCE, 8, topics=topics)["topics"][0]["parts"][0]
+
+    def check_that_logs_wait_for(self, older, nodes):
+        self.move_leader(older)
+        refused = curl(nodes[0], "/v1/logs/orders/messages", "-d", "order")
+        self.assertEqual(501, refused.status, refused.body)
+        self.assertIn(b"older release", refused.body)
+        self.move_leader(nodes[0])
+        refused = curl(nodes[1], "/v1/logs/orders/messages", "-d", "order")
+        self.assertEqual(501, refused.status, refused.body)
+        self.assertIn(f"node {older.id}".encode(), refused.body)
+        not_enough_replicas = 19
+        part = self.produce()
+        self.assertEqual(not_enough_replicas, part["error"])
+        self.assertIn(f"node {older.id}", part["message"])
+
+    def test_member_by_member_keeps_every_message_and_brings_what_is_new(self):
         new = self.cluster.programs
         self.cluster.programs = pathlib.Path(OLD).resolve()
         nodes = self.cluster.start(3)
         self.append_at_all()
+        has_store = self.put(nodes[0]).status == 200
         for node in nodes:
             node.signal(signal.SIGTERM)
             node.wait_for_exit()
@@ -44,9 +66,10 @@ class Upgrade(ClusterTest):
             self.cluster.wait_until_whole(3)
             self.append_at_all()
             if node is nodes[1]:  # one older member is left
-                refused = self.put(node)
-                self.assertEqual(501, refused.status, refused.body)
-                self.assertIn(f"node {nodes[2].id}".encode(), refused.body)
+                self.check_that_logs_wait_for(nodes[2], nodes)
+                put = self.put(node)
+                self.assertEqual(200 if has_store else 501, put.status, put.body)
+                self.assertIn(b"true" if has_store else f"node {nodes[2].id}".encode(), put.body)
                 self.cluster.wait_for_leader().kill()
                 self.append_at_all()
                 killed = next(one for one in nodes if not one.is_running())
@@ -54,6 +77,9 @@ class Upgrade(ClusterTest):
                 killed.start()
                 self.cluster.wait_until_whole(3)
         until(lambda: self.put(nodes[0]).status == 200, "the store is there once all members are new")
+        until(lambda: self.produce()["error"] == 0, "Kafka's clients can write")
+        self.texts.append("by Kafka")
+        self.assertEqual(200, curl(nodes[1], "/v1/logs/orders/messages", "-d", "order").status)
         for node in nodes:
             told = self.cluster.ctl("tail", at=node).stdout.decode().splitlines()
             self.assertEqual(self.texts, told)
