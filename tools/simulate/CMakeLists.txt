@@ -10,7 +10,7 @@ add_library(simulation STATIC
   scenarios/partitions.cpp scenarios/questions.cpp scenarios/reads.cpp scenarios/recovery.cpp scenarios/room.cpp scenarios/rules.cpp scenarios/scenario.cpp
   scenarios/snapshots.cpp scenarios/stage.cpp scenarios/store.cpp
   world/byte_disk.cpp world/clients.cpp world/cluster.cpp world/cluster_disks.cpp world/cluster_snapshots.cpp world/cluster_links.cpp world/cluster_messages.cpp
-  world/disk.cpp world/fault_selection.cpp world/machine.cpp world/network.cpp world/number_range.cpp world/read_back.cpp
+  world/disk.cpp world/fault_selection.cpp world/machine.cpp world/network.cpp world/number_range.cpp world/read_back.cpp world/reader_commands.cpp
   world/recovery.cpp world/stable_comparison.cpp world/store_clients.cpp world/story.cpp
   scenarios/sessions.cpp scenarios/large_commands.cpp world/session_clients.cpp
   checks/log_model.cpp scenarios/named_logs.cpp world/log_clients.cpp

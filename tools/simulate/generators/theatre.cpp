@@ -35,6 +35,7 @@ Theatre::Theatre(const Life& life, Shape shape, std::uint64_t plan_seed)
       store_clients(cluster, plan_seed + 2),
       session_clients(cluster, plan_seed + 3),
       log_clients(cluster, plan_seed + 5),
+      place_clients(cluster, plan_seed + 6, StoreClients::Subject::places),
       compactions_(plan_seed + 1),
       copies_(plan_seed + 4),
       plan_(std::make_shared<Plan>()) {
@@ -49,6 +50,7 @@ Theatre::Theatre(Theatre& former, NodeId survivor, std::uint64_t plan_seed)
       store_clients(cluster, plan_seed + 2),
       session_clients(cluster, plan_seed + 3),
       log_clients(cluster, plan_seed + 5),
+      place_clients(cluster, plan_seed + 6, StoreClients::Subject::places),
       compactions_(plan_seed + 1),
       copies_(plan_seed + 4),
       plan_(former.plan_),
@@ -76,6 +78,8 @@ void Theatre::use_store(Random choices) {
   const double period = choices.one_of({3.0, 8.0, 25.0});
   for (std::uint64_t i = 0; i < callers; ++i) store_clients.add_caller(period);
   store_clients.add_reader(10.0);
+  // Two callers overtake each other, so that some of their places are behind.
+  for (int i = 0; i < 2 && callers == 1; ++i) place_clients.add_caller(period);
   if (!choices.chance(0.25)) return;
   for (const NodeId id : cluster.ids()) {  // an older release to begin with
     if (choices.chance(0.5)) continue;
@@ -353,6 +357,7 @@ void Theatre::rejoin(NodeId id, Theatre& other) {
 
 void Theatre::check_calm(Outcome& outcome) {
   store_clients.stop();
+  place_clients.stop();
   log_clients.stop();
   session_clients.stop();
   if (can_live(cluster)) {

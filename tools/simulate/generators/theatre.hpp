@@ -33,6 +33,7 @@ class Theatre {
   StoreClients store_clients;
   SessionClients session_clients;
   LogClients log_clients;
+  StoreClients place_clients;
 
   void after(double delay_units, std::function<void()> action) {
     cluster.after(units(delay_units), std::move(action));

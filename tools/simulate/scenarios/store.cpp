@@ -17,16 +17,20 @@ using replication::Room;
 
 constexpr CallerId caller{1'000'000};  // the clients of the world take smaller ones
 
-GroupOfCommands group_with(Sequence sequence, command::Operation operation, CallerId from = caller) {
-  command::Transaction transaction;
-  transaction.operations.push_back(std::move(operation));
+GroupOfCommands group_of_one(Sequence sequence, const command::Command& command, CallerId from = caller) {
   GroupOfCommands group;
-  command::write(group.commands, transaction);
+  command::write(group.commands, command);
   group.header = {.caller = from,
                   .sequence = sequence,
                   .count = 1,
                   .bytes = static_cast<std::uint32_t>(group.commands.size())};
   return group;
+}
+
+GroupOfCommands group_with(Sequence sequence, command::Operation operation, CallerId from = caller) {
+  command::Transaction transaction;
+  transaction.operations.push_back(std::move(operation));
+  return group_of_one(sequence, transaction, from);
 }
 
 GroupOfCommands put(Sequence sequence, std::string_view key, std::string_view value,
@@ -340,6 +344,30 @@ void a_repeated_group_needs_no_room(const Life& life) {
   revision_of(stage, stage.steady_leader(), put(2, "a", "2"));
 }
 
+// LG10 and KA7. A member passes commands on to whoever leads, so those of a worker and of a deposed coordinator may come late.
+void a_late_command_takes_no_place_back(const Life& life) {
+  Stage stage(shape_of(life, 3));
+  const auto work = [](Offset next) { return command::SetPlaces{"worker", {{messages_part, next}}}; };
+  const auto commit = [](Offset next, std::uint32_t epoch) {
+    return command::SetPlaces{"group", {{messages_part, next}}, true, {.generation = 1, .epoch = epoch}};
+  };
+  const NodeId old = stage.steady_leader();
+  revision_of(stage, old, group_of_one(1, command::SetAgreement{"group", {0, 1}, 1, 2}));
+  revision_of(stage, old, group_of_one(2, work(20)));
+  stage.cluster.run_for(rounds(1));
+  checkpoint_all(stage);
+  for (const NodeId id : stage.cluster.ids()) stage.cluster.crash(id);
+  for (const NodeId id : stage.others(old)) stage.cluster.start(id);
+  const NodeId next = stage.next_leader(20);
+  revision_of(stage, next, group_of_one(3, commit(20, 2)));
+  stage.expect(has_run(answer_to(stage, next, group_of_one(4, work(10)))), "the late request is answered");
+  stage.expect(has_run(answer_to(stage, next, group_of_one(5, commit(10, 1)))),
+               "the late commit is answered");
+  for (const char* name : {"worker", "group"})
+    stage.expect(store_of(stage, next).readers().find(name)->find(messages_part)->next == 20,
+                 "the place stays");
+}
+
 }  // namespace
 
 std::vector<Scenario> store_scenarios() {
@@ -365,6 +393,8 @@ std::vector<Scenario> store_scenarios() {
        the_limit_counts_what_is_under_way},
       {"repeated-without-room", "", "a repeated group of commands is answered though no disk has room",
        a_repeated_group_needs_no_room},
+      {"late-places", "", "a command that comes late takes no reader's place back",
+       a_late_command_takes_no_place_back},
   };
 }
 

@@ -8,6 +8,7 @@
 
 #include "client/verdict.hpp"
 #include "protocol/command.hpp"
+#include "world/reader_commands.hpp"
 
 namespace bellwether::simulation {
 
@@ -83,10 +84,14 @@ void StoreClients::add_reader(double period) {
 }
 
 // An older release knows none of these requests.
+bool StoreClients::is_known_to(NodeId id) const {
+  return cluster_.machine(id).level >= (subject_ == Subject::keys ? state::store_level : state::logs_level);
+}
+
 bool StoreClients::choose_target(std::optional<NodeId>& target) {
   if (!target || !cluster_.machine(*target).is_serving() || random_.chance(0.05))
     target = random_.pick(cluster_.ids());
-  if (cluster_.machine(*target).level >= state::store_level) return true;
+  if (is_known_to(*target)) return true;
   target.reset();
   return false;
 }
@@ -131,7 +136,7 @@ void StoreClients::act(Caller& caller) {
 }
 
 void StoreClients::send(Caller& caller, NodeId to) {
-  if (cluster_.machine(to).level < state::store_level) return;
+  if (!is_known_to(to)) return;
   caller.sent = cluster_.now();
   // A caller sends further copies without waiting for this one, so its group is in doubt from here on.
   caller.attempts->on_silence({});
@@ -197,6 +202,11 @@ std::optional<Revision> StoreClients::expectation(NodeId seen_at, std::string_vi
 }
 
 std::string StoreClients::next_command(NodeId seen_at) {
+  if (subject_ == Subject::places) {
+    const Machine& machine = cluster_.machine(seen_at);
+    return some_reader_command(random_,
+                               machine.is_running() ? machine.replica->store().readers() : state::Readers());
+  }
   values_.clear();
   command::Command command;
   if (random_.chance(0.02)) {

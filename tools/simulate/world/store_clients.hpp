@@ -29,7 +29,11 @@ Question store_read_question(Cluster& cluster, std::function<void(const replicat
 
 class StoreClients {
  public:
-  StoreClients(Cluster& cluster, std::uint64_t seed) : cluster_(cluster), random_(seed) {}
+  // What the callers change: keys, or the places of the readers of logs.
+  enum class Subject { keys, places };
+
+  StoreClients(Cluster& cluster, std::uint64_t seed, Subject subject = Subject::keys)
+      : cluster_(cluster), subject_(subject), random_(seed) {}
   StoreClients(const StoreClients&) = delete;
   StoreClients& operator=(const StoreClients&) = delete;
 
@@ -51,6 +55,7 @@ class StoreClients {
   };
 
   void every(double period, const std::function<void()>& action);
+  bool is_known_to(NodeId id) const;
   void act(Caller& caller);
   void send(Caller& caller, NodeId to);
   void hear(Caller& caller, const CommandGroup& group, const replication::Answer& answer);
@@ -67,6 +72,7 @@ class StoreClients {
   std::optional<Revision> expectation(NodeId seen_at, std::string_view key);
 
   Cluster& cluster_;
+  const Subject subject_;
   Random random_;  // apart from the cluster's
   std::deque<Caller> callers_;
   std::deque<std::string> values_;             // that the next command shows

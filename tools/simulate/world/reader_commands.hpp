@@ -1,0 +1,14 @@
+// simulate/world/reader_commands.hpp: what workers, operators and the coordinators of groups ask of readers (docs/internals/logs.md).
+#pragma once
+
+#include <string>
+
+#include "state/readers.hpp"
+#include "world/random.hpp"
+
+namespace bellwether::simulation {
+
+// Returns the bytes of a command, as made by a client that has seen these readers. They may be stale, so some commands fail.
+std::string some_reader_command(Random& random, const state::Readers& seen);
+
+}  // namespace bellwether::simulation
