@@ -129,8 +129,9 @@ void Coordination::tick() {
 void Coordination::with(Use use) {
   follow_leadership();
   if (is_loading_ && own_epoch() >= 0) return waiting_.push_back(std::move(use));
+  const auto began = Clock::now();
   use(coordinator_.get(), coordinator_ ? readers() : state::Readers());
-  if (!goes_on_soon_) go_on();
+  if (!goes_on_soon_) go_on(began);
 }
 
 void Coordination::later(Use use) {
@@ -139,11 +140,10 @@ void Coordination::later(Use use) {
   go_on_soon();
 }
 
-void Coordination::go_on() {
+void Coordination::go_on(Clock::time_point began) {
   if (std::exchange(is_working_, true)) return;
-  const auto until = Clock::now() + coordinator_turn;
-  bool has_more = work();
-  while (has_more && Clock::now() < until) has_more = work();
+  bool has_more = true;
+  while (has_more && Clock::now() < began + coordinator_turn) has_more = work();
   is_working_ = false;
   if (has_more) go_on_soon();
 }
@@ -155,7 +155,7 @@ void Coordination::go_on_soon() {
     if (!self || self->is_stopped_) return;
     self->goes_on_soon_ = false;
     self->step_.begin();
-    self->go_on();
+    self->go_on(Clock::now());
   });
 }
 
@@ -187,10 +187,7 @@ void Coordination::store(const Coordinator::Write& write) {
       trouble = "groups with members take all the room that readers have (docs/limits.md)";
     // Clients hear no reason, and try again at once.
     if (!trouble.empty() && trouble != self->trouble_)
-      self->service_.warn("the rebalance of the group " + printable(group) +
-                          " cannot be stored, so its members "
-                          "try again: " +
-                          trouble);
+      self->service_.warn("the group " + printable(group) + " cannot store its rebalance: " + trouble);
     self->trouble_ = std::move(trouble);
     self->coordinator_->on_written(group, is_stored);
     self->go_on_soon();

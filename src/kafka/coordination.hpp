@@ -46,7 +46,7 @@ class Coordination : public std::enable_shared_from_this<Coordination> {
   void resign();
   void tick_soon();
   void tick();
-  void go_on();
+  void go_on(Clock::time_point began);
   void go_on_soon();
   bool work();
   void store(const Coordinator::Write& write);

@@ -41,7 +41,7 @@ struct FoundCoordinator {
 struct FindCoordinatorAnswer {
   struct Key {
     std::string_view name;
-    std::shared_ptr<FoundCoordinator> found;
+    FoundCoordinator* found = nullptr;
 
     void fields(Wire& io) {
       io.field(name);
@@ -52,12 +52,16 @@ struct FindCoordinatorAnswer {
       io.field(found->message);
     }
   };
-  std::vector<Key> keys;
+  std::shared_ptr<const FindCoordinatorRequest> request;
+  FoundCoordinator found;
 
   void fields(Wire& io) {
     if (io.from(1)) io.constant(std::int32_t{0});  // throttle time
-    if (io.from(4)) return io.field(keys);
-    FoundCoordinator& found = *keys.front().found;
+    if (io.from(4)) {
+      std::vector<Key> keys;
+      for (const std::string_view name : request->keys) keys.push_back({name, &found});
+      return io.field(keys);
+    }
     io.field(found.code);
     if (io.from(1)) io.field(found.message);
     io.field(found.broker.id);
@@ -66,25 +70,19 @@ struct FindCoordinatorAnswer {
   }
 };
 
-void tell_coordinator(const CallPtr& call, const std::vector<std::string_view>& keys,
-                      FoundCoordinator found) {
-  const auto shared = std::make_shared<FoundCoordinator>(std::move(found));
-  FindCoordinatorAnswer answer;
-  for (const std::string_view key : keys) answer.keys.push_back({key, shared});
-  call->answer(std::move(answer), {.records = keys.size(), .bytes = call->request_bytes()});
-}
-
 // Groups need level 3. This is the one of their calls whose answer has room to say which members are too old for it.
 void find_coordinator(const asio::any_io_executor& executor, const CallPtr& call,
-                      FindCoordinatorRequest request) {
-  auto tell = [call, keys = std::move(request.keys)](FoundCoordinator found) {
-    tell_coordinator(call, keys, std::move(found));
+                      FindCoordinatorRequest asked) {
+  const auto request = std::make_shared<const FindCoordinatorRequest>(std::move(asked));
+  auto tell = [call, request](FoundCoordinator found) {
+    call->answer(FindCoordinatorAnswer{request, std::move(found)},
+                 {.records = request->keys.size(), .bytes = call->request_bytes()});
   };
   // librdkafka would ask for ever after most other codes.
-  if (request.kind == FindCoordinatorRequest::of_transactions)
+  if (request->kind == FindCoordinatorRequest::of_transactions)
     return tell({Code::transactional_id_authorization_failed,
                  "Bellwether has no transactions: use enable.idempotence"});
-  if (request.kind != FindCoordinatorRequest::of_groups)
+  if (request->kind != FindCoordinatorRequest::of_groups)
     return tell({Code::invalid_request, "Bellwether coordinates only groups of consumers"});
   if (const auto refusal = node::refuse(call->grant(), access::Right::read))
     return tell({Code::group_authorization_failed, refusal->message});

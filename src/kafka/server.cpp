@@ -30,7 +30,7 @@ Server::Server(node::Service& service, const asio::any_io_executor& executor, co
   coordination_->start();
 }
 
-Server::~Server() = default;
+Server::~Server() { coordination_->stop(); }
 
 std::shared_ptr<transport::Session> Server::make(transport::Stream stream, transport::Standing standing,
                                                  std::shared_ptr<transport::MemoryBudget> memory) {

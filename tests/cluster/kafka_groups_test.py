@@ -2,21 +2,25 @@
 coordinator_test.cpp has the rules of a rebalance."""
 import shutil
 import signal
+import ssl
 import subprocess
 import unittest
 
 import group_failover
 from case import ClusterTest, SharedClusterTest, thorough
+from closed import Access
 from harness.cluster import Node
 from harness.curl import curl
 from harness.waiting import until
 from kafka_programs import Program, has_module, make_log, wait_until_shared
 from small_kafka import Connection
+from small_kafka_admin import logged_in
 from small_kafka_groups import (DELETE_GROUPS, DESCRIBE_GROUPS, FIND_COORDINATOR, JOIN_GROUP, LIST_GROUPS,
                                 OFFSET_DELETE, OFFSET_FETCH, Member, codes_in, commit, places, subscription)
 
 NO_LOG, TEXT_TOO_LARGE, NOT_COORDINATOR, ILLEGAL_GENERATION, INVALID_GROUP, UNKNOWN_MEMBER = 3, 12, 16, 22, 24, 25
 INVALID_TIMEOUT, REBALANCING, NO_TRANSACTIONS, NON_EMPTY, NO_GROUP, SUBSCRIBED = 26, 27, 53, 68, 69, 86
+LOG_FORBIDDEN, GROUP_FORBIDDEN = 29, 30
 
 
 class KafkaGroups(SharedClusterTest):
@@ -163,6 +167,28 @@ class KafkaGroups(SharedClusterTest):
             self.assertIn(code, (0, NOT_COORDINATOR), "the time without a majority does not count")
             return code == 0
         until(is_heard, "the member has a coordinator again")
+
+
+class GroupsAtClosedNode(ClusterTest):
+    def test_token_has_no_say_in_a_group_that_reads_another_log(self) -> None:
+        access = Access(self.addCleanup).use(self.addCleanup)
+        [node] = self.cluster.start(1)
+        tls = ssl.create_default_context(cafile=access.authority)
+        both, one = (self.enterContext(logged_in(node.port, tls, access.token(name, *rights)))
+                     for name, rights in (("both", ["read=orders", "read=pay"]), ("one", ["read=orders"])))
+        for log in ("orders", "pay"):
+            make_log(self.cluster, log, 1)
+            self.assertEqual(0, commit(both, "wide", log, 1))
+        self.assertEqual(LOG_FORBIDDEN, commit(one, "wide", "pay", 2))
+        for group in ("wide", "narrow"):
+            self.assertEqual(0, commit(one, group, "orders", 2))
+        self.assertEqual({("orders", 0): 2}, places(one, "wide"))
+        self.assertEqual(["narrow"], [group["group"] for group in one.ask(LIST_GROUPS, 4)["groups"]])
+        self.assertEqual(GROUP_FORBIDDEN, one.ask(JOIN_GROUP, 9, group="wide")["error"])
+        for call in (DESCRIBE_GROUPS, DELETE_GROUPS):
+            groups = one.ask(call, 2, groups=["wide", "narrow"])["groups"]
+            self.assertEqual([GROUP_FORBIDDEN, 0], [group["error"] for group in groups])
+        self.assertEqual({("orders", 0): 2, ("pay", 0): 1}, places(both, "wide"))
 
 
 class GroupsOfKafkasClients(SharedClusterTest):
