@@ -130,9 +130,9 @@ void LogMap::install(const BaseMark& base) {
   tail_.install(base);
   newest_.truncate(0);
   SegmentPlace& newest = segments_.back();
-  if (!std::exchange(has_first_, true) || base.index < newest.first.index) {
-    newest.first = {.index = base.index + 1, .offset = base.next_offset, .time_ms = last_time_ms_};
-  }
+  // Nothing that the segment has so far stays. Its offsets may even be greater than the base's, if its entries were never decided.
+  newest.first = {.index = base.index + 1, .offset = base.next_offset, .time_ms = last_time_ms_};
+  has_first_ = true;
   for (auto older = std::next(segments_.rbegin()); older != segments_.rend(); ++older) {
     older->live_end = std::min(older->live_end, newest.first.index);
   }

@@ -117,17 +117,23 @@ RecordReader SegmentIndexes::records_of(const SegmentHeader& header) {
 }
 
 // Offsets are counted on from what the opening says, as at the time of writing. It ends where the segment is damaged:
-// the last run then goes on behind that, and a truncation that stood there is not known (EntryReader::visit).
+// the last run then goes on behind that (EntryReader::visit). A truncation from there on is not known, so the ballots tell
+// which entries it has dropped. These get no points, since their offsets are those of another history.
 Result<SegmentIndex> SegmentIndexes::rebuild(const SegmentPlace& place) {
   const SegmentHeader& header = place.header;
   RecordReader records = records_of(header);
   SegmentIndex index;
   Offset next_offset = 0;
   std::uint64_t latest_ms = 0;
+  const replication::BallotRuns ballots = map_.ballots();
+  Index first_dropped = SegmentIndex::no_end;
   for (;;) {
     const auto stored = records.next();
     if (!stored && stored.error().code != std::errc::io_error) return tl::unexpected(stored.error());
     if (!stored || !*stored) {
+      index.truncate(first_dropped);
+      // A snapshot behind the damage has replaced entries that stand before the segment's first one.
+      if (!index.points().empty() && index.points().front().index < place.first.index) index.truncate(0);
       index.reach_back_to({.index = place.first.index,
                            .position = header.records_start(),
                            .offset = place.first.offset,
@@ -146,6 +152,8 @@ Result<SegmentIndex> SegmentIndexes::rebuild(const SegmentPlace& place) {
       const auto opening = decode_opening(record.payload.span());
       if (opening) next_offset = opening->next_offset;
     } else if (const EntryPtr* entry = record.entry()) {
+      if (record.index() <= first_dropped)
+        first_dropped = record.is_entry_of(ballots) ? SegmentIndex::no_end : record.index();
       latest_ms = std::max(latest_ms, (*entry)->time_ms);
       index.append({.index = record.index(),
                     .position = record.position,
