@@ -46,7 +46,14 @@ void Compactor::on_read(Result<replication::SnapshotPtr> base) {
   const Index index = (*base)->index;
   if (index <= replica.base() || index > std::min(replica.decided(), replica.durable())) return;  // installed
   const Offset before = engine_.first_offset();
+  const auto parts = std::ranges::count_if((*base)->next_offsets(), [this](const auto& part) {
+    return part.second > engine_.first_offset(part.first);
+  });
   engine_.step()->compact(*std::move(base));
+  if (parts > 0) {
+    log::info("the oldest messages of named logs are past what this node keeps and are dropped, in " +
+              std::to_string(parts) + (parts == 1 ? " part" : " parts"));
+  }
   if (engine_.first_offset() == before) return;  // entries of other kinds
   log::info("messages " + std::to_string(before) + " to " + std::to_string(engine_.first_offset() - 1) +
             " are past what this node keeps and are dropped");
