@@ -11,6 +11,7 @@ bellwether_test(storage_test
     failed_sync_test.cpp
     forced_reset_test.cpp
     full_disk_test.cpp
+    group_picker_test.cpp
     index_file_test.cpp
     inspection_test.cpp
     kept_writes_test.cpp
@@ -18,6 +19,7 @@ bellwether_test(storage_test
     log_format_test.cpp
     log_store_test.cpp
     lost_truncation_test.cpp
+    part_reader_test.cpp
     posix_disk_test.cpp
     recovery_test.cpp
     repair_test.cpp

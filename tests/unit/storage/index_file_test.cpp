@@ -4,7 +4,9 @@
 
 #include <string>
 
+#include "log_of_parts.hpp"
 #include "samples.hpp"
+#include "storage/side_file.hpp"
 
 namespace bellwether::storage::index_file_test {
 namespace {
@@ -28,8 +30,37 @@ TEST(IndexFile, ComesBackAsWritten) {
   EXPECT_EQ(decoded->points(), sample().points());
 }
 
+SegmentIndex sample_with_parts() {
+  test::LogOfParts log(2);
+  SegmentIndex index = sample();
+  const std::uint64_t start = sample_segment.records_start();
+  index.parts().append(4, *log.add_groups({{.part = 2}, {.part = 1, .count = 2}, {.part = 2}}), start);
+  index.parts().append_unread({5, 7});
+  index.parts().append(8, *log.add_groups({{.part = 0}, {.part = 1}}), start + 900);
+  return index;
+}
+
+TEST(IndexFile, TheListsOfPartsComeBackAsWritten) {
+  const auto decoded = decode_index(sample_segment, encode_index(sample_segment, sample_with_parts()));
+  ASSERT_TRUE(decoded) << decoded.error().what;
+  EXPECT_EQ(decoded->points(), sample().points());
+  EXPECT_EQ(decoded->parts().lists().size(), 2u);
+  EXPECT_EQ(decoded->parts().lists(), sample_with_parts().parts().lists());
+  EXPECT_EQ(decoded->parts().unread(), (std::vector<EntryRun>{{5, 7}}));
+}
+
+TEST(IndexFile, WithoutNamedPartsItIsWhatOlderReleasesWrite) {
+  SegmentIndex index = sample();
+  index.parts().append(4, *batch(4, "plain"), sample_segment.records_start());
+  const auto bytes = encode_index(sample_segment, index);
+  EXPECT_EQ(bytes.size(), 64u + 3 * 32);
+  EXPECT_EQ(bytes[8], std::byte{1});
+  EXPECT_EQ(std::vector(bytes.begin() + 32, bytes.begin() + 56), std::vector<std::byte>(24));
+  EXPECT_TRUE(has_its_sum(bytes));
+}
+
 TEST(IndexFile, EveryFlippedBitAndEveryCutIsRefused) {
-  const auto good = encode_index(sample_segment, sample());
+  const auto good = encode_index(sample_segment, sample_with_parts());
   for (std::size_t bit = 0; bit < 8 * good.size(); ++bit) {
     auto bytes = good;
     bytes[bit / 8] ^= std::byte{1} << (bit % 8);

@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "log_of_parts.hpp"
 #include "samples.hpp"
 #include "state/state_encoding.hpp"
 #include "storage/state_files.hpp"
@@ -42,6 +43,21 @@ class StateFileTest : public testing::Test {
   replication::StableState state_;
   std::string encoded_;
 };
+
+// The table of logs is as large as it can be, and so longer than a block of the file.
+TEST_F(StateFileTest, TellsWhereEachPartBeginsBehindIt) {
+  test::LogOfParts log(10);
+  for (int i = 1; i < 1'000; ++i) log.add(SetLog{std::string(245, 'x') + std::to_string(1'000 + i), 10});
+  log.add_groups({{.part = 10'000, .count = 7}, {.part = 1, .count = 2}});
+  ASSERT_TRUE(write_checkpoint(*folder_, log_id, BaseCheckpoint{log.snapshot(log.last())}));
+  const auto file = open_checked(*folder_, log_id, log.last());
+  ASSERT_TRUE(file) << file.error().what;
+  const state::NextOffsets offsets = file->snapshot()->next_offsets();
+  ASSERT_EQ(offsets.size(), 10'000u);
+  EXPECT_EQ(offsets.front(), std::pair(PartId{1}, Offset{2}));
+  EXPECT_EQ(offsets.back(), std::pair(PartId{10'000}, Offset{7}));
+  EXPECT_EQ(without_state(log.snapshot(log.last()))->next_offsets(), offsets);
+}
 
 TEST_F(StateFileTest, GivesTheStateInPieces) {
   auto file = open_checked(*folder_, log_id, last);

@@ -1,0 +1,74 @@
+#include "storage/group_picker.hpp"
+
+#include <gtest/gtest.h>
+
+#include "log_of_parts.hpp"
+
+namespace bellwether::storage::group_picker_test {
+namespace {
+
+using test::LogOfParts;
+using test::texts_of;
+
+PartWant want(std::uint32_t part, Offset offset = 0, std::size_t bytes_left = 1'000'000) {
+  return {.part = PartId{part}, .offset = offset, .until = 1'000, .bytes_left = bytes_left};
+}
+
+std::vector<StoredGroup> pick(const LogOfParts& log, std::vector<PartWant> wants,
+                              GroupPicker::Limits limits = {.bytes_max = 1'000'000, .groups_max = 100}) {
+  GroupPicker picker(std::move(wants), limits);
+  Offset offset = 0;
+  for (Index index = 1; index <= log.last(); ++index) {
+    picker.take(index, *log.at(index), offset, log.at(index)->encoded_bytes);
+    offset += log.at(index)->message_count();
+  }
+  return picker.groups();
+}
+
+TEST(GroupPicker, BeginsEachPartWithTheGroupThatContainsItsOffset) {
+  LogOfParts log(2);
+  log.add_groups({{.part = 1, .count = 3}, {.part = 0, .count = 2}, {.part = 2}});
+  log.add_groups({{.part = 0, .count = 2, .is_record_batch = true}, {.part = 1, .count = 3}, {.part = 0}});
+  const auto& all = log.groups();
+  EXPECT_EQ(texts_of(pick(log, {want(1, 5), want(0, 3)})), texts_of({all[3], all[4], all[5]}));
+}
+
+TEST(GroupPicker, TakesTheFirstGroupWhateverItsSizeAndLeavesNoneOutAtTheLimit) {
+  LogOfParts log(2);
+  log.add_groups({{.part = 1, .bytes = 100}, {.part = 2, .bytes = 100}, {.part = 1, .bytes = 20}});
+  const auto& all = log.groups();
+  EXPECT_EQ(texts_of(pick(log, {want(1), want(2)}, {.bytes_max = 0, .groups_max = 0})), texts_of({all[0]}));
+  EXPECT_EQ(texts_of(pick(log, {want(1), want(2)}, {.bytes_max = 150, .groups_max = 9})), texts_of({all[0]}));
+  EXPECT_EQ(texts_of(pick(log, {want(1), want(2)}, {.bytes_max = 220, .groups_max = 2})),
+            texts_of({all[0], all[1]}));
+}
+
+TEST(GroupPicker, APartThatHasItsShareEndsAndTheOthersGoOn) {
+  LogOfParts log(2);
+  log.add_groups(
+      {{.part = 1, .bytes = 100}, {.part = 1, .bytes = 100}, {.part = 1, .bytes = 20}, {.part = 2}});
+  const auto& all = log.groups();
+  EXPECT_EQ(texts_of(pick(log, {want(1, 0, 150), want(2, 0, 1)})), texts_of({all[0], all[3]}));
+}
+
+TEST(GroupPicker, SharesTheBytesUnlessTheyAreASmallPieceOfTheirEntry) {
+  LogOfParts log(2);
+  log.add_groups({{.part = 1, .bytes = 100}, {.part = 2, .bytes = 10'000}});
+  const auto& all = log.groups();
+  EXPECT_NE(pick(log, {want(1)}).at(0).bytes.data(), all[0].bytes.data());
+  EXPECT_EQ(pick(log, {want(2)}).at(0).bytes.data(), all[1].bytes.data());
+  EXPECT_EQ(pick(log, {want(1), want(2)}).at(0).bytes.data(), all[0].bytes.data());
+}
+
+TEST(GroupPicker, JoinsAGroupThatLiesInSeveralPieces) {
+  const Batch batch{{{.count = 1, .bytes = 4}, {.count = 1, .bytes = 5}}};
+  const EntryPtr entry = make_entry(1, {}, 0, batch, {Bytes::of("..abc"), Bytes::of("de"), Bytes::of("fg")});
+  GroupPicker picker({want(0)}, {.bytes_max = 100, .groups_max = 9});
+  picker.take(1, *entry, 0, 0);
+  ASSERT_EQ(picker.groups().size(), 2u);
+  EXPECT_EQ(picker.groups()[0].bytes.text(), "..ab");
+  EXPECT_EQ(picker.groups()[1].bytes.text(), "cdefg");
+}
+
+}  // namespace
+}  // namespace bellwether::storage::group_picker_test

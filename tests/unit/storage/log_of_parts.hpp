@@ -1,0 +1,128 @@
+// A log with named parts as a plain list of entries, and what a reader has to find in it.
+#pragma once
+
+#include <algorithm>
+#include <cstdint>
+#include <map>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "protocol/entry.hpp"
+#include "protocol/stored_group.hpp"
+#include "replication/stable_state.hpp"
+#include "state/state_encoding.hpp"
+
+namespace bellwether::storage::test {
+
+// Everything that a group says, but its bytes only by their front and their size.
+inline std::string text_of(const StoredGroup& group) {
+  return std::to_string(number(group.part)) + ":" + std::to_string(group.offset) + "+" +
+         std::to_string(group.count) + (group.is_record_batch ? " batch" : "") + " in " +
+         std::to_string(group.index) + " at " + std::to_string(group.time_ms) + " " +
+         std::string(group.bytes.text().substr(0, 24)) + " " + std::to_string(group.bytes.size());
+}
+
+inline std::vector<std::string> texts_of(const std::vector<StoredGroup>& groups) {
+  std::vector<std::string> texts;
+  for (const StoredGroup& group : groups) texts.push_back(text_of(group));
+  return texts;
+}
+
+class LogOfParts {
+ public:
+  struct NewGroup {
+    std::uint32_t part = 0;
+    std::uint32_t count = 1;
+    std::size_t bytes = 30;
+    bool is_record_batch = false;
+  };
+
+  // Entry 3 makes the log `orders` with the parts 1 to `parts`.
+  explicit LogOfParts(std::uint32_t parts) {
+    add(InitCluster{"owls", "token", "127.0.0.1:1", 0});
+    add(RaiseLevel{state::logs_level});
+    add(SetLog{"orders", parts});
+  }
+
+  EntryPtr add(EntryContent content, std::vector<Bytes> bytes = {}) {
+    entries_.push_back(make_entry(last() + 1, ballot, ++time_ms, std::move(content), std::move(bytes)));
+    state_.apply(last(), *entries_.back());
+    return entries_.back();
+  }
+
+  // The bytes of each group begin with mark_of() its entry.
+  EntryPtr add_groups(const std::vector<NewGroup>& groups) {
+    Batch batch;
+    std::vector<Bytes> bytes;
+    std::map<PartId, Offset> added;
+    for (const NewGroup& wanted : groups) {
+      const PartId part{wanted.part};
+      const Offset offset = next(part) + std::exchange(added[part], added[part] + wanted.count);
+      std::string text =
+          mark_of(last() + 1) + std::to_string(bytes.size()) + "/" + std::to_string(ballot.round);
+      text.resize(wanted.bytes, '.');
+      bytes.push_back(Bytes::of(std::move(text)));
+      batch.groups.push_back({.count = wanted.count,
+                              .bytes = static_cast<std::uint32_t>(wanted.bytes),
+                              .part = part,
+                              .is_record_batch = wanted.is_record_batch,
+                              .offset = part == messages_part ? 0 : offset});
+      groups_.push_back(
+          {part, offset, wanted.count, wanted.is_record_batch, last() + 1, time_ms + 1, bytes.back()});
+    }
+    return add(std::move(batch), std::move(bytes));
+  }
+
+  // Leaves the gap of LG13 in each named part.
+  EntryPtr recover() {
+    return add(ResetCluster{"owls" + std::to_string(last()), state_.cluster(), state_.epoch() + 1, NodeId{1},
+                            "token", "127.0.0.1:1", 0});
+  }
+
+  // Another leader goes on from there.
+  void truncate(Index from) {
+    entries_.resize(from - 1);
+    std::erase_if(groups_, [from](const StoredGroup& group) { return group.index >= from; });
+    state_ = state_behind(last());
+    ++ballot.round;
+  }
+
+  static std::string mark_of(Index index) { return "<entry " + std::to_string(index) + ">"; }
+  Index last() const { return entries_.size(); }
+  const EntryPtr& at(Index index) const { return entries_.at(index - 1); }
+  const state::Logs& logs() const { return state_.logs(); }
+  Offset next(PartId part) const { return logs().find(part)->next; }
+  const std::vector<StoredGroup>& groups() const { return groups_; }
+  // Returns the groups of the entries before `end` that have messages from these offsets on.
+  std::vector<StoredGroup> groups_from(const std::map<PartId, Offset>& offsets, Index end = ~Index{0}) const {
+    std::vector<StoredGroup> found;
+    for (const StoredGroup& group : groups_) {
+      const auto from = offsets.find(group.part);
+      if (from != offsets.end() && group.next() > from->second && group.index < end) found.push_back(group);
+    }
+    return found;
+  }
+  replication::AppendRecord record_from(Index first) const {
+    return {first, {entries_.begin() + static_cast<std::ptrdiff_t>(first - 1), entries_.end()}};
+  }
+  state::State state_behind(Index index) const {
+    state::State state;
+    while (state.applied() < index) state.apply(state.applied() + 1, *at(state.applied() + 1));
+    return state;
+  }
+  replication::SnapshotPtr snapshot(Index index) const {
+    return std::make_shared<const replication::Snapshot>(replication::Snapshot{
+        .index = index, .ballot = at(index)->ballot, .state = Bytes::of(state::encode(state_behind(index)))});
+  }
+
+  Ballot ballot{.round = 1, .priority = 0, .id = NodeId{1}};
+  std::uint64_t time_ms = 1'000;  // of the last entry
+
+ private:
+  std::vector<EntryPtr> entries_;
+  std::vector<StoredGroup> groups_;
+  state::State state_;
+};
+
+}  // namespace bellwether::storage::test

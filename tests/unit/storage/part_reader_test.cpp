@@ -1,0 +1,364 @@
+// The groups of parts are found on the disk, whatever has happened to the log, and none is ever left out in silence.
+#include <gtest/gtest.h>
+
+#include <future>
+#include <limits>
+#include <optional>
+#include <random>
+#include <set>
+
+#include "log_of_parts.hpp"
+#include "samples.hpp"
+#include "storage/group_picker.hpp"
+#include "storage/index_file.hpp"
+
+namespace bellwether::storage::part_reader_test {
+namespace {
+
+using replication::DecidedRecord;
+using replication::Record;
+using test::Image;
+using test::LogOfParts;
+using test::MemoryFolder;
+using test::texts_of;
+using Offsets = std::map<PartId, Offset>;
+
+constexpr std::size_t any = std::numeric_limits<std::size_t>::max();
+
+void remove_indexes(Image& image) {
+  std::erase_if(image, [](const auto& file) { return segment_number_of_index(file.first).has_value(); });
+}
+
+// A model, and a log on a disk in memory that is told the same.
+class PartsOnDisk : public testing::Test {
+ protected:
+  static constexpr std::uint32_t parts = 6;
+
+  PartsOnDisk() {
+    start({});
+    write({model_.record_from(1)});
+  }
+
+  void start(const Image& image) {
+    log_.reset();
+    folder_.emplace(image);
+    listener_.emplace();
+    numbering_ = {};
+    LogStore::Events events = listener_->events();
+    events.on_damage = [this](const Damage& damage) {
+      for (Index index = damage.first; index <= damage.last; ++index) damaged_.insert(index);
+    };
+    const LogOptions options{
+        .segment_bytes = test::small_segment_bytes, .self = NodeId{2}, .has_others = true};
+    auto opened = SegmentedLog::open(folder_->folder(), options, events, {});
+    ASSERT_TRUE(opened) << opened.error().what;
+    log_ = std::move(opened->store);
+  }
+  Image stop() {
+    log_->close();
+    return folder_->written();
+  }
+  // Returns when all is durable. The promise sees to that, since a hint asks for no sync.
+  void write(std::vector<Record> records) {
+    records.push_back(test::promise(++promises_));
+    auto numbered = numbering_.number(std::move(records));
+    const RecordNumber last = numbered.back().number;
+    log_->write(std::move(numbered));
+    ASSERT_TRUE(listener_->wait_for_durable(last));
+  }
+  void add_decided(const std::vector<LogOfParts::NewGroup>& groups) {
+    model_.add_groups(groups);
+    decided_ = model_.last();
+    write({model_.record_from(decided_), DecidedRecord{decided_}});
+  }
+
+  std::shared_ptr<GroupPicker> search(std::vector<PartWant> wants, const GroupPicker::Limits& limits) {
+    const state::State decided = model_.state_behind(decided_);
+    for (PartWant& want : wants) want.until = decided.logs().find(want.part)->next;
+    auto picker = std::make_shared<GroupPicker>(std::move(wants), limits);
+    std::promise<void> done;
+    log_->read_parts(picker, decided_ + 1, [&] { done.set_value(); });
+    done.get_future().get();
+    return picker;
+  }
+  std::shared_ptr<GroupPicker> read(const Offsets& offsets, std::size_t groups_max = any) {
+    std::vector<PartWant> wants;
+    for (const auto& [part, offset] : offsets)
+      wants.push_back({.part = part, .offset = offset, .bytes_left = any});
+    return search(std::move(wants), {.bytes_max = any, .groups_max = groups_max});
+  }
+  void expect_all_from(const Offsets& offsets) {
+    const auto picker = read(offsets);
+    EXPECT_EQ(texts_of(picker->groups()), texts_of(model_.groups_from(offsets, decided_ + 1)));
+    for (const PartWant& want : picker->wants()) EXPECT_GE(want.offset, want.until) << picker->damage();
+  }
+  // Returns the number of the segment.
+  static std::uint64_t spoil(Image& image, Index index) {
+    for (auto& [name, contents] : image) {
+      const std::string_view text(reinterpret_cast<const char*>(contents.data()), contents.size());
+      const auto found = text.find(LogOfParts::mark_of(index));
+      if (found == text.npos || !segment_number(name)) continue;
+      contents[found + 20] ^= std::byte{1};
+      return *segment_number(name);
+    }
+    ADD_FAILURE() << "entry " << index << " is nowhere";
+    return 0;
+  }
+  void repair(Index index) {
+    std::promise<Result<void>> written;
+    log_->write_repair({{index, model_.at(index)}},
+                       [&](const Result<void>& done) { written.set_value(done); });
+    EXPECT_TRUE(written.get_future().get());
+  }
+
+  LogOfParts model_{parts};
+  Index decided_ = 0;
+  std::uint64_t promises_ = 1'000;
+  std::set<Index> damaged_;
+  std::optional<MemoryFolder> folder_;
+  std::optional<test::Listener> listener_;
+  test::Numbering numbering_;
+  std::unique_ptr<LogStore> log_;
+};
+
+TEST_F(PartsOnDisk, ReadsNoEntryOfOtherParts) {
+  for (std::uint32_t i = 0; i < 120; ++i) add_decided({{.part = i % 40 == 7 ? 1u : 2u, .bytes = 300}});
+  for (std::uint32_t i = 0; i < 12; ++i) add_decided({{.part = 3, .bytes = 300}});
+  Image image = test::with_checkpoint(stop());
+  for (const StoredGroup& group : model_.groups_from({{PartId{2}, 0}})) spoil(image, group.index);
+  start(image);
+  expect_all_from({{PartId{1}, 0}});
+  EXPECT_TRUE(damaged_.empty());
+}
+
+// An index that a search needs is made anew, so the files tell which ones it has needed.
+TEST_F(PartsOnDisk, ASearchLooksIntoFewOfManySegments) {
+  for (int i = 0; i < 256; ++i) add_decided({{.part = 1, .bytes = 3'000}});
+  Image image = test::with_checkpoint(stop());
+  remove_indexes(image);
+  for (const Offset offset : {0u, 77u, 200u, 255u}) {
+    start(image);
+    EXPECT_EQ(read({{PartId{1}, offset}}, 1)->groups().at(0).offset, offset);
+    const auto made = std::ranges::count_if(
+        stop(), [](const auto& file) { return segment_number_of_index(file.first).has_value(); });
+    EXPECT_LE(made, offset == 255 ? 1 : 17) << "for offset " << offset;
+  }
+}
+
+TEST_F(PartsOnDisk, GoesOnBehindTheGapOfARecovery) {
+  add_decided({{.part = 1, .count = 3}, {.part = 2}});
+  model_.recover();
+  write({model_.record_from(model_.last())});
+  add_decided({{.part = 1}});
+  const auto picker = read({{PartId{1}, 500}, {PartId{2}, 1}});
+  ASSERT_EQ(picker->groups().size(), 1u);
+  EXPECT_EQ(picker->groups()[0].offset, state::offsets_passed_over + 3);
+  EXPECT_EQ(picker->wants()[1].offset, state::offsets_passed_over + 1);
+}
+
+// The segment once kept the offset that it had begun with. So the messages behind the snapshot, whose offsets were less than
+// that, were looked for in the segment before, and were "not in the log".
+TEST_F(PartsOnDisk, FindsMessagesBehindASnapshotThatHasFewerThanTheEntriesThatItReplaced) {
+  for (int i = 0; i < 2; ++i) model_.add_groups({{.part = 0, .count = 9, .bytes = 3'000}});
+  write({model_.record_from(4)});
+  model_.truncate(4);
+  for (int i = 0; i < 5; ++i) model_.add_groups({{.part = 1}});
+  write({replication::InstallRecord{model_.snapshot(model_.last())}});
+  add_decided({{.part = 0}});
+  expect_all_from({{messages_part, 0}});
+}
+
+// Each entry in turn is damaged: in full segments with their indexes and without, and in the one that a start reads.
+TEST_F(PartsOnDisk, DamageStopsItsOwnPartAloneUntilItIsRepaired) {
+  for (std::uint32_t i = 0; i < 27; ++i) add_decided({{.part = i % 3, .bytes = 300}});
+  add_decided({{.part = 3}, {.part = 0}, {.part = 1}, {.part = 2}});
+  const Image good = test::with_checkpoint(stop());
+  for (const bool has_indexes : {true, false}) {
+    for (const StoredGroup& lost : model_.groups_from({{PartId{1}, 0}}, decided_)) {
+      SCOPED_TRACE(test::text_of(lost) + (has_indexes ? "" : ", without indexes"));
+      Image image = good;
+      spoil(image, lost.index);
+      if (!has_indexes) remove_indexes(image);
+      start(image);
+      damaged_.clear();
+      expect_all_from({{PartId{2}, 0}, {PartId{1}, lost.next()}});
+      const auto picker = read({{PartId{1}, 0}, {PartId{3}, 0}});
+      EXPECT_EQ(picker->wants()[0].state, PartWant::State::unreadable);
+      EXPECT_EQ(picker->wants()[0].offset, lost.offset);
+      EXPECT_EQ(picker->groups().size(), lost.offset + 1);
+      EXPECT_EQ(damaged_, std::set<Index>{lost.index});
+      repair(lost.index);
+      expect_all_from({{PartId{1}, 0}, {PartId{2}, 0}, {messages_part, 0}});
+    }
+  }
+}
+
+TEST_F(PartsOnDisk, AnEntryThatAStartCouldNotReadStaysKnownWhenItsSegmentIsFull) {
+  add_decided({{.part = 1}});
+  add_decided({{.part = 1}});
+  Image image = test::with_checkpoint(stop());
+  spoil(image, decided_ - 1);
+  start(image);
+  for (int i = 0; i < 30; ++i) add_decided({{.part = 2, .bytes = 300}});
+  start(test::with_checkpoint(stop()));
+  EXPECT_EQ(read({{PartId{1}, 0}})->wants()[0].state, PartWant::State::unreadable);
+  repair(4);
+  expect_all_from({{PartId{1}, 0}});
+}
+
+class PartsByChance : public PartsOnDisk, public testing::WithParamInterface<unsigned> {
+ protected:
+  std::uint32_t below(std::uint64_t end) { return static_cast<std::uint32_t>(random_() % end); }
+
+  // The higher its number, the rarer a part is. Now and then a leader's clock is behind.
+  void grow(std::size_t entries) {
+    while (entries-- > 0) {
+      if (below(20) == 0) model_.time_ms -= below(10);
+      std::vector<LogOfParts::NewGroup> groups(below(4));
+      for (auto& group : groups)
+        group = {below(1 + below(parts)), 1 + below(3), 30 + below(300), below(2) == 0};
+      if (below(30) == 0) groups.push_back({.part = 1 + below(parts)});
+      if (!groups.empty()) {
+        model_.add_groups(groups);
+      } else {
+        below(20) == 0 ? model_.recover() : model_.add(Noop{});
+      }
+    }
+  }
+  void append() {
+    const Index first = model_.last() + 1;
+    grow(1 + below(15));
+    write({model_.record_from(first)});
+  }
+  void decide() {
+    decided_ += below(model_.last() - decided_ + 1);
+    write({DecidedRecord{decided_}});
+  }
+  void truncate() {
+    if (model_.last() == decided_) return;
+    model_.truncate(decided_ + 1 + below(model_.last() - decided_));
+    write({replication::TruncateRecord{model_.last() + 1}});
+  }
+  void compact() {
+    if (decided_ == base_) return;
+    base_ += 1 + below((decided_ - base_ + 1) / 2);
+    write({replication::CompactRecord{model_.snapshot(base_)}});
+  }
+  // What was not decided here is replaced by other entries, which this log never sees.
+  void install() {
+    model_.truncate(decided_ + 1);
+    grow(1 + below(30));
+    base_ = decided_ = model_.last();
+    write({replication::InstallRecord{model_.snapshot(base_)}});
+  }
+  void restart() {
+    Image image = stop();
+    if (below(2) == 0) image = test::with_checkpoint(image);
+    for (auto& [name, contents] : image) {
+      if (segment_number_of_index(name) && below(4) == 0) contents[below(contents.size())] ^= std::byte{1};
+    }
+    std::erase_if(image,
+                  [this](const auto& file) { return segment_number_of_index(file.first) && below(5) == 0; });
+    start(image);
+  }
+
+  Offsets some_offsets() {
+    const state::State at_base = model_.state_behind(base_);
+    Offsets offsets;
+    for (std::uint32_t i = 0, count = 1 + below(4); i < count; ++i) {
+      const PartId part{below(parts + 1)};
+      const state::Part* const first = at_base.logs().find(part);
+      offsets[part] = first == nullptr ? 0 : first->next;
+      const auto groups = model_.groups_from({{part, offsets[part]}});
+      if (!groups.empty() && below(4) > 0) offsets[part] = groups[below(groups.size())].offset + below(4);
+    }
+    return offsets;
+  }
+  void check_read() {
+    const Offsets offsets = some_offsets();
+    expect_all_from(offsets);
+    auto expected = model_.groups_from(offsets, decided_ + 1);
+    const std::size_t groups_max = 1 + below(5);
+    expected.resize(std::min(expected.size(), groups_max));
+    EXPECT_EQ(texts_of(read(offsets, groups_max)->groups()), texts_of(expected));
+  }
+  void check_times() {
+    std::vector<PartWant> wants;
+    std::map<PartId, Offset> expected;
+    for (const auto& [part, offset] : some_offsets()) {
+      wants.push_back(
+          {.part = part, .offset = offset, .since_ms = model_.at(1 + below(model_.last()))->time_ms});
+      for (const StoredGroup& group : model_.groups_from({{part, offset}}, decided_ + 1)) {
+        if (group.time_ms >= wants.back().since_ms) expected.emplace(part, group.offset);
+      }
+    }
+    const auto picker = search(std::move(wants), {.bytes_max = any, .groups_max = any, .wants_bytes = false});
+    std::map<PartId, Offset> found;
+    for (const StoredGroup& group : picker->groups())
+      EXPECT_TRUE(found.emplace(group.part, group.offset).second);
+    EXPECT_EQ(found, expected);
+  }
+
+  // Any record of a full segment may be hit, a truncation too. Whatever a read gives is right, and the repairs bring the rest.
+  void check_after_damage() {
+    decided_ = model_.last();
+    write({DecidedRecord{decided_}});
+    Image image = test::with_checkpoint(stop());
+    const std::vector<SegmentPlace> segments = test::read(image).value().map->segments();
+    for (std::size_t at = 0; at + 1 < segments.size(); ++at) {
+      const SegmentHeader& header = segments[at].header;
+      const std::size_t front_bytes = segment_header_bytes + record_header_bytes + opening_bytes;
+      const std::size_t byte = front_bytes + below(segments[at].end - header.start - front_bytes);
+      if (below(2) == 0) test::segment(image, header.number)[byte] ^= std::byte{1};
+      if (below(2) == 0) image.erase(index_name(header.number));
+    }
+    ASSERT_NO_FATAL_FAILURE(start(image));
+    for (int round = 0; round < 5; ++round) {
+      const Offsets offsets = some_offsets();
+      do {
+        for (const Index index : std::exchange(damaged_, {})) repair(index);
+        ASSERT_FALSE(HasFailure());
+        const auto picker = read(offsets);
+        auto expected = model_.groups_from(offsets);
+        std::erase_if(expected, [&](const StoredGroup& group) {
+          const PartWant& want = *std::ranges::find(picker->wants(), group.part, &PartWant::part);
+          return want.state == PartWant::State::unreadable && group.next() > want.offset;
+        });
+        ASSERT_EQ(texts_of(picker->groups()), texts_of(expected));
+        ASSERT_EQ(picker->damage().empty(), damaged_.empty()) << picker->damage();
+      } while (!damaged_.empty());
+    }
+  }
+
+  std::mt19937_64 random_{GetParam()};
+  Index base_ = 0;
+};
+
+TEST_P(PartsByChance, AreFoundAsInAPlainListOfEntries) {
+  decided_ = model_.last();
+  write({DecidedRecord{decided_}});
+  for (int step = 0; step < 120 && !HasFailure(); ++step) {
+    SCOPED_TRACE("step " + std::to_string(step));
+    const std::uint32_t chance = below(100);
+    if (chance < 45) {
+      append();
+    } else if (chance < 70) {
+      decide();
+    } else if (chance < 84) {
+      truncate();
+    } else if (chance < 93) {
+      ASSERT_NO_FATAL_FAILURE(restart());
+    } else {
+      chance < 98 ? compact() : install();
+    }
+    check_read();
+    check_times();
+  }
+  EXPECT_TRUE(damaged_.empty());
+  check_after_damage();
+}
+
+INSTANTIATE_TEST_SUITE_P(Seeds, PartsByChance, testing::Range(0u, 25u));
+
+}  // namespace
+}  // namespace bellwether::storage::part_reader_test
