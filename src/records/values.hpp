@@ -15,8 +15,9 @@
 
 namespace bellwether::records {
 
+constexpr std::size_t plain_length_bytes = 4;
 // No plain message is longer, so readers are not prepared for more. Only a compressed batch can have a longer value.
-constexpr std::size_t value_bytes_max = limits::client_body_bytes_max - sizeof(std::uint32_t);
+constexpr std::size_t value_bytes_max = limits::client_body_bytes_max - plain_length_bytes;
 // Returns the sentence that a reader gets in the place of a message of so many bytes.
 std::string too_long(std::size_t bytes);
 

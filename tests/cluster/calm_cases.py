@@ -261,6 +261,19 @@ def kafka_with_the_largest_batches(store: FullStore) -> None:
             assert len(parts_in(client.ask(small_kafka.FETCH, version, topics=topics))[0]["records"]) > MIB
 
 
+@case("tail", "GET /v1/messages")
+def tail_of_a_batch_that_unpacks_to_the_most(store: FullStore) -> None:
+    """A batch of 64 KiB becomes 63 MiB."""
+    records = b"".join(small_kafka.varint(2 * len(record)) + record for record in
+                       [b"\0\0\0\1" + small_kafka.varint(2 * MIB) + bytes(MIB) + b"\0"] * 63)
+    batch = small_kafka.with_gzip(small_kafka.batch([b""] * 63), gzip.compress(records))
+    with small_kafka.Connection(store.leader.port) as client:
+        answer = client.ask(small_kafka.PRODUCE, 9, topics=[{"name": "messages", "parts": [{"records": batch}]}])
+    first = parts_in(answer)[0]["offset"]
+    assert len(send_all(store.follower, line(type="tail", limit=63, **{"from": first}))) > 63 * MIB
+    store.call("GET", f"/v1/messages?from={first + 62}&limit=1")
+
+
 @case("Kafka/ApiVersions", "Kafka/InitProducerId")
 def kafka_with_many_requests_in_a_row(store: FullStore) -> None:
     with small_kafka.Connection(store.follower.port) as client:

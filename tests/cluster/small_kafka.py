@@ -9,6 +9,7 @@ A call is described by the fields of its request and of its answer, separated by
 Requests are keyword arguments and dicts, in which None is null. Answers are dicts with the fields of their version.
 """
 import dataclasses
+import gzip
 import io
 import re
 import socket
@@ -250,6 +251,12 @@ def batch(values: Sequence[bytes], producer: int = -1, epoch: int = -1, sequence
     count = len(values)
     checked = struct.pack(">hiqqqhii", attributes, count - 1, time_ms, time_ms, producer, epoch, sequence, count)
     checked += b"".join(varint(2 * len(record)) + record for record in records)
+    return struct.pack(">qiibI", 0, len(checked) + 9, -1, 2, crc32c(checked)) + checked
+
+
+def with_gzip(plain: bytes, packed: bytes | None = None) -> bytes:
+    """Returns the batch `plain` with its messages compressed, or with `packed` in their place."""
+    checked = b"\0\1" + plain[23:61] + (packed or gzip.compress(plain[61:]))
     return struct.pack(">qiibI", 0, len(checked) + 9, -1, 2, crc32c(checked)) + checked
 
 

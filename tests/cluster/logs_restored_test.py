@@ -1,0 +1,74 @@
+"""Named logs and readers come back from a backup and from a forced recovery, and no offset is used twice (LG13)."""
+import http.client
+import json
+from typing import Any
+
+from backup_test import BackupTest
+from harness.cluster import Node
+from harness.waiting import until
+
+PASSED_OVER = 1_000_000
+
+
+def call(node: Node, method: str, path: str, body: str = "") -> list[Any]:
+    """Returns the lines of the answer, each of which is JSON."""
+    connection = http.client.HTTPConnection(node.address, timeout=60)
+    try:
+        connection.request(method, f"/v1/{path}", body)
+        answer = connection.getresponse()
+        text = answer.read().decode()
+    finally:
+        connection.close()
+    assert answer.status == 200, (path, answer.status, text)
+    return [json.loads(line) for line in text.splitlines()]
+
+
+def orders(node: Node, query: str = "") -> list[tuple[int, int, str]]:
+    return [(line["part"], line["offset"], line["message"]) for line in call(node, "GET", f"logs/orders/messages{query}")]
+
+
+class LogsRestored(BackupTest):
+    STORED = [(0, 0, "a"), (0, 1, "b"), (1, 0, "c"), (0, 2, "d")]
+
+    def fill(self, node: Node) -> None:
+        call(node, "PUT", "logs/orders", '{"parts": 2}')
+        call(node, "POST", "logs/orders/messages?part=0&lines", "a\nb\n")
+        call(node, "POST", "logs/orders/messages?part=1&key=k", "c")
+        call(node, "PUT", "readers/billing/orders", '{"next": 2, "part": 0}')
+        call(node, "POST", "messages", "plain")
+        call(node, "POST", "logs/orders/messages?part=0", "d")
+
+    def goes_on(self, node: Node) -> None:
+        self.assertEqual(self.STORED, orders(node))
+        self.assertEqual(1, call(node, "POST", "messages", "next")[0]["offset"])
+        self.assertEqual(3 + PASSED_OVER, call(node, "POST", "logs/orders/messages?part=0", "e")[0]["offset"])
+        rest = [(0, 2, "d"), (0, 3 + PASSED_OVER, "e")]
+        self.assertEqual(rest, orders(node, "?part=0&reader=billing"))
+        # A client that had read more than is left misses nothing new.
+        self.assertEqual(rest[1:], orders(node, "?part=0&from=500"))
+
+    def test_a_backup_has_all_logs_and_readers(self) -> None:
+        self.cluster.start(1)
+        leader = self.cluster.wait_for_leader()
+        self.assertNotIn("readers", self.back_up())
+        self.fill(leader)
+        self.assert_error("version", leader.ask({"type": "backup"}))
+        self.assertIn("other logs, readers", self.back_up())
+        self.ctl("check", self.folder)
+        restored = self.restore()
+        self.goes_on(restored)
+        joined = self.cluster.add_node(through=restored)
+        self.assertEqual(self.STORED + [(0, 3 + PASSED_OVER, "e")], orders(joined))
+        self.assertEqual(self.STORED[:2], orders(self.restore("--log", "orders", "--part", "1", "--to-offset", "0")))
+
+    def test_a_survivor_has_all_logs_and_readers(self) -> None:
+        self.cluster.start(2)
+        survivor = self.cluster.wait_until_whole(2)
+        self.fill(survivor)
+        cluster = survivor.status()["cluster"]
+        for node in self.cluster.nodes:
+            node.kill()
+        self.ctl("recover", "--data-dir", survivor.data, "--accept-loss", "--confirm", cluster[:8])
+        survivor.start("--join-timeout", "1")
+        until(lambda: survivor.leader_id() == survivor.id, "the survivor leads")
+        self.goes_on(survivor)
