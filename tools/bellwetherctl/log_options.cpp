@@ -89,7 +89,9 @@ settings::Command define_log(Options& options) {
                        .reader = settings::into_switch(options.log.removes),
                        .excludes = {"--parts", "--retain"}});
   log.flags.push_back(yes_flag(options, "do not ask"));
-  log.footer = "  bellwetherctl log orders --parts 4 --retain 7d";
+  log.footer =
+      "Without --parts, --retain and --remove nothing is changed.\n"
+      "  bellwetherctl log orders --parts 4 --retain 7d";
   return log;
 }
 
