@@ -41,16 +41,18 @@ asio::awaitable<Response> scrape(Request, Manner&, Exchange& exchange) {
   Response response{200, "text/plain; version=0.0.4; charset=utf-8", service.metrics(), {}};
   Service::LogMetrics of_logs = service.log_metrics(exchange.grant());
   if (!of_logs.text) co_return response;
-  const auto more = std::make_shared<std::string>();
+  // The text may have megabytes, so the worker also joins its two halves.
+  auto write = [front = std::move(response.body), text = std::move(of_logs.text)] { return front + text(); };
+  const auto whole = std::make_shared<std::string>();
   Exchange::Question question = [&](Service::OnAnswered done) {
-    service.workers().run(of_logs.effort, std::move(of_logs.text),
-                          [more, done = std::move(done)](std::string text) {
-                            *more = std::move(text);
+    service.workers().run(of_logs.effort, std::move(write),
+                          [whole, done = std::move(done)](std::string text) {
+                            *whole = std::move(text);
                             done(Done{});
                           });
   };
   co_await exchange.ask(std::move(question));
-  response.body += *more;
+  response.body = std::move(*whole);
   co_return response;
 }
 
