@@ -107,7 +107,7 @@ TEST(HelloCheck, TurnsItsOwnNameAway) {
 
 TEST(HelloCheck, TurnsAnUnknownVersionAway) {
   auto hello = fitting_hello();
-  hello.version_min = hello.version_max = 3;
+  hello.version_min = hello.version_max = version_max + 1;
   EXPECT_EQ(refused(hello), ErrorCode::version);
 }
 
