@@ -46,10 +46,6 @@ def take_most_memory(node: Node) -> int:
     return kib * 1024
 
 
-def checkpoints_of(node: Node) -> list[str]:
-    return sorted(path.name for path in node.data.rglob("*.checkpoint"))
-
-
 class Bench:
     """Prints a row for each thing that is done to one cluster. The last member is the one that joins and restarts."""
 
@@ -103,19 +99,26 @@ class Bench:
             times.append(1000 * (time.monotonic() - began))
         return f"p50 {statistics.median(times):.2f} ms, p99 {statistics.quantiles(times, n=100)[98]:.2f} ms"
 
+    def append(self, message: bytes) -> int:
+        """Returns its offset."""
+        def appended() -> dict[str, int] | None:
+            answer = self.store.leader.ask({"type": "append", "count": 1}, packets.pack([message]))
+            return answer if answer["type"] == "appended" else None
+        return int(until(appended, "the leader takes a message")["offset"])
+
     def drop_log(self) -> str:
         """Has the voters write a checkpoint, and appends until their logs begin there. Others need a snapshot then."""
         voters = self.cluster.nodes[:len(self.addresses)]
+        offset = self.append(b"before the checkpoint")
         answers = self.store.each(lambda node: packets.ask(node.address, {"type": "snapshot"}, timeout=PATIENCE_S),
                                   voters)
         if any(answer["type"] == "error" for answer in answers):
             raise AssertionError(f"a checkpoint was not written: {answers}")
-        newest = {node: checkpoints_of(node)[-1] for node in voters}
-        body = packets.pack([bytes(1_000_000)])
-        for _ in range(140):
-            until(lambda: self.store.leader.ask({"type": "append", "count": 1}, body)["type"] == "appended",
-                  "the leader takes a message")
-        until(lambda: all(checkpoints_of(node)[0] >= newest[node] for node in voters), "logs are dropped", PATIENCE_S)
+
+        def append_until_dropped() -> bool:
+            self.append(bytes(1_000_000))
+            return all(node.status()["first_offset"] > offset for node in voters)
+        until(append_until_dropped, "the logs are dropped", PATIENCE_S)
         return f"{max(path.stat().st_size for path in voters[0].data.rglob('*.checkpoint')) // MIB:,} MiB"
 
     def wait_until_it_serves(self, node: Node) -> None:
@@ -170,7 +173,7 @@ def many_keys(options: argparse.Namespace) -> None:
         bench.row("1,000 puts into an empty store", bench.puts)
         bench.row(f"fill with {options.keys:,} keys of 100 bytes", lambda: bench.store.fill("k/", options.keys, 100))
         bench.row("1,000 puts", bench.puts)
-        bench.row("a checkpoint, and 140 MB of messages", bench.drop_log)
+        bench.row("a checkpoint, and messages until the log begins there", bench.drop_log)
         bench.row("a new member gets the snapshot", bench.join)
         bench.row("it is killed and starts", bench.restart)
 
@@ -184,7 +187,7 @@ def many_bytes(options: argparse.Namespace) -> None:
             bench.store.each(lambda number: bench.store.call("PUT", f"/v1/kv/k/{number:010}", value), range(count))
         backup, restored = bench.cluster.directory / "backup", bench.cluster.directory / "restored"
         bench.row(f"fill {options.mib:,} MiB with values of 100 KB", fill)
-        bench.row("a checkpoint, and 140 MB of messages", bench.drop_log)
+        bench.row("a checkpoint, and messages until the log begins there", bench.drop_log)
         bench.row("a new member gets the snapshot", bench.join)
         bench.row("it is killed and starts", bench.restart)
         bench.row("all values are written anew", fill)
