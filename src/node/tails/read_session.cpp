@@ -276,7 +276,8 @@ void ReadSession::on_read(const std::vector<PartFrom>& asked, PartsRead read) {
     if (read.groups.empty() && part.fault == PartFault::none)
       cursor.next = std::max(cursor.next, std::min(part.next, cursor.end));
   }
-  if (is_damaged && read.groups.empty()) return wait_for_repair(read.damage);
+  // Groups of other parts may stand behind the damaged entry, and would overtake its messages.
+  if (is_damaged && (read.groups.empty() || asked.size() > 1)) return wait_for_repair(read.damage);
   repaired_by_.reset();
   sent_bytes_ += (asked.size() + read.groups.size()) * bytes_for_a_group;
   for (StoredGroup& group : read.groups) {

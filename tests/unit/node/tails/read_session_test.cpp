@@ -57,7 +57,7 @@ class FakeParts : public PartService {
     for (const PartFrom& from : parts) {
       const PartSpan kept = *span(from.part);
       const PartFault fault = from.offset < kept.first ? PartFault::dropped
-                              : is_damaged             ? PartFault::unreadable
+                              : from.part == damaged   ? PartFault::unreadable
                                                        : PartFault::none;
       answer.parts.push_back({fault, kept, std::max(from.offset, kept.next)});
     }
@@ -93,7 +93,7 @@ class FakeParts : public PartService {
 
   std::vector<StoredGroup> groups;
   std::map<PartId, PartSpan> spans;
-  bool is_damaged = false;
+  std::optional<PartId> damaged;
   std::weak_ptr<std::function<void()>> waiter;
 };
 
@@ -300,13 +300,13 @@ TEST_F(ReadSessionTest, OnlyWhoHasNamedNoOffsetAndGotNothingGoesOnBehindWhatIsDr
   EXPECT_EQ(error().code, ErrorCode::offset_dropped);
 }
 
-TEST_F(ReadSessionTest, WaitsForARepairAndLeavesNothingOut) {
-  member.stored.is_damaged = true;
-  EXPECT_THAT(read({.log = "orders", .part = 0}), IsEmpty());
-  member.stored.is_damaged = false;
+TEST_F(ReadSessionTest, WaitsForARepairAndLetsNoOtherPartOvertake) {
+  member.stored.damaged = part(1);
+  EXPECT_THAT(read({.log = "orders"}), IsEmpty());
+  member.stored.damaged.reset();
   session->on_readable();
   take_turns();
-  EXPECT_THAT(heard->messages, ElementsAre("0/0 c", "0/1 e", "0/2 f"));
+  EXPECT_THAT(heard->messages, ElementsAre("1/0 a", "1/1 b", "0/0 c", "1/2 d", "0/1 e", "0/2 f"));
 }
 
 TEST_F(ReadSessionTest, ASlowReaderGetsLargeMessagesUncopiedAndIsChargedForTheRest) {
