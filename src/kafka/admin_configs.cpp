@@ -147,16 +147,13 @@ struct ResourceToAlter {
     if (!found) return found.error();
     const state::NamedLog& log = **found;
     // AlterConfigs sets back whatever it does not name.
-    std::uint64_t retain_ms = std::is_same_v<Setting, SettingOperation> ? log.retain_ms : 0;
-    for (const WantedSetting& setting : settings) {
-      const auto retention = retention_after(setting, retain_ms);
-      if (!retention) return retention.error();
-      retain_ms = *retention;
-    }
-    if (retain_ms == log.retain_ms) return Verdict();
+    const auto retain_ms =
+        retention_after_all(settings, std::is_same_v<Setting, SettingOperation> ? log.retain_ms : 0);
+    if (!retain_ms) return retain_ms.error();
+    if (*retain_ms == log.retain_ms) return Verdict();
     if (log.id == messages_log) return messages_is_fixed();
     return ChangeLogRequest{
-        .action = ChangeLogRequest::Action::set, .log = log.name, .id = log.id, .retain_ms = retain_ms};
+        .action = ChangeLogRequest::Action::set, .log = log.name, .id = log.id, .retain_ms = *retain_ms};
   }
 
   ResourceResult result(const Call&, Verdict verdict) const { return {std::move(verdict), resource}; }

@@ -25,6 +25,9 @@ tl::expected<std::uint64_t, Verdict> retention_in(std::string_view text) {
 tl::expected<std::uint64_t, Verdict> retention_after(const WantedSetting& wanted, std::uint64_t retain_ms) {
   if (wanted.operation < WantedSetting::set || wanted.operation > WantedSetting::subtract)
     return tl::unexpected(Verdict{Code::invalid_request, "a setting has an operation that is not known"});
+  if (wanted.name != "cleanup.policy" && wanted.name != "retention.ms") return retain_ms;
+  if (wanted.value.value_or("").size() > limits::setting_bytes_max)
+    return bad_setting("the value of " + std::string(wanted.name) + " is longer than any that it can have");
   const bool adds =
       wanted.value && (wanted.operation == WantedSetting::set || wanted.operation == WantedSetting::append);
   if (wanted.name == "cleanup.policy" && adds && wanted.value->find("compact") != std::string_view::npos) {

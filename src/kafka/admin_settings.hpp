@@ -32,6 +32,18 @@ struct WantedSetting {
 // Returns the retention of a log behind the change. A retention of 0 is none of its own.
 tl::expected<std::uint64_t, Verdict> retention_after(const WantedSetting& wanted, std::uint64_t retain_ms);
 
+template <typename Setting>
+tl::expected<std::uint64_t, Verdict> retention_after_all(const std::vector<Setting>& all,
+                                                         std::uint64_t retain_ms) {
+  if (all.size() > limits::log_settings_max)
+    return tl::unexpected(
+        Verdict{Code::invalid_config, "the request has more settings for one log than Kafka knows"});
+  tl::expected<std::uint64_t, Verdict> retention = retain_ms;
+  for (auto wanted = all.begin(); retention && wanted != all.end(); ++wanted)
+    retention = retention_after(*wanted, *retention);
+  return retention;
+}
+
 struct ShownSetting {
   // The numbers are Kafka's ConfigType.
   enum class Type : std::int8_t { boolean = 1, text = 2, int32 = 3, int64 = 5, list = 7 };

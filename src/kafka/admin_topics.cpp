@@ -104,11 +104,9 @@ struct TopicToCreate {
       return Verdict{Code::topic_already_exists, "the log " + change.log + " exists already"};
     if (parts == -1) parts = std::max(1, static_cast<std::int32_t>(placements.size()));
     if (auto refusal = refuse_parts(logs, 0, parts)) return *std::move(refusal);
-    for (const WantedSetting& setting : settings) {
-      const auto retention = retention_after(setting, retain_ms);
-      if (!retention) return retention.error();
-      retain_ms = *retention;
-    }
+    const auto retention = retention_after_all(settings, 0);
+    if (!retention) return retention.error();
+    retain_ms = *retention;
     change.parts = static_cast<std::uint32_t>(parts);
     change.retain_ms = retain_ms;
     return change;

@@ -12,6 +12,9 @@ constexpr std::size_t request_bytes_before_login_max = 16 * 1024;
 // All arrays of one request together. That is enough to name every log and part of a cluster twice.
 constexpr std::size_t request_elements_max = 25'000;
 constexpr std::size_t request_logs_max = 2'000;
+// The settings that a request has for one log, and the value of a setting that is looked at, are read on the I/O thread (CA1).
+constexpr std::size_t log_settings_max = 256;
+constexpr std::size_t setting_bytes_max = 64;
 // A connection remembers a refused batch for so many parts (KA6).
 constexpr std::size_t refused_parts_max = 1'024;
 constexpr std::size_t batch_bytes_max = 8 * 1024 * 1024;

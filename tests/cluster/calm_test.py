@@ -6,6 +6,7 @@ import os
 import re
 import time
 
+import calm_admin_cases  # noqa: F401
 import calm_group_cases  # noqa: F401
 import calm_log_cases  # noqa: F401
 from calm_cases import CASES, SCALE, Case
