@@ -13,8 +13,6 @@ namespace {
 using access::Grant;
 using access::Right;
 
-constexpr std::string_view first_log = "messages";
-
 ErrorAnswer denial(std::string message, std::string hint = {}) {
   ErrorAnswer error;
   error.code = ErrorCode::refused;
@@ -41,7 +39,7 @@ struct Missing {
   }
   Text operator()(const OfLog& log) const {
     constexpr std::size_t shown_bytes_max = 256;
-    if (!grant.has(log.right) && log.name == first_log) return (*this)(log.right);
+    if (!grant.has(log.right) && log.name == messages_log_name) return (*this)(log.right);
     if (grant.may_use_log(log.right, log.name)) return std::nullopt;
     const std::string verb(to_string(log.right));
     return log.name.empty() ? verb + " for all logs"
@@ -117,17 +115,20 @@ std::optional<ErrorAnswer> refuse_lock(const Grant* grant, const AppendRequest& 
 }
 
 Need need_of(const AppendRequest& append) { return OfLog{Right::append, append.to.name()}; }
-Need need_of(const TailRequest&) { return OfLog{Right::read, first_log}; }
+Need need_of(const TailRequest&) { return OfLog{Right::read, messages_log_name}; }
 
 std::optional<ErrorAnswer> refuse_append_for(const Grant* grant, const AppendRequest& append) {
   auto refusal = refuse_for(grant, need_of(append));
   return refusal ? refusal : refuse_lock(grant, append);
 }
 
-// Who may append to a log may make it (LG8). Readers need the level as well, so every token may ask for it.
+// Who may append to a log may make it (LG8). The level for logs shuts older releases out for good, so only a token that could raise it
+// by using a log or a reader may ask for it.
 std::optional<ErrorAnswer> refuse_change_for(const Grant* grant, const ChangeLogRequest& change) {
   using enum ChangeLogRequest::Action;
-  if (change.action == prepare || grant == nullptr || grant->has(Right::operate)) return std::nullopt;
+  if (grant == nullptr || grant->has(Right::operate)) return std::nullopt;
+  if (change.action == prepare)
+    return grant->has(Right::read) ? std::nullopt : refuse_for(grant, Need(Right::append));
   const bool makes = change.action == ensure || change.action == make;
   return refuse_for(grant, makes ? Need(OfLog{Right::append, change.log}) : Need(Right::operate));
 }

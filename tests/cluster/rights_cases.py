@@ -1,5 +1,6 @@
 """A request for each call of docs/rights.md, for rights_test.py. Each one is served again and again if the token allows
-it. All keys begin with app/, and all sessions and leases belong to the name of the tokens."""
+it. All keys begin with app/, all logs but `messages` with app, and all sessions and leases belong to the
+name of the tokens."""
 import itertools
 import json
 import struct
@@ -20,6 +21,15 @@ class Http(NamedTuple):
     target: str
     body: Any = None
     headers: dict[str, str] = {}
+    # These requests are sent with all rights before each try.
+    before: tuple["Http", ...] = ()
+    # Whoever lacks the right is told that there is no such thing.
+    is_hidden: bool = False
+
+
+SET_READER = Http("PUT", "/v1/readers/app-reader/app-log", {"next": 0})
+MAKE_LOG = Http("PUT", "/v1/logs/app-brief", {"retain_ms": None})
+REMOVE_LOG = Http("DELETE", "/v1/logs/app-brief")
 
 
 # The fields of a message, by their numbers in src/etcd/proto and their names in JSON. A list is a repeated field.
@@ -56,6 +66,7 @@ class Cases:
         call(Http("PUT", f"/v1/kv/app/key?acquire={self.session}", "value"))
         call(Http("PUT", "/v1/agent/service/register", {"Name": "web"}))
         call(Http("PUT", "/v1/agent/service/register", {"Name": "job", "Check": {"CheckID": "runs", "TTL": "1h"}}))
+        call(Http("POST", "/v1/logs/app-log/messages", "hello"))
         self.post("lease/grant", ID=LEASE, TTL=3600)
         self.leader = self.post("election/campaign", name=b64(b"app/election"), lease=LEASE)["leader"]
 
@@ -70,6 +81,12 @@ class Cases:
             "append": {"type": "append", "message": "hello"},
             "append with a lock": {"type": "append", "message": "hello",
                                    "lock": {"key": "app/key", "session": self.session}},
+            "backup": {"type": "backup", "level": 3},
+            "read": {"type": "read", "log": "app-log"},
+            "append-to": {"type": "append-to", "log": "app-log", "message": "hello"},
+            "change-log": {"type": "change-log", "action": "set", "log": "app-log"},
+            "change-log that makes a log": {"type": "change-log", "action": "ensure", "log": "app-made"},
+            "change-log that prepares the cluster": {"type": "change-log", "action": "prepare"},
             "remove": {"type": "remove", "member": 99},
             "move-leader": {"type": "move-leader", "member": 1},
             "revoke": {"type": "revoke", "name": "gone"},
@@ -94,6 +111,15 @@ class Cases:
             "GET /v1/messages": [Http("GET", path), Http("HEAD", path)],
             "POST /v1/messages": [Http("POST", path, "hello"), Http("PUT", path, "hello")],
             "POST /v1/messages with a lock": [Http("POST", path, "hello", lock)],
+            "GET /v1/logs/*": [Http(method, "/v1/logs/app-log")],
+            "PUT /v1/logs/*": [Http(method, MAKE_LOG.target, {"retain": "1h"}, before=(MAKE_LOG,))],
+            "PUT /v1/logs/* that makes a log": [MAKE_LOG._replace(before=(MAKE_LOG, REMOVE_LOG))],
+            "DELETE /v1/logs/*": [REMOVE_LOG._replace(before=(MAKE_LOG,))],
+            "GET /v1/logs/*/messages": [Http(method, "/v1/logs/app-log/messages")],
+            "POST /v1/logs/*/messages": [Http(way, "/v1/logs/app-log/messages", "hello") for way in ("POST", "PUT")],
+            "PUT /v1/readers/*/*": [SET_READER],
+            "GET /v1/readers/*": [Http(method, "/v1/readers/app-reader", before=(SET_READER,), is_hidden=True)],
+            "DELETE /v1/readers/*": [Http(method, "/v1/readers/app-reader", before=(SET_READER,))],
             "GET /v1/agent/health/service/": ending("name/web"),
             "GET /v1/health/state/": ending("any"),
             **dict.fromkeys(("GET /v1/agent/service/", "GET /v1/catalog/service/", "GET /v1/health/checks/",

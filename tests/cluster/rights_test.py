@@ -15,22 +15,28 @@ from closed import Access
 from full_store import steps_in
 from harness.waiting import until
 from rights_cases import COMMAND, Cases, Etcd, Http, as_json, as_protobuf
+from rights_kafka_cases import KafkaCases, errors_in
+from small_kafka import Connection
+from small_kafka_admin import log_in, logged_in
 
 TABLE = pathlib.Path(__file__).resolve().parents[2] / "docs" / "rights.md"
 # The node counts its time under these names, too, and nobody can ask for them.
 NO_CALLS = {"other", "start", "packets", "HTTP", "TLS handshake", "closed connection", "commands", "disk", "checkpoint",
-            "checks", "watches", "freeing"}
+            "checks", "watches", "freeing", "Kafka", "Kafka/groups"}
 
 STRANGER = "no token"
 # The rights of each token that is tried, and the words of the table for which it is enough.
 GET_KEY, PUT_KEY = {"get=KEY", "get=ANY"}, {"get=KEY", "get=ANY", "put=KEY", "put=ANY"}
-PLAIN = ("read", "append", "services", "backup", "operate")
+READ, APPEND = ({f"{right}={logs}" for logs in ("messages", "LOG", "ANY")} for right in ("read", "append"))
+PLAIN = ("services", "backup", "operate")
 TOKENS: dict[str, set[str]] = {
     "": set(), **{right: {right} for right in PLAIN},
     "get=app/": GET_KEY, "put=app/": PUT_KEY, "get": GET_KEY | {"get"}, "put": PUT_KEY | {"get"},
-    "append get=app/": GET_KEY | {"append"},
-    "append get=other/": {"append", "get=ANY"}, "put=apq": {"get=ANY", "put=ANY"},
-    "all": PUT_KEY | {"get", *PLAIN},
+    "append get=app/": GET_KEY | APPEND,
+    "append get=other/": APPEND | {"get=ANY"}, "put=apq": {"get=ANY", "put=ANY"},
+    "read": READ, "read=app": {"read=LOG", "read=ANY"}, "append": APPEND, "append=app": {"append=LOG", "append=ANY"},
+    "read=mess append=messages": (READ | APPEND) - {"read=LOG", "append=LOG"},
+    "all": PUT_KEY | READ | APPEND | {"get", *PLAIN},
 }
 
 
@@ -54,7 +60,7 @@ class Rights(ClusterTest):
 
     def setUp(self) -> None:
         super().setUp()
-        access = Access(self.addCleanup).use(self.addCleanup)
+        access = self.access = Access(self.addCleanup).use(self.addCleanup)
         self.tokens = {rights: access.token("app", *rights.split()) for rights in TOKENS} | {STRANGER: ""}
         self.tls, self.tls_for_grpc = (ssl.create_default_context(cafile=access.authority) for _ in range(2))
         self.tls_for_grpc.set_alpn_protocols(["h2"])
@@ -66,6 +72,8 @@ class Rights(ClusterTest):
         self.connection = http.client.HTTPSConnection(self.node.address, timeout=60, context=self.tls)
         self.addCleanup(self.connection.close)
         self.cases = Cases(self.call, self.tokens[""], self.node.status()["cluster"])
+        self.kafka_cases = KafkaCases(self.cases)
+        self.kafka: dict[str, Connection] = {}
 
     def send(self, request: Http, token: str,
              connection: http.client.HTTPConnection | None = None) -> tuple[int, bytes]:
@@ -85,7 +93,11 @@ class Rights(ClusterTest):
         return body
 
     def by_http(self, protocol: str, request: Http, token: str) -> bool:
+        for earlier in request.before:
+            self.call(earlier)
         status, body = self.send(request, token)
+        if status == 404 and request.is_hidden:
+            return False
         is_cancelled_watch = request.target == "/v3/watch" and b"etcdserver: permission denied" in body
         if status == 200:
             return not is_cancelled_watch
@@ -129,7 +141,28 @@ class Rights(ClusterTest):
                 pass
         return bool(self.node.status()["next_offset"] > before)
 
+    def by_kafka(self, name: str, token: str) -> bool:
+        """A stranger is closed without an answer. A token is refused by one of Kafka's three codes for that."""
+        if name.startswith("Kafka/Sasl"):
+            with Connection(self.node.port, tls=self.tls) as stranger:
+                return "error" in log_in(stranger, token)
+        if token and token not in self.kafka:
+            self.kafka[token] = self.enterContext(logged_in(self.node.port, self.tls, token))
+        case = self.kafka_cases.case(name.removeprefix("Kafka/"))
+        connection = self.kafka.get(token) or self.enterContext(Connection(self.node.port, tls=self.tls))
+        try:
+            errors = errors_in(connection.ask(case.call, case.version, **case.fields))
+        except ConnectionError:
+            self.assertFalse(token)
+            return False
+        if errors & case.refusals:
+            return False
+        self.assertEqual({case.error} - {0}, errors)
+        return True
+
     def ways(self, protocol: str, name: str) -> list[tuple[str, Callable[[str], bool]]]:
+        if protocol == "Kafka":
+            return [("Kafka", partial(self.by_kafka, name))]
         if name == "syslog":
             return [("syslog", self.by_syslog)]
         if protocol == "packets":
@@ -142,6 +175,27 @@ class Rights(ClusterTest):
 
     def steps(self) -> dict[str, float]:
         return steps_in(self.call(Http("GET", "/metrics")).decode())
+
+    def test_hide_the_names_of_other_logs_and_their_readers(self) -> None:
+        self.call(Http("POST", "/v1/logs/payroll/messages", "hello"))
+        self.call(Http("PUT", "/v1/readers/payroll-job/payroll", {"next": 1}))
+        self.call(Http("PUT", "/v1/readers/both/payroll", {"next": 1}))
+        self.call(Http("PUT", "/v1/readers/both/app-log", {"next": 0}))
+        # This token may use the misspelt name, and not the log that would be suggested for it.
+        narrow = self.access.token("app", "read=app", "append=app", "read=payrol1", "put", "services")
+
+        def said_to(token: str) -> dict[str, bytes]:
+            said = {path: self.send(Http("GET", path), token)[1] for path in (
+                "/metrics", "/v1/logs", "/v1/readers", "/v1/readers/both", "/v1/logs/payrol1",
+                "/v1/logs/payrol1/messages")}
+            with self.log_in_and_say(b'{"type":"read","log":"payrol1"}\n', token) as connection:
+                said["read"] = connection.makefile("rb").readline()
+            with logged_in(self.node.port, self.tls, token) as kafka:
+                for name, case in self.kafka_cases.that_name_logs("payrol1", "both").items():
+                    said[name] = repr(kafka.ask(case.call, case.version, **case.fields)).encode()
+            return said
+        self.assertEqual([], [call for call, words in said_to(self.tokens["all"]).items() if b"payroll" not in words])
+        self.assertEqual([], [call for call, words in said_to(narrow).items() if b"payroll" in words])
 
     def test_are_those_of_the_table(self) -> None:
         with self.subTest("the table has every call of the node"):

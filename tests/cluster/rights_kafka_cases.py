@@ -1,0 +1,88 @@
+"""A request for each of Kafka's calls in docs/rights.md, for rights_test.py."""
+from typing import Any, NamedTuple
+
+import small_kafka as log
+import small_kafka_admin as admin
+import small_kafka_groups as groups
+from rights_cases import MAKE_LOG, SET_READER, Cases, unique
+
+NO_TOPIC, UNKNOWN_MEMBER = 3, 25
+# Kafka has a code for a missing right in a topic, in a group, and in the cluster.
+REFUSALS = frozenset({29, 30, 31})
+
+
+class Kafka(NamedTuple):
+    call: log.Call
+    version: int
+    fields: log.Fields = {}
+    # The code that a request gets whose token is enough.
+    error: int = 0
+    refusals: frozenset[int] = REFUSALS
+
+
+def errors_in(answer: Any) -> set[int]:
+    if isinstance(answer, dict):
+        return ({answer.get("error", 0)} - {0}) | errors_in(list(answer.values()))
+    return {error for inner in answer for error in errors_in(inner)} if isinstance(answer, list) else set()
+
+
+def of_part(name: str = "app-log", /, **fields: Any) -> log.Fields:
+    return {"topics": [{"name": name, "parts": [fields]}]}
+
+
+class KafkaCases:
+    def __init__(self, cases: Cases) -> None:
+        self.call = cases.call
+
+    def case(self, name: str) -> Kafka:
+        """Returns the request for one try, and makes what that may have used up."""
+        brief, new = "app-brief", f"app-{next(unique)}"
+        group = {"group": "app-reader"}
+        member = {**group, "member": "nobody"}
+        protocols = [{"name": "range", "subscription": groups.subscription("app-log")}]
+        if "Group" in name or name == "OffsetDelete":
+            self.call(SET_READER)
+        if name == "DeleteTopics":
+            self.call(MAKE_LOG)
+        return {
+            "ApiVersions": Kafka(log.API_VERSIONS, 3),
+            "Metadata": Kafka(log.METADATA, 12, {"topics": None}),
+            "Metadata of a log": Kafka(log.METADATA, 12, {"topics": [{"name": "app-log"}]}),
+            "Metadata that makes a log": Kafka(log.METADATA, 12, {"topics": [{"name": new}], "may_make": True},
+                                               refusals=REFUSALS | {NO_TOPIC}),
+            "Produce": Kafka(log.PRODUCE, 9, of_part(records=log.batch([b"hello"]))),
+            "InitProducerId": Kafka(log.INIT_PRODUCER_ID, 4),
+            "Fetch": Kafka(log.FETCH, 12, of_part()),
+            "ListOffsets": Kafka(log.LIST_OFFSETS, 7, of_part(time=-1)),
+            "ListOffsets by time": Kafka(log.LIST_OFFSETS, 7, of_part(time=1)),
+            "FindCoordinator": Kafka(groups.FIND_COORDINATOR, 3, {"key": "app-reader"}),
+            "JoinGroup": Kafka(groups.JOIN_GROUP, 9, {**member, "kind": "consumer", "protocols": protocols},
+                               UNKNOWN_MEMBER),
+            "SyncGroup": Kafka(groups.SYNC_GROUP, 5, member, UNKNOWN_MEMBER),
+            "Heartbeat": Kafka(groups.HEARTBEAT, 4, member, UNKNOWN_MEMBER),
+            "LeaveGroup": Kafka(groups.LEAVE_GROUP, 2, member, UNKNOWN_MEMBER),
+            "OffsetCommit": Kafka(groups.OFFSET_COMMIT, 8, group | of_part()),
+            "OffsetFetch": Kafka(groups.OFFSET_FETCH, 7, {**group, "topics": [{"name": "app-log", "parts": [0]}]}),
+            "OffsetDelete": Kafka(groups.OFFSET_DELETE, 0, group | of_part()),
+            "ListGroups": Kafka(groups.LIST_GROUPS, 4),
+            "DescribeGroups": Kafka(groups.DESCRIBE_GROUPS, 5, {"groups": ["app-reader"]}),
+            "DeleteGroups": Kafka(groups.DELETE_GROUPS, 2, {"groups": ["app-reader"]}),
+            "CreateTopics": Kafka(admin.CREATE_TOPICS, 7, {"topics": [{"name": new}], "validate": True}),
+            "DeleteTopics": Kafka(admin.DELETE_TOPICS, 5, {"names": [brief]}),
+            "CreatePartitions": Kafka(admin.CREATE_PARTITIONS, 3,
+                                      {"topics": [{"name": "app-log", "parts": 2}], "validate": True}),
+            "DeleteRecords": Kafka(admin.DELETE_RECORDS, 2, of_part()),
+            "DescribeConfigs": Kafka(admin.DESCRIBE_CONFIGS, 4, {"resources": [{"name": "app-log"}]}),
+            "DescribeConfigs of a member": Kafka(admin.DESCRIBE_CONFIGS, 4,
+                                                 {"resources": [{"type": admin.BROKER, "name": "1"}]}),
+            "AlterConfigs": Kafka(admin.ALTER_CONFIGS, 2, {"resources": [{"name": "app-log"}]}),
+            "IncrementalAlterConfigs": Kafka(admin.INCREMENTAL_ALTER_CONFIGS, 1, {"resources": [{"name": "app-log"}]}),
+            "DescribeCluster": Kafka(admin.DESCRIBE_CLUSTER, 0),
+            "DescribeLogDirs": Kafka(admin.DESCRIBE_LOG_DIRS, 4),
+        }[name]
+
+    def that_name_logs(self, misspelt: str, reader: str) -> dict[str, Kafka]:
+        """Returns the requests whose answers have names of logs or readers that the request does not have."""
+        return {**{name: self.case(name) for name in ("Metadata", "DescribeLogDirs", "ListGroups")},
+                "OffsetFetch": Kafka(groups.OFFSET_FETCH, 7, {"group": reader}),
+                "DescribeConfigs": Kafka(admin.DESCRIBE_CONFIGS, 4, {"resources": [{"name": misspelt}]})}
