@@ -30,8 +30,8 @@ class BatchesInMessages(ClusterTest):
         lines = [f"{offset} {message.decode()}" for offset, message in enumerate(expected)]
         until(lambda: node.printed().splitlines() == lines, "the node has printed every message")
         node.stop()
-        dump = subprocess.run([self.cluster.program("bellwetherctl"), "inspect", node.data, "--dump", "2", "2005", "--offsets"],
-                              capture_output=True, text=True, timeout=60)
+        inspect = [self.cluster.program("bellwetherctl"), "inspect", node.data, "--dump", "2", "2005", "--offsets"]
+        dump = subprocess.run(inspect, capture_output=True, text=True, timeout=60)
         self.assertEqual(lines[2:2005], dump.stdout.replace("\t", " ").splitlines(), dump.stderr)
         # After a start the entries come from the disk.
         node.start()

@@ -24,7 +24,8 @@ def call(node: Node, method: str, path: str, body: str = "") -> list[Any]:
 
 
 def orders(node: Node, query: str = "") -> list[tuple[int, int, str]]:
-    return [(line["part"], line["offset"], line["message"]) for line in call(node, "GET", f"logs/orders/messages{query}")]
+    lines = call(node, "GET", f"logs/orders/messages{query}")
+    return [(line["part"], line["offset"], line["message"]) for line in lines]
 
 
 class LogsRestored(BackupTest):
