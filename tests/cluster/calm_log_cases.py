@@ -32,6 +32,7 @@ def lists_of_the_most_logs_and_places(store: FullStore) -> None:
         store.call("GET", path, at=store.follower, headers=GZIP)
     # This scrapes the metrics of all these logs and readers at every member.
     store.note_steps()
+    store.note_steps()  # a scrape, which now has all these logs and readers
     store.call("GET", f"/v1/logs/{'x' * 249}", status=404)
     store.call("PUT", f"/v1/logs/{wide[0]}", b'{"parts":[' + b"0," * 8_000 + b"0]}", status=400)
     store.call("DELETE", "/v1/readers/of-all")

@@ -6,6 +6,7 @@ import socket
 import subprocess
 
 from case import ClusterTest, SharedClusterTest
+from closed import Access
 from harness import processes
 from harness.cluster import Cluster
 from harness.waiting import until
@@ -154,6 +155,25 @@ class LogTools(WithCtl, SharedClusterTest):
             sender.sendall(b"<13>disk is full\n")
         until(lambda: self.cluster.ctl("tail", "--log", "machines").stdout == b"<13>disk is full\n", "it is stored")
         self.assertEqual(self.begin, self.leader.status()["next_offset"])
+
+
+class TokenForOneLog(WithCtl, ClusterTest):
+    def test_works_with_it_and_scrapes_no_other_name(self) -> None:
+        access = Access(self.addCleanup)
+        node = self.cluster.add_node("--secret", access.secret, "--allow-open")
+        self.ctl("append", "--log", "salaries", stdin="a\nb\nc\n")
+        self.ctl("tail", "--log", "salaries", "--reader", "payroll", "--limit", "1")
+        token = access.token_file("shop", "append=orders", "read=orders")
+        login = "--token", str(token)
+        self.ctl("append", "--log", "orders", "order 17", *login)
+        self.assertEqual("order 17\n", self.ctl("tail", "--log", "orders", "--reader", "billing", *login))
+        self.refusal(1, "tail", "--log", "salaries", *login)
+        text = subprocess.run(["curl", "--silent", "--cacert", access.authority, f"https://{node.address}/metrics",
+                               "--oauth2-bearer", token.read_text().strip()],
+                              capture_output=True, text=True, timeout=60, check=True).stdout
+        self.assertIn('bellwether_reader_behind_messages{reader="billing",log="orders"} 0\n', text)
+        self.assertIn('bellwether_reader_behind_messages{reader="(hidden)",log="(hidden)"} 2\n', text)
+        self.assertNotRegex(text, "salaries|payroll")
 
 
 class FileIntoLogs(WithCtl, ClusterTest):
