@@ -124,13 +124,13 @@ class KafkaFixture : public testing::Test {
  protected:
   static constexpr std::int16_t produce_key = 0;
 
-  void connect(const transport::ConnectionLimits& limits = {}) {
+  void connect(const transport::ConnectionLimits& limits = {}, const transport::Standing& standing = {}) {
     server_ = std::make_unique<Server>(node_, io_.get_executor(), Server::Options{nullptr, limits});
     memory_ = std::make_shared<transport::MemoryBudget>(limits);
     asio::ip::tcp::acceptor acceptor(io_, {asio::ip::address_v4::loopback(), 0});
     client_.connect(acceptor.local_endpoint());
     client_.non_blocking(true);
-    server_->make(transport::Stream(acceptor.accept()), {}, memory_)->start();
+    server_->make(transport::Stream(acceptor.accept()), standing, memory_)->start();
   }
 
   void run_until(const std::function<bool()>& is_true) {

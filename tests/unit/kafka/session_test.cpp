@@ -96,6 +96,12 @@ TEST_F(KafkaSession, ClosesWhenARequestStaysUnfinished) {
   EXPECT_EQ(input_, "");
 }
 
+TEST_F(KafkaSession, ClosesWhenAStrangerDoesNotLogIn) {
+  connect({.first_byte_within = 20ms}, {transport::Standing::Kind::stranger});
+  run_until([&] { return is_closed(); });
+  EXPECT_EQ(input_, "");
+}
+
 TEST_F(KafkaSession, AQuietConnectionOutlastsThoseOfOtherSpeeches) {
   static_assert(limits::idle_within > 9min);
   connect({.first_byte_within = 20ms, .idle_within = 20ms});
