@@ -32,17 +32,16 @@ def lists_of_the_most_logs_and_places(store: FullStore) -> None:
         store.call("GET", path, at=store.follower, headers=GZIP)
     # This scrapes the metrics of all these logs and readers at every member.
     store.note_steps()
-    store.note_steps()  # a scrape, which now has all these logs and readers
     store.call("GET", f"/v1/logs/{'x' * 249}", status=404)
     store.call("PUT", f"/v1/logs/{wide[0]}", b'{"parts":[' + b"0," * 8_000 + b"0]}", status=400)
     store.call("DELETE", "/v1/readers/of-all")
     remove_logs(store)
 
 
-@case("read", "GET /v1/logs/*/messages", "POST /v1/logs/*/messages")
+@case("read", "change-log", "GET /v1/logs/*/messages", "POST /v1/logs/*/messages")
 def named_log_with_the_most_and_the_longest_messages(store: FullStore) -> None:
     path, count = "/v1/logs/large/messages", BODY_BYTES // 4
-    store.call("PUT", "/v1/logs/large", {"parts": PARTS})
+    ask(store.leader, "done", {"type": "change-log", "action": "set", "log": "large", "parts": PARTS})
     ask(store.leader, "appended", {"type": "append-to", "log": "large", "part": 0, "count": count}, bytes(BODY_BYTES))
     store.call("POST", f"{path}?part=1&key=k", b"\1" * (BODY_BYTES - KIB), at=store.follower)
     keyed = json.loads(store.call("POST", f"{path}?part=2&key=k&lines", b"a\n" * (MIB // 2)))["count"]
