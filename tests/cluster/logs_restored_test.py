@@ -73,3 +73,16 @@ class LogsRestored(BackupTest):
         survivor.start("--join-timeout", "1")
         until(lambda: survivor.leader_id() == survivor.id, "the survivor leads")
         self.goes_on(survivor)
+
+    def test_retention_does_not_pass_the_gap_of_a_part_without_old_messages(self) -> None:
+        """The leader once trimmed up to the end of the gap, and a reader that had read everything lost its place."""
+        self.cluster.start(1)
+        call(self.cluster.wait_for_leader(), "PUT", "logs/orders", '{"parts": 2, "retain_ms": 1}')
+        self.back_up()
+        node = self.restore()
+        call(node, "POST", "logs/orders/messages?part=1", "old")
+
+        def firsts() -> list[int]:
+            return [part["first"] for part in call(node, "GET", "logs/orders")[0]["offsets"]]
+        until(lambda: firsts()[1] == PASSED_OVER + 1, "the message is given up")
+        self.assertEqual(0, firsts()[0])

@@ -62,16 +62,29 @@ bool LogRetention::is_due(const state::NamedLog& log, std::uint64_t now_ms) cons
 
 void LogRetention::search(const state::NamedLog& log, std::uint64_t now_ms) {
   searched_ms_[log.id] = now_ms;
-  std::vector<PartSince> parts;
-  for (const PartId part : log.parts) parts.push_back({part, now_ms - log.retain_ms});
+  const auto since = [parts = log.parts](std::uint64_t time_ms) {
+    std::vector<PartSince> all;
+    for (const PartId part : parts) all.push_back({part, time_ms});
+    return all;
+  };
   ++under_way_;
-  parts_.find_times(
-      std::move(parts), own_work,
-      [this, alive = std::weak_ptr(alive_), id = log.id, retain_ms = log.retain_ms](const auto& young) {
-        if (alive.expired()) return;
-        --under_way_;
-        if (young) trim(id, retain_ms, *young);
-      });
+  auto with_oldest = [this, alive = std::weak_ptr(alive_), id = log.id, retain_ms = log.retain_ms, since,
+                      young_ms = now_ms - log.retain_ms](const auto& oldest) {
+    if (alive.expired()) return;
+    if (!oldest) return void(--under_way_);
+    auto with_young = [this, alive, id, retain_ms, young_ms, oldest = *oldest](auto young) {
+      if (alive.expired()) return;
+      --under_way_;
+      if (!young) return;
+      // A part without an old message stays, also before the gap of a recovery, where a reader may have its place (LG13).
+      for (std::size_t at = 0; at < oldest.size(); ++at) {
+        if (oldest[at].time_ms.value_or(young_ms) >= young_ms) (*young)[at].offset = 0;
+      }
+      trim(id, retain_ms, *young);
+    };
+    parts_.find_times(since(young_ms), own_work, std::move(with_young));
+  };
+  parts_.find_times(since(0), own_work, std::move(with_oldest));
 }
 
 // A part whose oldest message here is young enough stays as it is: other members may have earlier ones, and this member cannot tell
