@@ -256,7 +256,8 @@ bool ConsumerGroup::drop_gone_joiners() {
   for (auto at = members_.begin(); at != members_.end();) {
     Member& member = at->second;
     const bool is_gone = member.join && member.join->is_gone && member.join->is_gone();
-    if (is_gone) {
+    // A request that waits keeps its bytes, which no budget counts once its connection is closed.
+    if (is_gone || (member.sync && member.sync->is_gone && member.sync->is_gone())) {
       refuse_waiting(member, Code::rebalance_in_progress);
       hear(member);
     }

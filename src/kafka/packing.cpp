@@ -16,6 +16,7 @@
 namespace bellwether::kafka {
 namespace {
 
+constexpr std::size_t unpacked_for_one_answer_bytes_max = 4 * records::unpacked_bytes_max;
 // The wire copies shorter bytes anyway, so they are not worth sharing.
 constexpr std::size_t shared_group_bytes_min = 2048;
 // A message takes at most so much more in a batch than in a plain group.
@@ -100,9 +101,15 @@ void Packing::pack() const {
   };
   std::unordered_map<const FetchedPart*, Filled> parts;
   std::size_t total = 0;
+  std::size_t unpacked = 0;
   for (const Item& item : items_) {
     Filled& filled = parts[item.part];
     if (filled.is_full) continue;
+    // A small batch may unpack to 64 MiB and give only a sentence, so the size of the answer does not bound the work.
+    if (version_ < first_version_with_batches && item.group.is_record_batch) {
+      unpacked += records::effort_to_unpack(item.group.bytes.span()).bytes;
+      if (total > 0 && unpacked > unpacked_for_one_answer_bytes_max) return;
+    }
     const std::size_t part_max = size_of_limit(item.part->bytes_max);
     const std::size_t room_in_all = bytes_max_ - std::min(bytes_max_, total);
     const std::size_t room = std::min(room_in_all, part_max - std::min(part_max, filled.bytes));

@@ -134,7 +134,8 @@ struct ProduceRequest {
           continue;
         }
         part.convert(now_ms);
-        bytes += part.error == Code::message_too_large ? limits::batch_bytes_max : part.batch.size();
+        // What is refused may have been unpacked as far as the limit lets it.
+        bytes += part.error != Code::none ? limits::batch_bytes_max : part.batch.size();
       }
     }
   }
@@ -245,6 +246,8 @@ class Produce : public std::enable_shared_from_this<Produce> {
       return note(place, Code::unknown_topic_or_partition);
     }
     if (earlier) return refuse(place, *earlier, "an earlier batch of this producer was refused");
+    // The log would keep the whole request in memory for as long as it has a slice of it, and count only the slice.
+    if (part.batch.size() < call_->request_bytes() / 4) part.batch = Bytes::copy_of(part.batch.text());
     ++awaited_;
     node::LogService::RecordBatch batch{std::string(place.log), static_cast<std::uint32_t>(part.number),
                                         part.header.count, std::move(part.batch), part.batch_number()};

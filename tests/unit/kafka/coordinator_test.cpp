@@ -103,7 +103,8 @@ class Coordinating : public testing::Test {
       request.assignments.push_back({member.id, Bytes::copy_of(member.id)});
     consumer.synced.reset();
     coordinator->sync(readers, request,
-                      {[&consumer](SyncGroupAnswer answer) { consumer.synced = std::move(answer); }});
+                      {[&consumer](SyncGroupAnswer answer) { consumer.synced = std::move(answer); },
+                       [&consumer] { return consumer.is_gone; }});
     settle();
   }
   Code heartbeat(const Consumer& consumer) {
@@ -237,6 +238,18 @@ TEST_F(Coordinating, ANewMemberWhoseConnectionIsClosedGetsNoParts) {
   join(a);
   join(b);
   EXPECT_EQ(a.joined.value().members.size(), 2u);
+}
+
+// Such a request once kept its bytes until the rebalance had timed out.
+TEST_F(Coordinating, ASyncWhoseConnectionIsClosedWaitsNoLonger) {
+  join(a);
+  join(b);
+  join(a);
+  sync(b);
+  ASSERT_FALSE(b.synced);
+  b.is_gone = true;
+  pass(2'000, {&a});
+  EXPECT_EQ(b.synced.value().code, Code::rebalance_in_progress);
 }
 
 TEST_F(Coordinating, OnlyTheGroupsLeaderOrANewSubscriptionBeginsARebalanceByJoiningAgain) {
