@@ -4,6 +4,7 @@
 #include <limits>
 #include <utility>
 
+#include "base/leftovers.hpp"
 #include "kafka/group_limits.hpp"
 
 namespace bellwether::kafka {
@@ -33,6 +34,14 @@ std::string new_member_id(GroupSurroundings& around, const JoinGroupRequest& req
   // To cut the text might break a character, and a client would send other bytes back.
   return std::string(front.size() <= front_bytes_max ? front : "member") + "-" + around.make_id();
 }
+
+// Frees a member as one part of a structure, which weighs as much as it has protocols.
+template <typename Node>
+struct RemovedMember {
+  explicit RemovedMember(Node member) : node(std::move(member)) {}
+  ~RemovedMember() { const Leftovers::Freeing freeing(1 + node.mapped().protocols.size()); }
+  Node node;
+};
 
 }  // namespace
 
@@ -366,7 +375,10 @@ Code ConsumerGroup::admit_commit(std::int32_t generation, const MemberName& name
 ConsumerGroup::Members::iterator ConsumerGroup::remove(Members::iterator member) {
   refuse_waiting(member->second, Code::unknown_member_id);
   if (member->second.instance) instances_.erase(*member->second.instance);
-  return members_.erase(member);
+  const auto next = std::next(member);
+  const Leftovers::Freeing freeing(0);
+  freeing.let_go(std::make_unique<RemovedMember<Members::node_type>>(members_.extract(member)));
+  return next;
 }
 
 // A tool names a static member by its instance alone.
@@ -385,6 +397,8 @@ Code ConsumerGroup::remove(const MemberName& name) {
 
 // The last member is answered when the store knows that it has left, so that its program may move the places right afterwards.
 void ConsumerGroup::leave(const LeaveGroupRequest& request, std::function<void(LeaveGroupAnswer)> tell) {
+  // One request may remove a thousand members, most of which are then freed in later turns (CA5).
+  const Leftovers::Freeing freeing(0);
   const std::size_t before = members_.size();
   LeaveGroupAnswer left;
   for (const auto& member : request.members) left.members.push_back({member.name, remove(member.name)});

@@ -41,8 +41,13 @@ template <typename Look>
 void answer_from_logs(const CallPtr& call, const state::Logs& logs, const Effort& effort, Look look) {
   node::WorkService& workers = call->service().workers();
   if (workers.takes_at_once(effort)) return call->send(look(logs));
-  workers.put_aside([look = std::move(look), logs]() mutable { return look(logs); },
-                    [call](Encoded answer) { call->send(std::move(answer)); }, call->customer());
+  // The worker frees the table and the request, too: with 10,000 parts that takes as long as to copy them.
+  auto work = [look = std::move(look), copy = logs]() mutable {
+    const state::Logs own = std::move(copy);
+    return Look(std::move(look))(own);
+  };
+  workers.put_aside(
+      std::move(work), [call](Encoded answer) { call->send(std::move(answer)); }, call->customer());
 }
 
 }  // namespace bellwether::kafka
