@@ -47,11 +47,11 @@ void fields(Io& io, Is<Group> auto& group) {
   std::uint8_t flags = group.is_record_batch ? record_batch_flag : 0;
   std::uint64_t high = number(group.producer);
   std::uint64_t low = group.sequence;
-  if (group.key != no_key) {
+  if (!Io::reads && group.key != no_key) {
     flags |= key_flag;
     high = group.key.high;
     low = group.key.low;
-  } else if (group.number.producer != 0) {
+  } else if (!Io::reads && group.number.producer != 0) {
     flags |= number_flag;
     high = group.number.producer;
     low = std::uint64_t{group.number.epoch} << epoch_shift | group.number.first;
@@ -62,16 +62,17 @@ void fields(Io& io, Is<Group> auto& group) {
   if constexpr (Io::reads) {
     group.is_record_batch = (flags & record_batch_flag) != 0;
     const int naming = flags & ~record_batch_flag;
-    if (naming == key_flag) {
+    if (naming == 0) {
+      group.producer = ProducerId{high};
+      group.sequence = low;
+    } else if (naming == key_flag) {
       group.key = {high, low};
       io.require(group.key != no_key);
     } else if (naming == number_flag) {
       group.number = {high, static_cast<std::uint32_t>(low), static_cast<std::uint16_t>(low >> epoch_shift)};
       io.require(group.is_record_batch && high != 0 && (low & ~std::uint64_t{0xffff'7fff'ffff}) == 0);
     } else {
-      group.producer = ProducerId{high};
-      group.sequence = low;
-      io.require(naming == 0);
+      io.require(false);
     }
     io.require(version == group_version && reserved == 0 && has_room_for_its_messages(group));
   } else {

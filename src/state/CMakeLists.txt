@@ -1,5 +1,6 @@
+# Every append goes through the first four files. They are compiled as one, so that GCC can inline from one into the other.
 bellwether_layer(state
-  SOURCES batch_numbers.cpp callers.cpp command_effort.cpp history.cpp keys.cpp logs.cpp members.cpp producers.cpp
-          readers.cpp readers_encoding.cpp revoked.cpp sessions.cpp state_encoding.cpp state_machine.cpp store.cpp
-          state_pieces.cpp store_encoding.cpp tables.cpp transaction.cpp
+  SOURCES tables.cpp logs.cpp producers.cpp keys.cpp
+          callers.cpp command_effort.cpp history.cpp members.cpp readers.cpp readers_encoding.cpp revoked.cpp sessions.cpp
+          state_encoding.cpp state_machine.cpp state_pieces.cpp store.cpp store_encoding.cpp transaction.cpp batch_numbers.cpp
   DEPENDS protocol base)

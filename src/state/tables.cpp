@@ -68,7 +68,8 @@ Offset Tables::place_group(const Group& group) {
   return offset;
 }
 
-bool Tables::place(const Group& group) {
+// Every group comes through here twice at each member, and the calls would cost as much as the work.
+[[gnu::flatten]] bool Tables::place(const Group& group) {
   if (group.is_record_batch && !has_logs()) return false;
   const Part* part = logs_.place(group, has_logs());
   if (part == nullptr) return false;
