@@ -43,7 +43,6 @@ bool has_its_commands(const Commands& commands, std::span<const std::byte> paylo
 // A key or a batch's number stands in the place of producer and sequence.
 template <typename Io>
 void fields(Io& io, Is<Group> auto& group) {
-  std::uint8_t version = group_version;
   std::uint8_t flags = group.is_record_batch ? record_batch_flag : 0;
   std::uint64_t high = number(group.producer);
   std::uint64_t low = group.sequence;
@@ -56,10 +55,12 @@ void fields(Io& io, Is<Group> auto& group) {
     high = group.number.producer;
     low = std::uint64_t{group.number.epoch} << epoch_shift | group.number.first;
   }
-  std::uint16_t reserved = 0;
-  io.numbers(version, flags, reserved, group.count, high, low, group.bytes, group.part);
+  // The version, the flags and the two reserved bytes go as one number.
+  std::uint32_t front = group_version | std::uint32_t{flags} << 8;
+  io.numbers(front, group.count, high, low, group.bytes, group.part);
   if (group.part != messages_part) io.numbers(group.offset);
   if constexpr (Io::reads) {
+    flags = static_cast<std::uint8_t>(front >> 8);
     group.is_record_batch = (flags & record_batch_flag) != 0;
     const int naming = flags & ~record_batch_flag;
     if (naming == 0) {
@@ -74,7 +75,7 @@ void fields(Io& io, Is<Group> auto& group) {
     } else {
       io.require(false);
     }
-    io.require(version == group_version && reserved == 0 && has_room_for_its_messages(group));
+    io.require((front & 0xffff'00ff) == group_version && has_room_for_its_messages(group));
   } else {
     BELLWETHER_ASSERT(has_room_for_its_messages(group));
     BELLWETHER_ASSERT((flags & ~record_batch_flag) == 0 || group.producer == no_producer);

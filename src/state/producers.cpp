@@ -23,7 +23,8 @@ bool Producers::place(ProducerId id, const PlacedGroup& group) {
   producer.last_activity = group.index;
   producer.groups.push_back(group);
   ++remembered_;
-  if (producer.groups.size() > limits_.groups_per_producer_max) {
+  // The sequences are consecutive, and to subtract them is cheaper than to ask a deque for its size.
+  if (group.sequence - producer.groups.front().sequence >= limits_.groups_per_producer_max) {
     producer.groups.pop_front();
     --remembered_;
   }
