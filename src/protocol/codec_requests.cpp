@@ -135,9 +135,14 @@ void write_field(PacketWriter& out, std::string_view name, ChangeLogRequest::Act
 
 // ---- packets
 
-void fields(auto& io, Is<Destination> auto& to) {
-  io.optional("log", to.log);
-  if (io.has("log", false)) io.check(check_log_name, to.log);
+template <typename Io>
+void fields(Io& io, Is<Destination> auto& to) {
+  if constexpr (Io::reads) {
+    io.field("log", to.log);
+    check_log_name(io, to.log);
+  } else {
+    io.text("log", to.name());
+  }
   io.optional("part", to.part);
   io.optional("hash", to.hash);
 }

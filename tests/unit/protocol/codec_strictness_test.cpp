@@ -125,7 +125,8 @@ bool is_optional(const std::string& type, const std::string& field, bool is_arti
       "hbrep.other", "hbrep.mem", "status.id", "status.former", "status.no_leader", "status.changes",
       "status.secrets", "revoke.secrets", "hello.clock_ms", "joined.epoch", "renew.only_asks",
       "renewed.left_ms", "tail.details", "read.log_id", "read.part", "read.from", "read.offsets",
-      "read.reader", "read.limit", "read.follow", "read.local", "place.leader", "place.end",
+      "read.reader", "read.limit", "read.follow", "read.local", "place.leader", "place.end", "backup.level",
+      "append-to.count", "append-to.hash", "appended.part", "change-log.log_id", "change-log.firsts",
       // without it the packet is another one
       "promise.snap", "suffix.snap", "pull.sp", "accepted.sp", "snapshot.b", "leader.leader",
       "status.cluster", "members.members", "readindex.idx", "backup.upto"};

@@ -38,7 +38,10 @@ std::vector<EntryContent> one_of_each_kind() {
           UpdateMember{NodeId{4}, "127.0.0.1:9004", 7},
           ResetCluster{"cluster-b", "cluster-a", 2, NodeId{4}, "token", "127.0.0.1:9004", 7},
           Commands{},
-          RaiseLevel{2}};
+          RaiseLevel{2},
+          SetLog{"orders", 4, 7'000},
+          RemoveLog{LogId{9}},
+          TrimLog{LogId{9}, {18, 0}}};
 }
 
 // Two groups, three messages.
