@@ -14,7 +14,8 @@ class AppendTo(ClusterTest):
         appends = [append | {"producer": producer, "sequence": sequence} for sequence in range(1, 5)]
         appends.append(append | {"key": "order-17"})
         first = [leader.ask(one) for one in appends]
-        self.assertEqual([(0, 0), (1, 0), (2, 0), (0, 1), (1, 1)], [(one.get("part", 0), one["offset"]) for one in first])
+        places = [(one.get("part", 0), one["offset"]) for one in first]
+        self.assertEqual([(0, 0), (1, 0), (2, 0), (0, 1), (1, 1)], places)
         leader.kill()
         leader = self.cluster.wait_for_leader()
         self.assertEqual(first, [leader.ask(one) for one in appends])
