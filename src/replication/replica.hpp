@@ -52,7 +52,7 @@ class Replica {
                 std::uint32_t level);  // which logs that member's release understands (RaiseLevel)
   // Returns what that member has said at its last connection, or nullopt if there was none yet.
   std::optional<std::uint32_t> level_of(NodeId peer) const;
-  void on_link_down(NodeId peer);      // only after an immediate reconnect failed (E15)
+  void on_link_down(NodeId peer);  // only after an immediate reconnect failed (E15)
   void on_durable(RecordNumber upto);
   // S5: how much room there is for what would be written next. Safe to repeat at every step.
   void on_room(Room room);
