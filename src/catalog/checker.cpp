@@ -1,12 +1,12 @@
 #include "catalog/checker.hpp"
 
-#include <asio/co_spawn.hpp>
 #include <asio/post.hpp>
 #include <exception>
 #include <utility>
 
 #include "catalog/probe.hpp"
 #include "node/store_service.hpp"
+#include "transport/coroutine.hpp"
 
 namespace bellwether::catalog {
 namespace {
@@ -106,9 +106,7 @@ void Checker::begin_next_probe() {
   name_.begin();
   RunPointer run = std::move(to_begin_.front());
   to_begin_.pop_front();
-  asio::co_spawn(timer_.get_executor(), look(std::move(run)), [](const std::exception_ptr& error) {
-    if (error) std::rethrow_exception(error);
-  });
+  transport::start_coroutine(timer_.get_executor(), look(std::move(run)));
   if (to_begin_.empty()) return;
   asio::post(timer_.get_executor(), [weak = weak_from_this()] {
     if (const auto self = weak.lock()) self->begin_next_probe();

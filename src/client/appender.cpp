@@ -1,7 +1,6 @@
 #include "client/appender.hpp"
 
 #include <algorithm>
-#include <asio/co_spawn.hpp>
 #include <asio/post.hpp>
 #include <exception>
 #include <utility>
@@ -12,6 +11,7 @@
 #include "client/keyed_group.hpp"
 #include "client/verdict.hpp"
 #include "records/key_hash.hpp"
+#include "transport/coroutine.hpp"
 
 namespace bellwether::client {
 namespace {
@@ -53,11 +53,7 @@ Appender::Appender(asio::any_io_executor executor, Members members, AppenderOpti
 }
 
 void Appender::start() {
-  asio::co_spawn(
-      executor_, [self = shared_from_this()] { return self->run(); },
-      [](std::exception_ptr error) {
-        if (error) std::rethrow_exception(error);
-      });
+  transport::start_coroutine(executor_, [self = shared_from_this()] { return self->run(); });
 }
 
 bool Appender::append(std::string_view message) {

@@ -1,7 +1,6 @@
 #include "client/command_sender.hpp"
 
 #include <algorithm>
-#include <asio/co_spawn.hpp>
 #include <exception>
 #include <optional>
 #include <variant>
@@ -13,6 +12,7 @@
 #include "client/verdict.hpp"
 #include "protocol/command.hpp"
 #include "transport/backoff.hpp"
+#include "transport/coroutine.hpp"
 
 namespace bellwether::client {
 namespace {
@@ -110,9 +110,7 @@ void CommandSender::find_lane() {
   }
   auto serve = [self = shared_from_this(), lane = std::move(idle_.back())] { return self->serve(lane); };
   idle_.pop_back();
-  asio::co_spawn(executor_, std::move(serve), [](const std::exception_ptr& error) {
-    if (error) std::rethrow_exception(error);
-  });
+  transport::start_coroutine(executor_, std::move(serve));
 }
 
 asio::awaitable<void> CommandSender::serve(std::shared_ptr<Lane> lane) {

@@ -1,7 +1,6 @@
 #include "client/http_client.hpp"
 
 #include <algorithm>
-#include <asio/co_spawn.hpp>
 #include <exception>
 #include <nlohmann/json.hpp>
 #include <optional>
@@ -10,6 +9,7 @@
 #include "base/printable.hpp"
 #include "client/attempts.hpp"
 #include "transport/backoff.hpp"
+#include "transport/coroutine.hpp"
 
 namespace bellwether::client {
 namespace {
@@ -68,9 +68,7 @@ class HttpClient::Waiting {
     at_.waiting.insert(&attempt);
     if (std::exchange(at_.is_watched, true)) return;
     auto watch = [client = client_, address] { return client->watch(address); };
-    asio::co_spawn(client_->executor_, std::move(watch), [](const std::exception_ptr& error) {
-      if (error) std::rethrow_exception(error);
-    });
+    transport::start_coroutine(client_->executor_, std::move(watch));
   }
   ~Waiting() { at_.waiting.erase(&attempt_); }
   Waiting(const Waiting&) = delete;

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <asio/buffer.hpp>
-#include <asio/co_spawn.hpp>
 #include <asio/this_coro.hpp>
 #include <exception>
 #include <utility>
@@ -70,11 +69,7 @@ void MemberConnection::send(const Packet& packet, std::string_view id) {
   output_.push(packet, id);
   if (writing_) return;
   writing_ = true;
-  asio::co_spawn(
-      executor_, [self = shared_from_this()] { return self->write_loop(); },
-      [](std::exception_ptr error) {
-        if (error) std::rethrow_exception(error);
-      });
+  transport::start_coroutine(executor_, [self = shared_from_this()] { return self->write_loop(); });
 }
 
 asio::awaitable<void> MemberConnection::write_loop() {

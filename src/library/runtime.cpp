@@ -2,13 +2,14 @@
 
 #include <pthread.h>
 
-#include <asio/co_spawn.hpp>
 #include <asio/executor_work_guard.hpp>
 #include <asio/post.hpp>
 #include <asio/steady_timer.hpp>
 #include <csignal>
 #include <exception>
 #include <random>
+
+#include "transport/coroutine.hpp"
 
 namespace bellwether::library {
 namespace {
@@ -82,11 +83,7 @@ void Runtime::end(Runtime* runtime) {
 void Runtime::post(std::function<void()> work) { asio::post(io_, std::move(work)); }
 
 void Runtime::spawn(std::function<asio::awaitable<void>()> make) {
-  post([this, make = std::move(make)] {
-    asio::co_spawn(io_, make, [](const std::exception_ptr& error) {
-      if (error) std::rethrow_exception(error);
-    });
-  });
+  post([this, make = std::move(make)] { transport::start_coroutine(io_.get_executor(), make); });
 }
 
 void Runtime::close() {

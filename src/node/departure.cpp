@@ -1,6 +1,5 @@
 #include "node/departure.hpp"
 
-#include <asio/co_spawn.hpp>
 #include <asio/steady_timer.hpp>
 #include <utility>
 #include <variant>
@@ -30,7 +29,7 @@ void Departure::begin(Way way) {
   auto ended = [](const std::exception_ptr& exception) {
     if (exception) transport::report_exception(exception, "leaving");
   };
-  asio::co_spawn(io_, std::move(run_it), std::move(ended));
+  transport::start_coroutine(io_.get_executor(), std::move(run_it), std::move(ended));
 }
 
 asio::awaitable<void> Departure::run(Way way) {

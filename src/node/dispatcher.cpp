@@ -31,7 +31,7 @@ std::uint64_t entry_bytes(const Message& message) {
 
 // Returns the step of each kind of packet, by its place in the variant. An answer, which nobody should send here, has none.
 auto steps_of_packets() {
-  std::array<StepName, std::variant_size_v<Packet>> steps;
+  std::array<StepName, std::variant_size_v<PacketVariant>> steps;
   const auto name = [&steps](const Packet& kind, std::string_view text) {
     steps[kind.index()] = StepName(text);
   };

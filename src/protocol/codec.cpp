@@ -29,7 +29,7 @@ tl::unexpected<PacketError> refusal(std::string id, ErrorCode code, Problem prob
   return tl::unexpected(error_of(std::move(id), code, std::move(problem)));
 }
 
-constexpr std::size_t messages_place = std::variant_size_v<Packet>;
+constexpr std::size_t messages_place = std::variant_size_v<PacketVariant>;
 using PacketRows = std::array<const PacketRow*, messages_place + std::variant_size_v<Message>>;
 
 // Every kind of packet and of message has its row. The place of Message itself stays empty.

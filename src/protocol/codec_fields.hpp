@@ -270,8 +270,8 @@ constexpr std::size_t index_in(std::type_identity<std::variant<Kinds...>>) {
 
 template <typename T>
 constexpr PacketRow packet_row(std::string_view type, PacketOptions options = {}) {
-  constexpr std::size_t index = index_in<T>(std::type_identity<Packet>{});
-  constexpr bool is_message = index == std::variant_size_v<Packet>;
+  constexpr std::size_t index = index_in<T>(std::type_identity<PacketVariant>{});
+  constexpr bool is_message = index == std::variant_size_v<PacketVariant>;
   const auto read = [](PacketReader& in) {
     T value;
     fields(in, value);

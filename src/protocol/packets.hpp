@@ -278,11 +278,23 @@ struct ErrorAnswer {
   std::string recovered_as;                // wrong-cluster: what the asker's cluster goes on as
 };
 
-using Packet =
+using PacketVariant =
     std::variant<Hello, Join, Joined, Login, LeaderRequest, RegisterRequest, AppendRequest, RunRequest,
                  RenewRequest, ChangeLogRequest, TailRequest, RemoveRequest, MoveLeaderRequest, RevokeRequest,
                  SnapshotRequest, BackupRequest, StatusRequest, MembersRequest, ArticlePacket, LeaderAnswer,
                  Registered, Appended, Ran, Renewed, Messages, TextMessage, End, Done, BackupAnswer,
                  StatusAnswer, MembersAnswer, ErrorAnswer, ReadRequest, LogMessages, ReadPlace, Message>;
+
+// The functions that copy, move and destroy a variant of so many types take the compiler about four seconds, so they are
+// compiled once, in packets.cpp, and not in every file that handles a packet.
+struct Packet : PacketVariant {
+  using PacketVariant::PacketVariant;
+  Packet();
+  Packet(const Packet& other);
+  Packet(Packet&& other) noexcept;
+  Packet& operator=(const Packet& other);
+  Packet& operator=(Packet&& other) noexcept;
+  ~Packet();
+};
 
 }  // namespace bellwether

@@ -29,7 +29,9 @@ BatchNumbers::Judged BatchNumbers::judge(const BatchNumber& number, PartId part,
   return {behind >= count && behind <= pair->known ? stored : gap};
 }
 
-bool BatchNumbers::place(const Group& group, Index index, Offset offset) {
+// Tables::place() inlines all that it calls. With the trees behind this function that makes megabytes of code, for which GCC needs
+// more than ten minutes.
+[[gnu::noinline]] bool BatchNumbers::place(const Group& group, Index index, Offset offset) {
   if (judge(group.number, group.part, group.count).verdict != Judged::Verdict::next) return false;
   const PairName name{group.number.producer, group.part};
   const Pair* known = pairs_.find(name);

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <array>
-#include <asio/co_spawn.hpp>
 #include <asio/post.hpp>
 #include <iterator>
 #include <string_view>
@@ -51,7 +50,7 @@ Exporter::Exporter(Collector collector, std::vector<Attribute> resource, Events 
       limits_(limits),
       pause_(limits.sends_every) {
   thread_ = std::thread([this] {
-    asio::co_spawn(io_, run(), [](const std::exception_ptr& exception) {
+    transport::start_coroutine(io_.get_executor(), run(), [](const std::exception_ptr& exception) {
       if (exception) transport::report_exception(exception, "sending spans");
     });
     io_.run();

@@ -1,5 +1,6 @@
 #include "transport/coroutine.hpp"
 
+#include <asio/co_spawn.hpp>
 #include <cstdio>
 #include <utility>
 
@@ -13,6 +14,20 @@ void report_exception(const std::exception_ptr& exception, const char* where) {
   } catch (...) {
     std::fprintf(stderr, "bellwether: %s: unknown exception; closing it\n", where);
   }
+}
+
+void rethrow_if_any(const std::exception_ptr& exception) {
+  if (exception) std::rethrow_exception(exception);
+}
+
+void start_coroutine(const asio::any_io_executor& executor, std::function<asio::awaitable<void>()> make,
+                     OnEnded on_ended) {
+  asio::co_spawn(executor, std::move(make), std::move(on_ended));
+}
+
+void start_coroutine(const asio::any_io_executor& executor, asio::awaitable<void> coroutine,
+                     OnEnded on_ended) {
+  asio::co_spawn(executor, std::move(coroutine), std::move(on_ended));
 }
 
 asio::awaitable<void> Wakeup::wait() {

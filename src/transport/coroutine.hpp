@@ -5,10 +5,9 @@
 
 #include <asio/any_io_executor.hpp>
 #include <asio/awaitable.hpp>
-#include <asio/co_spawn.hpp>
-#include <asio/experimental/as_tuple.hpp>
 #include <asio/steady_timer.hpp>
 #include <asio/use_awaitable.hpp>
+#include <asio/version.hpp>
 #include <chrono>
 #include <exception>
 #include <functional>
@@ -17,16 +16,38 @@
 #include <type_traits>
 #include <utility>
 
+// Asio 1.24 has as_tuple outside of `experimental`, from where later releases have removed it.
+#if ASIO_VERSION >= 102400
+#include <asio/as_tuple.hpp>
+#else
+#include <asio/experimental/as_tuple.hpp>
+#endif
+
 namespace bellwether::transport {
 
 using Clock = std::chrono::steady_clock;
 
 // `auto [error, size] = co_await socket.async_read_some(buffer, as_result);`
+#if ASIO_VERSION >= 102400
+constexpr auto as_result = asio::as_tuple(asio::use_awaitable);
+#else
 constexpr auto as_result = asio::experimental::as_tuple(asio::use_awaitable);
+#endif
 using AsResult = std::remove_const_t<decltype(as_result)>;
 
 // Says on stderr what a coroutine died of. Only a mistake of our own or a lack of memory gets here.
 void report_exception(const std::exception_ptr& exception, const char* where);
+
+// Is called when a coroutine has ended, with the exception that ended it or with null.
+using OnEnded = std::function<void(const std::exception_ptr&)>;
+void rethrow_if_any(const std::exception_ptr& exception);
+
+// These are asio::co_spawn, compiled once: its templates cost about a second for each type of lambda.
+// `make` lives as long as the coroutine that it returns.
+void start_coroutine(const asio::any_io_executor& executor, std::function<asio::awaitable<void>()> make,
+                     OnEnded on_ended = rethrow_if_any);
+void start_coroutine(const asio::any_io_executor& executor, asio::awaitable<void> coroutine,
+                     OnEnded on_ended = rethrow_if_any);
 
 // Runs `self->member()`, keeps `self` alive until it has ended, and closes `self` if it throws.
 template <typename Self, typename Member>
@@ -38,7 +59,7 @@ void spawn(const asio::any_io_executor& executor, std::shared_ptr<Self> self, Me
     report_exception(exception, where);
     self->close();
   };
-  asio::co_spawn(executor, std::move(run), std::move(ended));
+  start_coroutine(executor, std::move(run), std::move(ended));
 }
 
 // One coroutine sleeps, others wake it. What it waits for is state of its owner: look at it before and after,

@@ -193,7 +193,7 @@ void Listener::Impl::admit(tcp::socket socket) {
   auto ended = [newcomer](const std::exception_ptr& exception) {
     if (exception) report_exception(exception, "greeting a connection");
   };
-  asio::co_spawn(acceptor_.get_executor(), std::move(run), std::move(ended));
+  start_coroutine(acceptor_.get_executor(), std::move(run), std::move(ended));
 }
 
 // Most programs that send syslog cannot send a token.
@@ -243,7 +243,7 @@ void Listener::Impl::turn_away(tcp::socket socket) {
     if (exception) report_exception(exception, "turning a connection away");
     --self->being_refused_;
   };
-  asio::co_spawn(acceptor_.get_executor(), std::move(run), std::move(ended));
+  start_coroutine(acceptor_.get_executor(), std::move(run), std::move(ended));
 }
 
 // Looks at the first bytes without taking them, so that the connection gets its stream whole.

@@ -1,6 +1,5 @@
 // A door in a closed cluster for the programs of one user on this machine: it adds TLS and the login, and passes everything else on
 // as it is. A browser sees no unknown authority then.
-#include <asio/co_spawn.hpp>
 #include <asio/io_context.hpp>
 #include <asio/ip/tcp.hpp>
 #include <asio/steady_timer.hpp>
@@ -60,7 +59,7 @@ class Relay : public std::enable_shared_from_this<Relay> {
       co_return co_await drop_rest();
     }
     auto answers = [self = shared_from_this()] { return self->relay_answers(); };
-    asio::co_spawn(client_.get_executor(), std::move(answers), [](const std::exception_ptr&) {});
+    transport::start_coroutine(client_.get_executor(), std::move(answers), [](const std::exception_ptr&) {});
     co_await relay_requests();
   }
 
@@ -167,7 +166,7 @@ asio::awaitable<void> serve(tcp::acceptor& acceptor, const Options& options) {
     if (!is_of_own_user(client.remote_endpoint(unknown), client.local_endpoint(unknown))) continue;
     auto relay = std::make_shared<Relay>(std::move(client), options);
     auto run = [relay] { return relay->run(); };
-    asio::co_spawn(acceptor.get_executor(), std::move(run), [](const std::exception_ptr&) {});
+    transport::start_coroutine(acceptor.get_executor(), std::move(run), [](const std::exception_ptr&) {});
   }
 }
 
@@ -195,7 +194,7 @@ int run_proxy(const Options& options) {
   const int shown =
       print("http://127.0.0.1:" + port + "/ leads to the cluster, for programs of this user alone\n");
   if (shown != 0) return shown;
-  asio::co_spawn(io, serve(acceptor, options), [](const std::exception_ptr&) {});
+  transport::start_coroutine(io.get_executor(), serve(acceptor, options), [](const std::exception_ptr&) {});
   io.run();
   return 0;
 }

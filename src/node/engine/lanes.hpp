@@ -4,7 +4,6 @@
 #pragma once
 
 #include <asio/awaitable.hpp>
-#include <asio/co_spawn.hpp>
 #include <asio/io_context.hpp>
 #include <cstddef>
 #include <deque>
@@ -18,6 +17,7 @@
 #include "node/engine/engine.hpp"
 #include "node/engine/leader_line.hpp"
 #include "node/report/refusals.hpp"
+#include "transport/coroutine.hpp"
 
 namespace bellwether::node {
 
@@ -39,9 +39,7 @@ class Lanes {
     if (idle_.empty()) return;
     LeaderLine::Pointer lane = std::move(idle_.back());
     idle_.pop_back();
-    asio::co_spawn(io_, work(std::move(lane)), [](const std::exception_ptr& error) {
-      if (error) std::rethrow_exception(error);
-    });
+    transport::start_coroutine(io_.get_executor(), work(std::move(lane)));
   }
 
   // Closes the connections to a former leader: a request there would wait until its time is over.

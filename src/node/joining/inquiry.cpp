@@ -1,7 +1,6 @@
 #include "node/joining/inquiry.hpp"
 
 #include <algorithm>
-#include <asio/co_spawn.hpp>
 #include <asio/post.hpp>
 #include <exception>
 #include <utility>
@@ -32,7 +31,7 @@ void Inquiry::begin(asio::awaitable<void> part) {
     if (exception) transport::report_exception(exception, "asking who is there");
     self->end_one();
   };
-  asio::co_spawn(io_, std::move(part), std::move(ended));
+  transport::start_coroutine(io_.get_executor(), std::move(part), std::move(ended));
 }
 
 asio::awaitable<void> Inquiry::ask_all_at(std::string address) {

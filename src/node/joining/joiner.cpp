@@ -51,7 +51,7 @@ void Joiner::begin(Way way, const std::string& address) {
   auto ended = [](const std::exception_ptr& exception) {
     if (exception) transport::report_exception(exception, "joining");
   };
-  asio::co_spawn(io_, std::move(run), std::move(ended));
+  transport::start_coroutine(io_.get_executor(), std::move(run), std::move(ended));
 }
 
 void Joiner::wait_for_answers(std::chrono::milliseconds within) {

@@ -1,8 +1,6 @@
 #include "node/joining/other_clusters.hpp"
 
 #include <algorithm>
-#include <asio/co_spawn.hpp>
-#include <asio/detached.hpp>
 #include <utility>
 
 #include "client/member_connection.hpp"
@@ -61,7 +59,8 @@ void OtherClusters::on_findings(const std::vector<Inquiry::Finding>& findings) {
 void OtherClusters::greet(const Inquiry::Finding& other) {
   Hello hello = own_;
   hello.to = other.status.id;
-  asio::co_spawn(io_, say_hello(other.own_address(), Packet(std::move(hello))), asio::detached);
+  transport::start_coroutine(io_.get_executor(), say_hello(other.own_address(), Packet(std::move(hello))),
+                             [](const std::exception_ptr&) {});
 }
 
 std::vector<Inquiry::Finding> strangers_among(const std::vector<Inquiry::Finding>& findings,

@@ -10,7 +10,7 @@ constexpr std::size_t changes_max = 8;  // a status fits one header line, howeve
 using state::Member;
 using state::Members;
 
-std::string name(NodeId id, const Member& member) { return names_of({{id, member.address}}); }
+std::string name(NodeId id, const Member& member) { return names_of({LeaderInfo{id, member.address}}); }
 
 // In the log of this node, but not final.
 void add_undecided(const Members& before, const Members& after, std::vector<std::string>& changes) {

@@ -24,7 +24,7 @@ std::pair<std::size_t, std::size_t> kind_of(const Packet& packet) {
 TEST(Codec, TheSamplesHaveEveryKindOfPacket) {
   std::set<std::pair<std::size_t, std::size_t>> kinds;
   for (const Sample& sample : samples()) kinds.insert(kind_of(sample.packet));
-  EXPECT_EQ(kinds.size(), std::variant_size_v<Packet> - 1 + std::variant_size_v<Message>);
+  EXPECT_EQ(kinds.size(), std::variant_size_v<PacketVariant> - 1 + std::variant_size_v<Message>);
 }
 
 TEST(Codec, EveryPacketLooksAsItIsFixedOnTheWire) {

@@ -79,7 +79,7 @@ TEST(ProtocolDocument, EveryKindOfPacketHasAnExample) {
     const auto* message = std::get_if<Message>(&packet->packet);
     kinds.insert({packet->packet.index(), message == nullptr ? 0 : message->index()});
   }
-  EXPECT_EQ(kinds.size(), std::variant_size_v<Packet> - 1 + std::variant_size_v<Message>);
+  EXPECT_EQ(kinds.size(), std::variant_size_v<PacketVariant> - 1 + std::variant_size_v<Message>);
 }
 
 TEST(ProtocolDocument, EveryErrorCodeIsExplained) {

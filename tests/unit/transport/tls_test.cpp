@@ -2,6 +2,7 @@
 #include <openssl/pem.h>
 #include <openssl/ssl.h>
 
+#include <asio/co_spawn.hpp>
 #include <csignal>
 #include <future>
 

@@ -55,7 +55,7 @@ bool is_true(const std::map<std::string, KeyRecord>& records, const command::Com
   return std::ranges::all_of(found, [&](const KeyRecord& record) { return is_true(record, compare); });
 }
 
-Outcome failure(FailedOperation::Why why) {
+Outcome failed_outcome(FailedOperation::Why why) {
   Outcome outcome;
   outcome.verdict = Outcome::Verdict::failed;
   outcome.failures.push_back({.why = why});
@@ -236,14 +236,14 @@ Outcome StoreModel::run_one(const command::Command& command) {
   if (const auto* asked = std::get_if<command::Transaction>(&command)) return run(*asked);
   Outcome outcome;
   if (const auto* compaction = std::get_if<command::Compact>(&command)) {
-    if (compaction->revision <= compacted_) outcome = failure(FailedOperation::Why::compacted);
-    if (compaction->revision > revision_) outcome = failure(FailedOperation::Why::future);
+    if (compaction->revision <= compacted_) outcome = failed_outcome(FailedOperation::Why::compacted);
+    if (compaction->revision > revision_) outcome = failed_outcome(FailedOperation::Why::future);
     compact(compaction->revision);
   } else if (const auto* open = std::get_if<command::Open>(&command)) {
     if (revoked_.contains(open->bearer)) {
-      outcome = failure(FailedOperation::Why::revoked);
+      outcome = failed_outcome(FailedOperation::Why::revoked);
     } else if (sessions_.contains(open->session.id)) {
-      outcome = failure(FailedOperation::Why::exists);
+      outcome = failed_outcome(FailedOperation::Why::exists);
     } else {
       Session& session = sessions_[open->session.id] = open->session;
       if (!is_lease(session.id)) ++revision_;  // KV1
@@ -251,7 +251,7 @@ Outcome StoreModel::run_one(const command::Command& command) {
       session.number = ++opened_;
     }
   } else if (const auto* ending = std::get_if<command::End>(&command)) {
-    if (!sessions_.contains(ending->session)) outcome = failure(FailedOperation::Why::session_gone);
+    if (!sessions_.contains(ending->session)) outcome = failed_outcome(FailedOperation::Why::session_gone);
     end(ending->session);
   } else if (const auto* lift = std::get_if<command::Lift>(&command)) {
     const auto delay = delays_.find(std::string(lift->key));

@@ -58,7 +58,8 @@ Revision revision_of(Stage& stage, NodeId at, const GroupOfCommands& group) {
   stage.expect(has_run(heard), "the leader of a healthy cluster runs the commands");
   const auto& done = std::get<replication::RunDone>(*heard);
   const auto outcomes = read_outcomes(done.outcomes.span(), done.count);
-  stage.expect(outcomes && outcomes->front().verdict == Outcome::Verdict::done, "the command succeeds");
+  stage.expect(outcomes && outcomes->front().verdict == bellwether::Outcome::Verdict::done,
+               "the command succeeds");
   return outcomes->front().revision;
 }
 
