@@ -18,7 +18,9 @@ endif()
 project(bellwether VERSION ${bellwether_version} DESCRIPTION "A self-contained cluster with a durable log, a key-value store and locks"
   LANGUAGES C CXX)
 
-option(BELLWETHER_FETCH "Fetch pinned releases of libraries that the system lacks (untried where the packages exist)" OFF)
+option(BELLWETHER_STRICT "Turn on the compiler's warnings and make them errors" OFF)
+option(BELLWETHER_UNITY "Compile the source files of each target as one" ON)
+option(BELLWETHER_STATIC "Link every library but the C library statically (tools/archive)" OFF)
 option(BELLWETHER_TESTS "Build the tests" ON)
 set(BELLWETHER_SANITIZE "" CACHE STRING "Sanitizers, as for -fsanitize=: address,undefined or thread")
 option(BELLWETHER_FUZZ "Build the fuzz targets as fuzzers of libFuzzer (clang)" OFF)

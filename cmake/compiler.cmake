@@ -1,7 +1,11 @@
-# How every target of this project is compiled: strict warnings, sanitizers on request, ccache where present.
+# How every target of this project is compiled: strict warnings and sanitizers on request, ccache where present.
 add_library(bellwether_compile_options INTERFACE)
-target_compile_options(bellwether_compile_options INTERFACE
-  -Wall -Wextra -Wpedantic -Wconversion -Wshadow -Werror)
+if(BELLWETHER_STRICT)
+  target_compile_options(bellwether_compile_options INTERFACE -Wall -Wextra -Wpedantic -Wconversion -Wshadow -Werror)
+else()
+  # Each new compiler has new warnings, and a user who builds the programs can do nothing about them.
+  target_compile_options(bellwether_compile_options INTERFACE -w)
+endif()
 if(CMAKE_CXX_COMPILER_ID STREQUAL GNU)
   # GCC 12 sees an overlap or an overflow in `"text" + string` when it optimizes (its bug 105651), and, with a
   # sanitizer's instructions in between, members of a variant that nobody set. Plain builds keep the last warning.
@@ -27,12 +31,11 @@ if(BELLWETHER_FUZZ)  # what is compiled tells the fuzzer which way it went
   add_compile_options(-fsanitize=fuzzer-no-link)
 endif()
 
-# Most of the compiler's time goes into the headers of the libraries, so it reads them once for many source files: their
-# names in anonymous namespaces must differ, for which each test file has a namespace of its own.
-set(BELLWETHER_UNITY_FILES 16 CACHE STRING "How many source files of a target are compiled as one; 1: each alone")
-if(BELLWETHER_UNITY_FILES GREATER 1)
+# Most of the compiler's time goes into the templates of the libraries, which it parses, instantiates and optimizes anew in each
+# unit. So a target is one unit. The names in its anonymous namespaces must differ, for which each test file has its own namespace.
+if(BELLWETHER_UNITY)
   set(CMAKE_UNITY_BUILD ON)
-  set(CMAKE_UNITY_BUILD_BATCH_SIZE ${BELLWETHER_UNITY_FILES})
+  set(CMAKE_UNITY_BUILD_BATCH_SIZE 0)
   # GCC takes all but the first of the files for headers, in which a type of an anonymous namespace would be a mistake.
   target_compile_options(bellwether_compile_options INTERFACE $<$<CXX_COMPILER_ID:GNU>:-Wno-subobject-linkage>)
 endif()
@@ -41,7 +44,9 @@ endif()
 add_compile_options(-ffile-prefix-map=${PROJECT_SOURCE_DIR}=.)
 find_program(BELLWETHER_CCACHE ccache)
 if(BELLWETHER_CCACHE)
-  set(ccache_command ${CMAKE_COMMAND} -E env CCACHE_BASEDIR=${PROJECT_SOURCE_DIR} CCACHE_NOHASHDIR=1 ${BELLWETHER_CCACHE})
+  # ccache takes a precompiled header only with this sloppiness, which is harmless while no source uses __DATE__ or __TIME__.
+  set(ccache_command ${CMAKE_COMMAND} -E env CCACHE_BASEDIR=${PROJECT_SOURCE_DIR} CCACHE_NOHASHDIR=1
+    CCACHE_SLOPPINESS=pch_defines,time_macros ${BELLWETHER_CCACHE})
   set(CMAKE_C_COMPILER_LAUNCHER ${ccache_command})
   set(CMAKE_CXX_COMPILER_LAUNCHER ${ccache_command})
 endif()

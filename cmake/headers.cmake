@@ -1,5 +1,5 @@
 # Target `headers`: every header of src/ is compiled alone, so that none leans on what its includer happened to include.
-# Not part of `all`; tools/test builds it once.
+# Not part of `all`; tools/test --all builds it.
 file(GLOB_RECURSE headers CONFIGURE_DEPENDS RELATIVE ${PROJECT_SOURCE_DIR}/src ${PROJECT_SOURCE_DIR}/src/*.hpp)
 set(header_sources)
 foreach(header ${headers})
@@ -10,4 +10,4 @@ endforeach()
 add_library(headers OBJECT EXCLUDE_FROM_ALL ${header_sources})
 target_compile_options(headers PRIVATE -O0)
 target_link_libraries(headers PRIVATE bellwether_compile_options bellwether_asio bellwether_xxhash bellwether_expected
-  nlohmann_json::nlohmann_json spdlog::spdlog)
+  nlohmann_json::nlohmann_json bellwether_spdlog)

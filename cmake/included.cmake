@@ -19,9 +19,10 @@ target_compile_options(bellwether_compile_options INTERFACE -w -fexceptions -frt
 target_compile_options(bellwether_compile_options INTERFACE -fno-lto)
 target_include_directories(bellwether_compile_options INTERFACE ${PROJECT_SOURCE_DIR}/src)
 set(CMAKE_UNITY_BUILD ON)
-set(CMAKE_UNITY_BUILD_BATCH_SIZE 16)
+set(CMAKE_UNITY_BUILD_BATCH_SIZE 0)
 
 include(${CMAKE_CURRENT_LIST_DIR}/client_libraries.cmake)
+bellwether_demand_libraries()
 include(${CMAKE_CURRENT_LIST_DIR}/layers.cmake)
 foreach(folder base access protocol records transport settings client library)
   add_subdirectory(src/${folder} EXCLUDE_FROM_ALL)

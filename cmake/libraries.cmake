@@ -1,71 +1,53 @@
-# The libraries that the programs and tests stand on, beside those of the client library. Each comes from the system; where one is
-# missing and BELLWETHER_FETCH is on, the pinned release is fetched instead. (That way is untried: Debian 12 has them all.)
+# The libraries that the programs and tests stand on, beside those of the client library. Each comes from the system.
+if(BELLWETHER_STATIC)
+  set(CMAKE_FIND_LIBRARY_SUFFIXES .a)
+  add_link_options(-static-libstdc++ -static-libgcc)
+endif()
+
 include(${CMAKE_CURRENT_LIST_DIR}/client_libraries.cmake)
 add_library(nlohmann_json::nlohmann_json ALIAS bellwether_json)
 
-# --- llhttp: Debian ships its C sources in node-llhttp
-find_path(LLHTTP_INCLUDE llhttp.h PATHS /usr/share/include/llhttp)
+# Only the core of prometheus-cpp is used, so that the dependencies of its servers and clients are not needed.
+bellwether_library(prometheus prometheus-cpp-dev prometheus/text_serializer.h prometheus-cpp-core)
+bellwether_library(nghttp2 libnghttp2-dev nghttp2/nghttp2.h nghttp2)
+
+# Debian 12 has llhttp only as C sources. Later releases and other systems have a library.
 find_path(LLHTTP_SOURCES llhttp.c PATHS /usr/share/llhttp)
-if((NOT LLHTTP_INCLUDE OR NOT LLHTTP_SOURCES) AND BELLWETHER_FETCH)
-  FetchContent_Declare(llhttp GIT_REPOSITORY https://github.com/nodejs/llhttp.git GIT_TAG release/v8.1.0 SOURCE_SUBDIR none)
-  FetchContent_MakeAvailable(llhttp)
-  set(LLHTTP_INCLUDE ${llhttp_SOURCE_DIR}/include)
-  set(LLHTTP_SOURCES ${llhttp_SOURCE_DIR}/src)
-endif()
-if(NOT LLHTTP_INCLUDE OR NOT LLHTTP_SOURCES)
-  message(FATAL_ERROR "llhttp.h and llhttp.c were not found. Run tools/setup (Debian), or configure with -DBELLWETHER_FETCH=ON.")
-endif()
-add_library(bellwether_llhttp STATIC ${LLHTTP_SOURCES}/api.c ${LLHTTP_SOURCES}/http.c ${LLHTTP_SOURCES}/llhttp.c)
-set_target_properties(bellwether_llhttp PROPERTIES UNITY_BUILD OFF)  # its files define the same names
-target_include_directories(bellwether_llhttp SYSTEM PUBLIC ${LLHTTP_INCLUDE})
-
-# --- prometheus-cpp: its core alone, so that what its servers and clients stand on is not needed
-find_path(PROMETHEUS_INCLUDE prometheus/text_serializer.h)
-find_library(PROMETHEUS_CORE prometheus-cpp-core)
-add_library(bellwether_prometheus INTERFACE)
-if(PROMETHEUS_INCLUDE AND PROMETHEUS_CORE)
-  target_include_directories(bellwether_prometheus SYSTEM INTERFACE ${PROMETHEUS_INCLUDE})
-  target_link_libraries(bellwether_prometheus INTERFACE ${PROMETHEUS_CORE})
-elseif(BELLWETHER_FETCH)
-  set(ENABLE_PULL OFF)
-  set(ENABLE_PUSH OFF)
-  set(ENABLE_COMPRESSION OFF)
-  set(ENABLE_TESTING OFF)
-  FetchContent_Declare(prometheus-cpp GIT_REPOSITORY https://github.com/jupp0r/prometheus-cpp.git GIT_TAG v1.0.1 GIT_SUBMODULES "")
-  FetchContent_MakeAvailable(prometheus-cpp)
-  target_link_libraries(bellwether_prometheus INTERFACE prometheus-cpp::core)
+find_path(LLHTTP_INCLUDE llhttp.h PATHS /usr/share/include/llhttp)
+if(LLHTTP_SOURCES AND LLHTTP_INCLUDE)
+  add_library(bellwether_llhttp STATIC ${LLHTTP_SOURCES}/api.c ${LLHTTP_SOURCES}/http.c ${LLHTTP_SOURCES}/llhttp.c)
+  set_target_properties(bellwether_llhttp PROPERTIES UNITY_BUILD OFF)  # its files define the same names
+  target_include_directories(bellwether_llhttp SYSTEM PUBLIC ${LLHTTP_INCLUDE})
 else()
-  message(FATAL_ERROR "prometheus-cpp was not found. Run tools/setup (Debian), or configure with -DBELLWETHER_FETCH=ON.")
+  bellwether_library(llhttp "libllhttp-dev (or node-llhttp on Debian 12)" llhttp.h llhttp)
 endif()
 
-# --- nghttp2: HTTP/2 as bytes in and bytes out, without sockets
-find_path(NGHTTP2_INCLUDE nghttp2/nghttp2.h)
-find_library(NGHTTP2_LIBRARY nghttp2)
-if(NOT NGHTTP2_INCLUDE OR NOT NGHTTP2_LIBRARY)
-  message(FATAL_ERROR "libnghttp2 was not found. Run tools/setup (Debian), or install its development files.")
+# Newer releases of protobuf depend on Abseil, which only their own CMake package knows. Debian has no such package.
+find_package(Protobuf CONFIG QUIET)
+if(NOT Protobuf_FOUND)
+  find_package(Protobuf 3.21 MODULE QUIET)
 endif()
-add_library(bellwether_nghttp2 INTERFACE)
-target_include_directories(bellwether_nghttp2 SYSTEM INTERFACE ${NGHTTP2_INCLUDE})
-target_link_libraries(bellwether_nghttp2 INTERFACE ${NGHTTP2_LIBRARY})
-
-# --- protobuf: the messages of etcd, as bytes and as JSON
-find_package(Protobuf 3.21 QUIET)
-if(NOT Protobuf_FOUND OR NOT Protobuf_PROTOC_EXECUTABLE)
-  message(FATAL_ERROR "protobuf and protoc were not found. Run tools/setup (Debian), or install their development files.")
+if(NOT Protobuf_FOUND OR NOT TARGET protobuf::protoc)
+  list(APPEND missing_packages libprotobuf-dev protobuf-compiler)
 endif()
 
-# --- libraries with a CMake package of their own
-function(bellwether_package name repository tag)
-  find_package(${name} QUIET)
-  if(NOT ${name}_FOUND)
-    if(NOT BELLWETHER_FETCH)
-      message(FATAL_ERROR "${name} was not found. Run tools/setup (Debian), or configure with -DBELLWETHER_FETCH=ON.")
-    endif()
-    FetchContent_Declare(${name} GIT_REPOSITORY ${repository} GIT_TAG ${tag})
-    FetchContent_MakeAvailable(${name})
+if(BELLWETHER_STATIC)
+  # Debian has no static spdlog or fmt, but both also work as headers alone.
+  bellwether_library(spdlog libspdlog-dev spdlog/spdlog.h)
+  target_compile_definitions(bellwether_spdlog INTERFACE SPDLOG_FMT_EXTERNAL FMT_HEADER_ONLY)
+else()
+  find_package(spdlog QUIET)
+  if(spdlog_FOUND)
+    add_library(bellwether_spdlog ALIAS spdlog::spdlog)
+  else()
+    list(APPEND missing_packages libspdlog-dev)
   endif()
-endfunction()
-bellwether_package(spdlog https://github.com/gabime/spdlog.git v1.10.0)
-if(BELLWETHER_TESTS)
-  bellwether_package(GTest https://github.com/google/googletest.git release-1.12.1)
 endif()
+
+if(BELLWETHER_TESTS)
+  find_package(GTest QUIET)
+  if(NOT TARGET GTest::gmock)
+    list(APPEND missing_packages libgtest-dev libgmock-dev)
+  endif()
+endif()
+bellwether_demand_libraries()

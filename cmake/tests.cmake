@@ -1,3 +1,23 @@
+# bellwether_test_code(TARGET): how the sources of a GoogleTest program are compiled. They are mostly templates that run once, so
+# they are not optimized; the code under test is. GCC reads the headers of GoogleTest once for all programs.
+function(bellwether_test_code target)
+  target_link_libraries(${target} PRIVATE bellwether_compile_options GTest::gmock GTest::gtest_main)
+  target_compile_options(${target} PRIVATE -O0)
+  if(NOT BELLWETHER_UNITY OR NOT CMAKE_CXX_COMPILER_ID STREQUAL GNU)
+    return()
+  endif()
+  if(NOT TARGET test_headers)
+    file(CONFIGURE OUTPUT test_headers.cpp CONTENT "")
+    add_library(test_headers OBJECT ${CMAKE_CURRENT_BINARY_DIR}/test_headers.cpp)
+    target_link_libraries(test_headers PRIVATE bellwether_compile_options bellwether_expected GTest::gmock)
+    target_compile_options(test_headers PRIVATE -O0 -fpch-preprocess)
+    target_precompile_headers(test_headers PRIVATE <gmock/gmock.h> <gtest/gtest.h> <chrono> <deque> <filesystem> <future>
+      <random> <span> <tl/expected.hpp>)
+  endif()
+  target_precompile_headers(${target} REUSE_FROM test_headers)
+  target_compile_options(${target} PRIVATE -fpch-preprocess)  # for ccache
+endfunction()
+
 # bellwether_test(NAME SOURCES ... DEPENDS ... [SHARDS N]): one GoogleTest program for one folder of tests/. ctest runs the
 # program as a whole, or as N parts side by side: a process for each of a thousand tests would cost more than the tests.
 # The tests find the project's files from its top folder.
@@ -5,7 +25,8 @@ add_custom_target(unit_tests)
 function(bellwether_test name)
   cmake_parse_arguments(TEST "" "SHARDS" "SOURCES;DEPENDS" ${ARGN})
   add_executable(${name} ${TEST_SOURCES})
-  target_link_libraries(${name} PRIVATE ${TEST_DEPENDS} GTest::gmock GTest::gtest_main)
+  target_link_libraries(${name} PRIVATE ${TEST_DEPENDS})
+  bellwether_test_code(${name})
   add_dependencies(unit_tests ${name})
   if(NOT TEST_SHARDS)
     set(TEST_SHARDS 1)

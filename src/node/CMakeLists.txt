@@ -32,7 +32,9 @@ bellwether_layer(node
     joining/reception.cpp joining/recovered_elsewhere.cpp joining/rejoining.cpp joining/service_reception.cpp
     joining/start_check.cpp
   DEPENDS client node_hello node_options node_service tracing settings transport storage replication state election records codec protocol metrics base
-  LIBRARIES spdlog::spdlog)
+  LIBRARIES bellwether_spdlog)
+# As one unit this layer would need too much memory, and would keep the other cores waiting.
+set_target_properties(node PROPERTIES UNITY_BUILD_BATCH_SIZE 41)
 
 add_executable(bellwether-node main.cpp)
 target_link_libraries(bellwether-node PRIVATE node http http2 catalog consul etcd syslog kafka)

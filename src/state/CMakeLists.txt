@@ -1,4 +1,3 @@
-# Every append goes through the first four files. They are compiled as one, so that GCC can inline from one into the other.
 bellwether_layer(state
   SOURCES tables.cpp logs.cpp producers.cpp keys.cpp
           callers.cpp command_effort.cpp history.cpp members.cpp readers.cpp readers_encoding.cpp revoked.cpp sessions.cpp

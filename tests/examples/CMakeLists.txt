@@ -1,5 +1,5 @@
 # What users copy is compiled with this project's warnings, and without its include folders. tests/cluster runs it.
-add_compile_options($<TARGET_PROPERTY:bellwether_compile_options,INTERFACE_COMPILE_OPTIONS>)
+add_compile_options($<TARGET_PROPERTY:bellwether_compile_options,INTERFACE_COMPILE_OPTIONS> -O0)
 set(CMAKE_UNITY_BUILD OFF)
 add_subdirectory(${PROJECT_SOURCE_DIR}/examples examples)
 

@@ -136,7 +136,7 @@ class Included(UserTest):
 
         changed = dict(self.cache_of("with").items() - self.cache_of("alone").items())
         may_change = re.compile("BELLWETHER_.*_(INCLUDE|LIBRARY)|bellwether_|OPENSSL_|ZLIB_|PKG_CONFIG_|"
-                                "pkgcfg_lib__OPENSSL_|FETCHCONTENT_|CHECKOUT")
+                                "pkgcfg_lib__OPENSSL_|CHECKOUT")
         self.assertEqual([], [name for name in changed if not may_change.match(name)])
 
         [(source, alone)] = self.commands_of("alone").items()
