@@ -1,17 +1,17 @@
 """Nodes that are broken on purpose: tools/faults has to find it. Each patch of tests/faults/broken breaks one rule; it is applied to a
-copy of the tree, never to the tree."""
+copy of its files, never to the tree."""
 import pathlib
 import re
+import shutil
 import subprocess
 import sys
 import tempfile
 import time
 
-from harness.tree_copy import TreeCopy
+from harness.mutant_build import BuildFailed, MutantBuilder
 
 PATCHES = pathlib.Path(__file__).resolve().parent / "broken"
 RUN_MINUTES = 1
-JOBS = 2
 
 
 def names():
@@ -28,16 +28,12 @@ def is_found(name, options):
         return finds(programs, options)
 
 
-def programs_of(usual, patch, folder):
+def programs_of(usual, patch, programs):
     """The usual programs, with the broken node in place of the usual one."""
-    tree, programs = folder / "tree", folder / "bin"
-    tree.mkdir()
-    programs.mkdir()
-    copy = TreeCopy(tree, JOBS)
-    if not copy.apply(patch):
-        sys.exit(f"faults: {patch} does not apply: make it again from the sentence in its head")
-    if errors := copy.build("bellwether-node", programs / "bellwether-node"):
-        sys.exit(f"faults: the broken node does not build\n{errors[-2000:]}")
+    try:
+        shutil.move(MutantBuilder("bellwether-node").build(patch), programs / "bellwether-node")
+    except BuildFailed as failure:
+        sys.exit(f"faults: the broken node does not build\n{str(failure)[-2000:]}")
     for program in usual.iterdir():
         if program.is_file() and not (programs / program.name).exists():
             (programs / program.name).symlink_to(program)
