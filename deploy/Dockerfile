@@ -2,12 +2,14 @@
 FROM debian:12-slim AS build
 COPY . /src
 WORKDIR /src
-RUN tools/setup && apt-get install --yes --no-install-recommends dpkg-dev file && tools/package /packages
+RUN tools/setup && apt-get install --yes --no-install-recommends dpkg-dev nasm && tools/archive /archive \
+    && mkdir /unpacked && tar --extract --strip-components 1 --directory /unpacked --file /archive/*.tar.gz
 
 FROM debian:12-slim
-COPY --from=build /packages/bellwether_*.deb /tmp/
-RUN apt-get update && apt-get install --yes --no-install-recommends /tmp/*.deb curl \
-    && rm -rf /tmp/*.deb /var/lib/apt/lists/* \
+COPY --from=build /unpacked/bellwether* /usr/bin/
+COPY --from=build /unpacked/LICENSE /unpacked/licences/* /usr/share/doc/bellwether/
+RUN apt-get update && apt-get install --yes --no-install-recommends curl \
+    && rm -rf /var/lib/apt/lists/* \
     && useradd --system --home-dir /data bellwether && install -d -o bellwether -g bellwether /data
 USER bellwether
 WORKDIR /data
