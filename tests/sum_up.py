@@ -3,10 +3,12 @@
 
     python3 tests/sum_up.py REPORT...             one line: PASSED FAILED SKIPPED
     python3 tests/sum_up.py --failures REPORT...  what the failed tests said last
+    python3 tests/sum_up.py --skips REPORT...     why tests were skipped
 
 A GoogleTest program, or a class of Python's unittest, is one test of ctest and counts as many as it ran, by its own
 closing lines.
 """
+import collections
 import re
 import sys
 import xml.etree.ElementTree as xml
@@ -64,9 +66,23 @@ def show_failures(reports: list[str]) -> None:
             print("\n".join("   " + line for line in said.splitlines()[-LINES_MAX:]))
 
 
+def show_skips(reports: list[str]) -> None:
+    tests_by_reason = collections.defaultdict(list)
+    for test in tests_of(reports):
+        if outcome(test)[2]:
+            said = test.findtext("system-out") or ""
+            reasons = re.findall(r"(?:\bskipped ['\"]|: Skipped\n)(.+?)['\"]?$", said, re.MULTILINE)
+            for reason in set(reasons) or {said.strip().rpartition("\n")[2]}:
+                tests_by_reason[reason].append(test.get("name", ""))
+    for reason, names in tests_by_reason.items():
+        print(f"skipped: {names[0]}{f' and {len(names) - 1} more' if names[1:] else ''}: {reason}")
+
+
 def main(words: list[str]) -> None:
     if words[0] == "--failures":
         show_failures(words[1:])
+    elif words[0] == "--skips":
+        show_skips(words[1:])
     else:
         print(*(sum(column) for column in zip((0, 0, 0), *(outcome(test) for test in tests_of(words)))))
 

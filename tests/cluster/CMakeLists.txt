@@ -20,12 +20,12 @@ foreach(line ${list})
   if("alone" IN_LIST traits)
     set(alone ON)
   endif()
-  set(labels cluster)
-  if("thorough" IN_LIST traits)  # for tools/test --all
-    list(APPEND labels thorough)
-  endif()
+  set(labels cluster ${traits})
   add_test(NAME cluster.${name} COMMAND ${python} ${runner} --exactly ${name})
   set_tests_properties(cluster.${name} PROPERTIES
     ENVIRONMENT BELLWETHER_BIN=${CMAKE_RUNTIME_OUTPUT_DIRECTORY}
     LABELS "${labels}" RUN_SERIAL ${alone} TIMEOUT 600 SKIP_RETURN_CODE 77)
+  if("go" IN_LIST traits)
+    set_tests_properties(cluster.${name} PROPERTIES RESOURCE_LOCK go)
+  endif()
 endforeach()

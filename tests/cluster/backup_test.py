@@ -14,7 +14,7 @@ from harness.waiting import until
 from load import BATCH, Load
 from retention_test import Dropping
 
-MINUTES = float(os.environ.get("BELLWETHER_BACKUP_MINUTES", "10"))
+MINUTES = float(os.environ.get("BELLWETHER_BACKUP_MINUTES", "1"))
 
 
 class BackupTest(ClusterTest):
@@ -83,7 +83,7 @@ class BackupUnderLoad(BackupTest):
     def test_has_everything_that_was_acknowledged_before_it_began(self):
         self.everything_acknowledged_comes_back(rounds=2)
 
-    @thorough("ten minutes of the test above")
+    @thorough("a minute of the test above; tools/test --all plays ten")
     def test_each_minute_has_everything_while_masters_are_killed(self):
         self.everything_acknowledged_comes_back(rounds=max(1, round(MINUTES)), period_s=60)
 

@@ -11,6 +11,7 @@ NEEDED = ("bellwether-node", "bellwether-producer", "bellwetherctl")
 FOLDER = pathlib.Path(os.environ.get("BELLWETHER_BIN", "build/release/bin"))
 # Known before anything is built, when the tests are only listed.
 SANITIZED = FOLDER.resolve().parent.name in ("asan", "tsan")
+OLD_PROGRAMS = pathlib.Path(os.environ["BELLWETHER_OLD_BIN"]).resolve() if "BELLWETHER_OLD_BIN" in os.environ else None
 
 
 def programs():
@@ -21,11 +22,23 @@ def programs():
 
 
 def thorough(reason):
-    """Leaves a test, or all of a class, to `tools/test --all`; the reason stands at the test."""
+    """Leaves a test or a class to `tools/test --all`, and to the shares of `--ci`; the reason stands at the test."""
     def mark(test):
         test.thorough = reason
         return test
     return mark
+
+
+def with_older_release(test):
+    """Marks a class that needs the programs of a release in BELLWETHER_OLD_BIN. tools/test builds them."""
+    test.upgrade = True
+    return unittest.skipUnless(OLD_PROGRAMS, "BELLWETHER_OLD_BIN is not set")(test)
+
+
+def compiles_go(test):
+    """Makes ctest run such tests one after the other. Side by side, each would compile etcd's client for a minute."""
+    test.go = True
+    return test
 
 
 def slow_down_heartbeats(add_cleanup):

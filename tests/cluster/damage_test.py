@@ -1,11 +1,10 @@
 """Damage of each kind at each place of one node's directory: found and named or repaired, never served, and nothing
-that was acknowledged is lost. With BELLWETHER_DAMAGE_LINES=1500000 the log has segments that are full, too."""
+that was acknowledged is lost. With BELLWETHER_DAMAGE_LINES=1500000 the log of every test has full segments."""
 import contextlib
 import mmap
 import os
 import random
 import struct
-import unittest
 
 from case import ClusterTest, thorough
 from harness import packets, processes
@@ -82,6 +81,7 @@ def body_in_the_middle(path):
 
 class OneDamaged(ClusterTest):
     """Three nodes, the third of which is damaged."""
+    lines, line_bytes = LINES, LINE
 
     def setUp(self):
         super().setUp()
@@ -91,13 +91,14 @@ class OneDamaged(ClusterTest):
         with open(self.cluster.directory / "producer", "wb") as said:
             producer = processes.start(
                 [self.cluster.program("bellwether-producer"), "--clusterip", self.cluster.nodes[0].address, "--interval",
-                 "0", "--count", LINES, "--size", LINE], stdin=processes.subprocess.DEVNULL, stdout=said, stderr=said)
-        until(lambda: producer.poll() is not None, "the messages are stored", seconds=60 + LINES / 5000)
+                 "0", "--count", self.lines, "--size", self.line_bytes],
+                stdin=processes.subprocess.DEVNULL, stdout=said, stderr=said)
+        until(lambda: producer.poll() is not None, "the messages are stored", seconds=60 + self.lines / 5000)
         self.assertEqual(0, producer.returncode)
         self.cluster.wait_until_whole(3)
         self.node = self.cluster.nodes[2]
         self.truth = packets.tail(self.cluster.nodes[0].address)
-        self.assertEqual(LINES, len(self.truth))
+        self.assertEqual(self.lines, len(self.truth))
 
     def show(self):
         """The table of docs/internals/testing.md, row by row."""
@@ -269,15 +270,6 @@ class Damage(OneDamaged):
     def test_of_the_identity_is_refused(self):
         self.at("identity.json", {REFUSED})
 
-    @unittest.skipIf(LINES < 1_000_000, "the log has one segment: BELLWETHER_DAMAGE_LINES=1500000")
-    def test_of_an_index_costs_time_alone(self):
-        self.at("an index", {SERVED_ALL})
-
-    @unittest.skipIf(LINES < 1_000_000, "the log has one segment: BELLWETHER_DAMAGE_LINES=1500000")
-    def test_of_an_old_segment_is_repaired_where_it_is_read(self):
-        self.at("an old segment", {SERVED_ALL}, ("a flipped bit", "4 KiB of zeros"))
-        self.at("an old segment", {REFUSED}, ("cut short", "removed"))
-
     def test_of_the_end_after_a_kill_is_an_unfinished_write(self):
         def behind(data):
             end = end_in(data) + 8
@@ -292,6 +284,18 @@ class Damage(OneDamaged):
             self.assertEqual(SERVED_ALL, self.rows[-1][2])
             self.node.start("--clusterip", self.cluster.nodes[0].address)
             self.is_whole_again()
+
+
+@thorough("it stores 150 MB, so that the log has full segments")
+class DamageOfFullSegments(OneDamaged):
+    lines, line_bytes = (LINES, LINE) if LINES * LINE >= 150_000_000 else (15_000, 10_000)
+
+    def test_of_an_index_costs_time_alone(self):
+        self.at("an index", {SERVED_ALL})
+
+    def test_of_an_old_segment_is_repaired_where_it_is_read(self):
+        self.at("an old segment", {SERVED_ALL}, ("a flipped bit", "4 KiB of zeros"))
+        self.at("an old segment", {REFUSED}, ("cut short", "removed"))
 
 
 @thorough("the simulator shows it: scenario damaged-vote")

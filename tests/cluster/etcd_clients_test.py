@@ -5,7 +5,7 @@ import shutil
 import subprocess
 import unittest
 
-from case import SharedClusterTest
+from case import SharedClusterTest, compiles_go
 from harness import processes
 from harness.waiting import until
 
@@ -14,6 +14,7 @@ PACKAGES = pathlib.Path("/usr/share/gocode")
 IS_HERE = shutil.which("go") and (PACKAGES / "src/go.etcd.io/etcd/clientv3").is_dir()
 
 
+@compiles_go
 @unittest.skipUnless(IS_HERE, "etcd's client for Go is not installed (Debian: golang-go, golang-etcd-server-dev)")
 class EtcdClients(SharedClusterTest):
     program: pathlib.Path

@@ -7,7 +7,7 @@ import sys
 import tempfile
 import unittest
 
-from case import programs, thorough
+from case import compiles_go, programs, thorough
 from harness import processes
 
 EXAMPLES = pathlib.Path(__file__).resolve().parents[2] / "examples"
@@ -60,12 +60,14 @@ class Examples(ExampleTest):
     def test_job_in_cpp(self) -> None:
         self.holds("job", "c++")
 
+    @compiles_go
     def test_job_in_go(self) -> None:
         self.holds("job", "go")
 
     def test_config_in_cpp(self) -> None:
         self.holds("config", "c++")
 
+    @compiles_go
     def test_config_in_go(self) -> None:
         self.holds("config", "go")
 

@@ -1,19 +1,17 @@
 """Kafka's calls for one writer and one reader, request by request: each version, and what clients rely on."""
 import gzip
-import os
-import pathlib
 import select
 import signal
 import struct
 import time
-import unittest
 import zlib
 from typing import Any
 
 import small_kafka
-from case import ClusterTest, SharedClusterTest, thorough
+from case import OLD_PROGRAMS, ClusterTest, SharedClusterTest, thorough, with_older_release
 from harness import packets
 from harness.cluster import Node
+from harness.curl import curl
 from harness.waiting import until
 from small_kafka import (API_VERSIONS, FETCH, INIT_PRODUCER_ID, LIST_OFFSETS, METADATA, PRODUCE, Fields, batch,
                          messages_in, with_gzip)
@@ -311,8 +309,7 @@ class KafkaWithoutLeader(WithClients):
         self.assertEqual((NO_LEADER, -1, NO_LEADER), (part["error"], part["leader"], other["error"]))
 
 
-@thorough("the older release has to be built first")
-@unittest.skipUnless("BELLWETHER_OLD_BIN" in os.environ, "BELLWETHER_OLD_BIN is not set")
+@with_older_release
 class KafkaDuringUpgrade(WithClients):
     def upgrade(self, node: Node) -> None:
         node.stop(signal.SIGTERM)
@@ -321,13 +318,26 @@ class KafkaDuringUpgrade(WithClients):
 
     def test_clients_read_messages_and_writers_wait_until_all_members_are_new(self) -> None:
         new = self.cluster.programs
-        self.cluster.programs = pathlib.Path(os.environ["BELLWETHER_OLD_BIN"]).resolve()
+        self.cluster.programs = OLD_PROGRAMS
         first, second, last = self.cluster.start(3)
         self.append(self.cluster.wait_until_whole(3), "old")
+        speaks_kafka = curl(last, "/v1/logs").status == 200
         self.cluster.programs = new
         for node in (first, second):
             self.upgrade(node)
         self.move_leader(last)
+        if speaks_kafka:
+            self.assertEqual(last.id, self.connect(first, "messages").describe()["parts"][0]["leader"])
+            self.assertEqual([(0, b"old")], messages_in(self.connect(last, "messages").fetch(0)["records"]))
+        else:
+            self.check_that_writers_wait_for(last, first, second)
+
+        self.upgrade(last)
+        client = self.connect(self.cluster.wait_for_leader(), "messages")
+        until(lambda: client.produce(batch([b"new"]))["error"] == 0, "the batch is taken")
+        self.assertEqual([(0, b"old"), (1, b"new")], messages_in(client.fetch(0)["records"]))
+
+    def check_that_writers_wait_for(self, last: Node, first: Node, second: Node) -> None:
         client = self.connect(first, "messages")
         answer = client.ask(METADATA, 12, topics=None)
         self.assertEqual(([first.id, second.id], NO_LEADER),
@@ -341,8 +351,3 @@ class KafkaDuringUpgrade(WithClients):
         self.assertIn(f"node {last.id} ({last.address}) runs an older release", refused["message"])
         self.assertEqual(NO_LEADER, self.connect(first, "orders").describe()["error"])
         until(lambda: "cannot have the log orders made" in first.said(), "the node says why")
-
-        self.upgrade(last)
-        client = self.connect(self.cluster.wait_for_leader(), "messages")
-        until(lambda: client.produce(batch([b"new"]))["error"] == 0, "the batch is taken")
-        self.assertEqual([(0, b"old"), (1, b"new")], messages_in(client.fetch(0)["records"]))

@@ -2,7 +2,6 @@
 import os
 import shutil
 import signal
-import unittest
 
 import power
 from case import ClusterTest, thorough
@@ -72,7 +71,6 @@ class PowerCut(ClusterTest):
         self.assertTrue(any(load.missing(node) for node in self.cluster.nodes))
 
     @thorough("it shows that the test above can fail")
-    @unittest.skipIf(ROUNDS < 10, "it takes three segments: BELLWETHER_POWER_CUTS=10")
     def test_with_a_disk_that_lies_about_names_is_found_to_lose_messages(self):
         node = self.cluster.add_node()
         node.kill()

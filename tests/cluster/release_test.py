@@ -5,6 +5,8 @@ import hashlib
 import json
 import os
 import pathlib
+import shutil
+import subprocess
 import tarfile
 import unittest
 from unittest import mock
@@ -13,6 +15,7 @@ from case import ClusterTest
 from closed import ctl
 from harness import packets
 from harness.curl import curl
+from harness.waiting import until
 
 TOP = pathlib.Path(__file__).resolve().parents[2]
 RELEASES = pathlib.Path(os.environ.get("BELLWETHER_RELEASES", TOP.parent / "shared/releases"))
@@ -91,8 +94,49 @@ class Release(ClusterTest):
         self.check_session_and_lease(leader, expected)
         self.check_appends(leader, end)
 
+    # ---- the third release, which has topics and consumer groups
+
+    def check_topics(self, node, expected):
+        for topic, held in expected["topics"].items():
+            line = ["kcat", "-b", node.address, "-t", topic, "-C", "-e", "-Z", "-f", "%p %o %T %k %h %s\\n"]
+            lines = sorted(subprocess.run(line, capture_output=True, check=True, timeout=60).stdout.splitlines())
+            self.assertEqual(held, {"messages": len(lines), "sha256": hashlib.sha256(b"\n".join(lines)).hexdigest()})
+
+    @unittest.skipUnless(shutil.which("kcat"), "kcat is not installed")
+    def test_of_c5dbd229_opens_whole_with_its_topics_and_groups(self):
+        expected = self.unpack("c5dbd229")
+        leader = self.start_on(expected["ports"])
+        end = self.check_messages(leader, expected)
+        self.check_idempotency_keys(leader, end)
+        self.check_topics(leader, expected)
+        for node in self.cluster.nodes:
+            self.check_store(node, expected)
+            for group, offsets in expected["groups"].items():
+                places = curl(node, f"/v1/readers/{group}").json()["places"]
+                self.assertEqual(offsets, [{field: place[field] for field in offsets[0]} for place in places])
+        self.check_session_and_lease(leader, expected)
+        self.check_appends(leader, end)
+
+    @unittest.skipUnless(shutil.which("kcat"), "kcat is not installed")
+    def test_backup_of_c5dbd229_is_restored_whole(self):
+        expected = self.unpack("c5dbd229")
+        node = self.cluster.new_node()
+        ctl("restore", self.data / "backup", "--data-dir", node.data)
+        node.start("--clusterip", node.address)
+        until(node.leader_id, "the restored node leads")
+        self.assertEqual(expected["sha256_of_tail"], hashlib.sha256(self.cluster.ctl("tail").stdout).hexdigest())
+        self.check_topics(node, expected)
+
+    # ---- secured clusters
+
     def test_of_0ea03a2_that_was_closed_stays_closed_and_knows_its_tokens(self):
-        port = self.unpack("0ea03a2")["closed_port"]
+        self.check_secured("0ea03a2")
+
+    def test_of_c5dbd229_that_was_closed_stays_closed_and_knows_its_tokens(self):
+        self.check_secured("c5dbd229")
+
+    def check_secured(self, release):
+        port = self.unpack(release)["closed_port"]
         (self.data / "cluster.secret").chmod(0o600)
         billing = (self.data / "billing.token").read_text().strip()
         stranger = ctl("token", "web", "all", "--secret", self.data / "cluster.secret").strip()

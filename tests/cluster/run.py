@@ -16,6 +16,8 @@ import unittest
 HERE = pathlib.Path(__file__).resolve().parent
 sys.path[:0] = [str(HERE), str(HERE.parent / "measure"), str(HERE.parents[1] / "tools")]
 SKIPPED = 77
+# ctest starts this program hundreds of times, and each would compile the same modules where PYTHONDONTWRITEBYTECODE is set.
+sys.dont_write_bytecode = False
 
 
 class Result(unittest.TextTestResult):
@@ -65,9 +67,8 @@ def name_in_ctest(test):
 
 def traits(test):
     """What ctest has to know of a test, in words."""
-    marks = {"alone": getattr(test, "alone", False),
-             "thorough": hasattr(test, "thorough") or hasattr(method_of(test), "thorough")}
-    return [name for name, is_set in marks.items() if is_set]
+    return [name for name in ("alone", "thorough", "upgrade", "go")
+            if getattr(test, name, False) or getattr(method_of(test), name, False)]
 
 
 def files_with(name):

@@ -1,24 +1,16 @@
-"""A cluster that is upgraded member by member. BELLWETHER_OLD_BIN is the folder of the older release's programs, which
-`tools/test --all` builds."""
-import os
-import pathlib
+"""A cluster that is upgraded member by member, from whichever release is in BELLWETHER_OLD_BIN."""
 import signal
-import unittest
 
 import small_kafka
-from case import ClusterTest, thorough
+from case import OLD_PROGRAMS, ClusterTest, with_older_release
 from harness.curl import curl
 from harness.waiting import until
 from small_collector import Collector
 
-OLD = os.environ.get("BELLWETHER_OLD_BIN")
 
-
-@thorough("the older release has to be built first")
+@with_older_release
 class Upgrade(ClusterTest):
     def setUp(self):
-        if OLD is None:
-            raise unittest.SkipTest("BELLWETHER_OLD_BIN is not set")
         super().setUp()
         self.texts = []
 
@@ -52,11 +44,19 @@ class Upgrade(ClusterTest):
         self.assertEqual(not_enough_replicas, part["error"])
         self.assertIn(f"node {older.id}", part["message"])
 
+    def check_that_topics_work_under(self, older, newer):
+        for leader, follower in ((older, newer), (newer, older)):
+            self.move_leader(leader)
+            stored = curl(follower, "/v1/logs/early/messages", "-d", "during")
+            self.assertEqual(200, stored.status, stored.body)
+            self.assertEqual(0, self.produce()["error"])
+            self.texts.append("by Kafka")
+
     def test_an_older_leader_serves_traced_requests(self) -> None:
         collector = Collector()
         self.addCleanup(collector.close)
         new = self.cluster.programs
-        self.cluster.programs = pathlib.Path(OLD).resolve()
+        self.cluster.programs = OLD_PROGRAMS
         older = self.cluster.add_node()
         has_store = self.put(older).status == 200
         self.cluster.programs = new
@@ -69,10 +69,11 @@ class Upgrade(ClusterTest):
 
     def test_member_by_member_keeps_every_message_and_brings_what_is_new(self):
         new = self.cluster.programs
-        self.cluster.programs = pathlib.Path(OLD).resolve()
+        self.cluster.programs = OLD_PROGRAMS
         nodes = self.cluster.start(3)
         self.append_at_all()
         has_store = self.put(nodes[0]).status == 200
+        has_topics = curl(nodes[0], "/v1/logs/early/messages", "-d", "before").status == 200
         for node in nodes:
             node.signal(signal.SIGTERM)
             node.wait_for_exit()
@@ -82,14 +83,17 @@ class Upgrade(ClusterTest):
             self.cluster.wait_until_whole(3)
             self.append_at_all()
             if node is nodes[1]:  # one older member is left
-                self.check_that_logs_wait_for(nodes[2], nodes)
+                if has_topics:
+                    self.check_that_topics_work_under(nodes[2], nodes[0])
+                else:
+                    self.check_that_logs_wait_for(nodes[2], nodes)
                 put = self.put(node)
                 self.assertEqual(200 if has_store else 501, put.status, put.body)
                 self.assertIn(b"true" if has_store else f"node {nodes[2].id}".encode(), put.body)
                 self.cluster.wait_for_leader().kill()
                 self.append_at_all()
                 killed = next(one for one in nodes if not one.is_running())
-                self.cluster.programs = pathlib.Path(OLD).resolve() if killed is nodes[2] else new
+                self.cluster.programs = OLD_PROGRAMS if killed is nodes[2] else new
                 killed.start()
                 self.cluster.wait_until_whole(3)
         until(lambda: self.put(nodes[0]).status == 200, "the store is there once all members are new")
@@ -99,3 +103,5 @@ class Upgrade(ClusterTest):
         for node in nodes:
             told = self.cluster.ctl("tail", at=node).stdout.decode().splitlines()
             self.assertEqual(self.texts, told)
+            if has_topics:
+                self.assertEqual(b"before\nduring\nduring\n", self.cluster.ctl("tail", "--log", "early", at=node).stdout)
