@@ -112,8 +112,8 @@ class Release(ClusterTest):
         for node in self.cluster.nodes:
             self.check_store(node, expected)
             for group, offsets in expected["groups"].items():
-                places = curl(node, f"/v1/readers/{group}").json()["places"]
-                self.assertEqual(offsets, [{field: place[field] for field in offsets[0]} for place in places])
+                [topic] = curl(node, f"/v1/readers/{group}").json()["logs"]
+                self.assertEqual(offsets, topic["places"])
         self.check_session_and_lease(leader, expected)
         self.check_appends(leader, end)
 
