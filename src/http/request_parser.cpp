@@ -73,10 +73,12 @@ Refusal refusal_of(llhttp_errno_t error, const char* reason) {
     return refuse(501, ErrorCode::not_built, "no such method is known here",
                   "use GET, HEAD, POST or OPTIONS");
   }
-  if (error == HPE_INVALID_VERSION || error == HPE_PAUSED_H2_UPGRADE) {
+  const std::string why = reason == nullptr ? std::string(llhttp_errno_name(error)) : std::string(reason);
+  // llhttp reports a wrong line break after a good version as a wrong version, too. From release 9 on, a bare LF is one.
+  const bool is_other_version = error == HPE_INVALID_VERSION && why != "Expected CRLF after version";
+  if (is_other_version || error == HPE_PAUSED_H2_UPGRADE) {
     return refuse(505, ErrorCode::not_built, "this version of HTTP is not spoken here", "use HTTP/1.1");
   }
-  const std::string why = reason == nullptr ? std::string(llhttp_errno_name(error)) : std::string(reason);
   return refuse(400, ErrorCode::bad_packet, "that is no HTTP/1.1 request: " + why);
 }
 

@@ -208,6 +208,7 @@ TEST(RequestParser, WhatIsNoRequestGetsItsStatus) {
   EXPECT_EQ(refused("GET / HTTP/2.0\r\n\r\n"), 505);
   EXPECT_EQ(refused("GET / HTTP/0.9\r\n\r\n"), 505);
   EXPECT_EQ(refused("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"), 505);
+  EXPECT_EQ(refused("GET / HTTP/1.1\nHost: x\n\n"), 400) << "llhttp 9 calls that a wrong version";
   EXPECT_EQ(refused("GET /\x01 HTTP/1.1\r\n\r\n"), 400);
   EXPECT_EQ(refused("GET / HTTP/1.1\r\nNo colon\r\n\r\n"), 400);
   EXPECT_EQ(refused("GET / HTTP/1.1\r\nHost : x\r\n\r\n"), 400);
