@@ -306,17 +306,20 @@ void ConsumerGroup::end_joining() {
 
 // Each member votes for the first of its protocols that all speak. check_join() has seen to it that there is one.
 std::string ConsumerGroup::choose_protocol() const {
-  std::map<std::string_view, std::size_t> votes;
-  for (const Protocol& protocol : members_.begin()->second.protocols) {
+  // To ask all members about a protocol takes long in a large group, so that is done once, and only if somebody would vote for it.
+  std::map<std::string_view, std::optional<bool>> spoken_by_all;
+  for (const Protocol& protocol : members_.begin()->second.protocols) spoken_by_all[protocol.name];
+  const auto is_common = [&](const Protocol& protocol) {
+    const auto known = spoken_by_all.find(protocol.name);
+    if (known == spoken_by_all.end()) return false;
     const auto speaks = [&](const auto& other) {
       return other.second.subscription_for(protocol.name) != nullptr;
     };
-    if (std::ranges::all_of(members_, speaks)) votes.emplace(protocol.name, 0);
-  }
-  for (const auto& [id, member] : members_) {
-    const auto is_common = [&](const Protocol& protocol) { return votes.contains(protocol.name); };
-    ++votes[std::ranges::find_if(member.protocols, is_common)->name];
-  }
+    if (!known->second) known->second = std::ranges::all_of(members_, speaks);
+    return *known->second;
+  };
+  std::map<std::string_view, std::size_t> votes;
+  for (const auto& [id, member] : members_) ++votes[std::ranges::find_if(member.protocols, is_common)->name];
   return std::string(
       std::ranges::max_element(votes, {}, [](const auto& vote) { return vote.second; })->first);
 }
