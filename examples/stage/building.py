@@ -82,7 +82,7 @@ def python_command(name: str) -> list[object]:
 
 def go_program(name: str, folder: pathlib.Path) -> pathlib.Path:
     if not shutil.which("go") or not (DEBIANS_GO_PACKAGES / "src/go.etcd.io/etcd/clientv3").is_dir():
-        raise Missing("Go or its client for etcd", "golang-go golang-etcd-server-dev")
+        raise Missing("Go or its client 3.4 for etcd (Debian 13 has 3.5)", "golang-go golang-etcd-server-dev")
     print(f"--- Building {name}.go. The first time compiles its client, too.", flush=True)
     build("go", "build", "-ldflags=-s -w", "-o", folder / name, EXAMPLES / name / f"{name}.go",
           GO111MODULE="off", GOFLAGS="", GOPATH=str(DEBIANS_GO_PACKAGES))

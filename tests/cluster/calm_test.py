@@ -18,6 +18,8 @@ STEP_SECONDS_MAX = 0.005
 # The clock of a virtual processor also counts time that the host gave to others. That makes one step of one attempt
 # long, while a step that has too much to do is long each time.
 ATTEMPTS = 10
+# A busy host also slows a processor down for seconds, and ten short attempts in a row would all fall into that time.
+PAUSE_SECONDS = 3
 # Other builds run the cases for what their sanitizers and assertions find.
 IS_TIMED = FOLDER.resolve().parent.name not in ("asan", "tsan", "debug")
 
@@ -32,6 +34,8 @@ def measure(store: FullStore, run: Case) -> tuple[dict[str, float], int]:
     """Returns the longest step of each name in that name's best attempt, and the number of attempts."""
     best: dict[str, float] = {}
     for attempt in range(1, ATTEMPTS + 1):
+        if attempt > 2:
+            time.sleep(PAUSE_SECONDS)
         store.find_leader()
         run(store)
         steps = store.take_steps(CASES[run] if attempt == 1 else ())

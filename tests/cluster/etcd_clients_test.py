@@ -15,7 +15,7 @@ IS_HERE = shutil.which("go") and (PACKAGES / "src/go.etcd.io/etcd/clientv3").is_
 
 
 @compiles_go
-@unittest.skipUnless(IS_HERE, "etcd's client for Go is not installed (Debian: golang-go, golang-etcd-server-dev)")
+@unittest.skipUnless(IS_HERE, "etcd's client 3.4 for Go is missing (Debian 12: golang-go, golang-etcd-server-dev)")
 class EtcdClients(SharedClusterTest):
     program: pathlib.Path
 
