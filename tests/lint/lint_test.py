@@ -44,7 +44,8 @@ class Lint(unittest.TestCase):
         program.chmod(0o755)
 
     def lint(self, *arguments):
-        environment = os.environ | {"PATH": str(self.programs), "GIT_CEILING_DIRECTORIES": str(self.top.parent)}
+        environment = os.environ | {"PATH": str(self.programs), "GIT_CEILING_DIRECTORIES": str(self.top.parent),
+                                    "XDG_CACHE_HOME": str(self.top.parent / "cache")}
         return subprocess.run([sys.executable, self.top / "tools/lint", *arguments], env=environment, text=True,
                               stdout=subprocess.PIPE, stderr=subprocess.STDOUT, timeout=60)
 
@@ -128,6 +129,24 @@ class Lint(unittest.TestCase):
                   for line in self.lint().stdout.splitlines() if line.startswith("clang-tidy-16 ")}
         self.assertEqual({frozenset({"box.hpp", "boxes.cpp", "plain.hpp"}): True, frozenset({"plain.cpp"}): False},
                          groups)
+
+    def test_gives_clang_tidy_a_file_again_only_after_a_finding_or_a_change(self):
+        self.write("src/one.cpp", "")
+        self.write("src/old.hpp", "")
+        self.exempt("tools/lint", "tools/harness/compile_flags.py", "src/old.hpp")
+        self.write("build/release/compile_commands.json", "[]")
+        calls, finding = self.top.parent / "calls", self.top.parent / "finding"
+        self.install("clang-tidy-16")
+        (self.programs / "clang-tidy-16").write_text(f"#!/bin/sh\necho >>{calls}\n[ ! -e {finding} ] || echo wrong\n")
+
+        def status_and_calls():
+            return self.lint().returncode, len(calls.read_text())
+        self.assertEqual([(0, 1), (0, 1)], [status_and_calls(), status_and_calls()])
+        self.write("src/old.hpp", "int changed;")
+        self.assertEqual((0, 2), status_and_calls())
+        self.write("src/one.cpp", "int changed;")
+        finding.touch()
+        self.assertEqual([(1, 3), (1, 4)], [status_and_calls(), status_and_calls()])
 
 
 if __name__ == "__main__":
