@@ -7,7 +7,7 @@ import subprocess
 import tempfile
 import unittest
 
-from case import programs, slow_down_heartbeats, thorough
+from case import alone, programs, slow_down_heartbeats, thorough
 from harness import processes
 from harness.waiting import until
 
@@ -80,6 +80,7 @@ class Bench(unittest.TestCase):
         child.communicate()
         self.assert_nothing_is_left()
 
+    @alone
     @thorough("compares with another program")
     def test_beside_a_peer_prints_ratios_and_leaves_nothing(self):
         """11 s, where etcd and what loads it are there."""

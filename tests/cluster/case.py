@@ -29,6 +29,12 @@ def thorough(reason):
     return mark
 
 
+def alone(test):
+    """Has ctest run nothing beside this method, as `alone = True` does for a class."""
+    test.alone = True
+    return test
+
+
 def with_older_release(test):
     """Marks a class that needs the programs of a release in BELLWETHER_OLD_BIN. tools/test builds them."""
     test.upgrade = True

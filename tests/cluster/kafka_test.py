@@ -311,7 +311,7 @@ class KafkaWithoutLeader(WithClients):
 
 @with_older_release
 class KafkaDuringUpgrade(WithClients):
-    def upgrade(self, node: Node) -> None:
+    def upgrade_member(self, node: Node) -> None:
         node.stop(signal.SIGTERM)
         node.start("--clusterip", self.cluster.running()[0].address)
         self.cluster.wait_until_whole(3)
@@ -324,7 +324,7 @@ class KafkaDuringUpgrade(WithClients):
         speaks_kafka = curl(last, "/v1/logs").status == 200
         self.cluster.programs = new
         for node in (first, second):
-            self.upgrade(node)
+            self.upgrade_member(node)
         self.move_leader(last)
         if speaks_kafka:
             self.assertEqual(last.id, self.connect(first, "messages").describe()["parts"][0]["leader"])
@@ -332,7 +332,7 @@ class KafkaDuringUpgrade(WithClients):
         else:
             self.check_that_writers_wait_for(last, first, second)
 
-        self.upgrade(last)
+        self.upgrade_member(last)
         client = self.connect(self.cluster.wait_for_leader(), "messages")
         until(lambda: client.produce(batch([b"new"]))["error"] == 0, "the batch is taken")
         self.assertEqual([(0, b"old"), (1, b"new")], messages_in(client.fetch(0)["records"]))

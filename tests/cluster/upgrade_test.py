@@ -104,4 +104,5 @@ class Upgrade(ClusterTest):
             told = self.cluster.ctl("tail", at=node).stdout.decode().splitlines()
             self.assertEqual(self.texts, told)
             if has_topics:
-                self.assertEqual(b"before\nduring\nduring\n", self.cluster.ctl("tail", "--log", "early", at=node).stdout)
+                early = self.cluster.ctl("tail", "--log", "early", at=node).stdout
+                self.assertEqual(b"before\nduring\nduring\n", early)

@@ -19,7 +19,7 @@ if(GO AND GO_ETCD)
   set(peer_load ${CMAKE_RUNTIME_OUTPUT_DIRECTORY}/bellwether-peer-load)
   add_custom_command(OUTPUT ${peer_load} DEPENDS ${peer_load_sources}
     WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR}/peers/load
-    COMMAND ${CMAKE_COMMAND} -E env GO111MODULE=off GOFLAGS= GOPATH=/usr/share/gocode GOCACHE=${CMAKE_CURRENT_BINARY_DIR}/go
+    COMMAND ${CMAKE_COMMAND} -E env GO111MODULE=off GOFLAGS= GOPATH=/usr/share/gocode
       ${GO} build -tags=$<$<BOOL:${GO_NATS}>:nats> -o ${peer_load} .)
   add_custom_target(bellwether-peer-load DEPENDS ${peer_load})
 endif()
