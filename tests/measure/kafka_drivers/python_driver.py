@@ -6,6 +6,7 @@ import asyncio
 import contextlib
 import functools
 import itertools
+import os
 import signal
 import sys
 import threading
@@ -13,6 +14,8 @@ from typing import Any
 
 # docs/kafka.md says why librdkafka needs these.
 LIBRDKAFKA = {"reconnect.backoff.max.ms": 200, "topic.metadata.refresh.interval.ms": 5000}
+if "DEFAULT_SETTINGS" in os.environ:
+    LIBRDKAFKA.clear()
 ended = threading.Event()
 
 
