@@ -6,6 +6,12 @@
 # whoever reaches it may do everything; docs/security.md says how to close the cluster.
 name: bellwether
 
+# Kafka's clients on the host arrive from the gateway, and are told the published ports. Those in containers are told the names.
+networks:
+  default:
+    ipam:
+      config: [{subnet: 172.29.81.0/24, gateway: 172.29.81.1, ip_range: &containers 172.29.81.128/25}]
+
 x-node: &node
   image: bellwether
   build: {context: .., dockerfile: deploy/Dockerfile}
@@ -16,17 +22,20 @@ services:
   node1:
     <<: *node
     # It asks the others first, and starts a cluster if nobody is there: with an empty volume only.
-    command: [--bind, 0.0.0.0, --advertise, node1, --data-dir, /data/log, --makeMasterOnError, --clusterip, "node2:8001", --clusterip, "node3:8001"]
+    command: [--bind, 0.0.0.0, --advertise, node1, --advertise-outside, "127.0.0.1:8001", --inside, *containers,
+              --data-dir, /data/log, --makeMasterOnError, --clusterip, "node2:8001", --clusterip, "node3:8001"]
     ports: ["127.0.0.1:8001:8001"]
     volumes: ["node1:/data"]
   node2:
     <<: *node
-    command: [--bind, 0.0.0.0, --advertise, node2, --data-dir, /data/log, --join-timeout, "60", --clusterip, "node1:8001", --clusterip, "node3:8001"]
+    command: [--bind, 0.0.0.0, --advertise, node2, --advertise-outside, "127.0.0.1:8002", --inside, *containers,
+              --data-dir, /data/log, --join-timeout, "60", --clusterip, "node1:8001", --clusterip, "node3:8001"]
     ports: ["127.0.0.1:8002:8001"]
     volumes: ["node2:/data"]
   node3:
     <<: *node
-    command: [--bind, 0.0.0.0, --advertise, node3, --data-dir, /data/log, --join-timeout, "60", --clusterip, "node1:8001", --clusterip, "node2:8001"]
+    command: [--bind, 0.0.0.0, --advertise, node3, --advertise-outside, "127.0.0.1:8003", --inside, *containers,
+              --data-dir, /data/log, --join-timeout, "60", --clusterip, "node1:8001", --clusterip, "node2:8001"]
     ports: ["127.0.0.1:8003:8001"]
     volumes: ["node3:/data"]
   producer:

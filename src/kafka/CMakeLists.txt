@@ -1,7 +1,7 @@
 # Stands on the node's interfaces alone, as http does.
 bellwether_layer(kafka
   SOURCES
-    call.cpp calls.cpp code.cpp frames.cpp server.cpp session.cpp wire.cpp
+    call.cpp calls.cpp code.cpp frames.cpp intake.cpp server.cpp session.cpp wire.cpp
     cluster_view.cpp fetch.cpp list_offsets.cpp metadata.cpp packing.cpp produce.cpp refused_batches.cpp
     admin_cluster.cpp admin_configs.cpp admin_series.cpp admin_settings.cpp admin_topics.cpp sasl_calls.cpp
     agreed_terms.cpp consumer_group.cpp coordination.cpp coordinator.cpp group_calls.cpp group_messages.cpp group_tool_calls.cpp

@@ -1,9 +1,9 @@
 // DescribeCluster and DescribeLogDirs (kafka/admin_calls.hpp).
 #include <algorithm>
-#include <limits>
 
 #include "kafka/admin_calls.hpp"
 #include "kafka/cluster_view.hpp"
+#include "kafka/operations.hpp"
 #include "node/log_service.hpp"
 #include "node/part_service.hpp"
 
@@ -11,11 +11,13 @@ namespace bellwether::kafka {
 namespace {
 
 struct DescribeClusterRequest {
-  void fields(Wire& io) { io.constant(false); }  // with rights
+  bool with_operations = false;
+  void fields(Wire& io) { io.field(with_operations); }
 };
 
 struct DescribeClusterAnswer {
   ClusterView view;
+  std::int32_t allowed = operations::not_told;
 
   void fields(Wire& io) {
     io.constant(std::int32_t{0});  // throttle time
@@ -24,14 +26,19 @@ struct DescribeClusterAnswer {
     io.field(view.id);
     io.field(view.leader.id);
     write_brokers(io, view, true);
-    // This number says that the client's rights are not told.
-    io.constant(std::numeric_limits<std::int32_t>::min());
+    io.field(allowed);
   }
 };
 
-void describe_cluster(const CallPtr& call) {
-  if (call->is_gone()) return;
-  call->answer(DescribeClusterAnswer{view_of(call->service())});
+// An unconfirmed member closes the connection without a response, since its list of members may be old.
+void describe_cluster(const CallPtr& call, DescribeClusterRequest request,
+                      const asio::any_io_executor& executor) {
+  with_leader(call, executor, [call, request](bool is_confirmed) {
+    if (!is_confirmed || call->is_gone()) return call->hang_up();
+    call->answer(DescribeClusterAnswer{view_of(*call), request.with_operations
+                                                           ? operations::on_cluster(call->grant())
+                                                           : operations::not_told});
+  });
 }
 
 struct DescribeLogDirsRequest {
@@ -134,9 +141,8 @@ void describe_log_dirs(const CallPtr& call, const DescribeLogDirsRequest& reques
 
 void add_cluster_calls(Calls& calls, const asio::any_io_executor& executor) {
   calls.add<DescribeClusterRequest>({.key = 60, .name = "DescribeCluster", .flexible_from = 0},
-                                    [executor](const CallPtr& call, DescribeClusterRequest) {
-                                      with_leader(call->service(), executor,
-                                                  [call](bool) { describe_cluster(call); });
+                                    [executor](const CallPtr& call, DescribeClusterRequest request) {
+                                      describe_cluster(call, request, executor);
                                     });
   calls.add<DescribeLogDirsRequest>({.key = 35, .name = "DescribeLogDirs", .last = 4, .flexible_from = 2},
                                     describe_log_dirs);

@@ -82,7 +82,8 @@ struct ResourceToDescribe {
   Plan plan(const Call& call) {
     if (resource.type == broker_resource) {
       // The empty name asks what was set for all brokers while they ran.
-      if (!resource.name.empty()) found = settings_of_member(size_of_cluster(call.service()));
+      if (!resource.name.empty())
+        found = settings_of_member(size_of_cluster(call.service()), call.service().logs()->default_parts());
       return Verdict();
     }
     if (resource.type != topic_resource) return unknown_resource();

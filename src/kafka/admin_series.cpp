@@ -3,6 +3,7 @@
 #include <asio/post.hpp>
 
 #include "base/step_name.hpp"
+#include "kafka/cluster_view.hpp"
 #include "node/log_service.hpp"
 
 namespace bellwether::kafka {
@@ -41,10 +42,10 @@ class SeriesRun : public std::enable_shared_from_this<SeriesRun> {
   SeriesRun(asio::any_io_executor executor, CallPtr call, Series series)
       : executor_(std::move(executor)), call_(std::move(call)), series_(std::move(series)) {}
 
+  // Java's client retries a call after a closed connection, but passes NOT_CONTROLLER on to its caller if any broker may take the call.
   void start() {
-    call_->service().logs()->confirm([self = shared_from_this()](const Packet& answer) {
-      if (const auto* error = std::get_if<ErrorAnswer>(&answer)) self->failure_ = verdict_of(*error);
-      self->go_on_soon();
+    with_leader(call_, executor_, [self = shared_from_this()](bool is_confirmed) {
+      is_confirmed ? self->go_on_soon() : self->call_->hang_up();
     });
   }
 

@@ -61,7 +61,7 @@ std::vector<ShownSetting> settings_of_log(std::uint64_t retain_ms, const Cluster
           {"unclean.leader.election.enable", boolean, "false"}};
 }
 
-std::vector<ShownSetting> settings_of_member(const ClusterSize& size) {
+std::vector<ShownSetting> settings_of_member(const ClusterSize& size, std::uint32_t default_parts) {
   using enum ShownSetting::Type;
   return {{"compression.type", text, "producer"},
           {"connections.max.idle.ms", int64, std::to_string(limits::idle_within.count())},
@@ -71,8 +71,8 @@ std::vector<ShownSetting> settings_of_member(const ClusterSize& size) {
           {"log.message.timestamp.type", text, "CreateTime"},
           {"message.max.bytes", int32, std::to_string(limits::batch_bytes_max)},
           {"min.insync.replicas", int32, std::to_string(size.majority)},
-          {"num.partitions", int32, "1"},
-          {"socket.request.max.bytes", int32, std::to_string(limits::request_bytes_max)},
+          {"num.partitions", int32, std::to_string(default_parts)},
+          {"socket.request.max.bytes", int32, std::to_string(limits::produce_bytes_max)},
           {"unclean.leader.election.enable", boolean, "false"}};
 }
 

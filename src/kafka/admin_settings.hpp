@@ -65,6 +65,6 @@ struct ClusterSize {
 ClusterSize size_of_cluster(node::Service& service);
 
 std::vector<ShownSetting> settings_of_log(std::uint64_t retain_ms, const ClusterSize& size);
-std::vector<ShownSetting> settings_of_member(const ClusterSize& size);
+std::vector<ShownSetting> settings_of_member(const ClusterSize& size, std::uint32_t default_parts);
 
 }  // namespace bellwether::kafka

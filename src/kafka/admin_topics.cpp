@@ -102,7 +102,9 @@ struct TopicToCreate {
     const state::Logs& logs = call.service().logs()->logs();
     if (logs.find(name) != nullptr)
       return Verdict{Code::topic_already_exists, "the log " + change.log + " exists already"};
-    if (parts == -1) parts = std::max(1, static_cast<std::int32_t>(placements.size()));
+    if (parts == -1)
+      parts = static_cast<std::int32_t>(placements.empty() ? call.service().logs()->default_parts()
+                                                           : placements.size());
     if (auto refusal = refuse_parts(logs, 0, parts)) return *std::move(refusal);
     const auto retention = retention_after_all(settings, 0);
     if (!retention) return retention.error();

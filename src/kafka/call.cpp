@@ -53,6 +53,10 @@ void Call::hang_up() {
   if (const auto line = line_.lock()) line->hang_up();
 }
 
+void Call::close_after_answers() {
+  if (const auto line = line_.lock()) line->close_after_answers();
+}
+
 void Call::log_in(transport::Standing standing) {
   if (const auto line = line_.lock()) line->log_in(std::move(standing));
 }

@@ -27,6 +27,10 @@ using CallPtr = std::shared_ptr<Call>;
 struct Client {
   // The client's address, without the port.
   std::string host;
+  // The client is told each member's --advertise, even where the member has an address for clients outside.
+  bool is_inside = false;
+  // The client has had a response to Metadata on this connection, and so knows other members to turn to.
+  bool knows_brokers = false;
   transport::Standing standing;
   // Null allows everything, so no call that needs a login is begun before `standing` is known.
   node::GrantPtr grant;
@@ -35,6 +39,9 @@ struct Client {
   // If this is set, it is called once with the next frame, which has no header. The answer of that call has none either.
   std::function<void(const CallPtr&, Bytes)> on_bare_frame;
   RefusedBatches refused_batches;
+  // So many batches of the connection wait for their outcome. They were appended in the leadership with this epoch.
+  std::size_t batches_in_flight = 0;
+  std::int32_t epoch_in_flight = -1;
 };
 
 // A call reaches its connection through this interface.
@@ -46,6 +53,7 @@ class Line {
   virtual void fill(const Call& call, Pieces frame, Code outcome) = 0;
   // Begins no further call, and closes when the answers that were given so far are out.
   virtual void hang_up() = 0;
+  virtual void close_after_answers() = 0;
   virtual void log_in(transport::Standing standing) = 0;
   virtual std::shared_ptr<void> hold_back_calls() = 0;
   virtual void complain(std::string_view client_id, const std::string& what) = 0;
@@ -88,6 +96,7 @@ class Call : public std::enable_shared_from_this<Call> {
   std::string_view client_id() const { return header_.client_id; }
   std::string_view name() const { return header_.name; }
   std::uint64_t slot() const { return slot_; }
+  const Bytes& frame() const { return frame_; }
   std::size_t request_bytes() const { return frame_.size(); }
   Version version() const { return header_.version; }
   // Whether the connection is closed, so that nobody would get an answer.
@@ -114,6 +123,8 @@ class Call : public std::enable_shared_from_this<Call> {
 
   // Closes the connection behind the answers that were given so far, this call's included.
   void hang_up();
+  // The connection begins no further call, and is closed once all calls that have begun are answered.
+  void close_after_answers();
   // The connection begins no further call until what is returned is let go of.
   [[nodiscard]] std::shared_ptr<void> hold_back_next();
   // Writes into the node's log what the client cannot be told, or would not show. `what` goes on behind the client's name.

@@ -72,6 +72,7 @@ class Calls {
   std::map<std::int16_t, Entry> entries_;
 };
 
+constexpr std::int16_t produce_key = 0;
 constexpr std::int16_t api_versions_key = 18;
 
 // Adds ApiVersions, which tells the rows that the table has when it is asked.

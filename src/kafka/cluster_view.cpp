@@ -34,6 +34,7 @@ class LeaderWait : public std::enable_shared_from_this<LeaderWait> {
   bool knows_leader() const { return logs_.leadership().leader != nobody; }
 
   void confirm() {
+    if (logs_.leadership().cut_off_since) return finish(false);
     if (!then_ || !knows_leader() || std::exchange(is_confirming_, true)) return;
     logs_.confirm([weak = weak_from_this()](const Packet& answer) {
       const auto self = weak.lock();
@@ -66,6 +67,13 @@ struct ListedBroker {
   }
 };
 
+bool is_broker(const MemberStatus& member, const node::LogService::MemberState& state,
+               const node::LogService::Leadership& leadership) {
+  if (state.has_stopped) return false;
+  if (leadership.leader == nobody) return member.id != leadership.self;
+  return member.reachable || member.unreachable_ms < limits::silent_broker_ms;
+}
+
 }  // namespace
 
 void write_brokers(Wire& io, const ClusterView& view, bool with_racks) {
@@ -74,33 +82,40 @@ void write_brokers(Wire& io, const ClusterView& view, bool with_racks) {
   io.field(listed);
 }
 
-ClusterView view_of(node::Service& service) {
-  const auto leadership = service.logs()->leadership();
-  const StatusAnswer status = std::get<StatusAnswer>(service.status());
+ClusterView view_of(const Call& call) {
+  const node::LogService& logs = *call.service().logs();
+  const auto leadership = logs.leadership();
+  const StatusAnswer status = std::get<StatusAnswer>(call.service().status());
   ClusterView view;
   view.id = status.cluster;
   view.epoch = leadership.epoch;
   for (const MemberStatus& member : status.members) {
-    const auto address = transport::parse_address(member.address);
-    if (!address || service.logs()->is_of_older_release(member.id)) continue;
+    const auto state = logs.state_of(member.id);
+    const bool is_outside = !call.client().is_inside && !state.outside_address.empty();
+    const auto address = transport::parse_address(is_outside ? state.outside_address : member.address);
+    if (!address || logs.is_of_older_release(member.id)) continue;
     const Broker broker{static_cast<std::int32_t>(number(member.id)), address->host, address->port};
     const bool leads = member.id == leadership.leader;
-    const bool is_self = member.id == leadership.self;
     if (leads) view.leader = broker;
-    const bool is_there = member.reachable || leads || is_self;
-    const bool is_gone = !is_there && member.unreachable_ms >= limits::silent_broker_ms;
-    const bool is_listed = leadership.leader != nobody ? !is_gone : !is_self || status.members.size() == 1;
-    if (is_listed) view.brokers.push_back(broker);
+    if (leads || is_broker(member, state, leadership) || status.members.size() == 1)
+      view.brokers.push_back(broker);
     if (!member.vote && !leads) continue;
-    view.replicas.push_back(broker.id);
-    (is_there ? view.in_sync : view.offline).push_back(broker.id);
+    view.replicas.insert(leads ? view.replicas.begin() : view.replicas.end(), broker.id);
+    if (!leads && (!member.reachable || state.has_stopped)) {
+      view.offline.push_back(broker.id);
+    } else if (leads || state.is_in_sync) {
+      view.in_sync.push_back(broker.id);
+    }
   }
   return view;
 }
 
-void with_leader(node::Service& service, const asio::any_io_executor& executor,
-                 std::function<void(bool)> then) {
-  std::make_shared<LeaderWait>(*service.logs(), executor, std::move(then))->start();
+void with_leader(const CallPtr& call, const asio::any_io_executor& executor, std::function<void(bool)> then) {
+  auto go_on = [call, then = std::move(then)](bool is_confirmed) {
+    if (!is_confirmed) call->close_after_answers();
+    then(is_confirmed);
+  };
+  std::make_shared<LeaderWait>(*call->service().logs(), executor, std::move(go_on))->start();
 }
 
 Uuid uuid_of(LogId log) {

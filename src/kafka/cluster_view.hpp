@@ -9,8 +9,8 @@
 #include <string>
 #include <vector>
 
+#include "kafka/call.hpp"
 #include "kafka/wire.hpp"
-#include "node/service.hpp"
 #include "protocol/ids.hpp"
 #include "state/logs.hpp"
 
@@ -26,14 +26,15 @@ struct Broker {
 
 struct ClusterView {
   std::string id;
-  // While there is a leader, a member is left out that has not answered this one for limits::silent_broker_ms.
+  // A member is left out once it has stopped in order, or, while there is a leader, has not answered for limits::silent_broker_ms.
   // A member that knows no leader leaves itself out unless it is alone, so that clients do not ask for ever one that is cut off.
   // Members of older releases are left out, even the leader, because they would answer with a text.
   std::vector<Broker> brokers;
   // The leader is the controller, the leader of every part and the coordinator of every group.
   Broker leader;
   std::int32_t epoch = -1;
-  // Every voter is a replica of every part. It is in sync while it answers this member, and offline otherwise.
+  // Every voter is a replica of every part. The leader stands first, which makes it Kafka's preferred leader.
+  // A replica is in sync while it keeps up with the log, and offline while it does not answer this member.
   std::vector<std::int32_t> replicas;
   std::vector<std::int32_t> in_sync;
   std::vector<std::int32_t> offline;
@@ -42,12 +43,13 @@ struct ClusterView {
 // Writes the list of members as Metadata and DescribeCluster have it. No member has a rack, and the oldest Metadata has no such field.
 void write_brokers(Wire& io, const ClusterView& view, bool with_racks);
 
-// The node has to be a member.
-ClusterView view_of(node::Service& service);
+// Returns the view with the addresses that the call's client can reach. The node has to be a member.
+ClusterView view_of(const Call& call);
 
 // Calls `then` once, maybe at once: with true when a majority has confirmed a leader and this member has all that was decided before
-// (KA11), or with false when that has failed or has not happened within limits::leader_within.
-void with_leader(node::Service& service, const asio::any_io_executor& executor,
+// (KA11), or with false when that has failed or has not happened within limits::leader_within. After false the connection is closed
+// once the call is answered, so that the client turns to another member.
+void with_leader(const CallPtr& call, const asio::any_io_executor& executor,
                  std::function<void(bool is_confirmed)> then);
 
 Uuid uuid_of(LogId log);

@@ -58,6 +58,15 @@ Bytes Frames::take() {
   return frame;
 }
 
+std::optional<Frames::Unfinished> Frames::unfinished() const {
+  const auto bytes = next_bytes();
+  if (!bytes || refused_length_ || filled_ - begin_ < frame_length_bytes + sizeof(std::int16_t))
+    return std::nullopt;
+  const std::byte* key = buffer_.get() + begin_ + frame_length_bytes;
+  return Unfinished{*bytes - frame_length_bytes, static_cast<std::int16_t>(std::to_integer<int>(key[0]) << 8 |
+                                                                           std::to_integer<int>(key[1]))};
+}
+
 std::size_t Frames::held_bytes() const {
   const bool has_all_its_memory = capacity_ > frames_chunk_bytes && capacity_ <= trusted_frame_bytes;
   return whole_bytes_ + (has_all_its_memory ? capacity_ : filled_) - begin_;

@@ -31,6 +31,12 @@ class Frames {
   std::size_t whole_bytes() const { return whole_bytes_; }
   // Whether a further frame has begun to arrive.
   bool is_in_frame() const { return filled_ > begin_; }
+  struct Unfinished {
+    std::size_t length = 0;
+    std::int16_t key = 0;
+  };
+  // Returns the frame that is arriving, once its length and the key of its call are there.
+  std::optional<Unfinished> unfinished() const;
   std::size_t held_bytes() const;
   // Returns the length that was over the limit, if one has come.
   std::optional<std::uint32_t> refused_length() const { return refused_length_; }

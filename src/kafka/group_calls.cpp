@@ -86,20 +86,17 @@ void find_coordinator(const asio::any_io_executor& executor, const CallPtr& call
     return tell({Code::invalid_request, "Bellwether coordinates only groups of consumers"});
   if (const auto refusal = node::refuse(call->grant(), access::Right::read))
     return tell({Code::group_authorization_failed, refusal->message});
-  with_leader(call->service(), executor,
-              [call, tell = std::move(tell), step = StepName::current()](bool is_confirmed) {
-                if (!is_confirmed)
-                  return tell({Code::coordinator_not_available, std::string(no_leader_text)});
-                call->service().logs()->prepare([call, tell, step](const Packet& answer) {
-                  step.begin();
-                  if (const auto* error = std::get_if<ErrorAnswer>(&answer))
-                    return tell({Code::coordinator_not_available, error->message});
-                  const Broker leader = view_of(call->service()).leader;
-                  if (leader.id == no_broker)
-                    return tell({Code::coordinator_not_available, std::string(no_leader_text)});
-                  tell({.broker = leader});
-                });
-              });
+  with_leader(call, executor, [call, tell = std::move(tell), step = StepName::current()](bool is_confirmed) {
+    if (!is_confirmed) return tell({Code::coordinator_not_available, std::string(no_leader_text)});
+    call->service().logs()->prepare([call, tell, step](const Packet& answer) {
+      step.begin();
+      if (const auto* error = std::get_if<ErrorAnswer>(&answer))
+        return tell({Code::coordinator_not_available, error->message});
+      const Broker leader = view_of(*call).leader;
+      if (leader.id == no_broker) return tell({Code::coordinator_not_available, std::string(no_leader_text)});
+      tell({.broker = leader});
+    });
+  });
 }
 
 template <typename Answer>

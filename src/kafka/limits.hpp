@@ -7,7 +7,9 @@
 
 namespace bellwether::kafka::limits {
 
-// The first byte of a request's length is 0, by which the listener knows the speech.
+// This is the default of Kafka's socket.request.max.bytes. The listener knows the protocol by the first byte of the length.
+constexpr std::size_t produce_bytes_max = 100 * 1024 * 1024;
+// All other calls have this limit.
 constexpr std::size_t request_bytes_max = 16 * 1024 * 1024 - 1;
 constexpr std::size_t request_bytes_before_login_max = 16 * 1024;
 // All arrays of one request together. That is enough to name every log and part of a cluster twice.

@@ -1,6 +1,6 @@
 // Metadata: the members, who leads, and the parts of logs (KA2). It makes the logs that a client asks for and permits to be made (LG5).
 #include <algorithm>
-#include <limits>
+#include <chrono>
 #include <map>
 #include <memory>
 #include <optional>
@@ -11,6 +11,7 @@
 
 #include "kafka/cluster_view.hpp"
 #include "kafka/log_calls.hpp"
+#include "kafka/operations.hpp"
 #include "node/log_service.hpp"
 
 namespace bellwether::kafka {
@@ -18,8 +19,6 @@ namespace {
 
 // One request makes at most so many logs. Its client is told to ask again for the others.
 constexpr std::size_t logs_made_at_once = 64;
-// What Kafka answers to a client that has not asked which operations it may do.
-constexpr std::int32_t operations_not_told = std::numeric_limits<std::int32_t>::min();
 
 struct MetadataRequest {
   struct Log {
@@ -36,14 +35,15 @@ struct MetadataRequest {
   // Nullopt asks for all logs.
   std::optional<std::vector<Log>> logs;
   bool may_make = true;
+  bool with_cluster_operations = false;
+  bool with_topic_operations = false;
 
   void fields(Wire& io) {
     io.field(logs);
     if (logs) io.limit_logs(logs->size());
     if (io.from(4)) io.field(may_make);
-    // Whether the client wants to know which operations it may do, in the cluster and in each log.
-    if (io.between(8, 10)) io.constant(false);
-    if (io.from(8)) io.constant(false);
+    if (io.between(8, 10)) io.field(with_cluster_operations);
+    if (io.from(8)) io.field(with_topic_operations);
   }
 
   void prepare(std::int16_t version) {
@@ -76,6 +76,7 @@ struct MetadataAnswer {
     std::optional<std::string> name;
     Uuid id{};
     std::size_t parts = 0;
+    std::int32_t allowed = operations::not_told;
     ClusterView* view = nullptr;
     void fields(Wire& io) {
       io.field(error);
@@ -86,11 +87,12 @@ struct MetadataAnswer {
       std::vector<Part> all;
       while (all.size() < parts) all.push_back({static_cast<std::int32_t>(all.size()), view});
       io.field(all);
-      if (io.from(8)) io.constant(operations_not_told);
+      if (io.from(8)) io.field(allowed);
     }
   };
   ClusterView view;
   std::vector<Log> logs;
+  std::int32_t allowed = operations::not_told;
 
   void fields(Wire& io) {
     if (io.from(3)) io.constant(std::int32_t{0});  // throttle time
@@ -99,7 +101,7 @@ struct MetadataAnswer {
     if (io.from(1)) io.field(view.leader.id);
     for (Log& log : logs) log.view = &view;
     io.field(logs);
-    if (io.between(8, 10)) io.constant(operations_not_told);
+    if (io.between(8, 10)) io.field(allowed);
   }
 };
 
@@ -111,11 +113,22 @@ class Metadata : public std::enable_shared_from_this<Metadata> {
   void go_on(bool is_confirmed) {
     step_.begin();
     is_confirmed_ = is_confirmed;
+    if (!is_confirmed && !needs_directions()) return call_->hang_up();
     if (is_confirmed && request_.may_make && request_.logs && !call_->is_gone()) make_missing_logs();
     on_one_less();
   }
 
  private:
+  // A member that may be behind tells nothing of the topics (KA2). An error for a topic makes a running consumer rebalance, so the
+  // member responds only to a client that may know no other address. Running clients dial a member that was cut off for as long
+  // as the others list it. A list of all topics has no place for an error.
+  bool needs_directions() const {
+    const auto since = logs_.leadership().cut_off_since;
+    const bool is_still_listed = since && std::chrono::steady_clock::now() - *since <
+                                              std::chrono::milliseconds(limits::silent_broker_ms);
+    return request_.logs && (request_.logs->empty() || (!call_->client().knows_brokers && !is_still_listed));
+  }
+
   void make_missing_logs() {
     for (const MetadataRequest::Log& log : *request_.logs) {
       const std::string_view name = log.name.value_or("");
@@ -144,7 +157,9 @@ class Metadata : public std::enable_shared_from_this<Metadata> {
 
   void on_one_less() {
     if (--awaited_ > 0) return;
-    MetadataAnswer answer{view_of(call_->service()), {}};
+    MetadataAnswer answer{view_of(*call_), {}};
+    call_->client().knows_brokers = true;
+    if (request_.with_cluster_operations) answer.allowed = operations::on_cluster(call_->grant());
     if (request_.logs) {
       for (const MetadataRequest::Log& asked : *request_.logs) answer.logs.push_back(describe(asked));
     } else {
@@ -156,20 +171,24 @@ class Metadata : public std::enable_shared_from_this<Metadata> {
     call_->answer(std::move(answer), effort);
   }
 
-  static MetadataAnswer::Log describe(const state::NamedLog& log) {
-    return {Code::none, log.name, uuid_of(log.id), log.parts.size()};
+  MetadataAnswer::Log describe(const state::NamedLog& log) const {
+    return {Code::none, log.name, uuid_of(log.id), log.parts.size(),
+            request_.with_topic_operations ? operations::on_topic(call_->grant(), log.name)
+                                           : operations::not_told};
   }
 
   MetadataAnswer::Log describe(const MetadataRequest::Log& asked) const {
     if (asked.is_by_id()) {
+      if (!is_confirmed_) return {Code::leader_not_available, std::nullopt, asked.id};
       const state::NamedLog* log = logs_.logs().find(log_id_of(asked.id));
       if (log != nullptr && node::may_use_log(call_->grant(), log->name)) return describe(*log);
-      const Code absent = is_confirmed_ ? Code::unknown_topic_id : Code::leader_not_available;
-      return {log == nullptr ? absent : Code::topic_authorization_failed, std::nullopt, asked.id};
+      return {log == nullptr ? Code::unknown_topic_id : Code::topic_authorization_failed, std::nullopt,
+              asked.id};
     }
     const std::string name(asked.name.value_or(""));
     if (!node::may_use_log(call_->grant(), name)) return {Code::topic_authorization_failed, name};
-    if (const state::NamedLog* log = logs_.logs().find(name)) return describe(*log);
+    if (const state::NamedLog* log = logs_.logs().find(name); log != nullptr && is_confirmed_)
+      return describe(*log);
     if (!is_log_name(name)) return {Code::invalid_topic_exception, name};
     if (!is_confirmed_) return {Code::leader_not_available, name};
     const auto outcome = outcomes_.find(name);
@@ -196,7 +215,7 @@ void add_metadata(Calls& calls, const asio::any_io_executor& executor) {
   calls.add<MetadataRequest>({.key = 3, .name = "Metadata", .last = 12, .flexible_from = 9},
                              [executor](const CallPtr& call, MetadataRequest request) {
                                const auto metadata = std::make_shared<Metadata>(call, std::move(request));
-                               with_leader(call->service(), executor,
+                               with_leader(call, executor,
                                            [metadata](bool is_confirmed) { metadata->go_on(is_confirmed); });
                              });
 }

@@ -1,5 +1,6 @@
 // Produce, which hands record batches to the leader in the order in which they came (KA3, KA4, KA6), and InitProducerId.
 #include <asio/post.hpp>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -31,6 +32,7 @@ struct ProducedPart {
   std::int32_t number = 0;
   Bytes batch;
   records::BatchHeader header;
+  bool is_copy = false;
 
   Code error = Code::none;
   std::optional<std::string> message;
@@ -264,9 +266,12 @@ class Produce : public std::enable_shared_from_this<Produce> {
     for (Effort done; next_log_ < request_.logs.size(); ++next_log_, next_part_ = 0) {
       ProducedLog& log = request_.logs[next_log_];
       for (; next_part_ < log.parts.size(); ++next_part_) {
+        ProducedPart& part = log.parts[next_part_];
         if (!done.is_within(appended_at_once)) return append_rest_later();
-        done += {1, log.parts[next_part_].batch.size()};
-        append({log.name, &log.parts[next_part_]});
+        if (needs_copy(part) && part.batch.size() > appended_at_once.bytes) return copy_aside(part);
+        if (!logs_.has_capacity_for(part.batch.size())) return wait_for_capacity(part.batch.size());
+        done += {1, part.batch.size()};
+        append({log.name, &part});
       }
     }
     hold_.reset();
@@ -274,31 +279,78 @@ class Produce : public std::enable_shared_from_this<Produce> {
     logs_.confirm([self = shared_from_this()](const Packet& answer) { self->on_confirmed(answer); });
   }
 
-  void append_rest_later() {
+  // Holds the connection's next request back, and returns the function that goes on with this one.
+  std::function<void()> pause() {
     if (!hold_) hold_ = call_->hold_back_next();
-    asio::post(executor_, [self = shared_from_this()] {
+    return [self = shared_from_this()] {
       self->step_.begin();
       if (!self->call_->is_gone()) self->append_some();
-    });
+    };
+  }
+
+  void append_rest_later() { asio::post(executor_, pause()); }
+
+  void wait_for_capacity(std::size_t bytes) {
+    logs_.wait_for_capacity(bytes, pause(), call_->customer().is_gone);
+  }
+
+  // The log would keep the whole request in memory for as long as it has a slice of it, and count only the slice.
+  bool needs_copy(const ProducedPart& part) const {
+    return part.error == Code::none && !part.is_copy && part.batch.size() < call_->request_bytes() / 4;
+  }
+
+  void copy_aside(ProducedPart& part) {
+    auto on_copied = [&part, go_on = pause()](Bytes copy) {
+      part.batch = std::move(copy);
+      part.is_copy = true;
+      go_on();
+    };
+    call_->service().workers().put_aside([slice = part.batch] { return Bytes::copy_of(slice.text()); },
+                                         std::move(on_copied), call_->customer());
+  }
+
+  // Returns true if the batch is refused without asking the leader's core.
+  bool refuse_here(const Place& place) {
+    ProducedPart& part = *place.part;
+    const Client& client = call_->client();
+    const auto earlier = call_->client().refused_batches.judge(numbered(place));
+    const auto leadership = logs_.leadership();
+    // A batch of an earlier leadership may have been lost, and its client does not know that yet.
+    const bool may_overtake = client.batches_in_flight > 0 && client.epoch_in_flight >= 0 &&
+                              client.epoch_in_flight != leadership.epoch;
+    if (part.error == Code::corrupt_message) {
+      // Java's client retries a corrupt batch.
+      note(place, Code::not_leader_or_follower);
+    } else if (part.error != Code::none) {
+      // The client gives such a batch up or splits it, so those after it follow a gap.
+      note(place, Code::out_of_order_sequence_number);
+    } else if (is_unchecked_ || !leadership.is_here() || may_overtake) {
+      refuse(place, Code::not_leader_or_follower, "this member does not lead");
+    } else if (const bool is_there = find_part(place).has_value(); !is_there || earlier) {
+      // The cause of the earlier refusal is over, and only a new connection shows where the client's retries begin (KA14).
+      if (is_there && !numbered(place).is_numbered() && !logs_.is_out_of_space())
+        call_->close_after_answers();
+      if (is_there && earlier != Code::unknown_topic_or_partition) {
+        refuse(place, *earlier, "an earlier batch of this producer was refused");
+      } else {
+        missing_.push_back(place);
+        note(place, Code::unknown_topic_or_partition);
+      }
+    } else {
+      call_->client().epoch_in_flight = leadership.epoch;
+      return false;
+    }
+    return true;
   }
 
   void append(const Place& place) {
     ProducedPart& part = *place.part;
     if (const auto refusal = node::refuse(call_->grant(), node::OfLog{access::Right::append, place.log}))
       return part.refuse(Code::topic_authorization_failed, refusal->message);
-    const auto earlier = call_->client().refused_batches.judge(numbered(place));
-    // The client gives such a batch up or splits it, so those behind it follow a gap.
-    if (part.error != Code::none) return note(place, Code::out_of_order_sequence_number);
-    if (is_unchecked_ || !logs_.leadership().is_here())
-      return refuse(place, Code::not_leader_or_follower, "this member does not lead");
-    if (earlier == Code::unknown_topic_or_partition || !find_part(place)) {
-      missing_.push_back(place);
-      return note(place, Code::unknown_topic_or_partition);
-    }
-    if (earlier) return refuse(place, *earlier, "an earlier batch of this producer was refused");
-    // The log would keep the whole request in memory for as long as it has a slice of it, and count only the slice.
-    if (part.batch.size() < call_->request_bytes() / 4) part.batch = Bytes::copy_of(part.batch.text());
+    if (refuse_here(place)) return;
+    if (needs_copy(part)) part.batch = Bytes::copy_of(part.batch.text());
     ++awaited_;
+    ++call_->client().batches_in_flight;
     node::LogService::RecordBatch batch{std::string(place.log), static_cast<std::uint32_t>(part.number),
                                         part.header.count, std::move(part.batch), part.batch_number()};
     logs_.append(std::move(batch), call_->grant(), [self = shared_from_this(), place](const Packet& answer) {
@@ -308,6 +360,7 @@ class Produce : public std::enable_shared_from_this<Produce> {
 
   void on_appended(const Place& place, const Packet& answer) {
     ProducedPart& part = *place.part;
+    --call_->client().batches_in_flight;
     if (const auto* error = std::get_if<ErrorAnswer>(&answer)) {
       if (error->code == ErrorCode::version) call_->complain("cannot write yet: " + error->message);
       refuse(place, code_of_append(error->code, call_->version()), error->message);
@@ -347,7 +400,8 @@ class Produce : public std::enable_shared_from_this<Produce> {
   }
 
   void note(const Place& place, Code for_those_behind) {
-    if (!call_->client().refused_batches.note(numbered(place), for_those_behind)) call_->hang_up();
+    if (!call_->client().refused_batches.note(numbered(place), for_those_behind))
+      call_->close_after_answers();
   }
 
   void on_one_less() {
@@ -417,10 +471,11 @@ InitProducerIdAnswer new_producer_id(const Call& call, const InitProducerIdReque
 }  // namespace
 
 void add_produce(Calls& calls, const asio::any_io_executor& executor) {
-  calls.add<ProduceRequest>({.key = 0, .name = "Produce", .last = 9, .flexible_from = 9, .overlaps = true},
-                            [executor](const CallPtr& call, ProduceRequest request) {
-                              std::make_shared<Produce>(call, std::move(request), executor)->start();
-                            });
+  calls.add<ProduceRequest>(
+      {.key = produce_key, .name = "Produce", .last = 9, .flexible_from = 9, .overlaps = true},
+      [executor](const CallPtr& call, ProduceRequest request) {
+        std::make_shared<Produce>(call, std::move(request), executor)->start();
+      });
   calls.add<InitProducerIdRequest>(
       {.key = 22, .name = "InitProducerId", .last = 4, .flexible_from = 2},
       [](const CallPtr& call, InitProducerIdRequest request) {

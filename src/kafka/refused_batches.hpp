@@ -4,6 +4,9 @@
 //
 // A batch is behind a refused one if its numbers go on where those end. Any other batch ends the memory: the producer has begun again
 // with the oldest one that it still owes.
+//
+// Without idempotence a batch has no numbers, and a retry cannot be told from a batch that was in flight after the refused one. So if
+// the client pipelines its requests, the refusal holds for the partition until the connection is closed or has been idle (KA14).
 // Threads: one.
 #pragma once
 
@@ -26,12 +29,17 @@ class RefusedBatches {
     std::int32_t part = 0;
     BatchNumber number;
     std::uint32_t count = 0;
+
+    bool is_numbered() const { return number.producer != 0; }
   };
 
   // Returns the error of the refused batch that this one stands behind, or nullopt.
   std::optional<Code> judge(const Batch& batch);
   // Returns false if there is no room for another part. Then the connection has to be closed.
   bool note(const Batch& batch, Code error);
+  // The client has sent a request without waiting for the response to the one before.
+  void on_pipelining() { pipelines_ = true; }
+  void forget_unnumbered();
 
  private:
   // A hash of the log's name stands for the name, so that the memory is small. Logs with equal hashes differ by their numbers.
@@ -43,6 +51,7 @@ class RefusedBatches {
   static Part part_of(const Batch& batch);
 
   std::map<Part, Refusal> refusals_;
+  bool pipelines_ = false;
 };
 
 }  // namespace bellwether::kafka

@@ -8,12 +8,18 @@
 #include "kafka/log_calls.hpp"
 #include "kafka/sasl_calls.hpp"
 #include "kafka/session.hpp"
+#include "node/log_service.hpp"
 
 namespace bellwether::kafka {
 
 Server::Server(node::Service& service, const asio::any_io_executor& executor, const Options& options)
-    : shared_(std::make_shared<Shared>(service, options.limits)),
+    : shared_(std::make_shared<Shared>(service, executor, options.limits)),
       coordination_(std::make_shared<Coordination>(service, executor)) {
+  shared_->inside = options.inside;
+  membership_ = service.when_member([this, &service] {
+    if (service.logs() != nullptr)
+      leadership_ = service.logs()->watch_leadership([this] { shared_->follow_leadership(); });
+  });
   Calls& calls = shared_->calls;
   add_api_versions(calls);
   add_sasl_calls(calls, options.keyring);

@@ -4,10 +4,12 @@
 
 #include <asio/any_io_executor.hpp>
 #include <memory>
+#include <vector>
 
 #include "access/keyring.hpp"
 #include "node/service.hpp"
 #include "transport/limits.hpp"
+#include "transport/network.hpp"
 #include "transport/session.hpp"
 
 namespace bellwether::kafka {
@@ -22,6 +24,7 @@ class Server : public transport::SessionMaker {
     // Null at an open node.
     std::shared_ptr<const access::Keyring> keyring;
     transport::ConnectionLimits limits = {};
+    std::vector<transport::Network> inside = {};
   };
 
   Server(node::Service& service, const asio::any_io_executor& executor, const Options& options);
@@ -36,6 +39,8 @@ class Server : public transport::SessionMaker {
  private:
   std::shared_ptr<Shared> shared_;
   std::shared_ptr<Coordination> coordination_;
+  std::shared_ptr<void> membership_;
+  std::shared_ptr<void> leadership_;
 };
 
 }  // namespace bellwether::kafka

@@ -8,6 +8,7 @@
 
 #include "base/printable.hpp"
 #include "base/wall_clock.hpp"
+#include "node/log_service.hpp"
 #include "transport/discard.hpp"
 #include "transport/network.hpp"
 #include "transport/socket_options.hpp"
@@ -24,6 +25,10 @@ constexpr int calls_at_once = 32;
 constexpr std::size_t waiting_frames_bytes_max = 64 * 1024;
 // A producer's further requests wait while so much of it is on its way to the disks.
 constexpr std::size_t in_hand_bytes_max = 16 * 1024 * 1024;
+// A smaller Produce is read without asking the intake, since it fits the buffer that each connection has.
+constexpr std::size_t admitted_from_bytes = 16 * 1024;
+// After so long a silence the client has read all responses, and none of its earlier requests is still on the way.
+constexpr std::chrono::seconds refusals_known_after{5};
 // About what a call costs beside the bytes of its request.
 constexpr std::size_t call_bytes = 512;
 constexpr std::size_t shown_client_id_bytes = 64;
@@ -39,10 +44,14 @@ std::int16_t key_in(const Bytes& frame) {
   return key;
 }
 
-std::shared_ptr<Client> client_at(transport::Stream& stream, transport::Standing standing) {
+std::shared_ptr<Client> client_at(transport::Stream& stream, transport::Standing standing,
+                                  const Shared& shared) {
   auto client = std::make_shared<Client>();
   std::error_code unknown;
-  client->host = transport::plain(stream.socket().remote_endpoint(unknown).address()).to_string();
+  const auto address = transport::plain(stream.socket().remote_endpoint(unknown).address());
+  client->host = address.to_string();
+  client->is_inside = std::ranges::any_of(
+      shared.inside, [&](const transport::Network& network) { return network.has(address); });
   if (standing.grant) client->grant = std::make_shared<const access::Grant>(*standing.grant);
   client->standing = std::move(standing);
   return client;
@@ -63,18 +72,25 @@ void Shared::stop() {
   for (const auto& session : all) session->hurry();
 }
 
+void Shared::follow_leadership() {
+  const bool was_cut_off = std::exchange(is_cut_off, service.logs()->leadership().cut_off_since.has_value());
+  if (!is_cut_off || was_cut_off) return;
+  for (Session* session : sessions) session->hang_up();
+}
+
 Session::Session(transport::Stream stream, transport::Standing standing,
                  std::shared_ptr<transport::MemoryBudget> memory, std::shared_ptr<Shared> shared)
     : socket_(std::move(stream)),
       shared_(std::move(shared)),
-      client_(client_at(socket_, std::move(standing))),
-      input_(client_->standing.is_known() ? limits::request_bytes_max
+      client_(client_at(socket_, std::move(standing), *shared_)),
+      input_(client_->standing.is_known() ? limits::produce_bytes_max
                                           : limits::request_bytes_before_login_max),
       turn_(socket_.get_executor()),
       reader_(socket_.get_executor()),
       writer_(socket_.get_executor()),
       watch_timer_(socket_.get_executor()),
-      memory_(std::move(memory), [this] { close(); }) {}
+      memory_(std::move(memory), [this] { close(); }),
+      intake_(shared_->intake, [this] { reader_.notify(); }) {}
 
 // A call that waits may own itself by its function.
 Session::~Session() {
@@ -103,6 +119,7 @@ void Session::close() {
   writer_.notify();
   watch_timer_.cancel();
   memory_.hold(0);
+  intake_.update(0, true);
   place.reset();
   // Whoever closes the session may be in the middle of answering its call.
   asio::post(socket_.get_executor(), [self = shared_from_this()] { self->hurry(); });
@@ -116,7 +133,7 @@ void Session::log_in(transport::Standing standing) {
   if (!is_open_) return;
   const access::Grant& grant = standing.grant.value();
   client_->grant = std::make_shared<const access::Grant>(grant);
-  input_.allow(limits::request_bytes_max);
+  input_.allow(limits::produce_bytes_max);
   if (socket_.tls() != nullptr) socket_.tls()->trust();
   if (on_known) on_known({standing.secret, grant.name(), grant.ends_ms(), grant.rights()});
   end_of_token_.reset();
@@ -146,22 +163,46 @@ asio::awaitable<void> Session::read_loop() {
     if (!is_open_) break;
     shared_->step.begin();
     is_input_over_ = static_cast<bool>(error);
-    last_input_ = Clock::now();
-    const bool was_in_frame = input_.is_in_frame();
-    const std::size_t whole_before = input_.whole().size();
-    input_.grew(size);
-    if (!was_in_frame || input_.whole().size() > whole_before) frame_began_ = last_input_;
-    memory_.moved();
+    on_input(size);
     begin_calls();
   }
   while (is_open_ && !is_flushed_) co_await reader_.wait();
   if (is_open_ && !is_input_over_)
-    co_await transport::discard_input(socket_, turn_, limits::request_bytes_max);
+    co_await transport::discard_input(socket_, turn_, limits::produce_bytes_max);
   close();
 }
 
+void Session::on_input(std::size_t bytes) {
+  const bool was_in_frame = input_.is_in_frame();
+  const std::size_t whole_before = input_.whole().size();
+  const auto now = Clock::now();
+  const bool was_idle = !was_in_frame && whole_before == 0 && slots_.is_empty() && output_.is_empty();
+  if (was_idle && now - std::max(last_input_, last_output_) > refusals_known_after)
+    client_->refused_batches.forget_unnumbered();
+  last_input_ = now;
+  input_.grew(bytes);
+  const bool has_new_frame = input_.whole().size() > whole_before;
+  if (!was_in_frame || has_new_frame) frame_began_ = now;
+  if (has_new_frame) intake_.update(bytes_for_intake() + input_.whole().back().size(), true);
+  memory_.moved();
+}
+
 bool Session::wants_input() const {
-  return !input_.refused_length() && input_.whole_bytes() < waiting_frames_bytes_max;
+  return !input_.refused_length() && input_.whole_bytes() < waiting_frames_bytes_max &&
+         (intake_.is_admitted() || !bytes_to_be_admitted());
+}
+
+// Returns the length of the request that is arriving, if it is a large Produce.
+std::optional<std::size_t> Session::bytes_to_be_admitted() const {
+  const auto frame = input_.unfinished();
+  if (!frame || frame->key != produce_key || frame->length < admitted_from_bytes) return std::nullopt;
+  return frame->length;
+}
+
+// Requests count only while they wait for the node. Otherwise a client that reads no responses could hold up all producers.
+std::size_t Session::bytes_for_intake() const {
+  if (last_row_ == nullptr || last_row_->key != produce_key) return 0;
+  return in_hand_bytes_ + (holds_ > 0 ? input_.whole_bytes() : 0);
 }
 
 // ---- calls
@@ -176,6 +217,7 @@ void Session::begin_calls() {
     begin(input_.take());
   }
   if (!is_open_ || is_hung_up_) return;
+  if (closes_after_answers_ && slots_.is_empty()) hang_up();
   const auto is_of_other_kind = [this](const Bytes& frame) {
     return last_row_ == nullptr || key_in(frame) != last_row_->key;
   };
@@ -201,7 +243,8 @@ void Session::begin_calls_soon() {
 }
 
 bool Session::may_begin(const Bytes& frame) const {
-  if (holds_ > 0 || output_.bytes() + slots_.held_bytes() > memory_.output_share()) return false;
+  if (holds_ > 0 || closes_after_answers_ || output_.bytes() + slots_.held_bytes() > memory_.output_share())
+    return false;
   if (slots_.is_empty()) return true;
   return last_row_ != nullptr && last_row_->overlaps && key_in(frame) == last_row_->key &&
          in_hand_bytes_ < in_hand_bytes_max && slots_.size() < shared_->limits.requests_outstanding_max;
@@ -237,8 +280,12 @@ void Session::begin(const Bytes& frame) {
     return refuse(header.client_id, "asks for " + std::string(row.name) +
                                         " without a login: give it security.protocol=SASL_SSL, "
                                         "sasl.mechanism=PLAIN and a token as its password");
+  if (key != produce_key && frame.size() > limits::request_bytes_max)
+    return refuse(header.client_id, "sends " + std::to_string(frame.size()) + " bytes for " +
+                                        std::string(row.name) + ", which is more than a node takes");
   // A client whose connection is closed asks another member, or this one again.
   if (!row.is_for_strangers && shared_->service.logs() == nullptr) return hang_up();
+  if (!row.is_for_strangers && shared_->is_cut_off) close_after_answers();
 
   entry->step.begin();
   last_row_ = &row;
@@ -312,17 +359,40 @@ void Session::hang_up() {
   writer_.notify();
 }
 
+void Session::close_after_answers() {
+  closes_after_answers_ = true;
+  begin_calls_soon();
+}
+
 // ---- output
 
 void Session::fill(const Call& call, Pieces frame, Code outcome) {
   if (!is_open_) return;
   shared_->service.on_kafka_call(call.name(), name_of(outcome));
   in_hand_bytes_ -= call.request_bytes() + call_bytes;
+  if (has_sent_more(outcome)) client_->refused_batches.on_pipelining();
+  if (call.request_bytes() > limits::request_bytes_max) release_aside(call.frame());
   if (output_.is_empty()) last_output_ = Clock::now();
   if (!frame.all.empty()) slots_.add_encoded(call.slot(), {{}, std::move(frame.all)});
   slots_.complete(call.slot());
-  if (!input_.whole().empty() || is_input_over_ || input_.refused_length()) begin_calls_soon();
+  if (!input_.whole().empty() || is_input_over_ || input_.refused_length() || closes_after_answers_)
+    begin_calls_soon();
   on_change();
+}
+
+// Returns true if the client has not waited for the response that is being given. Only an error is worth a system call.
+bool Session::has_sent_more(Code outcome) {
+  if (slots_.size() > 1 || !input_.whole().empty() || input_.is_in_frame()) return true;
+  std::error_code unknown;
+  return outcome != Code::none && socket_.socket().available(unknown) > 0;
+}
+
+// To unmap 100 MiB takes longer than a step may (CA1). The call is gone by the time that the worker gets the frame.
+void Session::release_aside(Bytes frame) {
+  asio::post(socket_.get_executor(), [shared = shared_, frame = std::move(frame)]() mutable {
+    shared->service.workers().put_aside(
+        [last = std::move(frame)]() mutable { return std::exchange(last, {}).size(); }, [](std::size_t) {});
+  });
 }
 
 asio::awaitable<void> Session::write_loop() {
@@ -352,6 +422,8 @@ asio::awaitable<void> Session::write_loop() {
 void Session::on_change() {
   if (!is_open_) return;
   if (!output_.is_empty() || is_hung_up_) writer_.notify();
+  intake_.update(bytes_for_intake(), false);
+  if (const auto bytes = bytes_to_be_admitted(); bytes && input_.whole().empty()) intake_.ask(*bytes);
   if (wants_input()) reader_.notify();
   memory_.hold(input_.held_bytes() + in_hand_bytes_ + output_.bytes() + slots_.held_bytes());
 }

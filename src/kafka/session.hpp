@@ -11,12 +11,16 @@
 #include <memory>
 #include <set>
 #include <string>
+#include <utility>
+#include <vector>
 
 #include "kafka/call.hpp"
 #include "kafka/calls.hpp"
 #include "kafka/frames.hpp"
+#include "kafka/intake.hpp"
 #include "transport/answer_slots.hpp"
 #include "transport/coroutine.hpp"
+#include "transport/network.hpp"
 #include "transport/output_queue.hpp"
 #include "transport/read_turns.hpp"
 #include "transport/session.hpp"
@@ -27,19 +31,25 @@ class Session;
 
 // What all sessions of a node have in common.
 struct Shared {
-  Shared(node::Service& of_node, const transport::ConnectionLimits& of_connections)
-      : service(of_node), limits(of_connections) {}
+  Shared(node::Service& of_node, const asio::any_io_executor& executor,
+         const transport::ConnectionLimits& of_connections)
+      : service(of_node), limits(of_connections), intake(executor, limits.clients_bytes_max / 4) {}
   // Writes a line into the node's log unless it was written within the last minute, because clients try again at once.
   void warn(const std::string& line);
   void stop();
+  // Closes all connections when this member is cut off, since some clients ask no other member while theirs is open (KA2).
+  void follow_leadership();
 
   node::Service& service;
   const transport::ConnectionLimits limits;
+  std::vector<transport::Network> inside;
   const StepName step{"Kafka"};
+  Intake intake;
   Calls calls;
   std::set<Session*> sessions;
   std::map<std::string, transport::Clock::time_point> warned;
   bool is_stopping = false;
+  bool is_cut_off = false;
 };
 
 class Session : public transport::Session, public Line, public std::enable_shared_from_this<Session> {
@@ -55,6 +65,7 @@ class Session : public transport::Session, public Line, public std::enable_share
   bool is_open() const override { return is_open_; }
   void fill(const Call& call, Pieces frame, Code outcome) override;
   void hang_up() override;
+  void close_after_answers() override;
   void log_in(transport::Standing standing) override;
   std::shared_ptr<void> hold_back_calls() override;
   void complain(std::string_view client_id, const std::string& what) override;
@@ -63,7 +74,10 @@ class Session : public transport::Session, public Line, public std::enable_share
   using Clock = transport::Clock;
 
   asio::awaitable<void> read_loop();
+  void on_input(std::size_t bytes);
   bool wants_input() const;
+  std::optional<std::size_t> bytes_to_be_admitted() const;
+  std::size_t bytes_for_intake() const;
 
   void begin_calls();
   void begin_calls_soon();
@@ -73,6 +87,8 @@ class Session : public transport::Session, public Line, public std::enable_share
   void read_request(const Calls::Entry& entry, const CallPtr& call, Bytes body);
   void refuse(std::string_view client_id, const std::string& what);
 
+  bool has_sent_more(Code outcome);
+  void release_aside(Bytes frame);
   asio::awaitable<void> write_loop();
   void on_change();
 
@@ -91,6 +107,7 @@ class Session : public transport::Session, public Line, public std::enable_share
   asio::steady_timer watch_timer_;
   std::unique_ptr<transport::Deadline> end_of_token_;
   transport::MemoryBudget::Part memory_;
+  Intake::Share intake_;
 
   // The call that was begun last, and its row. A bare frame has no row.
   std::weak_ptr<Call> last_call_;
@@ -104,6 +121,7 @@ class Session : public transport::Session, public Line, public std::enable_share
   bool begins_calls_soon_ = false;
   // The client has closed its side. Its whole requests are still carried out, since those with `acks=0` wait for no answer.
   bool is_input_over_ = false;
+  bool closes_after_answers_ = false;
   bool is_hung_up_ = false;
   // All answers are out, and this side is closed.
   bool is_flushed_ = false;

@@ -12,13 +12,13 @@ bellwether_layer(node_service SOURCES log_service.cpp part_service.cpp rights.cp
 bellwether_layer(node
   SOURCES
     access_files.cpp departure.cpp descriptors.cpp dispatcher.cpp member_logs.cpp member_service.cpp node.cpp program.cpp relay.cpp
-    service_manager.cpp
+    member_states.cpp service_manager.cpp
     options/host_names.cpp
     report/catch_up.cpp report/clock_watch.cpp report/door_watch.cpp report/election_history.cpp report/log.cpp
     report/log_metrics.cpp report/member_metrics.cpp
     report/metrics.cpp report/notices.cpp report/status.cpp report/step_meter.cpp report/story.cpp report/traces.cpp
     links/address_book.cpp links/inbound.cpp links/member_names.cpp links/peers.cpp links/remembered_addresses.cpp
-    engine/compactor.cpp engine/durable_signal.cpp engine/engine.cpp engine/entry_attacher.cpp engine/entry_cache.cpp
+    engine/append_queue.cpp engine/compactor.cpp engine/durable_signal.cpp engine/engine.cpp engine/entry_attacher.cpp engine/entry_cache.cpp
     engine/leader_line.cpp engine/leader_spans.cpp engine/repairs.cpp engine/requests.cpp engine/small_writes.cpp engine/snapshot_decoder.cpp
     engine/state_attacher.cpp engine/workers.cpp
     store/member_store.cpp store/renewals.cpp store/revocations.cpp store/store_reads.cpp store/store_relay.cpp store/watches.cpp
@@ -34,7 +34,7 @@ bellwether_layer(node
   DEPENDS client node_hello node_options node_service tracing settings transport storage replication state election records codec protocol metrics base
   LIBRARIES bellwether_spdlog)
 # As one unit this layer would need too much memory, and would keep the other cores waiting.
-set_target_properties(node PROPERTIES UNITY_BUILD_BATCH_SIZE 41)
+set_target_properties(node PROPERTIES UNITY_BUILD_BATCH_SIZE 43)
 
 add_executable(bellwether-node main.cpp)
 target_link_libraries(bellwether-node PRIVATE node http http2 catalog consul etcd syslog kafka)

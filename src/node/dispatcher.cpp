@@ -168,6 +168,8 @@ void Dispatcher::take(const Asker& asker, Message message) {
   const auto bytes = entry_bytes(message);
   if (bytes > 0 && !engine_.can_take(bytes)) return;  // as if it were lost: it comes again (M2)
   if (const auto* accept = std::get_if<Accept>(&message)) events_.on_accept(*accept);
+  if (const auto* heartbeat = std::get_if<HeartbeatRequest>(&message))
+    events_.on_heartbeat(*from, *heartbeat);
   step->on_message(*from, std::move(message));
 }
 
@@ -179,7 +181,7 @@ void Dispatcher::take(const Asker& asker, AppendRequest&& request) {
     if (auto refused = refuse_record_batch(request.messages, request.count))
       return answer(asker, Packet(*std::move(refused)));
   }
-  append(asker, std::move(request));
+  append_in_turn(asker, std::move(request));
 }
 
 // The connection waits for the worker, so that no later append overtakes this one.
@@ -191,10 +193,26 @@ void Dispatcher::append_once_checked(const Asker& asker, AppendRequest request) 
   auto go_on = [this, asker, request = std::move(request)](std::optional<ErrorAnswer> refused) mutable {
     asker.connection->resume_input();
     if (refused) return answer(asker, Packet(*std::move(refused)));
-    append(asker, std::move(request));
+    append_in_turn(asker, std::move(request));
   };
   auto is_gone = [connection = asker.connection] { return !connection->is_open(); };
   engine_.workers().put_aside(std::move(check), std::move(go_on), {.is_gone = std::move(is_gone)});
+}
+
+// The wait ends before senders take the leader for dead. If the disks are stuck, the append is told `busy` then.
+void Dispatcher::append_in_turn(const Asker& asker, AppendRequest&& request) {
+  constexpr std::chrono::milliseconds append_wait_ms_max{1'000};
+  const std::size_t bytes = request.messages.size();
+  if (engine_.append_queue().may_append(bytes)) return append(asker, std::move(request));
+  asker.connection->pause_input(std::max<std::size_t>(bytes, 1));
+  auto go_on = [this, asker, request = std::move(request)]() mutable {
+    asker.connection->resume_input();
+    if (asker.connection->is_open()) append(asker, std::move(request));
+  };
+  auto gives_up = [until = engine_.step_began() + append_wait_ms_max] {
+    return std::chrono::steady_clock::now() >= until;
+  };
+  engine_.append_queue().wait({bytes, std::move(go_on), gives_up});
 }
 
 void Dispatcher::append(const Asker& asker, AppendRequest&& request) {

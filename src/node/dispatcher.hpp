@@ -24,6 +24,7 @@ class Dispatcher : public transport::PacketHandler {
     std::function<void(const Hello&)> on_hello;  // once it is let in
     std::function<void(NodeId)> on_silent;       // the last connection of that member is gone
     std::function<void(const Accept&)> on_accept;
+    std::function<void(NodeId, const HeartbeatRequest&)> on_heartbeat;
     std::function<void(const RevokeRequest&, Service::OnAnswered)> on_revoke;
     std::function<void(const Asker&, const ReadRequest&)> on_read;
   };
@@ -62,6 +63,7 @@ class Dispatcher : public transport::PacketHandler {
   void take(const Asker& asker, const AnswerPacket& packet);  // an answer is no request
 
   void append_once_checked(const Asker& asker, AppendRequest request);
+  void append_in_turn(const Asker& asker, AppendRequest&& request);
   void append(const Asker& asker, AppendRequest&& request);
   bool may_begin_caller();
   Joined joined_as(NodeId id) const;

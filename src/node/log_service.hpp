@@ -4,6 +4,7 @@
 // Threads: the I/O thread. Callbacks are called once, maybe at once.
 #pragma once
 
+#include <chrono>
 #include <cstdint>
 #include <functional>
 #include <memory>
@@ -31,9 +32,19 @@ class LogService {
     NodeId leader = nobody;
     // Grows with each leader. It is -1 while the cluster is not prepared.
     std::int32_t epoch = -1;
+    // This time is set while the member knows no leader and has heard no majority for more than a moment.
+    std::optional<std::chrono::steady_clock::time_point> cut_off_since = {};
 
     bool is_here() const { return leader == self; }
     friend bool operator==(const Leadership&, const Leadership&) = default;
+  };
+
+  struct MemberState {
+    bool is_in_sync = true;
+    // The member has stopped in order, and has not been started since.
+    bool has_stopped = false;
+    // The address is empty if the member has no --advertise-outside, or was not heard since this node started.
+    std::string outside_address = {};
   };
 
   // One record batch of Kafka's, which the caller has checked (KA4).
@@ -54,11 +65,21 @@ class LogService {
   virtual bool is_prepared() const = 0;
   // Returns true if the member has said that it runs a release without named logs, which does not speak Kafka's protocol either.
   virtual bool is_of_older_release(NodeId) const { return false; }
+  virtual MemberState state_of(NodeId) const { return {}; }
+  virtual std::uint32_t default_parts() const { return 1; }
   virtual Leadership leadership() const = 0;
   // Calls `changed` whenever leadership() has changed, until what is returned is let go of.
   [[nodiscard]] virtual std::shared_ptr<void> watch_leadership(std::function<void()> changed) = 0;
   // Answers Done once this member has all entries that were decided before the call (Q2). Without a leader it fails after 5 s.
   virtual void confirm(OnAnswered done) = 0;
+
+  // Returns false if a batch of this size has to wait for its turn, because the disks do not keep up (KA14).
+  virtual bool has_capacity_for(std::size_t) const { return true; }
+  // Calls `go_on` once, later: when it is the caller's turn, or soon after `is_gone` has begun to return true.
+  virtual void wait_for_capacity(std::size_t bytes, std::function<void()> go_on,
+                                 std::function<bool()> is_gone) = 0;
+  // Returns true while the leader refuses all messages for lack of free disk space.
+  virtual bool is_out_of_space() const { return false; }
 
   // Answers Done once is_prepared() holds. The code `version` names the members of older releases.
   void prepare(OnAnswered done);

@@ -61,7 +61,7 @@ int run(const bellwether::node::Options& options) {
         service.on_grpc_call(method, code);
       };
       const bellwether::transport::ConnectionLimits limits;
-      const bellwether::kafka::Server::Options kafka_options{options.keyring, limits};
+      const bellwether::kafka::Server::Options kafka_options{options.keyring, limits, options.inside};
       return {
           std::make_shared<bellwether::http::Server>(service, limits, std::move(front_ends), options.keyring),
           std::make_shared<bellwether::http2::Server>(std::move(etcd), limits, std::move(count_call)),

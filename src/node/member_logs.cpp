@@ -13,8 +13,10 @@ namespace {
 
 // The leader's answer to the request was lost, and now there is such a log. If it is as the request wanted it, it counts as the
 // request's own. Otherwise somebody else was first (LG5).
-Packet outcome_of_making(const ChangeLogRequest& request, const state::NamedLog& log) {
-  if (log.parts.size() == request.parts.value_or(1) && log.retain_ms == request.retain_ms.value_or(0))
+Packet outcome_of_making(const ChangeLogRequest& request, const state::NamedLog& log,
+                         std::uint32_t default_parts) {
+  if (log.parts.size() == request.parts.value_or(default_parts) &&
+      log.retain_ms == request.retain_ms.value_or(0))
     return Done{};
   return refusal(ErrorCode::log_exists, "there is a log " + log.name + " already");
 }
@@ -24,7 +26,7 @@ Packet outcome_of_making(const ChangeLogRequest& request, const state::NamedLog&
 LogService::Leadership MemberLogs::leadership() const {
   const replication::Replica& replica = engine_.replica();
   const state::Tables& decided = replica.decided_state();
-  Leadership known{.self = self_};
+  Leadership known{.self = self_, .cut_off_since = members_.cut_off_since()};
   const auto leader = replica.leader();
   if (leader && replica.ballot_at(replica.decided()) == replica.leader_ballot()) known.leader = *leader;
   if (decided.has_logs())
@@ -71,7 +73,7 @@ void MemberLogs::change(ChangeLogRequest request, OnAnswered done) {
         request.action == ChangeLogRequest::Action::make) {
       return confirm([this, request, done, answer](const Packet& seen) {
         const state::NamedLog* log = std::holds_alternative<Done>(seen) ? logs().find(request.log) : nullptr;
-        done(log == nullptr ? answer : outcome_of_making(request, *log));
+        done(log == nullptr ? answer : outcome_of_making(request, *log, default_parts()));
       });
     }
     if (!std::holds_alternative<Done>(answer)) return done(answer);

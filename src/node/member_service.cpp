@@ -76,9 +76,10 @@ Service::Check MemberService::check_catch_up() const {
   // A new member is ready once it votes, unless the leader is not going to promote it (consensus.md, G5).
   const bool has_its_role = member != nullptr && (member->votes || member->stays_learner ||
                                                   members.voters().size() >= limits::voters_max);
-  const auto decided = replica.decided();
-  const Index behind = leaders_decided_ > decided ? leaders_decided_ - decided : 0;
-  return {"caught-up", has_its_role && behind <= entries_near, "catching-up",
+  // Without a leader the member cannot know what it lacks, and check_leader() fails.
+  const bool has_the_log = !replica.leader() || members_.of(status_.self).is_in_sync;
+  const Index behind = members_.committed() - std::min(replica.decided(), members_.committed());
+  return {"caught-up", has_its_role && has_the_log, "catching-up",
           "this member gets what the others have, " + std::to_string(behind) + " entries behind"};
 }
 

@@ -2,7 +2,6 @@
 // Threads: the I/O thread.
 #pragma once
 
-#include <algorithm>
 #include <asio/io_context.hpp>
 #include <memory>
 #include <string>
@@ -26,24 +25,22 @@ namespace bellwether::node {
 
 class MemberService : public Service {
  public:
-  static constexpr Index entries_near = 1'000;  // no further behind what is decided than that: ready
-
   // For `keyring` and `on_revoked` see Revocations.
-  MemberService(asio::io_context& io, StatusSource status, Engine& engine, Tails& tails, Metrics& metrics,
-                std::shared_ptr<access::Keyring> keyring, std::function<void()> on_revoked)
+  MemberService(asio::io_context& io, StatusSource status, Engine& engine, const MemberStates& members,
+                Tails& tails, Metrics& metrics, std::shared_ptr<access::Keyring> keyring,
+                std::function<void()> on_revoked)
       : status_(status),
         engine_(engine),
+        members_(members),
         tails_(tails),
         metrics_(metrics),
         relay_(io, status.self, engine),
-        logs_(io, status.self, engine, relay_),
+        logs_(io, status.self, engine, relay_, members),
         parts_(io, engine),
         retention_(io, logs_, parts_),
         store_(io, status.self, engine),
         revocations_(std::move(keyring), store_, std::move(on_revoked)) {}
 
-  // From the leader, which does not say it in every packet.
-  void hear(Index decided) { leaders_decided_ = std::max(leaders_decided_, decided); }
   void leave() { is_leaving_ = true; }
   void end() {
     store_.end();
@@ -98,6 +95,7 @@ class MemberService : public Service {
 
   StatusSource status_;
   Engine& engine_;
+  const MemberStates& members_;
   Tails& tails_;
   Metrics& metrics_;
   Relay relay_;
@@ -107,7 +105,6 @@ class MemberService : public Service {
   MemberStore store_;
   Revocations revocations_;
   ElectionHistory elections_;
-  Index leaders_decided_ = 0;
   bool is_leaving_ = false;
 };
 

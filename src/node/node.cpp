@@ -33,6 +33,7 @@ OwnName own_name(const Options& options, const storage::Identity& identity,
   own.address = options.advertise;
   own.priority = options.priority;
   own.name = member_name(options);
+  own.outside_address = options.advertise_outside;
   return own;
 }
 
@@ -48,6 +49,7 @@ replication::Options core_options(const Options& options, const storage::Identit
   core.evict_rounds = options.evict_rounds;
   core.serves_strangers = options.allow_open;
   core.makes_logs = !options.no_new_logs;
+  core.default_parts = options.default_partitions;
   core.store_bytes_max = options.store_bytes;
   core.history.bytes_max = options.store_bytes / 4;
   core.history.room_bytes = std::min(options.store_bytes, history_room_bytes_max);
@@ -96,9 +98,10 @@ Node::Node(asio::io_context& io, const Options& options, storage::DataDirectory&
       repairs_(io, engine_, [this] { on_readable(); }),
       compactor_(io, engine_),
       catch_up_(identity_.id),
+      member_states_(own_.id, own_.outside_address, options.heartbeat),
       dispatcher_(io, own_, status_source(options, door), engine_, tails_, inbound_, metrics,
                   dispatcher_events()),
-      service_(io, status_source(options, door), engine_, tails_, metrics, options.keyring,
+      service_(io, status_source(options, door), engine_, member_states_, tails_, metrics, options.keyring,
                events_.on_revoked),
       recovered_elsewhere_(options.seeds_are_given ? seed_addresses(options) : std::vector<std::string>()),
       rejoins_(options.rejoin),
@@ -164,7 +167,10 @@ Dispatcher::Events Node::dispatcher_events() {
   events.on_hello = [this](const Hello& hello) { on_hello(hello); };
   events.on_accept = [this](const Accept& accept) {
     catch_up_.hear(accept.decided);
-    service_.hear(accept.decided);
+    member_states_.on_accept(accept);
+  };
+  events.on_heartbeat = [this](NodeId from, const HeartbeatRequest& heartbeat) {
+    member_states_.on_heartbeat(from, heartbeat);
   };
   events.on_silent = [this](NodeId peer) { peers_.on_silent(peer); };
   events.on_revoke = [this](const RevokeRequest& request, Service::OnAnswered done) {
@@ -209,6 +215,7 @@ void Node::on_step() {
   follow_configuration();
   names_.correct(*engine_.step());
   if (std::exchange(has_new_decided_, false)) tails_.advance();
+  member_states_.on_step(engine_.replica(), engine_.step_began());
   service_.on_step();
   notices_.on_step(engine_.replica());
   catch_up_.on_step(engine_.replica(), engine_.store());
@@ -251,6 +258,7 @@ void Node::on_hello(const Hello& hello) {
   peers_.on_hello(hello);
   names_.hear(hello.from, hello.address, hello.priority);
   people_call_[hello.from] = hello.name;
+  member_states_.on_hello(hello.from, hello.outside_address);
   engine_.step()->on_level(hello.from, hello.version_max);
   if (const auto wrong = clocks_.hear(hello.from, hello.clock_ms, wall_clock_ms())) log::warn(*wrong);
 }
@@ -301,6 +309,9 @@ void Node::on_departed(Departure::Result result) {
   engine_.step()->give_up();
   engine_.write_checkpoint();  // here, where the log has all that it covers
   engine_.stop();
+  // The other members stop naming this one to clients. Older releases ignore the field, and would refuse a new kind of message.
+  for (const auto& [id, address] : addresses_.wanted())
+    peers_.send(id, HeartbeatRequest{.lost = std::nullopt, .stops = true});
   if (result == Departure::Result::left) {
     mark(storage::Membership::left);
     constexpr std::uint64_t mib = 1024 * 1024;

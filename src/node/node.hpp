@@ -26,6 +26,7 @@
 #include "node/links/member_names.hpp"
 #include "node/links/peers.hpp"
 #include "node/member_service.hpp"
+#include "node/member_states.hpp"
 #include "node/options/options.hpp"
 #include "node/report/catch_up.hpp"
 #include "node/report/clock_watch.hpp"
@@ -105,6 +106,7 @@ class Node {
   Repairs repairs_;
   Compactor compactor_;
   CatchUp catch_up_;
+  MemberStates member_states_;
   Dispatcher dispatcher_;
   MemberService service_;
   std::shared_ptr<Departure> departure_;

@@ -39,6 +39,7 @@ void fields(auto& io, Is<Hello> auto& hello) {
   io.field("key", hello.key);
   io.optional("clock_ms", hello.clock_ms);
   io.optional("name", hello.name);
+  io.optional("outside", hello.outside_address);
 }
 
 void fields(auto& io, Is<Join> auto& join) {

@@ -119,6 +119,7 @@ void fields(auto& io, Is<HeartbeatRequest> auto& request) {
   io.optional("lost", request.lost);
   io.optional("sure", request.sure);
   io.optional("doubt", request.in_doubt);
+  io.optional("stops", request.stops);
 }
 
 void fields(auto& io, Is<HeartbeatReply> auto& reply) {

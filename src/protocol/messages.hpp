@@ -54,6 +54,8 @@ struct HeartbeatRequest {
   std::optional<EntryName> sure = {};
   // The sender's files may be an old copy, so it asks for what it may have forgotten (OC4).
   bool in_doubt = false;
+  // The sender has stopped in order, and this is its last message. The core does not look at the field.
+  bool stops = false;
 };
 
 // What a member tells one that is in doubt.

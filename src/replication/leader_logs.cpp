@@ -39,11 +39,11 @@ const state::NamedLog* Leader::log_for(RequestId request, const Destination& to,
   if (!core_.log.tail_state().has_logs() && !raise_level(request, state::logs_level)) return nullptr;
   const state::Logs& logs = core_.log.tail_state().logs();
   if (const state::NamedLog* log = logs.find(to.name())) return log;
-  // A new log has one part, so it would be of no use to an append that names another.
-  if (!may_make || to.part.value_or(0) > 0)
+  // A new topic would be of no use to an append that names a partition beyond the default number.
+  if (!may_make || to.part.value_or(0) >= core_.options.default_parts)
     return answer_once_confirmed(request, no_such_log(to, nullptr)), nullptr;
   auto decision = decide_change(logs, {.action = ChangeLogRequest::Action::ensure, .log = to.log},
-                                core_.options.makes_logs);
+                                core_.options.makes_logs, core_.options.default_parts);
   if (auto* answer = std::get_if<Answer>(&decision))
     return answer_once_confirmed(request, std::move(*answer)), nullptr;
   if (!has_room_for_messages()) return core_.refuse(request, ErrorCode::disk_full), nullptr;
@@ -77,7 +77,8 @@ bool Leader::answer_out_of_turn(RequestId request, const Group& group) {
 
 void Leader::change_log(RequestId request, const ChangeLogRequest& change) {
   if (!core_.log.tail_state().has_logs() && !raise_level(request, state::logs_level)) return;
-  auto decision = decide_change(core_.log.tail_state().logs(), change, core_.options.makes_logs);
+  auto decision = decide_change(core_.log.tail_state().logs(), change, core_.options.makes_logs,
+                                core_.options.default_parts);
   if (auto* answer = std::get_if<Answer>(&decision))
     return answer_once_confirmed(request, std::move(*answer));
   if (!has_room_for_messages()) return core_.refuse(request, ErrorCode::disk_full);

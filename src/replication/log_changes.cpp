@@ -17,10 +17,11 @@ Refused refused_change(ErrorCode code, std::string reason) {
   return refused;
 }
 
-LogDecision decide_set(const state::Logs& logs, const state::NamedLog* log, const ChangeLogRequest& change) {
+LogDecision decide_set(const state::Logs& logs, const state::NamedLog* log, const ChangeLogRequest& change,
+                       std::uint32_t default_parts) {
   const auto had = static_cast<std::uint32_t>(log == nullptr ? 0 : log->parts.size());
   const SetLog set{.name = change.log,
-                   .parts = change.parts.value_or(log == nullptr ? 1 : had),
+                   .parts = change.parts.value_or(log == nullptr ? default_parts : had),
                    .retain_ms = change.retain_ms.value_or(log == nullptr ? 0 : log->retain_ms)};
   if (log != nullptr && set.parts == had && set.retain_ms == log->retain_ms) return AdminDone{};
   if (log != nullptr && log->id == messages_log)
@@ -47,29 +48,29 @@ LogDecision decide_trim(const state::NamedLog& log, const ChangeLogRequest& chan
 }  // namespace
 
 std::variant<Answer, EntryContent> decide_change(const state::Logs& logs, const ChangeLogRequest& change,
-                                                 bool makes_logs) {
+                                                 bool makes_logs, std::uint32_t default_parts) {
   using enum ChangeLogRequest::Action;
   if (change.action == prepare) return AdminDone{};
   if (!is_log_name(change.log)) return refused_change(ErrorCode::bad_packet, std::string(log_name_rule));
   const state::NamedLog* log = logs.find(change.log);
   if (change.action == ensure) {
     if (log != nullptr) return AdminDone{};
-    if (makes_logs) return decide_set(logs, log, change);
+    if (makes_logs) return decide_set(logs, log, change, default_parts);
     return refused_change(ErrorCode::no_log, "there is no log " + change.log +
                                                  ", and the leader makes none by itself (--no-new-logs)");
   }
   if (change.action == make) {
-    if (log == nullptr) return decide_set(logs, log, change);
+    if (log == nullptr) return decide_set(logs, log, change, default_parts);
     return refused_change(ErrorCode::log_exists, "there is a log " + change.log + " already");
   }
-  if (change.action == set && change.id == no_log_id) return decide_set(logs, log, change);
+  if (change.action == set && change.id == no_log_id) return decide_set(logs, log, change, default_parts);
   if (change.id == no_log_id)
     return refused_change(ErrorCode::bad_packet, "to remove or trim a log takes its id, too");
   if (log == nullptr || log->id != change.id) {
     if (change.action == remove) return AdminDone{};
     return no_such_log({.log = change.log}, nullptr);
   }
-  if (change.action == set) return decide_set(logs, log, change);
+  if (change.action == set) return decide_set(logs, log, change, default_parts);
   if (log->id == messages_log)
     return refused_change(ErrorCode::bad_packet,
                           "the log messages is always there, and keeps what the nodes keep");

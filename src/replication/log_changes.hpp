@@ -17,7 +17,7 @@ namespace bellwether::replication {
 
 // Returns the entry that does what is asked. If none is needed or possible, returns the answer, which only a confirmed leader may give.
 std::variant<Answer, EntryContent> decide_change(const state::Logs& logs, const ChangeLogRequest& change,
-                                                 bool makes_logs);
+                                                 bool makes_logs, std::uint32_t default_parts = 1);
 
 Refused no_such_log(const Destination& to, const state::NamedLog* log);
 

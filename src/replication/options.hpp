@@ -54,6 +54,8 @@ struct Options {
   bool serves_strangers = false;
   // As the leader, this node makes a log for its first message (docs/internals/logs.md, LG5).
   bool makes_logs = true;
+  // A topic gets so many partitions if the request that creates it names no number.
+  std::uint32_t default_parts = 1;
   std::set<NodeId> contacts;  // members that it heard of when it joined
 };
 

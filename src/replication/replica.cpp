@@ -255,6 +255,7 @@ const BallotRuns& Replica::ballots() const { return impl_->core.log.ballots(); }
 const state::Tables& Replica::decided_state() const { return impl_->core.log.decided_state(); }
 const state::Store& Replica::store() const { return impl_->core.store(); }
 std::uint64_t Replica::store_bytes_max() const { return impl_->core.options.store_bytes_max; }
+std::uint32_t Replica::default_parts() const { return impl_->core.options.default_parts; }
 const state::Tables& Replica::tail_state() const { return impl_->core.log.tail_state(); }
 
 PeerView Replica::peer(NodeId id) const {

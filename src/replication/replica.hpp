@@ -136,6 +136,7 @@ class Replica {
   const state::Tables& decided_state() const;
   const state::Store& store() const;
   std::uint64_t store_bytes_max() const;
+  std::uint32_t default_parts() const;
   const state::Tables& tail_state() const;  // its members are the configuration in force
   PeerView peer(NodeId id) const;
   std::vector<NodeId> answering_voters() const;  // in the last whole round, this node included if it votes

@@ -6,6 +6,8 @@
 namespace bellwether::transport {
 namespace {
 
+// A request of Kafka's protocol begins with the highest byte of its length, which is at most 100 MiB.
+constexpr unsigned char kafka_first_byte_max = 6;
 constexpr char tls_handshake = 0x16;
 constexpr std::string_view http2_begins = "PRI";
 
@@ -30,7 +32,8 @@ Speech speech_of(std::string_view text) {
 }  // namespace
 
 FirstByte recognise(std::string_view start) {
-  if (start.starts_with('\0')) return {0, Speech::kafka};
+  if (!start.empty() && static_cast<unsigned char>(start.front()) <= kafka_first_byte_max)
+    return {0, Speech::kafka};
   const std::size_t at = start.find_first_not_of(" \t\r\n");
   if (at == std::string_view::npos) return {start.size(), std::nullopt};
   const std::string_view text = start.substr(at);

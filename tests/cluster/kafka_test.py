@@ -98,10 +98,13 @@ class KafkaCalls(SharedClusterTest, WithClients):
             answer = client.ask(METADATA, version, topics=[{"name": client.log}] * 2)
             self.assertEqual(members, sorted((one["id"], one["host"], one["port"]) for one in answer["brokers"]))
             part = part_in(answer)
-            self.assertEqual((0, self.leader.id, [1, 2, 3]), (part["error"], part["leader"], part["replicas"]))
+            self.assertEqual((0, self.leader.id, [1, 2, 3]), (part["error"], part["leader"], sorted(part["replicas"])))
             self.assertEqual(self.leader.id, answer.get("controller", self.leader.id))
             everything = client.ask(METADATA, version, topics=None if version else [])["topics"]
             self.assertLessEqual({"messages", client.log}, {log["name"] for log in everything})
+        asked = self.client.ask(METADATA, 10, topics=[{"name": "messages"}], cluster_rights=True, topic_rights=True)
+        self.assertEqual((0b1_0101_0010_0000, 0b1101_1111_1000, -1 << 31),
+                         (asked["rights"], asked["topics"][0]["rights"], self.log["rights"]))
         by_id = self.client.ask(METADATA, 12, topics=[{"id": self.log["id"], "name": None}, {"id": b"?" * 16}])
         self.assertEqual({(0, self.client.log), (UNKNOWN_ID, None)},
                          {(log["error"], log["name"]) for log in by_id["topics"]})
@@ -261,11 +264,12 @@ class KafkaCalls(SharedClusterTest, WithClients):
                  "without a whole header": b"",
                  "version 1 of Metadata, and a length": small_kafka.request(METADATA, 1)[:-4] + b"\x7f\0\0\0",
                  "names more logs": small_kafka.request(METADATA, 1, topics=[{}] * 2001),
-                 "a request of 16777216 bytes": None}
+                 "16777216 bytes for Metadata": small_kafka.request(METADATA, 1).ljust(16 << 20, b"\0"),
+                 "a request of 117440512 bytes": None}
         for words, frame in cases.items():
             client = self.connect(self.leader)
             client.send(API_VERSIONS, 0)
-            client.socket.sendall(b"\1\0\0\0" if frame is None else struct.pack(">i", len(frame)) + frame)
+            client.socket.sendall(b"\7\0\0\0" if frame is None else struct.pack(">i", len(frame)) + frame)
             self.assertEqual(0, client.receive()["error"])
             self.assertIsNone(client.receive_frame())
             until(lambda: words in self.leader.said(), f"the node says '{words}'")
@@ -282,7 +286,7 @@ class KafkaWithoutLeader(WithClients):
 
         def lists(client: Client, live: list[Node], offline: list[int]) -> bool:
             answer = client.ask(METADATA, 12, topics=[{"name": "messages"}])
-            self.assertEqual([node.id for node in nodes], part_in(answer)["replicas"])
+            self.assertEqual([node.id for node in nodes], sorted(part_in(answer)["replicas"]))
             brokers = [broker["id"] for broker in answer["brokers"]]
             return (brokers, part_in(answer)["offline"]) == ([node.id for node in live], offline)
         for client in clients:
@@ -291,22 +295,23 @@ class KafkaWithoutLeader(WithClients):
         for client in clients:
             until(lambda: lists(client, nodes, []), "all members are brokers")
 
-    def test_a_member_that_is_cut_off_leaves_itself_out_and_knows_no_log_to_be_absent(self) -> None:
+    def test_a_member_that_is_cut_off_sends_its_clients_to_the_others(self) -> None:
+        """librdkafka 2.0.2 asked a leader that was cut off again and again, for as long as its connection was open."""
         self.cluster.flags += ["--no-new-logs"]
         nodes = self.cluster.start(2)
         leader = self.cluster.wait_until_whole(2)
-        client = self.connect(next(node for node in nodes if node is not leader))
+        survivor = next(node for node in nodes if node is not leader)
+        client = self.connect(survivor)
         self.assertEqual(UNKNOWN_LOG, client.describe()["error"])
         leader.kill()
+        self.assertIsNone(client.receive_frame())
 
-        def ask() -> Fields | None:
-            answer = client.ask(METADATA, 12, topics=[{"name": "messages"}, {"name": "other"}], may_make=True)
-            return answer if answer["controller"] == -1 else None
-        answer = until(ask, "the member knows no leader")
-        self.assertEqual([leader.id], [broker["id"] for broker in answer["brokers"]])
-        messages, other = answer["topics"]
-        [part] = messages["parts"]
-        self.assertEqual((NO_LEADER, -1, NO_LEADER), (part["error"], part["leader"], other["error"]))
+        client = self.connect(survivor)
+        answer = client.ask(METADATA, 12, topics=[])
+        self.assertEqual((-1, [leader.id]), (answer["controller"], [broker["id"] for broker in answer["brokers"]]))
+        self.assertIsNone(client.receive_frame())
+        with self.assertRaises(ConnectionError):
+            self.connect(survivor).describe()
 
 
 @with_older_release

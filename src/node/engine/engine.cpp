@@ -39,6 +39,7 @@ Engine::Engine(asio::io_context& io, const replication::Options& options,
       workers_(io, Workers::usual_count()),
       command_thread_(io, 1),
       timer_(io),
+      append_queue_(io, [this](std::uint64_t bytes) { return has_capacity_for(bytes); }),
       first_offset_(store.base().next_offset),
       handed_on_(replica_.decided()) {
   if (stable.base()) first_offsets_ = stable.base()->next_offsets();
@@ -83,10 +84,21 @@ bool Engine::can_take(std::uint64_t bytes) const {
   return replica_.room() == replication::Room::none || store_.fits(replica_.unwritten_bytes() + bytes);
 }
 
+// Returns what waits in memory for the leader's own disk, or for those of a majority.
+std::uint64_t Engine::in_flight_bytes() const {
+  return std::max<std::uint64_t>(store_.unsynced_bytes(), replica_.undecided_bytes());
+}
+
 bool Engine::takes_append_of(std::uint64_t bytes) const {
-  const std::uint64_t held = std::max<std::uint64_t>(store_.unsynced_bytes(), replica_.undecided_bytes());
-  if (held >= replication::Options{}.unsynced_bytes_max) return false;  // its own disk, or the majority's
+  if (in_flight_bytes() >= replication::Options{}.unsynced_bytes_max) return false;
   return !replica_.is_established() || can_take(bytes);
+}
+
+// A member that does not lead lets every append pass, since its client should hear the refusal at once. The bound is above one half,
+// at which a leader with a slow disk hands over (H3).
+bool Engine::has_capacity_for(std::uint64_t bytes) const {
+  if (!replica_.is_established()) return true;
+  return in_flight_bytes() < replication::Options{}.unsynced_bytes_max / 4 * 3 && can_take(bytes);
 }
 
 void Engine::finish() {

@@ -11,6 +11,7 @@
 #include <string>
 #include <vector>
 
+#include "node/engine/append_queue.hpp"
 #include "node/engine/entry_attacher.hpp"
 #include "node/engine/entry_cache.hpp"
 #include "node/engine/leader_spans.hpp"
@@ -70,6 +71,8 @@ class Engine {
   // The same for an append of so many bytes; and whether the disks, its own and a majority's, keep up with what a leader
   // holds in memory for them. Within a step.
   bool takes_append_of(std::uint64_t bytes) const;
+  // Producers wait in this queue well before takes_append_of() fails, which leaves headroom for commands and for HTTP.
+  AppendQueue& append_queue() { return append_queue_; }
 
   void on_durable(RecordNumber upto);  // from the disk, on this thread
   void stop();                         // no step after it: the disk failed, or the node ends
@@ -102,6 +105,8 @@ class Engine {
   void end() noexcept;
   void finish();
   void tick();
+  std::uint64_t in_flight_bytes() const;
+  bool has_capacity_for(std::uint64_t bytes) const;
   void write_checkpoint(storage::LogStore::CheckpointDone done);
   void write_checkpoint_that_was_asked_for();
   void follow_half_checkpoint(const replication::Output& output);
@@ -130,6 +135,7 @@ class Engine {
   const StepName commands_name_{"commands"};
   const StepName checkpoint_name_{"checkpoint"};
   asio::steady_timer timer_;
+  AppendQueue append_queue_;
   Offset first_offset_;
   // The named parts that the base knows begin at these offsets.
   state::NextOffsets first_offsets_;

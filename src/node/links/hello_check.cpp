@@ -19,6 +19,7 @@ Hello hello_to(const OwnName& own, NodeId to) {
   hello.priority = own.priority;
   hello.key = own.key;
   hello.name = own.name;
+  hello.outside_address = own.outside_address;
   return hello;
 }
 

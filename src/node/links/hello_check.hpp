@@ -27,6 +27,7 @@ struct OwnName {
   std::string address;
   std::uint32_t priority = 0;
   std::string name;  // what people call this member
+  std::string outside_address = {};
 };
 
 Hello hello_to(const OwnName& own, NodeId to);

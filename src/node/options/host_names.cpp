@@ -24,6 +24,8 @@ std::string member_name(const Options& options) {
 std::vector<std::string> own_names(const Options& options) {
   std::vector<std::string> names{options.bind};
   if (const auto advertised = transport::parse_address(options.advertise)) names.push_back(advertised->host);
+  if (const auto outside = transport::parse_address(options.advertise_outside))
+    names.push_back(outside->host);
   if (std::string machine = name_of_machine(); !machine.empty()) names.push_back(std::move(machine));
   names.insert(names.end(), options.names.begin(), options.names.end());
   return names;

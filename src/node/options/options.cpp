@@ -95,6 +95,18 @@ void define_joining(std::vector<settings::Flag>& flags, Raw& raw) {
                    .help = "the address that others should use; needed with a wildcard --bind (default: the "
                            "bound address)",
                    .reader = settings::into_address(raw.advertise)});
+  flags.push_back({.names = "--advertise-outside",
+                   .value = "HOST[:PORT]",
+                   .help = "the address for Kafka's clients that cannot reach --advertise, such as a "
+                           "published port of a container",
+                   .reader = settings::into_address(raw.options.advertise_outside)});
+  flags.push_back({.names = "--inside",
+                   .value = "NETWORK",
+                   .help = "Kafka's clients from this network are told --advertise all the same, as "
+                           "10.1.0.0/16; several times for several",
+                   .reader = into_networks(raw.options.inside),
+                   .may_repeat = true,
+                   .needs = "--advertise-outside"});
   flags.push_back({.names = "--join-timeout",
                    .value = "SECONDS",
                    .usual = "3",
@@ -164,6 +176,13 @@ void define_membership(std::vector<settings::Flag>& flags, Raw& raw) {
   flags.push_back({.names = "--no-new-logs",
                    .help = "as leader, make no log for its first message; give it to every member",
                    .reader = settings::into_switch(raw.options.no_new_logs)});
+  flags.push_back(
+      {.names = "--default-partitions",
+       .value = "N",
+       .usual = "1",
+       .help = "the partitions of a topic that is created without a number, such as by its first message; "
+               "give it to every member",
+       .reader = settings::into_whole_number(raw.options.default_partitions, 1, limits::log_parts_max)});
   flags.push_back(
       {.names = "--store-bytes",
        .value = "SIZE",
@@ -288,21 +307,28 @@ void derive_bound_address(Raw& raw) {
   options.port = bound.port;
 }
 
+// Returns HOST:PORT for an address that others connect to.
+std::string advertised(const std::string& flag, const std::string& text, std::uint16_t own_port) {
+  const Address address = checked_address(flag, text, {"", own_port});
+  if (settings::is_wildcard(address.host)) {
+    throw UsageError{flag + " " + text +
+                     " means every address, and others cannot connect to that: name this machine"};
+  }
+  std::string whole = transport::to_string(address);
+  if (whole.size() > limits::address_bytes_max) throw UsageError{flag + ": the address is too long"};
+  return whole;
+}
+
 void derive_own_address(Raw& raw) {
   auto& options = raw.options;
   if (settings::is_wildcard(options.bind) && raw.advertise.empty()) {
     throw UsageError{"--bind " + options.bind +
                      " listens on every address: --advertise HOST has to say which one others use"};
   }
-  Address own{options.bind, options.port};
-  if (!raw.advertise.empty()) own = checked_address("--advertise", raw.advertise, {"", options.port});
-  if (settings::is_wildcard(own.host)) {
-    throw UsageError{"--advertise " + raw.advertise +
-                     " means every address, and others cannot connect to that: name this machine"};
-  }
-  options.advertise = transport::to_string(own);
-  if (options.advertise.size() > limits::address_bytes_max)
-    throw UsageError{"--advertise: the address is too long"};
+  const std::string bound = transport::to_string(Address{options.bind, options.port});
+  options.advertise = advertised("--advertise", raw.advertise.empty() ? bound : raw.advertise, options.port);
+  if (!options.advertise_outside.empty())
+    options.advertise_outside = advertised("--advertise-outside", options.advertise_outside, options.port);
 }
 
 // Each loopback address may have a node of its own on the same port.

@@ -33,6 +33,9 @@ struct Options {
   bool make_master_on_error = false;
   std::string bind = "127.0.0.1";
   std::string advertise;  // HOST:PORT that others use
+  // Kafka's clients are told this address, if it is not empty, unless they connect from one of the `inside` networks.
+  std::string advertise_outside;
+  std::vector<transport::Network> inside;
   std::chrono::milliseconds join_timeout{3000};
   bool join_timeout_is_given = false;
   std::filesystem::path data_directory;
@@ -51,6 +54,7 @@ struct Options {
   std::string syslog_log;                       // gets what comes by syslog; empty: `messages`
   std::vector<std::string> names;               // others by which clients know this node
   bool no_new_logs = false;
+  std::uint32_t default_partitions = 1;
   std::uint32_t priority = 0;
   std::chrono::milliseconds heartbeat{100};
   std::uint64_t evict_rounds = 0;  // heartbeat rounds of silence; 0: never

@@ -11,7 +11,7 @@
 #include <string>
 #include <vector>
 
-#include "kafka/call.hpp"
+#include "kafka/calls.hpp"
 #include "kafka/server.hpp"
 #include "node/log_service.hpp"
 #include "node/part_service.hpp"
@@ -53,11 +53,21 @@ inline Bytes false_zstd_batch() {
 struct FakeLogs : node::LogService {
   const state::Logs& logs() const override { return table; }
   bool is_prepared() const override { return true; }
-  Leadership leadership() const override { return {NodeId{1}, leader, 0}; }
+  Leadership leadership() const override { return {NodeId{1}, leader, epoch, cut_off_since}; }
   std::shared_ptr<void> watch_leadership(std::function<void()> changed) override {
-    on_leadership = std::move(changed);
-    return nullptr;
+    const auto watcher = std::make_shared<std::function<void()>>(std::move(changed));
+    watchers.push_back(watcher);
+    return watcher;
   }
+  void on_leadership() {
+    for (const auto& watcher : std::vector(watchers))
+      if (const auto changed = watcher.lock()) (*changed)();
+  }
+  bool has_capacity_for(std::size_t) const override { return has_capacity; }
+  void wait_for_capacity(std::size_t, std::function<void()> go_on, std::function<bool()>) override {
+    waiting.push_back(std::move(go_on));
+  }
+  bool is_out_of_space() const override { return is_full; }
   void confirm(OnAnswered done) override { confirmations.push_back(std::move(done)); }
   void change(ChangeLogRequest, OnAnswered) override {}
   void append(RecordBatch batch, OnAnswered done) override {
@@ -67,7 +77,12 @@ struct FakeLogs : node::LogService {
 
   state::Logs table;
   NodeId leader{1};
-  std::function<void()> on_leadership;
+  std::int32_t epoch = 0;
+  std::optional<std::chrono::steady_clock::time_point> cut_off_since;
+  bool has_capacity = true;
+  bool is_full = false;
+  std::vector<std::weak_ptr<std::function<void()>>> watchers;
+  std::vector<std::function<void()>> waiting;
   std::deque<OnAnswered> confirmations;
   std::vector<RecordBatch> batches;
   std::deque<OnAnswered> appends;
@@ -117,6 +132,7 @@ struct FakeNode : node::Service {
   bool is_known_as(std::string_view) override { return false; }
   std::string metrics() override { return {}; }
   void on_refused(Speaker, ErrorCode) override {}
+  void on_kafka_call(std::string_view, std::string_view) override { ++calls_answered; }
   void warn(const std::string& text) override { warnings.push_back(text); }
   void append(AppendRequest, OnAnswered) override {}
   void register_producer(ClientName, OnAnswered) override {}
@@ -126,6 +142,7 @@ struct FakeNode : node::Service {
   node::PartService* parts() override { return &part; }
 
   bool is_member = true;
+  int calls_answered = 0;
   std::vector<std::string> warnings;
   FakeLogs log;
   FakeParts part;
@@ -134,8 +151,6 @@ struct FakeNode : node::Service {
 
 class KafkaFixture : public testing::Test {
  protected:
-  static constexpr std::int16_t produce_key = 0;
-
   void connect(const transport::ConnectionLimits& limits = {}, const transport::Standing& standing = {}) {
     server_ = std::make_unique<Server>(node_, io_.get_executor(), Server::Options{nullptr, limits});
     memory_ = std::make_shared<transport::MemoryBudget>(limits);

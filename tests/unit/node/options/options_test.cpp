@@ -173,6 +173,12 @@ TEST_F(OptionsTest, WildcardIsNoAddressForTheOthers) {
         << wildcard;
 }
 
+TEST_F(OptionsTest, TheOutsideAddressIsCheckedLikeTheOtherOne) {
+  EXPECT_EQ(good({"--advertise-outside", "owl"}).advertise_outside, "owl:8001");
+  EXPECT_THAT(bad({"--advertise-outside", "0.0.0.0"}), HasSubstr("--advertise-outside 0.0.0.0 means every"));
+  EXPECT_THAT(bad({"--inside", "10.0.0.0/8"}), HasSubstr("--advertise-outside"));
+}
+
 TEST_F(OptionsTest, BoundAddressMayHaveThePort) {
   EXPECT_EQ(good({"--bind", "127.0.0.1:8002"}).port, 8002);
   EXPECT_EQ(good({"--bind", "[::1]"}).advertise, "[::1]:8001");

@@ -37,6 +37,7 @@ class FakeLogs : public LogService {
   Leadership leadership() const override { return {}; }
   std::shared_ptr<void> watch_leadership(std::function<void()>) override { return nullptr; }
   void confirm(OnAnswered done) override { has_leader ? done(Done{}) : void(unconfirmed = std::move(done)); }
+  void wait_for_capacity(std::size_t, std::function<void()>, std::function<bool()>) override {}
   void change(ChangeLogRequest, OnAnswered) override {}
   void append(RecordBatch, OnAnswered) override {}
 

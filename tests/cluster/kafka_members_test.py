@@ -1,0 +1,72 @@
+"""What Kafka's clients meet at a busy leader, and hear about members (docs/internals/kafka.md, KA2 and KA14)."""
+import signal
+import threading
+from concurrent.futures import ThreadPoolExecutor
+
+import small_kafka
+from harness.curl import curl
+from harness.waiting import until
+from kafka_test import Client, WithClients, one_part, part_in
+from small_kafka import METADATA, PRODUCE, batch
+
+
+class KafkaAtBusyLeader(WithClients):
+    def test_producers_at_full_speed_wait_and_nothing_is_refused(self) -> None:
+        """The leader refused batches, stored later ones, and closed the connections of producers with acks=0."""
+        producers, count, records = 12, 20, batch([bytes(900_000)])
+        self.cluster.flags += ["--default-partitions", str(producers), "--heartbeat", "2000"]
+        self.cluster.start(2)
+        leader = self.cluster.wait_until_whole(2)
+        self.assertEqual(producers, len(self.connect(leader, "orders").describe()["parts"]))
+
+        def offsets(index: int) -> list[int]:
+            """Every other producer asks for a response only to its last batch."""
+            client = self.connect(leader, "orders")
+            acks = [-(index % 2)] * (count - 1) + [-1]
+            topics = one_part("orders", index=index, records=records)
+            frames = [small_kafka.request(PRODUCE, 9, acks=one, topics=topics) for one in acks]
+            client.awaited += [(PRODUCE, 9, 0) for one in acks if one]
+            threading.Thread(target=lambda: list(map(client.send_frame, frames)), daemon=True).start()
+            return [part_in(client.receive())["offset"] for one in acks if one]
+        with ThreadPoolExecutor(producers) as pool:
+            self.assertEqual([[count - 1], list(range(count))] * (producers // 2),
+                             list(pool.map(offsets, range(producers))))
+
+    def test_a_first_request_of_more_than_16_mib_is_stored(self) -> None:
+        [node] = self.cluster.start(1)
+        self.connect(node, "orders").describe()
+        parts = [{"records": batch([bytes(2_200_000)])}] * 8
+        answer = self.connect(node).ask(PRODUCE, 9, topics=[{"name": "orders", "parts": parts}])
+        self.assertEqual(list(range(8)), [part["offset"] for part in answer["topics"][0]["parts"]])
+
+
+class KafkaMembers(WithClients):
+    def brokers(self, client: Client) -> list[tuple[str, int]]:
+        return [(one["host"], one["port"]) for one in client.ask(METADATA, 12, topics=[])["brokers"]]
+
+    def test_a_stopped_member_is_no_broker_at_once_and_in_sync_again_when_it_has_the_data(self) -> None:
+        self.cluster.start(3)
+        leader = self.cluster.wait_until_whole(3)
+        stopped, other = (node for node in self.cluster.nodes if node is not leader)
+        client = self.connect(other, "messages")
+        stopped.stop(signal.SIGTERM)
+        self.assertEqual({leader.port, other.port}, {port for _, port in self.brokers(client)})
+        [part] = client.describe()["parts"]
+        self.assertEqual((leader.id, [stopped.id]), (part["replicas"][0], part["offline"]))
+
+        records = batch([bytes(500_000)])
+        producer = self.connect(leader, "messages")
+        end = [producer.produce(records)["offset"] for _ in range(100)][-1] + 1
+        stopped.start()
+        until(lambda: curl(stopped, "/readyz").status == 200
+              or stopped.id in client.describe()["parts"][0]["in_sync"], "the member is ready or in sync")
+        self.assertEqual(end, stopped.status()["next_offset"])
+        until(lambda: len(client.describe()["parts"][0]["in_sync"]) == 3, "all members are in sync")
+        self.assertEqual(3, len(self.brokers(client)))
+
+    def test_clients_outside_are_told_the_second_address_of_each_member(self) -> None:
+        first = self.cluster.add_node("--advertise-outside", "gate:9001")
+        second = self.cluster.add_node("--advertise-outside", "gate:9002", "--inside", "127.0.0.0/8")
+        self.cluster.wait_until_whole(2)
+        self.assertEqual([("gate", 9001), ("gate", 9002)], self.brokers(self.connect(first)))
+        self.assertEqual([("127.0.0.1", first.port), ("127.0.0.1", second.port)], self.brokers(self.connect(second)))
