@@ -1,5 +1,6 @@
 #include "client/stdin_reader.hpp"
 
+#include <fcntl.h>
 #include <poll.h>
 #include <unistd.h>
 
@@ -20,7 +21,7 @@ constexpr std::size_t chunk_bytes = 256 * 1024;  // as much as goes into one gro
 
 StdinReader::StdinReader(asio::io_context& io, int fd, Events events)
     : io_(io), fd_(fd), events_(std::make_shared<Events>(std::move(events))) {
-  const int failed = ::pipe(wake_);
+  const int failed = ::pipe2(wake_, O_CLOEXEC);
   BELLWETHER_ASSERT(failed == 0);
   thread_ = std::thread([this] { read_all(); });
 }

@@ -88,6 +88,7 @@ bool Appends::Queue::is_for(std::string_view log, const AppendOptions& wanted) c
 
 Expected<void> Appends::add(std::string_view log, std::string_view message, const AppendOptions& options,
                             Client::OnStored* on_stored) {
+  if (runtime_.is_inherited()) return inherited_error();
   if (auto error = refuse_sizes(message, options)) return *std::move(error);
   if (auto error = refuse_name(options.once, on_stored == nullptr)) return *std::move(error);
   std::unique_lock lock(mutex_);
@@ -136,6 +137,7 @@ Expected<void> Appends::choose_queue(std::string_view log, const AppendOptions& 
 }
 
 Expected<void> Appends::flush() {
+  if (runtime_.is_inherited()) return inherited_error();
   if (runtime_.is_own_thread()) return own_thread_error();
   std::unique_lock lock(mutex_);
   wait_for_all(lock);
@@ -144,6 +146,7 @@ Expected<void> Appends::flush() {
 }
 
 void Appends::resume() {
+  if (runtime_.is_inherited()) return;
   const std::lock_guard lock(mutex_);
   if (is_send_failure_told_) send_failure_.reset();
 }
@@ -154,6 +157,7 @@ ClientError Appends::tell_send_failure() {
 }
 
 void Appends::close() {
+  if (runtime_.is_inherited()) return;
   std::unique_lock lock(mutex_);
   is_closed_ = true;
   has_room_.notify_all();

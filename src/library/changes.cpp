@@ -15,6 +15,7 @@ Changes::Changes(std::shared_ptr<Runtime> runtime, std::string query, std::optio
     : runtime_(std::move(runtime)), query_(std::move(query)), refusal_(std::move(refusal)) {}
 
 Expected<std::optional<Served>> Changes::next() {
+  if (is_inherited()) return inherited_error();
   if (refusal_) return *refusal_;
   Expected<Served> served =
       is_stopped_ ? closed_error() : runtime_->wait_for<Served>([this] { return wait(); });

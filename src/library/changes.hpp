@@ -23,6 +23,7 @@ class Changes {
   // Returns nullopt after stop() and after the client was closed.
   Expected<std::optional<Served>> next();
   void stop();
+  bool is_inherited() const { return runtime_->is_inherited(); }
 
  private:
   asio::awaitable<Expected<Served>> wait();

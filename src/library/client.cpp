@@ -31,6 +31,7 @@ Client& Client::operator=(Client&& other) noexcept {
 }
 
 Client::~Client() {
+  library::abandon_if_inherited(state_);
   if (state_) state_->appends->close();
 }
 
@@ -41,6 +42,7 @@ void Client::close() {
 
 Expected<Stored> Client::try_append(std::string_view log, std::string_view message,
                                     const AppendOptions& options) {
+  if (state_->is_inherited()) return library::inherited_error();
   if (state_->runtime->is_own_thread()) return library::own_thread_error();
   return append_later(log, message, options).get();
 }

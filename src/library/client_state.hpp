@@ -19,6 +19,8 @@ class Client::State {
     runtime->post([last = std::move(commands)] {});
   }
 
+  bool is_inherited() const { return runtime->is_inherited(); }
+
   std::shared_ptr<library::Runtime> runtime;
   std::shared_ptr<library::Appends> appends;
   std::shared_ptr<client::CommandSender> commands;

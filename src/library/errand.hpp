@@ -35,6 +35,7 @@ class Errand {
     if (!runtime_->is_own_thread()) std::shared_future<void>(over_).wait();
   }
   bool is_own_thread() const { return runtime_->is_own_thread(); }
+  bool is_inherited() const { return runtime_->is_inherited(); }
 
  private:
   static asio::awaitable<void> run(Runtime& runtime, client::Cancellation ending, Work work,

@@ -65,7 +65,7 @@ class Following::State {
     if (!options.reader.empty())
       keeper_ = std::make_shared<library::PlaceKeeper>(*runtime_, options.reader, std::string(log));
     // "The end" is that of this moment, so that the reader gets what the program appends next.
-    if (options.last && !invalid_ && !runtime_->is_own_thread()) inbox_->settle_place();
+    if (options.last && !invalid_ && !is_inherited() && !runtime_->is_own_thread()) inbox_->settle_place();
   }
 
   // The inbox and the keeper have sockets, so the client's thread destroys them.
@@ -81,7 +81,10 @@ class Following::State {
   State(const State&) = delete;
   State& operator=(const State&) = delete;
 
+  bool is_inherited() const { return runtime_->is_inherited(); }
+
   Expected<const StoredMessage*> next() {
+    if (is_inherited()) return library::inherited_error();
     if (invalid_) return *invalid_;
     if (Expected<void> noted = note_done(); !noted) return noted.error();
     if (inbox_->is_stopped()) return nullptr;
@@ -97,6 +100,7 @@ class Following::State {
   }
 
   Expected<void> done() {
+    if (is_inherited()) return library::inherited_error();
     if (runtime_->is_own_thread()) return library::own_thread_error();
     if (Expected<void> noted = note_done(); !noted || !keeper_) return noted;
     return keeper_->wait_until_saved(runtime_->patience(), library::PlaceKeeper::OnClose::give_up);
@@ -106,7 +110,9 @@ class Following::State {
     if (std::exchange(in_hand_, nullptr) != nullptr) taken_ -= 1;
   }
 
-  void stop() { inbox_->stop(); }
+  void stop() {
+    if (!is_inherited()) inbox_->stop();
+  }
 
  private:
   Expected<void> note_done() {
@@ -145,8 +151,13 @@ Following Client::follow(std::string_view log, const FollowOptions& options) {
 
 Following::Following(std::unique_ptr<State> state) : state_(std::move(state)) {}
 Following::Following(Following&&) noexcept = default;
-Following& Following::operator=(Following&&) noexcept = default;
-Following::~Following() = default;
+Following::~Following() { library::abandon_if_inherited(state_); }
+
+Following& Following::operator=(Following&& other) noexcept {
+  Following former(std::move(other));
+  std::swap(state_, former.state_);
+  return *this;
+}
 
 Expected<const StoredMessage*> Following::try_next() { return state_->next(); }
 Expected<void> Following::try_done() { return state_->done(); }

@@ -133,6 +133,8 @@ class Watch::State {
   State(std::shared_ptr<Runtime> runtime, std::string_view key)
       : changes(std::move(runtime), library::path_of_key(key) + "?raw", library::refuse_name("key", key)) {}
 
+  bool is_inherited() const { return changes.is_inherited(); }
+
   library::Changes changes;
   // This is what next() has returned last.
   std::optional<Value> value;
@@ -144,8 +146,13 @@ Watch Client::watch(std::string_view key) {
 
 Watch::Watch(std::unique_ptr<State> state) : state_(std::move(state)) {}
 Watch::Watch(Watch&&) noexcept = default;
-Watch& Watch::operator=(Watch&&) noexcept = default;
-Watch::~Watch() = default;
+Watch::~Watch() { library::abandon_if_inherited(state_); }
+
+Watch& Watch::operator=(Watch&& other) noexcept {
+  Watch former(std::move(other));
+  std::swap(state_, former.state_);
+  return *this;
+}
 
 Expected<const Watch::Value*> Watch::try_next() {
   for (;;) {

@@ -50,7 +50,10 @@ class Lead::State {
         }) {}
   ~State() { release(); }
 
+  bool is_inherited() const { return errand.is_inherited(); }
+
   void release() {
+    if (is_inherited()) return;
     held->is_released = true;
     held->leadership.end();
     errand.end();
@@ -61,6 +64,7 @@ class Lead::State {
 };
 
 Expected<Lead> Client::try_lead(std::string_view key, const LeadOptions& options) {
+  if (state_->is_inherited()) return library::inherited_error();
   if (auto error = library::refuse_name("key", key)) return *std::move(error);
   // The cluster takes a TTL of 0 for none at all.
   if (options.ttl <= options.ttl.zero() || options.ttl > std::chrono::hours(24)) {
@@ -76,10 +80,15 @@ Expected<Lead> Client::try_lead(std::string_view key, const LeadOptions& options
 
 Lead::Lead(std::unique_ptr<State> state) : state_(std::move(state)) {}
 Lead::Lead(Lead&&) noexcept = default;
-Lead& Lead::operator=(Lead&&) noexcept = default;
-Lead::~Lead() = default;
+Lead::~Lead() { library::abandon_if_inherited(state_); }
 
-bool Lead::holds() const { return state_ && state_->held->leadership.holds(); }
+Lead& Lead::operator=(Lead&& other) noexcept {
+  Lead former(std::move(other));
+  std::swap(state_, former.state_);
+  return *this;
+}
+
+bool Lead::holds() const { return state_ && !state_->is_inherited() && state_->held->leadership.holds(); }
 
 // To wait on the client's thread would hold up the renewals.
 bool Lead::holds_after(std::chrono::milliseconds pause) const {

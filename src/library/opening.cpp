@@ -1,5 +1,7 @@
 #include "library/opening.hpp"
 
+#include <openssl/crypto.h>
+
 #include <algorithm>
 #include <cstdlib>
 #include <optional>
@@ -19,6 +21,13 @@ using Login = transport::Credentials::Renewal;
 
 // Times are counted in nanoseconds, which the longest durations would overflow.
 constexpr std::chrono::milliseconds patience_max = std::chrono::days(3650);
+
+// OpenSSL's exit handler would free its tables while a client's thread still uses them, and before the destructor of a global Client
+// has sent its last messages. The first use of OpenSSL in a process decides whether there is such a handler. That may be the program's
+// own, so this function runs before main() and before the constructors of global objects.
+[[gnu::constructor(101)]] void keep_openssl_at_exit() {
+  OPENSSL_init_crypto(OPENSSL_INIT_NO_ATEXIT, nullptr);
+}
 
 // A text, and the name of the option or variable that has it.
 struct Setting {

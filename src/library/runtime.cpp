@@ -8,6 +8,7 @@
 #include <csignal>
 #include <exception>
 #include <random>
+#include <system_error>
 
 #include "transport/coroutine.hpp"
 
@@ -42,6 +43,11 @@ ClientError own_thread_error() {
           "call from another thread"};
 }
 
+ClientError inherited_error() {
+  return {ClientError::Kind::invalid,
+          "this client belongs to the process that called fork(): open another client in the child"};
+}
+
 Runtime::Runtime(ClientOptions options, client::Members members)
     : options_(std::move(options)), members_(std::move(members)), seed_(std::random_device()()), io_(1) {
   http_ = std::make_shared<client::HttpClient>(executor(), members_, next_seed(),
@@ -50,6 +56,8 @@ Runtime::Runtime(ClientOptions options, client::Members members)
 
 std::shared_ptr<Runtime> Runtime::start(ClientOptions options, client::Members members,
                                         transport::Credentials::Renewal login) {
+  static const int not_watching = ::pthread_atfork(nullptr, nullptr, [] { ++fork_depth_of_process_; });
+  if (not_watching != 0) throw std::system_error(not_watching, std::generic_category());
   std::unique_ptr<Runtime> runtime(new Runtime(std::move(options), std::move(members)));
   // Asio opens its file descriptors for the first timer or socket. If there are none, the caller is to hear of it.
   const asio::steady_timer first(runtime->io_);
@@ -80,13 +88,16 @@ void Runtime::end(Runtime* runtime) {
   delete runtime;
 }
 
-void Runtime::post(std::function<void()> work) { asio::post(io_, std::move(work)); }
+void Runtime::post(std::function<void()> work) {
+  if (!is_inherited()) asio::post(io_, std::move(work));
+}
 
 void Runtime::spawn(std::function<asio::awaitable<void>()> make) {
   post([this, make = std::move(make)] { transport::start_coroutine(io_.get_executor(), make); });
 }
 
 void Runtime::close() {
+  if (is_inherited()) return;
   is_closed_ = true;
   auto promise = std::make_shared<std::promise<void>>();
   const std::future<void> closed = promise->get_future();

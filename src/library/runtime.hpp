@@ -1,6 +1,8 @@
 // library/runtime.hpp: the thread of one Client, on which all of its connections live, and the way from a program's threads to it.
 // The Client and each of its handles share the Runtime, and the last of them ends the thread. Nothing that lives on that thread may
 // own the Runtime, or it would never end.
+// The child of a fork() inherits the objects but not the thread, and their mutexes may be locked for ever. So every call of a handle
+// asks is_inherited() before it takes a mutex or waits, and every destructor begins with abandon_if_inherited().
 // Threads: any, unless a function says otherwise.
 #pragma once
 
@@ -27,6 +29,7 @@ namespace bellwether::library {
 
 ClientError closed_error();
 ClientError own_thread_error();
+ClientError inherited_error();
 
 class Runtime {
  public:
@@ -39,6 +42,8 @@ class Runtime {
   std::string patience_in_words() const;
   bool is_own_thread() const { return std::this_thread::get_id() == thread_.get_id(); }
   bool is_closed() const { return is_closed_; }
+  // Returns true in the child of a fork() that came after start(). There post(), spawn() and close() do nothing.
+  bool is_inherited() const { return fork_depth_ != fork_depth_of_process_.load(std::memory_order_relaxed); }
 
   // Runs `work` on the client's thread later. That holds after close(), too, so that handles can tidy up.
   void post(std::function<void()> work);
@@ -67,6 +72,9 @@ class Runtime {
   static void end(Runtime* runtime);
   void run(transport::Credentials::Renewal login);
 
+  // Each child of a fork() counts one more than its parent. To compare process ids would cost every message a system call.
+  static inline std::atomic<unsigned> fork_depth_of_process_ = 0;
+  const unsigned fork_depth_ = fork_depth_of_process_;
   ClientOptions options_;
   client::Members members_;
   std::uint64_t seed_;
@@ -81,8 +89,16 @@ class Runtime {
   std::thread thread_;
 };
 
+// Leaks the state of a handle in the child of a fork(). Its destructor would wait for a thread that is not there, and would shut down
+// connections that the parent still uses.
+template <typename State>
+void abandon_if_inherited(std::unique_ptr<State>& state) {
+  if (state && state->is_inherited()) static_cast<void>(state.release());
+}
+
 template <typename T, typename Make>
 Expected<T> Runtime::wait_for(Make make) {
+  if (is_inherited()) return inherited_error();
   if (is_own_thread()) return own_thread_error();
   if (is_closed()) return closed_error();
   auto promise = std::make_shared<std::promise<Expected<T>>>();

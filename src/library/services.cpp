@@ -171,8 +171,13 @@ Expected<Announcement> Client::try_announce(std::string_view service, const Inst
 
 Announcement::Announcement(std::unique_ptr<State> state) : state_(std::move(state)) {}
 Announcement::Announcement(Announcement&&) noexcept = default;
-Announcement& Announcement::operator=(Announcement&&) noexcept = default;
-Announcement::~Announcement() = default;
+Announcement::~Announcement() { library::abandon_if_inherited(state_); }
+
+Announcement& Announcement::operator=(Announcement&& other) noexcept {
+  Announcement former(std::move(other));
+  std::swap(state_, former.state_);
+  return *this;
+}
 
 Expected<std::vector<Instance>> Client::try_find(std::string_view service) {
   if (auto error = library::refuse_name("service's name", service)) return *std::move(error);
@@ -188,6 +193,8 @@ class ServiceWatch::State {
       : changes(std::move(runtime), query_for_service(service),
                 library::refuse_name("service's name", service)) {}
 
+  bool is_inherited() const { return changes.is_inherited(); }
+
   library::Changes changes;
   // This is what next() has returned last.
   std::optional<std::vector<Instance>> instances;
@@ -199,8 +206,13 @@ ServiceWatch Client::watch_service(std::string_view service) {
 
 ServiceWatch::ServiceWatch(std::unique_ptr<State> state) : state_(std::move(state)) {}
 ServiceWatch::ServiceWatch(ServiceWatch&&) noexcept = default;
-ServiceWatch& ServiceWatch::operator=(ServiceWatch&&) noexcept = default;
-ServiceWatch::~ServiceWatch() = default;
+ServiceWatch::~ServiceWatch() { library::abandon_if_inherited(state_); }
+
+ServiceWatch& ServiceWatch::operator=(ServiceWatch&& other) noexcept {
+  ServiceWatch former(std::move(other));
+  std::swap(state_, former.state_);
+  return *this;
+}
 
 Expected<const std::vector<Instance>*> ServiceWatch::try_next() {
   for (;;) {

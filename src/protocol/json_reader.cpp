@@ -18,8 +18,9 @@ bool starts_an_object(std::string_view line) {
 // The parser takes a NUL outside of strings for the end of its input and would not see what follows it.
 bool has_nul(std::string_view line) { return line.find('\0') != std::string_view::npos; }
 
+// The object is never destroyed, because the thread of a Client may read a packet while the process exits.
 const Json& no_fields() {
-  static const Json empty = Json::object();
+  static const Json& empty = *new Json(Json::object());
   return empty;
 }
 

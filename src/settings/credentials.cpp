@@ -7,7 +7,8 @@
 
 #include <array>
 #include <cerrno>
-#include <fstream>
+#include <cstdio>
+#include <memory>
 #include <mutex>
 #include <optional>
 #include <system_error>
@@ -34,9 +35,13 @@ std::string user_name() {
 // Calls `use` with what the file holds, which is erased behind it.
 template <typename Use>
 Result<void> with_file(const std::string& path, Use use) {
-  std::ifstream file(path, std::ios::binary);
-  if (file) file.peek();  // a directory can be opened, but not read
-  if (!file.is_open() || file.bad()) {
+  // The library reads the file for each login. With the mode "e", a program that is started meanwhile does not inherit it.
+  const std::unique_ptr<std::FILE, int (*)(std::FILE*)> file(std::fopen(path.c_str(), "re"), std::fclose);
+  std::string text(credential_file_bytes_max, '\0');
+  // Without a buffer, no second copy of the secret is left in memory.
+  if (file) std::setbuf(file.get(), nullptr);
+  const std::size_t size = file ? std::fread(text.data(), 1, text.size(), file.get()) : 0;
+  if (!file || (size == 0 && std::ferror(file.get()) != 0)) {
     const std::error_code why(errno, std::generic_category());
     const std::string cure = why == std::errc::permission_denied
                                  ? "; this program runs as " + user_name() + ": chown " + user_name() + " " +
@@ -44,10 +49,7 @@ Result<void> with_file(const std::string& path, Use use) {
                                  : "";
     return bad_credentials(path + " cannot be read: " + why.message() + cure);
   }
-  std::string text(credential_file_bytes_max, '\0');
-  file.read(text.data(), static_cast<std::streamsize>(text.size()));
-  const std::string_view read(text.data(), static_cast<std::size_t>(file.gcount()));
-  const Result<void> used = use(read);
+  const Result<void> used = use(std::string_view(text.data(), size));
   OPENSSL_cleanse(text.data(), text.size());
   if (!used) return bad_credentials(path + " " + used.error().what);
   return {};
@@ -75,7 +77,8 @@ Result<SharedCredentials> login_by_token(std::string_view text) {
 
 Result<SharedCredentials> login_by_secret(std::string_view text) {
   // Producers and sessions belong to the name, so the name stays when the machine is renamed.
-  static const std::string name = user_and_host();
+  // It is never destroyed, because the thread of a Client may log in while the process exits.
+  static const std::string& name = *new std::string(user_and_host());
   return access::Keyring::read(text).map(
       [](const access::Keyring& keyring) { return transport::Credentials::of_program(keyring, name); });
 }

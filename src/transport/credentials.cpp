@@ -10,13 +10,14 @@
 namespace bellwether::transport {
 namespace {
 
+// These two are never destroyed, because the thread of a Client may connect while the process exits.
 std::shared_ptr<const Credentials>& credentials_of_process() {
-  static std::shared_ptr<const Credentials> credentials;
+  static auto& credentials = *new std::shared_ptr<const Credentials>();
   return credentials;
 }
 
 Credentials::Renewal& renewal_of_process() {
-  static Credentials::Renewal renewal;
+  static auto& renewal = *new Credentials::Renewal();
   return renewal;
 }
 

@@ -1,6 +1,7 @@
 #include "transport/dial.hpp"
 
 #include <asio/error.hpp>
+#include <asio/post.hpp>
 #include <asio/steady_timer.hpp>
 #include <cstdint>
 #include <optional>
@@ -8,6 +9,7 @@
 #include <vector>
 
 #include "transport/address.hpp"
+#include "transport/close_on_exec.hpp"
 #include "transport/coroutine.hpp"
 #include "transport/look_up.hpp"
 
@@ -83,7 +85,12 @@ void Dial::Attempt::try_next() {
   auto on_end = [self = shared_from_this(), socket, address](std::error_code why_not) {
     self->on_connected(socket, address, why_not);
   };
-  socket->async_connect({address, port}, std::move(on_end));
+  const asio::ip::tcp::endpoint endpoint(address, port);
+  if (const std::error_code not_opened = open_close_on_exec(*socket, endpoint.protocol())) {
+    asio::post(executor, [on_end, not_opened] { on_end(not_opened); });
+  } else {
+    socket->async_connect(endpoint, std::move(on_end));
+  }
   next_address.expires_after(tried < addresses.size() ? next_address_after
                                                       : repeats_every.value_or(next_address_after));
   next_address.async_wait([self = shared_from_this()](std::error_code is_cancelled) {

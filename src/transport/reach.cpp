@@ -5,6 +5,7 @@
 #include <asio/ip/udp.hpp>
 #include <cerrno>
 
+#include "transport/close_on_exec.hpp"
 #include "transport/network.hpp"
 
 namespace bellwether::transport {
@@ -29,9 +30,8 @@ bool is_of_this_machine(const asio::ip::address& address) {
   if (address.is_loopback() || address.is_unspecified()) return true;
   asio::io_context io;
   asio::ip::udp::socket socket(io);
-  asio::error_code error;
   const asio::ip::udp::endpoint endpoint(address, 0);
-  socket.open(endpoint.protocol(), error);
+  asio::error_code error = open_close_on_exec(socket, endpoint.protocol());
   if (!error) socket.bind(endpoint, error);
   // Asio's error category does not translate this value to std::errc.
   return error.value() != EADDRNOTAVAIL;

@@ -13,6 +13,10 @@ class Library(LibraryStage):
         self.access = Access(self.addCleanup).use(self.addCleanup)
         self.run_cases("Closed")
 
+    def test_exit_fork_and_exec(self) -> None:
+        self.access = Access(self.addCleanup).use(self.addCleanup)
+        self.run_cases("Process")
+
     def test_tracing(self) -> None:
         collector = Collector()
         self.addCleanup(collector.close)

@@ -15,6 +15,7 @@
 #include "protocol/codec.hpp"
 #include "settings/address.hpp"
 #include "transport/address.hpp"
+#include "transport/close_on_exec.hpp"
 #include "transport/coroutine.hpp"
 #include "transport/credentials.hpp"
 #include "transport/dial.hpp"
@@ -162,6 +163,7 @@ asio::awaitable<void> serve(tcp::acceptor& acceptor, const Options& options) {
       co_await pause.async_wait(as_result);
       continue;
     }
+    transport::set_close_on_exec(client);
     std::error_code unknown;
     if (!is_of_own_user(client.remote_endpoint(unknown), client.local_endpoint(unknown))) continue;
     auto relay = std::make_shared<Relay>(std::move(client), options);
@@ -182,8 +184,7 @@ int run_proxy(const Options& options) {
   asio::io_context io(1);
   tcp::acceptor acceptor(io);
   const tcp::endpoint own(asio::ip::address_v4::loopback(), options.port);
-  std::error_code error;
-  acceptor.open(own.protocol(), error);
+  std::error_code error = transport::open_close_on_exec(acceptor, own.protocol());
   if (!error) acceptor.set_option(tcp::acceptor::reuse_address(true), error);
   if (!error) acceptor.bind(own, error);
   if (!error) acceptor.listen(tcp::acceptor::max_listen_connections, error);
