@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <asio/buffer.hpp>
+#include <asio/co_spawn.hpp>
 #include <asio/this_coro.hpp>
 #include <exception>
 #include <utility>
@@ -69,7 +70,10 @@ void MemberConnection::send(const Packet& packet, std::string_view id) {
   output_.push(packet, id);
   if (writing_) return;
   writing_ = true;
-  transport::start_coroutine(executor_, [self = shared_from_this()] { return self->write_loop(); });
+  // Every message comes this way, and transport::start_coroutine() would allocate a std::function for it.
+  asio::co_spawn(
+      executor_, [self = shared_from_this()] { return self->write_loop(); },
+      [](const std::exception_ptr& exception) { transport::rethrow_if_any(exception); });
 }
 
 asio::awaitable<void> MemberConnection::write_loop() {
