@@ -33,10 +33,10 @@ std::string grant_in(std::string_view uri) {
   return grant;
 }
 
-// Syslog needs `append`, and clients of etcd need keys, and `operate` to compact. HTTP takes no certificate: browsers send theirs by
-// themselves, also for a page from elsewhere.
+// Syslog needs `append`, Kafka's clients need `append` or `read`, and etcd's need keys. The last two may also have `operate`. The other
+// permissions are of use over HTTP and packets only, which take no certificate.
 bool is_for_certificate(const Grant& grant) {
-  return (grant.has(Right::append) || grant.has(Right::keys)) && !grant.has(Right::read) &&
+  return (grant.has(Right::append) || grant.has(Right::read) || grant.has(Right::keys)) &&
          !grant.has(Right::services) && !grant.has(Right::backup);
 }
 
@@ -47,8 +47,8 @@ Result<std::string> make_client_certificate(const Keys& keys, std::string_view t
   if (!grant) return tl::unexpected(grant.error());
   if (!is_for_certificate(*grant))
     return failure(std::errc::invalid_argument,
-                   "a certificate is for syslog, which needs append, or for clients of etcd, which need get "
-                   "or put and may have operate; other programs log in with a token");
+                   "a certificate is for syslog and for clients of Kafka and etcd: it needs append, read, "
+                   "get or put, and may have operate beside these; other programs log in with a token");
   const PrivateKey key = new_node_key();
   const Certificate certificate =
       certificate_of_client(*key, uri_of(text), keys.client_authority(), grant->ends_ms());

@@ -1,4 +1,4 @@
-// access/client_certificate.hpp: a grant as a certificate, for senders of syslog and clients of etcd (SC6). It has an
+// access/client_certificate.hpp: a grant as a certificate, for syslog and for clients of Kafka and etcd (SC6). It has an
 // authority of its own: signed by that of the nodes, its holder could pose as a node to every program that looks at nothing but the
 // signature.
 // Threads: any.
@@ -17,7 +17,7 @@
 namespace bellwether::access {
 
 // Returns a new certificate and its key, in PEM.
-// Errors: the grant is invalid, or has a right that neither of them can use.
+// Errors: the grant is invalid, or has a right that none of these clients can use.
 Result<std::string> make_client_certificate(const Keys& keys, std::string_view grant);
 
 struct Bearer {

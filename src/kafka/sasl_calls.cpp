@@ -99,7 +99,7 @@ void log_in_by_password(const KeyringPtr& keyring, const CallPtr& call, const By
 void shake_hands(const KeyringPtr& keyring, const CallPtr& call, std::string_view mechanism) {
   Client& client = call->client();
   // A connection that needs no login may have no TLS. It is refused here, before the client has sent its token in the clear.
-  if (!keyring || client.standing.is_known() || client.has_shaken_hands) {
+  if (!keyring || client.standing.kind == transport::Standing::Kind::anybody || client.has_shaken_hands) {
     call->answer(SaslHandshakeAnswer{Code::illegal_sasl_state});
     return call->hang_up();
   }
@@ -108,6 +108,8 @@ void shake_hands(const KeyringPtr& keyring, const CallPtr& call, std::string_vie
     return call->hang_up();
   }
   client.has_shaken_hands = true;
+  // A client that has presented a certificate and goes on to SASL gets the permissions of its token alone.
+  client.standing = {transport::Standing::Kind::stranger};
   if (call->version().number == 0) {
     client.on_bare_frame = [keyring](const CallPtr& login, const Bytes& message) {
       log_in_by_password(keyring, login, message, LoginForm::bare);

@@ -177,7 +177,10 @@ asio::awaitable<Doorkeeper::Verdict> Doorkeeper::hear(Stream& stream) {
       const auto& [secret, grant] = std::tie(visitor.standing.secret, visitor.standing.grant);
       if (secret && keyring_->find(*secret) == nullptr) co_return Gone{};
       if (secret && grant && keyring_->is_revoked(*secret, grant->name())) co_return Gone{};
-      const bool takes_certificate = visitor.speech == Speech::syslog || visitor.speech == Speech::http2;
+      // Kafka's clients authenticate by SASL or by a certificate, so a login by packet does not count for them.
+      if (visitor.speech == Speech::kafka) visitor.standing = Standing{Standing::Kind::stranger};
+      const bool takes_certificate = visitor.speech == Speech::syslog || visitor.speech == Speech::http2 ||
+                                     visitor.speech == Speech::kafka;
       if (takes_certificate && !visitor.standing.is_known())
         visitor.standing = standing_by_certificate(stream).value_or(std::move(visitor.standing));
       co_return visitor;
@@ -191,7 +194,7 @@ asio::awaitable<Doorkeeper::Verdict> Doorkeeper::hear(Stream& stream) {
   co_return Gone{};
 }
 
-// This is only for syslog and gRPC: syslog's senders and some clients of etcd cannot send a token (SC6).
+// A certificate counts for syslog, gRPC and Kafka, and not for HTTP, where browsers send theirs unasked (SC6).
 std::optional<Standing> Doorkeeper::standing_by_certificate(Stream& stream) const {
   X509* certificate = stream.tls()->certificate_of_client();
   const auto bearer = certificate == nullptr ? std::nullopt : access::bearer_of(*keyring_, *certificate);
@@ -200,6 +203,7 @@ std::optional<Standing> Doorkeeper::standing_by_certificate(Stream& stream) cons
   standing.kind = Standing::Kind::program;
   standing.grant = bearer->grant;
   standing.secret = bearer->secret;
+  stream.tls()->trust();
   return standing;
 }
 

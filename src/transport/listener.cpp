@@ -15,6 +15,7 @@
 #include "protocol/limits.hpp"
 #include "transport/address.hpp"
 #include "transport/client_hello.hpp"
+#include "transport/close_on_exec.hpp"
 #include "transport/coroutine.hpp"
 #include "transport/doorkeeper.hpp"
 #include "transport/first_byte.hpp"
@@ -97,8 +98,7 @@ Result<tcp::endpoint> resolve(asio::io_context& io, std::string host, std::uint1
 // Asio's own system category does not compare equal to std::errc's conditions, so its errors are said in the
 // standard's.
 std::error_code bind_and_listen(tcp::acceptor& acceptor, const tcp::endpoint& endpoint) {
-  std::error_code error;
-  acceptor.open(endpoint.protocol(), error);
+  std::error_code error = open_close_on_exec(acceptor, endpoint.protocol());
   if (!error) acceptor.set_option(tcp::acceptor::reuse_address(true), error);  // a restart does not wait
   if (!error) acceptor.bind(endpoint, error);
   if (!error) acceptor.listen(tcp::acceptor::max_listen_connections, error);
@@ -173,6 +173,7 @@ asio::awaitable<void> Listener::Impl::accept_loop() {
     if (!acceptor_.is_open()) break;
     if (!error) {
       ++accepted_;
+      set_close_on_exec(socket);
       admit(std::move(socket));
       continue;
     }
@@ -298,8 +299,10 @@ asio::awaitable<void> Listener::Impl::serve(std::shared_ptr<Newcomer> newcomer, 
                                             Speech speech) {
   if (speech == Speech::http && http_) co_return become_session(*newcomer, std::move(standing), *http_);
   if (speech == Speech::http2 && http2_) co_return become_session(*newcomer, std::move(standing), *http2_);
-  // Only the login by SASL waits until this node knows whose tokens were revoked, so a login by packet does not count for Kafka.
-  if (speech == Speech::kafka && standing.secret) standing = Standing{Standing::Kind::stranger};
+  // A node that has just started does not know yet which names were revoked (SC17). A client of Kafka with a certificate, or a sender
+  // of syslog, cannot be asked to wait for that. Its connection is closed, and it connects again.
+  const bool may_be_revoked = standing.grant && standing.secret && !door_.keyring->knows_revoked();
+  if (speech == Speech::kafka && may_be_revoked) co_return handler_.on_refused(ErrorCode::refused);
   if (speech == Speech::kafka && kafka_) co_return become_session(*newcomer, std::move(standing), *kafka_);
   if (speech == Speech::syslog && !standing.is_known())
     standing = standing_of_syslog(newcomer->stream.socket()).value_or(std::move(standing));
@@ -313,8 +316,6 @@ asio::awaitable<void> Listener::Impl::serve(std::shared_ptr<Newcomer> newcomer, 
     become_connection(*newcomer, std::move(standing));
     co_return;
   }
-  // Who sends syslog is told nothing and cannot be asked to wait until this node knows whose tokens were revoked.
-  const bool may_be_revoked = standing.grant && standing.secret && !door_.keyring->knows_revoked();
   const bool may_append = standing.may(access::Right::append) && !may_be_revoked;
   if (speech == Speech::syslog && syslog_ && may_append)
     co_return become_session(*newcomer, std::move(standing), *syslog_);

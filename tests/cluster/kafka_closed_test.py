@@ -6,10 +6,10 @@ import struct
 import subprocess
 
 from case import ClusterTest, SharedClusterTest
-from closed import Access
+from closed import Access, ctl
 from harness.cluster import Node
 from harness.waiting import until
-from small_kafka import API_VERSIONS, FETCH, METADATA, PRODUCE, Connection, batch, with_gzip
+from small_kafka import API_VERSIONS, FETCH, METADATA, PRODUCE, Connection, batch, messages_in, with_gzip
 from small_kafka_admin import SASL_AUTHENTICATE, SASL_HANDSHAKE, log_in, logged_in, plain
 
 UNKNOWN_LOG, TOO_LARGE, NO_RIGHT, NO_MECHANISM, OUT_OF_TURN, LOGIN_FAILED, INVALID_RECORD = 3, 10, 29, 33, 34, 58, 87
@@ -24,6 +24,18 @@ consumer = KafkaConsumer(auto_offset_reset="earliest", **door)
 consumer.assign([TopicPartition("python", 0)])
 print(next(consumer).value.decode())
 """
+
+
+def with_certificate(access: Access, *grant: str) -> ssl.SSLContext:
+    path = access.folder / f"{grant[0]}.pem"
+    path.write_text(ctl("certificate", *grant, "--secret", access.secret))
+    tls = ssl.create_default_context(cafile=access.authority)
+    tls.load_cert_chain(path)
+    return tls
+
+
+def topics_seen_by(kafka: Connection) -> list[str]:
+    return [topic["name"] for topic in kafka.ask(METADATA, 12, topics=None)["topics"]]
 
 
 class KafkaAtClosedNode(SharedClusterTest):
@@ -100,6 +112,34 @@ class KafkaAtClosedNode(SharedClusterTest):
             self.assertIsNone(kafka.receive_frame())
         self.assertIn("was revoked", log_in(self.stranger(), token)["message"])
 
+    def test_certificate_authenticates_with_its_permissions_until_it_is_revoked(self) -> None:
+        tls = with_certificate(self.access, "signed", "append=signed", "read=signed")
+        with Connection(self.leader.port, tls=tls) as kafka:
+            # The first request may be larger than those of a client that has not authenticated.
+            large = batch([b"a" * 20_000])
+            refused = kafka.ask(PRODUCE, 9, topics=[{"name": "messages", "parts": [{"records": large}]}])
+            self.assertEqual(NO_RIGHT, refused["topics"][0]["parts"][0]["error"])
+            self.assertEqual(0, self.cluster.ctl("append", "--log", "signed", "a").returncode)
+            self.assertEqual(["signed"], topics_seen_by(kafka))
+            fetched = kafka.ask(FETCH, 11, topics=[{"name": "signed", "parts": [{"offset": 0}]}])
+            self.assertEqual([(0, b"a")], messages_in(fetched["topics"][0]["parts"][0]["records"]))
+            self.assertEqual(0, self.cluster.ctl("revoke", "signed").returncode)
+            self.assertIsNone(kafka.receive_frame())
+        foreign = with_certificate(Access(self.addCleanup), "foreign", "read")
+        foreign.load_verify_locations(self.access.authority)
+        for refused_tls in (tls, foreign):
+            with Connection(self.leader.port, tls=refused_tls) as kafka:
+                kafka.send(METADATA, 1)
+                self.assertIsNone(kafka.receive_frame())
+
+    def test_token_replaces_the_certificate_of_its_connection(self) -> None:
+        tls = with_certificate(self.access, "both", "read")
+        with logged_in(self.leader.port, tls, self.access.token("little")) as kafka:
+            self.assertEqual([], topics_seen_by(kafka))
+        with Connection(self.leader.port, tls=tls) as kafka:
+            self.assertEqual(LOGIN_FAILED, log_in(kafka, "no token")["error"])
+            self.assertIsNone(kafka.receive_frame())
+
     def test_nothing_is_unpacked_for_a_log_without_the_right(self) -> None:
         """Four malformed batches use up what a request may unpack. The batch behind them tells whether they have."""
         bad, good = with_gzip(batch([b"a"]), b"no gzip"), with_gzip(batch([b"a"]))
@@ -167,5 +207,8 @@ class KafkaAtTheDoor(ClusterTest):
         away.start()
         until(lambda: away.status()["members"], "it is back")
         self.assertIsNone(self.error_of_login(away, "web"))
+        with Connection(away.port, tls=with_certificate(self.access, "web", "read")) as kafka:
+            kafka.send(API_VERSIONS, 0)
+            self.assertIsNone(kafka.receive_frame())
         other.start()
         until(lambda: self.error_of_login(away, "web") == 0, "it has heard from a majority")

@@ -78,12 +78,13 @@ settings::Command define_certificate(Options& options) {
   return {
       .name = name_of(Command::certificate),
       .what =
-          "print a certificate with its key, by which a sender of syslog or a client of etcd logs in to a "
-          "closed cluster: certificate NAME RIGHTS > FILE",
+          "print a certificate with its key, by which a sender of syslog or a client of Kafka or etcd logs "
+          "in "
+          "to a closed cluster: certificate NAME RIGHTS > FILE",
       .flags = {
           {.names = "NAME", .help = "who the program is", .reader = into_grant(options), .is_required = true},
           {.names = "RIGHTS",
-           .help = "append, get, put or operate, and perhaps its last day, UTC: until=2027-06-30",
+           .help = "append, read, get, put or operate, and perhaps its last day, UTC: until=2027-06-30",
            .reader = into_grant(options),
            .may_repeat = true},
           keyring_flag(options)}};

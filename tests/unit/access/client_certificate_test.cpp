@@ -49,9 +49,10 @@ TEST_F(ClientCertificate, IsWorthlessWhereItsSecretIsUnknownOrItsNameRevoked) {
   EXPECT_FALSE(bearer_of(keyring, *certificate));
 }
 
-TEST_F(ClientCertificate, IsMadeForSyslogAndClientsOfEtcdAlone) {
+TEST_F(ClientCertificate, IsMadeForSyslogAndClientsOfKafkaAndEtcdAlone) {
+  EXPECT_TRUE(bearer_of(keyring, *made_for("billing read=orders")));
   for (const char* grant :
-       {"web1", "web1 append read", "web1 all", "web1 operate", "web1 put backup", "web1 member"})
+       {"web1", "web1 append services", "web1 all", "web1 operate", "web1 put backup", "web1 member"})
     EXPECT_FALSE(make_client_certificate(keyring.newest(), grant)) << grant;
 }
 
