@@ -1,6 +1,7 @@
 // CreateTopics, DeleteTopics, CreatePartitions and DeleteRecords (kafka/admin_calls.hpp). Every member has every part, so a replication
 // factor and the members that a request chooses for a part are taken, and have no effect.
 #include <algorithm>
+#include <map>
 
 #include "kafka/admin_calls.hpp"
 #include "kafka/admin_settings.hpp"
@@ -38,6 +39,22 @@ std::optional<Verdict> refuse_parts(const state::Logs& logs, std::size_t parts_b
                                              " logs and " + std::to_string(of_logs::parts_max) +
                                              " parts; remove some logs"};
 }
+
+// Keeps only the first entry of each topic, and marks it if there were more. As with Kafka, such a topic gets one result and is not
+// changed, because the entries may contradict each other.
+template <typename Topic>
+void merge_duplicates(std::vector<Topic>& topics) {
+  std::map<decltype(topics.front().identity()), std::size_t> places;
+  std::vector<Topic> distinct;
+  for (Topic& topic : topics) {
+    const auto [place, is_new] = places.try_emplace(topic.identity(), distinct.size());
+    if (is_new) distinct.push_back(std::move(topic));
+    distinct[place->second].is_duplicate = !is_new;
+  }
+  topics = std::move(distinct);
+}
+
+Verdict named_twice() { return {Code::invalid_request, "the request names this topic more than once"}; }
 
 // ---- CreateTopics
 
@@ -86,6 +103,9 @@ struct TopicToCreate {
   std::vector<Placement> placements;
   std::vector<WantedSetting> settings;
   std::uint64_t retain_ms = 0;
+  bool is_duplicate = false;
+
+  std::string_view identity() const { return name; }
 
   void fields(Wire& io) {
     io.field(name);
@@ -96,6 +116,7 @@ struct TopicToCreate {
   }
 
   Plan plan(const Call& call) {
+    if (is_duplicate) return named_twice();
     if (!is_log_name(name)) return Verdict{Code::invalid_topic_exception, std::string(log_name_rule)};
     ChangeLogRequest change{.action = LogAction::make, .log = std::string(name)};
     if (const auto refusal = node::refuse_change(call.grant(), change)) return verdict_of(*refusal);
@@ -133,6 +154,7 @@ struct CreateTopicsRequest {
   void fields(Wire& io) {
     io.field(items);
     io.limit_logs(items.size());
+    if (io.problem().empty()) merge_duplicates(items);
     io.constant(std::int32_t{0});  // timeout
     if (io.from(1)) io.field(only_validates);
   }
@@ -156,6 +178,9 @@ struct TopicToDelete {
   // A topic without a name is meant by its id.
   std::optional<std::string> name;
   Uuid id = {};
+  bool is_duplicate = false;
+
+  std::pair<std::optional<std::string>, Uuid> identity() const { return {name, name ? Uuid() : id}; }
 
   void fields(Wire& io) {
     io.field(name);
@@ -163,6 +188,7 @@ struct TopicToDelete {
   }
 
   Plan plan(const Call& call) {
+    if (is_duplicate) return named_twice();
     if (const auto refusal = node::refuse(call.grant(), access::Right::operate)) return verdict_of(*refusal);
     if (!name) {
       const state::NamedLog* log = call.service().logs()->logs().find(log_id_of(id));
@@ -191,6 +217,7 @@ struct DeleteTopicsRequest {
       for (std::string& name : names) items.push_back({std::move(name)});
     }
     io.limit_logs(items.size());
+    if (io.problem().empty()) merge_duplicates(items);
     io.constant(std::int32_t{0});  // timeout
   }
 };
@@ -214,6 +241,9 @@ struct TopicToWiden {
   };
   std::string_view name;
   std::int32_t parts = 0;
+  bool is_duplicate = false;
+
+  std::string_view identity() const { return name; }
 
   void fields(Wire& io) {
     io.field(name);
@@ -222,6 +252,7 @@ struct TopicToWiden {
   }
 
   Plan plan(const Call& call) const {
+    if (is_duplicate) return named_twice();
     const auto found = log_to_change(call, name);
     if (!found) return found.error();
     const state::NamedLog& log = **found;
@@ -241,6 +272,7 @@ struct CreatePartitionsRequest {
   void fields(Wire& io) {
     io.field(items);
     io.limit_logs(items.size());
+    if (io.problem().empty()) merge_duplicates(items);
     io.constant(std::int32_t{0});  // timeout
     io.field(only_validates);
   }

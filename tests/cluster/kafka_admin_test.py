@@ -115,7 +115,7 @@ class KafkaAdministration(SharedClusterTest):
         wishes: list[tuple[Fields, int, str]] = [
             ({"name": "a/b"}, BAD_NAME, "1 to 249"), ({"name": "none", "parts": 0}, BAD_PARTS, "1 to 256"),
             ({"name": "many", "parts": 257}, BAD_PARTS, "1 to 256"), ({"name": "good"}, 0, ""),
-            ({"name": "good"}, EXISTS, "exists"), ({"name": "messages"}, EXISTS, "exists"),
+            ({"name": "messages"}, EXISTS, "exists"),
             ({"name": "table", "settings": settings(cleanup_policy="delete,compact")}, BAD_SETTING, "does not compact"),
             ({"name": "week", "settings": settings(retention_ms="7d")}, BAD_SETTING, "milliseconds")]
         before = set(self.logs())
@@ -124,6 +124,18 @@ class KafkaAdministration(SharedClusterTest):
             self.assertEqual((wish["name"], error), (result["name"], result["error"]))
             self.assertIn(words, result["message"] or "")
         self.assertEqual({"good"}, set(self.logs()) - before)
+
+    def test_topic_that_is_named_twice_gets_one_refusal_and_is_not_changed(self) -> None:
+        """The first of two entries once won, and the second was told that the topic exists."""
+        def errors(call: Call, version: int, **fields: Any) -> list[int]:
+            return [result["error"] for result in self.kafka.ask(call, version, **fields)["topics"]]
+        wishes = [{"name": "twice", "parts": 2}, {"name": "single", "parts": 2}, {"name": "twice", "parts": 12}]
+        self.assertEqual([BAD_REQUEST, 0], errors(CREATE_TOPICS, 7, topics=wishes))
+        by_id = {"id": self.make("twice")["id"]}
+        self.assertEqual([BAD_REQUEST, BAD_PARTS], errors(CREATE_PARTITIONS, 3, topics=wishes))
+        self.assertEqual([BAD_REQUEST, 0], errors(DELETE_TOPICS, 5, names=["twice", "single", "twice", "twice"]))
+        self.assertEqual([BAD_REQUEST], errors(DELETE_TOPICS, 6, topics=[by_id, by_id]))
+        self.assertEqual(1, self.logs()["twice"][0])
 
     def test_request_that_only_validates_changes_nothing(self) -> None:
         self.make("tried")
