@@ -1,3 +1,3 @@
 bellwether_layer(tracing
-  SOURCES collector.cpp exporter.cpp otlp.cpp span.cpp
+  SOURCES collector.cpp collector_response.cpp exporter.cpp otlp.cpp span.cpp
   DEPENDS settings transport codec base)

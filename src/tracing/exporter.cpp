@@ -7,7 +7,6 @@
 #include <string_view>
 #include <utility>
 
-#include "base/printable.hpp"
 #include "transport/coroutine.hpp"
 #include "transport/dial.hpp"
 
@@ -15,7 +14,9 @@ namespace bellwether::tracing {
 namespace {
 
 constexpr std::chrono::milliseconds hurried_pause{5};
-constexpr std::size_t answer_head_bytes_max = 16 * 1024;
+constexpr std::size_t response_bytes_max = 32 * 1024;
+// A collector may reject a few spans of every other batch, which must not fill the log.
+constexpr std::chrono::hours rejection_told_every{1};
 
 tl::unexpected<Error> not_taken(std::string why) { return failure(std::errc::io_error, std::move(why)); }
 
@@ -25,20 +26,6 @@ transport::TlsContext context_for_collectors() {
   SSL_CTX_set_verify(context.get(), SSL_VERIFY_PEER, nullptr);
   SSL_CTX_set_default_verify_paths(context.get());
   return context;
-}
-
-// Judges an answer by its first line, such as "HTTP/1.1 200 OK".
-Result<void> verdict_of(std::string_view answer) {
-  constexpr std::size_t status_at = std::string_view("HTTP/1.1 ").size();
-  constexpr std::size_t shown_bytes_max = 80;
-  if (!answer.starts_with("HTTP/1.") || answer.size() <= status_at) {
-    return not_taken(
-        "it gives no answer in HTTP/1.1. Look at the scheme and the port: collectors usually take OTLP over "
-        "HTTP at 4318, and gRPC at 4317");
-  }
-  answer.remove_prefix(status_at);
-  if (answer.starts_with('2')) return {};
-  return not_taken("it answers " + printable(answer.substr(0, std::min(answer.find('\r'), shown_bytes_max))));
 }
 
 }  // namespace
@@ -90,8 +77,8 @@ asio::awaitable<void> Exporter::run() {
     }
     const Batch batch = take_batch();
     if (batch.empty()) continue;
-    const Result<void> delivered = co_await deliver(&batch);
-    count(batch.size(), delivered);
+    Result<Rejection> delivered = co_await deliver(&batch);
+    count(batch.size(), std::move(delivered));
   }
 }
 
@@ -109,7 +96,7 @@ Batch Exporter::take_batch() {
 }
 
 // Each batch has a connection of its own, so none is lost to a connection that the collector has closed meanwhile.
-asio::awaitable<Result<void>> Exporter::deliver(const Batch* batch) {
+asio::awaitable<Result<Rejection>> Exporter::deliver(const Batch* batch) {
   transport::Dial dial(io_.get_executor());
   transport::Stream stream(io_.get_executor());
   bool is_late = false;
@@ -121,7 +108,7 @@ asio::awaitable<Result<void>> Exporter::deliver(const Batch* batch) {
   });
   std::string address = transport::to_string(collector_.address);
   auto dialled = co_await dial.connect(std::move(address));
-  Result<void> delivered;
+  Result<Rejection> delivered;
   if (dialled && !is_late) {
     stream = transport::Stream(*std::move(dialled));
     delivered = co_await post(&stream, batch);
@@ -132,7 +119,7 @@ asio::awaitable<Result<void>> Exporter::deliver(const Batch* batch) {
   co_return delivered;
 }
 
-asio::awaitable<Result<void>> Exporter::post(transport::Stream* stream, const Batch* batch) {
+asio::awaitable<Result<Rejection>> Exporter::post(transport::Stream* stream, const Batch* batch) {
   if (tls_) {
     auto session = std::make_unique<transport::TlsSession>(*tls_, stream->socket().native_handle());
     session->dials();
@@ -152,7 +139,7 @@ asio::awaitable<Result<void>> Exporter::post(transport::Stream* stream, const Ba
   co_await stream->write_all(std::move(request));
   std::string answer;
   std::array<char, 4096> piece{};
-  while (answer.find("\r\n\r\n") == std::string::npos && answer.size() < answer_head_bytes_max) {
+  while (!is_complete_response(answer) && answer.size() < response_bytes_max) {
     const auto [error, size] = co_await stream->async_read_some(asio::buffer(piece), transport::as_result);
     answer.append(piece.data(), size);
     if (error) break;
@@ -160,10 +147,21 @@ asio::awaitable<Result<void>> Exporter::post(transport::Stream* stream, const Ba
   co_return verdict_of(answer);
 }
 
-void Exporter::count(std::size_t spans, const Result<void>& delivered) {
-  (delivered ? sent_ : dropped_) += spans;
-  if (std::exchange(is_away_, !delivered) == !delivered) return;
+void Exporter::count(std::size_t spans, Result<Rejection> delivered) {
+  const std::uint64_t lost = delivered ? std::min<std::uint64_t>(delivered->spans, spans) : spans;
+  sent_ += spans - lost;
+  dropped_ += lost;
   const std::string who = "the collector at " + collector_.url();
+  if (delivered && lost > 0) {
+    const std::string why = delivered->reason.empty() ? "" : " (" + delivered->reason + ")";
+    if (lost == spans) {
+      delivered = not_taken("it rejects them" + why);
+    } else if (const auto now = transport::Clock::now(); now >= tells_rejection_from_) {
+      tells_rejection_from_ = now + rejection_told_every;
+      events_.on_away(who + " rejects some spans" + why + ". They are dropped");
+    }
+  }
+  if (std::exchange(is_away_, !delivered) == !delivered) return;
   if (delivered) return events_.on_back(who + " takes spans again");
   events_.on_away(who + " takes no spans: " + delivered.error().what +
                   ". Spans are dropped until it does; requests are served as ever");

@@ -1,5 +1,5 @@
 // tracing/exporter.hpp: the thread that sends spans to a collector in batches, by OTLP over HTTP. Nothing ever waits for the
-// collector: a span that finds the queue full is dropped, and so is a batch that the collector does not take.
+// collector: a span that finds the queue full is dropped, and so is whatever the collector does not take.
 // Source:  OpenTelemetry Protocol, "OTLP/HTTP".
 // Errors:  they are counted, and told once for each time that the collector is away.
 // Threads: any. The events are called on the exporter's own thread.
@@ -22,6 +22,7 @@
 
 #include "base/result.hpp"
 #include "tracing/collector.hpp"
+#include "tracing/collector_response.hpp"
 #include "tracing/otlp.hpp"
 #include "tracing/span.hpp"
 #include "transport/stream.hpp"
@@ -61,9 +62,9 @@ class Exporter final : public Sink {
   asio::awaitable<void> run();
   bool has_full_batch();
   Batch take_batch();
-  asio::awaitable<Result<void>> deliver(const Batch* batch);
-  asio::awaitable<Result<void>> post(transport::Stream* stream, const Batch* batch);
-  void count(std::size_t spans, const Result<void>& delivered);
+  asio::awaitable<Result<Rejection>> deliver(const Batch* batch);
+  asio::awaitable<Result<Rejection>> post(transport::Stream* stream, const Batch* batch);
+  void count(std::size_t spans, Result<Rejection> delivered);
 
   const Collector collector_;
   const std::vector<Attribute> resource_;
@@ -78,6 +79,7 @@ class Exporter final : public Sink {
   transport::TlsContext tls_;
   std::chrono::milliseconds pause_;
   bool is_away_ = false;
+  std::chrono::steady_clock::time_point tells_rejection_from_;
   asio::io_context io_{1};
   asio::steady_timer timer_{io_};
   std::thread thread_;

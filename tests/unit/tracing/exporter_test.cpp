@@ -67,6 +67,35 @@ TEST_F(ExporterTest, DropsWhatTheQueueHasNoRoomForAndSendsTheRestInBatches) {
   EXPECT_EQ(exporter_->dropped(), 7u);
 }
 
+// Spans that a collector rejected in a response with the status 200 once counted as sent.
+TEST_F(ExporterTest, CountsRejectedSpansAsDroppedAndTellsTheReasonOnce) {
+  start({.batch_spans_max = 3, .sends_every = 1h, .taken_within = 1h});
+  for (int batch = 0; batch < 2; ++batch) {
+    add(3);
+    take_request();
+    answer(
+        "HTTP/1.1 200 OK\r\n\r\n"
+        R"({"partialSuccess":{"rejectedSpans":"1","errorMessage":"too old"}})");
+  }
+  add(3);
+  take_request();
+  EXPECT_THAT(away_.get_future().get(), HasSubstr("rejects some spans (too old)"));
+  EXPECT_EQ(exporter_->sent(), 4u);
+  EXPECT_EQ(exporter_->dropped(), 2u);
+}
+
+TEST_F(ExporterTest, TakesACollectorThatRejectsEverySpanForAway) {
+  start({.sends_every = 1ms, .taken_within = 1h});
+  add(1);
+  take_request();
+  answer(
+      "HTTP/1.1 200 OK\r\n\r\n"
+      R"({"partialSuccess":{"rejectedSpans":"7","errorMessage":"over quota"}})");
+  EXPECT_THAT(away_.get_future().get(), HasSubstr("takes no spans: it rejects them (over quota)"));
+  EXPECT_EQ(exporter_->sent(), 0u);
+  EXPECT_EQ(exporter_->dropped(), 1u);
+}
+
 TEST_F(ExporterTest, GivesUpABatchThatGetsNoAnswer) {
   start({.sends_every = 1ms, .taken_within = 20ms});
   add(1);

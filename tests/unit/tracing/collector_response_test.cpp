@@ -1,0 +1,44 @@
+#include "tracing/collector_response.hpp"
+
+#include <gtest/gtest.h>
+
+namespace bellwether::tracing::collector_response_test {
+namespace {
+
+const std::string ok = "HTTP/1.1 200 OK\r\n";
+
+TEST(CollectorResponse, CountsRejectedSpansInEverySpelling) {
+  for (const char* body : {R"({"partialSuccess":{"rejectedSpans":"3","errorMessage":"over quota"}})",
+                           R"({"partial_success": {"error_message" : "over quota", "rejected_spans": 3}})"}) {
+    const Rejection rejection = verdict_of(ok + "\r\n" + body).value();
+    EXPECT_EQ(rejection.spans, 3U) << body;
+    EXPECT_EQ(rejection.reason, "over quota") << body;
+  }
+}
+
+TEST(CollectorResponse, RejectsNothingWithoutACount) {
+  for (const char* body :
+       {"", "{}", R"({"partialSuccess":{}})", R"({"rejectedSpans":-1})", R"({"rejectedSpans")",
+        R"({"errorMessage":")", R"({"errorMessage":"no \"rejectedSpans\":5"})"})
+    EXPECT_EQ(verdict_of(ok + "\r\n" + body).value().spans, 0U) << body;
+}
+
+TEST(CollectorResponse, IsCompleteWithItsBody) {
+  for (const std::string& response :
+       {ok + "content-LENGTH: 20\r\n\r\n{\"rejectedSpans\":12}",
+        ok + "Transfer-Encoding: chunked\r\n\r\n5\r\n{\"rej\r\nf\r\nectedSpans\":12}\r\n0\r\n"}) {
+    for (std::size_t size = 0; size < response.size(); ++size)
+      EXPECT_FALSE(is_complete_response(response.substr(0, size))) << response.substr(0, size);
+    EXPECT_TRUE(is_complete_response(response));
+    EXPECT_EQ(verdict_of(response).value().spans, 12U);
+  }
+}
+
+TEST(CollectorResponse, NeedsNoBodyThatCouldNotChangeTheVerdict) {
+  EXPECT_TRUE(is_complete_response("HTTP/1.1 204 No Content\r\n\r\n"));
+  EXPECT_TRUE(is_complete_response("HTTP/1.1 503 Service Unavailable\r\nContent-Length: 9\r\n\r\n"));
+  EXPECT_FALSE(is_complete_response(ok + "\r\n"));
+}
+
+}  // namespace
+}  // namespace bellwether::tracing::collector_response_test
