@@ -18,6 +18,7 @@
 #include "state/state_encoding.hpp"
 #include "state/store_encoding.hpp"
 #include "storage/data_directory.hpp"
+#include "storage/private_directory.hpp"
 
 namespace bellwether::backup {
 namespace {
@@ -130,7 +131,8 @@ Result<void> check_unused(const fs::path& path) {
   if (!fs::exists(path, error)) return {};
   const bool is_begun = fs::exists(path / mark_name, error) && !fs::exists(path / "identity.json", error);
   for (const auto& file : fs::directory_iterator(path, error)) {
-    if (is_begun || file.path().filename() == "lock") continue;
+    const fs::path name = file.path().filename();
+    if (is_begun || name == "lock" || name == storage::lost_and_found_name) continue;
     return failure(std::errc::file_exists,
                    path.string() +
                        " is not empty: restore into a new directory. A member of a running cluster needs no "

@@ -2,7 +2,6 @@
 
 #include <fcntl.h>
 #include <sys/file.h>
-#include <sys/stat.h>
 
 #include <algorithm>
 #include <cerrno>
@@ -12,6 +11,7 @@
 #include "backup/entry_file.hpp"
 #include "state/state_encoding.hpp"
 #include "storage/checkpoint_file.hpp"
+#include "storage/private_directory.hpp"
 
 namespace bellwether::backup {
 namespace {
@@ -20,23 +20,17 @@ namespace fs = std::filesystem;
 
 constexpr const char* lock_name = "backup.lock";
 
-Result<void> make_folder(const fs::path& path) {
-  std::error_code error;
-  if (path.has_parent_path()) fs::create_directories(path.parent_path(), error);
-  if (error) return failure(error, "cannot create " + path.parent_path().string() + ": " + error.message());
-  if (::mkdir(path.c_str(), 0700) == 0)
-    return storage::sync_directory(path.has_parent_path() ? path.parent_path() : fs::path("."));
-  if (errno != EEXIST) return storage::system_failure("create", path);
-  return {};
-}
-
 // The lock comes with the first run, so a folder that has other files and no lock is somebody else's.
 Result<void> check_use(const fs::path& path) {
   std::error_code error;
-  if (fs::exists(path / lock_name, error) || fs::is_empty(path, error)) return {};
+  if (fs::exists(path / lock_name, error)) return {};
+  for (const auto& file : fs::directory_iterator(path, error)) {
+    if (file.path().filename() == storage::lost_and_found_name) continue;
+    return failure(std::errc::file_exists,
+                   path.string() + " has other files in it: name a folder of its own for the backup");
+  }
   if (error) return failure(error, "cannot look into " + path.string() + ": " + error.message());
-  return failure(std::errc::file_exists,
-                 path.string() + " has other files in it: name a folder of its own for the backup");
+  return {};
 }
 
 Result<storage::FileHandle> lock_folder(const fs::path& path) {
@@ -51,7 +45,10 @@ Result<storage::FileHandle> lock_folder(const fs::path& path) {
 }  // namespace
 
 Result<Writer> Writer::open(const fs::path& path) {
-  if (auto made = make_folder(path); !made) return tl::unexpected(std::move(made.error()));
+  if (std::error_code unknown; !fs::exists(path, unknown)) {
+    if (auto made = storage::make_private_directory(path); !made)
+      return tl::unexpected(std::move(made.error()));
+  }
   if (auto ours = check_use(path); !ours) return tl::unexpected(std::move(ours.error()));
   auto lock = lock_folder(path);
   if (!lock) return tl::unexpected(std::move(lock.error()));

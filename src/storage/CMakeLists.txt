@@ -34,7 +34,7 @@ bellwether_layer(storage
     part_index.cpp
     part_reader.cpp
     posix_disk.cpp
-    posix_folder.cpp
+    posix_folder.cpp private_directory.cpp
     record_reader.cpp
     recovery.cpp
     recovery_after_damage.cpp

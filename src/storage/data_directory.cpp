@@ -11,6 +11,7 @@
 #include "storage/folder.hpp"
 #include "storage/identity_file.hpp"
 #include "storage/posix_folder.hpp"
+#include "storage/private_directory.hpp"
 
 namespace bellwether::storage {
 namespace {
@@ -26,27 +27,6 @@ Result<fs::path> clean_path(const fs::path& path) {
   fs::path clean = fs::absolute(path, error).lexically_normal();
   if (error) return failure(error, "cannot use " + path.string() + " as data directory: " + error.message());
   return clean.has_filename() ? clean : clean.parent_path();
-}
-
-// Each one's name is durable in its parent, or a power cut could take the whole path away.
-Result<void> make_parents(const fs::path& path) {
-  std::error_code error;
-  if (path.empty() || fs::exists(path, error)) return {};
-  if (auto made = make_parents(path.parent_path()); !made) return made;
-  fs::create_directory(path, error);
-  if (error) return failure(error, "cannot create " + path.string() + ": " + error.message());
-  return sync_directory(path.parent_path());
-}
-
-// 0700: it holds the cluster's key.
-Result<void> make_private_directory(const fs::path& path) {
-  if (auto made = make_parents(path.parent_path()); !made) return made;
-  if (::mkdir(path.c_str(), 0700) != 0 && errno != EEXIST) return system_failure("create", path);
-  // Also one that was there: who made it may have been killed before its name was durable.
-  auto synced = sync_directory(path.parent_path());
-  if (!synced && synced.error().code == std::errc::permission_denied)
-    return {};  // then somebody else made it
-  return synced;
 }
 
 tl::unexpected<Error> in_use(const fs::path& directory) {

@@ -196,6 +196,25 @@ class RestoredCluster(BackupTest):
         self.ctl("restore", self.folder, "--data-dir", home / "node")
         self.assertEqual({nobody}, {path.stat().st_uid for path in home.rglob("*")})
 
+    def test_has_a_private_folder_however_its_name_ends(self):
+        for name, end in (("a", "/"), ("b", "//"), ("c", "/.")):
+            self.back_up(folder=f"{self.folder}/{name}{end}")
+            self.assertEqual(0o700, stat.S_IMODE((self.folder / name).stat().st_mode))
+
+    def test_takes_a_new_volume_for_empty(self):
+        volume = self.cluster.directory / "volume"
+        for folder in (self.folder, volume):
+            (folder / "lost+found").mkdir(parents=True)
+        self.back_up()
+        self.ctl("restore", self.folder, "--data-dir", volume)
+        self.assertTrue((volume / "lost+found").is_dir())
+
+    def test_is_not_written_to_a_local_folder_named_like_a_url(self):
+        """`backup s3://bucket/x` once reported success, and had written the local folder `s3:`."""
+        for words in (("backup", "s3://bucket/x"), ("backup", "host:/backups"), ("check", "gs://bucket"),
+                      ("restore", self.folder, "--data-dir", "s3://bucket/x")):
+            self.assertIn("local folders only", self.ctl(*words, status=2))
+
     def test_refuses_what_does_not_fit(self):
         self.append(self.leader, "message")
         self.back_up()

@@ -323,10 +323,24 @@ settings::Command define_recover(Options& options) {
                     confirm_flag(options)}};
 }
 
+// A URL such as s3://bucket/x, and the HOST:/x of scp, would be taken for a local folder whose name ends with a colon.
+settings::Reader into_local_folder(std::string& to) {
+  return {[&to](std::string_view text) -> Result<void> {
+    if (auto taken = settings::into_path(to).take(text); !taken) return taken;
+    const auto slash = to.find('/');
+    if (slash == std::string::npos || !std::string_view(to).substr(0, slash).ends_with(':')) return {};
+    return failure(std::errc::invalid_argument,
+                   "this is a URL or a path on another machine, and backups are written to and read from "
+                   "local folders only. "
+                   "Name a local folder, and copy it with a tool such as rsync, rclone or aws s3 sync. If a "
+                   "local folder has this name, write ./ before it");
+  }};
+}
+
 Flag backup_path(Options& options, std::string help) {
   return {.names = "PATH",
           .help = std::move(help),
-          .reader = settings::into_path(options.backup),
+          .reader = into_local_folder(options.backup),
           .is_required = true};
 }
 
@@ -358,7 +372,7 @@ settings::Command define_restore(Options& options) {
           {.names = "--data-dir",
            .value = "DIR",
            .help = "a new directory, for the --data-dir of the new member",
-           .reader = settings::into_path(options.directory),
+           .reader = into_local_folder(options.directory),
            .is_required = true},
           {.names = "--to-offset",
            .value = "N",
