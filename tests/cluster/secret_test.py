@@ -238,11 +238,15 @@ class Token(ClusterTest):
 
     def test_is_not_made_if_nobody_could_use_it(self):
         for words, why in ((("read",), "read is a right. Who is this for?"),
-                           (("put", "get=app/"), "put is a right"),
+                           (("put", "until=2999-06-30"), "put is a right"),
                            (("web", "read", "until=2020-06-30"), "the day of until= is over")):
             done = self.make(*words)
             self.assertEqual((1, ""), (done.returncode, done.stdout))
             self.assertIn(why, done.stderr)
+
+    def test_may_be_named_like_a_right(self):
+        for words in (("read", "read"), ("backup", "backup", "until=2999-06-30"), ("put", "get=app/")):
+            self.assertEqual(0, self.make(*words).returncode, words)
 
     def test_in_a_file_that_everybody_can_read_causes_a_warning(self):
         for umask, warning in ((0o022, "every user of this machine can read"), (0o077, "")):

@@ -21,7 +21,9 @@ std::string why_useless(const std::string& text) {
   const auto grant = access::Grant::read(text);
   if (!grant) return {};  // whoever makes the token says why
   const bool is_right = access::Grant::read("anybody " + grant->name()).has_value();
-  if (is_right) {
+  // A program may be named like a permission, as in `token backup backup`. Only a lone permission is surely a mistake.
+  const bool has_rights = text != grant->name() && !text.starts_with(grant->name() + " until=");
+  if (is_right && !has_rights) {
     return grant->name() + " is a right. Who is this for? The name of the program comes first: NAME " + text;
   }
   if (grant->has_ended(wall_clock_ms())) return "the day of until= is over already";
