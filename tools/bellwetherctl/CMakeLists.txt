@@ -7,7 +7,7 @@ add_executable(bellwetherctl
   jobs/lock_command.cpp jobs/locks.cpp jobs/memory.cpp jobs/process_tree.cpp jobs/signals.cpp
   access_commands.cpp access_options.cpp append_command.cpp backup_command.cpp backup_view.cpp bench_command.cpp
   commands.cpp common_flags.cpp confirmation.cpp defaults.cpp delete_command.cpp export_command.cpp import_command.cpp
-  input.cpp inspect_command.cpp inspect_view.cpp key_lines.cpp local_listeners.cpp log_calls.cpp log_commands.cpp
+  http_attempt.cpp input.cpp inspect_command.cpp inspect_view.cpp key_lines.cpp local_listeners.cpp log_calls.cpp log_commands.cpp
   log_options.cpp main.cpp member_status.cpp message_line.cpp options.cpp output.cpp ownership.cpp progress_line.cpp proxy_command.cpp put_command.cpp
   recover_command.cpp register_command.cpp restore_command.cpp revoke_command.cpp secret_command.cpp
   service_options.cpp services_command.cpp status_view.cpp

@@ -120,8 +120,10 @@ class Import {
   }
 
   Result<client::HttpAnswer> call(std::string method, std::string target, std::string body = {}) const {
+    // Every write of an import depends on the revision that was read, so a second copy of it fails.
     auto answer = ask_store(
-        options_, {.method = std::move(method), .target = std::move(target), .body = std::move(body)});
+        options_, {.method = std::move(method), .target = std::move(target), .body = std::move(body)},
+        Retry::writes_too);
     const bool is_answer =
         answer && (answer->status == 200 || answer->status == 404 || answer->status == 409);
     if (!answer || is_answer) return answer;

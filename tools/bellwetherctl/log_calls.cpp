@@ -4,7 +4,7 @@
 
 #include "base/printable.hpp"
 #include "client/describe.hpp"
-#include "complete.hpp"
+#include "client/http_client.hpp"
 #include "protocol/log_change.hpp"
 
 namespace bellwether::ctl {
@@ -32,13 +32,16 @@ std::string log_name_in(const Options& options) {
 }
 
 Result<std::string> ask_about_logs(const std::vector<std::string>& members, const client::HttpCall& call,
-                                   std::chrono::milliseconds within) {
+                                   std::chrono::milliseconds within, Retry retry) {
   Result<std::string> json = failure(std::errc::invalid_argument, "no member is named");
-  for (const std::string& address : members) {
-    asio::io_context io(1);
-    const auto answer = complete(io, client::http_call(address, call, within));
-    json = answer ? json_or_refusal(address, *answer) : tl::unexpected(answer.error());
+  for (std::size_t at = 0; at < members.size(); ++at) {
+    const auto [answer, is_final] = attempt_at(members, at, call, within, retry);
+    json = answer ? json_or_refusal(members[at], *answer) : tl::unexpected(answer.error());
     if (json || json.error().code == std::errc::operation_not_permitted) break;
+    // A member of an older release, or a server that is no member, has not carried out the call.
+    const bool is_in_doubt =
+        is_final && (!answer || client::verdict_on(*answer) == client::HttpVerdict::in_doubt);
+    if (is_in_doubt) break;
   }
   return json;
 }

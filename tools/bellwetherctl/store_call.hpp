@@ -6,13 +6,15 @@
 
 #include "base/result.hpp"
 #include "client/http_call.hpp"
+#include "http_attempt.hpp"
 #include "options.hpp"
 
 namespace bellwether::ctl {
 
 std::string path_of_key(const std::string& key);
-// A call may reach two members, so it must be one that may be done twice.
-Result<client::HttpAnswer> ask_store(const Options& options, const client::HttpCall& call);
+// Asks one member after the other. If none serves the call, returns the last response, or else the last error.
+Result<client::HttpAnswer> ask_store(const Options& options, const client::HttpCall& call,
+                                     Retry retry = Retry::reads_only);
 // On a terminal the text is shown, and nothing in it moves the cursor. A program gets it byte for byte.
 std::string for_reader(std::string text);
 std::string why_refused_by_store(const client::HttpAnswer& answer);

@@ -7,18 +7,17 @@
 
 #include "base/printable.hpp"
 #include "commands.hpp"
-#include "complete.hpp"
 #include "store_call.hpp"
 #include "terminal.hpp"
 
 namespace bellwether::ctl {
 
-Result<client::HttpAnswer> ask_store(const Options& options, const client::HttpCall& call) {
+Result<client::HttpAnswer> ask_store(const Options& options, const client::HttpCall& call, Retry retry) {
   Result<client::HttpAnswer> answer = failure(std::errc::invalid_argument, "no member is named");
-  for (const std::string& address : options.members) {
-    asio::io_context io(1);
-    answer = complete(io, client::http_call(address, call, options.timeout));
-    if (answer) break;
+  for (std::size_t at = 0; at < options.members.size(); ++at) {
+    HttpAttempt attempt = attempt_at(options.members, at, call, options.timeout, retry);
+    if (attempt.is_final) return std::move(attempt.answer);
+    if (attempt.answer || !answer) answer = std::move(attempt.answer);
   }
   return answer;
 }

@@ -86,7 +86,8 @@ class Bookmark {
   }
 
   Result<void> put(const std::vector<std::string>& members, const client::HttpCall& call) const {
-    return ask_about_logs(members, call, options_.timeout).map([](const std::string&) {});
+    // This call never moves a committed offset back, so a second copy of it does no harm.
+    return ask_about_logs(members, call, options_.timeout, Retry::writes_too).map([](const std::string&) {});
   }
 
   const Options& options_;
