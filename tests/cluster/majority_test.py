@@ -1,7 +1,7 @@
 """Without a majority nothing is acknowledged, and the node says why; with it back, the cluster goes on."""
 from case import ClusterTest
 from harness import packets
-from harness.cluster import SIGTERM
+from harness.cluster import SIGINT, SIGTERM
 from harness.waiting import until
 
 
@@ -47,6 +47,17 @@ class LostMajority(ClusterTest):
             if node is not follower:
                 node.kill()
         self.refusal(follower)
+
+    def test_refused_removal_counts_the_votes_of_those_who_would_stay(self):
+        """The vote of the member that was to go was once counted: "votes needed 2, answering 2"."""
+        self.cluster.start(3)
+        leader = self.cluster.wait_until_whole(3)
+        dead, alive = (node for node in self.cluster.nodes if node is not leader)
+        dead.kill()
+        until(lambda: not all(member["reachable"] for member in leader.status()["members"]), "the leader has noticed")
+        alive.signal(SIGINT)
+        self.assertEqual(1, alive.wait_for_exit(), alive.said())
+        self.assertRegex(alive.said(), "2 votes are needed and 1 answers|votes needed 2, answering 1")
 
 
 class WholeCluster(ClusterTest):

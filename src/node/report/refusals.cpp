@@ -65,13 +65,25 @@ Words words_for(ErrorCode code) {
 }
 
 ErrorAnswer no_majority(const replication::Replica& replica) {
-  const auto needed = replica.tail_state().members().majority();
-  const auto answering = replica.answering_voters().size();
+  const state::Members& members = replica.tail_state().members();
+  auto needed = members.majority();
+  auto answering = replica.answering_voters().size();
+  // A leader that has its majority refuses only to remove a voter that answers. The votes that count are those of the other voters.
+  const bool is_removal = replica.is_established() && answering >= needed;
+  if (is_removal) {
+    needed = (members.voters().size() - 1) / 2 + 1;
+    answering -= 1;
+  }
   auto missing = missing_voters(replica);
+  const std::string what = is_removal ? "the voters that would stay have no majority"
+                                      : "no majority of the cluster can be reached";
+  const std::string outcome = is_removal
+                                  ? "the member was not removed, and its own vote does not count for that. "
+                                  : "nothing is stored until then. ";
   auto answer = refusal(ErrorCode::no_majority,
-                        "no majority of the cluster can be reached: votes needed " + std::to_string(needed) +
-                            ", answering " + std::to_string(answering) + "; missing: " + names_of(missing),
-                        "nothing is stored until then. " + way_out(replica));
+                        what + ": votes needed " + std::to_string(needed) + ", answering " +
+                            std::to_string(answering) + "; missing: " + names_of(missing),
+                        outcome + way_out(replica));
   answer.needed = needed;
   answer.answering = answering;
   answer.missing = std::move(missing);
