@@ -211,9 +211,9 @@ Registry::Places Registry::place_of_service(std::string id, bool is_forced) cons
   };
 }
 
-Registry::Places Registry::place_of_check(std::string id, bool is_forced) const {
-  return [id = std::move(id), is_forced, self = self()](const state::Store& store) {
-    return chosen(store, places_of_check(store, id), self, is_forced);
+Registry::Places Registry::place_of_check(std::string id) const {
+  return [id = std::move(id), self = self()](const state::Store& store) {
+    return chosen(store, places_of_check(store, id), self, false);
   };
 }
 
@@ -286,7 +286,7 @@ Registry::Done Registry::after_first_report(const NewCheck& check, Done done) {
 }
 
 void Registry::report(const std::string& check_id, Finding finding, const GrantPtr& grant, Done done) {
-  const Places places = place_of_check(check_id, true);
+  const Places places = place_of_check(check_id);
   auto size = [places](const state::Store& store) { return size_at(store, places(store)); };
   auto look = [places, check_id](const state::Store& store) {
     return reported_in(store, instances_at(store, places(store)), check_id);

@@ -46,7 +46,7 @@ class Registry {
   void add(Service service, std::vector<NewCheck> checks, bool replaces_checks, Effort size,
            const node::GrantPtr& grant, Done done);
   // This and the next calls mean the instance at this member, or else the only one in the cluster. But a member that had such an
-  // instance itself leaves that of another one alone, unless it is a report or `is_forced`.
+  // instance itself leaves that of another one alone, unless `is_forced`.
   void remove(std::string service_id, bool is_forced, const node::GrantPtr& grant, Done done);
   void remove_at(const Place& place, Done done);
   // Adds a check to a service, or to this member if the id is empty.
@@ -79,7 +79,7 @@ class Registry {
   void write_edit(const std::shared_ptr<const Edit>& edit, std::size_t opened,
                   node::StoreService::OnOutcome done);
   Places place_of_service(std::string id, bool is_forced = false) const;
-  Places place_of_check(std::string id, bool is_forced = false) const;
+  Places place_of_check(std::string id) const;
   static Places just(Place place);
   // Returns `done`, with a report in front if this is a TTL check for which the client has named a status. A check that was there
   // before gets its status by that report.

@@ -199,6 +199,8 @@ TEST_F(ServicesTest, ASecondDeregistrationLeavesTheInstanceOfAnotherMemberAlone)
     EXPECT_EQ(put("/v1/agent/service/deregister/web", "").status, 200);
     put("/v1/agent/check/deregister/service:web", "");
     put("/v1/agent/service/maintenance/web?enable=true", "");
+    EXPECT_EQ(put("/v1/agent/check/fail/service:web", "").status, 404);
+    EXPECT_EQ(put("/v1/agent/check/update/service:web", R"({"Status":"critical"})").status, 404);
     EXPECT_THAT(passing("web"), HasSubstr(R"("Node":"node-2","CheckID":"service:web")"));
     node.keys.run(command::Compact{node.keys.store.revision()}, [](const auto&) {});
   }
