@@ -250,6 +250,12 @@ class ProducerOfFiles(SharedClusterTest):
         self.assertIn("wide.log is not shipped: the text is UTF-16", producer.said())
         self.assertEqual(0, producer.stop())
 
+    def test_says_which_pattern_matches_nothing(self):
+        self.file("a.log", b"one\n")
+        status, said = self.ship(self.directory / "*.log", self.directory / "{a,b}*.log")
+        self.assertEqual((0, 1), (status, said.count("matches no file")), said)
+        self.assertIn("{a,b}*.log matches no file at present; braces are not expanded", said)
+
     def test_begins_at_the_end_if_it_is_told_to(self):
         log = self.file("a.log", b"old\nhalf a li")
         producer = Shipping(self, log)

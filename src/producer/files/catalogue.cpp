@@ -121,6 +121,7 @@ void Catalogue::find_logs() {
   for (const std::string& pattern : options_.patterns) {
     const bool is_literal = !has_wildcard(pattern);
     std::vector<std::string> paths = files_.matches(pattern);
+    if (paths.empty() && !has_looked_) say_unmatched(pattern);
     const std::set<std::string> all(paths.begin(), paths.end());
     for (const std::string& path : paths) {
       if (logs_.contains(path)) continue;
@@ -134,6 +135,14 @@ void Catalogue::find_logs() {
       if (is_literal || (!is_compressed(name) && !belongs_to_another)) add_log(path);
     }
   }
+  has_looked_ = true;
+}
+
+// A folder may well be empty for a while, so this is no failure. But the pattern may also be misspelt.
+void Catalogue::say_unmatched(const std::string& pattern) {
+  const bool has_braces = pattern.find('{') != std::string::npos;
+  say_(pattern + " matches no file at present" +
+       (has_braces ? "; braces are not expanded, so give each alternative a --file of its own" : ""));
 }
 
 void Catalogue::add_log(const std::string& path) {

@@ -107,6 +107,7 @@ class Catalogue {
  private:
   using Seen = Log::Seen;
   void find_logs();
+  void say_unmatched(const std::string& pattern);
   void add_log(const std::string& path);
   void list_all();
   Log::Listing list(const std::string& path, Log& log);
@@ -151,6 +152,7 @@ class Catalogue {
   TimePoint now_;
   std::size_t open_files_ = 0;
   std::uint32_t last_key_ = 0;
+  bool has_looked_ = false;
   bool has_changed_ = false;
   bool has_lost_lines_ = false;
 };
