@@ -8,7 +8,7 @@ RUN tools/setup && apt-get install --yes --no-install-recommends dpkg-dev nasm &
 FROM debian:12-slim
 COPY --from=build /unpacked/bellwether* /usr/bin/
 COPY --from=build /unpacked/LICENSE /unpacked/licences/* /usr/share/doc/bellwether/
-RUN apt-get update && apt-get install --yes --no-install-recommends curl \
+RUN apt-get update && apt-get install --yes --no-install-recommends ca-certificates curl \
     && rm -rf /var/lib/apt/lists/* \
     && useradd --system --home-dir /data bellwether && install -d -o bellwether -g bellwether /data
 USER bellwether

@@ -203,6 +203,7 @@ class Deployment(SharedClusterTest):
         self.assertIn(json.loads(re.search(r"ENTRYPOINT (\[.*\])", text)[1])[0], NAMES)
         names = [word for words in re.findall(r"apt-get install ([^&\n]*)", text) for word in words.split() if word[0] not in "-/"]
         self.assertIn("dpkg-dev", names)
+        self.assertIn("ca-certificates", names, "--traces https://... needs them")
         self.assertIn(re.search(r"HEALTHCHECK .*CMD (\S+)", text)[1], names)
         if any(pathlib.Path("/var/lib/apt/lists").glob("*_Packages*")):
             for name in names:
