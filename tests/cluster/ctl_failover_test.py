@@ -14,7 +14,7 @@ class CtlFailover(SharedClusterTest):
     size = 1
 
     def failing_member(self, response: tuple[int, bytes] | None) -> str:
-        """Returns the address of a server that is alive and fails every call. With None it closes without a response."""
+        """Returns the address of a live server that fails every call. With None it closes without a response."""
         class Handler(http.server.BaseHTTPRequestHandler):
             protocol_version = "HTTP/1.1"
 
