@@ -1,6 +1,7 @@
 """What every cluster test starts from."""
 import os
 import pathlib
+import shutil
 import unittest
 from unittest import mock
 
@@ -39,6 +40,13 @@ def with_older_release(test):
     """Marks a class that needs the programs of a release in BELLWETHER_OLD_BIN. tools/test builds them."""
     test.upgrade = True
     return unittest.skipUnless(OLD_PROGRAMS, "BELLWETHER_OLD_BIN is not set")(test)
+
+
+def with_apache_kafka(test):
+    """Leaves a class to `tools/test --all`: it downloads Kafka's jars, and Java is slow to start."""
+    test.java = True
+    return unittest.skipUnless(shutil.which("javac") and shutil.which("mvn"),
+                               "a JDK and Maven are not installed; tools/setup --all brings them")(test)
 
 
 def compiles_go(test):

@@ -38,8 +38,8 @@ DESCRIBE_GROUPS = Call(15, 5, "groups:[string] with_rights:bool@3", """
     groups:[error:int16 group:string state:string kind:string protocol:string
             members:[member:string instance:string@4 client:string host:string subscription:bytes assignment:bytes]
             rights:int32@3]""")
-LIST_GROUPS = Call(16, 3, "states:[string]@4",
-                   "throttle:int32@1 error:int16 groups:[group:string kind:string state:string@4]")
+LIST_GROUPS = Call(16, 3, "states:[string]@4 types:[string]@5",
+                   "throttle:int32@1 error:int16 groups:[group:string kind:string state:string@4 type:string@5]")
 DELETE_GROUPS = Call(42, 2, "groups:[string]", "throttle:int32 groups:[group:string error:int16]")
 
 MEMBER_ID_REQUIRED = 79
