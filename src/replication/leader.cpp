@@ -88,6 +88,7 @@ bool Leader::end_round() {
   if (auto change = membership().due_change()) apply(*std::move(change));
   end_what_is_over();
   replicator_.begin_round();
+  if (has_room_for_messages()) reserve_.renew();
   return false;
 }
 
@@ -216,7 +217,9 @@ void Leader::run(RequestId request, const CommandGroup& group, const Bytes& comm
 
 // Returns false, and does nothing, if only the store at the end of the log could tell whether there is room, and is not known yet.
 bool Leader::take_commands(RequestId request, const CommandGroup& group, const Bytes& commands) {
-  if (!has_room_for_messages()) return core_.refuse(request, ErrorCode::disk_full), true;
+  const bool needs_reserve = !has_room_for_messages();
+  if (needs_reserve && !(ReserveShare::is_for(commands.span()) && may_use_reserve(group.bytes)))
+    return core_.refuse(request, ErrorCode::disk_full), true;
   const std::uint64_t limit = core_.options.store_bytes_max;
   const auto has_room = has_room_in_store(group, commands.text(), limit);
   if (!has_room) return false;
@@ -231,6 +234,7 @@ bool Leader::take_commands(RequestId request, const CommandGroup& group, const B
                        commands_.count() >= core_.options.entry_commands_max;
   if (is_full || commands_.has_long_group() || OpenCommands::is_long(commands)) seal();
   commands_.add(request, group, commands);
+  if (needs_reserve) reserve_.use(group.bytes);
   return true;
 }
 

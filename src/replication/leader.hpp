@@ -29,6 +29,7 @@
 #include "replication/postponed_groups.hpp"
 #include "replication/read_rounds.hpp"
 #include "replication/replicator.hpp"
+#include "replication/reserve_share.hpp"
 
 namespace bellwether::replication {
 
@@ -98,6 +99,8 @@ class Leader {
   void append_commands();
   void append_open_commands();
   bool take_commands(RequestId request, const CommandGroup& group, const Bytes& commands);
+  bool may_use_reserve(std::size_t bytes) const { return core_.room != Room::none && reserve_.has(bytes); }
+  bool take_room_for(const ChangeLogRequest& change);
   bool may_end_sessions() const;
   bool may_use(const state::Producers& producers, ProducerId producer, const ClientName& client) const;
   void end_what_is_over();
@@ -139,6 +142,7 @@ class Leader {
   PartChoice parts_;
   OpenCommands commands_;
   Compactions compactions_;
+  ReserveShare reserve_;
   ReadRounds reads_;
   PostponedGroups postponed_;
   // While postponed groups are appended, this is when the first of them came. The time for their answers counts from then (L12).

@@ -75,13 +75,24 @@ bool Leader::answer_out_of_turn(RequestId request, const Group& group) {
   return verdict != next;
 }
 
+// A full disk does not keep an operator from deleting messages (S5). Removals are not counted: no topic is created meanwhile, so
+// there are few, and they have to work after consumer groups have used up the share.
+bool Leader::take_room_for(const ChangeLogRequest& change) {
+  if (has_room_for_messages()) return true;
+  if (change.action == ChangeLogRequest::Action::remove) return core_.room != Room::none;
+  const std::size_t bytes = change.firsts.size() * sizeof(Offset);
+  if (change.action != ChangeLogRequest::Action::trim || !may_use_reserve(bytes)) return false;
+  reserve_.use(bytes);
+  return true;
+}
+
 void Leader::change_log(RequestId request, const ChangeLogRequest& change) {
   if (!core_.log.tail_state().has_logs() && !raise_level(request, state::logs_level)) return;
   auto decision = decide_change(core_.log.tail_state().logs(), change, core_.options.makes_logs,
                                 core_.options.default_parts);
   if (auto* answer = std::get_if<Answer>(&decision))
     return answer_once_confirmed(request, std::move(*answer));
-  if (!has_room_for_messages()) return core_.refuse(request, ErrorCode::disk_full);
+  if (!take_room_for(change)) return core_.refuse(request, ErrorCode::disk_full);
   seal();
   core_.waiters.add(core_.log.last() + 1, core_.promised, request, AdminDone{}, core_.now);
   if (change.action != ChangeLogRequest::Action::remove)

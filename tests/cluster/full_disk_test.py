@@ -6,9 +6,11 @@ import unittest
 from case import ClusterTest, thorough
 from harness import packets, processes
 from harness.appender import Appender
+from harness.curl import curl
 from harness.waiting import until
 from kafka_test import NOT_LEADER, STORAGE_ERROR, Client
-from small_kafka import batch, messages_in
+from small_kafka import Connection, batch, messages_in
+from small_kafka_groups import Member, commit
 
 SMALL = "68m"  # one segment of the log and some: 38 MiB of it are for messages
 LARGE = "400m"
@@ -205,11 +207,15 @@ class FullDisk(ClusterTest):
         client = self.enterContext(Client(node, "orders"))
         first, second = (batch([b"%d" % number], producer=5, epoch=0, sequence=number) for number in range(2))
         self.assertEqual((0, 0), (client.describe()["error"], client.produce(first)["error"]))
+        self.assertEqual(200, curl(node, "/v1/logs/bulk", "-X", "PUT", "-d", '{"parts":1}').status)
         node.disk.fill()
         self.append_until_full([node])
         # Clients know error 56 from version 4 on.
         self.assertEqual([STORAGE_ERROR, NOT_LEADER], [client.produce(second, version)["error"] for version in (9, 3)])
         self.assertEqual([(0, b"0")], messages_in(client.fetch(0)["records"]))
+        member = Member(self.enterContext(Connection(node.port)), "billing", ["orders"]).join_alone()
+        self.assertEqual(0, commit(member.kafka, log="orders", offset=1, **member.name))
+        self.assertEqual(200, curl(node, "/v1/logs/bulk", "-X", "DELETE").status)
         node.disk.free()
         until(lambda: client.produce(second)["error"] == 0, "the batch is taken")
         self.assertEqual([(0, b"0"), (1, b"1")], messages_in(client.fetch(0)["records"]))

@@ -3,7 +3,10 @@
 
 #include <algorithm>
 #include <set>
+#include <string>
 
+#include "protocol/command.hpp"
+#include "replication/reserve_share.hpp"
 #include "table.hpp"
 
 namespace bellwether::replication::room_rules_test {
@@ -211,6 +214,71 @@ TEST(RoomRules, ALeaderRefusesWhatAMajorityHasNoRoomFor) {
   EXPECT_EQ(r.append(), ErrorCode::disk_full);
   r.round({n1});
   EXPECT_TRUE(r.takes_messages());
+}
+
+// The cluster has the topic `orders`. Each function returns whether the leader has taken the request.
+struct ReignWithTopic : Reign {
+  using Action = ChangeLogRequest::Action;
+
+  ReignWithTopic() {
+    for (const NodeId id : {n1, n2})
+      table.step([id](Replica& replica) { replica.on_level(id, state::logs_level); });
+    EXPECT_TRUE(changes(Action::make));
+  }
+  bool is_taken() {
+    table.step([](Replica& replica) { replica.seal(); });
+    table.sync();
+    for (const NodeId id : {n1, n2}) table.accept_all(id);
+    const auto refusal = table.refusal_of(RequestId{last_request});
+    EXPECT_EQ(refusal.value_or(ErrorCode::disk_full), ErrorCode::disk_full);
+    return !refusal;
+  }
+  bool runs(const command::Command& command) {
+    std::string bytes;
+    command::write(bytes, command);
+    const CommandGroup group{CallerId{5}, ++last_request, 1, static_cast<std::uint32_t>(bytes.size())};
+    table.step([&](Replica& replica) { replica.run(RequestId{last_request}, group, Bytes::copy_of(bytes)); });
+    return is_taken();
+  }
+  bool changes(Action action, const std::string& topic = "orders") {
+    const state::NamedLog* log = table.replica->tail_state().logs().find(topic);
+    const ChangeLogRequest change{.action = action, .log = topic, .id = log == nullptr ? no_log_id : log->id};
+    table.step([&](Replica& replica) { replica.change_log(RequestId{++last_request}, change); });
+    return is_taken();
+  }
+  bool commits() { return runs(command::SetPlaces{"group", {{messages_part, 0}}}); }
+
+  std::uint64_t last_request = 1'000;
+};
+
+// A full disk once kept consumer groups from reading the backlog, and operators from deleting it.
+TEST(RoomRules, ALeaderWithLittleRoomServesConsumerGroupsAndDeletesTopics) {
+  using enum ChangeLogRequest::Action;
+  for (const Room room : {Room::low, Room::none}) {
+    ReignWithTopic r;
+    be(r.table, room);
+    EXPECT_EQ(r.runs(command::SetAgreement{.reader = "group", .generation = 1}), room == Room::low);
+    EXPECT_EQ(r.runs(command::Transaction()), room == Room::low) << "each caller begins with this";
+    EXPECT_EQ(r.commits(), room == Room::low);
+    EXPECT_EQ(r.changes(trim), room == Room::low);
+    EXPECT_EQ(r.changes(remove), room == Room::low);
+    EXPECT_FALSE(r.changes(make, "returns"));
+    EXPECT_FALSE(r.runs(command::Transaction{{command::Put{"key"}}}));
+  }
+}
+
+TEST(RoomRules, ConsumerGroupsGetOnlyAShareOfTheReserveOfFullFollowers) {
+  ReignWithTopic r;
+  r.round({n1, n2});
+  const std::string terms(ReserveShare::bytes_max / 100, 'x');
+  const command::SetAgreement agreement{.reader = "group", .bytes = terms};
+  int taken = 0;
+  for (; taken < 200 && r.runs(agreement); ++taken) r.round({n1, n2});
+  EXPECT_EQ(taken, 99);
+  EXPECT_TRUE(r.changes(ChangeLogRequest::Action::remove));
+  r.round({});
+  r.round({n1, n2});
+  EXPECT_TRUE(r.runs(agreement)) << "the followers have had room meanwhile";
 }
 
 TEST(RoomRules, ALeaderWithoutRoomChangesTheMembership) {

@@ -1,10 +1,12 @@
 #include "checks/checkers.hpp"
 
 #include <algorithm>
+#include <span>
 #include <string>
 #include <variant>
 
 #include "checks/failing.hpp"
+#include "replication/reserve_share.hpp"
 #include "state/state_encoding.hpp"
 
 namespace bellwether::simulation {
@@ -23,6 +25,23 @@ using replication::TruncateRecord;
 namespace {
 
 bool is_same(const Entry& a, const Entry& b) { return a.ballot == b.ballot && a.sum == b.sum; }
+
+// Returns true if a leader that is short of disk space may append the entry: it deletes messages, or serves consumer groups (S5).
+bool may_use_reserve(const Entry& entry) {
+  const auto* commands = std::get_if<Commands>(&entry.content);
+  if (commands == nullptr)
+    return std::holds_alternative<RemoveLog>(entry.content) || std::holds_alternative<TrimLog>(entry.content);
+  std::string bytes;
+  for (const Bytes& piece : entry.encoded) bytes += piece.text();
+  // The commands stand at the end of the entry.
+  auto rest = std::as_bytes(std::span(bytes));
+  for (auto group = commands->groups.rbegin(); group != commands->groups.rend(); ++group) {
+    if (group->caller != no_caller && !replication::ReserveShare::is_for(rest.last(group->bytes)))
+      return false;
+    rest = rest.first(rest.size() - group->bytes);
+  }
+  return true;
+}
 
 }  // namespace
 
@@ -103,7 +122,7 @@ void Checkers::check_room(const Machine& machine, Index index, const Entry& entr
   if (!replication::fills_disks(entry)) return;
   if (machine.room == Room::none) fail(machine, "S5: writes messages without room" + at(index));
   const bool is_own = machine.leads && entry.ballot == *machine.leads;
-  if (is_own && machine.room != Room::enough)
+  if (is_own && machine.room != Room::enough && !may_use_reserve(entry))
     fail(machine, "S5: begins messages with hardly any room" + at(index));
 }
 
