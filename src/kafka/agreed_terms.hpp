@@ -2,7 +2,8 @@
 //
 // Format, in the primitive types of Kafka's protocol, not flexible: i16 version (0), string protocol, string leader, and an array of
 // members, each: string id, nullable string instance, string client id, string client host, i32 session timeout, i32 rebalance
-// timeout, bytes subscription for that protocol, bytes assignment.
+// timeout, bytes subscription for that protocol, bytes assignment. If a member is silent or has gone, an array of i32 follows, with the
+// `silent_ms` of each member. Earlier releases do not read that far.
 // Threads: values.
 #pragma once
 
@@ -18,6 +19,8 @@
 namespace bellwether::kafka {
 
 struct AgreedMember {
+  static constexpr std::int32_t has_gone = -1;
+
   std::string id;
   std::optional<std::string> instance;
   std::string client_id;
@@ -26,12 +29,15 @@ struct AgreedMember {
   std::int32_t rebalance_timeout_ms = 0;
   Bytes subscription;
   Bytes assignment;
+  // Coordinators have not heard the member for so long. With `has_gone` it has left or expired, and a rebalance is due.
+  std::int32_t silent_ms = 0;
   void fields(Wire& io);
 };
 
 struct AgreedTerms {
   std::string protocol;
   std::string leader;
+  // The members are in the order of their ids.
   std::vector<AgreedMember> members;
   void fields(Wire& io);
 };

@@ -6,6 +6,7 @@
 
 #include "base/leftovers.hpp"
 #include "kafka/group_limits.hpp"
+#include "kafka/member_ids.hpp"
 
 namespace bellwether::kafka {
 namespace {
@@ -21,6 +22,16 @@ std::size_t bytes_to_join(const JoinGroupRequest& request) {
                       2 * std::min(request.client_id.size(), limits::group_word_bytes_max);
   for (const auto& protocol : request.protocols) bytes += protocol.name.size() + protocol.subscription.size();
   return bytes;
+}
+
+// Clients offer several assignors by default, and repeat the list of their topics for each.
+std::size_t bytes_to_agree(const JoinGroupRequest& request) {
+  std::size_t all = 0, longest = 0;
+  for (const auto& protocol : request.protocols) {
+    all += protocol.subscription.size();
+    longest = std::max(longest, protocol.subscription.size());
+  }
+  return bytes_to_join(request) - all + longest;
 }
 
 std::uint64_t deadline_in(const GroupSurroundings& around, std::int32_t timeout_ms) {
@@ -50,19 +61,28 @@ const Bytes* ConsumerGroup::Member::subscription_for(std::string_view protocol) 
   return found == protocols.end() ? nullptr : &found->subscription;
 }
 
+bool ConsumerGroup::Member::offers_the_same_as(const JoinGroupRequest& request) const {
+  return std::ranges::equal(protocols, request.protocols, [](const auto& had, const auto& wants) {
+    return had.name == wants.name && had.subscription.text() == wants.subscription.text();
+  });
+}
+
 ConsumerGroup::ConsumerGroup(GroupSurroundings& around, const state::Agreement* stored) : around_(around) {
   if (stored == nullptr) return;
-  stored_generation_ = stored->generation;
+  stored_generation_ = agreed_generation_ = stored->generation;
   generation_ = static_cast<std::int32_t>(stored->generation);
   kind_ = stored->kind;
   if (stored->members == 0) return;
   AgreedTerms agreed = read_terms(stored->terms).value_or(AgreedTerms());
+  attendance_.take_up(agreed, around_.now);
+  agreed_terms_bytes_ = stored->terms.size();
   protocol_ = std::move(agreed.protocol);
   leader_ = std::move(agreed.leader);
   for (AgreedMember& from : agreed.members) {
+    if (from.silent_ms == AgreedMember::has_gone) continue;
     Member& member = members_[from.id];
     if (from.instance) instances_[*from.instance] = from.id;
-    member.bytes = member_overhead_bytes + from.subscription.size();
+    member.bytes = member.agreed_bytes = member_overhead_bytes + from.subscription.size();
     member.instance = std::move(from.instance);
     member.client_id = std::move(from.client_id);
     member.client_host = std::move(from.client_host);
@@ -70,10 +90,11 @@ ConsumerGroup::ConsumerGroup(GroupSurroundings& around, const state::Agreement* 
     member.rebalance_timeout_ms = from.rebalance_timeout_ms;
     member.protocols = {{protocol_, std::move(from.subscription)}};
     member.assignment = std::move(from.assignment);
-    hear(member);
+    const std::int32_t least_ms = std::min(from.session_timeout_ms, Attendance::first_record_ms);
+    member.deadline = deadline_in(around_, std::max(from.session_timeout_ms - from.silent_ms, least_ms));
   }
   state_ = State::stable;
-  if (members_.empty()) rebalance();
+  if (members_.empty() || members_.size() < agreed.members.size()) rebalance();
 }
 
 // ---- who asks
@@ -94,17 +115,25 @@ ConsumerGroup::Members::iterator ConsumerGroup::find_instance(std::string_view i
   return found == instances_.end() ? members_.end() : members_.find(found->second);
 }
 
+// FENCED_INSTANCE_ID ends a consumer, so only a static member that has a successor gets it. A client without an id is about to join
+// again. A client with a newer id has outlived the coordinator's knowledge of it: its rebalance was lost, or a backup was restored.
+Code ConsumerGroup::refusal_of_other_id(std::string_view id, std::string_view present_id) {
+  return id.empty() || is_newer_member_id(id, present_id) ? Code::unknown_member_id
+                                                          : Code::fenced_instance_id;
+}
+
 Code ConsumerGroup::check(const MemberName& name) {
   if (!name.instance) return members_.contains(name.id) ? Code::none : Code::unknown_member_id;
   const auto member = find_instance(*name.instance);
   if (member == members_.end()) return Code::unknown_member_id;
-  return member->first == name.id ? Code::none : Code::fenced_instance_id;
+  return member->first == name.id ? Code::none : refusal_of_other_id(name.id, member->first);
 }
 
 Code ConsumerGroup::check(std::int32_t generation, const MemberName& name) {
   if (const Code code = check(name); code != Code::none) return code;
   if (generation != generation_) return Code::illegal_generation;
   hear(members_.find(name.id)->second);
+  attendance_.on_heard(name.id, around_.now);
   return Code::none;
 }
 
@@ -132,10 +161,11 @@ Code ConsumerGroup::check_join(const JoinGroupRequest& request, const Member* ow
   if (request.kind.empty() || (has_members() && request.kind != kind_) ||
       std::ranges::none_of(request.protocols, is_common))
     return Code::inconsistent_group_protocol;
-  std::size_t bytes = bytes_to_join(request);
-  for (const auto& [id, other] : members_) bytes += &other == own ? 0 : other.bytes;
+  std::size_t bytes = bytes_to_agree(request);
+  for (const auto& [id, other] : members_) bytes += &other == own ? 0 : other.agreed_bytes;
   const bool is_counted = own != nullptr || expected_.contains(request.member.id);
-  if (bytes > limits::group_bytes_max || (!is_counted && size() >= limits::group_members_max))
+  if (std::max(bytes, bytes_to_join(request)) > limits::group_bytes_max ||
+      (!is_counted && size() >= limits::group_members_max))
     return Code::group_max_size_reached;
   return Code::none;
 }
@@ -148,6 +178,7 @@ void ConsumerGroup::join(const JoinGroupRequest& request, Waiting<JoinGroupAnswe
   Code code = name.id.empty() || expected != expected_.end() ? Code::none : check(name);
   if (code == Code::none) code = check_join(request, is_known ? &own->second : nullptr);
   if (code != Code::none) return answer(std::move(waiting), {.code = code, .member = std::string(name.id)});
+  if (is_known) attendance_.on_heard(own->first, around_.now);
   if (is_known && name.id.empty()) return replace(own, request, std::move(waiting));
   if (is_known) return rejoin(own, request, std::move(waiting));
 
@@ -164,20 +195,20 @@ void ConsumerGroup::join(const JoinGroupRequest& request, Waiting<JoinGroupAnswe
   member.is_new = true;
   member.instance = name.instance;
   take_join(member, request, std::move(waiting));
+  if (around_.initial_rebalance_delay_ms > 0 && (state_ == State::empty || initial_delay_end_))
+    initial_delay_end_ = around_.now + around_.initial_rebalance_delay_ms;
   rebalance();
 }
 
-// A member that asks for what it has already has lost the answer. Only the group's leader asks so to have the parts assigned anew,
-// when a log has got more of them.
+// A member that repeats its subscription has lost the response, or has seen that a topic has more partitions. The group's leader
+// always gets its rebalance, and another member only if a partition has no owner.
 void ConsumerGroup::rejoin(Members::iterator member, const JoinGroupRequest& request,
                            Waiting<JoinGroupAnswer> waiting) {
-  const bool is_same =
-      std::ranges::equal(member->second.protocols, request.protocols, [](const auto& had, const auto& wants) {
-        return had.name == wants.name && had.subscription.text() == wants.subscription.text();
-      });
+  const bool is_same = member->second.offers_the_same_as(request);
   take_join(member->second, request, std::move(waiting));
   const bool has_assigned = member->first == leader_ && state_ != State::assigning;
   if (state_ == State::joining || !is_same || has_assigned) return rebalance();
+  if (state_ != State::assigning && may_have_unowned_partitions()) return rebalance();
   answer_join(member->first, member->second);
 }
 
@@ -201,6 +232,9 @@ void ConsumerGroup::replace(Members::iterator old, const JoinGroupRequest& reque
     if (wants) std::ranges::sort(*wants);
     if (had != wants) return rebalance();
   }
+  // A topic may have grown while the member was away, or the member may have died between the two rounds of a cooperative
+  // rebalance. Its new process knows of neither, and would never ask for a rebalance.
+  if (may_have_unowned_partitions()) return rebalance();
   if (request.version < 9) member.former_id = former_id;
   write();
 }
@@ -214,10 +248,13 @@ void ConsumerGroup::take_join(Member& member, const JoinGroupRequest& request,
   member.session_timeout_ms = request.session_timeout_ms;
   member.rebalance_timeout_ms =
       request.rebalance_timeout_ms > 0 ? request.rebalance_timeout_ms : request.session_timeout_ms;
-  // A slice would keep the whole buffer of the connection alive.
-  member.protocols.clear();
-  for (const auto& [name, subscription] : request.protocols)
-    member.protocols.push_back({std::string(name), Bytes::copy_of(subscription.text())});
+  if (!member.offers_the_same_as(request)) {
+    member.protocols.clear();
+    // A slice would keep the whole buffer of the connection alive.
+    for (const auto& [name, subscription] : request.protocols)
+      member.protocols.push_back({std::string(name), Bytes::copy_of(subscription.text())});
+  }
+  member.agreed_bytes = bytes_to_agree(request);
   member.bytes = bytes_to_join(request);
   member.former_id.clear();
   hear(member);
@@ -239,6 +276,11 @@ void ConsumerGroup::answer_join(const std::string& id, Member& member) {
 }
 
 // ---- rebalances
+
+bool ConsumerGroup::may_have_unowned_partitions() const {
+  return kind_ == "consumer" && around_.count_partitions &&
+         may_leave_partitions_unowned(terms(), around_.count_partitions);
+}
 
 void ConsumerGroup::rebalance() {
   if (state_ != State::joining) {
@@ -279,12 +321,13 @@ void ConsumerGroup::end_joining_if_all_are_there() {
   const auto have_all_joined = [this] {
     return std::ranges::all_of(members_, [](const auto& member) { return member.second.join.has_value(); });
   };
-  if (!have_all_joined()) return;
+  if ((initial_delay_end_ && has_members()) || !have_all_joined()) return;
   drop_gone_joiners();
   if (have_all_joined()) end_joining();
 }
 
 void ConsumerGroup::end_joining() {
+  initial_delay_end_.reset();
   generation_ = generation_ == std::numeric_limits<std::int32_t>::max() ? 1 : generation_ + 1;
   if (members_.empty()) {
     state_ = State::empty;
@@ -378,6 +421,7 @@ Code ConsumerGroup::admit_commit(std::int32_t generation, const MemberName& name
 ConsumerGroup::Members::iterator ConsumerGroup::remove(Members::iterator member) {
   refuse_waiting(member->second, Code::unknown_member_id);
   if (member->second.instance) instances_.erase(*member->second.instance);
+  attendance_.on_removed(member->first, around_.now);
   const auto next = std::next(member);
   const Leftovers::Freeing freeing(0);
   freeing.let_go(std::make_unique<RemovedMember<Members::node_type>>(members_.extract(member)));
@@ -393,7 +437,7 @@ Code ConsumerGroup::remove(const MemberName& name) {
     expected_.erase(expected);
     return Code::none;
   }
-  if (!name.id.empty() && name.id != member->first) return Code::fenced_instance_id;
+  if (!name.id.empty() && name.id != member->first) return refusal_of_other_id(name.id, member->first);
   remove(member);
   return Code::none;
 }
@@ -412,8 +456,17 @@ void ConsumerGroup::leave(const LeaveGroupRequest& request, std::function<void(L
   });
 }
 
-// A member that waits for an answer sends no heartbeats. A static member that is late for a rebalance stays for its session.
 void ConsumerGroup::on_time() {
+  expire_members();
+  if (initial_delay_end_ && *initial_delay_end_ <= around_.now) {
+    initial_delay_end_.reset();
+    end_joining_if_all_are_there();
+  }
+  if (attendance_due() <= around_.now) write_attendance();
+}
+
+// A member that waits for an answer sends no heartbeats. A static member that is late for a rebalance stays for its session.
+void ConsumerGroup::expire_members() {
   const std::uint64_t now = around_.now;
   std::erase_if(expected_, [now](const auto& expected) { return expected.second <= now; });
   const bool is_late = (state_ == State::joining || state_ == State::assigning) && rebalance_deadline_ <= now;
@@ -433,8 +486,8 @@ void ConsumerGroup::on_time() {
 }
 
 std::uint64_t ConsumerGroup::due() const {
-  std::uint64_t due = std::numeric_limits<std::uint64_t>::max();
-  if (state_ == State::joining || state_ == State::assigning) due = rebalance_deadline_;
+  std::uint64_t due = std::min(attendance_due(), initial_delay_end_.value_or(Attendance::never));
+  if (state_ == State::joining || state_ == State::assigning) due = std::min(due, rebalance_deadline_);
   for (const auto& [id, deadline] : expected_) due = std::min(due, deadline);
   for (const auto& [id, member] : members_)
     due = std::min(due, member.join || member.sync ? around_.now + gone_within_ms : member.deadline);
@@ -456,10 +509,19 @@ AgreedTerms ConsumerGroup::terms() const {
 }
 
 void ConsumerGroup::write() {
-  next_agreement_ = {.generation = static_cast<std::uint32_t>(generation_),
-                     .members = static_cast<std::uint32_t>(members_.size()),
+  agreed_generation_ = static_cast<std::uint32_t>(generation_);
+  attendance_.on_agreed(terms());
+  write_attendance();
+}
+
+// Writes the last agreement again, in its own generation, so commits go on meanwhile.
+void ConsumerGroup::write_attendance() {
+  const AgreedTerms& agreed = attendance_.record(around_.now);
+  next_agreement_ = {.generation = agreed_generation_,
+                     .members = static_cast<std::uint32_t>(agreed.members.size()),
                      .kind = kind_,
-                     .terms = has_members() ? write_terms(terms()) : std::string()};
+                     .terms = agreed.members.empty() ? std::string() : write_terms(agreed)};
+  agreed_terms_bytes_ = next_agreement_->terms.size();
 }
 
 std::optional<ConsumerGroup::Write> ConsumerGroup::take_write() {
@@ -487,6 +549,8 @@ void ConsumerGroup::give_up(Code code) {
 
 std::size_t ConsumerGroup::bytes() const {
   std::size_t bytes = expected_.size() * expected_id_bytes;
+  // The last agreement shares its subscriptions and assignments with the members, except during a rebalance.
+  if (state_ == State::joining || state_ == State::assigning) bytes += agreed_terms_bytes_;
   for (const auto& [id, member] : members_) bytes += member.bytes + member.assignment.size();
   return bytes;
 }

@@ -26,7 +26,9 @@
 
 #include "base/bytes.hpp"
 #include "kafka/agreed_terms.hpp"
+#include "kafka/attendance.hpp"
 #include "kafka/group_messages.hpp"
+#include "kafka/partition_coverage.hpp"
 #include "state/readers.hpp"
 
 namespace bellwether::kafka {
@@ -45,8 +47,11 @@ struct GroupSurroundings {
   static constexpr std::uint64_t step_ms_max = 500;
 
   std::uint64_t now = 0;
-  // Returns a text that no member of any coordinator has had, and that nobody can guess.
+  // Returns a text that no member of any coordinator has had, and that nobody can guess: a member_id_ending().
   std::function<std::string()> make_id;
+  // The first rebalance of an empty group waits so long after each new member, so that consumers that start together share it.
+  std::uint64_t initial_rebalance_delay_ms = 0;
+  CountPartitions count_partitions = {};
   // An answer may begin the next request of its connection, so answers are given after the step that has made them.
   std::deque<std::function<void()>> answers = {};
 };
@@ -60,7 +65,7 @@ class ConsumerGroup {
     state::Agreement agreement;
   };
 
-  // Goes on from the stored agreement, which may be null. Each member gets its full time again (SE3).
+  // Goes on from the stored agreement, which may be null. Each member gets its session again, less its recorded silence.
   ConsumerGroup(GroupSurroundings& around, const state::Agreement* stored);
 
   void join(const JoinGroupRequest& request, Waiting<JoinGroupAnswer> waiting);
@@ -87,6 +92,8 @@ class ConsumerGroup {
   bool is_idle() const { return size() == 0 && !is_writing(); }
   // Returns a time before which on_time() has nothing to do.
   std::uint64_t due() const;
+  // Returns the only part of due() that a heartbeat or a commit can bring forward, in constant time.
+  std::uint64_t attendance_due() const { return is_writing() ? Attendance::never : attendance_.due(); }
   std::size_t bytes() const;
   AgreedTerms terms() const;
 
@@ -98,6 +105,7 @@ class ConsumerGroup {
   struct Member {
     // Returns null if the member does not speak the protocol.
     const Bytes* subscription_for(std::string_view protocol) const;
+    bool offers_the_same_as(const JoinGroupRequest& request) const;
 
     std::optional<std::string> instance;
     std::string client_id;
@@ -114,8 +122,10 @@ class ConsumerGroup {
     // the leader's, which was its own.
     std::string former_id;
     std::optional<Waiting<SyncGroupAnswer>> sync;
-    // What the member counts for the limits, without its assignment.
+    // What the member takes in memory, without its assignment.
     std::size_t bytes = 0;
+    // What the member counts for the group's limit. An agreement has only one of its subscriptions, so only the longest counts.
+    std::size_t agreed_bytes = 0;
   };
   using Members = std::map<std::string, Member, std::less<>>;
 
@@ -123,6 +133,7 @@ class ConsumerGroup {
   void answer(Waiting<Answer> waiting, Answer fields);
   void refuse_waiting(Member& member, Code code);
   Members::iterator find_instance(std::string_view instance);
+  static Code refusal_of_other_id(std::string_view id, std::string_view present_id);
   Code check(const MemberName& name);
   Code check(std::int32_t generation, const MemberName& name);
   Code check_join(const JoinGroupRequest& request, const Member* own) const;
@@ -138,12 +149,15 @@ class ConsumerGroup {
   Members::iterator remove(Members::iterator member);
   bool drop_gone_joiners();
 
+  bool may_have_unowned_partitions() const;
   void rebalance();
   void end_joining_if_all_are_there();
   void end_joining();
   void start_rebalance_timeout();
   std::string choose_protocol() const;
+  void expire_members();
   void write();
+  void write_attendance();
 
   GroupSurroundings& around_;
   State state_ = State::empty;
@@ -158,6 +172,13 @@ class ConsumerGroup {
   std::map<std::string, std::uint64_t, std::less<>> expected_;
   // In `joining` and `assigning` the group waits until then for members that are alive.
   std::uint64_t rebalance_deadline_ = 0;
+  // The first rebalance of an empty group waits until then for more members.
+  std::optional<std::uint64_t> initial_delay_end_;
+
+  // These describe the agreement that was written last. A rebalance changes the members before it leads to the next one.
+  Attendance attendance_;
+  std::uint32_t agreed_generation_ = 0;
+  std::size_t agreed_terms_bytes_ = 0;
 
   std::uint32_t stored_generation_ = 0;
   // The generation of the agreement that is under way to the store.

@@ -6,6 +6,7 @@
 
 #include "base/printable.hpp"
 #include "base/random_name.hpp"
+#include "kafka/member_ids.hpp"
 #include "node/log_service.hpp"
 #include "node/store_service.hpp"
 
@@ -24,8 +25,9 @@ void ask_for_readers(node::StoreService& store, node::StoreService::Freshness fr
 
 }  // namespace
 
-Coordination::Coordination(node::Service& service, const asio::any_io_executor& executor)
-    : service_(service), timer_(executor) {}
+Coordination::Coordination(node::Service& service, const asio::any_io_executor& executor,
+                           std::chrono::milliseconds initial_rebalance_delay)
+    : service_(service), initial_rebalance_delay_(initial_rebalance_delay), timer_(executor) {}
 
 void Coordination::start() {
   membership_ = service_.when_member([this] {
@@ -74,14 +76,30 @@ void Coordination::load() {
     const auto self = weak.lock();
     if (!self || self->is_stopped_) return;
     self->is_loading_ = false;
-    if (latest && self->own_epoch() == epoch) {
-      self->coordinator_ = std::make_shared<Coordinator>(static_cast<std::uint32_t>(epoch), &random_name);
-      self->advanced_ = Clock::now();
-    }
+    if (latest && self->own_epoch() == epoch) self->begin_to_coordinate(static_cast<std::uint32_t>(epoch));
     self->tick_soon();
     self->go_on_soon();
   };
   ask_for_readers(*service_.store(), node::StoreService::Freshness::latest, std::move(begin));
+}
+
+void Coordination::begin_to_coordinate(std::uint32_t epoch) {
+  auto make_id = [this, epoch] { return member_id_ending(epoch, ++member_ids_made_, random_name()); };
+  auto count_partitions = [this](std::string_view topic) {
+    const state::NamedLog* log = service_.logs()->logs().find(topic);
+    return log == nullptr ? 0 : log->parts.size();
+  };
+  coordinator_ = std::make_shared<Coordinator>(epoch, std::move(make_id), initial_rebalance_delay_.count(),
+                                               std::move(count_partitions));
+  advanced_ = Clock::now();
+  take_up_groups();
+}
+
+// The first round through the stored groups does not wait for ticks, or a short leadership would never reach the last ones.
+void Coordination::take_up_groups() {
+  later([this](Coordinator* coordinator, const state::Readers& stored) {
+    if (coordinator != nullptr && !coordinator->look_for_groups(stored)) take_up_groups();
+  });
 }
 
 void Coordination::resign() {
@@ -107,7 +125,11 @@ void Coordination::tick() {
   follow_leadership();
   if (!coordinator_) return;
   coordinator_->look_for_groups(readers());
-  if (!coordinator_->has_groups()) return tick_soon();
+  if (!coordinator_->has_groups()) {
+    // This time must not count for the next group, whose first rebalance would end too early.
+    advanced_ = Clock::now();
+    return tick_soon();
+  }
   service_.logs()->confirm(
       [weak = weak_from_this(), asked = std::weak_ptr(coordinator_)](const Packet& answer) {
         const auto self = weak.lock();

@@ -24,7 +24,8 @@ class Coordination : public std::enable_shared_from_this<Coordination> {
   // The coordinator is null if this member is none. Neither argument may be kept.
   using Use = std::function<void(Coordinator*, const state::Readers&)>;
 
-  Coordination(node::Service& service, const asio::any_io_executor& executor);
+  Coordination(node::Service& service, const asio::any_io_executor& executor,
+               std::chrono::milliseconds initial_rebalance_delay);
 
   void start();
   // Answers everybody who waits with NOT_COORDINATOR.
@@ -43,6 +44,8 @@ class Coordination : public std::enable_shared_from_this<Coordination> {
   state::Readers readers() const;
   void follow_leadership();
   void load();
+  void begin_to_coordinate(std::uint32_t epoch);
+  void take_up_groups();
   void resign();
   void tick_soon();
   void tick();
@@ -52,6 +55,7 @@ class Coordination : public std::enable_shared_from_this<Coordination> {
   void store(const Coordinator::Write& write);
 
   node::Service& service_;
+  const std::chrono::milliseconds initial_rebalance_delay_;
   const StepName step_{"Kafka/groups"};
   asio::steady_timer timer_;
   std::shared_ptr<void> membership_;
@@ -61,6 +65,8 @@ class Coordination : public std::enable_shared_from_this<Coordination> {
   // These have resigned, and have not answered everybody yet.
   std::deque<std::shared_ptr<Coordinator>> resigned_;
   std::deque<Use> waiting_;
+  // One epoch may have several coordinators here, one after the other, and their member ids have to stay in order.
+  std::uint64_t member_ids_made_ = 0;
   // The coordinator's clock was moved on at this time.
   Clock::time_point advanced_;
   // The node's log has told of this trouble, and no agreement was stored since.

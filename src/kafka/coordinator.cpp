@@ -10,8 +10,12 @@ command::SetAgreement Coordinator::Write::command() const {
   return {group, terms, agreement.generation, agreement.members, agreement.kind, agreement.terms};
 }
 
-Coordinator::Coordinator(std::uint32_t epoch, std::function<std::string()> make_id)
-    : epoch_(epoch), around_{.make_id = std::move(make_id)} {}
+Coordinator::Coordinator(std::uint32_t epoch, std::function<std::string()> make_id,
+                         std::uint64_t initial_rebalance_delay_ms, CountPartitions count_partitions)
+    : epoch_(epoch),
+      around_{.make_id = std::move(make_id),
+              .initial_rebalance_delay_ms = initial_rebalance_delay_ms,
+              .count_partitions = std::move(count_partitions)} {}
 
 // ---- the table
 
@@ -34,7 +38,7 @@ Coordinator::Groups::iterator Coordinator::take_up(const state::Readers& readers
   return groups_.try_emplace(std::string(name), around_, reader ? reader->agreement().get() : nullptr).first;
 }
 
-// To be called after every change of a group but a heartbeat, which only puts a deadline off.
+// To be called after every change of a group but a heartbeat or a commit. It takes time linear in the members.
 void Coordinator::settle(Groups::iterator held) {
   auto& [group, due, bytes] = held->second;
   if (group.is_idle()) return drop(held);
@@ -46,6 +50,11 @@ void Coordinator::settle(Groups::iterator held) {
   bytes_ -= bytes;
   bytes = group.bytes();
   bytes_ += bytes;
+}
+
+// A heartbeat or a commit only puts a deadline off, unless the store has its sender as silent.
+void Coordinator::settle_if_heard_again(Groups::iterator held) {
+  if (held->second.group.attendance_due() < held->second.due) settle(held);
 }
 
 void Coordinator::drop(Groups::iterator held) {
@@ -87,7 +96,9 @@ void Coordinator::sync(const state::Readers& readers, const SyncGroupRequest& re
 Code Coordinator::heartbeat(const state::Readers& readers, const HeartbeatRequest& request) {
   const auto held = find(readers, request.group);
   if (held == groups_.end()) return Code::unknown_member_id;
-  return held->second.group.heartbeat(request.generation, request.member);
+  const Code code = held->second.group.heartbeat(request.generation, request.member);
+  settle_if_heard_again(held);
+  return code;
 }
 
 void Coordinator::leave(const state::Readers& readers, const LeaveGroupRequest& request,
@@ -108,8 +119,9 @@ tl::expected<command::ReaderTerms, Code> Coordinator::admit_commit(const state::
     return command::ReaderTerms{.epoch = epoch_};
   }
   ConsumerGroup& group = held->second.group;
-  if (const Code code = group.admit_commit(generation, member); code != Code::none)
-    return tl::unexpected(code);
+  const Code code = group.admit_commit(generation, member);
+  settle_if_heard_again(held);
+  if (code != Code::none) return tl::unexpected(code);
   return command::ReaderTerms{group.stored_generation(), epoch_};
 }
 
@@ -124,12 +136,12 @@ void Coordinator::advance(std::uint64_t elapsed_ms) {
   around_.now += std::min(elapsed_ms, GroupSurroundings::step_ms_max);
 }
 
-void Coordinator::look_for_groups(const state::Readers& readers) {
+bool Coordinator::look_for_groups(const state::Readers& readers) {
   // To take up a member costs as much as to look a group up, or to copy a kibibyte.
   constexpr std::size_t work_max = 1'000;
   std::size_t work = 0;
   const std::string first = std::exchange(next_to_look_at_, {});
-  readers.visit_with_members(first, [&](const state::Reader& reader) {
+  return readers.visit_with_members(first, [&](const state::Reader& reader) {
     if (work >= work_max) {
       next_to_look_at_ = reader.name();
       return false;

@@ -36,7 +36,9 @@ class Coordinator {
     command::SetAgreement command() const;
   };
 
-  Coordinator(std::uint32_t epoch, std::function<std::string()> make_id);
+  // GroupSurroundings explains the last three arguments.
+  Coordinator(std::uint32_t epoch, std::function<std::string()> make_id,
+              std::uint64_t initial_rebalance_delay_ms = 0, CountPartitions count_partitions = {});
   Coordinator(const Coordinator&) = delete;
   Coordinator& operator=(const Coordinator&) = delete;
 
@@ -62,8 +64,8 @@ class Coordinator {
   // The caller tells only time for which a majority has confirmed this leader. A long pause counts as one step (SE2).
   void advance(std::uint64_t elapsed_ms);
   // Takes up some of the stored groups with members, so that their members are thrown out even if none of them ever calls. It goes
-  // round and round, because the command of a deposed coordinator may give a group members at any time.
-  void look_for_groups(const state::Readers& readers);
+  // round and round, because the command of a deposed coordinator may give a group members at any time. Returns true at the end of a round.
+  bool look_for_groups(const state::Readers& readers);
   // Answers everybody with NOT_COORDINATOR, by and by. Only the following three functions may be called afterwards.
   void resign() { has_resigned_ = true; }
 
@@ -84,6 +86,7 @@ class Coordinator {
   Groups::iterator find(const state::Readers& readers, std::string_view name);
   Groups::iterator take_up(const state::Readers& readers, std::string_view name);
   void settle(Groups::iterator held);
+  void settle_if_heard_again(Groups::iterator held);
   void drop(Groups::iterator held);
   template <typename Tell, typename Answer>
   void answer(Tell tell, Answer fields);

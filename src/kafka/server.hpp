@@ -3,6 +3,7 @@
 #pragma once
 
 #include <asio/any_io_executor.hpp>
+#include <chrono>
 #include <memory>
 #include <vector>
 
@@ -25,6 +26,8 @@ class Server : public transport::SessionMaker {
     std::shared_ptr<const access::Keyring> keyring;
     transport::ConnectionLimits limits = {};
     std::vector<transport::Network> inside = {};
+    // This is Kafka's group.initial.rebalance.delay.ms.
+    std::chrono::milliseconds initial_rebalance_delay{0};
   };
 
   Server(node::Service& service, const asio::any_io_executor& executor, const Options& options);

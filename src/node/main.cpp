@@ -61,7 +61,8 @@ int run(const bellwether::node::Options& options) {
         service.on_grpc_call(method, code);
       };
       const bellwether::transport::ConnectionLimits limits;
-      const bellwether::kafka::Server::Options kafka_options{options.keyring, limits, options.inside};
+      const bellwether::kafka::Server::Options kafka_options{options.keyring, limits, options.inside,
+                                                             options.initial_rebalance_delay};
       return {
           std::make_shared<bellwether::http::Server>(service, limits, std::move(front_ends), options.keyring),
           std::make_shared<bellwether::http2::Server>(std::move(etcd), limits, std::move(count_call)),

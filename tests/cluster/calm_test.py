@@ -52,7 +52,8 @@ class Calm(ClusterTest):
     def test_no_call_holds_up_a_node(self) -> None:
         # Handshakes and revocations need a secret. No attempt is to be spoiled by an election.
         self.cluster.flags += ["--secret", Access(self.addCleanup).secret, "--allow-open", "--quiet",
-                               "--heartbeat", "500", "--store-bytes", "256M" if SCALE > 1 else "64M"]
+                               "--heartbeat", "500", "--store-bytes", "256M" if SCALE > 1 else "64M",
+                               "--rebalance-delay", "0"]
         self.cluster.start(3)
         self.cluster.wait_until_whole(3)
         store = FullStore(self.cluster)

@@ -195,6 +195,14 @@ void define_membership(std::vector<settings::Flag>& flags, Raw& raw) {
                    .help = "the shortest TTL that a session of the store may have",
                    .reader = settings::into_duration(raw.options.session_ttl_min, std::nullopt,
                                                      milliseconds(100), std::chrono::hours(24))});
+  flags.push_back({.names = "--rebalance-delay",
+                   .value = "DURATION",
+                   .usual = "1s",
+                   .help =
+                       "as leader, let an empty consumer group wait so long for one more member before it "
+                       "assigns partitions; give it to every member",
+                   .reader = settings::into_duration(raw.options.initial_rebalance_delay, milliseconds(1),
+                                                     milliseconds(0), std::chrono::minutes(5))});
   flags.push_back(
       {.names = "--check-hosts",
        .value = "HOSTS",

@@ -43,6 +43,8 @@ struct Options {
   storage::Retention retention;
   std::uint64_t store_bytes = 64 * limits::mib;  // of the key-value store
   std::chrono::milliseconds session_ttl_min{10'000};
+  // Kafka waits for 3 s. Every lone consumer pays this at its start, and one that comes too late costs only a second rebalance.
+  std::chrono::milliseconds initial_rebalance_delay{1'000};
   // The hosts that the checks of services may reach, by their name in transport/reach.hpp.
   std::string check_hosts = "own";
   // Null: the node was started without a secret, and is open to everybody who reaches it.

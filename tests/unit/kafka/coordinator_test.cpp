@@ -3,12 +3,14 @@
 
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <memory>
 #include <optional>
 #include <string>
 #include <vector>
 
 #include "kafka/group_limits.hpp"
+#include "kafka/member_ids.hpp"
 
 namespace bellwether::kafka::coordinator_test {
 namespace {
@@ -24,6 +26,13 @@ Bytes subscription_to(std::vector<std::string_view> logs) {
   std::string bytes;
   for (const Bytes& piece : io.take_output().all) bytes += piece.text();
   return Bytes::of(std::move(bytes));
+}
+
+Bytes assignment_of(std::string_view topic, std::vector<std::int32_t> partitions) {
+  Wire io = Wire::writing({});
+  io.field(partitions);
+  return Bytes::of(std::string(subscription_to({topic}).text()) +
+                   std::string(io.take_output().all.at(0).text()));
 }
 
 // A client, with the last answers that it has got.
@@ -51,13 +60,17 @@ class Coordinating : public testing::Test {
   void change_leader() {
     if (coordinator) coordinator->resign();
     if (coordinator) settle();
-    coordinator = std::make_unique<Coordinator>(++epoch, [this] { return std::to_string(++ids); });
+    const auto make_id = [this] { return member_id_ending(epoch, ++ids, std::string(32, 'f')); };
+    coordinator = std::make_unique<Coordinator>(
+        ++epoch, make_id, initial_delay_ms,
+        [this](std::string_view topic) { return topic == "orders" ? partitions : 0; });
   }
   void settle() {
     for (bool has_more = true; has_more;) {
       has_more = coordinator->work();
       if (const auto write = stores ? coordinator->take_write() : std::nullopt) {
         coordinator->on_written(write->group, !readers.run(write->command()));
+        ++writes;
         has_more = true;
       }
     }
@@ -96,11 +109,13 @@ class Coordinating : public testing::Test {
     send_join(consumer);
     if (consumer.joined && consumer.joined->code == Code::member_id_required) send_join(consumer);
   }
-  // The group's leader gives each member its own id to read.
+  // The group's leader gives each member its own id to read, unless `assignments` says otherwise.
   void sync(Consumer& consumer) {
     SyncGroupRequest request{consumer.group, consumer.generation, consumer.name()};
     for (const auto& member : consumer.joined->members)
       request.assignments.push_back({member.id, Bytes::copy_of(member.id)});
+    for (std::size_t i = 0; i < std::min(assignments.size(), request.assignments.size()); ++i)
+      request.assignments[i].bytes = assignments[i];
     consumer.synced.reset();
     coordinator->sync(readers, request,
                       {[&consumer](SyncGroupAnswer answer) { consumer.synced = std::move(answer); },
@@ -135,7 +150,11 @@ class Coordinating : public testing::Test {
 
   state::Readers readers;
   std::uint32_t epoch = 0;
-  int ids = 0;
+  std::uint64_t ids = 0;
+  std::uint64_t initial_delay_ms = 0;
+  std::size_t partitions = 2;
+  std::vector<Bytes> assignments;
+  int writes = 0;
   // While this is false, agreements wait on their way to the store.
   bool stores = true;
   Consumer a, b, c;
@@ -191,6 +210,86 @@ TEST_F(Coordinating, ANewLeaderThrowsOutMembersThatNeverCall) {
   pass(session_ms + step_ms);
   EXPECT_EQ(readers.find("g")->members(), 0u);
   EXPECT_FALSE(coordinator->has_groups());
+}
+
+TEST_F(Coordinating, AMemberThatHasGoneExpiresThoughTheLeaderChangesEveryFiveSeconds) {
+  form_group();
+  for (int leaders = 0; leaders < 2; ++leaders) {
+    change_leader();
+    pass(5'000, {&a});
+    EXPECT_EQ(heartbeat(a), Code::none) << "its session is not over";
+  }
+  change_leader();
+  pass(5'000, {&a});
+  EXPECT_EQ(heartbeat(a), Code::rebalance_in_progress);
+  change_leader();
+  EXPECT_EQ(heartbeat(b), Code::unknown_member_id);
+  join(a);
+  EXPECT_EQ(a.joined.value().members.size(), 1u);
+}
+
+TEST_F(Coordinating, AMemberThatIsHeardLateByEachLeaderStays) {
+  form_group();
+  for (int leaders = 0; leaders < 10; ++leaders) {
+    change_leader();
+    pass(4'500, {&a});
+    EXPECT_EQ(leaders < 5 ? heartbeat(b) : commit(b), Code::none);
+    pass(step_ms);
+  }
+}
+
+TEST_F(Coordinating, AMemberThatHasLeftDoesNotComeBackWithTheNextLeader) {
+  form_group();
+  leave(b);
+  pass(step_ms);
+  EXPECT_EQ(commit(a), Code::none);
+  change_leader();
+  EXPECT_EQ(heartbeat(a), Code::rebalance_in_progress);
+}
+
+TEST_F(Coordinating, HeartbeatsCostNoWrites) {
+  form_group();
+  writes = 0;
+  for (int i = 0; i < 5; ++i) {
+    pass(session_ms - step_ms);
+    pass(step_ms, {&a, &b});
+  }
+  change_leader();
+  pass(session_ms, {&a, &b});
+  EXPECT_EQ(writes, 0);
+}
+
+TEST(AgreedTerms, SilenceStandsAfterAllThatEarlierReleasesRead) {
+  AgreedTerms terms{"range", "a", std::vector<AgreedMember>(2)};
+  const std::string plain = write_terms(terms);
+  terms.members[1].silent_ms = 4'000;
+  EXPECT_TRUE(write_terms(terms).starts_with(plain));
+  EXPECT_EQ(read_terms(write_terms(terms)).value().members.at(1).silent_ms, 4'000);
+  EXPECT_EQ(read_terms(plain).value().members.at(1).silent_ms, 0);
+}
+
+TEST_F(Coordinating, OnlyAFirstRebalanceWaitsForMoreMembersAndEachOneExtendsTheWait) {
+  initial_delay_ms = 1'000;
+  change_leader();
+  join(a);
+  pass(500);
+  join(b);
+  pass(500);
+  EXPECT_FALSE(a.joined || b.joined);
+  pass(500);
+  EXPECT_EQ(a.joined.value().members.size(), 2u);
+  EXPECT_EQ(b.joined.value().generation, 1);
+  sync(a);
+  for (Consumer* consumer : {&c, &a, &b}) join(*consumer);
+  EXPECT_EQ(c.joined.value().generation, 2);
+}
+
+TEST_F(Coordinating, AFirstRebalanceWaitsNoLongerThanTheRebalanceTimeout) {
+  initial_delay_ms = 2 * rebalance_ms;
+  change_leader();
+  join(a);
+  pass(rebalance_ms + step_ms);
+  EXPECT_EQ(a.joined.value().code, Code::none);
 }
 
 TEST_F(Coordinating, WhoWaitsHearsThatTheCoordinatorHasResigned) {
@@ -321,6 +420,74 @@ TEST_F(Coordinating, AStaticMemberThatStartsAgainKeepsItsPartsAndFencesItsFormer
   EXPECT_EQ(heartbeat(b), Code::rebalance_in_progress) << "it subscribes to another log now";
 }
 
+// Each of these cases once ended the only process of a static member with a fatal error.
+TEST_F(Coordinating, AStaticMemberWithoutASuccessorIsNeverFenced) {
+  a.instance = "first";
+  form_group();
+  const state::Readers backup = readers;
+  EXPECT_EQ(commit({.instance = "first"}), Code::unknown_member_id) << "it has given up its id";
+
+  a = Consumer{.instance = "first", .subscription = subscription_to({"returns"})};
+  join(a);
+  join(b);
+  change_leader();
+  sync(a);
+  EXPECT_EQ(a.synced.value().code, Code::unknown_member_id) << "its rebalance was lost with the leader";
+
+  a = Consumer{.instance = "first"};
+  join(a);
+  change_leader();
+  readers = backup;
+  EXPECT_EQ(heartbeat(a), Code::unknown_member_id) << "it has started after the backup";
+  join(a);
+  EXPECT_EQ(a.joined.value().code, Code::unknown_member_id);
+  leave(a);
+  EXPECT_EQ(a.left.value().members.at(0).code, Code::unknown_member_id);
+}
+
+TEST(MemberIds, AreOrderedByEpochAndSerialAndThoseOfEarlierReleasesAreTheOldest) {
+  const std::string random(32, 'f'), instance(40, 'z');
+  const std::vector<std::string> endings{random, member_id_ending(9, 15, random),
+                                         member_id_ending(9, 16, random), member_id_ending(16, 1, random)};
+  for (std::size_t i = 0; i < endings.size(); ++i) {
+    for (std::size_t k = 0; k < endings.size(); ++k)
+      EXPECT_EQ(is_newer_member_id(instance + "-" + endings[i], instance + "-" + endings[k]), i > k);
+  }
+}
+
+// The topic has grown while the member was away, or the member has died halfway through a cooperative rebalance.
+TEST_F(Coordinating, AMemberThatReturnsBeginsARebalanceOnlyIfAPartitionHasNoOwner) {
+  a.instance = "first";
+  assignments = {assignment_of("orders", {0}), assignment_of("orders", {1, -1, 7})};
+  join(a);
+  join(b);
+  join(a);
+  sync(a);
+  a = Consumer{.instance = "first"};
+  join(a);
+  join(b);
+  EXPECT_EQ(heartbeat(b), Code::none);
+  partitions = 3;
+  join(b);
+  EXPECT_EQ(heartbeat(a), Code::rebalance_in_progress);
+  change_leader();
+  a = Consumer{.instance = "first"};
+  join(a);
+  EXPECT_EQ(heartbeat(b), Code::rebalance_in_progress);
+}
+
+TEST(PartitionCoverage, CountsTheTopicsOfAllMembersAndOneListOnlyOnce) {
+  const CountPartitions count = [](std::string_view topic) { return topic == "returns" ? 1u : 0u; };
+  AgreedTerms terms{"range", "a", std::vector<AgreedMember>(limits::group_members_max)};
+  for (AgreedMember& member : terms.members)
+    member.subscription = subscription_to(std::vector<std::string_view>(100, "absent"));
+  EXPECT_FALSE(may_leave_partitions_unowned(terms, count));
+  terms.members.back().subscription = subscription_to({"absent", "returns"});
+  EXPECT_TRUE(may_leave_partitions_unowned(terms, count));
+  terms.members.back().assignment = assignment_of("returns", {0});
+  EXPECT_FALSE(may_leave_partitions_unowned(terms, count));
+}
+
 TEST_F(Coordinating, AStaticMemberStaysThroughARebalanceUntilAToolRemovesIt) {
   a.instance = "first";
   form_group();
@@ -363,6 +530,18 @@ TEST_F(Coordinating, AGroupIsBoundedInMembersAndBytes) {
   EXPECT_EQ(many.back().joined.value().code, Code::group_max_size_reached);
   send_join(many.front());
   EXPECT_EQ(many.front().joined.value().code, Code::none) << "who has an id has its room";
+}
+
+// A group on 600 topics once was full at 18 members, since each had sent its list for two assignors.
+TEST_F(Coordinating, ASubscriptionCountsOnceHoweverManyAssignorsAMemberOffers) {
+  const Consumer wide{.protocols = {"range", "roundrobin", "cooperative-sticky"},
+                      .subscription = Bytes::of(std::string(limits::group_bytes_max / 40, 'x')),
+                      .version = 3};
+  std::vector<Consumer> many(40, wide);
+  for (Consumer& consumer : many) join(consumer);
+  join(many.front());
+  EXPECT_EQ(many.front().joined.value().members.size(), 39u);
+  EXPECT_EQ(many.back().joined.value().code, Code::group_max_size_reached);
 }
 
 TEST_F(Coordinating, TenThousandGroupsAreTakenUpByAndByAndOneMoreWaits) {
