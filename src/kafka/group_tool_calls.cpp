@@ -39,17 +39,25 @@ std::string_view kind_of(const state::Reader& reader) {
 
 // ---- ListGroups
 
+// Only the classic group protocol is spoken, so every group has this type.
+constexpr std::string_view classic_group_type = "classic";
+
 struct ListGroupsRequest {
-  // No states stand for all.
+  // An empty filter lets all groups pass.
   std::vector<std::string_view> states;
+  std::vector<std::string_view> types;
 
   void fields(Wire& io) {
     if (io.from(4)) io.field(states);
+    if (io.from(5)) io.field(types);
   }
   bool wants(GroupState state) const {
+    return passes(states, state_name(state)) && passes(types, classic_group_type);
+  }
+  static bool passes(const std::vector<std::string_view>& filter, std::string_view name) {
     const auto lower = [](char letter) { return std::tolower(static_cast<unsigned char>(letter)); };
-    return states.empty() || std::ranges::any_of(states, [&](std::string_view wanted) {
-             return std::ranges::equal(wanted, state_name(state), {}, lower, lower);
+    return filter.empty() || std::ranges::any_of(filter, [&](std::string_view wanted) {
+             return std::ranges::equal(wanted, name, {}, lower, lower);
            });
   }
 };
@@ -63,6 +71,7 @@ struct ListedGroup {
     io.field(name);
     io.field(kind);
     if (io.from(4)) io.constant(state_name(state));
+    if (io.from(5)) io.constant(classic_group_type);
   }
 };
 
@@ -115,7 +124,7 @@ void list_groups(const CoordinationPtr& coordination, const CallPtr& call, ListG
         rebalancing.push_back({name, group.kind(), group.state()});
     });
     const Effort effort{.records = readers.size() + rebalancing.size() + request.states.size() +
-                                   (call->grant() ? readers.place_count() : 0)};
+                                   request.types.size() + (call->grant() ? readers.place_count() : 0)};
     answer_from_logs(call, logs.logs(), effort,
                      [request = std::move(request), rebalancing = std::move(rebalancing), readers,
                       grant = call->grant(), version = call->version()](const state::Logs& table) {
@@ -137,10 +146,16 @@ struct NamedGroupsRequest {
   }
 };
 
+// A client that may describe a group may also read as a member and delete the group. These are the bits of Kafka's AclOperation.
+constexpr std::int32_t group_operations_allowed = 1 << 3 | 1 << 6 | 1 << 8;  // READ, DELETE, DESCRIBE
+constexpr std::int32_t group_operations_omitted = std::numeric_limits<std::int32_t>::min();
+
 struct DescribeGroupsRequest : NamedGroupsRequest {
+  bool include_authorized_operations = false;
+
   void fields(Wire& io) {
     io.field(groups);
-    if (io.from(3)) io.constant(false);  // whether to tell the rights
+    if (io.from(3)) io.field(include_authorized_operations);
   }
 };
 
@@ -162,6 +177,7 @@ struct DescribeGroupsAnswer {
     std::string kind = {};
     std::string protocol = {};
     std::vector<Member> members = {};
+    std::int32_t authorized_operations = group_operations_omitted;
 
     void fields(Wire& io) {
       io.field(code);
@@ -170,7 +186,7 @@ struct DescribeGroupsAnswer {
       io.field(kind);
       io.field(protocol);
       io.field(members);
-      if (io.from(3)) io.constant(std::numeric_limits<std::int32_t>::min());  // no rights are told
+      if (io.from(3)) io.field(authorized_operations);
     }
   };
   std::vector<Group> groups;
@@ -206,19 +222,21 @@ DescribeGroupsAnswer::Group described_group(std::string_view name, Coordinator& 
 struct Describing {
   CallPtr call;
   std::vector<std::string_view> names;
+  std::int32_t operations = group_operations_omitted;
   DescribeGroupsAnswer answer = {};
   Effort effort = {};
 };
 
 void describe_next(const CoordinationPtr& coordination, const std::shared_ptr<Describing>& job,
                    Coordinator* coordinator, const state::Readers& readers) {
-  auto& [call, names, answer, effort] = *job;
+  auto& [call, names, operations, answer, effort] = *job;
   if (call->is_gone()) return;
   if (answer.groups.size() < names.size()) {
     const std::string_view name = names[answer.groups.size()];
     const Code code = refuse_whole_group(*call, name, coordinator, readers);
     answer.groups.push_back(code == Code::none ? described_group(name, *coordinator, readers)
                                                : DescribeGroupsAnswer::Group{code, name});
+    if (code == Code::none) answer.groups.back().authorized_operations = operations;
     effort += {.records = 1, .bytes = name.size()};
     for (const auto& member : answer.groups.back().members)
       effort += {.records = 1, .bytes = member.subscription.size() + member.assignment.size()};
@@ -238,6 +256,7 @@ void describe_next(const CoordinationPtr& coordination, const std::shared_ptr<De
 void describe_groups(const CoordinationPtr& coordination, const CallPtr& call,
                      DescribeGroupsRequest request) {
   const auto job = std::make_shared<Describing>(Describing{call, std::move(request.groups)});
+  if (request.include_authorized_operations) job->operations = group_operations_allowed;
   job->answer.groups.reserve(job->names.size());
   coordination->with(std::bind_front(&describe_next, coordination, job));
 }
@@ -315,7 +334,7 @@ void delete_groups(const CoordinationPtr& coordination, const CallPtr& call,
 void add_group_tool_calls(Calls& calls, const CoordinationPtr& coordination) {
   calls.add<DescribeGroupsRequest>({.key = 15, .name = "DescribeGroups", .last = 5, .flexible_from = 5},
                                    std::bind_front(&describe_groups, coordination));
-  calls.add<ListGroupsRequest>({.key = 16, .name = "ListGroups", .last = 4, .flexible_from = 3},
+  calls.add<ListGroupsRequest>({.key = 16, .name = "ListGroups", .last = 5, .flexible_from = 3},
                                std::bind_front(&list_groups, coordination));
   calls.add<DeleteGroupsRequest>({.key = 42, .name = "DeleteGroups", .last = 2, .flexible_from = 2},
                                  std::bind_front(&delete_groups, coordination));

@@ -1,5 +1,6 @@
 // The offsets of Kafka's groups are the places of readers (LG9).
 #include <algorithm>
+#include <deque>
 #include <functional>
 #include <map>
 #include <set>
@@ -10,7 +11,9 @@
 #include "kafka/group_calls.hpp"
 #include "kafka/group_limits.hpp"
 #include "kafka/offset_messages.hpp"
+#include "kafka/special_offsets.hpp"
 #include "node/log_service.hpp"
+#include "node/part_service.hpp"
 #include "node/store_service.hpp"
 #include "protocol/limits.hpp"
 
@@ -73,6 +76,23 @@ void know_parts(const CallPtr& call, const std::vector<PartsOfLog<Part>>& logs,
   });
 }
 
+using OnRemoved = std::function<void(const tl::expected<Outcome, ErrorAnswer>&)>;
+
+// The store forgets a reader with its last offset unless the reader has an agreement, but Kafka keeps a group until it is deleted.
+// So a group that has never had members gets an empty agreement first. If that fails, the removal still tells what matters.
+void remove_offsets(const CallPtr& call, command::RemovePlaces removal, bool needs_agreement,
+                    OnRemoved done) {
+  node::StoreService& store = *call->service().store();
+  if (!needs_agreement) return store.run(removal, call->grant(), std::move(done));
+  const command::SetAgreement keeping{.reader = removal.reader, .terms = {0, removal.terms.epoch}};
+  store.run(keeping, node::own_work,
+            [call, removal = std::move(removal), done = std::move(done)](const auto&) {
+              call->service().store()->run(removal, call->grant(), done);
+            });
+}
+
+bool lacks_agreement(const state::Reader* reader) { return reader != nullptr && !reader->agreement(); }
+
 // ---- OffsetCommit
 
 using CommitPtr = std::shared_ptr<const OffsetCommitRequest>;
@@ -118,27 +138,41 @@ Code code_of_commit(const tl::expected<Outcome, ErrorAnswer>& outcome) {
   }
 }
 
-// Kafka lets a commit go back, and tells a negative offset again as it tells that there is none. So such an offset removes the place.
-void store_commit(const CallPtr& call, const OffsetCommitRequest& request,
-                  const command::ReaderTerms& terms) {
+// Readers by HTTP know no special offsets, and go on at the oldest message as they do without a committed offset.
+Offset oldest_offset_in(const Call& call, PartId part) {
+  const node::PartService* parts = call.service().parts();
+  return parts == nullptr ? 0 : parts->span(part, call.grant()).value_or(node::PartSpan()).first;
+}
+
+// Kafka lets a commit go back. It returns -1 for a partition without a committed offset, so a plain -1 removes the offset.
+void store_commit(const CallPtr& call, const OffsetCommitRequest& request, const command::ReaderTerms& terms,
+                  const state::Reader* reader) {
   command::SetPlaces setting{.reader = request.group, .places = {}, .back = true, .terms = terms};
   command::RemovePlaces removal{.reader = request.group, .parts = {}, .terms = terms};
+  std::deque<std::string> special_texts;
   std::size_t text_bytes = 0;
   auto codes = judge_parts(*call, request.logs, [&](std::string_view, const auto& part, PartId id) {
     if (part.text.size() > command::place_text_bytes_max) return Code::offset_metadata_too_large;
+    if (part.offset == -1 && part.text.empty()) return removal.parts.push_back(id), Code::none;
+    command::Place place{id, part.offset < 0 ? oldest_offset_in(*call, id) : static_cast<Offset>(part.offset),
+                         part.text};
+    if (auto text = special_text_for({part.offset, part.text}))
+      place.text = special_texts.emplace_back(*std::move(text));
+    if (place.text.size() > command::place_text_bytes_max) return Code::offset_metadata_too_large;
     text_bytes += part.text.size();
-    part.offset < 0 ? removal.parts.push_back(id)
-                    : setting.places.push_back({id, static_cast<Offset>(part.offset), part.text});
+    setting.places.push_back(place);
     return Code::none;
   });
   if (text_bytes > limits::commit_text_bytes_max)
     return answer_commit(call, std::move(codes), Code::invalid_commit_offset_size);
-  auto finish = [call, codes = std::move(codes), removal = std::move(removal)](Code code) mutable {
+  const bool needs_agreement = setting.places.empty() && (reader == nullptr || lacks_agreement(reader));
+  auto finish = [call, codes = std::move(codes), removal = std::move(removal),
+                 needs_agreement](Code code) mutable {
     if (code != Code::none || removal.parts.empty()) return answer_commit(call, std::move(codes), code);
-    call->service().store()->run(removal, call->grant(),
-                                 [call, codes = std::move(codes)](const auto& outcome) mutable {
-                                   answer_commit(call, std::move(codes), code_of_commit(outcome));
-                                 });
+    remove_offsets(call, std::move(removal), needs_agreement,
+                   [call, codes = std::move(codes)](const auto& outcome) mutable {
+                     answer_commit(call, std::move(codes), code_of_commit(outcome));
+                   });
   };
   if (setting.places.empty()) return finish(Code::none);
   call->service().store()->run(
@@ -156,7 +190,8 @@ void commit_offsets(const CoordinationPtr& coordination, const CallPtr& call, Of
       if (code != Code::none) return refuse_commit(call, request, code);
       const auto terms =
           coordinator->admit_commit(readers, request->group, request->generation, request->member);
-      terms ? store_commit(call, *request, *terms) : refuse_commit(call, request, terms.error());
+      terms ? store_commit(call, *request, *terms, readers.find(request->group))
+            : refuse_commit(call, request, terms.error());
     });
   });
 }
@@ -179,15 +214,17 @@ LogNames subscribed_logs(const OffsetDeleteRequest& request, const AgreedTerms& 
 }
 
 void remove_places(const CallPtr& call, const OffsetDeleteRequest& request, const command::ReaderTerms& terms,
-                   const LogNames& subscribed) {
+                   const LogNames& subscribed, bool needs_agreement) {
   command::RemovePlaces removal{.reader = request.group, .parts = {}, .terms = terms};
   auto codes = judge_parts(*call, request.logs, [&](std::string_view log, const auto&, PartId id) {
     if (subscribed.contains(log)) return Code::group_subscribed_to_topic;
     removal.parts.push_back(id);
     return Code::none;
   });
-  call->service().store()->run(
-      removal, call->grant(), [call, codes = std::move(codes)](const auto& outcome) mutable {
+  const bool may_empty_the_group = needs_agreement && !removal.parts.empty();
+  remove_offsets(
+      call, std::move(removal), may_empty_the_group,
+      [call, codes = std::move(codes)](const auto& outcome) mutable {
         if (!outcome) return call->answer(OffsetDeleteAnswer{group_code_of(outcome.error())});
         if (!outcome->failures.empty()) {
           const bool is_absent = outcome->failures.front().why == FailedOperation::Why::reader_absent;
@@ -204,14 +241,16 @@ void delete_at_coordinator(const CallPtr& call, const DeletionPtr& request, Coor
   const Code code = refuse_group_call(*call, request->group, coordinator);
   if (code != Code::none) return call->answer(OffsetDeleteAnswer{code});
   const ConsumerGroup* group = coordinator->find_with_members(readers, request->group);
-  if (group == nullptr) return remove_places(call, *request, {.epoch = coordinator->epoch()}, {});
+  if (group == nullptr)
+    return remove_places(call, *request, {.epoch = coordinator->epoch()}, {},
+                         lacks_agreement(readers.find(request->group)));
   if (group->kind() != "consumer") return call->answer(OffsetDeleteAnswer{Code::non_empty_group});
   const command::ReaderTerms terms{group->stored_generation(), coordinator->epoch()};
   call->service().workers().run(
       {.records = group->size() + request->logs.size(), .bytes = group->bytes()},
       [request, agreed = group->terms()] { return subscribed_logs(*request, agreed); },
       [call, request, terms](const LogNames& subscribed) {
-        remove_places(call, *request, terms, subscribed);
+        remove_places(call, *request, terms, subscribed, false);
       },
       call->customer());
 }
@@ -230,7 +269,8 @@ void delete_offsets(const CoordinationPtr& coordination, const CallPtr& call, Of
 using FetchedPlaces = std::vector<PartsOfLog<OffsetFetchAnswer::Part>>;
 
 OffsetFetchAnswer::Part fetched_place(std::int32_t index, const state::Place& place) {
-  return {index, static_cast<std::int64_t>(place.next), place.text()};
+  const CommittedOffset committed = committed_offset_in(place);
+  return {index, committed.offset, committed.metadata};
 }
 
 FetchedPlaces all_places_of(const state::Reader& reader, const state::Logs& logs,

@@ -24,6 +24,8 @@ LOG_FORBIDDEN, GROUP_FORBIDDEN = 29, 30
 
 
 class KafkaGroups(SharedClusterTest):
+    node_flags = ("--rebalance-delay", "0")
+
     @classmethod
     def start_nodes(cls) -> None:
         super().start_nodes()
@@ -66,7 +68,7 @@ class KafkaGroups(SharedClusterTest):
                              (described["state"], described["kind"], described["protocol"]))
             self.assertEqual([("test", "127.0.0.1")] * 2,
                              [(one["client"], one["host"]) for one in described["members"]])
-            listed = first.kafka.ask(LIST_GROUPS, min(version, 4), states=["stable"])["groups"]
+            listed = first.kafka.ask(LIST_GROUPS, min(version, 5), states=["stable"])["groups"]
             self.assertIn((group, "consumer"), [(one["group"], one["kind"]) for one in listed])
             for member in (first, second):
                 removal = first.kafka.ask(DELETE_GROUPS, min(version, 2), groups=[group])
@@ -100,6 +102,39 @@ class KafkaGroups(SharedClusterTest):
         self.assertEqual({("orders", 1): 2}, places(kafka, "texts"))
         self.assertEqual(0, commit(kafka, "texts", "orders", -1, part=1))
         self.assertEqual({}, places(kafka, "texts"))
+
+    def test_negative_offset_comes_back_and_leaves_the_whole_topic_to_read(self) -> None:
+        """kafkajs commits -2 for "earliest". That once came back as -1, which it takes for "latest"."""
+        make_log(self.cluster, "rewound", 1)
+        self.assertEqual(200, curl(self.leader, "/v1/logs/rewound/messages", "-d", "first").status)
+        kafka = self.connect()
+        for offset, text in ((-1, "note"), (-2 ** 63, ""), (1, ""), (-2, "-3 note"), (-2, "")):
+            self.assertEqual(0, commit(kafka, "rewinding", "rewound", offset, text=text))
+            [part] = kafka.ask(OFFSET_FETCH, 7, group="rewinding")["topics"][0]["parts"]
+            self.assertEqual((offset, text), (part["offset"], part["text"]))
+        self.assertEqual(1, curl(self.leader, "/v1/readers/rewinding").json()["behind"])
+        self.assertEqual("first", curl(self.leader, "/v1/logs/rewound/messages?reader=rewinding").json()["message"])
+
+    def test_group_without_members_outlives_its_last_offset(self) -> None:
+        kafka, groups = self.connect(), ["offset-deleted", "offset-reset", "only-reset"]
+        for group in groups[:2]:
+            self.assertEqual(0, commit(kafka, group, "orders", 1))
+        topics = [{"name": "orders", "parts": [{"index": 0}]}]
+        self.assertEqual([0], codes_in(kafka.ask(OFFSET_DELETE, 0, group=groups[0], topics=topics)))
+        for group in groups[1:]:
+            self.assertEqual(0, commit(kafka, group, "orders", -1))
+        self.assertEqual([("Empty", {})] * 3, [(self.state_of(group), places(kafka, group)) for group in groups])
+        self.assertEqual([0] * 3, [one["error"] for one in kafka.ask(DELETE_GROUPS, 2, groups=groups)["groups"]])
+
+    def test_tools_get_the_type_of_a_group_and_their_authorized_operations(self) -> None:
+        kafka = self.member("typed").join_alone().kafka
+        for types, expected in (([], ["classic"]), (["share", "Classic"], ["classic"]), (["consumer"], [])):
+            listed = kafka.ask(LIST_GROUPS, 5, types=types)["groups"]
+            self.assertEqual(expected, [one["type"] for one in listed if one["group"] == "typed"])
+        read_delete_describe, omitted = 0b101001000, -2 ** 31
+        for is_asked, expected_bits in ((True, [read_delete_describe, omitted]), (False, [omitted, omitted])):
+            described = kafka.ask(DESCRIBE_GROUPS, 5, groups=["typed", ""], with_rights=is_asked)["groups"]
+            self.assertEqual(expected_bits, [one["rights"] for one in described])
 
     def test_names_and_timeouts_beyond_the_limits_are_refused(self) -> None:
         kafka = self.connect()
@@ -227,6 +262,15 @@ class GroupsOfKafkasClients(SharedClusterTest):
         reader = curl(self.leader, f"/v1/readers/{role}").json()
         self.assertEqual((0, 0), (reader["members"], reader["behind"]))
         return consumers
+
+    def test_members_that_start_together_share_the_first_rebalance(self) -> None:
+        make_log(self.cluster, "together", 3)
+        # Version 3 needs no round trip for an id, so the requests leave together.
+        members = [Member(self.enterContext(Connection(self.leader.port)), "together", ["together"], 3)
+                   for _ in range(3)]
+        for member in members:
+            member.begin_to_join()
+        self.assertEqual([1, 1, 1], [member.joined()["generation"] for member in members])
 
     def test_librdkafka_hands_parts_over_eagerly(self) -> None:
         self.come_and_go("range", "confluent_kafka")
