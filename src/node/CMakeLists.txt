@@ -25,7 +25,7 @@ bellwether_layer(node
     tails/backup_session.cpp tails/decided_question.cpp tails/message_slices.cpp tails/printer.cpp tails/reading.cpp
     tails/tail_session.cpp tails/tails.cpp tails/unpacked_stretch.cpp
     tails/log_retention.cpp tails/member_parts.cpp tails/part_search.cpp tails/part_waiters.cpp
-    tails/detailed_form.cpp tails/group_queue.cpp tails/read_session.cpp
+    tails/detailed_form.cpp tails/group_queue.cpp tails/read_budget.cpp tails/read_session.cpp
     joining/bootstrap.cpp joining/data_places.cpp joining/inquiry.cpp joining/introduction.cpp joining/join_plan.cpp
     joining/joiner.cpp joining/kept_copies.cpp joining/member_search.cpp joining/other_clusters.cpp
     joining/other_machines.cpp joining/own_data.cpp

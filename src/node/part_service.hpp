@@ -49,10 +49,15 @@ struct PartFrom {
   std::size_t bytes_max = std::numeric_limits<std::size_t>::max();
 };
 
-// The first group of an answer comes whatever these say. Neither is a promise: an answer may end earlier.
+// The first group of a result comes whatever the two sizes say. Neither is a promise: a result may end earlier.
 struct ReadLimits {
   std::size_t bytes_max = 1024 * 1024;
   std::size_t groups_max = 2048;
+  // A read waits while other reads hold all the memory (LG14). A caller that still holds a lease must not wait for more, or all
+  // callers might wait for each other. It clears this flag, and gets no groups instead.
+  bool may_wait = true;
+  // If this returns true while the read waits, the read is dropped and nobody is told.
+  std::function<bool()> is_gone = {};
 };
 
 struct PartRead {
@@ -72,6 +77,8 @@ struct PartsRead {
   std::vector<PartRead> parts;
   // This text tells a person why a part is unreadable.
   std::string damage;
+  // The groups count in the budget for reads as long as this lives. Keep it until the client has taken what was made of them.
+  std::shared_ptr<void> lease = {};
 };
 
 struct PartSince {

@@ -52,7 +52,7 @@ PartWant* GroupPicker::find(PartId part) {
 }
 
 void GroupPicker::take(Index index, const Entry& entry, std::optional<Offset> offset,
-                       std::size_t kept_alive_bytes) {
+                       std::size_t kept_alive_bytes, Source source) {
   const auto* batch = std::get_if<Batch>(&entry.content);
   work_ += work_of_an_entry;
   if (batch == nullptr) return;
@@ -75,7 +75,7 @@ void GroupPicker::take(Index index, const Entry& entry, std::optional<Offset> of
     is_full_ = groups_.size() >= limits_.groups_max;
     work_ += work_of_a_pick;
   }
-  if (limits_.wants_bytes) copy_if_small(groups_before, bytes_ - bytes_before, kept_alive_bytes);
+  if (limits_.wants_bytes) copy_if_small(groups_before, bytes_ - bytes_before, kept_alive_bytes, source);
 }
 
 // Moves the want on behind a group that it takes or passes over.
@@ -101,11 +101,15 @@ bool GroupPicker::admits(PartWant& want, const StoredGroup& group, std::size_t b
   return true;
 }
 
-void GroupPicker::copy_if_small(std::size_t first_group, std::size_t bytes, std::size_t kept_alive_bytes) {
-  if (bytes >= kept_alive_bytes / kept_alive_ratio_max) return;
+// The budget for reads counts only the groups (LG14), so groups from the disk may keep little else alive. The reader thread copies
+// them, and has just read and hashed the whole entry, which took longer.
+void GroupPicker::copy_if_small(std::size_t first_group, std::size_t bytes, std::size_t kept_alive_bytes,
+                                Source source) {
+  const std::size_t fraction = kept_alive_bytes / kept_alive_ratio_max;
+  if (bytes >= (source == Source::disk ? kept_alive_bytes - fraction : fraction)) return;
   for (std::size_t at = first_group; at < groups_.size(); ++at) {
     Bytes& shared = groups_[at].bytes;
-    if (shared.size() > copied_group_bytes_max) continue;
+    if (source == Source::cache && shared.size() > copied_group_bytes_max) continue;
     shared = Bytes::copy_of(shared.text());
     work_ += shared.size() / copied_bytes_per_work;
   }

@@ -38,16 +38,21 @@ class GroupPicker {
     bool wants_bytes = true;  // a search by time needs only the places of groups
   };
 
+  // The cache shares an entry among all readers. An entry from the disk is alive for this reader alone.
+  enum class Source { cache, disk };
+
   // Of several wants of one part the first one stays.
   GroupPicker(std::vector<PartWant> wants, const Limits& limits);
 
   // `offset` is that of the entry's first message of `messages`; without it those groups are passed over. `kept_alive_bytes` is the size
   // of the buffer that the entry lies in: groups that are small beside it are copied, so that a slow reader keeps little more than it gets.
-  void take(Index index, const Entry& entry, std::optional<Offset> offset, std::size_t kept_alive_bytes);
+  void take(Index index, const Entry& entry, std::optional<Offset> offset, std::size_t kept_alive_bytes,
+            Source source = Source::cache);
   void give_up(PartWant& want, const std::string& why);
   // The read has cost enough, so it ends if it has a group. A search by time goes on until each part has its answer.
   void end_early() { is_full_ = is_full_ || (limits_.wants_bytes && !groups_.empty()); }
 
+  const Limits& limits() const { return limits_; }
   bool is_full() const { return is_full_; }
   // Counts what take() has done so far. A unit takes some nanoseconds.
   std::uint64_t work() const { return work_; }
@@ -58,7 +63,7 @@ class GroupPicker {
  private:
   PartWant* find(PartId part);
   bool admits(PartWant& want, const StoredGroup& group, std::size_t bytes);
-  void copy_if_small(std::size_t first_group, std::size_t bytes, std::size_t kept_alive_bytes);
+  void copy_if_small(std::size_t first_group, std::size_t bytes, std::size_t kept_alive_bytes, Source source);
 
   std::vector<PartWant> wants_;
   Limits limits_;

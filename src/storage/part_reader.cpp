@@ -13,8 +13,10 @@
 namespace bellwether::storage {
 namespace {
 
-// A few small groups may lie in many large entries. Then an answer ends early rather than late.
-constexpr std::uint64_t read_bytes_per_answer = 16 * limits::mib;
+// A few small groups may lie in many large entries. So a read that has a group ends when it has read twice the bytes that it may
+// return, within these bounds.
+constexpr std::size_t read_bytes_per_answer_min = limits::mib;
+constexpr std::size_t read_bytes_per_answer = 16 * limits::mib;
 constexpr std::uint64_t read_bytes_per_turn = 4 * limits::mib;
 // To find a part's entries counts as reading so many bytes.
 constexpr std::uint64_t bytes_of_a_search = 4 * limits::kib;
@@ -230,8 +232,11 @@ bool PartReader::Read::take_next_entry() {
     cursor->from = index + 1;
     if (!loaded && cursor->want->wants_more()) picker_->give_up(*cursor->want, loaded.error().what);
   }
-  if (loaded) picker_->take(index, *loaded->entry, loaded->offset, loaded->kept_alive_bytes);
-  if (read_bytes_ >= read_bytes_per_answer) picker_->end_early();
+  if (loaded)
+    picker_->take(index, *loaded->entry, loaded->offset, loaded->kept_alive_bytes, GroupPicker::Source::disk);
+  const std::size_t half =
+      std::clamp(picker_->limits().bytes_max, read_bytes_per_answer_min / 2, read_bytes_per_answer / 2);
+  if (read_bytes_ >= 2 * half) picker_->end_early();
   return true;
 }
 

@@ -34,11 +34,17 @@ void MemoryBudget::Part::moved() {
 
 void MemoryBudget::Part::give_back() { hold(0); }
 
+// Connections that came early got larger shares than they would get now. So shares also shrink as the budget fills, and are at their
+// least when three quarters of it are held.
 std::size_t MemoryBudget::output_share() const {
+  constexpr std::size_t shares_of_the_rest = 16;
+  const std::size_t nearly_full = limits_.clients_bytes_max / 4 * 3;
+  const std::size_t rest = nearly_full - std::min(nearly_full, held_);
   const std::size_t half_for_all = limits_.clients_bytes_max / 2;
   const std::size_t most = std::max(limits_.output_bytes_pause, limits_.output_bytes_pause_min);
-  return std::clamp(half_for_all / std::max<std::size_t>(holding_.size(), 1), limits_.output_bytes_pause_min,
-                    most);
+  const std::size_t share =
+      std::min(half_for_all / std::max<std::size_t>(holding_.size(), 1), rest / shares_of_the_rest);
+  return std::clamp(share, limits_.output_bytes_pause_min, most);
 }
 
 // Of those that hold at least half of the average: nobody gives way for the sake of others who hold much more. Who gives way may say something that counts, and so be here again.

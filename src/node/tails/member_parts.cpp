@@ -20,16 +20,28 @@ bool is_unreadable(const storage::PartWant& want) {
   return want.state == storage::PartWant::State::unreadable;
 }
 
+std::size_t bytes_of_groups(const std::vector<StoredGroup>& groups) {
+  std::size_t bytes = 0;
+  for (const StoredGroup& group : groups) bytes += group.bytes.size();
+  return bytes;
+}
+
 }  // namespace
 
-MemberParts::MemberParts(asio::io_context& io, Engine& engine)
+// The two budgets leave three eighths of the clients' memory to requests, and to reads whose first batch exceeds their lease.
+MemberParts::MemberParts(asio::io_context& io, Engine& engine, const transport::ConnectionLimits& limits)
     : io_(io),
       engine_(engine),
-      waiters_(std::make_shared<PartWaiters>(io, [this]() -> const state::Logs& { return logs(); })) {}
+      waiters_(std::make_shared<PartWaiters>(io, [this]() -> const state::Logs& { return logs(); })),
+      disk_budget_(std::make_shared<ReadBudget>(io, limits.clients_bytes_max / 8 * 3)),
+      cache_budget_(std::make_shared<ReadBudget>(io, limits.clients_bytes_max / 4)),
+      little_bytes_(limits.output_bytes_pause_min) {}
 
 void MemberParts::end() {
   is_ending_ = true;
   waiters_->wake_all();
+  disk_budget_->wake_all();
+  cache_budget_->wake_all();
 }
 
 std::optional<std::string_view> MemberParts::log_of(PartId part) const {
@@ -73,33 +85,81 @@ void MemberParts::search(std::vector<storage::PartWant> wants, const storage::Gr
 }
 
 void MemberParts::read(std::vector<PartFrom> parts, const ReadLimits& limits, OnRead done) {
-  if (is_ending_) return done(reads_no_more());
-  if (!engine_.is_cache_current()) {
-    return after_step(
-        [this, parts = std::move(parts), limits, done = std::move(done)] { read(parts, limits, done); });
+  admit({.parts = std::move(parts), .limits = limits, .done = std::move(done)});
+}
+
+void MemberParts::admit(Request request) {
+  if (is_ending_) return request.done(reads_no_more());
+  if (!engine_.is_cache_current())
+    return after_step([this, request = std::move(request)] { admit(request); });
+  Plan plan = plan_of(request.parts);
+  if (!plan.wants.empty()) {
+    ReadBudget& budget = plan.needs_disk ? *disk_budget_ : *cache_budget_;
+    const bool is_next = request.has_waited || !request.limits.may_wait || !budget.has_waiters();
+    if (is_next && budget.has_room()) return read_within(budget, std::move(request), std::move(plan));
+    if (request.limits.may_wait && plan.needs_disk) return wait_for(budget, std::move(request));
+    if (request.limits.may_wait) return read_little_or_wait(std::move(request), std::move(plan));
   }
-  std::vector<PartRead> reads;
-  reads.reserve(parts.size());
-  std::vector<storage::PartWant> wants;
+  request.done(PartsRead{.groups = {}, .parts = std::move(plan.parts), .damage = {}});
+}
+
+MemberParts::Plan MemberParts::plan_of(const std::vector<PartFrom>& parts) const {
+  Plan plan;
+  plan.parts.reserve(parts.size());
   for (const PartFrom& from : parts) {
     const auto kept = span(from.part);
     const PartFault fault = !kept                       ? PartFault::unknown
                             : from.offset < kept->first ? PartFault::dropped
                                                         : PartFault::none;
     if (fault == PartFault::none && from.offset < kept->next) {
-      wants.push_back({.part = from.part,
-                       .offset = from.offset,
-                       .until = kept->next,
-                       .bytes_left = from.bytes_max,
-                       .request = reads.size()});
+      plan.wants.push_back({.part = from.part,
+                            .offset = from.offset,
+                            .until = kept->next,
+                            .bytes_left = from.bytes_max,
+                            .request = plan.parts.size()});
+      plan.needs_disk =
+          plan.needs_disk || from.offset < engine_.cache().first_offset(from.part).value_or(kept->next);
     }
-    reads.push_back({.fault = fault, .span = kept.value_or(PartSpan{}), .next = from.offset});
+    plan.parts.push_back({.fault = fault, .span = kept.value_or(PartSpan{}), .next = from.offset});
   }
-  if (wants.empty()) return done(PartsRead{.groups = {}, .parts = std::move(reads), .damage = {}});
-  search(std::move(wants), {.bytes_max = limits.bytes_max, .groups_max = limits.groups_max},
-         [this, reads = std::move(reads), done = std::move(done)](storage::GroupPicker& picker) mutable {
-           done(finish_read(std::move(reads), picker));
+  return plan;
+}
+
+void MemberParts::read_within(ReadBudget& budget, Request request, Plan plan) {
+  const auto lease = budget.begin_read(request.limits.bytes_max);
+  search(std::move(plan.wants), {.bytes_max = lease->bytes(), .groups_max = request.limits.groups_max},
+         [this, &budget, lease = lease, parts = std::move(plan.parts),
+          done = std::move(request.done)](storage::GroupPicker& picker) mutable {
+           PartsRead read = finish_read(std::move(parts), picker);
+           lease->resize(bytes_of_groups(read.groups));
+           read.lease = std::move(lease);
+           budget.end_read();
+           done(std::move(read));
          });
+}
+
+// A read from the cache costs little, so it is tried. Then slow clients do not hold up a consumer that only needs the newest messages.
+void MemberParts::read_little_or_wait(Request request, Plan plan) {
+  const storage::GroupPicker::Limits limits{.bytes_max = std::min(request.limits.bytes_max, little_bytes_),
+                                            .groups_max = request.limits.groups_max};
+  search(std::move(plan.wants), limits,
+         [this, request = std::move(request),
+          parts = std::move(plan.parts)](storage::GroupPicker& picker) mutable {
+           PartsRead read = finish_read(std::move(parts), picker);
+           if (bytes_of_groups(read.groups) <= little_bytes_) return request.done(std::move(read));
+           wait_for(*cache_budget_, std::move(request));
+         });
+}
+
+void MemberParts::wait_for(ReadBudget& budget, Request request) {
+  if (is_ending_) return request.done(reads_no_more());
+  request.has_waited = true;
+  auto is_gone = request.limits.is_gone;
+  auto on_turn = [this, request = std::move(request), name = StepName::current()]() mutable {
+    name.begin();
+    admit(std::move(request));
+  };
+  budget.wait({std::move(on_turn), std::move(is_gone)});
 }
 
 // A part may have lost its front, or its log, while the disk was read. Then some of its groups may be missing, so it gets none.

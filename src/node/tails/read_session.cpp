@@ -184,6 +184,7 @@ void ReadSession::on_times(const std::vector<PartTime>& times) {
 bool ReadSession::send_piece() {
   read_step.begin();
   if (is_done() || pause_ != Pause::none || reader_->is_full()) return false;
+  if (groups_.empty()) lease_.reset();
   if (phase_ == Phase::finding_time) {
     find_time();
   } else if (phase_ == Phase::sending && request_.limit && sent_count_ >= *request_.limit) {
@@ -249,7 +250,8 @@ void ReadSession::read() {
   pause_ = Pause::for_answer;
   const std::vector<PartFrom> asked = parts_to_read();
   const ReadLimits bounds{.bytes_max = std::min(limits::messages_answer_bytes_max, reader_->share()),
-                          .groups_max = limits::message_runs_max};
+                          .groups_max = limits::message_runs_max,
+                          .is_gone = [this, weak = weak_from_this()] { return weak.expired() || is_done(); }};
   auto done = while_running([this, asked](tl::expected<PartsRead, ErrorAnswer> answer) {
     if (answer) return on_read(asked, *std::move(answer));
     answer.error().code == ErrorCode::leaving ? end("leaving") : fail(answer.error());
@@ -284,6 +286,7 @@ void ReadSession::on_read(const std::vector<PartFrom>& asked, PartsRead read) {
     take(std::move(group));
     if (phase_ == Phase::skipping && counted_ == 0) return begin_sending();
   }
+  lease_ = std::move(read.lease);
   reader_->hold(groups_.held_bytes());
   go_on();
 }
@@ -419,6 +422,7 @@ void ReadSession::answer_last(const Packet& packet) {
 void ReadSession::abandon() {
   phase_ = Phase::done;
   groups_ = {};
+  lease_.reset();
   waiting_.reset();
   reader_->hold(0);
 }

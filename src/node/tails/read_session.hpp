@@ -111,6 +111,8 @@ class ReadSession : public LogSession, public std::enable_shared_from_this<ReadS
   // By the numbers of their parts.
   std::vector<Cursor> cursors_;
   GroupQueue groups_;
+  // The last read counts in the budget for reads until the connection has taken its messages (LG14).
+  std::shared_ptr<void> lease_;
   std::shared_ptr<void> waiting_;
   // The parts have woken the session, which has not read them since.
   bool was_woken_ = false;

@@ -10,7 +10,7 @@ bellwether_test(node_test
     engine/pace_test.cpp engine/repairs_test.cpp engine/requests_test.cpp engine/small_writes_test.cpp
     engine/append_queue_test.cpp engine/leader_spans_test.cpp engine/state_attacher_test.cpp
     tails/message_slices_test.cpp tails/printer_test.cpp tails/read_session_test.cpp tails/tails_test.cpp
-    tails/member_parts_test.cpp
+    tails/member_parts_test.cpp tails/read_budget_test.cpp
     store/revocations_test.cpp store/watches_test.cpp
     joining/introduction_test.cpp joining/join_plan_test.cpp joining/member_search_test.cpp joining/other_clusters_test.cpp
     joining/places_test.cpp joining/recovered_elsewhere_test.cpp joining/start_check_test.cpp

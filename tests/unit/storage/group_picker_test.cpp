@@ -60,6 +60,19 @@ TEST(GroupPicker, SharesTheBytesUnlessTheyAreASmallPieceOfTheirEntry) {
   EXPECT_EQ(pick(log, {want(1), want(2)}).at(0).bytes.data(), all[0].bytes.data());
 }
 
+TEST(GroupPicker, GroupsFromTheDiskKeepLittleElseAlive) {
+  LogOfParts log(2);
+  log.add_groups({{.part = 1, .bytes = 300'000}, {.part = 2, .bytes = 300'000}});
+  const Entry& entry = *log.at(log.last());
+  const auto is_shared = [&](std::vector<PartWant> wants) {
+    GroupPicker picker(std::move(wants), {.bytes_max = 1'000'000, .groups_max = 9});
+    picker.take(log.last(), entry, 0, entry.encoded_bytes, GroupPicker::Source::disk);
+    return picker.groups().at(0).bytes.data() == log.groups()[0].bytes.data();
+  };
+  EXPECT_FALSE(is_shared({want(1)}));
+  EXPECT_TRUE(is_shared({want(1), want(2)}));
+}
+
 TEST(GroupPicker, JoinsAGroupThatLiesInSeveralPieces) {
   const Batch batch{{{.count = 1, .bytes = 4}, {.count = 1, .bytes = 5}}};
   const EntryPtr entry = make_entry(1, {}, 0, batch, {Bytes::of("..abc"), Bytes::of("de"), Bytes::of("fg")});

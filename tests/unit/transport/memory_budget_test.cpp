@@ -129,6 +129,13 @@ TEST_F(MemoryBudgetTest, TheMoreHoldSomethingTheLessOutputMayWaitForEach) {
   EXPECT_EQ(share_of(10'000), limits_.output_bytes_pause_min);
 }
 
+TEST_F(MemoryBudgetTest, SharesAreAtTheirLeastBeforeAnybodyHasToGiveWay) {
+  limits_ = ConnectionLimits{};
+  const auto early = part("e");
+  early->hold(limits_.clients_bytes_max / 4 * 3);
+  EXPECT_EQ(budget()->output_share(), limits_.output_bytes_pause_min);
+}
+
 // ---- connections
 
 class SharedMemory : public TransportTest {

@@ -46,7 +46,7 @@ class MemberPartsTest : public testing::Test {
     replication::Options options;
     options.self = learner;
     engine_.emplace(io_, options, stable, log_, events);
-    member_.emplace(io_, *engine_);
+    member_.emplace(io_, *engine_, limits_);
   }
   PartService& parts() { return *member_; }
 
@@ -97,6 +97,7 @@ class MemberPartsTest : public testing::Test {
   asio::io_context io_;
   LogOfParts model_{2};
   test::MemoryLog log_;
+  transport::ConnectionLimits limits_;
   std::optional<Engine> engine_;
   std::optional<MemberParts> member_;
   std::optional<PartsRead> read_;
@@ -116,6 +117,41 @@ TEST_F(MemberPartsTest, ReadsTheDiskAndThenMemoryInTheOrderOfTheLog) {
   const PartsRead first = read({{two, 1}, {one, 1}}, {.bytes_max = 1});
   EXPECT_EQ(texts_of(first.groups), texts_of({model_.groups().front()}));
   EXPECT_EQ(first.parts[0].next, 1u);
+}
+
+// Each of 200 fetches once read 8 MiB side by side, and no budget counted them.
+TEST_F(MemberPartsTest, OnlyAFewReadsAreAtTheDiskAtOnce) {
+  model_.add_groups({{.part = 1}});
+  start();
+  std::vector<int> finished;
+  for (int reader = 0; reader < 7; ++reader)
+    parts().read({{one, 0}}, {}, own_work, [&finished, reader](const auto&) { finished.push_back(reader); });
+  EXPECT_EQ(log_.reads.size(), ReadBudget::reads_at_once_max);
+  settle();
+  EXPECT_EQ(finished, (std::vector{0, 1, 2, 3, 4, 5, 6}));
+}
+
+TEST_F(MemberPartsTest, AReadWaitsWhileOthersHoldTheMemoryUnlessItNeedsLittleFromTheCache) {
+  limits_.clients_bytes_max = 100'000;
+  model_.add_groups({{.part = 1, .bytes = 50'000}});
+  start();
+  decide({{.part = 2, .bytes = 50'000}});
+  decide({{.part = 2}});
+  for (const PartId part : {one, two}) {
+    auto lease = read({{part, 0}}).lease;
+    EXPECT_TRUE(read({{part, 0}}, {.may_wait = false}).groups.empty());
+    EXPECT_EQ(read({{two, 1}}).groups.size(), 1U);
+    begin_read({{part, 0}});
+    settle();
+    EXPECT_FALSE(read_);
+    lease.reset();
+    for (io_.restart(); !read_; io_.restart()) {
+      log_.let_reads_through();
+      io_.run_one();
+    }
+    EXPECT_EQ(read_->groups.at(0).offset, 0U);
+    read_.reset();
+  }
 }
 
 TEST_F(MemberPartsTest, AReaderAtTheEndNeverTouchesTheDiskAndGetsNothingUndecided) {

@@ -55,6 +55,7 @@ class FakeParts : public PartService {
   }
   void read(std::vector<PartFrom> parts, const ReadLimits&, OnRead done) override {
     PartsRead answer;
+    answer.lease = lease;
     for (const PartFrom& from : parts) {
       const PartSpan kept = *span(from.part);
       const PartFault fault = from.offset < kept.first ? PartFault::dropped
@@ -95,6 +96,7 @@ class FakeParts : public PartService {
   std::vector<StoredGroup> groups;
   std::map<PartId, PartSpan> spans;
   std::optional<PartId> damaged;
+  const std::shared_ptr<int> lease = std::make_shared<int>();
   std::weak_ptr<std::function<void()>> waiter;
 };
 
@@ -202,6 +204,19 @@ class ReadSessionTest : public testing::Test {
   std::shared_ptr<ReadSession> session;
   bool wants_turn = false;
 };
+
+TEST_F(ReadSessionTest, KeepsTheLeaseOfAReadUntilItsReaderHasTakenTheMessages) {
+  ReadRequest request;
+  request.log = "orders";
+  request.follow = true;
+  open(request);
+  heard->pieces_max = 1;
+  take_turns();
+  EXPECT_EQ(member.stored.lease.use_count(), 2);
+  heard->pieces_max = SIZE_MAX;
+  take_turns();
+  EXPECT_EQ(member.stored.lease.use_count(), 1);
+}
 
 TEST_F(ReadSessionTest, GoesOnFromEveryPlaceWithoutAGapOrADouble) {
   const std::vector<std::string> all = read({.log = "orders"});
