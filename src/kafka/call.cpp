@@ -20,6 +20,11 @@ bool Call::is_gone() const {
   return !line || !line->is_open();
 }
 
+std::size_t Call::output_share() const {
+  const auto line = line_.lock();
+  return line ? line->output_share() : 0;
+}
+
 node::Customer Call::customer() const {
   auto is_gone = [weak = line_] {
     const auto line = weak.lock();

@@ -13,6 +13,7 @@
 
 #include "base/bytes.hpp"
 #include "base/effort.hpp"
+#include "kafka/fetch_turns.hpp"
 #include "kafka/refused_batches.hpp"
 #include "kafka/wire.hpp"
 #include "node/service.hpp"
@@ -42,6 +43,7 @@ struct Client {
   // So many batches of the connection wait for their outcome. They were appended in the leadership with this epoch.
   std::size_t batches_in_flight = 0;
   std::int32_t epoch_in_flight = -1;
+  FetchTurns fetch_turns;
 };
 
 // A call reaches its connection through this interface.
@@ -49,6 +51,7 @@ class Line {
  public:
   virtual ~Line() = default;
   virtual bool is_open() const = 0;
+  virtual std::size_t output_share() const = 0;
   // Fills the slot of a call with a whole frame. No pieces stand for no answer.
   virtual void fill(const Call& call, Pieces frame, Code outcome) = 0;
   // Begins no further call, and closes when the answers that were given so far are out.
@@ -101,6 +104,8 @@ class Call : public std::enable_shared_from_this<Call> {
   Version version() const { return header_.version; }
   // Whether the connection is closed, so that nobody would get an answer.
   bool is_gone() const;
+  // Returns how many bytes of responses a connection should hold at present, given what all clients hold.
+  std::size_t output_share() const;
   bool is_answered() const { return is_answered_; }
   // For WorkService and StoreService: the connection takes its turns, and its jobs are dropped when it is gone.
   node::Customer customer() const;

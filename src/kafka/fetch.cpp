@@ -3,10 +3,13 @@
 //   look ──a part is missing, or an offset out of range──▶ confirm (KA11) ──▶ look
 //   look ──▶ read ──enough bytes, an error, or the time is over──▶ pack and answer
 //            read ──otherwise──▶ wait ──▶ look
+//
+// A read waits while other reads hold all the memory (LG14). It is two reads when some partitions have their turn first (KA12).
 #include <algorithm>
 #include <asio/post.hpp>
 #include <asio/steady_timer.hpp>
 #include <chrono>
+#include <functional>
 #include <map>
 #include <memory>
 #include <optional>
@@ -18,6 +21,7 @@
 
 #include "kafka/cluster_view.hpp"
 #include "kafka/fetch_fields.hpp"
+#include "kafka/fetch_turns.hpp"
 #include "kafka/log_calls.hpp"
 #include "kafka/packing.hpp"
 #include "node/log_service.hpp"
@@ -31,6 +35,17 @@ using FetchClock = std::chrono::steady_clock;
 // Fetches with so many parts together go on in one step, each of which counts for `fetch_cost` more (CA17).
 constexpr std::size_t woken_parts_at_once = 1024;
 constexpr std::size_t fetch_cost = 16;
+
+// Keeps the lease of a read alive until the socket has taken the response. The connection copies small pieces, so the last large one
+// gets it.
+void keep_until_sent(Pieces& response, std::shared_ptr<void> lease) {
+  constexpr std::size_t large_piece_bytes = 2048;
+  const auto last = std::find_if(response.all.rbegin(), response.all.rend(),
+                                 [](const Bytes& piece) { return piece.size() >= large_piece_bytes; });
+  if (last == response.all.rend()) return;
+  *last =
+      Bytes(std::make_shared<std::pair<Bytes, std::shared_ptr<void>>>(*last, std::move(lease)), last->span());
+}
 
 class Fetch;
 
@@ -70,7 +85,7 @@ class Fetch : public std::enable_shared_from_this<Fetch> {
         until_(FetchClock::now() + std::chrono::milliseconds(request_.wait_ms)) {}
 
   void start() {
-    if (request_.session != 0) return call_->answer(FetchAnswer{Code::fetch_session_id_not_found});
+    if (request_.continues_session()) return call_->answer(FetchAnswer{Code::fetch_session_id_not_found});
     call_->on_hurry([weak = weak_from_this()] {
       if (const auto self = weak.lock()) self->wake();
     });
@@ -95,6 +110,7 @@ class Fetch : public std::enable_shared_from_this<Fetch> {
   void look() {
     if (call_->is_gone()) return;
     from_.clear();
+    behind_.clear();
     readable_.clear();
     parts_named_ = 0;
     has_error_ = false;
@@ -144,6 +160,7 @@ class Fetch : public std::enable_shared_from_this<Fetch> {
     const auto counted = counted_upto_.find(*id);
     from_.push_back({*id, counted == counted_upto_.end() ? static_cast<Offset>(part.offset) : counted->second,
                      static_cast<std::size_t>(std::max(part.bytes_max, 0))});
+    if (from_.back().offset < span->next) behind_.push_back(from_.size() - 1);
     return Code::none;
   }
 
@@ -160,26 +177,50 @@ class Fetch : public std::enable_shared_from_this<Fetch> {
     });
   }
 
-  std::size_t bytes_max() const {
-    return std::min(static_cast<std::size_t>(std::max(request_.bytes_max, 1)), limits::fetch_bytes_max);
+  // A connection's share is what may still wait for its socket when its next call begins. A response may have twice as much.
+  std::size_t bytes_max(std::size_t share_bytes_min = 0) const {
+    return std::min({static_cast<std::size_t>(std::max(request_.bytes_max, 1)), limits::fetch_bytes_max,
+                     2 * std::max(call_->output_share(), share_bytes_min)});
   }
 
   void read() {
     if (from_.empty()) return on_read({});
-    parts_.read(from_, {.bytes_max = bytes_max()}, call_->grant(), [self = shared_from_this()](auto read) {
+    const std::size_t bytes = bytes_max();
+    auto first = call_->client().fetch_turns.first_read(from_, behind_, bytes);
+    if (!first)
+      return read_then({from_, bytes}, true, [this](node::PartsRead all) { on_read(std::move(all)); });
+    read_then(*std::move(first), true,
+              [this, bytes](node::PartsRead read) { read_others(std::move(read), bytes); });
+  }
+
+  void read_others(node::PartsRead first, std::size_t bytes) {
+    PlannedRead others = second_read(from_, first, bytes);
+    if (others.bytes_max == 0) return on_read(join_reads(from_, std::move(first), std::nullopt, bytes));
+    const bool may_wait = first.groups.empty();
+    read_then(std::move(others), may_wait,
+              [this, first = std::move(first), bytes](node::PartsRead second) mutable {
+                on_read(join_reads(from_, std::move(first), std::move(second), bytes));
+              });
+  }
+
+  void read_then(PlannedRead planned, bool may_wait, std::function<void(node::PartsRead)> then) {
+    const node::ReadLimits bounds{
+        .bytes_max = planned.bytes_max, .may_wait = may_wait, .is_gone = call_->customer().is_gone};
+    auto done = [self = shared_from_this(), then = std::move(then)](auto read) mutable {
       self->step_.begin();
       if (read)
-        return self->in_turn([self, parts = *std::move(read)]() mutable { self->on_read(std::move(parts)); });
+        return self->in_turn(
+            [then = std::move(then), parts = *std::move(read)]() mutable { then(std::move(parts)); });
       // The grant was judged before, so this member is stopping.
       self->confirmation_ = Confirmation::failed;
       self->look();
-    });
+    };
+    parts_.read(std::move(planned.parts), bounds, call_->grant(), std::move(done));
   }
 
   void on_read(node::PartsRead read) {
     if (call_->is_gone()) return;
-    std::size_t bytes = counted_bytes_;
-    for (const StoredGroup& group : read.groups) bytes += group.bytes.size();
+    const std::size_t bytes = counted_bytes_ + bytes_read(read);
     bool has_more = false;
     std::vector<node::PartFrom> awaited;
     for (std::size_t at = 0; at < from_.size(); ++at) {
@@ -232,8 +273,10 @@ class Fetch : public std::enable_shared_from_this<Fetch> {
       if (read.parts[at].fault == node::PartFault::unreadable)
         part.error = version.number >= 6 ? Code::kafka_storage_error : Code::not_leader_or_follower;
     }
-    if (version.number >= first_version_with_batches) pass_over_gaps(read);
-    Packing packing(version.number, bytes_max());
+    call_->client().fetch_turns.on_response(from_, read);
+    if (version.number >= first_version_with_empty_batches) pass_over_gaps(read);
+    // What was read is sent even if the share has shrunk since. Plain messages grow when they become batches.
+    Packing packing(version.number, bytes_max(bytes_read(read)));
     for (StoredGroup& group : read.groups) {
       FetchedPart& part = *readable_.at(group.part);
       // The messages before a damaged entry come first.
@@ -242,10 +285,12 @@ class Fetch : public std::enable_shared_from_this<Fetch> {
     }
     const Effort effort = packing.effort() + Effort{.records = request_.logs.size() + parts_named_};
     // The parts stay where they are when their vectors are moved.
-    auto pack = [packing = std::move(packing), version,
+    auto pack = [packing = std::move(packing), version, lease = std::move(read.lease),
                  fields = FetchAnswer{Code::none, std::move(request_.logs)}]() mutable {
       packing.pack();
-      return encode(fields, version);
+      Encoded encoded = encode(fields, version);
+      keep_until_sent(encoded.body, std::move(lease));
+      return encoded;
     };
     call_->service().workers().run(
         effort, std::move(pack), [call = call_](Encoded encoded) { call->send(std::move(encoded)); },
@@ -261,8 +306,10 @@ class Fetch : public std::enable_shared_from_this<Fetch> {
   const StepName step_ = StepName::current();
   Confirmation confirmation_ = Confirmation::none;
 
-  // These four are what look() has found.
+  // These five are what look() has found.
   std::vector<node::PartFrom> from_;
+  // The positions in `from_` of the partitions that have something to read.
+  std::vector<std::size_t> behind_;
   std::unordered_map<PartId, FetchedPart*> readable_;
   std::size_t parts_named_ = 0;
   bool has_error_ = false;

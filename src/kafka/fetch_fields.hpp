@@ -4,8 +4,10 @@
 #include <cstdint>
 #include <limits>
 #include <string_view>
+#include <utility>
 #include <vector>
 
+#include "kafka/merged_topics.hpp"
 #include "kafka/wire.hpp"
 
 namespace bellwether::kafka {
@@ -58,7 +60,11 @@ struct FetchRequest {
   std::int32_t bytes_min = 0;
   std::int32_t bytes_max = std::numeric_limits<std::int32_t>::max();
   std::int32_t session = 0;
+  std::int32_t session_epoch = -1;
   std::vector<FetchedLog> logs;
+
+  // With the epochs -1 and 0 a request names all of its partitions, whatever its session id is (KIP-227).
+  bool continues_session() const { return session != 0 && session_epoch != -1 && session_epoch != 0; }
 
   void fields(Wire& io) {
     io.constant(std::int32_t{0});  // the replica that asks
@@ -67,8 +73,9 @@ struct FetchRequest {
     if (io.from(3)) io.field(bytes_max);
     if (io.from(4)) io.constant(std::int8_t{0});  // isolation level
     if (io.from(7)) io.field(session);
-    if (io.from(7)) io.constant(std::int32_t{0});  // the session's epoch
+    if (io.from(7)) io.field(session_epoch);
     io.field(logs);
+    merge_topics(logs, [](const FetchedLog& log) { return std::pair(log.name, log.id); });
     io.limit_logs(logs.size());
     if (io.from(7)) io.constant(std::vector<LogOfFetch<std::int32_t>>());  // what leaves the session
     if (io.from(11)) io.constant(std::string_view());                      // the client's rack

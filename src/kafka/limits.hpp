@@ -25,6 +25,10 @@ constexpr std::size_t batch_bytes_max = 8 * 1024 * 1024;
 constexpr std::size_t request_unpacked_bytes_max = 256 * 1024 * 1024;
 // The messages in one answer to Fetch, unless its first batch alone is larger.
 constexpr std::size_t fetch_bytes_max = 8 * 1024 * 1024;
+// After so many reads a search by timestamp skips the entries that are older than its timestamp by more than the second limit (KA13).
+// Kafka refuses records that are further ahead of its clock (`log.message.timestamp.after.max.ms`).
+constexpr std::size_t time_search_reads_max = 32;
+constexpr std::int64_t timestamp_ahead_ms_max = 3'600'000;
 // Java's clients close their quiet connections after 9 minutes, and take it badly if the other side is first.
 constexpr std::chrono::milliseconds idle_within{600'000};
 // Metadata and FindCoordinator wait so long for a leader, since some clients try only three times (KA2).

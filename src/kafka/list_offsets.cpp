@@ -1,14 +1,16 @@
-// ListOffsets: where parts begin and end, and where a time stands in them. Only a leader that a majority has confirmed since the
+// ListOffsets: where parts begin and end, and where a timestamp stands in them. Only a leader that a majority has confirmed since the
 // question came says so, because a consumer goes to the offset that it is told (KA11).
-#include <asio/post.hpp>
 #include <memory>
-#include <unordered_map>
+#include <optional>
+#include <unordered_set>
 #include <utility>
 #include <variant>
 #include <vector>
 
 #include "kafka/cluster_view.hpp"
 #include "kafka/log_calls.hpp"
+#include "kafka/merged_topics.hpp"
+#include "kafka/time_search.hpp"
 #include "node/log_service.hpp"
 #include "node/part_service.hpp"
 
@@ -19,6 +21,9 @@ namespace {
 constexpr std::int64_t asks_for_next = -1;
 constexpr std::int64_t asks_for_first = -2;
 constexpr std::int64_t asks_for_greatest_time = -3;
+// There is no tiered storage, so all records are local (KIP-405, KIP-1005).
+constexpr std::int64_t asks_for_first_local = -4;
+constexpr std::int64_t asks_for_last_tiered = -5;
 
 // The answer has the shape of the request, so one struct holds both.
 struct ListedPart {
@@ -44,10 +49,7 @@ struct ListedPart {
     if (io.from(4)) io.constant(std::int32_t{-1});  // the offset's epoch (KA2)
   }
 
-  void found(Offset at, std::uint64_t at_ms) {
-    offset = static_cast<std::int64_t>(at);
-    time_ms = static_cast<std::int64_t>(at_ms);
-  }
+  bool is_search() const { return asked >= 0 || asked == asks_for_greatest_time; }
 };
 
 struct ListedLogs {
@@ -69,6 +71,7 @@ struct ListedLogs {
       io.constant(std::int32_t{0});  // throttle time
     }
     io.field(logs);
+    if (io.reads()) merge_topics(logs, [](const Log& log) { return log.name; });
     io.limit_logs(logs.size());
   }
 };
@@ -79,9 +82,11 @@ Code code_of_search(node::PartFault fault) {
 
 class ListOffsets : public std::enable_shared_from_this<ListOffsets> {
  public:
-  ListOffsets(CallPtr call, ListedLogs request, asio::any_io_executor executor)
+  ListOffsets(CallPtr call, ListedLogs request, asio::any_io_executor executor,
+              std::shared_ptr<TimeIndex> index)
       : call_(std::move(call)),
         executor_(std::move(executor)),
+        index_(std::move(index)),
         listed_(std::move(request)),
         logs_(*call_->service().logs()),
         parts_(*call_->service().parts()) {}
@@ -102,8 +107,7 @@ class ListOffsets : public std::enable_shared_from_this<ListOffsets> {
       const bool may_read = !node::refuse(call_->grant(), node::OfLog{access::Right::read, log.name});
       effort_.records += 1 + log.parts.size();
       for (ListedPart& part : log.parts) {
-        const bool is_search = part.asked != asks_for_next && part.asked != asks_for_first;
-        if (is_search ? !may_read : !may_use) {
+        if (part.is_search() ? !may_read : !may_use) {
           part.error = Code::topic_authorization_failed;
         } else {
           part.error =
@@ -111,104 +115,67 @@ class ListOffsets : public std::enable_shared_from_this<ListOffsets> {
         }
       }
     }
-    if (searched_.empty()) return read_lasts();
-    in_next_step(&ListOffsets::find_times);
-  }
-
-  // Each search may go through thousands of parts (CA1).
-  void in_next_step(void (ListOffsets::*search)()) {
-    asio::post(executor_, [self = shared_from_this(), search] {
-      self->step_.begin();
-      (self.get()->*search)();
-    });
+    if (queries_.empty()) return call_->answer(std::move(listed_), effort_);
+    index_->set_epoch(logs_.leadership().epoch);
+    search_times(
+        call_, executor_, index_, queries_,
+        [self = shared_from_this()](const std::vector<TimeResult>& results) { self->on_results(results); });
   }
 
   Code look_at(ListedPart& part, std::optional<PartId> id) {
     const auto span = id ? parts_.span(*id, call_->grant()) : std::nullopt;
     if (!span) return Code::unknown_topic_or_partition;
-    if (part.asked == asks_for_next || part.asked == asks_for_first) {
-      part.offset = static_cast<std::int64_t>(part.asked == asks_for_next ? span->next : span->first);
-      return Code::none;
-    }
-    if (part.asked < asks_for_greatest_time || !searched_.emplace(*id, &part).second)
-      return Code::invalid_request;
-    if (part.asked >= 0) {
-      since_.push_back({*id, static_cast<std::uint64_t>(part.asked)});
-    } else if (span->next > span->first) {
-      // The times that count are the cluster's (LG4), so the last message has the greatest one.
-      lasts_.push_back({*id, span->next - 1});
+    if (part.asked < asks_for_last_tiered) return Code::invalid_request;
+    if (part.is_search()) {
+      if (!searched_ids_.insert(*id).second) return Code::invalid_request;
+      queries_.push_back({*id, *span, part.asked >= 0 ? std::optional(part.asked) : std::nullopt});
+      searched_.push_back(&part);
+    } else if (part.asked == asks_for_next) {
+      part.offset = static_cast<std::int64_t>(span->next);
+    } else if (part.asked == asks_for_first || part.asked == asks_for_first_local) {
+      part.offset = static_cast<std::int64_t>(span->first);
     }
     return Code::none;
   }
 
-  void find_times() {
-    if (since_.empty()) return read_lasts();
-    parts_.find_times(since_, call_->grant(), [self = shared_from_this()](const auto& times) {
-      self->step_.begin();
-      for (std::size_t at = 0; at < self->since_.size(); ++at) {
-        const node::PartTime unknown{node::PartFault::unknown, 0, std::nullopt};
-        self->on_time(*self->searched_.at(self->since_[at].part), times ? (*times)[at] : unknown);
+  // If no record is that young, version 0 gets the end, and later versions get no offset.
+  void on_results(const std::vector<TimeResult>& results) {
+    for (std::size_t at = 0; at < results.size(); ++at) {
+      ListedPart& part = *searched_[at];
+      if (results[at].fault != node::PartFault::none) {
+        part.error = code_of_search(results[at].fault);
+        continue;
       }
-      self->read_lasts();
-    });
-  }
-
-  // If no message is that young, version 0 gets the end, and later versions get no offset.
-  void on_time(ListedPart& part, const node::PartTime& time) const {
-    if (time.fault != node::PartFault::none) {
-      part.error = code_of_search(time.fault);
-    } else if (time.time_ms || call_->version().number == 0) {
-      part.found(time.offset, time.time_ms.value_or(0));
+      part.offset = results[at].offset;
+      part.time_ms = results[at].time_ms;
+      if (part.offset < 0 && part.asked >= 0 && call_->version().number == 0)
+        part.offset = static_cast<std::int64_t>(queries_[at].span.next);
     }
-  }
-
-  void read_lasts() {
-    if (lasts_.empty() || call_->is_gone()) return call_->answer(std::move(listed_), effort_);
-    parts_.read(lasts_, {}, call_->grant(), [self = shared_from_this()](const auto& read) {
-      self->step_.begin();
-      self->on_lasts(read ? &*read : nullptr);
-      self->in_next_step(&ListOffsets::read_lasts);
-    });
-  }
-
-  // A read may end early. The parts that it has not reached stay in the list.
-  void on_lasts(const node::PartsRead* read) {
-    if (read != nullptr)
-      for (const StoredGroup& group : read->groups)
-        searched_.at(group.part)->found(group.next() - 1, group.time_ms);
-    std::vector<node::PartFrom> left;
-    for (std::size_t at = 0; at < lasts_.size(); ++at) {
-      ListedPart& part = *searched_.at(lasts_[at].part);
-      const node::PartFault fault = read == nullptr ? node::PartFault::unknown : read->parts[at].fault;
-      if (part.offset >= 0) continue;
-      if (fault != node::PartFault::none) {
-        part.error = code_of_search(fault);
-      } else if (!read->groups.empty()) {
-        left.push_back(lasts_[at]);
-      }
-    }
-    lasts_ = std::move(left);
+    call_->answer(std::move(listed_), effort_);
   }
 
   const CallPtr call_;
   const asio::any_io_executor executor_;
+  const std::shared_ptr<TimeIndex> index_;
   ListedLogs listed_;
   node::LogService& logs_;
   node::PartService& parts_;
   const StepName step_ = StepName::current();
   Effort effort_;
-  std::unordered_map<PartId, ListedPart*> searched_;
-  std::vector<node::PartSince> since_;
-  std::vector<node::PartFrom> lasts_;
+  std::unordered_set<PartId> searched_ids_;
+  // These two have the same order.
+  std::vector<TimeQuery> queries_;
+  std::vector<ListedPart*> searched_;
 };
 
 }  // namespace
 
 void add_list_offsets(Calls& calls, const asio::any_io_executor& executor) {
-  calls.add<ListedLogs>({.key = 2, .name = "ListOffsets", .last = 7, .flexible_from = 6},
-                        [executor](const CallPtr& call, ListedLogs request) {
-                          std::make_shared<ListOffsets>(call, std::move(request), executor)->start();
-                        });
+  calls.add<ListedLogs>(
+      {.key = 2, .name = "ListOffsets", .last = 9, .flexible_from = 6},
+      [executor, index = std::make_shared<TimeIndex>()](const CallPtr& call, ListedLogs request) {
+        std::make_shared<ListOffsets>(call, std::move(request), executor, index)->start();
+      });
 }
 
 }  // namespace bellwether::kafka

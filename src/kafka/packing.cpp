@@ -59,12 +59,14 @@ class PlainBatch {
   const Bytes& bytes() {
     std::call_once(made_, [this] {
       bytes_ = records::batch_of_plain({group_.bytes.span(), group_.offset, group_.time_ms}).bytes;
+      // The budget for reads counts these messages once.
+      group_.bytes = {};
     });
     return bytes_;
   }
 
  private:
-  const StoredGroup group_;
+  StoredGroup group_;
   std::once_flag made_;
   Bytes bytes_;
 };

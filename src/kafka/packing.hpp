@@ -17,6 +17,8 @@
 namespace bellwether::kafka {
 
 constexpr std::int16_t first_version_with_batches = 4;
+// kafka-python 2.0 asks in version 4, and raises an exception if a partition has batches but no records.
+constexpr std::int16_t first_version_with_empty_batches = 5;
 
 // Returns a batch without messages that stands for the offsets [first, next), as Kafka leaves one behind when it compacts a log.
 Bytes empty_batch(Offset first, Offset next);

@@ -63,6 +63,7 @@ class Session : public transport::Session, public Line, public std::enable_share
   void hurry();
 
   bool is_open() const override { return is_open_; }
+  std::size_t output_share() const override { return memory_.output_share(); }
   void fill(const Call& call, Pieces frame, Code outcome) override;
   void hang_up() override;
   void close_after_answers() override;

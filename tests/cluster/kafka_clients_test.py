@@ -125,6 +125,10 @@ class KafkaAfterRecovery(WithPrograms):
         node.start("--clusterip", node.address)
         self.cluster.wait_for_leader()
         self.assertEqual(["before"], self.read_by_kcat("orders"))
+        # kafka-python 2.0 asks in version 4, and failed at the batch without records that leads over the gap.
+        client = Client(node, "orders")
+        self.addCleanup(client.close)
+        self.assertEqual(b"", client.fetch(1, version=4)["records"])
         self.kcat("-P", "-t", "orders", stdin="behind\n")
         self.assertEqual(["0 before", "1000001 behind"], self.read_by_kcat("orders", "-f", "%o %s\\n"))
 

@@ -85,7 +85,7 @@ class KafkaCalls(SharedClusterTest, WithClients):
             calls = self.client.ask(API_VERSIONS, version)["calls"]
             told = {call["key"]: (call["first"], call["last"]) for call in calls}
             # librdkafka compresses nothing unless Produce begins with 0. Sarama needs Metadata 10 and OffsetCommit 1.
-            wanted = {0: (0, 9), 1: (0, 13), 2: (0, 7), 3: (0, 12), 8: (1, 8), 18: (0, 4), 22: (0, 4)}
+            wanted = {0: (0, 9), 1: (0, 13), 2: (0, 9), 3: (0, 12), 8: (1, 8), 18: (0, 4), 22: (0, 4)}
             self.assertEqual(wanted, {key: told[key] for key in wanted})
         self.client.send_frame(small_kafka.request(API_VERSIONS, 5, 77) + b"fields of the future")
         self.client.awaited.append((API_VERSIONS, 0, 77))
@@ -243,20 +243,21 @@ class KafkaCalls(SharedClusterTest, WithClients):
         self.assertEqual([OUT_OF_RANGE] * 2 + [UNKNOWN_LOG] * 3 + [UNKNOWN_ID], [part["error"] for part in answers])
         answer = self.client.ask(FETCH, 12, session_epoch=0)
         self.assertEqual((0, 0), (answer["error"], answer["session"]))
-        self.assertEqual(70, self.client.ask(FETCH, 12, session=5)["error"])
+        self.assertEqual(70, self.client.ask(FETCH, 12, session=5, session_epoch=1)["error"])
 
-    def test_offsets_are_found_by_the_time_at_which_the_cluster_took_them(self) -> None:
+    def test_offsets_are_found_by_the_timestamps_of_the_records(self) -> None:
         self.assertEqual([0, 0, -1, -1], [self.client.offset_at(asked)["offset"] for asked in (-2, -1, -3, 0)])
-        self.client.produce(batch([b"a", b"b"]))
-        first_ms = self.client.offset_at(0)["time"]
-        until(lambda: time.time() * 1000 > first_ms + 2, "the clock has moved on")
-        self.client.produce(batch([b"c", b"d"]))
-        last = self.client.offset_at(-3)
-        self.assertEqual(3, last["offset"])
-        for version in range(1, 8):
-            asked = (-2, -1, first_ms, first_ms + 1, last["time"], last["time"] + 1)
-            self.assertEqual([0, 4, 0, 2, 2, -1], [self.client.offset_at(at, version)["offset"] for at in asked])
-        self.assertEqual([[0], [4], [2]], [self.client.offset_at(at, 0)["offsets"] for at in (-2, -1, first_ms + 1)])
+        for records in (batch([b"a", b"b"], time_ms=10), with_gzip(batch([b"c", b"d"], time_ms=30)),
+                        batch([b"e"], time_ms=20)):
+            self.client.produce(records)
+        wanted = {-1: (5, -1), -2: (0, -1), -3: (2, 30), 0: (0, 10), 10: (0, 10), 11: (2, 30), 30: (2, 30),
+                  31: (-1, -1)}
+        for version in range(1, 10):
+            found = {asked: self.client.offset_at(asked, version) for asked in wanted}
+            self.assertEqual(wanted, {asked: (part["offset"], part["time"]) for asked, part in found.items()})
+        self.assertEqual([[0], [5], [2], [5]], [self.client.offset_at(at, 0)["offsets"] for at in (-2, -1, 11, 31)])
+        earliest_local, latest_tiered = self.client.offset_at(-4, 8), self.client.offset_at(-5, 9)
+        self.assertEqual([(0, 0), (0, -1)], [(one["error"], one["offset"]) for one in (earliest_local, latest_tiered)])
 
     def test_what_cannot_be_answered_closes_the_connection_and_is_named_in_the_log(self) -> None:
         cases = {"asks for version 14 of Fetch": small_kafka.request(FETCH, 14),

@@ -152,7 +152,11 @@ struct FakeNode : node::Service {
 class KafkaFixture : public testing::Test {
  protected:
   void connect(const transport::ConnectionLimits& limits = {}, const transport::Standing& standing = {}) {
-    server_ = std::make_unique<Server>(node_, io_.get_executor(), Server::Options{nullptr, limits});
+    connect_to(node_, limits, standing);
+  }
+  void connect_to(node::Service& node, const transport::ConnectionLimits& limits = {},
+                  const transport::Standing& standing = {}) {
+    server_ = std::make_unique<Server>(node, io_.get_executor(), Server::Options{nullptr, limits});
     memory_ = std::make_shared<transport::MemoryBudget>(limits);
     asio::ip::tcp::acceptor acceptor(io_, {asio::ip::address_v4::loopback(), 0});
     client_.connect(acceptor.local_endpoint());
