@@ -3,6 +3,7 @@
 #include <variant>
 
 #include "replication/leader.hpp"
+#include "replication/producer_aliases.hpp"
 
 namespace bellwether::replication {
 namespace {
@@ -28,6 +29,8 @@ void Leader::append_to(RequestId request, Group group, Bytes messages, AppendTer
   group.key = key_in_log(group.key, log->id);
   terms.former_key = key_in_log(terms.former_key, log->id);
   if (*part != messages_part) group.offset = core_.log.tail_state().logs().find(*part)->next;
+  if (group.number.producer != 0)
+    group.number.producer = producer_after_recoveries(core_.log.tail_state(), group);
   if (group.number.producer != 0 && answer_out_of_turn(request, group)) return;
   const bool is_full = batch_.bytes_with(group.bytes + sizeof(Offset)) > core_.options.batch_bytes_max;
   if (is_full || batch_.count() > entry_messages_max) seal();

@@ -17,16 +17,16 @@ BatchNumbers::Judged BatchNumbers::judge(const BatchNumber& number, PartId part,
   using enum Judged::Verdict;
   const Pair* pair = pairs_.find({number.producer, part});
   if (pair == nullptr) return {next};
-  if (number.epoch < pair->epoch) return {stale_epoch};
-  if (number.epoch > pair->epoch) return {number.first == 0 ? next : gap};
+  const PlacedBatch& last = pair->batches[pair->size - 1];
+  if (number.epoch < pair->epoch) return {stale_epoch, last};
+  if (number.epoch > pair->epoch) return {number.first == 0 ? next : gap, last};
   for (const PlacedBatch& batch : std::span(pair->batches).first(pair->size)) {
     if (batch.first == number.first && batch.count == count) return {remembered, batch};
   }
-  const PlacedBatch& last = pair->batches[pair->size - 1];
   const std::uint32_t behind = (last.first + last.count - number.first) % batch_numbers_end;
-  if (behind == 0) return {next};
+  if (behind == 0) return {next, last};
   // A pair begins with any number. What stands before that number was perhaps never stored, and must not be called so.
-  return {behind >= count && behind <= pair->known ? stored : gap};
+  return {behind >= count && behind <= pair->known ? stored : gap, last};
 }
 
 // Tables::place() inlines all that it calls. With the trees behind this function that makes megabytes of code, for which GCC needs

@@ -45,7 +45,7 @@ class BatchNumbers {
       stale_epoch,
     };
     Verdict verdict = Verdict::next;
-    PlacedBatch placed = {};
+    PlacedBatch placed = {};  // by default the pair's last batch
   };
 
   explicit BatchNumbers(std::size_t pairs_max) : pairs_max_(pairs_max) {}

@@ -6,6 +6,8 @@ from typing import Any
 from backup_test import BackupTest
 from harness.cluster import Node
 from harness.waiting import until
+from kafka_test import OUT_OF_ORDER, Client
+from small_kafka import batch
 
 PASSED_OVER = 1_000_000
 
@@ -64,6 +66,25 @@ class LogsRestored(BackupTest):
         joined = self.cluster.add_node(through=restored)
         self.assertEqual(self.STORED + [(0, 3 + PASSED_OVER, "e")], orders(joined))
         self.assertEqual(self.STORED[:2], orders(self.restore("--log", "orders", "--part", "1", "--to-offset", "0")))
+
+    def test_an_idempotent_producer_goes_on_after_each_restore_and_is_still_checked(self) -> None:
+        """Its next batch followed those that the backup lacked, and librdkafka ended with a fatal error."""
+        def produce(node: Node, *sequences: int) -> list[int]:
+            """Returns the offset of each batch, or its error as a negative number."""
+            with Client(node, "orders") as client:
+                client.describe()
+                answers = [client.produce(batch([b"a"], 7, 0, sequence)) for sequence in sequences]
+            return [-answer["error"] or answer["offset"] for answer in answers]
+        [node] = self.cluster.start(1)
+        self.assertEqual([0, -OUT_OF_ORDER], produce(node, 0, 5))
+        end = 1
+        for sequence in (10, 20):
+            self.back_up(node, folder=self.folder.with_name(f"before-{sequence}"))
+            node = self.restore(folder=self.folder.with_name(f"before-{sequence}"))
+            end += PASSED_OVER
+            self.assertEqual([end, end + 1, end, -OUT_OF_ORDER],
+                             produce(node, sequence, sequence + 1, sequence, sequence + 3))
+            end += 2
 
     def test_a_survivor_has_all_logs_and_readers(self) -> None:
         self.cluster.start(2)
