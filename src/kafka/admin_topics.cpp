@@ -189,6 +189,8 @@ struct TopicToDelete {
 
   Plan plan(const Call& call) {
     if (is_duplicate) return named_twice();
+    if (name && id != Uuid())
+      return Verdict{Code::invalid_request, "name a topic either by its name or by its id"};
     if (const auto refusal = node::refuse(call.grant(), access::Right::operate)) return verdict_of(*refusal);
     if (!name) {
       const state::NamedLog* log = call.service().logs()->logs().find(log_id_of(id));

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "kafka/group_calls.hpp"
+#include "kafka/operations.hpp"
 #include "node/log_service.hpp"
 #include "node/store_service.hpp"
 
@@ -146,10 +147,6 @@ struct NamedGroupsRequest {
   }
 };
 
-// A client that may describe a group may also read as a member and delete the group. These are the bits of Kafka's AclOperation.
-constexpr std::int32_t group_operations_allowed = 1 << 3 | 1 << 6 | 1 << 8;  // READ, DELETE, DESCRIBE
-constexpr std::int32_t group_operations_omitted = std::numeric_limits<std::int32_t>::min();
-
 struct DescribeGroupsRequest : NamedGroupsRequest {
   bool include_authorized_operations = false;
 
@@ -177,7 +174,7 @@ struct DescribeGroupsAnswer {
     std::string kind = {};
     std::string protocol = {};
     std::vector<Member> members = {};
-    std::int32_t authorized_operations = group_operations_omitted;
+    std::int32_t authorized_operations = operations::not_told;
 
     void fields(Wire& io) {
       io.field(code);
@@ -222,21 +219,21 @@ DescribeGroupsAnswer::Group described_group(std::string_view name, Coordinator& 
 struct Describing {
   CallPtr call;
   std::vector<std::string_view> names;
-  std::int32_t operations = group_operations_omitted;
+  std::int32_t allowed = operations::not_told;
   DescribeGroupsAnswer answer = {};
   Effort effort = {};
 };
 
 void describe_next(const CoordinationPtr& coordination, const std::shared_ptr<Describing>& job,
                    Coordinator* coordinator, const state::Readers& readers) {
-  auto& [call, names, operations, answer, effort] = *job;
+  auto& [call, names, allowed, answer, effort] = *job;
   if (call->is_gone()) return;
   if (answer.groups.size() < names.size()) {
     const std::string_view name = names[answer.groups.size()];
     const Code code = refuse_whole_group(*call, name, coordinator, readers);
     answer.groups.push_back(code == Code::none ? described_group(name, *coordinator, readers)
                                                : DescribeGroupsAnswer::Group{code, name});
-    if (code == Code::none) answer.groups.back().authorized_operations = operations;
+    if (code == Code::none) answer.groups.back().authorized_operations = allowed;
     effort += {.records = 1, .bytes = name.size()};
     for (const auto& member : answer.groups.back().members)
       effort += {.records = 1, .bytes = member.subscription.size() + member.assignment.size()};
@@ -256,7 +253,7 @@ void describe_next(const CoordinationPtr& coordination, const std::shared_ptr<De
 void describe_groups(const CoordinationPtr& coordination, const CallPtr& call,
                      DescribeGroupsRequest request) {
   const auto job = std::make_shared<Describing>(Describing{call, std::move(request.groups)});
-  if (request.include_authorized_operations) job->operations = group_operations_allowed;
+  if (request.include_authorized_operations) job->allowed = operations::on_group;
   job->answer.groups.reserve(job->names.size());
   coordination->with(std::bind_front(&describe_next, coordination, job));
 }

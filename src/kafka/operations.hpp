@@ -24,6 +24,9 @@ constexpr std::int32_t describe_configs = 1 << 10;
 constexpr std::int32_t alter_configs = 1 << 11;
 constexpr std::int32_t idempotent_write = 1 << 12;
 
+// A client that may describe a group may also read as a member and delete the group.
+constexpr std::int32_t on_group = read | remove | describe;
+
 // The token has to be one that may see the topic.
 inline std::int32_t on_topic(const node::GrantPtr& grant, std::string_view name) {
   std::int32_t allowed = describe | describe_configs;

@@ -64,6 +64,8 @@ struct ProducedPart {
         header.count > bellwether::limits::record_batch_messages_max)
       return refuse(Code::message_too_large, "a batch may have 8 MiB, and 8,388,608 messages");
     if (header.is_transactional) return refuse(Code::transactional_id_authorization_failed, no_transactions);
+    if (header.producer_id >= 0 && header.base_sequence < 0)
+      return refuse(Code::invalid_record, "a batch with a producer id needs a sequence number");
     if (header.is_control) refuse(Code::invalid_record, "a client may not send the marker of a transaction");
   }
 

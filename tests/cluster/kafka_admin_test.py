@@ -95,6 +95,7 @@ class KafkaAdministration(SharedClusterTest):
     def test_topic_is_removed_by_the_id_that_metadata_tells(self) -> None:
         made = self.make("by-id")
         self.assertEqual(made["id"], self.kafka.ask(METADATA, 12, topics=[{"name": "by-id"}])["topics"][0]["id"])
+        self.assertEqual(BAD_REQUEST, self.one(DELETE_TOPICS, 6, name="messages", id=made["id"])["error"])
         removed = self.one(DELETE_TOPICS, 6, id=made["id"])
         self.assertEqual((0, "by-id"), (removed["error"], removed["name"]))
         self.make("by-id")

@@ -175,6 +175,7 @@ class KafkaCalls(SharedClusterTest, WithClients):
             (CORRUPT, batch([b"a"], attributes=7), {}), (21, good, {"acks": 2}), (UNKNOWN_LOG, good, {"index": 1}),
             (NO_TRANSACTIONS, good, {"transaction": "t"}), (NO_TRANSACTIONS, batch([b"a"], attributes=16), {}),
             (TOO_LARGE, old_message(bytes(8 << 20), 1), {}), (INVALID_RECORD, skipping, {}),
+            (INVALID_RECORD, batch([b"a"], producer=7, epoch=0), {}),
             (INVALID_RECORD, with_gzip(skipping), {}), (INVALID_RECORD, with_gzip(good, b"no gzip"), {}),
             (TOO_LARGE, with_gzip(good, gzip.compress(bytes(1 << 20)) * 65), {})]
         for number, (error, records, fields) in enumerate(cases):
