@@ -82,7 +82,7 @@ class Fetch : public std::enable_shared_from_this<Fetch> {
         logs_(*call_->service().logs()),
         parts_(*call_->service().parts()),
         waiting_(waiting),
-        until_(FetchClock::now() + std::chrono::milliseconds(request_.wait_ms)) {}
+        until_(began_ + std::chrono::milliseconds(request_.wait_ms)) {}
 
   void start() {
     if (request_.continues_session()) return call_->answer(FetchAnswer{Code::fetch_session_id_not_found});
@@ -188,24 +188,31 @@ class Fetch : public std::enable_shared_from_this<Fetch> {
     const std::size_t bytes = bytes_max();
     auto first = call_->client().fetch_turns.first_read(from_, behind_, bytes);
     if (!first)
-      return read_then({from_, bytes}, true, [this](node::PartsRead all) { on_read(std::move(all)); });
-    read_then(*std::move(first), true,
+      return read_then({from_, bytes}, false, [this](node::PartsRead all) { on_read(std::move(all)); });
+    read_then(*std::move(first), false,
               [this, bytes](node::PartsRead read) { read_others(std::move(read), bytes); });
   }
 
   void read_others(node::PartsRead first, std::size_t bytes) {
     PlannedRead others = second_read(from_, first, bytes);
     if (others.bytes_max == 0) return on_read(join_reads(from_, std::move(first), std::nullopt, bytes));
-    const bool may_wait = first.groups.empty();
-    read_then(std::move(others), may_wait,
+    const bool is_follow_up = !first.groups.empty();
+    read_then(std::move(others), is_follow_up,
               [this, first = std::move(first), bytes](node::PartsRead second) mutable {
                 on_read(join_reads(from_, std::move(first), std::move(second), bytes));
               });
   }
 
-  void read_then(PlannedRead planned, bool may_wait, std::function<void(node::PartsRead)> then) {
-    const node::ReadLimits bounds{
-        .bytes_max = planned.bytes_max, .may_wait = may_wait, .is_gone = call_->customer().is_gone};
+  FetchClock::time_point waits_since() const {
+    return call_->client().fetch_turns.waits_since.value_or(began_);
+  }
+
+  void read_then(PlannedRead planned, bool is_follow_up, std::function<void(node::PartsRead)> then) {
+    const node::ReadLimits bounds{.bytes_max = planned.bytes_max,
+                                  .wait_until = std::max(until_, began_ + limits::fetch_memory_within),
+                                  .waits_since = waits_since(),
+                                  .is_follow_up = is_follow_up,
+                                  .is_gone = call_->customer().is_gone};
     auto done = [self = shared_from_this(), then = std::move(then)](auto read) mutable {
       self->step_.begin();
       if (read)
@@ -273,7 +280,9 @@ class Fetch : public std::enable_shared_from_this<Fetch> {
       if (read.parts[at].fault == node::PartFault::unreadable)
         part.error = version.number >= 6 ? Code::kafka_storage_error : Code::not_leader_or_follower;
     }
-    call_->client().fetch_turns.on_response(from_, read);
+    FetchTurns& turns = call_->client().fetch_turns;
+    turns.on_response(from_, read);
+    turns.waits_since = read.groups.empty() && !behind_.empty() ? std::optional(waits_since()) : std::nullopt;
     if (version.number >= first_version_with_empty_batches) pass_over_gaps(read);
     // What was read is sent even if the share has shrunk since. Plain messages grow when they become batches.
     Packing packing(version.number, bytes_max(bytes_read(read)));
@@ -302,6 +311,7 @@ class Fetch : public std::enable_shared_from_this<Fetch> {
   node::LogService& logs_;
   node::PartService& parts_;
   WaitingFetches& waiting_;
+  const FetchClock::time_point began_ = FetchClock::now();
   const FetchClock::time_point until_;
   const StepName step_ = StepName::current();
   Confirmation confirmation_ = Confirmation::none;

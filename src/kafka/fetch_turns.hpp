@@ -6,6 +6,7 @@
 // Threads: the I/O thread.
 #pragma once
 
+#include <chrono>
 #include <cstddef>
 #include <optional>
 #include <span>
@@ -28,6 +29,9 @@ class FetchTurns {
                                         std::span<const std::size_t> behind, std::size_t bytes_max) const;
   // Notes which partitions the response leaves out.
   void on_response(std::span<const node::PartFrom> all, const node::PartsRead& read);
+
+  // If the last fetch got no memory in time, this is when the connection began to wait. Its next fetch keeps that place in the queue.
+  std::optional<std::chrono::steady_clock::time_point> waits_since;
 
  private:
   // The partitions that still wait for their turn, in ascending order.

@@ -25,6 +25,8 @@ constexpr std::size_t batch_bytes_max = 8 * 1024 * 1024;
 constexpr std::size_t request_unpacked_bytes_max = 256 * 1024 * 1024;
 // The messages in one answer to Fetch, unless its first batch alone is larger.
 constexpr std::size_t fetch_bytes_max = 8 * 1024 * 1024;
+// A Fetch waits so long for memory, unless it allows a longer wait itself. Some clients give up 10 s after their own wait is over.
+constexpr std::chrono::milliseconds fetch_memory_within{5'000};
 // After so many reads a search by timestamp skips the entries that are older than its timestamp by more than the second limit (KA13).
 // Kafka refuses records that are further ahead of its clock (`log.message.timestamp.after.max.ms`).
 constexpr std::size_t time_search_reads_max = 32;

@@ -6,6 +6,7 @@
 // Threads: the I/O thread.
 #pragma once
 
+#include <chrono>
 #include <cstddef>
 #include <cstdint>
 #include <functional>
@@ -53,9 +54,13 @@ struct PartFrom {
 struct ReadLimits {
   std::size_t bytes_max = 1024 * 1024;
   std::size_t groups_max = 2048;
-  // A read waits while other reads hold all the memory (LG14). A caller that still holds a lease must not wait for more, or all
-  // callers might wait for each other. It clears this flag, and gets no groups instead.
-  bool may_wait = true;
+  // A read waits while other reads hold all the memory (LG14), and returns no groups if its turn has not come by this time.
+  std::chrono::steady_clock::time_point wait_until = std::chrono::steady_clock::time_point::max();
+  // Waiting reads go on in the order of this time, which is now by default. So a client that was told to ask again keeps its place.
+  std::optional<std::chrono::steady_clock::time_point> waits_since = {};
+  // The caller still holds the lease of an earlier read. It must not wait for more memory, or all callers might wait for each other.
+  // So this read goes ahead of those that wait, or returns no groups.
+  bool is_follow_up = false;
   // If this returns true while the read waits, the read is dropped and nobody is told.
   std::function<bool()> is_gone = {};
 };

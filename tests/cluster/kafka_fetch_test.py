@@ -62,7 +62,7 @@ class KafkaFetch(ClusterTest):
             self.assertEqual(urgent, messages_in(parts["messages", 0]["records"]))
 
     def test_consumers_that_catch_up_together_wait_and_none_is_disconnected(self) -> None:
-        """Each got 8 MiB at once, which together was more than all clients may hold, so that connections were closed."""
+        """Each once got 8 MiB. Together that was more than all clients may hold, so connections were closed."""
         records = batch([bytes(MIB // 4)])
         for _ in range(32):
             self.produce("messages", 0, records)

@@ -95,10 +95,11 @@ void MemberParts::admit(Request request) {
   Plan plan = plan_of(request.parts);
   if (!plan.wants.empty()) {
     ReadBudget& budget = plan.needs_disk ? *disk_budget_ : *cache_budget_;
-    const bool is_next = request.has_waited || !request.limits.may_wait || !budget.has_waiters();
+    const bool is_follow_up = request.limits.is_follow_up;
+    const bool is_next = request.has_waited || is_follow_up || !budget.has_waiters();
     if (is_next && budget.has_room()) return read_within(budget, std::move(request), std::move(plan));
-    if (request.limits.may_wait && plan.needs_disk) return wait_for(budget, std::move(request));
-    if (request.limits.may_wait) return read_little_or_wait(std::move(request), std::move(plan));
+    if (!is_follow_up && !plan.needs_disk) return read_little_or_wait(std::move(request), std::move(plan));
+    if (!is_follow_up) return wait_for(budget, std::move(request));
   }
   request.done(PartsRead{.groups = {}, .parts = std::move(plan.parts), .damage = {}});
 }
@@ -153,13 +154,19 @@ void MemberParts::read_little_or_wait(Request request, Plan plan) {
 
 void MemberParts::wait_for(ReadBudget& budget, Request request) {
   if (is_ending_) return request.done(reads_no_more());
+  const auto now = ReadBudget::Clock::now();
+  const auto until = request.limits.wait_until;
+  if (now >= until)
+    return request.done(PartsRead{.groups = {}, .parts = plan_of(request.parts).parts, .damage = {}});
+  const auto since = request.limits.waits_since.value_or(now);
+  request.limits.waits_since = since;
   request.has_waited = true;
   auto is_gone = request.limits.is_gone;
   auto on_turn = [this, request = std::move(request), name = StepName::current()]() mutable {
     name.begin();
     admit(std::move(request));
   };
-  budget.wait({std::move(on_turn), std::move(is_gone)});
+  budget.wait({std::move(on_turn), std::move(is_gone), until}, since);
 }
 
 // A part may have lost its front, or its log, while the disk was read. Then some of its groups may be missing, so it gets none.

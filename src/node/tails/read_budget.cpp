@@ -11,10 +11,15 @@ namespace {
 constexpr std::size_t shares_of_free_bytes = 8;
 // Leases end on any thread and tell nobody, so a full budget with waiters looks again after this time.
 constexpr std::chrono::milliseconds full_budget_pause{2};
+constexpr std::chrono::milliseconds sweep_interval{250};
 
 ReadBudget::Counter new_lease_counter() { return std::make_shared<std::atomic<std::size_t>>(0); }
 
 bool has_left(const ReadBudget::Waiter& waiter) { return waiter.is_gone && waiter.is_gone(); }
+
+void take_turn(const ReadBudget::Waiter& waiter) {
+  if (!has_left(waiter)) waiter.on_turn();
+}
 
 }  // namespace
 
@@ -54,19 +59,14 @@ void ReadBudget::end_read() {
   admit_soon();
 }
 
-void ReadBudget::wait(Waiter waiter) {
-  if (waiters_.size() >= swept_at_) {
-    std::erase_if(waiters_, has_left);
-    swept_at_ = 2 * waiters_.size() + 1;
-  }
-  waiters_.push_back(std::move(waiter));
+void ReadBudget::wait(Waiter waiter, Clock::time_point since) {
+  waiters_.emplace(since, std::move(waiter));
+  sweep();
   admit_soon();
 }
 
 void ReadBudget::wake_all() {
-  for (const Waiter& waiter : std::exchange(waiters_, {})) {
-    if (!has_left(waiter)) waiter.on_turn();
-  }
+  for (const auto& [since, waiter] : std::exchange(waiters_, {})) take_turn(waiter);
 }
 
 // Each waiter gets a step of its own, because its read may take a millisecond (CA1).
@@ -82,12 +82,34 @@ void ReadBudget::admit_soon() {
 
 void ReadBudget::admit_next() {
   admits_soon_ = false;
-  if (!waiters_.empty() && has_room()) {
-    const Waiter waiter = std::move(waiters_.front());
-    waiters_.pop_front();
-    if (!has_left(waiter)) waiter.on_turn();
-  }
+  if (!waiters_.empty() && has_room()) take_turn(waiters_.extract(waiters_.begin()).mapped());
+  sweep();
   admit_soon();
+}
+
+// Removes the waiters that are gone or whose time is over. Their turns are chained, so that the sockets are served between them.
+void ReadBudget::sweep() {
+  const auto now = now_();
+  if (now - swept_at_ < sweep_interval) return;
+  swept_at_ = now;
+  for (auto at = waiters_.begin(); at != waiters_.end();) {
+    const auto waiter = at++;
+    if (has_left(waiter->second) || waiter->second.until <= now)
+      expired_.push_back(std::move(waiters_.extract(waiter).mapped()));
+  }
+  expire_soon();
+}
+
+void ReadBudget::expire_soon() {
+  if (expired_.empty()) return;
+  asio::post(timer_.get_executor(), [weak = weak_from_this()] {
+    const auto self = weak.lock();
+    if (!self || self->expired_.empty()) return;
+    const Waiter waiter = std::move(self->expired_.front());
+    self->expired_.pop_front();
+    take_turn(waiter);
+    self->expire_soon();
+  });
 }
 
 }  // namespace bellwether::node

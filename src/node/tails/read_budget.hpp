@@ -12,6 +12,7 @@
 #include <cstddef>
 #include <deque>
 #include <functional>
+#include <map>
 #include <memory>
 
 namespace bellwether::node {
@@ -45,10 +46,11 @@ class ReadBudget : public std::enable_shared_from_this<ReadBudget> {
   };
 
   struct Waiter {
-    // Is called when the budget has room and all earlier waiters have had their turn.
+    // Is called when the budget has room and all earlier waiters have had their turn, or soon after `until`.
     std::function<void()> on_turn;
     // If this returns true, the waiter is dropped without a call. It may be null.
     std::function<bool()> is_gone = {};
+    Clock::time_point until = Clock::time_point::max();
   };
 
   ReadBudget(asio::io_context& io, std::size_t bytes_max,
@@ -62,13 +64,16 @@ class ReadBudget : public std::enable_shared_from_this<ReadBudget> {
   std::shared_ptr<Lease> begin_read(std::size_t wanted_bytes);
   // The caller has resized the lease to what the read has returned.
   void end_read();
-  void wait(Waiter waiter);
+  // Waiters get their turns in the order of `since`.
+  void wait(Waiter waiter, Clock::time_point since);
   // Gives all waiters their turn at once, because the member stops.
   void wake_all();
 
  private:
   void admit_soon();
   void admit_next();
+  void sweep();
+  void expire_soon();
 
   const std::size_t bytes_max_;
   const std::function<Clock::time_point()> now_;
@@ -78,9 +83,9 @@ class ReadBudget : public std::enable_shared_from_this<ReadBudget> {
   Counter previous_;
   Clock::time_point period_began_;
   std::size_t running_ = 0;
-  std::deque<Waiter> waiters_;
-  // Waiters that are gone are dropped whenever the queue has grown to this length.
-  std::size_t swept_at_ = 0;
+  std::multimap<Clock::time_point, Waiter> waiters_;
+  std::deque<Waiter> expired_;
+  Clock::time_point swept_at_;
   bool admits_soon_ = false;
 };
 

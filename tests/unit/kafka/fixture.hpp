@@ -91,7 +91,8 @@ struct FakeLogs : node::LogService {
 struct FakeParts : node::PartService {
   std::optional<std::string_view> log_of(PartId) const override { return messages_log_name; }
   std::optional<node::PartSpan> span(PartId) const override { return node::PartSpan{0, next}; }
-  void read(std::vector<node::PartFrom> parts, const node::ReadLimits&, OnRead done) override {
+  void read(std::vector<node::PartFrom> parts, const node::ReadLimits& limits, OnRead done) override {
+    last_limits = limits;
     node::PartsRead read;
     read.groups = groups;
     for (const node::PartFrom& part : parts) read.parts.push_back({fault, {0, next}, part.offset});
@@ -106,6 +107,7 @@ struct FakeParts : node::PartService {
   Offset next = 0;
   node::PartFault fault = node::PartFault::none;
   std::vector<StoredGroup> groups;
+  node::ReadLimits last_limits;
   int waits = 0;
 };
 

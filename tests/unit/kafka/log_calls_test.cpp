@@ -119,6 +119,20 @@ TEST_F(KafkaLogCalls, WhatCannotBeReadAtTheMomentIsError56UntilItCanBe) {
   EXPECT_TRUE(io.rest().text().ends_with(batch_of("repaired").text().substr(records::at::format)));
 }
 
+TEST_F(KafkaLogCalls, AFetchThatGetsNoMemoryInTimeIsEmptyAndTheNextOneKeepsItsPlace) {
+  node_.part.next = 1;
+  const auto place_of_next_fetch = [this] {
+    fetch(0);
+    EXPECT_EQ(error_of_fetch(), Code::none);
+    return node_.part.last_limits.waits_since.value();
+  };
+  const auto place = place_of_next_fetch();
+  EXPECT_EQ(node_.part.last_limits.wait_until, place + limits::fetch_memory_within);
+  node_.part.groups = {{.count = 1, .is_record_batch = true, .bytes = batch_of("a")}};
+  EXPECT_EQ(place_of_next_fetch(), place);
+  EXPECT_GT(place_of_next_fetch(), place);
+}
+
 TEST_F(KafkaLogCalls, AFetchWaitsNoLongerWhenItsMemberStopsOrLosesTheLead) {
   fetch(0, 1'000'000);
   run_until([&] { return node_.part.waits == 1; });

@@ -139,7 +139,8 @@ TEST_F(MemberPartsTest, AReadWaitsWhileOthersHoldTheMemoryUnlessItNeedsLittleFro
   decide({{.part = 2}});
   for (const PartId part : {one, two}) {
     auto lease = read({{part, 0}}).lease;
-    EXPECT_TRUE(read({{part, 0}}, {.may_wait = false}).groups.empty());
+    EXPECT_TRUE(read({{part, 0}}, {.is_follow_up = true}).groups.empty());
+    EXPECT_TRUE(read({{part, 0}}, {.wait_until = ReadBudget::Clock::now()}).groups.empty());
     EXPECT_EQ(read({{two, 1}}).groups.size(), 1U);
     begin_read({{part, 0}});
     settle();

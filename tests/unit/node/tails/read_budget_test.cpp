@@ -20,7 +20,7 @@ class ReadBudgetTest : public testing::Test {
     return lease;
   }
   void wait(char name, bool is_gone = false) {
-    budget_->wait({[this, name] { turns_ += name; }, [is_gone] { return is_gone; }});
+    budget_->wait({[this, name] { turns_ += name; }, [is_gone] { return is_gone; }}, now_);
   }
 
   asio::io_context io_;
@@ -62,11 +62,21 @@ TEST_F(ReadBudgetTest, WaitersGoOnInTheirOrderWhenMemoryIsReleased) {
   EXPECT_EQ(turns_, "ac");
 }
 
-TEST_F(ReadBudgetTest, WaitersThatAreGoneDoNotPileUp) {
+TEST_F(ReadBudgetTest, AClientThatAsksAgainKeepsItsPlace) {
+  wait('a');
+  budget_->wait({[this] { turns_ += 'b'; }}, now_ - std::chrono::seconds(1));
+  io_.run();
+  EXPECT_EQ(turns_, "ba");
+}
+
+TEST_F(ReadBudgetTest, WaitersLeaveAFullBudgetWhenTheirTimeIsOverOrTheyAreGone) {
   const auto all = finished_read(64 * mib);
-  const auto held = std::make_shared<int>();
-  for (int waiter = 0; waiter < 1000; ++waiter) budget_->wait({[held] {}, [] { return true; }});
-  EXPECT_LE(held.use_count(), 2);
+  wait('a', true);
+  budget_->wait({[this] { turns_ += 'b'; }, {}, now_ + std::chrono::seconds(1)}, now_);
+  now_ += std::chrono::seconds(1);
+  io_.run();
+  EXPECT_EQ(turns_, "b");
+  EXPECT_FALSE(budget_->has_waiters());
 }
 
 TEST_F(ReadBudgetTest, ClientsThatTakeNothingHoldUpOthersForTwoPeriodsAtMost) {
