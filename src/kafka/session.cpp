@@ -75,7 +75,7 @@ void Shared::stop() {
 void Shared::follow_leadership() {
   const bool was_cut_off = std::exchange(is_cut_off, service.logs()->leadership().cut_off_since.has_value());
   if (!is_cut_off || was_cut_off) return;
-  for (Session* session : sessions) session->hang_up();
+  for (Session* session : sessions) session->close_soon();
 }
 
 Session::Session(transport::Stream stream, transport::Standing standing,
@@ -123,6 +123,11 @@ void Session::close() {
   place.reset();
   // Whoever closes the session may be in the middle of answering its call.
   asio::post(socket_.get_executor(), [self = shared_from_this()] { self->hurry(); });
+}
+
+// hang_up() would wait for a batch in flight if a later one has its response, and that batch has none for 10 s.
+void Session::close_soon() {
+  asio::post(socket_.get_executor(), [self = shared_from_this()] { self->close(); });
 }
 
 void Session::hurry() {

@@ -60,6 +60,7 @@ class Session : public transport::Session, public Line, public std::enable_share
 
   void start() override;
   void close() override;
+  void close_soon();
   void hurry();
 
   bool is_open() const override { return is_open_; }

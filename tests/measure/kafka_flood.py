@@ -16,7 +16,7 @@ MESSAGE_BYTES = 10_000
 
 def produce(addresses: str, acks: str, producers: int, count: int) -> list[confluent_kafka.Producer]:
     """Returns the producers, since one with acks=0 has to keep its connection until the leader has read everything."""
-    settings = {"bootstrap.servers": addresses, "acks": acks}
+    settings = {"bootstrap.servers": addresses, "acks": acks, "log_level": 2}
     clients = [confluent_kafka.Producer(settings) for _ in range(producers)]
     for number in range(count):
         value = b"%d" % number

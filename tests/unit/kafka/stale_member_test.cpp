@@ -58,7 +58,9 @@ TEST_F(KafkaStaleMember, DescribeConfigsIsLeftToAnotherMember) {
 
 TEST_F(KafkaStaleMember, ALeaderThatIsCutOffClosesConnectionsWithBatchesInFlight) {
   send(produce_key, 4, produce(batch_of("a")));
-  run_until([&] { return !node_.log.appends.empty(); });
+  send(produce_key, 4, produce(batch_of("b")));
+  run_until([&] { return node_.log.appends.size() == 2; });
+  node_.log.appends[1](error_of(ErrorCode::no_majority));
   cut_off(1s);
   node_.log.on_leadership();
   expect_closed_without_response();

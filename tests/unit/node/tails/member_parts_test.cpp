@@ -372,6 +372,7 @@ class TrimmedLogs : public LogService {
   Leadership leadership() const override { return {learner, leads ? learner : leader, 1}; }
   std::shared_ptr<void> watch_leadership(std::function<void()>) override { return nullptr; }
   void confirm(OnAnswered) override {}
+  void wait_for_capacity(std::size_t, std::function<void()>, std::function<bool()>) override {}
   void append(RecordBatch, OnAnswered) override {}
   void change(ChangeLogRequest request, OnAnswered done) override {
     trims.push_back(std::move(request));
