@@ -1,7 +1,9 @@
 // ListOffsets: where parts begin and end, and where a timestamp stands in them. Only a leader that a majority has confirmed since the
 // question came says so, because a consumer goes to the offset that it is told (KA11).
+#include <algorithm>
 #include <memory>
 #include <optional>
+#include <span>
 #include <unordered_set>
 #include <utility>
 #include <variant>
@@ -115,11 +117,20 @@ class ListOffsets : public std::enable_shared_from_this<ListOffsets> {
         }
       }
     }
-    if (queries_.empty()) return call_->answer(std::move(listed_), effort_);
+    search_from(0);
+  }
+
+  // Each step of a search goes through all of its partitions, so those of a large request are searched in several parts (CA1).
+  void search_from(std::size_t first) {
+    constexpr std::size_t searched_together_max = 2'000;
+    if (first == queries_.size()) return call_->answer(std::move(listed_), effort_);
     index_->set_epoch(logs_.leadership().epoch);
-    search_times(
-        call_, executor_, index_, queries_,
-        [self = shared_from_this()](const std::vector<TimeResult>& results) { self->on_results(results); });
+    const auto some =
+        std::span(queries_).subspan(first, std::min(searched_together_max, queries_.size() - first));
+    search_times(call_, executor_, index_, some,
+                 [self = shared_from_this(), first](const std::vector<TimeResult>& results) {
+                   self->on_results(first, results);
+                 });
   }
 
   Code look_at(ListedPart& part, std::optional<PartId> id) {
@@ -139,9 +150,9 @@ class ListOffsets : public std::enable_shared_from_this<ListOffsets> {
   }
 
   // If no record is that young, version 0 gets the end, and later versions get no offset.
-  void on_results(const std::vector<TimeResult>& results) {
+  void on_results(std::size_t first, const std::vector<TimeResult>& results) {
     for (std::size_t at = 0; at < results.size(); ++at) {
-      ListedPart& part = *searched_[at];
+      ListedPart& part = *searched_[first + at];
       if (results[at].fault != node::PartFault::none) {
         part.error = code_of_search(results[at].fault);
         continue;
@@ -149,9 +160,9 @@ class ListOffsets : public std::enable_shared_from_this<ListOffsets> {
       part.offset = results[at].offset;
       part.time_ms = results[at].time_ms;
       if (part.offset < 0 && part.asked >= 0 && call_->version().number == 0)
-        part.offset = static_cast<std::int64_t>(queries_[at].span.next);
+        part.offset = static_cast<std::int64_t>(queries_[first + at].span.next);
     }
-    call_->answer(std::move(listed_), effort_);
+    search_from(first + results.size());
   }
 
   const CallPtr call_;

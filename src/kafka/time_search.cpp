@@ -123,7 +123,7 @@ class TimeSearch : public std::enable_shared_from_this<TimeSearch> {
         index_(std::move(index)),
         done_(std::move(done)) {}
 
-  void start(const std::vector<TimeQuery>& queries) {
+  void start(std::span<const TimeQuery> queries) {
     results_.resize(queries.size());
     for (const TimeQuery& query : queries) {
       const bool begins_at_end = !query.time_ms && query.span.first < query.span.next;
@@ -251,7 +251,7 @@ class TimeSearch : public std::enable_shared_from_this<TimeSearch> {
 }  // namespace
 
 void search_times(CallPtr call, asio::any_io_executor executor, std::shared_ptr<TimeIndex> index,
-                  const std::vector<TimeQuery>& queries, std::function<void(std::vector<TimeResult>)> done) {
+                  std::span<const TimeQuery> queries, std::function<void(std::vector<TimeResult>)> done) {
   std::make_shared<TimeSearch>(std::move(call), std::move(executor), std::move(index), std::move(done))
       ->start(queries);
 }

@@ -8,6 +8,7 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <span>
 #include <vector>
 
 #include "kafka/call.hpp"
@@ -32,6 +33,6 @@ struct TimeResult {
 
 // Each partition may be named once. `done` gets the results in the order of the queries, unless the client is gone.
 void search_times(CallPtr call, asio::any_io_executor executor, std::shared_ptr<TimeIndex> index,
-                  const std::vector<TimeQuery>& queries, std::function<void(std::vector<TimeResult>)> done);
+                  std::span<const TimeQuery> queries, std::function<void(std::vector<TimeResult>)> done);
 
 }  // namespace bellwether::kafka

@@ -12,8 +12,8 @@ from small_kafka import FETCH, METADATA, PRODUCE, Call, Connection, Fields, batc
 from small_kafka_admin import (ALTER_CONFIGS, BROKER, CREATE_PARTITIONS, CREATE_TOPICS, DELETE_RECORDS, DELETE_TOPICS,
                                DESCRIBE_CLUSTER, DESCRIBE_CONFIGS, DESCRIBE_LOG_DIRS, INCREMENTAL_ALTER_CONFIGS)
 
-OUT_OF_RANGE, NO_TOPIC, TIMED_OUT, BAD_NAME, EXISTS, BAD_PARTS, BAD_SETTING = 1, 3, 7, 17, 36, 37, 40
-NOT_CONTROLLER, BAD_REQUEST, POLICY, NO_ID = 41, 42, 44, 100
+OUT_OF_RANGE, NO_TOPIC, BAD_NAME, EXISTS, BAD_PARTS, BAD_SETTING = 1, 3, 17, 36, 37, 40
+BAD_REQUEST, POLICY, NO_ID = 42, 44, 100
 SET, RESET, APPEND, SUBTRACT = range(4)
 DEBIANS_PYTHON = "/usr/bin/python3"
 
@@ -276,6 +276,5 @@ class KafkaAdministrationWithoutMajority(ClusterTest):
         alone, other = self.cluster.start(2)
         other.kill()
         with Connection(alone.port) as kafka:
-            results = kafka.ask(DELETE_TOPICS, 5, names=[f"log{number}" for number in range(100)])["topics"]
-        self.assertEqual(100, len(results))
-        self.assertLessEqual({result["error"] for result in results}, {NOT_CONTROLLER, TIMED_OUT})
+            kafka.send(DELETE_TOPICS, 5, names=[f"log{number}" for number in range(100)])
+            self.assertIsNone(kafka.receive_frame(), "the client is sent to another member")

@@ -30,6 +30,9 @@ constexpr std::size_t read_at_once_bytes = limits::mib;  // from the disk, and s
 // A turn passes over at most so many messages of an entry, which takes less than a millisecond.
 constexpr std::uint32_t messages_passed_at_once_max = 128 * 1024;
 
+// Each message also has its time in the header, or a line of its own. Without these bytes a turn would send 30,000 empty messages.
+constexpr std::size_t framing_bytes_of_a_message = 16;
+
 // To give more memory back to the system takes milliseconds, so a worker does it.
 constexpr std::size_t freed_at_once_bytes_max = 8 * limits::mib;
 
@@ -375,7 +378,7 @@ void TailSession::send(Messages messages) {
   next_ += messages.count;
   std::size_t bytes = 0;
   for (const Bytes& piece : messages.body) bytes += piece.size();
-  sent_bytes_ += bytes;
+  sent_bytes_ += bytes + messages.count * framing_bytes_of_a_message;
   last_sent_ = std::chrono::steady_clock::now();
   if (request_.text && bytes > text_piece_bytes_max) return send_long_text(std::move(messages), bytes);
   if (request_.text) return send_as_text(messages);
