@@ -6,8 +6,6 @@
 namespace bellwether::transport {
 namespace {
 
-// A request of Kafka's protocol begins with the highest byte of its length, which is at most 100 MiB.
-constexpr unsigned char kafka_first_byte_max = 6;
 constexpr char tls_handshake = 0x16;
 constexpr std::string_view http2_begins = "PRI";
 
@@ -16,6 +14,14 @@ bool begins_with_month(std::string_view text) {
   constexpr std::array<std::string_view, 12> months = {"Jan ", "Feb ", "Mar ", "Apr ", "May ", "Jun ",
                                                        "Jul ", "Aug ", "Sep ", "Oct ", "Nov ", "Dec "};
   return std::ranges::any_of(months, [&](std::string_view month) { return text.starts_with(month); });
+}
+
+// A request begins with four bytes of length, the highest first, and two that name its call. Only a Produce, which is call 0, may
+// have from 16 to 100 MiB.
+bool is_kafka_request(std::string_view start) {
+  if (start.starts_with('\0')) return true;
+  return start.size() >= 6 && static_cast<unsigned char>(start[0]) <= 6 && start[4] == '\0' &&
+         start[5] == '\0';
 }
 
 Speech speech_of(std::string_view text) {
@@ -32,8 +38,7 @@ Speech speech_of(std::string_view text) {
 }  // namespace
 
 FirstByte recognise(std::string_view start) {
-  if (!start.empty() && static_cast<unsigned char>(start.front()) <= kafka_first_byte_max)
-    return {0, Speech::kafka};
+  if (is_kafka_request(start)) return {0, Speech::kafka};
   const std::size_t at = start.find_first_not_of(" \t\r\n");
   if (at == std::string_view::npos) return {start.size(), std::nullopt};
   const std::string_view text = start.substr(at);

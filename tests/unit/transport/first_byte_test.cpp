@@ -16,8 +16,9 @@ TEST(FirstByte, TellsTheLanguagesOfThePortApart) {
   EXPECT_EQ(speech_of("9 <13>hello"), Speech::syslog);
   EXPECT_EQ(speech_of("\x16\x03\x01"), Speech::tls);
   EXPECT_EQ(speech_of(std::string(1, '\0')), Speech::kafka);
-  EXPECT_EQ(speech_of("\x06\x40"), Speech::kafka);
-  EXPECT_EQ(speech_of("\x07"), Speech::unknown);
+  EXPECT_EQ(speech_of({"\6\0\0\0\0\0", 6}), Speech::kafka);
+  EXPECT_EQ(speech_of({"\6\0\0\0\0\3", 6}), Speech::unknown);
+  EXPECT_EQ(speech_of({"\7\0\0\0\0\0", 6}), Speech::unknown);
   EXPECT_EQ(speech_of("hello\n"), Speech::unknown);
   EXPECT_EQ(speech_of(" \n"), std::nullopt);
 }
