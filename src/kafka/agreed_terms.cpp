@@ -26,18 +26,27 @@ void AgreedTerms::fields(Wire& io) {
   io.field(members);
 }
 
+// The terms may have 2 MiB. One writer for all members would copy them several times as its buffer grows (CA1).
 std::string write_terms(AgreedTerms terms) {
-  Wire io = Wire::writing({});
-  io.constant(terms_version);
-  io.field(terms);
+  constexpr std::size_t member_names_bytes = 256;
+  std::size_t expected_bytes = 0;
   std::vector<std::int32_t> silences;
-  for (const AgreedMember& member : terms.members) silences.push_back(member.silent_ms);
-  if (std::ranges::any_of(silences, [](std::int32_t silent_ms) { return silent_ms != 0; }))
-    io.field(silences);
-  const Pieces pieces = io.take_output();
+  for (const AgreedMember& member : terms.members) {
+    expected_bytes += member_names_bytes + member.subscription.size() + member.assignment.size();
+    silences.push_back(member.silent_ms);
+  }
   std::string bytes;
-  bytes.reserve(pieces.size());
-  for (const Bytes& piece : pieces.all) bytes += piece.text();
+  bytes.reserve(expected_bytes);
+  const auto append = [&bytes](auto&&... fields) {
+    Wire io = Wire::writing({});
+    (io.field(fields), ...);
+    const Pieces pieces = io.take_output();
+    for (const Bytes& piece : pieces.all) bytes += piece.text();
+  };
+  append(std::int16_t{terms_version}, terms.protocol, terms.leader,
+         static_cast<std::int32_t>(terms.members.size()));
+  for (AgreedMember& member : terms.members) append(member);
+  if (std::ranges::any_of(silences, [](std::int32_t silent_ms) { return silent_ms != 0; })) append(silences);
   return bytes;
 }
 

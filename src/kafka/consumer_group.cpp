@@ -498,6 +498,7 @@ std::uint64_t ConsumerGroup::due() const {
 
 AgreedTerms ConsumerGroup::terms() const {
   AgreedTerms agreed{protocol_, leader_, {}};
+  agreed.members.reserve(members_.size());
   for (const auto& [id, member] : members_) {
     const Bytes* subscription = member.subscription_for(protocol_);
     agreed.members.push_back({id, member.instance, member.client_id, member.client_host,
@@ -516,16 +517,16 @@ void ConsumerGroup::write() {
 
 // Writes the last agreement again, in its own generation, so commits go on meanwhile.
 void ConsumerGroup::write_attendance() {
-  const AgreedTerms& agreed = attendance_.record(around_.now);
-  next_agreement_ = {.generation = agreed_generation_,
-                     .members = static_cast<std::uint32_t>(agreed.members.size()),
-                     .kind = kind_,
-                     .terms = agreed.members.empty() ? std::string() : write_terms(agreed)};
-  agreed_terms_bytes_ = next_agreement_->terms.size();
+  next_agreement_ = {.generation = agreed_generation_, .members = 0, .kind = kind_, .terms = {}};
 }
 
+// The terms are encoded only now, because the step that has made them may have used up its time (CA1).
 std::optional<ConsumerGroup::Write> ConsumerGroup::take_write() {
   if (written_generation_ || !next_agreement_) return std::nullopt;
+  const AgreedTerms& agreed = attendance_.record(around_.now);
+  next_agreement_->members = static_cast<std::uint32_t>(agreed.members.size());
+  if (!agreed.members.empty()) next_agreement_->terms = write_terms(agreed);
+  agreed_terms_bytes_ = next_agreement_->terms.size();
   written_generation_ = next_agreement_->generation;
   return Write{stored_generation_, *std::exchange(next_agreement_, {})};
 }

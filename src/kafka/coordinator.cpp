@@ -42,8 +42,7 @@ Coordinator::Groups::iterator Coordinator::take_up(const state::Readers& readers
 void Coordinator::settle(Groups::iterator held) {
   auto& [group, due, bytes] = held->second;
   if (group.is_idle()) return drop(held);
-  if (auto write = group.take_write())
-    writes_.push_back({held->first, {write->replaces, epoch_}, std::move(write->agreement)});
+  if (group.is_writing()) writers_.push_back(held->first);
   timers_.erase({due, held->first});
   due = group.due();
   timers_.emplace(due, held->first);
@@ -170,10 +169,14 @@ bool Coordinator::work() {
 }
 
 std::optional<Coordinator::Write> Coordinator::take_write() {
-  if (writes_.empty() || has_resigned_) return std::nullopt;
-  Write write = std::move(writes_.front());
-  writes_.pop_front();
-  return write;
+  while (!writers_.empty() && !has_resigned_) {
+    const auto held = groups_.find(writers_.front());
+    writers_.pop_front();
+    if (held == groups_.end()) continue;
+    if (auto write = held->second.group.take_write())
+      return Write{held->first, {write->replaces, epoch_}, std::move(write->agreement)};
+  }
+  return std::nullopt;
 }
 
 // Only a resignation drops a group while its agreement is under way.

@@ -97,7 +97,8 @@ class Coordinator {
   // The names are the keys of groups_.
   std::set<std::pair<std::uint64_t, std::string_view>> timers_;
   std::size_t bytes_ = 0;
-  std::deque<Write> writes_;
+  // These groups may have an agreement to store.
+  std::deque<std::string> writers_;
   std::string next_to_look_at_;
   bool has_resigned_ = false;
 };

@@ -118,7 +118,8 @@ class RestoredCluster(BackupTest):
         restored = self.restore()
         status = restored.status()
         self.assertEqual([self.leader.status()["cluster"]], status["former"])
-        self.assertEqual(restored.address, status["members"][0]["address"])
+        # The node stores its address a few milliseconds after it has begun to lead.
+        until(lambda: restored.status()["members"][0]["address"] == restored.address, "the node has its own address")
         self.assertEqual(first, self.append_as(restored, producer, 1, "one"))
         self.assertEqual(named, restored.ask({"type": "append", "message": "named", "key": "order-17"}))
         self.assertEqual(2, self.append_as(restored, producer, 2, "two")["offset"])
