@@ -1,4 +1,4 @@
-foreach(folder bellwetherctl bench memory_folder micro_bench simulate)
+foreach(folder bench memory_folder micro_bench simulate)
   if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/${folder}/CMakeLists.txt)
     add_subdirectory(${folder})
   endif()

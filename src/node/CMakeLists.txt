@@ -5,10 +5,6 @@ bellwether_layer(node_hello SOURCES links/hello_check.cpp report/refusals.cpp DE
 bellwether_layer(node_options SOURCES options/options.cpp DEPENDS tracing settings transport storage protocol base)
 bellwether_runs_once(node_options)
 
-# The interfaces that the front ends stand on, and the rights that are judged in them.
-bellwether_layer(node_service SOURCES log_service.cpp part_service.cpp rights.cpp service.cpp store_service.cpp DEPENDS access settings state transport protocol base)
-
-# Everything but main is a library, so that the tests can stand on it.
 bellwether_layer(node
   SOURCES
     access_files.cpp departure.cpp descriptors.cpp dispatcher.cpp member_logs.cpp member_service.cpp node.cpp program.cpp relay.cpp
@@ -22,20 +18,16 @@ bellwether_layer(node
     engine/leader_line.cpp engine/leader_spans.cpp engine/repairs.cpp engine/requests.cpp engine/small_writes.cpp engine/snapshot_decoder.cpp
     engine/state_attacher.cpp engine/workers.cpp
     store/member_store.cpp store/renewals.cpp store/revocations.cpp store/store_reads.cpp store/store_relay.cpp store/watches.cpp
-    tails/backup_session.cpp tails/decided_question.cpp tails/message_slices.cpp tails/printer.cpp tails/reading.cpp
-    tails/tail_session.cpp tails/tails.cpp tails/unpacked_stretch.cpp
-    tails/log_retention.cpp tails/member_parts.cpp tails/part_search.cpp tails/part_waiters.cpp
-    tails/detailed_form.cpp tails/group_queue.cpp tails/read_budget.cpp tails/read_session.cpp
+    reading/backup_session.cpp reading/decided_question.cpp reading/message_slices.cpp reading/printer.cpp reading/reading.cpp
+    reading/tail_session.cpp reading/tails.cpp reading/unpacked_stretch.cpp
+    reading/log_retention.cpp reading/member_parts.cpp reading/part_search.cpp reading/part_waiters.cpp
+    reading/detailed_form.cpp reading/group_queue.cpp reading/read_budget.cpp reading/read_session.cpp
     joining/bootstrap.cpp joining/data_places.cpp joining/inquiry.cpp joining/introduction.cpp joining/join_plan.cpp
     joining/joiner.cpp joining/kept_copies.cpp joining/member_search.cpp joining/other_clusters.cpp
     joining/other_machines.cpp joining/own_data.cpp
     joining/reception.cpp joining/recovered_elsewhere.cpp joining/rejoining.cpp joining/service_reception.cpp
     joining/start_check.cpp
-  DEPENDS client node_hello node_options node_service tracing settings transport storage replication state election records codec protocol metrics base
+  DEPENDS client node_hello node_options service tracing settings transport storage replication state election records codec protocol metrics base
   LIBRARIES bellwether_spdlog)
 # As one unit this layer would need too much memory, and would keep the other cores waiting.
 set_target_properties(node PROPERTIES UNITY_BUILD_BATCH_SIZE 43)
-
-add_executable(bellwether-node main.cpp)
-target_link_libraries(bellwether-node PRIVATE node http http2 catalog consul etcd syslog kafka)
-install(TARGETS bellwether-node RUNTIME)

@@ -12,7 +12,7 @@
 #include <string>
 
 #include "node/engine/engine.hpp"
-#include "node/tails/tails.hpp"
+#include "node/reading/tails.hpp"
 
 namespace bellwether::node {
 

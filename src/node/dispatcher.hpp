@@ -11,9 +11,9 @@
 
 #include "node/engine/engine.hpp"
 #include "node/links/inbound.hpp"
+#include "node/reading/tails.hpp"
 #include "node/report/metrics.hpp"
 #include "node/report/status.hpp"
-#include "node/tails/tails.hpp"
 #include "transport/connection.hpp"
 
 namespace bellwether::node {

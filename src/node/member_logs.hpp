@@ -10,10 +10,10 @@
 #include <vector>
 
 #include "node/engine/engine.hpp"
-#include "node/log_service.hpp"
 #include "node/member_states.hpp"
+#include "node/reading/decided_question.hpp"
 #include "node/relay.hpp"
-#include "node/tails/decided_question.hpp"
+#include "service/log_service.hpp"
 
 namespace bellwether::node {
 

@@ -5,11 +5,11 @@
 #include <utility>
 
 #include "node/options/host_names.hpp"
-#include "node/part_service.hpp"
+#include "node/reading/reading.hpp"
 #include "node/report/log_metrics.hpp"
 #include "node/report/story.hpp"
-#include "node/tails/reading.hpp"
 #include "protocol/limits.hpp"
+#include "service/part_service.hpp"
 
 namespace bellwether::node {
 

@@ -10,16 +10,16 @@
 
 #include "node/engine/engine.hpp"
 #include "node/member_logs.hpp"
+#include "node/reading/log_retention.hpp"
+#include "node/reading/member_parts.hpp"
+#include "node/reading/tails.hpp"
 #include "node/relay.hpp"
 #include "node/report/election_history.hpp"
 #include "node/report/metrics.hpp"
 #include "node/report/status.hpp"
-#include "node/service.hpp"
 #include "node/store/member_store.hpp"
 #include "node/store/revocations.hpp"
-#include "node/tails/log_retention.hpp"
-#include "node/tails/member_parts.hpp"
-#include "node/tails/tails.hpp"
+#include "service/service.hpp"
 
 namespace bellwether::node {
 

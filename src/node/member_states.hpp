@@ -10,8 +10,8 @@
 #include <string>
 
 #include "node/links/in_sync.hpp"
-#include "node/log_service.hpp"
 #include "replication/replica.hpp"
+#include "service/log_service.hpp"
 
 namespace bellwether::node {
 

@@ -1,7 +1,7 @@
 """HTTP that is wrong, slow, without end or without a reader, at a cluster under load: each attack gets its documented answer
 (docs/limits.md), and takes nothing from the others.
 
-What ends a silent session takes 60 s and more: the tests of src/http play that with shorter times.
+What ends a silent session takes 60 s and more: the tests of src/api/http play that with shorter times.
 """
 import contextlib
 import re

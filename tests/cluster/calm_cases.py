@@ -374,7 +374,7 @@ def largest_service(store: FullStore) -> None:
     put("service/deregister/large")
 
 
-# ---- etcd's calls, by gRPC and as JSON. The numbers of the fields are those of src/etcd/proto.
+# ---- etcd's calls, by gRPC and as JSON. The numbers of the fields are those of src/api/etcd/proto.
 
 def grpc(store: FullStore, method: str, request: bytes = b"", at: Node | None = None) -> bytes:
     answer = small_grpc.ask((at or store.leader).address, f"/etcdserverpb.{method}", request)

@@ -46,7 +46,7 @@ class OwnRetention(ClusterTest):
             self.assertEqual("offset-dropped", curl(member, "/v1/logs/short/messages?part=0&from=1").json()["code"])
 
 
-@thorough("it writes 200 MB; tests/unit/node/tails/member_parts_test.cpp shows where parts begin")
+@thorough("it writes 200 MB; tests/unit/node/reading/member_parts_test.cpp shows where parts begin")
 class DroppedParts(Dropping):
     ROUNDS = 34
 

@@ -34,7 +34,7 @@ MAKE_LOG = Http("PUT", "/v1/logs/app-brief", {"retain_ms": None})
 REMOVE_LOG = Http("DELETE", "/v1/logs/app-brief")
 
 
-# The fields of a message, by their numbers in src/etcd/proto and their names in JSON. A list is a repeated field.
+# The fields of a message, by their numbers in src/api/etcd/proto and their names in JSON. A list is a repeated field.
 Fields = dict[tuple[int, str], Any]
 
 

@@ -4,9 +4,9 @@
 #include <map>
 #include <string>
 
+#include "api/grpc/byte_queue.hpp"
+#include "api/grpc/multiplexer.hpp"
 #include "base/assert.hpp"
-#include "http2/byte_queue.hpp"
-#include "http2/multiplexer.hpp"
 #include "input.hpp"
 
 namespace bellwether::http2 {

@@ -4,17 +4,17 @@
 #include <optional>
 #include <vector>
 
+#include "api/http/append_call.hpp"
+#include "api/http/calls.hpp"
+#include "api/http/content_coding.hpp"
+#include "api/http/message_pieces.hpp"
+#include "api/http/message_query.hpp"
+#include "api/http/message_text.hpp"
+#include "api/http/request_parser.hpp"
+#include "api/http/response.hpp"
 #include "base/assert.hpp"
-#include "http/append_call.hpp"
-#include "http/calls.hpp"
-#include "http/content_coding.hpp"
-#include "http/message_pieces.hpp"
-#include "http/message_query.hpp"
-#include "http/message_text.hpp"
-#include "http/request_parser.hpp"
-#include "http/response.hpp"
 #include "input.hpp"
-#include "node/service.hpp"
+#include "service/service.hpp"
 
 namespace bellwether::http {
 namespace {

@@ -6,12 +6,12 @@
 #include <string>
 #include <vector>
 
-#include "../unit/node/fake_node.hpp"
+#include "../unit/service/fake_node.hpp"
+#include "api/kafka/calls.hpp"
+#include "api/kafka/frames.hpp"
+#include "api/kafka/server.hpp"
 #include "base/assert.hpp"
 #include "input.hpp"
-#include "kafka/calls.hpp"
-#include "kafka/frames.hpp"
-#include "kafka/server.hpp"
 
 namespace bellwether::kafka {
 namespace {

@@ -2,10 +2,10 @@
 #include <charconv>
 #include <string>
 
+#include "api/http/calls.hpp"
+#include "api/http/message_query.hpp"
+#include "api/http/query_names.hpp"
 #include "base/assert.hpp"
-#include "http/calls.hpp"
-#include "http/message_query.hpp"
-#include "http/query_names.hpp"
 #include "input.hpp"
 
 namespace {

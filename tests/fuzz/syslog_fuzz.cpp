@@ -1,8 +1,8 @@
 // A stream of syslog, whole and in pieces of the fuzzer's choice: the same records, and never more held than a record may be long.
+#include "api/syslog/framer.hpp"
+#include "api/syslog/limits.hpp"
 #include "base/assert.hpp"
 #include "input.hpp"
-#include "syslog/framer.hpp"
-#include "syslog/limits.hpp"
 
 namespace {
 

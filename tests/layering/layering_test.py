@@ -46,7 +46,7 @@ class Rules(unittest.TestCase):
         self.assertEqual([], rules.problems({path: text, **listed}))
 
     def test_a_front_end_parses_json_in_one_place(self):
-        self.one_problem("src/consul/a.hpp", "#pragma once\nJson::parse(body);", "bounded before it is parsed")
+        self.one_problem("src/api/consul/a.hpp", "#pragma once\nJson::parse(body);", "bounded before it is parsed")
 
     def test_catch_an_upward_include(self):
         self.one_problem("src/state/a.cpp", '#include "replication/replica.hpp"\n', "state must not include replication")
@@ -73,16 +73,17 @@ class Rules(unittest.TestCase):
     def test_keep_sockets_out_of_storage(self):
         self.one_problem("src/storage/a.cpp", "#include <asio/post.hpp>\n", "storage must not include Asio")
 
-    def test_let_only_main_see_http(self):
-        self.no_problem("src/node/main.cpp", '#include "http/server.hpp"\n')
-        self.one_problem("src/node/node.cpp", '#include "http/server.hpp"\n', "node must not include http")
+    def test_keep_the_node_and_the_front_ends_apart(self):
+        self.no_problem("src/server/main.cpp", '#include "api/http/server.hpp"\n')
+        self.one_problem("src/node/node.cpp", '#include "api/http/server.hpp"\n', "node must not include api/http")
+        self.one_problem("src/api/kafka/a.cpp", '#include "node/node.hpp"\n', "api/kafka must not include node")
 
     def test_hold_the_order_inside_the_node(self):
-        self.one_problem("src/node/engine/a.cpp", '#include "node/tails/tails.hpp"\n', "node/engine must not include node/tails")
+        self.one_problem("src/node/engine/a.cpp", '#include "node/reading/tails.hpp"\n', "node/engine must not include node/reading")
         self.one_problem("src/node/report/a.cpp", '#include "node/program.hpp"\n', "node/report must not include node")
-        self.one_problem("tools/ctl/a.cpp", '#include "node/report/status.hpp"\n', "tools must not include node/report")
-        self.no_problem("src/node/tails/a.cpp", '#include "node/engine/engine.hpp"\n#include "node/service.hpp"\n')
-        self.no_problem("src/node/a.cpp", '#include "node/tails/tails.hpp"\n#include "storage/log_store.hpp"\n')
+        self.one_problem("src/ctl/a.cpp", '#include "node/report/status.hpp"\n', "ctl must not include node/report")
+        self.no_problem("src/node/reading/a.cpp", '#include "node/engine/engine.hpp"\n#include "service/service.hpp"\n')
+        self.no_problem("src/node/a.cpp", '#include "node/reading/tails.hpp"\n#include "storage/log_store.hpp"\n')
 
     def test_keep_the_inside_out_of_what_users_compile(self):
         self.no_problem("include/bellwether/a.hpp", '#pragma once\n#include <string>\n#include "bellwether/error.hpp"\n')

@@ -10,7 +10,6 @@ import re
 MAY_INCLUDE = {
     "base": set(),
     "access": {"base"},
-    "dashboard": set(),
     "metrics": {"base"},
     "protocol": {"base"},
     "codec": {"base", "protocol"},
@@ -27,18 +26,27 @@ MAY_INCLUDE = {
     "bellwether": set(),  # the library's public headers, in include/
     "library": {"base", "access", "protocol", "codec", "transport", "settings", "client", "bellwether"},
     "producer": {"base", "protocol", "settings", "client"},
+    "ctl": {"base", "access", "protocol", "codec", "records", "state", "replication", "storage", "backup", "transport", "settings",
+            "client"},
+    "service": {"base", "access", "protocol", "state", "transport", "settings"},
     "node": {"base", "access", "metrics", "protocol", "codec", "election", "state", "replication", "storage", "transport", "settings",
-             "client", "records", "tracing"},
-    "http": {"base", "access", "dashboard", "protocol", "codec", "records", "state", "transport", "settings", "tracing"},
-    "catalog": {"base", "protocol", "state", "transport"},
-    "consul": {"base", "access", "protocol", "state", "transport", "settings", "http", "catalog"},
-    "http2": {"base", "transport", "tracing"},
-    "etcd": {"base", "access", "protocol", "state", "transport", "settings", "http", "http2"},
-    "syslog": {"base", "protocol", "transport"},
-    "kafka": {"base", "access", "protocol", "state", "records", "transport"},
+             "client", "records", "tracing", "service"},
 }
-MAY_INCLUDE["tools"] = set(MAY_INCLUDE) - {"dashboard", "node", "http", "catalog", "consul", "http2", "etcd", "syslog", "kafka",
-                                           "producer"}
+MAY_INCLUDE["tools"] = set(MAY_INCLUDE) - {"producer", "ctl", "service", "node"}
+
+# The front ends, in src/api. None of them includes the node, and the node includes none of them.
+FRONT_ENDS = {
+    "api/dashboard": set(),
+    "api/http": {"base", "access", "protocol", "codec", "records", "state", "transport", "settings", "tracing", "service",
+                 "api/dashboard"},
+    "api/catalog": {"base", "protocol", "state", "transport", "service"},
+    "api/consul": {"base", "access", "protocol", "state", "transport", "settings", "service", "api/http", "api/catalog"},
+    "api/grpc": {"base", "transport", "tracing"},
+    "api/etcd": {"base", "access", "protocol", "state", "transport", "settings", "service", "api/http", "api/grpc"},
+    "api/syslog": {"base", "protocol", "transport", "service"},
+    "api/kafka": {"base", "access", "protocol", "state", "records", "transport", "service"},
+}
+MAY_INCLUDE |= FRONT_ENDS
 
 # The subjects of the node, and which of the others each may include. The files of src/node itself may include all of them.
 INSIDE_NODE = {
@@ -47,33 +55,19 @@ INSIDE_NODE = {
     "node/links": {"node/report"},
     "node/engine": {"node/report"},
     "node/store": {"node/report", "node/engine"},
-    "node/tails": {"node/report", "node/engine"},
+    "node/reading": {"node/report", "node/engine"},
     "node/joining": {"node/options", "node/report"},
 }
 MAY_INCLUDE |= {subject: MAY_INCLUDE["node"] | others for subject, others in INSIDE_NODE.items()}
 MAY_INCLUDE["node"] |= set(INSIDE_NODE)
+MAY_INCLUDE["server"] = {"node", *INSIDE_NODE, *FRONT_ENDS}
 
-# Where a layer sees more than its row says: the wiring of HTTP and syslog, the interface between those and the node's
-# subjects, what keeps simulated clusters apart, files in memory, and the codec's check of UTF-8.
-EXTRA = {("src/syslog/*", "node/service.hpp"), ("src/node/*/*", "node/service.hpp"),
-         ("src/node/store/*", "node/store_service.hpp"), ("src/consul/*", "node/service.hpp"),
-         ("src/catalog/*", "node/service.hpp"), ("src/catalog/*", "node/store_service.hpp"),
-         ("src/consul/*", "node/store_service.hpp"), ("src/node/main.cpp", "consul/*"),
-         ("src/node/main.cpp", "catalog/*"),
-         ("src/etcd/*", "node/service.hpp"), ("src/etcd/*", "node/store_service.hpp"), ("src/node/main.cpp", "etcd/*"),
-         ("src/node/main.cpp", "http2/*"), ("src/node/*/*", "node/work_service.hpp"),
-         ("src/catalog/*", "node/work_service.hpp"), ("src/consul/*", "node/work_service.hpp"),
-         ("src/etcd/*", "node/work_service.hpp"),
-         ("src/node/joining/*", "node/rights.hpp"), ("src/http/*", "node/rights.hpp"), ("src/etcd/*", "node/rights.hpp"),
-         ("src/consul/*", "protocol/json_writer.hpp"), ("src/consul/key_line.cpp", "protocol/json_text.hpp"),
-         ("src/node/main.cpp", "http/*"), ("src/node/main.cpp", "syslog/*"),
-         ("src/node/tails/*", "node/part_service.hpp"), ("src/node/tails/*", "node/log_service.hpp"),
-         ("src/http/*", "node/*service.hpp"), ("src/http/*", "protocol/json_writer.hpp"),
-         ("src/node/tails/*", "node/store_service.hpp"),
-         ("src/kafka/*", "node/*service.hpp"), ("src/kafka/*", "node/rights.hpp"), ("src/node/main.cpp", "kafka/*"),
-         ("tools/simulate/*", "node/links/hello_check.hpp"), ("tools/simulate/world/*", "memory_folder.hpp"),
-         ("tools/micro_bench/log_cases.cpp", "memory_folder.hpp"),
-         ("src/tracing/otlp.cpp", "protocol/json_writer.hpp"), ("src/settings/config_file.cpp", "protocol/json_text.hpp")}
+# Where a file sees more than its layer may: the codec's writer of JSON and its check of UTF-8, the check that keeps simulated
+# clusters apart, and files in memory.
+EXTRA = {("src/api/consul/*", "protocol/json_writer.hpp"), ("src/api/http/*", "protocol/json_writer.hpp"),
+         ("src/tracing/otlp.cpp", "protocol/json_writer.hpp"), ("src/api/consul/key_line.cpp", "protocol/json_text.hpp"),
+         ("src/settings/config_file.cpp", "protocol/json_text.hpp"), ("tools/simulate/*", "node/links/hello_check.hpp"),
+         ("tools/simulate/world/*", "memory_folder.hpp"), ("tools/micro_bench/log_cases.cpp", "memory_folder.hpp")}
 
 # The core is a pure function of its inputs: no I/O, no thread, no clock, no random source of its own.
 CORE = {"protocol", "election", "state", "replication"}
@@ -83,17 +77,16 @@ BANNED_IN_CORE = re.compile(
     r"random|fstream|iostream|filesystem|cstdio|stdio\.h|unistd\.h|fcntl\.h|pthread\.h)$")
 
 # Libraries that cost each file seconds of compiler time: only where they are needed, the heaviest never in a header.
-ASIO_LAYERS = {"transport", "tracing", "client", "library", "producer", "node", "http", "catalog", "consul", "http2", "etcd", "syslog", "kafka", "tools"}
-JSON_LAYERS = {"codec", "storage", "backup", "node", "client", "library", "http", "consul", "tools"}
+ASIO_LAYERS = {"transport", "tracing", "client", "library", "producer", "ctl", "node", "tools", *FRONT_ENDS} - {"api/dashboard"}
+JSON_LAYERS = {"codec", "storage", "backup", "node", "client", "library", "ctl", "api/http", "api/consul", "tools"}
 NEVER_IN_HEADER = re.compile(r"nlohmann/json\.hpp$")
 # The codec's own headers may hold the heavy one, since no other layer may include them.
 CODEC_PRIVATE = "protocol/json*"
 
 # A front end parses a client's JSON in one place, which bounds it first.
 # `ordered_json` only lays out the node's own answers.
-FRONT_ENDS = {"http", "http2", "catalog", "consul", "etcd", "syslog", "kafka"}
 PARSES_JSON = re.compile(r"\b[Jj]son::(sax_)?parse\(|JsonToBinary|JsonStringToMessage")
-MAY_PARSE_JSON = {"src/http/log_bodies.cpp", "src/consul/json_fields.cpp", "src/etcd/json.cpp"}
+MAY_PARSE_JSON = {"src/api/http/log_bodies.cpp", "src/api/consul/json_fields.cpp", "src/api/etcd/json.cpp"}
 
 # What users compile includes the standard library and the public headers. An example may also serve HTTP.
 USERS_HAVE = {"include": re.compile(r"\w+|bellwether/\w+\.hpp"), "examples": re.compile(r"\w+|bellwether/\w+\.hpp|httplib\.h")}
@@ -112,10 +105,10 @@ CODEC_FILES = ("codec*", "frame*", "json*", "*_codec*", "*_json*")
 
 
 def layer_of(path):
-    """src/protocol/frame.hpp -> codec, src/node/tails/tails.hpp -> node/tails; a path that includes use, protocol/frame.hpp,
+    """src/protocol/frame.hpp -> codec, src/node/reading/tails.hpp -> node/reading; a path that includes use, protocol/frame.hpp,
     is understood as well."""
     parts = path.removeprefix("src/").split("/")
-    if "/".join(parts[:2]) in INSIDE_NODE:
+    if "/".join(parts[:2]) in INSIDE_NODE | FRONT_ENDS:
         return "/".join(parts[:2])
     if parts[0] == "protocol" and any(fnmatch.fnmatch(parts[-1], name) for name in CODEC_FILES):
         return "codec"
@@ -147,7 +140,7 @@ def own_include(path, layer, include, files):
 
 
 def library_include(path, layer, include):
-    layer = layer.split("/")[0]  # the subjects of the node use what the node uses
+    layer = "node" if layer in INSIDE_NODE else layer
     if layer in CORE and BANNED_IN_CORE.search(include):
         return f"{path}: the core must not include <{include}>"
     if path.endswith(".hpp") and NEVER_IN_HEADER.search(include) and not fnmatch.fnmatch(path, f"src/{CODEC_PRIVATE}"):
@@ -158,8 +151,8 @@ def library_include(path, layer, include):
         return f"{path}: {layer} must not include Asio"
     if include.startswith("prometheus/") and layer != "metrics":
         return f"{path}: {layer} must not include prometheus-cpp; metrics/ is for that"
-    if include.startswith("nghttp2/") and layer != "http2":
-        return f"{path}: {layer} must not include nghttp2; http2/ is for that"
+    if include.startswith("nghttp2/") and layer != "api/grpc":
+        return f"{path}: {layer} must not include nghttp2; api/grpc/ is for that"
     if include.startswith("nlohmann/") and layer not in JSON_LAYERS:
         return f"{path}: {layer} must not include JSON"
     return None
@@ -190,7 +183,7 @@ def layout_problems(path, text):
     if re.search(r"(^|/)(utils?|helpers?|misc|common)\b", path):
         found.append(f"{path}: name it for what it holds")
     if layer_of(path) in FRONT_ENDS and path not in MAY_PARSE_JSON and PARSES_JSON.search(text):
-        found.append(f"{path}: a client's JSON is bounded before it is parsed; see consul/json_fields.hpp")
+        found.append(f"{path}: a client's JSON is bounded before it is parsed; see api/consul/json_fields.hpp")
     for pattern, advice in BANNED_WORDS.items():
         if match := re.search(pattern, text):
             found.append(f"{path}: '{match.group()}': {advice}")

@@ -1,5 +1,4 @@
-foreach(folder base access metrics protocol records state election replication storage backup transport settings tracing client library producer node http http2 catalog consul etcd syslog kafka bellwetherctl bench)
-  if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/${folder}/CMakeLists.txt)
-    add_subdirectory(${folder})
-  endif()
+foreach(folder base access metrics protocol records state election replication storage backup transport settings tracing client
+               library producer ctl service node api/http api/grpc api/catalog api/consul api/etcd api/syslog api/kafka bench)
+  add_subdirectory(${folder})
 endforeach()

@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "base/step_name.hpp"
-#include "node/work_service.hpp"
+#include "service/work_service.hpp"
 #include "storage/job_thread.hpp"
 
 namespace bellwether::node {

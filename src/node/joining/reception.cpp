@@ -6,7 +6,7 @@
 #include "base/printable.hpp"
 #include "node/report/log.hpp"
 #include "node/report/refusals.hpp"
-#include "node/rights.hpp"
+#include "service/rights.hpp"
 
 namespace bellwether::node {
 namespace {

@@ -12,7 +12,7 @@
 
 #include "node/report/log.hpp"
 #include "node/report/metrics.hpp"
-#include "node/service.hpp"
+#include "service/service.hpp"
 
 namespace bellwether::node {
 

@@ -15,7 +15,7 @@
 
 #include "access/keyring.hpp"
 #include "metrics/exposition.hpp"
-#include "node/service.hpp"
+#include "service/service.hpp"
 #include "transport/guest_book.hpp"
 
 namespace bellwether::node {

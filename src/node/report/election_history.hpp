@@ -8,8 +8,8 @@
 #include <optional>
 #include <vector>
 
-#include "node/service.hpp"
 #include "replication/replica.hpp"
+#include "service/service.hpp"
 
 namespace bellwether::node {
 

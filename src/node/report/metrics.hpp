@@ -18,10 +18,10 @@
 
 #include "metrics/exposition.hpp"
 #include "metrics/histogram.hpp"
-#include "node/service.hpp"
 #include "protocol/entry.hpp"
 #include "protocol/error_code.hpp"
 #include "replication/output.hpp"
+#include "service/service.hpp"
 
 namespace bellwether::node {
 

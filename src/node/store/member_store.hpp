@@ -12,7 +12,7 @@
 #include "node/store/store_reads.hpp"
 #include "node/store/store_relay.hpp"
 #include "node/store/watches.hpp"
-#include "node/store_service.hpp"
+#include "service/store_service.hpp"
 
 namespace bellwether::node {
 

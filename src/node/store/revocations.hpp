@@ -7,9 +7,9 @@
 #include <memory>
 
 #include "access/keyring.hpp"
-#include "node/service.hpp"
-#include "node/store_service.hpp"
 #include "protocol/packets.hpp"
+#include "service/service.hpp"
+#include "service/store_service.hpp"
 
 namespace bellwether::node {
 

@@ -13,7 +13,7 @@
 #include <memory>
 
 #include "node/engine/engine.hpp"
-#include "node/store_service.hpp"
+#include "service/store_service.hpp"
 
 namespace bellwether::node {
 

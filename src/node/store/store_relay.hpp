@@ -17,7 +17,7 @@
 #include "node/engine/engine.hpp"
 #include "node/engine/lanes.hpp"
 #include "node/engine/leader_line.hpp"
-#include "node/store_service.hpp"
+#include "service/store_service.hpp"
 
 namespace bellwether::node {
 

@@ -18,8 +18,8 @@
 #include <vector>
 
 #include "base/step_name.hpp"
-#include "node/work_service.hpp"
 #include "protocol/key_range.hpp"
+#include "service/work_service.hpp"
 #include "state/store.hpp"
 
 namespace bellwether::node {

@@ -8,7 +8,7 @@
 #include <string>
 #include <utility>
 
-#include "../fake_node.hpp"
+#include "../../service/fake_node.hpp"
 #include "access/secret.hpp"
 #include "access/token.hpp"
 

@@ -10,8 +10,8 @@
 #include <utility>
 #include <vector>
 
+#include "../../service/held_back_work.hpp"
 #include "../../state/store_samples.hpp"
-#include "held_back_work.hpp"
 
 namespace bellwether::node::watches_test {
 namespace {

@@ -1,0 +1,4 @@
+# The front ends. They know the node by the interfaces of service/ alone, and server/ joins the two.
+foreach(folder dashboard http catalog consul grpc etcd syslog kafka)
+  add_subdirectory(${folder})
+endforeach()

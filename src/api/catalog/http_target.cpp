@@ -1,0 +1,86 @@
+#include "api/catalog/http_target.hpp"
+
+#include <algorithm>
+
+#include "transport/address.hpp"
+
+namespace bellwether::catalog {
+namespace {
+
+constexpr std::string_view http_scheme = "http://";
+constexpr std::string_view https_scheme = "https://";
+
+// A line break in a header would begin another one.
+bool is_one_line(std::string_view text) {
+  return std::ranges::none_of(text, [](char letter) { return static_cast<unsigned char>(letter) < ' '; });
+}
+
+bool is_word(std::string_view text) {
+  constexpr std::string_view others = "!#$%&'*+-.^_`|~";  // RFC 9110, 5.6.2
+  return !text.empty() && std::ranges::all_of(text, [&](char letter) {
+    return (letter >= 'a' && letter <= 'z') || (letter >= 'A' && letter <= 'Z') ||
+           (letter >= '0' && letter <= '9') || others.find(letter) != std::string_view::npos;
+  });
+}
+
+bool has_header(const Check& check, std::string_view name) {
+  return std::ranges::any_of(check.headers, [&](const auto& header) {
+    return std::ranges::equal(header.first, name, [](char left, char right) {
+      return (left >= 'A' && left <= 'Z' ? static_cast<char>(left - 'A' + 'a') : left) == right;
+    });
+  });
+}
+
+}  // namespace
+
+bool needs_tls(std::string_view url) { return url.starts_with(https_scheme); }
+
+tl::expected<HttpTarget, std::string> http_target_in(std::string_view url) {
+  const auto refused = [&](std::string_view why) {
+    return tl::unexpected("the URL " + std::string(url) + " of the check " + std::string(why));
+  };
+  if (needs_tls(url))
+    return refused("needs TLS, which is not built; a TCP check can tell whether the port is open");
+  if (!url.starts_with(http_scheme)) return refused("does not begin with http://");
+  const bool has_strange_letter = std::ranges::any_of(
+      url, [](char letter) { return static_cast<unsigned char>(letter) <= ' ' || letter == '\x7f'; });
+  if (has_strange_letter) return refused("has a space or a control character; write it percent-encoded");
+  const std::string_view rest = url.substr(http_scheme.size());
+  const std::string_view authority = rest.substr(0, rest.find_first_of("/?#"));
+  if (authority.find('@') != std::string_view::npos)
+    return refused("names a user; send the header Authorization instead");
+  std::string_view path = rest.substr(authority.size());
+  path = path.substr(0, path.find('#'));
+  const bool has_port = !authority.ends_with(']') && authority.rfind(':') != std::string_view::npos;
+  HttpTarget target;
+  target.host = authority;
+  target.address = std::string(authority) + (has_port ? "" : ":80");
+  target.path = (path.starts_with('/') ? "" : "/") + std::string(path);
+  if (!transport::parse_address(target.address)) return refused("names no host");
+  return target;
+}
+
+std::string why_not_possible(const Check& check) {
+  if (check.kind == Check::Kind::tcp && !transport::parse_address(check.target))
+    return "a TCP check needs HOST:PORT, and not \"" + check.target + "\"";
+  if (check.kind != Check::Kind::http) return {};
+  if (const auto target = http_target_in(check.target); !target) return target.error();
+  if (!is_word(check.method)) return "the check's Method \"" + check.method + "\" is no method of HTTP";
+  for (const auto& [name, value] : check.headers) {
+    if (!is_word(name) || !is_one_line(value)) return "the check's header \"" + name + "\" cannot be sent";
+  }
+  return {};
+}
+
+std::string http_request_of(const Check& check) {
+  const HttpTarget target = *http_target_in(check.target);
+  std::string request = check.method + " " + target.path + " HTTP/1.1\r\n";
+  if (!has_header(check, "host")) request += "Host: " + target.host + "\r\n";
+  if (!has_header(check, "user-agent")) request += "User-Agent: Bellwether Health Check\r\n";
+  if (!has_header(check, "accept")) request += "Accept: text/plain, text/*, */*\r\n";
+  for (const auto& [name, value] : check.headers) request += name + ": " + value + "\r\n";
+  if (!check.body.empty()) request += "Content-Length: " + std::to_string(check.body.size()) + "\r\n";
+  return request + "Connection: close\r\n\r\n" + check.body;
+}
+
+}  // namespace bellwether::catalog

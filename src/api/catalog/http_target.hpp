@@ -1,0 +1,30 @@
+// api/catalog/http_target.hpp: what the URL of a check says, and the request that the check sends.
+// Errors:  a text for the client that has named the URL.
+// Threads: no state.
+#pragma once
+
+#include <string>
+#include <string_view>
+#include <tl/expected.hpp>
+
+#include "api/catalog/service.hpp"
+
+namespace bellwether::catalog {
+
+struct HttpTarget {
+  std::string address;  // HOST:PORT
+  std::string host;     // as the URL writes it, for the header Host
+  std::string path;     // with the query
+};
+
+tl::expected<HttpTarget, std::string> http_target_in(std::string_view url);
+
+// Returns why the check cannot run, or an empty text.
+std::string why_not_possible(const Check& check);
+
+// Returns the bytes of the check's request. The check is possible.
+std::string http_request_of(const Check& check);
+
+bool needs_tls(std::string_view url);
+
+}  // namespace bellwether::catalog

@@ -1,0 +1,349 @@
+#include "api/catalog/registry.hpp"
+
+#include <algorithm>
+#include <ranges>
+#include <string_view>
+#include <utility>
+
+#include "api/catalog/members.hpp"
+#include "base/random_name.hpp"
+#include "protocol/command.hpp"
+
+namespace bellwether::catalog {
+namespace {
+
+using Freshness = node::StoreService::Freshness;
+using node::Deed;
+using node::GrantPtr;
+using node::own_work;
+
+tl::unexpected<ErrorAnswer> refused(ErrorCode code, std::string message, std::string hint) {
+  ErrorAnswer answer;
+  answer.code = code;
+  answer.message = std::move(message);
+  answer.hint = std::move(hint);
+  return tl::unexpected(std::move(answer));
+}
+
+// Clients name a check by its id alone, so no two at one member have the same.
+bool is_taken(const state::Store& store, const Instance& instance, const std::string& check_id) {
+  return std::ranges::any_of(places_of_check(store, check_id), [&](const Place& place) {
+    return place.member == instance.member && place.id != instance.service.id;
+  });
+}
+
+Session session_of_check(std::uint64_t ttl_ms, NodeId self) {
+  Session session;
+  session.id = session_id_of(random_number(), random_number());
+  session.name = own_session_name;
+  session.ttl_ms = ttl_ms;
+  session.deletes_keys = true;
+  session.has_health_check = false;
+  session.node = self;
+  return session;
+}
+
+// A check that `former` had already keeps its health. A new TTL check with a status comes with its session, or whoever watches
+// would see it critical until its first report (SV4).
+tl::expected<void, ErrorAnswer> put_checks(Instance& instance, const Instance& former,
+                                           const state::Store& store,
+                                           const std::vector<Registry::NewCheck>& checks, NodeId self,
+                                           std::vector<Session>& new_sessions) {
+  for (const auto& [check, finding] : checks) {
+    if (is_taken(store, instance, check.id))
+      return refused(ErrorCode::refused, "another service has a check with the id " + check.id,
+                     "give each check a CheckID of its own");
+    CheckState state;
+    const auto at = former.place_of_check(check.id);
+    if (at && former.service.checks[*at].kind == check.kind) {
+      state = former.states[*at];
+    } else if (finding) {
+      state.finding = *finding;
+      if (check.kind == Check::Kind::ttl)
+        state.session = new_sessions.emplace_back(session_of_check(check.every_ms, self)).id;
+    }
+    instance.put_check(check, std::move(state));
+    if (instance.states.size() > Registry::checks_max)
+      return refused(ErrorCode::refused,
+                     "a service has at most " + std::to_string(Registry::checks_max) + " checks",
+                     "deregister those that are not needed");
+  }
+  return {};
+}
+
+// Returns the place at this member, or else the only one in the cluster.
+std::vector<Place> chosen(const state::Store& store, std::vector<Place> places, NodeId self, bool is_forced) {
+  const auto here = std::ranges::find(places, self, &Place::member);
+  if (here != places.end()) return {*here};
+  if (places.size() != 1 || (!is_forced && had_service(store, self, places.front().id))) places.clear();
+  return places;
+}
+
+Effort size_at(const state::Store& store, const std::vector<Place>& places) {
+  Effort effort;
+  for (const Place& place : places) effort += size_of(store, range_of(place));
+  return effort;
+}
+
+std::vector<Instance> instances_at(const state::Store& store, const std::vector<Place>& places) {
+  std::vector<Instance> instances;
+  for (const Place& place : places) {
+    if (auto instance = find(store, place)) instances.push_back(*std::move(instance));
+  }
+  return instances;
+}
+
+// Two services without an address of their own may still run on one machine, beside two members.
+std::string host_of(const Instance& instance, const Members& members) {
+  return instance.service.address.empty() ? members.host_of(instance.member) : instance.service.address;
+}
+
+Registry::Planned plan_to_add(const state::Store& store, std::vector<Instance> with_same_id,
+                              const Members& members, const Service& service,
+                              const std::vector<Registry::NewCheck>& checks, bool replaces_checks) {
+  Change change;
+  Instance next;
+  next.member = members.self;
+  next.service = service;
+  for (Instance& known : with_same_id) {
+    const bool moves_here = members.is_absent(known.member) && known.service.port == service.port &&
+                            host_of(known, members) == host_of(next, members);
+    if (known.member != next.member && !moves_here) continue;
+    for (std::size_t i = 0; i < known.states.size(); ++i)
+      next.put_check(known.service.checks[i], known.states[i]);
+    change.before.push_back(std::move(known));
+  }
+  if (change.before.empty() && count_services(store) >= Registry::services_max)
+    return refused(ErrorCode::busy,
+                   "there are " + std::to_string(Registry::services_max) + " services already",
+                   "deregister those that are gone");
+  const Instance former = next;
+  if (replaces_checks) {
+    next.service.checks.clear();
+    next.states.clear();
+  }
+  if (auto put = put_checks(next, former, store, checks, members.self, change.new_sessions); !put)
+    return tl::unexpected(put.error());
+  change.after.push_back(std::move(next));
+  return std::optional(std::move(change));
+}
+
+Registry::Planned plan_to_remove(const state::Store&, std::vector<Instance> found) {
+  if (found.empty()) return std::nullopt;
+  return Change{std::move(found), {}};
+}
+
+// A report on a TTL check needs to know this much of the store.
+struct Reported {
+  Place place;
+  std::shared_ptr<const Check> check;
+  CheckState state;
+  // A check that was registered anew with another TTL needs another session.
+  bool has_fitting_session = false;
+};
+
+std::optional<Reported> reported_in(const state::Store& store, std::vector<Instance> found,
+                                    const std::string& check_id) {
+  const auto at = found.empty() ? std::nullopt : found.front().place_of_check(check_id);
+  if (!at) return std::nullopt;
+  Instance& instance = found.front();
+  auto check = std::make_shared<const Check>(std::move(instance.service.checks[*at]));
+  if (check->kind != Check::Kind::ttl) return std::nullopt;
+  const Session* session = store.sessions().find(instance.states[*at].session);
+  const bool fits = session != nullptr && session->ttl_ms == check->every_ms;
+  return Reported{instance.place(), std::move(check), std::move(instance.states[*at]), fits};
+}
+
+}  // namespace
+
+void Registry::change(Task task, Done done) {
+  attempt(std::make_shared<const Task>(std::move(task)), std::move(done), tries_max);
+}
+
+void Registry::attempt(const std::shared_ptr<const Task>& task, Done done, int tries) {
+  // The edit is null if what should be changed is not there.
+  using Edited = tl::expected<std::shared_ptr<const Edit>, ErrorAnswer>;
+  auto size = [task](const state::Store& store) {
+    return size_at(store, task->places(store)) + task->brought;
+  };
+  auto look = [task](const state::Store& store) -> Edited {
+    const Planned planned = task->plan(store, instances_at(store, task->places(store)));
+    if (!planned) return tl::unexpected(planned.error());
+    return *planned ? std::make_shared<const Edit>(**planned, store) : nullptr;
+  };
+  auto go_on = [this, task, done = std::move(done), tries](const tl::expected<Edited, ErrorAnswer>& seen) {
+    if (!seen || !*seen) return done(tl::unexpected(seen ? seen->error() : seen.error()));
+    const std::shared_ptr<const Edit>& edit = **seen;
+    if (!edit || !edit->changes_something()) return done(edit != nullptr);
+    auto on_outcome = [this, task, done, tries, edit](const auto& outcome) {
+      if (!outcome) return done(tl::unexpected(outcome.error()));
+      // Each of these sessions would end by itself after its TTL, which may be a day.
+      const auto end = [this](const SessionId& session) {
+        service_.store()->run(command::End{session}, own_work, [](const auto&) {});
+      };
+      if (outcome->verdict == Outcome::Verdict::done) {
+        for (const SessionId& session : edit->spare_sessions()) end(session);
+        return done(true);
+      }
+      for (const Session& session : edit->new_sessions()) end(session.id);
+      if (tries > 1) return attempt(task, done, tries - 1);
+      done(refused(ErrorCode::busy, "others change the same service all the time", "try again soon"));
+    };
+    write_edit(edit, 0, std::move(on_outcome));
+  };
+  service_.store()->ask(Freshness::latest, task->grant, Deed::change_services, std::move(size),
+                        std::move(look), std::move(go_on));
+}
+
+void Registry::write_edit(const std::shared_ptr<const Edit>& edit, std::size_t opened,
+                          node::StoreService::OnOutcome done) {
+  if (opened == edit->new_sessions().size())
+    return service_.store()->run(edit->transaction(), own_work, std::move(done));
+  auto go_on = [this, edit, opened, done = std::move(done)](const auto& outcome) {
+    outcome ? write_edit(edit, opened + 1, done) : done(outcome);
+  };
+  service_.store()->run(command::Open{edit->new_sessions()[opened]}, own_work, std::move(go_on));
+}
+
+Registry::Places Registry::place_of_service(std::string id, bool is_forced) const {
+  return [id = std::move(id), is_forced, self = self()](const state::Store& store) {
+    return chosen(store, places_of_service(store, id), self, is_forced);
+  };
+}
+
+Registry::Places Registry::place_of_check(std::string id) const {
+  return [id = std::move(id), self = self()](const state::Store& store) {
+    return chosen(store, places_of_check(store, id), self, false);
+  };
+}
+
+Registry::Places Registry::just(Place place) {
+  return [place = std::move(place)](const state::Store&) { return std::vector{place}; };
+}
+
+void Registry::add(Service service, std::vector<NewCheck> checks, bool replaces_checks, Effort size,
+                   const GrantPtr& grant, Done done) {
+  for (const NewCheck& check : checks | std::views::take(checks_max))
+    done = after_first_report(check, std::move(done));
+  auto places = [id = service.id](const state::Store& store) { return places_of_service(store, id); };
+  auto plan = [members = members_of(service_), service = std::move(service), checks = std::move(checks),
+               replaces_checks](const state::Store& store, std::vector<Instance> found) {
+    return plan_to_add(store, std::move(found), members, service, checks, replaces_checks);
+  };
+  change({grant, std::move(places), std::move(plan), size}, std::move(done));
+}
+
+void Registry::remove(std::string service_id, bool is_forced, const GrantPtr& grant, Done done) {
+  change({grant, place_of_service(std::move(service_id), is_forced), plan_to_remove}, std::move(done));
+}
+
+void Registry::remove_at(const Place& place, Done done) {
+  change({own_work, just(place), plan_to_remove}, std::move(done));
+}
+
+void Registry::add_check(std::string service_id, NewCheck check, Effort size, const GrantPtr& grant,
+                         Done done) {
+  done = after_first_report(check, std::move(done));
+  const bool is_of_member = service_id.empty();
+  std::vector<NewCheck> checks;
+  checks.push_back(std::move(check));
+  auto plan = [is_of_member, self = self(), checks = std::move(checks)](
+                  const state::Store& store, std::vector<Instance> found) -> Planned {
+    if (found.empty() && !is_of_member) return std::nullopt;
+    Instance next;
+    next.member = self;
+    if (!found.empty()) next = found.front();
+    std::vector<Session> new_sessions;
+    if (auto put = put_checks(next, Instance(next), store, checks, self, new_sessions); !put)
+      return tl::unexpected(put.error());
+    return Change{std::move(found), {std::move(next)}, std::move(new_sessions)};
+  };
+  change({grant, is_of_member ? just({{}, self(), {}}) : place_of_service(std::move(service_id)),
+          std::move(plan), size},
+         std::move(done));
+}
+
+void Registry::remove_check(const std::string& check_id, const GrantPtr& grant, Done done) {
+  auto plan = [id = check_id](const state::Store&, const std::vector<Instance>& found) -> Planned {
+    const auto at = found.empty() ? std::nullopt : found.front().place_of_check(id);
+    if (!at) return std::nullopt;
+    Change change{found, found};
+    Instance& next = change.after.front();
+    next.remove_check(*at);
+    if (next.service.name.empty() && next.states.empty()) change.after.clear();
+    return std::optional(std::move(change));
+  };
+  change({grant, place_of_check(check_id), std::move(plan)}, std::move(done));
+}
+
+Registry::Done Registry::after_first_report(const NewCheck& check, Done done) {
+  if (check.check.kind != Check::Kind::ttl || !check.finding) return done;
+  return [this, id = check.check.id, finding = *check.finding, done = std::move(done)](const auto& is_added) {
+    if (!is_added || !*is_added) return done(is_added);
+    // Another client may have removed the check already, but it was added.
+    report(id, finding, own_work, [done](const auto& is_done) { is_done ? done(true) : done(is_done); });
+  };
+}
+
+void Registry::report(const std::string& check_id, Finding finding, const GrantPtr& grant, Done done) {
+  const Places places = place_of_check(check_id);
+  auto size = [places](const state::Store& store) { return size_at(store, places(store)); };
+  auto look = [places, check_id](const state::Store& store) {
+    return reported_in(store, instances_at(store, places(store)), check_id);
+  };
+  auto go_on = [this, finding = std::move(finding), done = std::move(done)](const auto& seen) {
+    if (!seen) return done(tl::unexpected(seen.error()));
+    if (!*seen) return done(false);
+    const Reported& known = **seen;
+    auto write = [this, known, finding, done](const auto& session) {
+      if (!session) return done(tl::unexpected(session.error()));
+      if (*session == known.state.session && !is_news(known.state.finding, finding)) {
+        unwritten_outputs_.note(known.state, finding.output);
+        return done(true);
+      }
+      write_state(known.place, known.check, {.finding = finding, .session = *session}, done);
+    };
+    keep_session(known.has_fitting_session ? known.state.session : no_session, known.check->every_ms,
+                 std::move(write));
+  };
+  service_.store()->ask(Freshness::latest, grant, Deed::change_services, std::move(size), std::move(look),
+                        std::move(go_on));
+}
+
+void Registry::keep_session(const SessionId& session, std::uint64_t ttl_ms, OnSession done) {
+  if (session != no_session) {
+    return service_.store()->renew(session, own_work,
+                                   [this, session, ttl_ms, done = std::move(done)](const auto& lives) {
+                                     if (!lives) return done(tl::unexpected(lives.error()));
+                                     if (*lives) return done(session);
+                                     keep_session(no_session, ttl_ms, done);
+                                   });
+  }
+  const Session opened = session_of_check(ttl_ms, self());
+  service_.store()->run(command::Open{opened}, own_work,
+                        [id = opened.id, done = std::move(done)](const auto& outcome) {
+                          if (!outcome) return done(tl::unexpected(outcome.error()));
+                          done(id);
+                        });
+}
+
+void Registry::note(const Place& place, std::shared_ptr<const Check> check, Finding finding, Done done) {
+  write_state(place, std::move(check), {.finding = std::move(finding)}, std::move(done));
+}
+
+void Registry::write_state(const Place& place, std::shared_ptr<const Check> check, CheckState state,
+                           Done done) {
+  auto plan = [check = std::move(check), state = std::move(state)](
+                  const state::Store&, const std::vector<Instance>& found) -> Planned {
+    const auto at = found.empty() ? std::nullopt : found.front().place_of_check(check->id);
+    if (!at || found.front().service.checks[*at] != *check) return std::nullopt;
+    Change change{found, found};
+    change.after.front().states[*at] = state;
+    return std::optional(std::move(change));
+  };
+  change({own_work, just(place), std::move(plan)}, std::move(done));
+}
+
+NodeId Registry::self() const { return members_of(service_).self; }
+
+}  // namespace bellwether::catalog

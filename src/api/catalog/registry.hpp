@@ -1,0 +1,98 @@
+// api/catalog/registry.hpp: changes the catalogue for clients of this member and for its own checks. Each change reads the store,
+// decides, and writes on condition that nothing it looked at has changed; otherwise it begins anew. The store judges the
+// client's grant at that read. The keys and sessions that follow from the change are the node's own work.
+// Errors:  an ErrorAnswer, as those of the store.
+// Threads: the I/O thread.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+#include <tl/expected.hpp>
+#include <vector>
+
+#include "api/catalog/catalog.hpp"
+#include "api/catalog/edit.hpp"
+#include "api/catalog/unwritten_outputs.hpp"
+#include "service/service.hpp"
+#include "service/store_service.hpp"
+
+namespace bellwether::catalog {
+
+class Registry {
+ public:
+  static constexpr std::size_t services_max = 10'000;
+  static constexpr std::size_t checks_max = 16;  // of one service
+
+  // A check with what the client says about its health, if anything.
+  struct NewCheck {
+    Check check;
+    std::optional<Finding> finding = {};
+  };
+  // Gets false if there is no such service or check.
+  using Done = std::function<void(const tl::expected<bool, ErrorAnswer>&)>;
+  // Has nullopt if what should be changed is not there.
+  using Planned = tl::expected<std::optional<Change>, ErrorAnswer>;
+
+  // `service` outlives the registry, and its store is there when a function is called.
+  explicit Registry(node::Service& service) : service_(service) {}
+
+  // Adds the service with these checks, or replaces the one with this id. A check that it had already keeps its health, and one
+  // that is not named again stays, unless `replaces_checks`. A service that was registered at an absent member with the same
+  // address and port moves here. `size` is that of the service with these checks.
+  void add(Service service, std::vector<NewCheck> checks, bool replaces_checks, Effort size,
+           const node::GrantPtr& grant, Done done);
+  // This and the next calls mean the instance at this member, or else the only one in the cluster. But a member that had such an
+  // instance itself leaves that of another one alone, unless `is_forced`.
+  void remove(std::string service_id, bool is_forced, const node::GrantPtr& grant, Done done);
+  void remove_at(const Place& place, Done done);
+  // Adds a check to a service, or to this member if the id is empty.
+  void add_check(std::string service_id, NewCheck check, Effort size, const node::GrantPtr& grant, Done done);
+  void remove_check(const std::string& check_id, const node::GrantPtr& grant, Done done);
+  // A client says how a TTL check goes. That renews the check's session, and writes only what is news.
+  void report(const std::string& check_id, Finding finding, const node::GrantPtr& grant, Done done);
+  // A member has looked. Gets false if the check was changed or removed meanwhile.
+  void note(const Place& place, std::shared_ptr<const Check> check, Finding finding, Done done);
+
+  const UnwrittenOutputs& unwritten_outputs() const { return unwritten_outputs_; }
+
+ private:
+  using Places = std::function<std::vector<Place>(const state::Store&)>;
+  // Both functions may run on any thread.
+  struct Task {
+    node::GrantPtr grant;
+    // Returns the few places that the change is about.
+    Places places;
+    // Gets the instances that are at these places.
+    std::function<Planned(const state::Store&, std::vector<Instance> found)> plan;
+    // The size of what the plan adds to them.
+    Effort brought = {};
+  };
+  using OnSession = std::function<void(const tl::expected<SessionId, ErrorAnswer>&)>;
+
+  void change(Task task, Done done);
+  void attempt(const std::shared_ptr<const Task>& task, Done done, int tries);
+  // Opens the new sessions of the edit from the one at `opened` on, and then runs its transaction.
+  void write_edit(const std::shared_ptr<const Edit>& edit, std::size_t opened,
+                  node::StoreService::OnOutcome done);
+  Places place_of_service(std::string id, bool is_forced = false) const;
+  Places place_of_check(std::string id) const;
+  static Places just(Place place);
+  // Returns `done`, with a report in front if this is a TTL check for which the client has named a status. A check that was there
+  // before gets its status by that report.
+  Done after_first_report(const NewCheck& check, Done done);
+  // Renews the session, or opens another one if there is none any more.
+  void keep_session(const SessionId& session, std::uint64_t ttl_ms, OnSession done);
+  void write_state(const Place& place, std::shared_ptr<const Check> check, CheckState state, Done done);
+  NodeId self() const;
+
+  static constexpr int tries_max = 8;
+
+  node::Service& service_;
+  UnwrittenOutputs unwritten_outputs_;
+};
+
+}  // namespace bellwether::catalog

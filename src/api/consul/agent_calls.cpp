@@ -1,0 +1,152 @@
+#include "api/consul/agent_calls.hpp"
+
+#include <array>
+#include <optional>
+#include <utility>
+#include <variant>
+
+#include "api/consul/json_fields.hpp"
+#include "api/consul/kv_answers.hpp"
+#include "api/consul/kv_query.hpp"
+#include "api/consul/registration.hpp"
+#include "api/http/cross_site.hpp"
+#include "api/http/query_names.hpp"
+#include "base/wall_clock.hpp"
+
+namespace bellwether::consul {
+namespace {
+
+using catalog::Finding;
+using catalog::Health;
+using http::Method;
+
+constexpr std::string_view agent_path = "/v1/agent/";
+
+struct Verb {
+  // The path behind /v1/agent/. An id follows if this ends with a slash.
+  std::string_view path;
+  // Whether python-consul sends the call as a GET.
+  bool may_be_get;
+};
+constexpr std::array<Verb, 9> verbs = {{{"service/register", false},
+                                        {"service/deregister/", true},
+                                        {"service/maintenance/", false},
+                                        {"check/register", false},
+                                        {"check/deregister/", true},
+                                        {"check/pass/", true},
+                                        {"check/warn/", true},
+                                        {"check/fail/", true},
+                                        {"check/update/", false}}};
+
+const Verb* verb_of(std::string_view path) {
+  if (!path.starts_with(agent_path)) return nullptr;
+  path.remove_prefix(agent_path.size());
+  for (const Verb& verb : verbs) {
+    const bool fits = verb.path.ends_with('/') ? path.starts_with(verb.path) : path == verb.path;
+    if (fits) return &verb;
+  }
+  return nullptr;
+}
+
+// An empty answer with 200, as Consul's.
+http::Response done_well() { return {.status = 200, .type = {}, .body = {}, .allowed = {}}; }
+
+catalog::Registry::Done answered(Reply done, std::string missing) {
+  return [done = std::move(done), missing = std::move(missing)](const auto& is_done) {
+    if (!is_done) return done(answer_error(is_done.error()));
+    done(*is_done || missing.empty() ? done_well() : refuse(404, missing));
+  };
+}
+
+std::optional<Health> health_of(std::string_view verb) {
+  if (verb == "check/pass/") return Health::passing;
+  if (verb == "check/warn/") return Health::warning;
+  if (verb == "check/fail/") return Health::critical;
+  return std::nullopt;
+}
+
+}  // namespace
+
+bool AgentCalls::has(std::string_view path) { return verb_of(path) != nullptr; }
+
+void AgentCalls::answer(const http::Request& request, const http::Target& target, Reply done) {
+  const Verb& verb = *verb_of(target.path);
+  const bool is_old_client =
+      request.method == Method::get && verb.may_be_get && !http::is_of_a_browser(request);
+  if (request.method != Method::put && !is_old_client) {
+    http::Response refusal = refuse(405, "this call takes PUT");
+    refusal.allowed = "PUT";
+    return done(std::move(refusal));
+  }
+  if (request.body().size() > body_bytes_max)
+    return done(refuse(413, "the body has more than " + std::to_string(body_bytes_max) + " bytes"));
+  const std::string id = http::decoded(target.path.substr(agent_path.size() + verb.path.size()));
+  const node::GrantPtr& grant = request.grant;
+  const std::string no_check = "Unknown check ID \"" + id + "\": there is no TTL check with this id";
+  if (verb.path == "service/register") {
+    register_service(request, target.query, std::move(done));
+  } else if (verb.path == "service/deregister/") {
+    registry_.remove(id, http::query_value(target.query, "force").has_value(), grant,
+                     answered(std::move(done), {}));
+  } else if (verb.path == "service/maintenance/") {
+    maintain(id, target.query, grant, std::move(done));
+  } else if (verb.path == "check/register") {
+    register_check(request, std::move(done));
+  } else if (verb.path == "check/deregister/") {
+    registry_.remove_check(id, grant, answered(std::move(done), {}));
+  } else if (const auto health = health_of(verb.path)) {
+    const std::string note = parameter(target.query, "note");
+    Finding finding{*health, note.substr(0, Finding::output_bytes_max), wall_clock_ms()};
+    registry_.report(id, std::move(finding), grant, answered(std::move(done), no_check));
+  } else {
+    read_body(service_.workers(), request, read_report,
+              [this, id, no_check, grant, done = std::move(done)](auto read) {
+                if (auto* refusal = std::get_if<http::Response>(&read)) return done(std::move(*refusal));
+                registry_.report(id, std::get<Finding>(std::move(read)), grant, answered(done, no_check));
+              });
+  }
+}
+
+void AgentCalls::register_service(const http::Request& request, std::string_view query, Reply done) {
+  const bool replaces_checks = http::query_value(query, "replace-existing-checks").has_value();
+  auto add = [this, replaces_checks, client = request.client, grant = request.grant,
+              bytes = request.body().size(), done = std::move(done)](auto read) {
+    if (auto* refusal = std::get_if<http::Response>(&read)) return done(std::move(*refusal));
+    auto& [service, checks] = std::get<ServiceRegistration>(read);
+    for (auto& one : checks) one.check.client = client;
+    registry_.add(std::move(service), std::move(checks), replaces_checks, {.bytes = bytes}, grant,
+                  answered(done, {}));
+  };
+  read_body(service_.workers(), request, read_service, std::move(add));
+}
+
+void AgentCalls::register_check(const http::Request& request, Reply done) {
+  auto add = [this, client = request.client, grant = request.grant, bytes = request.body().size(),
+              done = std::move(done)](auto read) {
+    if (auto* refusal = std::get_if<http::Response>(&read)) return done(std::move(*refusal));
+    auto& [service_id, check] = std::get<CheckRegistration>(read);
+    check.check.client = client;
+    const std::string missing = "ServiceID \"" + service_id + "\" does not exist";
+    registry_.add_check(service_id, std::move(check), {.bytes = bytes}, grant, answered(done, missing));
+  };
+  read_body(service_.workers(), request, read_check, std::move(add));
+}
+
+void AgentCalls::maintain(const std::string& service_id, std::string_view query, const node::GrantPtr& grant,
+                          Reply done) {
+  const auto enable = http::query_value(query, "enable");
+  if (enable != "true" && enable != "false")
+    return done(refuse(400, "Missing value for enable: it is true or false"));
+  catalog::Check check;
+  check.id = "_service_maintenance:" + service_id;
+  if (enable == "false") return registry_.remove_check(check.id, grant, answered(std::move(done), {}));
+  check.name = "Service Maintenance Mode";
+  check.kind = catalog::Check::Kind::maintenance;
+  std::string reason = parameter(query, "reason");
+  if (reason.empty()) reason = "Maintenance mode is enabled for this service, but no reason was provided.";
+  check.notes = reason;
+  registry_.add_check(service_id, {check, Finding{Health::critical, std::move(reason), wall_clock_ms()}}, {},
+                      grant, answered(std::move(done), "Unknown service \"" + service_id + "\""));
+}
+
+}  // namespace bellwether::consul

@@ -1,0 +1,94 @@
+#include "api/consul/catalog_calls.hpp"
+
+#include <optional>
+#include <string>
+#include <utility>
+#include <variant>
+#include <vector>
+
+#include "api/consul/catalog_views.hpp"
+#include "api/consul/kv_query.hpp"
+#include "api/consul/reading.hpp"
+
+namespace bellwether::consul {
+namespace {
+
+class CatalogQuestion : public Question {
+ public:
+  CatalogQuestion(View view, Filter filter, bool with_output, const catalog::UnwrittenOutputs& unwritten)
+      : view_(std::move(view)),
+        filter_(std::move(filter)),
+        with_output_(with_output),
+        present_outputs_(unwritten) {}
+
+  node::Need need() const override { return with_output_ ? access::Right::services : access::Right::token; }
+  std::vector<KeyRange> ranges(const state::Store& store) const override {
+    if (view_.reads == View::Reads::nothing) return {one_key("")};
+    std::vector<KeyRange> ranges = listed(store);
+    if (view_.reads != View::Reads::all) ranges.push_back(catalog::range_of_spellings(view_.service));
+    if (view_.reads == View::Reads::service_and_members) ranges.push_back(catalog::range_of_members());
+    return ranges;
+  }
+  void take_along(node::Service& service) override {
+    nodes_.emplace(service);
+    unwritten_ = present_outputs_;
+  }
+  Effort size(const state::Store& store) const override {
+    // A filter reads each item back from its JSON, which takes several times as long as to write it.
+    constexpr std::uint64_t filter_factor = 16;
+    Effort effort = catalog::size_of(store, catalog::range_of_members());
+    for (const KeyRange& range : listed(store)) effort += catalog::size_of(store, range);
+    effort.bytes *= (filter_.keeps_all() ? 1 : filter_factor) + view_.wanted_tags;
+    return effort;
+  }
+  Answer answer(const state::Store& store) const override {
+    return view_.tell({store, *nodes_, MemberHealth(store, *nodes_, with_output_), filter_, with_output_,
+                       unwritten_, listed(store)});
+  }
+
+ private:
+  std::vector<KeyRange> listed(const state::Store& store) const {
+    if (view_.reads == View::Reads::nothing) return {};
+    if (view_.reads == View::Reads::all) return {catalog::range_of_all()};
+    return catalog::ranges_of_any_spelling(store, view_.service);
+  }
+
+  const View view_;
+  const Filter filter_;
+  const bool with_output_;
+  const catalog::UnwrittenOutputs& present_outputs_;
+  catalog::UnwrittenOutputs unwritten_;
+  std::optional<Nodes> nodes_;
+};
+
+std::variant<Filter, http::Response> filter_of(node::Service& service, const View& view,
+                                               const http::Target& target) {
+  // No member has metadata. As in Consul, the calls about one member do not look for them.
+  const bool is_of_one_member = target.path.starts_with("/v1/agent/") ||
+                                target.path.starts_with("/v1/catalog/node/") ||
+                                target.path.starts_with("/v1/health/node/");
+  if (!is_of_one_member && !parameter(target.query, "node-meta").empty()) return Filter::keeping_nothing();
+  const std::string text = parameter(target.query, "filter");
+  if (text.empty()) return Filter();
+  if (view.items == View::Items::none) return refuse_filter();
+  return Filter::read(text, sample_of(view.items, Nodes(service)));
+}
+
+}  // namespace
+
+std::shared_ptr<void> answer_from_catalog(node::Service& service, const catalog::UnwrittenOutputs& unwritten,
+                                          const http::Target& target, const node::GrantPtr& grant,
+                                          asio::any_io_executor executor, Reply done) {
+  auto waiting = read_waiting(target.query);
+  if (auto* refusal = std::get_if<http::Response>(&waiting)) return done(std::move(*refusal)), nullptr;
+  auto view = view_of(target.path, target.query);
+  if (!view) return done(refuse(404, "there is no call " + std::string(target.path))), nullptr;
+  auto filter = filter_of(service, *view, target);
+  if (auto* refusal = std::get_if<http::Response>(&filter)) return done(std::move(*refusal)), nullptr;
+  auto question = std::make_shared<CatalogQuestion>(*std::move(view), std::get<Filter>(filter),
+                                                    node::may_see_outputs(grant), unwritten);
+  return start_reading(service, std::move(question), grant, std::get<Waiting>(waiting), std::move(executor),
+                       std::move(done));
+}
+
+}  // namespace bellwether::consul

@@ -1,0 +1,21 @@
+// api/consul/catalog_calls.hpp: Consul's calls that look for services, checks and nodes. All of them can wait for a change.
+// Source:  https://developer.hashicorp.com/consul/api-docs/catalog, .../health and .../agent/service
+// Threads: the I/O thread.
+#pragma once
+
+#include <asio/any_io_executor.hpp>
+#include <memory>
+
+#include "api/catalog/unwritten_outputs.hpp"
+#include "api/consul/answer.hpp"
+#include "api/http/calls.hpp"
+#include "service/service.hpp"
+
+namespace bellwether::consul {
+
+// As FrontEnd::answer(), for a GET. The node's store is there, and `unwritten` outlives the call.
+std::shared_ptr<void> answer_from_catalog(node::Service& service, const catalog::UnwrittenOutputs& unwritten,
+                                          const http::Target& target, const node::GrantPtr& grant,
+                                          asio::any_io_executor executor, Reply done);
+
+}  // namespace bellwether::consul

@@ -1,0 +1,15 @@
+// api/consul/key_line.hpp: a key as a line of JSON that a person can read, compare and edit (docs/interfaces.md, "Keys as text"). The
+// line has every byte of the key and its value, and its flags.
+// Threads: no state.
+#pragma once
+
+#include <string>
+
+#include "protocol/key_record.hpp"
+
+namespace bellwether::consul {
+
+// Adds {"key":"app/limit","value":"5"} and a line break. What is not UTF-8 is written as base64, under another name.
+void add_key_line(std::string& text, const KeyRecord& record);
+
+}  // namespace bellwether::consul

@@ -1,0 +1,42 @@
+// api/consul/nodes.hpp: the members as the nodes of Consul's catalogue. A member is called node-1.
+// Threads: made on the I/O thread, and a value from then on.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "protocol/ids.hpp"
+#include "protocol/packets.hpp"
+#include "service/service.hpp"
+#include "transport/address.hpp"
+
+namespace bellwether::consul {
+
+std::string name_of_node(NodeId id);
+
+class Nodes {
+ public:
+  explicit Nodes(node::Service& service);
+
+  NodeId self() const { return status_.id; }
+  bool has_leader() const { return status_.leader.has_value(); }
+  const std::vector<MemberStatus>& all() const { return status_.members; }
+  const MemberStatus* find(NodeId id) const;                 // null: it is no member any more
+  std::optional<NodeId> named(std::string_view name) const;  // nullopt: there is no such member
+  bool hears(const MemberStatus& member) const { return member.reachable || member.id == self(); }
+  std::string host_of(NodeId id) const { return address_of(id).host; }  // empty: it is no member any more
+  std::uint64_t port_of(NodeId id) const { return address_of(id).port; }
+  // The id of a node is a UUID made of the member's id and the cluster's. Lists of Consul's show its first eight digits.
+  std::string uuid_of(NodeId id) const;
+  std::string json_of(NodeId id) const;
+  // Returns the member as the calls of an agent show it.
+  std::string member_json_of(NodeId id) const;
+
+ private:
+  transport::HostAndPort address_of(NodeId id) const;
+
+  StatusAnswer status_;
+};
+
+}  // namespace bellwether::consul

@@ -1,0 +1,20 @@
+// api/consul/not_built.hpp: Consul's calls and parameters that this cluster does not serve (docs/store.md, "What is not built"). To
+// ignore such a parameter would answer another question than the client has asked.
+// Threads: no state.
+#pragma once
+
+#include <optional>
+#include <string_view>
+
+#include "api/http/calls.hpp"
+#include "api/http/request.hpp"
+#include "api/http/response.hpp"
+
+namespace bellwether::consul {
+
+bool is_call_not_built(std::string_view path);
+
+// Returns a refusal if the call is not built, or asks for another datacenter, namespace, partition or peer.
+std::optional<http::Response> refuse_not_built(const http::Request& request, const http::Target& target);
+
+}  // namespace bellwether::consul

@@ -1,0 +1,123 @@
+#include "api/consul/overview.hpp"
+
+#include <charconv>
+#include <cstddef>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "api/catalog/catalog.hpp"
+#include "api/consul/json_text.hpp"
+#include "api/consul/kv_answers.hpp"
+#include "api/consul/member_health.hpp"
+#include "api/consul/service_json.hpp"
+#include "api/http/query_names.hpp"
+#include "protocol/key_range.hpp"
+#include "service/store_service.hpp"
+
+namespace bellwether::consul {
+namespace {
+
+constexpr std::string_view services_path = "/v1/services";
+constexpr std::string_view locks_path = "/v1/locks";
+constexpr std::size_t usual_limit = 1'000;
+constexpr std::size_t shown_bytes_max = 200;
+
+std::size_t limit_in(std::string_view query) {
+  std::size_t limit = usual_limit;
+  const auto text = http::query_value(query, "limit").value_or("");
+  std::from_chars(text.data(), text.data() + text.size(), limit);
+  return limit;
+}
+
+Answer counted(std::string_view name, std::size_t count, Fill fill) {
+  return long_answer("{\"count\":" + std::to_string(count) + ",\"" + std::string(name) + "\":[",
+                     std::move(fill), "]}");
+}
+
+// HOST:PORT, or what there is of it.
+std::string address_of(const catalog::Instance& instance, const Nodes& nodes) {
+  const catalog::Service& service = instance.service;
+  const std::string host = service.address.empty() ? nodes.host_of(instance.member) : service.address;
+  return service.port == 0 ? host : host + ":" + std::to_string(service.port);
+}
+
+std::string service_at_a_glance(const catalog::Instance& instance, const Nodes& nodes,
+                                const MemberHealth& health, bool with_output) {
+  JsonWriter writer;
+  writer.open_object().text("name", instance.service.name).text("id", instance.service.id);
+  writer.number("member", number(instance.member)).text("address", address_of(instance, nodes));
+  writer.word("health", name_of(health.of(instance))).open_list("problems");
+  for (const std::string& problem : health.problems_of(instance)) {
+    if (with_output) writer.item(problem.substr(0, shown_bytes_max));
+  }
+  writer.close_list().close_object();
+  return text_of(writer);
+}
+
+Answer services(const state::Store& store, const Nodes& nodes, std::size_t limit, bool with_output) {
+  auto fill = [store, nodes, health = MemberHealth(store, nodes, with_output), left = limit, with_output,
+               rest = catalog::range_of_all()](Piece& piece) mutable {
+    if (left == 0) return false;
+    const bool has_more = catalog::take_instances(store, rest, [&](const catalog::Instance& instance) {
+      if (instance.service.name.empty()) return true;  // the checks of a member itself
+      piece.add(service_at_a_glance(instance, nodes, health, with_output));
+      return --left > 0 && !piece.is_full();
+    });
+    return has_more && left > 0;
+  };
+  return counted("services", catalog::count_services(store), std::move(fill));
+}
+
+std::string lock_at_a_glance(const state::Store& store, const std::string& key) {
+  const KeyRecord* record = store.keys().present(key);
+  JsonWriter writer;
+  writer.open_object().text("key", key).text("value", record->value.substr(0, shown_bytes_max));
+  writer.word("session", to_string(record->holder)).text("name", store.sessions().find(record->holder)->name);
+  return text_of(writer.close_object());
+}
+
+Answer locks(const state::Store& store, std::size_t limit, const node::GrantPtr& grant) {
+  std::size_t count = 0;
+  std::vector<const std::string*> keys;
+  store.sessions().visit_all_held([&](const SessionId&, const std::string& key) {
+    const bool may_see = !is_own_key(key) && node::may_see_key(grant, key);
+    if (may_see && count++ < limit) keys.push_back(&key);
+  });
+  const std::size_t kept_bytes = keys.size() * sizeof(void*);
+  auto fill = [store, keys = std::move(keys), told = std::size_t{0}](Piece& piece) mutable {
+    while (told < keys.size() && !piece.is_full()) piece.add(lock_at_a_glance(store, *keys[told++]));
+    return told < keys.size();
+  };
+  Answer answer = counted("locks", count, std::move(fill));
+  answer.kept_bytes = kept_bytes;
+  return answer;
+}
+
+}  // namespace
+
+bool is_overview(std::string_view path) { return path == services_path || path == locks_path; }
+
+void answer_overview(node::Service& service, const http::Target& target, const node::GrantPtr& grant,
+                     Reply done) {
+  using Freshness = node::StoreService::Freshness;
+  const bool is_of_services = target.path == services_path;
+  // Nobody counts the locks, but there are no more of them than keys.
+  const auto size = [is_of_services](const state::Store& store) {
+    return catalog::size_of(store, is_of_services ? catalog::range_of_all() : keys_with_prefix("")) +
+           Effort{.records = store.sessions().size()};
+  };
+  auto look = [is_of_services, limit = limit_in(target.query), nodes = Nodes(service),
+               grant](const state::Store& store) {
+    Answer answer = is_of_services ? services(store, nodes, limit, node::may_see_outputs(grant))
+                                   : locks(store, limit, grant);
+    if (answer.rest) answer.source = store;
+    return answer;
+  };
+  service.store()->ask(http::query_value(target.query, "stale") ? Freshness::stale : Freshness::latest, grant,
+                       access::Right::token, size, std::move(look), [done = std::move(done)](auto answer) {
+                         done(answer ? *std::move(answer) : answer_error(answer.error()));
+                       });
+}
+
+}  // namespace bellwether::consul

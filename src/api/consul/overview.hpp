@@ -1,0 +1,22 @@
+// api/consul/overview.hpp: the services and the locks at a glance, for the dashboard and bellwetherctl. These two calls are the
+// cluster's own.
+// Threads: the I/O thread.
+#pragma once
+
+#include <string_view>
+
+#include "api/consul/answer.hpp"
+#include "api/http/calls.hpp"
+#include "service/service.hpp"
+
+namespace bellwether::consul {
+
+bool is_overview(std::string_view path);  // /v1/services or /v1/locks
+
+// Answers one of these two. `limit=N` in the query leaves out what comes after the first N; the answer's count
+// tells how many there are. With a grant (null: everything may be seen) only the locks are there whose keys it may read, and what
+// checks have said only with the right to it.
+void answer_overview(node::Service& service, const http::Target& target, const node::GrantPtr& grant,
+                     Reply done);
+
+}  // namespace bellwether::consul

@@ -1,0 +1,152 @@
+#include "api/consul/reading.hpp"
+
+#include <algorithm>
+#include <asio/steady_timer.hpp>
+#include <string>
+#include <utility>
+#include <variant>
+
+#include "api/consul/kv_answers.hpp"
+#include "base/random_name.hpp"
+#include "service/store_service.hpp"
+
+namespace bellwether::consul {
+namespace {
+
+// Queries that began together end apart.
+std::chrono::nanoseconds with_random_part(std::chrono::nanoseconds wait) {
+  const auto part = static_cast<std::uint64_t>(wait.count()) / 16 + 1;
+  return wait + std::chrono::nanoseconds(random_number() % part);
+}
+
+// How long ago this member has heard from the leader. Consul's clients take an answer without that for one of a node that
+// knows no leader.
+std::vector<http::Header> headers_of(node::Service& service, Revision index, bool is_stale) {
+  const Packet members = is_stale ? service.members() : Packet();
+  const auto* all = std::get_if<MembersAnswer>(&members);
+  const MemberStatus* leader = nullptr;
+  if (all != nullptr) {
+    const auto leads = std::ranges::find(all->members, true, &MemberStatus::leads);
+    if (leads != all->members.end()) leader = &*leads;
+  }
+  const std::uint64_t silent_ms = leader != nullptr ? leader->unreachable_ms : 0;
+  return {{"X-Consul-Index", std::to_string(std::max<Revision>(index, 1))},
+          {"X-Consul-KnownLeader", leader != nullptr || !is_stale ? "true" : "false"},
+          {"X-Consul-LastContact", std::to_string(silent_ms)}};
+}
+
+class Reading : public std::enable_shared_from_this<Reading> {
+ public:
+  using Freshness = node::StoreService::Freshness;
+
+  Reading(node::Service& service, std::shared_ptr<Question> question, node::GrantPtr grant,
+          const Waiting& manner, asio::any_io_executor executor, Reply done)
+      : service_(service),
+        question_(std::move(question)),
+        grant_(std::move(grant)),
+        manner_(manner),
+        done_(std::move(done)),
+        timer_(std::move(executor)) {}
+
+  bool waits() const { return manner_.index > 0; }
+  // Finds out whether the time to answer has come.
+  void look(Freshness freshness);
+  void answer(Freshness freshness);
+
+ private:
+  void wait(const std::vector<KeyRange>& ranges);
+
+  node::Service& service_;
+  const std::shared_ptr<Question> question_;
+  const node::GrantPtr grant_;
+  const Waiting manner_;
+  const StepName name_ = StepName::current();
+  Reply done_;  // empty: the answer is under way
+  asio::steady_timer timer_;
+  std::vector<std::shared_ptr<void>> watches_;
+  bool is_late_ = false;
+};
+
+void Reading::look(Freshness freshness) {
+  auto unchanged_ranges = [question = question_, known = manner_.index](const state::Store& store) {
+    return question->index(store) <= known ? question->ranges(store) : std::vector<KeyRange>();
+  };
+  auto judge = [self = shared_from_this()](const auto& unchanged) {
+    if (!self->done_) return;
+    if (!unchanged) return std::exchange(self->done_, nullptr)(answer_error(unchanged.error(), self->grant_));
+    const bool is_over = self->is_late_ || self->service_.store()->is_ending();
+    unchanged->empty() || is_over ? self->answer(Freshness::present) : self->wait(*unchanged);
+  };
+  service_.store()->ask(freshness, grant_, question_->need(), node::StoreService::glance,
+                        std::move(unchanged_ranges), std::move(judge));
+}
+
+// The first look was as fresh as the client wants it. Every later state of this member's own store is newer still, so the query
+// needs no further round to the leader.
+void Reading::wait(const std::vector<KeyRange>& ranges) {
+  if (!watches_.empty()) return;
+  const auto look_again = [weak = weak_from_this()] {
+    const auto self = weak.lock();
+    if (!self) return;
+    const StepName waker = StepName::current();
+    self->name_.begin();
+    self->look(Freshness::present);
+    waker.begin();
+  };
+  for (const KeyRange& range : ranges) watches_.push_back(service_.store()->watch(range, grant_, look_again));
+  timer_.expires_after(with_random_part(manner_.wait));
+  timer_.async_wait([weak = weak_from_this(), look_again](const std::error_code& error) {
+    const auto self = weak.lock();
+    if (error || !self) return;
+    self->is_late_ = true;
+    look_again();
+  });
+}
+
+void Reading::answer(Freshness freshness) {
+  watches_.clear();
+  timer_.cancel();
+  auto make = [question = question_](const state::Store& store) {
+    std::pair made(question->answer(store), question->index(store));
+    if (made.first.rest) made.first.source = store;
+    return made;
+  };
+  auto send = [&service = service_, is_stale = manner_.stale, grant = grant_,
+               done = std::exchange(done_, nullptr)](auto made) {
+    if (!made) return done(answer_error(made.error(), grant));
+    auto& [answer, index] = *made;
+    for (http::Header& header : headers_of(service, index, is_stale))
+      answer.response.headers.push_back(std::move(header));
+    done(std::move(answer));
+  };
+  node::Customer customer;
+  if (waits()) customer.is_gone = [weak = weak_from_this()] { return weak.expired(); };
+  // The question takes its values along when the store is there, so that they are as fresh as the store.
+  const auto size = [&service = service_, question = question_](const state::Store& store) {
+    question->take_along(service);
+    return question->size(store);
+  };
+  service_.store()->ask(freshness, grant_, question_->need(), size, std::move(make), std::move(send),
+                        std::move(customer));
+}
+
+}  // namespace
+
+Revision Question::index(const state::Store& store) const {
+  Revision greatest = 0;
+  for (const KeyRange& range : ranges(store)) greatest = std::max(greatest, store.index_of(range));
+  return greatest;
+}
+
+std::shared_ptr<void> start_reading(node::Service& service, std::shared_ptr<Question> question,
+                                    node::GrantPtr grant, const Waiting& manner,
+                                    asio::any_io_executor executor, Reply done) {
+  const auto reading = std::make_shared<Reading>(service, std::move(question), std::move(grant), manner,
+                                                 std::move(executor), std::move(done));
+  const auto freshness = manner.stale ? Reading::Freshness::stale : Reading::Freshness::latest;
+  if (!reading->waits()) return reading->answer(freshness), nullptr;
+  reading->look(freshness);
+  return reading;
+}
+
+}  // namespace bellwether::consul

@@ -1,0 +1,41 @@
+// api/consul/reading.hpp: one GET. With an index it is a blocking query: answered when the index of what it asks for is greater, or
+// when its time is over, with what there is then (docs/internals/store.md, KV7 and WA4).
+// Threads: the I/O thread.
+#pragma once
+
+#include <asio/any_io_executor.hpp>
+#include <memory>
+#include <vector>
+
+#include "api/consul/answer.hpp"
+#include "api/consul/kv_query.hpp"
+#include "base/effort.hpp"
+#include "protocol/key_range.hpp"
+#include "service/service.hpp"
+#include "state/store.hpp"
+
+namespace bellwether::consul {
+
+// A client's question to the store. Its const functions may run on any thread, and all but answer() take logarithmic time.
+class Question {
+ public:
+  virtual ~Question() = default;
+
+  virtual node::Need need() const = 0;
+  // A change outside these ranges leaves the answer as it is.
+  virtual std::vector<KeyRange> ranges(const state::Store& store) const = 0;
+  // Returns the greatest index of the ranges, unless the question knows better.
+  virtual Revision index(const state::Store& store) const;
+  // Copies what the answer needs beside the store. This is called once, right before size() and answer().
+  virtual void take_along(node::Service&) {}
+  virtual Effort size(const state::Store& store) const = 0;
+  // Returns the answer without the headers that tell the index.
+  virtual Answer answer(const state::Store& store) const = 0;
+};
+
+// As FrontEnd::answer(). `service` outlives the reading, and its store is there.
+std::shared_ptr<void> start_reading(node::Service& service, std::shared_ptr<Question> question,
+                                    node::GrantPtr grant, const Waiting& manner,
+                                    asio::any_io_executor executor, Reply done);
+
+}  // namespace bellwether::consul

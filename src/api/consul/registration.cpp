@@ -1,0 +1,286 @@
+#include "api/consul/registration.hpp"
+
+#include <algorithm>
+#include <chrono>
+#include <nlohmann/json.hpp>
+#include <optional>
+#include <utility>
+
+#include "api/catalog/http_target.hpp"
+#include "api/consul/json_fields.hpp"
+#include "api/consul/kv_query.hpp"
+#include "api/consul/service_json.hpp"
+#include "base/json_bounds.hpp"
+#include "base/wall_clock.hpp"
+
+namespace bellwether::consul {
+namespace {
+
+using Json = nlohmann::json;
+using catalog::Check;
+using catalog::Finding;
+using catalog::Health;
+using std::chrono::milliseconds;
+using std::chrono::nanoseconds;
+
+// Shorter times are lifted to these, as in Consul.
+constexpr milliseconds interval_min{1'000};
+constexpr milliseconds ttl_min{1'000};
+constexpr milliseconds removal_min = std::chrono::minutes(1);
+constexpr milliseconds longest = std::chrono::hours(24 * 365);  // a clock has to reach the end of it
+constexpr milliseconds usual_timeout{10'000};
+constexpr std::size_t name_bytes_max = 512;
+// A service may have as many tags, and a check as many headers, as fit into the body.
+constexpr std::size_t registered_values_max = JsonBounds::any;
+
+// Reads the fields of one object. The first complaint is kept, for this object and those inside it.
+class ObjectReader {
+ public:
+  ObjectReader(const Json& object, std::optional<http::Response>& complaint)
+      : object_(object), complaint_(complaint) {
+    if (!object.is_object()) complain("the body is no JSON object");
+  }
+
+  void complain(const std::string& why, int status = 400) const {
+    if (!complaint_) complaint_ = refuse(status, why);
+  }
+  const Json* find(const char* name) const { return field_of(object_, name); }
+  // Returns null if the field is absent, or if it is no object.
+  const Json* find_object(const char* name) const {
+    const Json* value = find(name);
+    if (value == nullptr || value->is_object()) return value;
+    return complain(std::string(name) + " is no object"), nullptr;
+  }
+
+  std::string text(const char* name) const {
+    const Json* value = find(name);
+    if (value == nullptr) return {};
+    if (!value->is_string()) return complain(std::string(name) + " is no text"), std::string();
+    auto text = value->get<std::string>();
+    if (text.find('\0') != std::string::npos) complain(std::string(name) + " has a zero byte");
+    return text;
+  }
+  // A text that becomes a part of a key in the store.
+  std::string name(const char* field) const {
+    std::string name = text(field);
+    if (name.size() > name_bytes_max)
+      complain(std::string(field) + " is longer than " + std::to_string(name_bytes_max) + " bytes");
+    return name;
+  }
+  std::uint64_t number(const char* name, std::uint64_t otherwise) const {
+    const Json* value = find(name);
+    if (value == nullptr) return otherwise;
+    if (!value->is_number_unsigned()) return complain(std::string(name) + " is no number"), otherwise;
+    return value->get<std::uint64_t>();
+  }
+  // "10s", or a number of nanoseconds as Go counts them. Returns 0 if the field is absent.
+  std::uint64_t ms(const char* name, milliseconds least) const {
+    const Json* value = find(name);
+    if (value == nullptr || *value == "") return 0;
+    std::optional<milliseconds> duration;
+    if (value->is_string()) duration = milliseconds_in(value->get<std::string>());
+    if (value->is_number_unsigned()) {
+      const auto count =
+          std::min(value->get<std::uint64_t>(), static_cast<std::uint64_t>(nanoseconds::max().count()));
+      duration = std::chrono::duration_cast<milliseconds>(nanoseconds(static_cast<std::int64_t>(count)));
+    }
+    if (!duration) complain(std::string(name) + " is no duration: write it as 10s or 1m30s");
+    return static_cast<std::uint64_t>(std::clamp(duration.value_or(least), least, longest).count());
+  }
+  // As ms(), but "0s" means that there is none, as clients write it that always send the field.
+  std::uint64_t ms_unless_zero(const char* name, milliseconds least) const {
+    return ms(name, milliseconds(0)) == 0 ? 0 : ms(name, least);
+  }
+  std::vector<std::string> texts(const char* name) const {
+    std::vector<std::string> texts;
+    const Json* list = find(name);
+    if (list == nullptr) return texts;
+    if (!list->is_array()) complain(std::string(name) + " is no list");
+    for (const Json& one : *list) {
+      if (!one.is_string()) return complain(std::string(name) + " has something that is no text"), texts;
+      texts.push_back(one.get<std::string>());
+    }
+    return texts;
+  }
+
+ private:
+  const Json& object_;
+  std::optional<http::Response>& complaint_;
+};
+
+std::optional<Finding> finding_in(const ObjectReader& fields) {
+  const std::string status = fields.text("Status");
+  if (status.empty()) return std::nullopt;
+  const auto health = health_named(status);
+  if (!health) fields.complain("the Status \"" + status + "\" is not passing, warning or critical");
+  return Finding{health.value_or(Health::critical),
+                 fields.text("Output").substr(0, Finding::output_bytes_max), wall_clock_ms()};
+}
+
+catalog::NamedTexts headers_in(const ObjectReader& fields) {
+  catalog::NamedTexts headers;
+  const Json* all = fields.find_object("Header");
+  if (all == nullptr) return headers;
+  for (const auto& [name, values] : all->items()) {
+    if (!values.is_array()) fields.complain("Header \"" + name + "\" is no list of values");
+    for (const Json& value : values) {
+      if (value.is_string()) headers.emplace_back(name, value.get<std::string>());
+    }
+  }
+  return headers;
+}
+
+void read_kind(const ObjectReader& fields, Check& check) {
+  for (const char* name : {"Args", "Script", "DockerContainerID", "GRPC", "AliasNode", "AliasService", "UDP",
+                           "H2PING", "OSService"}) {
+    if (const Json* value = fields.find(name); value != nullptr && !value->empty() && *value != "")
+      return fields.complain(
+          std::string("checks with ") + name + " are not built; there are TTL, HTTP and TCP", 501);
+  }
+  const std::string url = fields.text("HTTP");
+  const std::string address = fields.text("TCP");
+  const std::uint64_t ttl =
+      url.empty() && address.empty() ? fields.ms("TTL", ttl_min) : fields.ms_unless_zero("TTL", ttl_min);
+  if ((ttl > 0) + !url.empty() + !address.empty() != 1)
+    return fields.complain("Invalid check: it needs one of TTL, HTTP and TCP");
+  if (ttl > 0) {
+    if (fields.ms_unless_zero("Interval", interval_min) > 0)
+      fields.complain("Invalid check: Interval and TTL cannot both be specified");
+    check.every_ms = ttl;
+    return;
+  }
+  check.kind = url.empty() ? Check::Kind::tcp : Check::Kind::http;
+  check.target = url.empty() ? address : url;
+  check.method = fields.text("Method");
+  if (check.method.empty()) check.method = "GET";
+  check.headers = headers_in(fields);
+  check.body = fields.text("Body");
+  check.every_ms = fields.ms("Interval", interval_min);
+  if (check.every_ms == 0) return fields.complain("Invalid check: Interval must be set for HTTP and TCP");
+  check.timeout_ms = fields.ms_unless_zero("Timeout", milliseconds(1));
+  if (check.timeout_ms == 0)
+    check.timeout_ms = std::min(check.every_ms, static_cast<std::uint64_t>(usual_timeout.count()));
+  if (const std::string why = catalog::why_not_possible(check); !why.empty())
+    fields.complain(why, catalog::needs_tls(url) ? 501 : 400);
+}
+
+catalog::Registry::NewCheck check_in(const ObjectReader& fields) {
+  Check check;
+  check.id = fields.name("CheckID");
+  if (check.id.empty()) check.id = fields.name("ID");
+  check.name = fields.name("Name");
+  check.notes = fields.text("Notes");
+  check.failures_before_critical = fields.number("FailuresBeforeCritical", 0);
+  check.successes_before_passing = fields.number("SuccessBeforePassing", 0);
+  check.removes_after_ms = fields.ms_unless_zero("DeregisterCriticalServiceAfter", removal_min);
+  read_kind(fields, check);
+  return {std::move(check), finding_in(fields)};
+}
+
+// `Check` is one, and `Checks` a list. Without an id of its own a check is called by its service and its number.
+std::vector<catalog::Registry::NewCheck> checks_in(const ObjectReader& fields,
+                                                   const catalog::Service& service,
+                                                   std::optional<http::Response>& complaint) {
+  std::vector<catalog::Registry::NewCheck> checks;
+  const Json* one = fields.find("Check");
+  if (one != nullptr && !one->empty()) checks.push_back(check_in(ObjectReader(*one, complaint)));
+  if (const Json* several = fields.find("Checks"); several != nullptr && several->is_array()) {
+    for (const Json& each : *several) checks.push_back(check_in(ObjectReader(each, complaint)));
+  }
+  for (std::size_t i = 0; i < checks.size(); ++i) {
+    Check& check = checks[i].check;
+    const std::string number = checks.size() > 1 ? ":" + std::to_string(i + 1) : "";
+    if (check.id.empty()) check.id = "service:" + service.id + number;
+    if (check.name.empty()) check.name = "Service '" + service.name + "' check";
+  }
+  return checks;
+}
+
+// Files of services write `address` and `port`, and answers have `Address` and `Port`.
+std::string tagged_addresses_in(Json tagged) {
+  for (Json& one : tagged) {
+    for (const auto& [written, shown] : {std::pair{"address", "Address"}, std::pair{"port", "Port"}}) {
+      if (!one.contains(written)) continue;
+      Json value = std::move(one[written]);
+      one.erase(written);
+      one[shown] = std::move(value);
+    }
+  }
+  return tagged.dump(-1, ' ', false, Json::error_handler_t::replace);
+}
+
+// A proxy of Consul's service mesh would be stored, and would silently do nothing.
+void refuse_mesh(const ObjectReader& fields) {
+  if (!fields.text("Kind").empty() || fields.find("Proxy") != nullptr)
+    fields.complain("proxies of the service mesh are not built", 501);
+}
+
+}  // namespace
+
+std::variant<ServiceRegistration, http::Response> read_service(std::string_view body) {
+  Json object;
+  if (auto refusal = parse_body(body, object, registered_values_max)) return *std::move(refusal);
+  std::optional<http::Response> complaint;
+  const ObjectReader fields(object, complaint);
+  ServiceRegistration read;
+  catalog::Service& service = read.service;
+  service.name = fields.name("Name");
+  service.id = fields.name("ID");
+  if (service.id.empty()) service.id = service.name;
+  if (service.name.empty()) fields.complain("Missing service name");
+  service.tags = fields.texts("Tags");
+  service.address = fields.text("Address");
+  if (service.address == "0.0.0.0" || service.address == "::" || service.address == "[::]")
+    fields.complain("Invalid service address: nobody can connect to " + service.address);
+  service.port = fields.number("Port", 0);
+  service.has_tag_override =
+      fields.find("EnableTagOverride") != nullptr && *fields.find("EnableTagOverride") == true;
+  if (const Json* meta = fields.find_object("Meta"); meta != nullptr) {
+    for (const auto& [name, value] : meta->items()) {
+      if (!value.is_string()) fields.complain("Meta \"" + name + "\" is no text");
+      if (value.is_string()) service.meta.emplace_back(name, value.get<std::string>());
+    }
+  }
+  if (const Json* tagged = fields.find_object("TaggedAddresses"); tagged != nullptr)
+    service.tagged_addresses = tagged_addresses_in(*tagged);
+  if (const Json* weights = fields.find("Weights"); weights != nullptr) {
+    const ObjectReader inner(*weights, complaint);
+    service.weight_passing = inner.number("Passing", 1);
+    service.weight_warning = inner.number("Warning", 1);
+  }
+  refuse_mesh(fields);
+  read.checks = checks_in(fields, service, complaint);
+  if (complaint) return *std::move(complaint);
+  return read;
+}
+
+std::variant<CheckRegistration, http::Response> read_check(std::string_view body) {
+  Json object;
+  if (auto refusal = parse_body(body, object, registered_values_max)) return *std::move(refusal);
+  std::optional<http::Response> complaint;
+  const ObjectReader fields(object, complaint);
+  CheckRegistration read;
+  read.service_id = fields.text("ServiceID");
+  // Old clients put the check into a field of its own.
+  const Json* inner = fields.find("Check");
+  read.check = check_in(inner != nullptr && inner->is_object() ? ObjectReader(*inner, complaint) : fields);
+  Check& check = read.check.check;
+  if (check.name.empty()) check.name = fields.name("Name");
+  if (check.name.empty()) fields.complain("Missing check name");
+  if (check.id.empty()) check.id = check.name;
+  if (complaint) return *std::move(complaint);
+  return read;
+}
+
+std::variant<Finding, http::Response> read_report(std::string_view body) {
+  Json object;
+  if (auto refusal = parse_body(body, object)) return *std::move(refusal);
+  std::optional<http::Response> complaint;
+  const ObjectReader fields(object, complaint);
+  const auto finding = finding_in(fields);
+  if (!finding) fields.complain("Invalid check status: ''");
+  if (complaint) return *std::move(complaint);
+  return *finding;
+}
+
+}  // namespace bellwether::consul

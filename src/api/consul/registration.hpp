@@ -1,0 +1,33 @@
+// api/consul/registration.hpp: services and checks as clients register them.
+// Source:  https://developer.hashicorp.com/consul/api-docs/agent/service and .../agent/check
+// Errors:  a response with 400, in Consul's words where it has some.
+// Threads: no state.
+#pragma once
+
+#include <string>
+#include <string_view>
+#include <variant>
+#include <vector>
+
+#include "api/catalog/registry.hpp"
+#include "api/catalog/service.hpp"
+#include "api/http/response.hpp"
+
+namespace bellwether::consul {
+
+struct ServiceRegistration {
+  catalog::Service service;
+  std::vector<catalog::Registry::NewCheck> checks;
+};
+std::variant<ServiceRegistration, http::Response> read_service(std::string_view body);
+
+struct CheckRegistration {
+  std::string service_id;  // empty: a check of the member itself
+  catalog::Registry::NewCheck check;
+};
+std::variant<CheckRegistration, http::Response> read_check(std::string_view body);
+
+// {"Status":"passing","Output":"…"}
+std::variant<catalog::Finding, http::Response> read_report(std::string_view body);
+
+}  // namespace bellwether::consul

@@ -1,0 +1,147 @@
+#include "api/consul/service_json.hpp"
+
+#include <algorithm>
+#include <array>
+
+#include "api/consul/json_text.hpp"
+
+namespace bellwether::consul {
+namespace {
+
+using catalog::Check;
+using catalog::Instance;
+
+// In the order of the enum.
+constexpr std::array<std::string_view, 3> names_of_health = {"passing", "warning", "critical"};
+
+std::string tags_json(const catalog::Service& service) {
+  JsonList tags;
+  for (const std::string& tag : service.tags) tags.add(json_string(tag));
+  return tags.take();
+}
+
+std::string meta_json(const catalog::Service& service) {
+  JsonMap meta;
+  for (const auto& [name, value] : service.meta) meta.add(name, json_string(value));
+  return meta.take();
+}
+
+std::string weights_json(const catalog::Service& service) {
+  JsonWriter writer;
+  writer.open_object().number("Passing", service.weight_passing).number("Warning", service.weight_warning);
+  writer.close_object();
+  return text_of(writer);
+}
+
+std::string_view tagged_addresses_json(const catalog::Service& service) {
+  return service.tagged_addresses.empty() ? std::string_view("{}") : service.tagged_addresses;
+}
+
+std::string_view name_of(Check::Kind kind) {
+  constexpr std::array<std::string_view, 4> names = {"ttl", "http", "tcp", "maintenance"};
+  return names[static_cast<std::size_t>(kind)];
+}
+
+struct ShownCheck {
+  NodeId member = nobody;
+  std::string_view id;
+  std::string_view name;
+  std::string_view status;
+  std::string_view notes;
+  std::string_view output;
+  const catalog::Service* service = nullptr;  // null: a check of the member itself
+  std::string_view type;
+  Revision created = 1;
+  Revision modified = 1;
+};
+
+std::string shown_json(const ShownCheck& check) {
+  JsonWriter writer;
+  writer.open_object()
+      .word("Node", name_of_node(check.member))
+      .text("CheckID", check.id)
+      .text("Name", check.name);
+  writer.word("Status", check.status).text("Notes", check.notes).text("Output", check.output);
+  writer.text("ServiceID", check.service == nullptr ? "" : check.service->id);
+  writer.text("ServiceName", check.service == nullptr ? "" : check.service->name);
+  writer.raw("ServiceTags", check.service == nullptr ? "[]" : tags_json(*check.service));
+  writer.word("Type", check.type).raw("Definition", "{}");
+  writer.number("CreateIndex", check.created).number("ModifyIndex", check.modified).close_object();
+  return text_of(writer);
+}
+
+}  // namespace
+
+std::string_view name_of(catalog::Health health) { return names_of_health[static_cast<std::size_t>(health)]; }
+
+std::optional<catalog::Health> health_named(std::string_view name) {
+  const auto found = std::ranges::find(names_of_health, name);
+  if (found == names_of_health.end()) return std::nullopt;
+  return static_cast<catalog::Health>(found - names_of_health.begin());
+}
+
+std::string service_json(const Instance& instance) {
+  const catalog::Service& service = instance.service;
+  JsonWriter writer;
+  writer.open_object().text("ID", service.id).text("Service", service.name).raw("Tags", tags_json(service));
+  writer.raw("Meta", meta_json(service)).number("Port", service.port).text("Address", service.address);
+  writer.raw("TaggedAddresses", tagged_addresses_json(service)).raw("Weights", weights_json(service));
+  writer.flag("EnableTagOverride", service.has_tag_override);
+  writer.number("CreateIndex", instance.created).number("ModifyIndex", instance.modified).close_object();
+  return text_of(writer);
+}
+
+std::string agent_service_json(const Instance& instance) {
+  std::string json = service_json(instance);
+  json.insert(json.size() - 1, R"(,"Datacenter":"dc1")");
+  return json;
+}
+
+std::string catalog_json(const Instance& instance, const Nodes& nodes) {
+  const catalog::Service& service = instance.service;
+  const std::string host = nodes.host_of(instance.member);
+  JsonWriter writer;
+  writer.open_object().word("ID", nodes.uuid_of(instance.member)).word("Node", name_of_node(instance.member));
+  writer.text("Address", host).word("Datacenter", "dc1");
+  writer.open_object("TaggedAddresses")
+      .text("lan", host)
+      .text("wan", host)
+      .close_object()
+      .raw("NodeMeta", "{}");
+  writer.word("ServiceKind", "").text("ServiceID", service.id).text("ServiceName", service.name);
+  writer.raw("ServiceTags", tags_json(service)).text("ServiceAddress", service.address);
+  writer.raw("ServiceTaggedAddresses", tagged_addresses_json(service));
+  writer.raw("ServiceWeights", weights_json(service)).raw("ServiceMeta", meta_json(service));
+  writer.number("ServicePort", service.port).flag("ServiceEnableTagOverride", service.has_tag_override);
+  writer.number("CreateIndex", instance.created).number("ModifyIndex", instance.modified).close_object();
+  return text_of(writer);
+}
+
+std::string check_json(const Instance& instance, std::size_t at) {
+  const Check& check = instance.service.checks[at];
+  const catalog::CheckState& state = instance.states[at];
+  return shown_json({.member = instance.member,
+                     .id = check.id,
+                     .name = check.name,
+                     .status = name_of(state.finding.health),
+                     .notes = check.notes,
+                     .output = state.finding.output,
+                     .service = &instance.service,
+                     .type = name_of(check.kind),
+                     .created = state.created,
+                     .modified = state.modified});
+}
+
+std::string member_check_json(NodeId member, catalog::Health health) {
+  return shown_json({.member = member,
+                     .id = "serfHealth",
+                     .name = "Serf Health Status",
+                     .status = name_of(health),
+                     .notes = {},
+                     .output = health == catalog::Health::passing ? "Agent alive and reachable"
+                                                                  : "Agent not live or unreachable",
+                     .service = nullptr,
+                     .type = {}});
+}
+
+}  // namespace bellwether::consul

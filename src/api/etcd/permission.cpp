@@ -1,0 +1,73 @@
+#include "api/etcd/permission.hpp"
+
+#include <algorithm>
+#include <chrono>
+#include <optional>
+#include <string_view>
+#include <utility>
+
+#include "base/wall_clock.hpp"
+
+namespace bellwether::etcd {
+namespace {
+
+using transport::Standing;
+
+// etcd's clients send the token alone, others may put a word in front of it.
+std::string token_of(const http2::Metadata& metadata) {
+  auto value = metadata.find("token");
+  if (!value) value = metadata.find("authorization");
+  std::string_view token = value.value_or(std::string_view());
+  constexpr std::string_view word = "Bearer ";
+  if (token.starts_with(word)) token.remove_prefix(word.size());
+  return std::string(token);
+}
+
+// Returns null if the standing says nothing about what the client may do.
+const Standing* known_standing(const http2::Request& request) {
+  if (request.client.is_by_certificate && !token_of(request.metadata).empty()) return nullptr;
+  const Standing& standing = request.client.standing;
+  return standing.is_known() || !standing.plain_from.empty() ? &standing : nullptr;
+}
+
+}  // namespace
+
+bool Permission::knows(const std::string& token) {
+  return keyring_ && known_.grant_of(*keyring_, token, wall_clock_ms());
+}
+
+tl::expected<GrantPtr, Status> Permission::judge(http2::Call& call, access::Right right) {
+  const http2::Client& client = call.request().client;
+  if (!keyring_) return nullptr;
+  GrantPtr grant;
+  if (const Standing* standing = known_standing(call.request())) {
+    if (!standing->grant) return nullptr;
+    grant = std::make_shared<const access::Grant>(*standing->grant);
+  } else if (client.standing.kind == Standing::Kind::plain) {
+    return tl::unexpected(Status{Code::permission_denied,
+                                 "etcdserver: permission denied: this node takes nothing without TLS"});
+  } else if (right == access::Right::none) {
+    return nullptr;
+  } else {
+    const std::string token = token_of(call.request().metadata);
+    if (token.empty()) return tl::unexpected(Status(errors::no_user));
+    grant = known_.grant_of(*keyring_, token, wall_clock_ms()).value_or(nullptr);
+    if (!grant) return tl::unexpected(Status(errors::invalid_token));
+    call.introduce({*access::mark_in(token), grant->name(), grant->ends_ms(), grant->rights()});
+  }
+  if (node::refuse(grant, right)) return tl::unexpected(Status(errors::permission_denied));
+  if (!keyring_->knows_revoked()) {  // for a moment after its start
+    node_.learn_revoked([](const Packet&) {});
+    return tl::unexpected(Status(errors::no_leader));
+  }
+  if (const auto ends_ms = grant->ends_ms()) {
+    // A stream whose token has an end lasts a day at most. Its client then opens a new one.
+    constexpr std::uint64_t day_ms = 24 * 60 * 60 * 1000;
+    const std::uint64_t now_ms = wall_clock_ms();
+    const std::uint64_t left_ms = std::min(*ends_ms > now_ms ? *ends_ms - now_ms : 0, day_ms);
+    call.finish_at(http2::Request::Clock::now() + std::chrono::milliseconds(left_ms), errors::invalid_token);
+  }
+  return grant;
+}
+
+}  // namespace bellwether::etcd

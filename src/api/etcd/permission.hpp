@@ -1,0 +1,39 @@
+// api/etcd/permission.hpp: who calls a closed node by etcd's API, and whether the token has the right of the method (docs/internals/security.md,
+// SC12). The store judges the keys and the leases.
+// Errors:  etcd's own, after which its clients log in again.
+// Threads: the I/O thread.
+#pragma once
+
+#include <memory>
+#include <string>
+#include <tl/expected.hpp>
+
+#include "access/known_tokens.hpp"
+#include "api/etcd/errors.hpp"
+#include "api/etcd/reply.hpp"
+#include "api/grpc/call.hpp"
+#include "service/service.hpp"
+
+namespace bellwether::etcd {
+
+class Permission {
+ public:
+  // `keyring` is null on an open node, which does everything for everybody.
+  Permission(node::Service& node, std::shared_ptr<const access::Keyring> keyring)
+      : node_(node), keyring_(std::move(keyring)) {}
+
+  bool is_open() const { return keyring_ == nullptr; }
+  // Returns the grant of whoever calls, if it has the right. A call that needs no right has no grant.
+  tl::expected<GrantPtr, Status> judge(http2::Call& call, access::Right right);
+  // Whether that is a valid token.
+  bool knows(const std::string& token);
+
+ private:
+  static constexpr std::size_t known_tokens_max = 1'000;
+
+  node::Service& node_;
+  std::shared_ptr<const access::Keyring> keyring_;
+  access::KnownTokens known_{known_tokens_max};
+};
+
+}  // namespace bellwether::etcd

@@ -1,0 +1,66 @@
+// api/etcd/reply.hpp: who has asked, and the way back. The store may answer when the call is over: such an answer is dropped.
+// Threads: the I/O thread.
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <string>
+#include <tl/expected.hpp>
+#include <utility>
+
+#include "api/etcd/headers.hpp"
+#include "api/grpc/call.hpp"
+#include "service/rights.hpp"
+#include "service/work_service.hpp"
+
+namespace google::protobuf {
+class MessageLite;
+}  // namespace google::protobuf
+
+namespace bellwether::etcd {
+
+using node::GrantPtr;
+template <typename Message>
+using Ptr = std::shared_ptr<const Message>;  // a request, which has to be there until the store has answered
+
+// The bytes of a response, or the reason why there is none.
+using Answer = tl::expected<std::string, http2::Status>;
+
+class Reply {
+ public:
+  explicit Reply(http2::Call& call)
+      : call_(&call), connection_(&call.request().client), trace_(call.request().trace) {}
+
+  // Sends the only answer of a unary call.
+  void finish(const google::protobuf::MessageLite& message);
+  void finish(Answer answer);
+  void fail(http2::Status status);
+  void drop();  // the call is over
+  bool is_open() const { return call_ != nullptr; }
+  // The job has to keep this Reply alive, as a function does that holds the Asker.
+  node::Customer customer() const {
+    return {connection_, [this] { return !is_open(); }, trace_};
+  }
+
+  // See Answers::from_store().
+  Stamp stamp;
+  // A call that waits for long keeps its state here, and is told when it is over.
+  std::function<void()> on_drop;
+
+ private:
+  http2::Call* call_;
+  const void* connection_;
+  TraceParent trace_;
+};
+
+struct Asker {
+  std::shared_ptr<Reply> reply;
+  GrantPtr grant;
+  bool is_by_tls = false;
+
+  void finish(const google::protobuf::MessageLite& message) const { reply->finish(message); }
+  void finish(Answer answer) const { reply->finish(std::move(answer)); }
+  void fail(http2::Status status) const { reply->fail(std::move(status)); }
+};
+
+}  // namespace bellwether::etcd

@@ -1,0 +1,204 @@
+#include "api/http/calls.hpp"
+
+#include <algorithm>
+#include <array>
+#include <memory>
+#include <string>
+#include <utility>
+
+#include "api/dashboard/files.hpp"
+#include "api/http/append_call.hpp"
+#include "api/http/elections_text.hpp"
+#include "api/http/exchange.hpp"
+#include "api/http/log_calls.hpp"
+#include "api/http/message_pieces.hpp"
+#include "api/http/openapi.hpp"
+#include "api/http/query_names.hpp"
+#include "api/http/reader_calls.hpp"
+#include "api/http/tokens_text.hpp"
+#include "service/service.hpp"
+
+namespace bellwether::http {
+namespace {
+
+using access::Right;
+using node::Service;
+
+constexpr const char* plain_text = "text/plain; charset=utf-8";
+
+Response json_response(std::string text) { return {200, "application/json", std::move(text), {}}; }
+
+Response health(const Target&, Service&) { return {200, plain_text, "ok\n", {}}; }
+Response status(const Target&, Service& service) { return response_of(service.status()); }
+Response members(const Target&, Service& service) { return response_of(service.members()); }
+Response leader(const Target&, Service& service) { return response_of(service.leader()); }
+Response elections(const Target&, Service& service) { return json_response(json_of(service.elections())); }
+Response tokens(const Target&, Service& service) { return json_response(json_of(service.tokens())); }
+Response description(const Target&, Service&) { return json_response(std::string(openapi())); }
+
+asio::awaitable<Response> scrape(Request, Manner&, Exchange& exchange) {
+  Service& service = exchange.service();
+  Response response{200, "text/plain; version=0.0.4; charset=utf-8", service.metrics(), {}};
+  Service::LogMetrics of_logs = service.log_metrics(exchange.grant());
+  if (!of_logs.text) co_return response;
+  // The text may have megabytes, so the worker also joins its two halves.
+  auto write = [front = std::move(response.body), text = std::move(of_logs.text)] { return front + text(); };
+  const auto whole = std::make_shared<std::string>();
+  Exchange::Question question = [&](Service::OnAnswered done) {
+    service.workers().run(of_logs.effort, std::move(write),
+                          [whole, done = std::move(done)](std::string text) {
+                            *whole = std::move(text);
+                            done(Done{});
+                          });
+  };
+  co_await exchange.ask(std::move(question));
+  response.body = std::move(*whole);
+  co_return response;
+}
+
+// One word, as a probe shows it; or each check in a line.
+Response readiness(const Target& target, Service& service) {
+  const auto checks = service.readiness();
+  std::string reason;
+  std::string listed;
+  for (const auto& check : checks) {
+    if (!check.passed && reason.empty()) reason = check.reason;
+    listed += (check.passed ? "[+]" : "[-]") + check.name + (check.passed ? " ok" : ": " + check.what) + "\n";
+  }
+  const bool is_ready = reason.empty();
+  const std::string verdict = (is_ready ? std::string("ready") : reason) + "\n";
+  const bool is_verbose = query_value(target.query, "verbose").has_value();
+  return {is_ready ? 200 : 503, plain_text, is_verbose ? listed + verdict : verdict, {}};
+}
+
+Response page(const Target& target, Service&) {
+  const dashboard::File* file = dashboard::find(target.path);
+  if (file == nullptr) {
+    return response_of(refuse(404, ErrorCode::unknown_type, "there is nothing at " + std::string(target.path),
+                              "GET / is the dashboard"));
+  }
+  Response response{200, std::string(file->type), std::string(file->text), {}};
+  response.is_page = true;
+  return response;
+}
+
+const std::array all = {
+    Route{"/healthz", Method::get, Right::none, health, {.is_probe = true}},
+    Route{"/readyz", Method::get, Right::none, readiness, {.is_probe = true, .has_verbose = true}},
+    Route{"/metrics", Method::get, Right::token, scrape},
+    Route{"/v1/status", Method::get, Right::token, status},
+    Route{"/v1/members", Method::get, Right::token, members},
+    Route{"/v1/leader", Method::get, Right::token, leader},
+    Route{"/v1/messages", Method::get, Right::read, read_messages},
+    Route{"/v1/messages", Method::post, Right::append, append_messages},
+    Route{"/api/v1/log", Method::post, Right::append, append_log_line},
+    Route{"/v1/openapi.json", Method::get, Right::token, description},
+    Route{"/v1/elections", Method::get, Right::token, elections},
+    Route{"/v1/tokens", Method::get, Right::operate, tokens},
+    Route{"/", Method::get, Right::none, page},
+    Route{"/dashboard/{file}", Method::get, Right::none, page},
+    Route{"/v1/producers", Method::post, Right::append, register_producer, {.needs_body = false}},
+    Route{"/v1/logs", Method::get, Right::token, list_logs, {.judges_grant = true}},
+    Route{"/v1/logs/{log}", Method::get, Right::token, show_log, {.judges_grant = true}},
+    Route{"/v1/logs/{log}", Method::put, Right::token, put_log, {.needs_body = false, .judges_grant = true}},
+    Route{"/v1/logs/{log}", Method::remove, Right::operate, remove_log},
+    Route{"/v1/logs/{log}/messages", Method::get, Right::read, read_log_messages},
+    Route{"/v1/logs/{log}/messages", Method::post, Right::append, append_to_log},
+    Route{"/v1/readers", Method::get, Right::token, list_readers, {.judges_grant = true}},
+    Route{"/v1/readers/{reader}", Method::get, Right::token, show_reader, {.judges_grant = true}},
+    Route{"/v1/readers/{reader}", Method::remove, Right::read, remove_reader},
+    Route{"/v1/readers/{reader}/{log}", Method::put, Right::read, move_reader},
+};
+
+// A word in braces stands for any one name, an empty one too. Whether there is such a thing is looked up when the call is answered.
+bool fits(std::string_view path, std::string_view pattern) {
+  for (auto brace = pattern.find('{'); brace != std::string_view::npos; brace = pattern.find('{')) {
+    if (!path.starts_with(pattern.substr(0, brace))) return false;
+    path.remove_prefix(std::min(path.find('/', brace), path.size()));
+    pattern.remove_prefix(pattern.find('}') + 1);
+  }
+  return path == pattern;
+}
+
+// Returns the path of the routes that `path` belongs to, or `path` itself if there is none.
+std::string_view pattern_of(std::string_view path) {
+  const auto route = std::ranges::find_if(all, [path](const Route& one) { return fits(path, one.path); });
+  return route == all.end() ? path : route->path;
+}
+
+std::string_view name_of(Method method) {
+  return method == Method::get    ? "GET"
+         : method == Method::post ? "POST"
+         : method == Method::put  ? "PUT"
+                                  : "DELETE";
+}
+
+std::string allowed_at(std::string_view path) {
+  std::string methods = "OPTIONS";
+  for (const Route& route : all) {
+    if (route.path == path || path == "*") {
+      const std::string_view name = route.method == Method::get    ? "GET, HEAD"
+                                    : route.method == Method::post ? "POST, PUT"
+                                                                   : name_of(route.method);
+      if (methods.find(name) == std::string::npos) methods.insert(0, std::string(name) + ", ");
+    }
+  }
+  return methods;
+}
+
+Response options(const Target& target, Service&) {
+  return {204, {}, {}, allowed_at(pattern_of(target.path))};
+}
+
+// Every path takes OPTIONS. Its time is counted as the session's own.
+const Route options_route{"*", Method::options, Right::none, options, {}, StepName("HTTP")};
+
+// A client that goes through a proxy sends the whole address.
+std::string_view without_origin(std::string_view target) {
+  const auto scheme_end = target.starts_with("http://") ? 7u : target.starts_with("https://") ? 8u : 0u;
+  if (scheme_end == 0) return target;
+  const auto slash = target.find('/', scheme_end);
+  return slash == std::string_view::npos ? std::string_view("/") : target.substr(slash);
+}
+
+}  // namespace
+
+StepName step_of(Method method, std::string_view path) {
+  std::string name = std::string(name_of(method)) + " " + std::string(path.substr(0, path.find("{file}")));
+  for (auto brace = name.find('{'); brace != std::string::npos; brace = name.find('{'))
+    name.replace(brace, name.find('}') + 1 - brace, "*");
+  return StepName(name);
+}
+
+std::span<const Route> routes() { return all; }
+
+Target target_of(const Request& request) {
+  const auto target = without_origin(request.target);
+  const auto question = target.find('?');
+  return {.path = target.substr(0, question),
+          .query = question == std::string_view::npos ? std::string_view() : target.substr(question + 1)};
+}
+
+std::variant<const Route*, Refusal> resolve(const Request& request) {
+  const auto path = target_of(request).path;
+  const auto pattern = pattern_of(path);
+  const bool exists =
+      path == "*" ? request.method == Method::options : std::ranges::count(all, pattern, &Route::path) > 0;
+  if (!exists) {
+    return refuse(404, ErrorCode::unknown_type, "there is nothing at " + std::string(path),
+                  "GET /v1/openapi.json says what there is");
+  }
+  if (request.method == Method::options) return &options_route;
+  const auto method = request.method == Method::head ? Method::get : request.method;
+  for (const Route& route : all) {
+    // A PUT of a file, by curl -T, is the same as a POST here.
+    const bool takes_it = route.method == method || (route.method == Method::post && method == Method::put);
+    if (route.path == pattern && takes_it) return &route;
+  }
+  auto refusal = refuse(405, ErrorCode::unknown_type, "this method is not for " + std::string(path));
+  refusal.allowed = allowed_at(pattern);
+  refusal.why.hint = "use one of " + refusal.allowed;
+  return refusal;
+}
+
+}  // namespace bellwether::http

@@ -1,0 +1,42 @@
+// api/http/front_end.hpp: what answers calls in the way of another server, for programs that were written for that one.
+// Threads: the I/O thread.
+#pragma once
+
+#include <asio/any_io_executor.hpp>
+#include <cstddef>
+#include <functional>
+#include <memory>
+#include <string>
+#include <string_view>
+
+#include "access/grant.hpp"
+#include "api/http/limits.hpp"
+#include "api/http/request.hpp"
+#include "api/http/response.hpp"
+
+namespace bellwether::http {
+
+class FrontEnd {
+ public:
+  using OnResponse = std::function<void(Response)>;
+
+  virtual ~FrontEnd() = default;
+  virtual bool has(std::string_view path) const = 0;
+  // Calls `done` once, at once or later, with the response. The request is there until this returns. Returns null, unless
+  // the answer may take minutes: then letting go of what is returned gives the call up.
+  [[nodiscard]] virtual std::shared_ptr<void> answer(const Request& request, asio::any_io_executor executor,
+                                                     OnResponse done) = 0;
+
+  // Returns the pattern of the request's path for the name of its span, or an empty text if there is no such call. It has nothing
+  // in it that a client chooses.
+  virtual std::string route_of(const Request&) const { return {}; }
+
+  // What a closed node asks for before answer() is called: a token, or nothing. answer() judges the grant of the token.
+  virtual access::Right right_for(std::string_view path) const = 0;
+  // A longer body is refused by the head of its request, before any of it is kept.
+  virtual std::size_t body_bytes_max(std::string_view) const { return limits::body_bytes_max; }
+  // Puts the refusal of a call that lacks a valid token into the words that the clients of this front end understand.
+  virtual void reword(const Request& request, Refusal& refusal) const = 0;
+};
+
+}  // namespace bellwether::http

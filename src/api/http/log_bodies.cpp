@@ -1,0 +1,151 @@
+#include "api/http/log_bodies.hpp"
+
+#include <algorithm>
+#include <chrono>
+#include <initializer_list>
+#include <nlohmann/json.hpp>
+#include <utility>
+
+#include "api/http/calls.hpp"
+#include "api/http/limits.hpp"
+#include "api/http/message_query.hpp"
+#include "api/http/query_names.hpp"
+#include "protocol/command.hpp"
+#include "settings/amount.hpp"
+
+namespace bellwether::http {
+namespace {
+
+using Json = nlohmann::json;
+
+tl::unexpected<Refusal> not_understood(std::string message, std::string_view hint) {
+  return tl::unexpected(refuse(400, ErrorCode::bad_packet, std::move(message), std::string(hint)));
+}
+
+// The names of a path are counted from 0: /v1/logs/orders has orders in place 2.
+std::string_view name_in_path(const Request& request, std::size_t place) {
+  std::string_view rest = target_of(request).path;
+  for (std::size_t passed = 0; passed <= place; ++passed) rest.remove_prefix(rest.find('/') + 1);
+  return rest.substr(0, rest.find('/'));
+}
+
+// A body is short and flat, so it cannot hold up the node (CA18). An unknown field is refused, because the call would
+// otherwise succeed without doing what was meant.
+tl::expected<Json, Refusal> parse_object(std::string_view body,
+                                         std::initializer_list<std::string_view> fields,
+                                         std::string_view example) {
+  if (body.size() > limits::json_body_bytes_max)
+    return tl::unexpected(refuse(413, ErrorCode::too_large, "the body is over 16 KiB", std::string(example)));
+  constexpr std::ptrdiff_t brackets_max = 64;
+  if (std::ranges::count(body, '[') + std::ranges::count(body, '{') > brackets_max)
+    return not_understood("the body is no object with plain fields", example);
+  Json object = body.empty() ? Json::object() : Json::parse(body, nullptr, false);
+  if (!object.is_object()) return not_understood("the body is no object of JSON", example);
+  for (const auto& [name, value] : object.get_ref<const Json::object_t&>()) {
+    if (std::ranges::find(fields, name) == fields.end())
+      return not_understood("this call knows no field \"" + name + '"', example);
+  }
+  return object;
+}
+
+bool is_number_up_to(const Json& value, std::uint64_t max) {
+  return value.is_number_unsigned() && value.get<std::uint64_t>() <= max;
+}
+
+// Returns nullopt if the value is neither null nor a duration. What is shorter than a millisecond counts as one, since 0 is none.
+std::optional<std::uint64_t> retention_in(const Json& value, bool is_in_words) {
+  if (value.is_null()) return 0;
+  if (!is_in_words)
+    return is_number_up_to(value, INT64_MAX) ? std::optional(value.get<std::uint64_t>()) : std::nullopt;
+  if (!value.is_string()) return std::nullopt;
+  const auto duration = settings::read_duration(value.get_ref<const std::string&>());
+  if (!duration) return std::nullopt;
+  return static_cast<std::uint64_t>(std::chrono::ceil<std::chrono::milliseconds>(*duration).count());
+}
+
+// Returns false if the value is none of those that `next` takes.
+bool read_next(const Json& next, ReaderMove& move) {
+  if (next.is_string()) {
+    move.to = next == "start" ? ReaderMove::To::start : ReaderMove::To::end;
+    return next == "start" || next == "end";
+  }
+  if (next.is_object() || next.empty()) return false;
+  // A single number is iterated as a list of one.
+  for (const Json& offset : next) {
+    if (!offset.is_number_unsigned()) return false;
+    move.offsets.push_back(offset.get<Offset>());
+  }
+  return true;
+}
+
+}  // namespace
+
+tl::expected<std::string, Refusal> log_in_path(const Request& request) {
+  std::string name = decoded(name_in_path(request, name_in_path(request, 1) == "readers" ? 3 : 2));
+  if (!is_log_name(name)) return not_understood("the path has no name of a log", log_name_rule);
+  return name;
+}
+
+tl::expected<std::string, Refusal> reader_in_path(const Request& request) {
+  return reader_name_in(name_in_path(request, 2));
+}
+
+tl::expected<std::string, Refusal> reader_name_in(std::string_view encoded) {
+  std::string name = decoded(encoded);
+  if (!command::is_reader_name(name))
+    return not_understood("that is no name of a reader",
+                          "the name of a reader has 1 to 255 bytes, percent-encoded");
+  return name;
+}
+
+tl::expected<ChangeLogRequest, Refusal> read_log_settings(std::string_view body) {
+  constexpr std::string_view example =
+      R"(send {"parts":4,"retain":"7d"}, or one of the two; "retain":null keeps what the nodes keep)";
+  const auto object = parse_object(body, {"parts", "retain", "retain_ms"}, example);
+  if (!object) return tl::unexpected(object.error());
+  ChangeLogRequest change;
+  if (const auto parts = object->find("parts"); parts != object->end()) {
+    if (!is_number_up_to(*parts, bellwether::limits::log_parts_max) || *parts == 0)
+      return not_understood("\"parts\" is no number from 1 to 256", example);
+    change.parts = parts->get<std::uint32_t>();
+  }
+  const bool is_in_words = object->contains("retain");
+  if (is_in_words && object->contains("retain_ms"))
+    return not_understood(R"(there is a "retain" and a "retain_ms")", "send one of them, not both");
+  if (const auto retain = object->find(is_in_words ? "retain" : "retain_ms"); retain != object->end()) {
+    change.retain_ms = retention_in(*retain, is_in_words);
+    if (!change.retain_ms) return not_understood('"' + retain.key() + "\" is no duration", example);
+  }
+  return change;
+}
+
+tl::expected<ReaderMove, Refusal> read_reader_move(std::string_view body, std::uint64_t now_ms) {
+  constexpr std::string_view example =
+      R"(send {"next":18}, {"part":2,"next":18}, {"next":[18,5,0]}, {"next":"start"}, {"next":"end"} or {"since":"2h"})";
+  const auto object = parse_object(body, {"next", "since", "part", "log_id", "back"}, example);
+  if (!object) return tl::unexpected(object.error());
+  if (object->contains("next") == object->contains("since"))
+    return not_understood(R"(the body has not exactly one of "next" and "since")", example);
+  ReaderMove move;
+  for (const auto& [name, value] : object->get_ref<const Json::object_t&>()) {
+    if (name == "next" && read_next(value, move)) continue;
+    if (name == "since" && value.is_string()) {
+      const auto from = read_since(value.get_ref<const std::string&>(), now_ms);
+      if (!from)
+        return not_understood("\"since\" is no time", "write 2026-12-18T10:00Z, or how long ago it was, 2h");
+      move.to = ReaderMove::To::time;
+      move.time_ms = from->value;
+    } else if (name == "part" && is_number_up_to(value, UINT32_MAX)) {
+      move.part = value.get<std::uint32_t>();
+    } else if (name == "log_id" && value.is_number_unsigned()) {
+      move.log_id = LogId{value.get<std::uint64_t>()};
+    } else if (name == "back" && value.is_boolean()) {
+      move.back = value.get<bool>();
+    } else {
+      return not_understood('"' + name + "\" has a value that it does not take", example);
+    }
+  }
+  return move;
+}
+
+}  // namespace bellwether::http

@@ -1,0 +1,39 @@
+// api/http/log_bodies.hpp: what the calls for logs and readers name in their paths, and what their bodies of JSON ask for.
+// Errors:  400 for a name that is none, a body that is no object, a wrong value or an unknown field; 413 for a long body.
+// Threads: no state.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <tl/expected.hpp>
+#include <vector>
+
+#include "api/http/request.hpp"
+
+namespace bellwether::http {
+
+// The path is that of a route with a {log}, or with a {reader}.
+tl::expected<std::string, Refusal> log_in_path(const Request& request);
+tl::expected<std::string, Refusal> reader_in_path(const Request& request);
+tl::expected<std::string, Refusal> reader_name_in(std::string_view encoded);
+
+// Fills in `parts` and `retain_ms`. An empty body asks for nothing.
+tl::expected<ChangeLogRequest, Refusal> read_log_settings(std::string_view body);
+
+struct ReaderMove {
+  enum class To { offsets, start, end, time };
+  To to = To::offsets;
+  // One for each part that is moved.
+  std::vector<Offset> offsets = {};
+  std::uint64_t time_ms = 0;
+  // The reader is moved in all parts unless this names one.
+  std::optional<std::uint32_t> part = {};
+  std::optional<LogId> log_id = {};
+  bool back = false;
+};
+// `now_ms` is what a time such as 2h counts from.
+tl::expected<ReaderMove, Refusal> read_reader_move(std::string_view body, std::uint64_t now_ms);
+
+}  // namespace bellwether::http

@@ -1,0 +1,66 @@
+#include "api/http/log_call.hpp"
+
+#include <variant>
+
+#include "api/http/calls.hpp"
+#include "api/http/query_names.hpp"
+
+namespace bellwether::http {
+
+asio::awaitable<Response> LogCall::serve(Request request, Exchange& exchange, Step first) {
+  node::Service& service = exchange.service();
+  if (service.logs() == nullptr) {
+    co_return response_of(
+        http::refuse(503, ErrorCode::no_leader, "this node has not joined a cluster yet", "try again soon"));
+  }
+  const auto call = std::make_shared<LogCall>(std::move(request), service);
+  Exchange::Question question = [&call, &first](node::Service::OnAnswered done) {
+    call->on_finished_ = std::move(done);
+    first(call);
+  };
+  co_await exchange.ask(std::move(question));
+  co_return std::move(call->response_);
+}
+
+bool LogCall::is_local() const {
+  const auto local = query_value(target_of(request_).query, "local");
+  const bool is_read = request_.method == Method::get || request_.method == Method::head;
+  return is_read && local && flag_of(*local).value_or(false);
+}
+
+node::Service::OnAnswered LogCall::then(Step next) {
+  return [self = shared_from_this(), next = std::move(next)](const Packet& answer) {
+    self->resume();
+    const auto* error = std::get_if<ErrorAnswer>(&answer);
+    error != nullptr ? self->refuse(*error) : next(self);
+  };
+}
+
+void LogCall::confirm(Step next) {
+  is_local() ? next(shared_from_this()) : service_.logs()->confirm(then(std::move(next)));
+}
+
+void LogCall::answer(std::string json) { finish({200, "application/json", std::move(json), {}}); }
+
+void LogCall::answer(const Effort& effort, std::function<std::string()> make_json) {
+  service_.workers().run(effort, std::move(make_json),
+                         [self = shared_from_this()](std::string json) { self->answer(std::move(json)); });
+}
+
+// For these calls the node says `refused` only where a right is missing.
+void LogCall::refuse(const ErrorAnswer& error) {
+  refuse(Refusal{error.code == ErrorCode::refused ? 403 : status_of(error.code), error});
+}
+
+const state::NamedLog* LogCall::find_or_refuse(const std::string& name) {
+  const state::NamedLog* log = logs().find(name);
+  if (log == nullptr) refuse(service_.logs()->no_such_log(name, grant()));
+  return log;
+}
+
+void LogCall::finish(Response response) {
+  response_ = std::move(response);
+  std::exchange(on_finished_, nullptr)(Done{});
+}
+
+}  // namespace bellwether::http

@@ -1,0 +1,65 @@
+// api/http/log_call.hpp: one call about logs or readers being answered. Such a call asks the node several things in turn, so its steps are
+// callbacks, which share this object.
+// Threads: the I/O thread.
+#pragma once
+
+#include <asio/awaitable.hpp>
+#include <functional>
+#include <memory>
+#include <string>
+#include <utility>
+
+#include "api/http/exchange.hpp"
+#include "api/http/request.hpp"
+#include "api/http/response.hpp"
+#include "base/effort.hpp"
+#include "base/step_name.hpp"
+#include "service/log_service.hpp"
+#include "service/part_service.hpp"
+#include "service/service.hpp"
+
+namespace bellwether::http {
+
+class LogCall : public std::enable_shared_from_this<LogCall> {
+ public:
+  using Ptr = std::shared_ptr<LogCall>;
+  using Step = std::function<void(const Ptr&)>;
+
+  // Calls `first` if this node is a member, and returns the response that some step has given.
+  static asio::awaitable<Response> serve(Request request, Exchange& exchange, Step first);
+
+  LogCall(Request request, node::Service& service) : request_(std::move(request)), service_(service) {}
+
+  const Request& request() const { return request_; }
+  const node::GrantPtr& grant() const { return request_.grant; }
+  node::Service& service() const { return service_; }
+  const state::Logs& logs() const { return service_.logs()->logs(); }
+  // Returns true for a GET with `local`, which wants what this member has at once.
+  bool is_local() const;
+
+  // Returns a callback for the node. It answers an error, and otherwise goes on with `next`.
+  node::Service::OnAnswered then(Step next);
+  // Goes on with `next` when this member has all that was decided before the call (Q2), unless the call is local.
+  void confirm(Step next);
+  // A step that the node calls back says this first, so that its time counts for the call (CA20).
+  void resume() const { step_.begin(); }
+
+  // These functions answer the call.
+  void answer(std::string json);
+  void answer(const Effort& effort, std::function<std::string()> make_json);
+  void refuse(const Refusal& refusal) { finish(response_of(refusal)); }
+  void refuse(const ErrorAnswer& error);
+  // Returns the log, or answers that there is none and returns null.
+  const state::NamedLog* find_or_refuse(const std::string& name);
+
+ private:
+  void finish(Response response);
+
+  const Request request_;
+  node::Service& service_;
+  const StepName step_ = StepName::current();
+  Response response_;
+  node::Service::OnAnswered on_finished_;
+};
+
+}  // namespace bellwether::http

@@ -1,0 +1,213 @@
+#include "api/http/log_calls.hpp"
+
+#include <algorithm>
+#include <optional>
+#include <string>
+#include <utility>
+#include <variant>
+#include <vector>
+
+#include "api/http/log_bodies.hpp"
+#include "api/http/log_call.hpp"
+#include "protocol/json_writer.hpp"
+#include "protocol/plain_json.hpp"
+
+namespace bellwether::http {
+namespace {
+
+struct LogFacts {
+  std::string name;
+  LogId id = no_log_id;
+  std::uint64_t retain_ms = 0;
+  std::vector<node::PartSpan> spans = {};
+  std::uint64_t bytes = 0;
+  std::optional<std::uint64_t> oldest_ms = {};
+};
+using AllFacts = std::shared_ptr<std::vector<LogFacts>>;
+
+// The cluster counts only the bytes that were ever appended to a part. Those that are kept are estimated by their share of the offsets.
+std::uint64_t kept_bytes(const state::Part& part, const node::PartSpan& span) {
+  if (span.first == 0) return part.bytes;
+  const double share = static_cast<double>(span.next - span.first) / static_cast<double>(span.next);
+  return static_cast<std::uint64_t>(static_cast<double>(part.bytes) * share);
+}
+
+struct OldestSearch {
+  struct Part {
+    PartId id{};
+    // The place of its log among the facts.
+    std::size_t log = 0;
+  };
+  AllFacts facts = std::make_shared<std::vector<LogFacts>>();
+  // The parts that have messages, and are still to be searched.
+  std::vector<Part> parts;
+  std::function<void(const AllFacts&)> done;
+};
+
+// To search 10,000 parts in one step would take too long (CA1). The way to a worker and back gives others their turn.
+void find_oldest(const LogCall::Ptr& call, const std::shared_ptr<OldestSearch>& search) {
+  constexpr std::size_t parts_at_once_max = 1024;
+  const std::size_t first = search->parts.size() - std::min(search->parts.size(), parts_at_once_max);
+  std::vector<node::PartSince> asked;
+  for (std::size_t at = first; at < search->parts.size(); ++at) asked.push_back({search->parts[at].id, 0});
+  auto found = [call, search, first](const auto& times) {
+    call->resume();
+    if (!times) return call->refuse(times.error());
+    for (std::size_t at = 0; at < times->size(); ++at) {
+      std::optional<std::uint64_t>& oldest_ms = (*search->facts)[search->parts[first + at].log].oldest_ms;
+      if (const auto time_ms = (*times)[at].time_ms)
+        oldest_ms = std::min(oldest_ms.value_or(*time_ms), *time_ms);
+    }
+    search->parts.resize(first);
+    if (first == 0) return search->done(search->facts);
+    call->service().workers().put_aside([] { return true; },
+                                        [call, search](bool) { find_oldest(call, search); });
+  };
+  call->service().parts()->find_times(std::move(asked), node::own_work, std::move(found));
+}
+
+// The caller has chosen the logs by the token's rights. A token that only appends to a log is told these facts, too.
+void gather_facts(const LogCall::Ptr& call, const std::vector<const state::NamedLog*>& logs,
+                  std::function<void(const AllFacts&)> done) {
+  const auto search = std::make_shared<OldestSearch>();
+  search->done = std::move(done);
+  for (const state::NamedLog* log : logs) {
+    LogFacts facts{log->name, log->id, log->retain_ms};
+    for (const PartId part : log->parts) {
+      const auto span = call->service().parts()->span(part, node::own_work).value_or(node::PartSpan{});
+      facts.spans.push_back(span);
+      if (span.first >= span.next) continue;
+      facts.bytes += kept_bytes(*call->logs().find(part), span);
+      search->parts.push_back({part, search->facts->size()});
+    }
+    search->facts->push_back(std::move(facts));
+  }
+  find_oldest(call, search);
+}
+
+void write_facts(JsonWriter& out, const LogFacts& log) {
+  std::uint64_t kept = 0;
+  std::uint64_t next = 0;
+  for (const node::PartSpan& span : log.spans) {
+    kept += span.next - span.first;
+    next += span.next;
+  }
+  out.word("name", log.name).number("id", number(log.id)).number("parts", log.spans.size());
+  out.number("messages", kept).number("next", next).number("bytes", log.bytes);
+  out.raw("oldest", log.oldest_ms ? '"' + rfc3339(*log.oldest_ms) + '"' : "null");
+  out.raw("retain_ms", log.retain_ms > 0 ? std::to_string(log.retain_ms) : "null");
+}
+
+std::string json_of_logs(const std::vector<LogFacts>& logs) {
+  JsonWriter out;
+  out.open_object().open_list("logs");
+  for (const LogFacts& log : logs) {
+    write_facts(out.open_object(), log);
+    out.close_object();
+  }
+  return out.close_list().close_object().take_line();
+}
+
+std::string json_of_log(const LogFacts& log) {
+  JsonWriter out;
+  write_facts(out.open_object(), log);
+  out.open_list("offsets");
+  for (std::size_t part = 0; part < log.spans.size(); ++part) {
+    out.open_object().number("part", part).number("first", log.spans[part].first);
+    out.number("next", log.spans[part].next).close_object();
+  }
+  return out.close_list().close_object().take_line();
+}
+
+void answer_with_logs(const LogCall::Ptr& call) {
+  std::vector<const state::NamedLog*> usable;
+  for (const auto& [name, log] : call->logs().all()) {
+    if (node::may_use_log(call->grant(), name)) usable.push_back(&log);
+  }
+  gather_facts(call, usable, [call](const AllFacts& gathered) {
+    constexpr std::uint64_t bytes_of_a_log = 256;
+    call->answer({.records = gathered->size(), .bytes = gathered->size() * bytes_of_a_log},
+                 [gathered] { return json_of_logs(*gathered); });
+  });
+}
+
+void answer_with_log(const LogCall::Ptr& call, const std::string& name) {
+  const state::NamedLog* log = call->find_or_refuse(name);
+  if (log == nullptr) return;
+  gather_facts(call, {log},
+               [call](const AllFacts& gathered) { call->answer(json_of_log(gathered->front())); });
+}
+
+// Returns the name in the path, or answers why the token hears nothing of that log, not even whether it is there.
+std::optional<std::string> usable_log(const LogCall::Ptr& call) {
+  const auto name = log_in_path(call->request());
+  if (!name) return call->refuse(name.error()), std::nullopt;
+  if (node::may_use_log(call->grant(), *name)) return *name;
+  call->refuse(*node::refuse(call->grant(), node::OfLog{access::Right::read, *name}));
+  return std::nullopt;
+}
+
+// To make a log takes fewer rights than to change one (LG8), and a request that changes nothing may be repeated with these.
+void apply_settings(const LogCall::Ptr& call, ChangeLogRequest change) {
+  const state::NamedLog* log = call->logs().find(change.log);
+  const bool is_as_wanted = log != nullptr && change.parts.value_or(log->parts.size()) == log->parts.size() &&
+                            change.retain_ms.value_or(log->retain_ms) == log->retain_ms;
+  if (is_as_wanted) return answer_with_log(call, change.log);
+  change.action = log == nullptr ? ChangeLogRequest::Action::make : ChangeLogRequest::Action::set;
+  change.id = log == nullptr ? no_log_id : log->id;
+  const auto show =
+      call->then([name = change.log](const LogCall::Ptr& same) { answer_with_log(same, name); });
+  call->service().logs()->change(change, call->grant(), [call, change, show](const Packet& answer) {
+    const auto* error = std::get_if<ErrorAnswer>(&answer);
+    if (error == nullptr || error->code != ErrorCode::log_exists) return show(answer);
+    // Somebody else has made the log meanwhile.
+    call->confirm([change](const LogCall::Ptr& same) { apply_settings(same, change); });
+  });
+}
+
+void begin_to_list_logs(const LogCall::Ptr& call) { call->confirm(answer_with_logs); }
+
+void begin_to_show_log(const LogCall::Ptr& call) {
+  const auto name = usable_log(call);
+  if (name) call->confirm([name = *name](const LogCall::Ptr& same) { answer_with_log(same, name); });
+}
+
+void begin_to_put_log(const LogCall::Ptr& call) {
+  const auto name = usable_log(call);
+  if (!name) return;
+  auto change = read_log_settings(call->request().body());
+  if (!change) return call->refuse(change.error());
+  change->log = *name;
+  call->confirm([change = *change](const LogCall::Ptr& same) { apply_settings(same, change); });
+}
+
+void begin_to_remove_log(const LogCall::Ptr& call) {
+  const auto name = usable_log(call);
+  if (!name) return;
+  call->confirm([name = *name](const LogCall::Ptr& same) {
+    const state::NamedLog* log = same->find_or_refuse(name);
+    if (log == nullptr) return;
+    same->service().logs()->change({ChangeLogRequest::Action::remove, name, log->id}, same->grant(),
+                                   same->then([](const LogCall::Ptr& done) { done->answer("{}\n"); }));
+  });
+}
+
+}  // namespace
+
+asio::awaitable<Response> list_logs(Request request, Manner& /*manner*/, Exchange& exchange) {
+  return LogCall::serve(std::move(request), exchange, begin_to_list_logs);
+}
+
+asio::awaitable<Response> show_log(Request request, Manner& /*manner*/, Exchange& exchange) {
+  return LogCall::serve(std::move(request), exchange, begin_to_show_log);
+}
+
+asio::awaitable<Response> put_log(Request request, Manner& /*manner*/, Exchange& exchange) {
+  return LogCall::serve(std::move(request), exchange, begin_to_put_log);
+}
+
+asio::awaitable<Response> remove_log(Request request, Manner& /*manner*/, Exchange& exchange) {
+  return LogCall::serve(std::move(request), exchange, begin_to_remove_log);
+}
+
+}  // namespace bellwether::http

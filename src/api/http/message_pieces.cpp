@@ -1,0 +1,222 @@
+#include "api/http/message_pieces.hpp"
+
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+#include <variant>
+
+#include "api/http/calls.hpp"
+#include "api/http/gzip.hpp"
+#include "api/http/limits.hpp"
+#include "api/http/log_bodies.hpp"
+#include "api/http/message_query.hpp"
+#include "api/http/message_text.hpp"
+#include "base/step_name.hpp"
+#include "base/wall_clock.hpp"
+#include "protocol/plain_json.hpp"
+
+namespace bellwether::http {
+namespace {
+
+// zlib keeps this much memory for one stream.
+constexpr std::size_t compressor_bytes = 268 * bellwether::limits::kib;
+// The offset, the time and the names of the fields make a message about this much longer.
+constexpr std::size_t bytes_around_a_message = 64;
+constexpr std::size_t bytes_of_an_offset = 12;
+
+std::size_t count_of(const Messages& messages) { return messages.count; }
+std::size_t count_of(const LogMessages& messages) {
+  std::size_t count = 0;
+  for (const MessageRun& run : messages.runs) count += run.count;
+  return count;
+}
+
+// This part of a stream moves to a worker with a large piece, and comes back with the text.
+struct TextMaker {
+  explicit TextMaker(const MessageQuery& query) : text(query.as_events, query.tail.from) {}
+
+  std::string pack(std::string plain, bool is_end = false) {
+    if (!compressor || (plain.empty() && !is_end)) return plain;
+    std::string packed = plain.empty() ? std::string() : compressor->add(plain);
+    packed += is_end ? compressor->finish() : compressor->flush();
+    return packed;
+  }
+  std::string make(const auto& piece) { return pack(text.of(piece)); }
+
+  StreamText text;
+  std::unique_ptr<Compressor> compressor;
+};
+
+class MessagePieces final : public Pieces, public std::enable_shared_from_this<MessagePieces> {
+ public:
+  MessagePieces(Exchange& exchange, const MessageQuery& query, bool is_compressed)
+      : exchange_(exchange), query_(query), is_compressed_(is_compressed), maker_(query) {
+    if (is_compressed) maker_.compressor = std::make_unique<Compressor>();
+  }
+
+  // An EventSource never asks again after a 503. So one that comes while this node still joins gets the answer's head at once,
+  // and its messages later.
+  void begin() {
+    auto joined = [this] {
+      may_read_ = true;
+      exchange_.wake();
+    };
+    may_read_ = !query_.as_events;
+    if (query_.as_events) joining_ = exchange_.service().when_member(joined);
+  }
+  // Returns true while the head has to wait, because the node's first packet decides the status. A follower hears at once that
+  // it is heard, unless its log has a name and may not be there.
+  bool awaits_status() { return may_read_ && !fetch() && (is_finite() || query_.of_log); }
+  // Returns the node's next packet if that is an error that gets a status, else null. What passes by itself is an event for a follower
+  // of a named log's events, so that an EventSource asks again.
+  const Packet* error() const {
+    const auto* error = next_ ? std::get_if<ErrorAnswer>(&*next_) : nullptr;
+    if (error == nullptr) return nullptr;
+    const bool asks_again =
+        query_.of_log && query_.as_events && !is_finite() && status_of(error->code) == 503;
+    return asks_again ? nullptr : &*next_;
+  }
+
+  // The exchange wakes the same session as `on_more` would, and does so before the stream has started, too.
+  void start(std::function<void()> /*on_more*/) override {}
+  bool is_finite() const override { return !query_.tail.follow; }
+  std::size_t kept_bytes() const override { return (is_compressed_ ? compressor_bytes : 0) + held_bytes_; }
+
+  Piece take() override {
+    while (made_.empty() && !is_ordered_ && may_read_ && fetch()) {
+      Packet packet = *std::exchange(next_, std::nullopt);
+      if (auto* messages = std::get_if<Messages>(&packet)) {
+        make(std::move(*messages));
+      } else if (auto* of_log = std::get_if<LogMessages>(&packet)) {
+        make(std::move(*of_log));
+      } else if (const auto* place = std::get_if<ReadPlace>(&packet);
+                 place != nullptr && place->end.empty()) {
+        made_ = maker_.make(*place);
+      } else {
+        return last_piece(packet);
+      }
+    }
+    if (!is_ordered_) held_bytes_ = made_.empty() ? 0 : reading_->held_bytes();
+    return {.text = std::exchange(made_, {})};
+  }
+
+ private:
+  // Returns whether the node's next packet is there.
+  bool fetch() {
+    if (!reading_) {
+      const auto wake = [this] { exchange_.wake(); };
+      node::Service& service = exchange_.service();
+      reading_ = query_.of_log ? service.read_log(*query_.of_log, exchange_.grant(), wake)
+                               : service.read(query_.tail, exchange_.grant(), wake);
+    }
+    reading_->limit_pieces(exchange_.output_share());
+    if (!next_) next_ = reading_->take();
+    return next_.has_value();
+  }
+
+  // Makes the text at once if that takes about a millisecond at most, and else orders it from a worker.
+  template <typename SomeMessages>
+  void make(SomeMessages messages) {
+    std::size_t bytes = 0;
+    for (const Bytes& piece : messages.body) bytes += piece.size();
+    const std::size_t at_once_bytes_max = (is_compressed_ ? 1 : 2) * limits::worked_at_once_bytes_max;
+    const std::size_t bytes_around =
+        bytes_around_a_message + maker_.text.offsets_in_id() * bytes_of_an_offset;
+    if (bytes + count_of(messages) * bytes_around <= at_once_bytes_max) {
+      made_ = maker_.make(messages);
+      return;
+    }
+    held_bytes_ = bytes;
+    is_ordered_ = true;
+    auto work = [maker = std::move(maker_), messages = std::move(messages)]() mutable {
+      std::string text = maker.make(messages);
+      return std::pair(std::move(maker), std::move(text));
+    };
+    // The workers call this only if the stream is not gone.
+    auto keep = [this](std::pair<TextMaker, std::string> made) {
+      maker_ = std::move(made.first);
+      made_ = std::move(made.second);
+      is_ordered_ = false;
+      exchange_.wake();
+    };
+    auto is_gone = [weak = weak_from_this()] { return weak.expired(); };
+    exchange_.service().workers().put_aside(std::move(work), keep, {.is_gone = is_gone});
+  }
+
+  // Lines that broke off have no last chunk, so that nobody takes them for the whole. An event says it in words.
+  Piece last_piece(const Packet& last) {
+    std::string_view reason;
+    if (const auto* end = std::get_if<End>(&last)) reason = end->reason;
+    if (const auto* place = std::get_if<ReadPlace>(&last)) reason = place->end;
+    if (const auto* error = std::get_if<ErrorAnswer>(&last))
+      exchange_.service().on_refused(node::Service::Speaker::http, error->code);
+    if (query_.as_events) return {.text = event_of(reason.empty() ? "error" : "end", last), .is_last = true};
+    const bool is_whole = reason == "limit" || reason == "caught-up";
+    // The compressor is freed here, since the budget does not count it during the last write.
+    TextMaker maker = std::move(maker_);
+    return {.text = maker.pack(is_whole ? "" : json_of(last), is_whole),
+            .is_last = true,
+            .breaks_off = !is_whole};
+  }
+
+  Exchange& exchange_;
+  const MessageQuery query_;
+  const bool is_compressed_;
+  TextMaker maker_;
+  bool may_read_ = false;
+  bool is_ordered_ = false;
+  std::optional<Packet> next_;
+  std::string made_;
+  // The size of the messages that a worker has, or of what the node has read ahead while a piece is written.
+  std::size_t held_bytes_ = 0;
+  // These two call back, so they are destroyed first.
+  std::shared_ptr<void> joining_;
+  std::unique_ptr<node::Service::Reading> reading_;
+};
+
+using AskedMessages = std::variant<MessageQuery, Refusal>;
+
+// The session has only seen that the token may read some log.
+AskedMessages read_query_of(const Request& request, std::string_view log, bool is_named) {
+  if (const auto why = node::refuse(request.grant, node::OfLog{access::Right::read, log}))
+    return Refusal{403, *why};
+  const std::string_view query = target_of(request).query;
+  return is_named ? read_log_query(request, std::string(log), query, wall_clock_ms())
+                  : read_message_query(request, query, wall_clock_ms());
+}
+
+asio::awaitable<Response> stream_messages(AskedMessages asked, Manner& manner, Exchange& exchange) {
+  if (const auto* refusal = std::get_if<Refusal>(&asked)) co_return response_of(*refusal);
+  const auto& query = std::get<MessageQuery>(asked);
+  // Events are never compressed: they have thousands of readers of a few bytes each.
+  if (query.as_events) manner.gzip = false;
+  if (!manner.takes_chunks) manner.keeps_alive = false;
+  const auto pieces = std::make_shared<MessagePieces>(exchange, query, manner.gzip && manner.has_body);
+  // HEAD reads no messages, but it has to wait for the word that a named log is there.
+  if (manner.has_body || query.of_log) pieces->begin();
+  const StepName step = StepName::current();
+  while (exchange.is_open() && pieces->awaits_status()) {
+    co_await exchange.sleep();
+    step.begin();
+  }
+  if (const Packet* error = pieces->error()) co_return response_of(*error);
+  Response response;
+  response.type = query.as_events ? "text/event-stream" : "application/x-ndjson";
+  response.pieces = pieces;
+  co_return response;
+}
+
+}  // namespace
+
+asio::awaitable<Response> read_messages(Request request, Manner& manner, Exchange& exchange) {
+  return stream_messages(read_query_of(request, messages_log_name, false), manner, exchange);
+}
+
+asio::awaitable<Response> read_log_messages(Request request, Manner& manner, Exchange& exchange) {
+  const auto log = log_in_path(request);
+  return stream_messages(log ? read_query_of(request, *log, true) : AskedMessages(log.error()), manner,
+                         exchange);
+}
+
+}  // namespace bellwether::http

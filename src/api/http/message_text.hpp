@@ -1,0 +1,48 @@
+// api/http/message_text.hpp: messages as lines of JSON or as server-sent events.
+// Threads: none, values.
+#pragma once
+
+#include <cstddef>
+#include <string>
+
+#include "protocol/packets.hpp"
+
+namespace bellwether::http {
+
+// A line each, with its line break.
+std::string lines_of(const Messages& messages);
+
+// An event each; a comment, which keeps the connection alive, where there is none. The id is the message's offset.
+std::string events_of(const Messages& messages);
+
+// What a reader of one stream gets for each piece, also for an empty one, which comes while there is nothing new: programs on
+// the way close a connection on which nothing moves. Events get a comment. Lines have none, and programs that parse each line
+// would stumble over an empty one; so the next line begins with a blank more, which JSON allows.
+// To a reader of events that has named no offset, an empty first piece names the one before it: a browser that connects again
+// goes on there. In front of message 0 that is -1.
+class StreamText {
+ public:
+  StreamText(bool as_events, const ReadFrom& from)
+      : as_events_(as_events), names_place_(as_events && from.kind != ReadFrom::Kind::offset) {}
+  std::string of(const Messages& messages);
+  // The stream of a named log begins with a place, and has one in the stead of an empty piece. The id of its events is all that
+  // another member needs to go on: the last offset of each part that is read, and the log's id, as in 17,4,-1@7.
+  std::string of(const ReadPlace& place);
+  std::string of(const LogMessages& messages);
+  // Returns how many offsets the id of an event has beside its own.
+  std::size_t offsets_in_id() const { return as_events_ ? place_.next.size() : 0; }
+
+ private:
+  std::string id_line() const;
+  std::string blank();
+
+  bool as_events_;
+  bool names_place_;        // in the next piece
+  std::size_t blanks_ = 0;  // in front of the next line
+  ReadPlace place_;
+};
+
+// What a browser hears under a name of its own.
+std::string event_of(const char* name, const Packet& packet);
+
+}  // namespace bellwether::http

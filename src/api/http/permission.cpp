@@ -1,0 +1,126 @@
+#include "api/http/permission.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include "api/http/calls.hpp"
+#include "api/http/query_names.hpp"
+#include "base/base64.hpp"
+#include "service/rights.hpp"
+
+namespace bellwether::http {
+namespace {
+
+constexpr int wrong_tokens_max = 10;
+
+// An unknown call needs a token, so that a stranger does not learn which calls there are.
+access::Right right_for(const Request& request) {
+  const auto resolved = resolve(request);
+  const auto* found = std::get_if<const Route*>(&resolved);
+  if (found == nullptr) return access::Right::token;
+  const bool is_verbose = (*found)->traits.has_verbose && query_value(target_of(request).query, "verbose");
+  return is_verbose ? access::Right::token : (*found)->right;
+}
+
+// Load balancers ask these two calls, and many can neither speak TLS nor send a token.
+bool is_about_health(const Request& request) {
+  const auto resolved = resolve(request);
+  const auto* found = std::get_if<const Route*>(&resolved);
+  return found != nullptr && (*found)->traits.is_probe;
+}
+
+// Returns the token of "Bearer TOKEN" or "Basic BASE64(USER:TOKEN)". Some clients send it alone.
+std::string token_of_authorization(std::string_view value) {
+  const auto blank = value.find(' ');
+  if (blank == std::string_view::npos) return std::string(value);
+  const auto rest = trimmed(value.substr(blank + 1));
+  if (is_same_word(value.substr(0, blank), "bearer")) return std::string(rest);
+  const auto pair = is_same_word(value.substr(0, blank), "basic") ? from_base64(rest) : std::nullopt;
+  const auto colon = pair ? pair->find(':') : std::string::npos;
+  return colon == std::string::npos ? std::string() : pair->substr(colon + 1);
+}
+
+// The first that is present counts. Only Consul's clients send a token in the target, where others may log it.
+std::string token_of(const Request& request, bool is_of_front_end) {
+  if (request.has("authorization")) return token_of_authorization(request.header("authorization"));
+  if (request.has("x-consul-token")) return std::string(request.header("x-consul-token"));
+  if (!is_of_front_end) return {};
+  return decoded(query_value(target_of(request).query, "token").value_or(std::string_view()));
+}
+
+}  // namespace
+
+Permission::Permission(std::shared_ptr<const access::Keyring> keyring, const transport::Standing& standing)
+    : keyring_(std::move(keyring)),
+      is_plain_(standing.kind == transport::Standing::Kind::plain),
+      plain_from_(standing.plain_from),
+      is_logged_in_(standing.is_known()),
+      login_secret_(standing.secret) {
+  if (standing.grant) grant_ = std::make_shared<const access::Grant>(*standing.grant);
+}
+
+std::optional<Refusal> Permission::refuse(const Request& request, std::optional<access::Right> of_front_end,
+                                          std::uint64_t now_ms) {
+  if (!keyring_ || (is_logged_in_ && !grant_ && plain_from_.empty())) return std::nullopt;
+  const bool is_of_front_end = of_front_end.has_value();
+  const access::Right right = is_of_front_end ? *of_front_end : right_for(request);
+  if (!plain_from_.empty()) {
+    if (right != access::Right::none) look_at_plain(token_of(request, is_of_front_end));
+    return std::nullopt;
+  }
+  if (right == access::Right::none && (!is_plain_ || is_about_health(request))) return std::nullopt;
+  if (is_plain_) {
+    const std::string token = token_of(request, is_of_front_end);
+    has_exposed_token_ = has_exposed_token_ || (!token.empty() && access::check_token(*keyring_, token));
+    Refusal refusal =
+        http::refuse(403, ErrorCode::refused, "this node takes nothing on a connection without TLS",
+                     "ask by https, with a token; bellwetherctl authority prints the certificate to trust");
+    refusal.ends_connection = true;
+    return refusal;
+  }
+  auto refusal = is_logged_in_ ? judge_login() : judge(token_of(request, is_of_front_end), now_ms);
+  if (refusal) {
+    refusal->ends_connection = wrong_tokens_ >= wrong_tokens_max;
+    return refusal;
+  }
+  const auto why = node::refuse(grant_, right);
+  return why ? std::optional(http::refuse(403, why->code, why->message, why->hint)) : std::nullopt;
+}
+
+// The listener closes the connection of a revoked name, but a request that was waiting to know it goes on for a moment.
+std::optional<Refusal> Permission::judge_login() const {
+  if (!login_secret_ || !keyring_->is_revoked(*login_secret_, grant_->name())) return std::nullopt;
+  return http::refuse(401, ErrorCode::refused,
+                      access::why_revoked(*keyring_, *login_secret_, grant_->name()));
+}
+
+std::optional<Refusal> Permission::judge(std::string_view token, std::uint64_t now_ms) {
+  const auto not_without = [](std::string why) {
+    Refusal refusal = http::refuse(401, ErrorCode::refused, std::move(why),
+                                   "send one as Authorization: Bearer TOKEN; bellwetherctl token makes one");
+    refusal.challenge = "Bearer";
+    return refusal;
+  };
+  if (token.empty()) return not_without("this needs a token");
+  auto grant = known_.grant_of(*keyring_, token, now_ms);
+  if (!grant) {
+    if (grant.error().code != std::errc::timed_out) ++wrong_tokens_;
+    return not_without(grant.error().what);
+  }
+  wrong_tokens_ = 0;
+  if (std::exchange(grant_, *grant) != *grant)
+    guest_ = {*access::mark_in(token), grant_->name(), grant_->ends_ms(), grant_->rights()};
+  return std::nullopt;
+}
+
+// Such a request may do everything, with a token or without one.
+void Permission::look_at_plain(std::string_view token) {
+  if (!std::exchange(is_noted_, true)) guest_ = {{}, plain_from_, {}};
+  if (token.empty() || token == plain_token_) return;
+  plain_token_ = token;
+  has_exposed_token_ = has_exposed_token_ || access::check_token(*keyring_, token);
+}
+
+bool Permission::take_exposed_token() { return std::exchange(has_exposed_token_, false); }
+
+}  // namespace bellwether::http

@@ -1,0 +1,61 @@
+// api/http/permission.hpp: whether a closed node does what a request asks for. It is judged by the head of the request, so that a
+// stranger's body is never read.
+// Errors:  a Refusal: 401 without a valid token, 403 without TLS or without the right that the call needs.
+// Threads: the I/O thread.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+
+#include "access/known_tokens.hpp"
+#include "api/http/request.hpp"
+#include "transport/guest_book.hpp"
+#include "transport/standing.hpp"
+
+namespace bellwether::http {
+
+class Permission {
+ public:
+  // `keyring` is null on an open node, which does everything for everybody.
+  Permission(std::shared_ptr<const access::Keyring> keyring, const transport::Standing& standing);
+
+  // `of_front_end`: what the call needs if it belongs to a front end, which looks at the grant by itself; else nullopt.
+  std::optional<Refusal> refuse(const Request& request, std::optional<access::Right> of_front_end,
+                                std::uint64_t now_ms);
+
+  // The grant of whoever sent the last request that was not refused. Null: everything is allowed.
+  const std::shared_ptr<const access::Grant>& grant() const { return grant_; }
+  // Whether this node does not know yet if the token that the client has shown was revoked.
+  bool may_be_revoked() const { return grant_ && !keyring_->knows_revoked(); }
+  // Whether the client has shown that it may do something.
+  bool knows_client() const { return !keyring_ || is_logged_in_ || grant_; }
+  // Returns whoever the last request has shown to be there, once for each token.
+  std::optional<transport::GuestBook::Guest> take_guest() { return std::exchange(guest_, std::nullopt); }
+  // Returns true once for a connection that has sent a token without TLS: anybody on the way may have read it.
+  bool take_exposed_token();
+
+ private:
+  std::optional<Refusal> judge_login() const;
+  std::optional<Refusal> judge(std::string_view token, std::uint64_t now_ms);
+  void look_at_plain(std::string_view token);
+
+  std::shared_ptr<const access::Keyring> keyring_;
+  const bool is_plain_;
+  const std::string plain_from_;                    // not empty: this node serves those without TLS as well
+  const bool is_logged_in_;                         // by a line in front of the first request
+  const std::optional<access::Mark> login_secret_;  // of that line's token
+  // A connection mostly sends the same token again.
+  access::KnownTokens known_{1};
+  std::string plain_token_;  // the last one without TLS
+  std::shared_ptr<const access::Grant> grant_;
+  std::optional<transport::GuestBook::Guest> guest_;
+  int wrong_tokens_ = 0;  // in a row
+  bool has_exposed_token_ = false;
+  bool is_noted_ = false;  // that somebody speaks without TLS
+};
+
+}  // namespace bellwether::http

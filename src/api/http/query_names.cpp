@@ -1,0 +1,88 @@
+#include "api/http/query_names.hpp"
+
+#include <algorithm>
+#include <charconv>
+#include <cstddef>
+
+namespace bellwether::http {
+namespace {
+
+// Calls `visit` with each name and value until that returns false. `value` is null where there is no =.
+template <typename Visit>
+void for_each_part(std::string_view query, Visit visit) {
+  while (!query.empty()) {
+    const auto end = query.find('&');
+    const auto part = query.substr(0, end);
+    query.remove_prefix(end == std::string_view::npos ? query.size() : end + 1);
+    const auto equals = part.find('=');
+    const auto value = equals == std::string_view::npos ? std::string_view() : part.substr(equals + 1);
+    if (!visit(part.substr(0, equals), value)) return;
+  }
+}
+
+// One letter more, less or another one, or two that changed places.
+bool is_nearly(std::string_view typed, std::string_view known) {
+  const auto [t, k] = std::ranges::mismatch(typed, known);
+  const std::string_view typed_rest(t, typed.end());
+  const std::string_view known_rest(k, known.end());
+  if (typed_rest.empty() || known_rest.empty()) return typed_rest.size() + known_rest.size() <= 1;
+  const bool is_swapped = typed_rest.size() > 1 && known_rest.size() > 1 && typed_rest[0] == known_rest[1] &&
+                          typed_rest[1] == known_rest[0] && typed_rest.substr(2) == known_rest.substr(2);
+  return is_swapped || typed_rest.substr(1) == known_rest.substr(1) || typed_rest.substr(1) == known_rest ||
+         typed_rest == known_rest.substr(1);
+}
+
+}  // namespace
+
+std::optional<std::string_view> query_value(std::string_view query, std::string_view name) {
+  std::optional<std::string_view> found;
+  for_each_part(query, [&](std::string_view each, std::string_view value) {
+    if (each == name) found = value;
+    return !found;
+  });
+  return found;
+}
+
+std::string decoded(std::string_view value) {
+  std::string text;
+  for (std::size_t at = 0; at < value.size(); ++at) {
+    unsigned char byte = 0;
+    const char* const digits = value.data() + at + 1;
+    const bool has_two = value[at] == '%' && value.size() - at > 2;
+    const bool is_byte = has_two && std::from_chars(digits, digits + 2, byte, 16).ptr == digits + 2;
+    text += is_byte ? static_cast<char>(byte) : value[at];
+    if (is_byte) at += 2;
+  }
+  return text;
+}
+
+std::optional<std::uint64_t> number_of(std::string_view value) {
+  std::uint64_t whole = 0;
+  const auto* end = value.data() + value.size();
+  const auto [at, error] = std::from_chars(value.data(), end, whole);
+  return error == std::errc() && at == end ? std::optional(whole) : std::nullopt;
+}
+
+std::optional<bool> flag_of(std::string_view value) {
+  if (value.empty() || value == "true" || value == "1") return true;
+  if (value == "false" || value == "0") return false;
+  return std::nullopt;
+}
+
+std::optional<Refusal> refuse_misspelt(std::string_view query, std::span<const std::string_view> known) {
+  std::optional<Refusal> refusal;
+  for_each_part(query, [&](std::string_view name, std::string_view) {
+    const auto is_meant = [name](std::string_view one) {
+      return is_same_word(name, one) || is_nearly(name, one);
+    };
+    const auto meant = std::ranges::find_if(known, is_meant);
+    if (meant != known.end() && std::ranges::find(known, name) == known.end()) {
+      refusal = refuse(400, ErrorCode::bad_packet, "this call knows no " + std::string(name),
+                       "did you mean " + std::string(*meant) + "?");
+    }
+    return !refusal;
+  });
+  return refusal;
+}
+
+}  // namespace bellwether::http

@@ -1,0 +1,73 @@
+#include "api/http/readers_text.hpp"
+
+#include <cstdint>
+#include <map>
+
+#include "protocol/json_writer.hpp"
+
+namespace bellwether::http {
+
+class ReadersText::Writer {
+ public:
+  explicit Writer(const ReadersText& text) : text_(text), lags_(text.view_) {}
+
+  // Returns false, and writes nothing, if the reader is not shown.
+  bool add(const state::Reader& reader, bool with_places) {
+    const auto& logs = text_.view_.logs();
+    auto behind_by_log = lags_.of(reader);
+    std::erase_if(behind_by_log, [&logs](const auto& behind) { return !logs[behind.first].may_be_named; });
+    if (behind_by_log.empty() && !text_.sees_all_) return false;
+    std::uint64_t behind_in_all = 0;
+    for (const auto& [log, behind] : behind_by_log) behind_in_all += behind;
+    out.open_object().text("name", reader.name()).number("members", reader.members());
+    out.number("behind", behind_in_all).open_list("logs");
+    for (const auto& [log, behind] : behind_by_log) {
+      out.open_object().word("log", logs[log].name).number("behind", behind);
+      if (with_places) add_places(reader, logs[log]);
+      out.close_object();
+    }
+    out.close_list().close_object();
+    return true;
+  }
+
+  JsonWriter out;
+
+ private:
+  void add_places(const state::Reader& reader, const state::LogView::Log& log) {
+    out.open_list("places");
+    const auto parts = text_.view_.parts_of(log);
+    for (std::size_t number = 0; number < parts.size(); ++number) {
+      const state::Place* place = reader.find(parts[number].id);
+      if (place == nullptr) continue;
+      out.open_object().number("part", number).number("next", place->next).number("end", parts[number].next);
+      out.number("behind", parts[number].kept_from(place->next)).close_object();
+    }
+    out.close_list();
+  }
+
+  const ReadersText& text_;
+  const state::LogView::Lags lags_;
+};
+
+ReadersText::ReadersText(const state::Logs& logs, const node::PartService& parts, const node::GrantPtr& grant)
+    : view_(logs, {.may_name = [&grant](std::string_view log) { return node::may_use_log(grant, log); },
+                   .first_kept =
+                       [&parts](PartId part) {
+                         return parts.span(part, node::own_work).value_or(node::PartSpan()).first;
+                       }}),
+      sees_all_(node::may_use_log(grant, {})) {}
+
+std::string ReadersText::of_all(const state::Readers& readers) const {
+  Writer writer(*this);
+  writer.out.open_object().open_list("readers");
+  readers.visit([&writer](const state::Reader& reader) { writer.add(reader, false); });
+  return writer.out.close_list().close_object().take_line();
+}
+
+std::optional<std::string> ReadersText::of_one(const state::Reader& reader) const {
+  Writer writer(*this);
+  if (!writer.add(reader, true)) return std::nullopt;
+  return writer.out.take_line();
+}
+
+}  // namespace bellwether::http

@@ -1,0 +1,34 @@
+// api/http/readers_text.hpp: readers as JSON, with how far behind each of them is (LG9).
+// Threads: an object is made on the I/O thread, and then read on any one.
+#pragma once
+
+#include <cstddef>
+#include <optional>
+#include <string>
+
+#include "service/part_service.hpp"
+#include "service/rights.hpp"
+#include "state/log_view.hpp"
+#include "state/readers.hpp"
+
+namespace bellwether::http {
+
+class ReadersText {
+ public:
+  // A reader is shown with its places in the logs that the grant may use, and not at all if it has none there. Only a grant for all
+  // logs sees readers without a place (LG8).
+  ReadersText(const state::Logs& logs, const node::PartService& parts, const node::GrantPtr& grant);
+
+  std::size_t parts() const { return view_.part_count(); }
+  std::string of_all(const state::Readers& readers) const;
+  // Returns nullopt if the reader is not shown.
+  std::optional<std::string> of_one(const state::Reader& reader) const;
+
+ private:
+  class Writer;
+
+  state::LogView view_;
+  bool sees_all_ = false;
+};
+
+}  // namespace bellwether::http

@@ -1,0 +1,34 @@
+// api/http/server.hpp: makes the sessions of the connections that speak HTTP.
+// Threads: the I/O thread.
+#pragma once
+
+#include <memory>
+#include <utility>
+
+#include "access/keyring.hpp"
+#include "api/http/front_end.hpp"
+#include "service/service.hpp"
+#include "transport/limits.hpp"
+#include "transport/session.hpp"
+
+namespace bellwether::http {
+
+class Server : public transport::SessionMaker {
+ public:
+  // `front_end` may be null. So is `keyring` on a node that is open to everybody.
+  explicit Server(node::Service& service, const transport::ConnectionLimits& limits = {},
+                  std::shared_ptr<FrontEnd> front_end = nullptr,
+                  std::shared_ptr<const access::Keyring> keyring = nullptr)
+      : service_(service), limits_(limits), front_end_(std::move(front_end)), keyring_(std::move(keyring)) {}
+
+  std::shared_ptr<transport::Session> make(transport::Stream stream, transport::Standing standing,
+                                           std::shared_ptr<transport::MemoryBudget> memory) override;
+
+ private:
+  node::Service& service_;
+  transport::ConnectionLimits limits_;
+  std::shared_ptr<FrontEnd> front_end_;
+  std::shared_ptr<const access::Keyring> keyring_;
+};
+
+}  // namespace bellwether::http

@@ -1,0 +1,14 @@
+// api/http/tokens_text.hpp: which tokens were in use of late, as GET /v1/tokens answers it.
+// Threads: no state.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "service/service.hpp"
+
+namespace bellwether::http {
+
+std::string json_of(const std::vector<node::Service::TokenInUse>& tokens);  // one line
+
+}  // namespace bellwether::http

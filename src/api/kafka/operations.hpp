@@ -1,0 +1,46 @@
+// api/kafka/operations.hpp: what a token may do, as the bit sets that Kafka calls authorized operations (KIP-430).
+// Threads: no state.
+#pragma once
+
+#include <cstdint>
+#include <limits>
+#include <string_view>
+
+#include "service/rights.hpp"
+
+namespace bellwether::kafka::operations {
+
+// A client that has not asked gets this value.
+constexpr std::int32_t not_told = std::numeric_limits<std::int32_t>::min();
+
+// The positions of the bits are the codes of Kafka's AclOperation.
+constexpr std::int32_t read = 1 << 3;
+constexpr std::int32_t write = 1 << 4;
+constexpr std::int32_t create = 1 << 5;
+constexpr std::int32_t remove = 1 << 6;
+constexpr std::int32_t alter = 1 << 7;
+constexpr std::int32_t describe = 1 << 8;
+constexpr std::int32_t describe_configs = 1 << 10;
+constexpr std::int32_t alter_configs = 1 << 11;
+constexpr std::int32_t idempotent_write = 1 << 12;
+
+// A client that may describe a group may also read as a member and delete the group.
+constexpr std::int32_t on_group = read | remove | describe;
+
+// The token has to be one that may see the topic.
+inline std::int32_t on_topic(const node::GrantPtr& grant, std::string_view name) {
+  std::int32_t allowed = describe | describe_configs;
+  if (!node::refuse(grant, node::OfLog{access::Right::read, name})) allowed |= read;
+  if (!node::refuse(grant, node::OfLog{access::Right::append, name})) allowed |= write | create;
+  if (!node::refuse(grant, access::Right::operate)) allowed |= create | remove | alter | alter_configs;
+  return allowed;
+}
+
+inline std::int32_t on_cluster(const node::GrantPtr& grant) {
+  std::int32_t allowed = describe | describe_configs;
+  if (!node::refuse(grant, access::Right::append)) allowed |= idempotent_write;
+  if (!node::refuse(grant, access::Right::operate)) allowed |= create;
+  return allowed;
+}
+
+}  // namespace bellwether::kafka::operations

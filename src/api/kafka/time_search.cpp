@@ -1,0 +1,259 @@
+#include "api/kafka/time_search.hpp"
+
+#include <algorithm>
+#include <asio/post.hpp>
+#include <limits>
+#include <unordered_map>
+#include <utility>
+
+#include "api/kafka/limits.hpp"
+#include "base/step_name.hpp"
+#include "records/batch.hpp"
+#include "records/unpacked.hpp"
+
+namespace bellwether::kafka {
+namespace {
+
+constexpr std::size_t searched_at_once_bytes = 4 * 1024 * 1024;
+// Many searches end in the first batch. So a partition's first read is small, and each further one is four times as large.
+constexpr std::size_t first_searched_bytes = 16 * 1024;
+
+// The search in one partition.
+struct TimeCursor {
+  enum class Goal {
+    first_match,
+    // The last record's timestamp is a lower bound for the greatest one, and rules out most of a usual partition.
+    last_record,
+    greatest,
+    done,
+  };
+
+  PartId part{};
+  node::PartSpan span;
+  std::size_t query = 0;
+  Goal goal = Goal::first_match;
+  Offset offset = 0;
+  std::int64_t wanted_ms = 0;
+  std::size_t bytes_max = first_searched_bytes;
+  TimeResult result = {};
+  // What the current read has shown.
+  TimeIndex::Range seen = {};
+
+  void finish(node::PartFault fault) {
+    result.fault = fault;
+    goal = Goal::done;
+  }
+
+  // The records from `offset` up to `next` have this timestamp, or a smaller one if it is less than the wanted one.
+  void visit(Offset next, std::int64_t time_ms) {
+    if (time_ms >= wanted_ms) {
+      result = {node::PartFault::none, static_cast<std::int64_t>(offset), time_ms};
+      if (goal == Goal::first_match ||
+          (goal == Goal::greatest && time_ms == std::numeric_limits<std::int64_t>::max()))
+        return finish(node::PartFault::none);
+      if (goal == Goal::greatest) wanted_ms = time_ms + 1;
+    }
+    offset = seen.next = next;
+    seen.time_ms_max = std::max(seen.time_ms_max, time_ms);
+  }
+};
+
+// Returns the greatest timestamp of a group if that rules out or stands for all of its records.
+std::optional<std::int64_t> time_of_whole(const StoredGroup& group, std::int64_t wanted_ms) {
+  if (!group.is_record_batch) return static_cast<std::int64_t>(group.time_ms);
+  const auto header = records::read_header(group.bytes.span());
+  if (!header) return records::no_time;
+  if (header->has_one_time) return header->max_time_ms;
+  // Some clients leave the greatest timestamp out of the header. It is believed only where that saves decompressing the batch.
+  const bool is_believed =
+      header->compression != records::Compression::none && header->max_time_ms >= header->base_time_ms;
+  return is_believed && header->max_time_ms < wanted_ms ? std::optional(header->max_time_ms) : std::nullopt;
+}
+
+// Returns how many bytes were unpacked.
+std::size_t search_group(const StoredGroup& group, TimeCursor& cursor) {
+  cursor.offset = std::max(cursor.offset, group.offset);
+  if (const auto time_ms = time_of_whole(group, cursor.wanted_ms)) {
+    cursor.visit(group.next(), *time_ms);
+    return 0;
+  }
+  const records::Unpacked batch(group.bytes, group.count);
+  while (cursor.goal != TimeCursor::Goal::done && cursor.offset < group.next())
+    cursor.visit(cursor.offset + 1,
+                 batch.message(static_cast<std::uint32_t>(cursor.offset - group.offset)).time_ms);
+  // A batch that cannot be read may have been unpacked up to the limit.
+  return batch.is_readable() ? batch.bytes() : records::unpacked_bytes_max;
+}
+
+// `read` has one partition for each cursor.
+void search_read(const node::PartsRead& read, std::vector<TimeCursor>& cursors) {
+  std::unordered_map<PartId, TimeCursor*> by_part;
+  for (TimeCursor& cursor : cursors) {
+    cursor.seen = {cursor.offset, cursor.offset};
+    by_part.emplace(cursor.part, &cursor);
+  }
+  std::size_t unpacked_bytes = 0;
+  for (const StoredGroup& group : read.groups) {
+    // Small batches may unpack to very much. The rest is read again, so that other connections get the worker meanwhile.
+    if (unpacked_bytes >= records::unpacked_bytes_max) return;
+    TimeCursor& cursor = *by_part.at(group.part);
+    if (cursor.goal != TimeCursor::Goal::done) unpacked_bytes += search_group(group, cursor);
+  }
+  for (std::size_t at = 0; at < cursors.size(); ++at) {
+    TimeCursor& cursor = cursors[at];
+    const node::PartRead& part = read.parts[at];
+    if (cursor.goal == TimeCursor::Goal::done) continue;
+    if (part.fault == node::PartFault::dropped) {
+      cursor.offset = part.span.first;
+    } else if (part.fault != node::PartFault::none) {
+      cursor.finish(part.fault);
+    } else {
+      cursor.offset = cursor.seen.next = std::max(cursor.offset, part.next);
+    }
+  }
+}
+
+class TimeSearch : public std::enable_shared_from_this<TimeSearch> {
+ public:
+  using Done = std::function<void(std::vector<TimeResult>)>;
+
+  TimeSearch(CallPtr call, asio::any_io_executor executor, std::shared_ptr<TimeIndex> index, Done done)
+      : call_(std::move(call)),
+        executor_(std::move(executor)),
+        index_(std::move(index)),
+        done_(std::move(done)) {}
+
+  void start(std::span<const TimeQuery> queries) {
+    results_.resize(queries.size());
+    for (const TimeQuery& query : queries) {
+      const bool begins_at_end = !query.time_ms && query.span.first < query.span.next;
+      index_->forget_before(query.part, query.span.first);
+      cursors_.push_back(
+          {.part = query.part,
+           .span = query.span,
+           .query = cursors_.size(),
+           .goal = begins_at_end ? TimeCursor::Goal::last_record : TimeCursor::Goal::first_match,
+           .offset = begins_at_end ? query.span.next - 1 : query.span.first,
+           .wanted_ms = query.time_ms.value_or(0)});
+    }
+    in_next_step(&TimeSearch::advance);
+  }
+
+ private:
+  // Each step may go through thousands of partitions (CA1).
+  void in_next_step(void (TimeSearch::*step)()) {
+    asio::post(executor_, [self = shared_from_this(), step] {
+      self->step_.begin();
+      if (!self->call_->is_gone()) (self.get()->*step)();
+    });
+  }
+
+  void advance() {
+    for (TimeCursor& cursor : cursors_) advance_cursor(cursor);
+    std::erase_if(cursors_, [](const TimeCursor& cursor) { return cursor.goal == TimeCursor::Goal::done; });
+    if (cursors_.empty()) return done_(std::move(results_));
+    const auto knows_its_time = [](const TimeCursor& cursor) {
+      return cursor.goal != TimeCursor::Goal::last_record;
+    };
+    const bool skips = !has_skipped_ && reads_ >= limits::time_search_reads_max &&
+                       std::ranges::all_of(cursors_, knows_its_time);
+    in_next_step(skips ? &TimeSearch::skip_old_entries : &TimeSearch::read);
+  }
+
+  void advance_cursor(TimeCursor& cursor) {
+    const TimeIndex::Range seen = std::exchange(cursor.seen, {});
+    if (seen.first < seen.next) cursor.bytes_max = std::min(4 * cursor.bytes_max, searched_at_once_bytes);
+    if (cursor.goal != TimeCursor::Goal::last_record) {
+      index_->add(cursor.part, seen);
+    } else if (cursor.offset >= cursor.span.next) {
+      cursor.goal = TimeCursor::Goal::greatest;
+      cursor.offset = cursor.span.first;
+      cursor.wanted_ms = std::max<std::int64_t>(cursor.result.time_ms, 0);
+    }
+    if (cursor.goal == TimeCursor::Goal::first_match || cursor.goal == TimeCursor::Goal::greatest) {
+      cursor.offset = index_->skip_older(cursor.part, cursor.offset, cursor.wanted_ms);
+      if (cursor.offset >= cursor.span.next) cursor.goal = TimeCursor::Goal::done;
+    }
+    results_[cursor.query] = cursor.result;
+  }
+
+  void read() {
+    ++reads_;
+    std::vector<node::PartFrom> parts;
+    for (const TimeCursor& cursor : cursors_) parts.push_back({cursor.part, cursor.offset, cursor.bytes_max});
+    const node::ReadLimits bounds{.bytes_max = searched_at_once_bytes, .is_gone = call_->customer().is_gone};
+    call_->service().parts()->read(std::move(parts), bounds, call_->grant(),
+                                   [self = shared_from_this()](auto read) {
+                                     self->step_.begin();
+                                     read ? self->search(*std::move(read)) : self->give_up();
+                                   });
+  }
+
+  void search(node::PartsRead read) {
+    Effort effort{.records = cursors_.size() + read.groups.size()};
+    for (const StoredGroup& group : read.groups) {
+      if (group.is_record_batch) effort += records::effort_to_unpack(group.bytes.span());
+    }
+    auto work = [read = std::move(read), cursors = std::exchange(cursors_, {})]() mutable {
+      search_read(read, cursors);
+      return std::move(cursors);
+    };
+    auto done = [self = shared_from_this()](std::vector<TimeCursor> cursors) {
+      self->cursors_ = std::move(cursors);
+      self->in_next_step(&TimeSearch::advance);
+    };
+    call_->service().workers().run(effort, std::move(work), std::move(done), call_->customer());
+  }
+
+  // A long search goes on at the first entry that is young enough to have the record, unless its producer's clock was far ahead.
+  void skip_old_entries() {
+    has_skipped_ = true;
+    std::vector<node::PartSince> parts;
+    for (const TimeCursor& cursor : cursors_) {
+      const std::int64_t since_ms =
+          std::max<std::int64_t>(cursor.wanted_ms - limits::timestamp_ahead_ms_max, 0);
+      parts.push_back({cursor.part, static_cast<std::uint64_t>(since_ms)});
+    }
+    call_->service().parts()->find_times(std::move(parts), call_->grant(),
+                                         [self = shared_from_this()](const auto& times) {
+                                           self->step_.begin();
+                                           times ? self->on_entry_times(*times) : self->give_up();
+                                         });
+  }
+
+  // The next read reports a fault again.
+  void on_entry_times(const std::vector<node::PartTime>& times) {
+    for (std::size_t at = 0; at < cursors_.size(); ++at) {
+      if (times[at].fault == node::PartFault::none)
+        cursors_[at].offset = std::max(cursors_[at].offset, times[at].offset);
+    }
+    in_next_step(&TimeSearch::advance);
+  }
+
+  // The grant was judged before, so this member is stopping.
+  void give_up() {
+    for (TimeCursor& cursor : cursors_) cursor.finish(node::PartFault::unknown);
+    advance();
+  }
+
+  const CallPtr call_;
+  const asio::any_io_executor executor_;
+  const std::shared_ptr<TimeIndex> index_;
+  const Done done_;
+  const StepName step_ = StepName::current();
+  // The partitions whose search is not over.
+  std::vector<TimeCursor> cursors_;
+  std::vector<TimeResult> results_;
+  std::size_t reads_ = 0;
+  bool has_skipped_ = false;
+};
+
+}  // namespace
+
+void search_times(CallPtr call, asio::any_io_executor executor, std::shared_ptr<TimeIndex> index,
+                  std::span<const TimeQuery> queries, std::function<void(std::vector<TimeResult>)> done) {
+  std::make_shared<TimeSearch>(std::move(call), std::move(executor), std::move(index), std::move(done))
+      ->start(queries);
+}
+
+}  // namespace bellwether::kafka

@@ -1,6 +1,0 @@
-# Services and their checks, kept in the store. Stands on the node's interfaces alone.
-bellwether_layer(catalog
-  SOURCES absences.cpp answer_reader.cpp catalog.cpp checker.cpp duties.cpp edit.cpp http_target.cpp members.cpp probe.cpp registry.cpp
-          roll_call.cpp service.cpp
-  DEPENDS node_service state transport protocol base
-  LIBRARIES bellwether_llhttp)

@@ -1,0 +1,148 @@
+#include <fcntl.h>
+#include <unistd.h>
+
+#include <asio/executor_work_guard.hpp>
+#include <asio/io_context.hpp>
+#include <asio/steady_timer.hpp>
+#include <cerrno>
+#include <chrono>
+#include <memory>
+#include <optional>
+#include <random>
+#include <string>
+#include <system_error>
+
+#include "client/appender.hpp"
+#include "client/text_source.hpp"
+#include "ctl/commands.hpp"
+#include "ctl/output.hpp"
+
+namespace bellwether::ctl {
+namespace {
+
+using std::chrono::steady_clock;
+
+constexpr std::chrono::milliseconds look_period{50};
+
+class Append {
+ public:
+  Append(const Options& options, int input)
+      : options_(options), input_(input), work_(asio::make_work_guard(io_)), patience_(io_) {}
+
+  int run() {
+    client::AppenderOptions appender_options;
+    appender_options.log = options_.log.name;
+    appender_options.part = options_.log.part;
+    appender_options.key = options_.log.message_key;
+    appender_options.reach_within = options_.timeout;
+    appender_options.ends_when_refused = true;
+    appender_options.seed = std::random_device{}();
+    appender_ = std::make_shared<client::Appender>(io_.get_executor(), client::Members(options_.members),
+                                                   appender_options, events());
+    appender_->start();
+    feed();
+    watch();
+    io_.run();
+    return status_;
+  }
+
+ private:
+  client::Appender::Events events() {
+    client::Appender::Events events;
+    events.on_acknowledged = [this](const client::Acknowledgement& each) { on_acknowledged(each); };
+    events.on_room = [this] { lines_->on_room(); };
+    events.on_waiting = [this](const std::string& reason) { waiting_for_ = reason; };
+    events.on_finished = [this] { on_finished(); };
+    events.on_failed = [this](const client::AppendFailure& failure) { on_failed(failure); };
+    return events;
+  }
+
+  void feed() {
+    if (options_.message) {
+      appender_->append(*options_.message);
+      appender_->finish();
+    } else {
+      lines_.emplace(io_, input_, std::nullopt, *appender_);
+      lines_->start();
+    }
+  }
+
+  void on_acknowledged(const client::Acknowledgement& each) {
+    last_progress_ = steady_clock::now();
+    if (stored_ == 0) first_ = each;
+    stored_ += each.count;
+    if (!options_.json) return;
+    const std::string offset = each.offset ? std::to_string(*each.offset) : "null";
+    std::string line = "{\"offset\":" + offset + ",\"count\":" + std::to_string(each.count);
+    if (!options_.log.name.empty()) line += ",\"part\":" + (each.offset ? std::to_string(each.part) : "null");
+    write_to_stdout(line + "}\n");
+  }
+
+  void on_finished() {
+    if (lines_ && !lines_->problem().empty()) return end(not_done(lines_->problem()));
+    if (!options_.json) write_to_stdout(in_words());
+    end(0);
+  }
+
+  void on_failed(const client::AppendFailure& failure) {
+    const bool is_nothing_stored = stored_ == 0 && failure.in_doubt == 0;
+    end(not_done(failure.what + (is_nothing_stored ? ". Nothing was stored" : "")));
+  }
+
+  std::string in_words() const {
+    std::string place = first_.offset ? " at offset " + std::to_string(*first_.offset) : "";
+    if (first_.offset && !options_.log.name.empty()) place += " of part " + std::to_string(first_.part);
+    if (stored_ == 1) return "stored" + place + "\n";
+    return std::to_string(stored_) + " messages are stored" + (stored_ == 0 ? "" : ", the first" + place) +
+           "\n";
+  }
+
+  // Only while messages wait for an answer does the time count.
+  void watch() {
+    const auto now = steady_clock::now();
+    if (appender_->unacknowledged() == 0) last_progress_ = now;
+    if (now - last_progress_ > options_.timeout) {
+      const std::string reason = waiting_for_.empty() ? "" : ": " + waiting_for_;
+      const bool may_be_stored = stored_ > 0 || appender_->is_in_doubt();
+      return end(not_done(
+          "no acknowledgement in time" + reason +
+          (may_be_stored ? ". What was not acknowledged may or may not be stored" : ". Nothing was stored")));
+    }
+    patience_.expires_after(look_period);
+    patience_.async_wait([this](asio::error_code error) {
+      if (!error) watch();
+    });
+  }
+
+  void end(int status) {
+    status_ = status;
+    appender_->stop();
+    io_.stop();
+  }
+
+  const Options& options_;
+  int input_;
+  asio::io_context io_{1};
+  asio::executor_work_guard<asio::io_context::executor_type> work_;
+  asio::steady_timer patience_;
+  std::shared_ptr<client::Appender> appender_;
+  std::optional<client::TextSource> lines_;
+  steady_clock::time_point last_progress_ = steady_clock::now();
+  std::string waiting_for_;
+  std::uint64_t stored_ = 0;
+  client::Acknowledgement first_;
+  int status_ = 1;
+};
+
+}  // namespace
+
+int run_append(const Options& options) {
+  if (options.file.empty()) return Append(options, STDIN_FILENO).run();
+  const int file = ::open(options.file.c_str(), O_RDONLY | O_CLOEXEC);
+  if (file < 0) return not_done(options.file + " cannot be read: " + std::generic_category().message(errno));
+  const int status = Append(options, file).run();
+  ::close(file);
+  return status;
+}
+
+}  // namespace bellwether::ctl

@@ -1,0 +1,20 @@
+// ctl/backup_view.hpp: what a backup holds, in words and as JSON.
+// Threads: no state.
+#pragma once
+
+#include <cstdint>
+#include <string>
+
+#include "backup/contents.hpp"
+
+namespace bellwether::ctl {
+
+// `now_ms`: to say how old it is.
+std::string show_backup(const std::string& path, const backup::Contents& contents, std::uint64_t now_ms);
+std::string backup_json(const std::string& path, const backup::Contents& contents,
+                        std::uint64_t fetched_bytes);
+
+// "messages 0 to 41", or "no message"
+std::string messages_in_words(Offset first, Offset next);
+
+}  // namespace bellwether::ctl

@@ -1,0 +1,49 @@
+// ctl/commands.hpp: does one command.
+#pragma once
+
+#include "ctl/options.hpp"
+
+namespace bellwether::ctl {
+
+// The exit status: 0 done, 1 not done; the words are printed.
+int run(const Options& options);
+
+// The longer ones have files of their own.
+int run_watch(const Options& options);
+int run_bench(const Options& options);
+int run_tail(const Options& options);
+int run_append(const Options& options);
+int run_logs(const Options& options);
+int run_log(const Options& options);
+int run_readers(const Options& options);
+int run_reader(const Options& options);
+int run_get(const Options& options);
+int run_put(const Options& options);
+int run_delete(const Options& options);
+int run_keys(const Options& options);
+int run_export(const Options& options);
+int run_import(const Options& options);
+int run_watch_key(const Options& options);
+int run_services(const Options& options);
+int run_register(const Options& options);
+int run_deregister(const Options& options);
+int run_lock(const Options& options);  // the status of the command that it runs
+int run_locks(const Options& options);
+int run_jobs(const Options& options);
+int run_inspect(const Options& options);
+int run_recover(const Options& options);
+int run_backup(const Options& options);
+int run_check(const Options& options);
+int run_restore(const Options& options);
+int run_secret(const Options& options);
+int run_token(const Options& options);
+int run_certificate(const Options& options);
+int run_authority(const Options& options);
+int run_revoke(const Options& options);
+int run_tokens(const Options& options);
+int run_proxy(const Options& options);
+
+int print(const std::string& text);    // returns 0, or 1 if stdout cannot be written
+int not_done(const std::string& why);  // says why on stderr, and is 1
+
+}  // namespace bellwether::ctl

@@ -1,0 +1,110 @@
+#include "ctl/common_flags.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include "settings/credentials.hpp"
+#include "settings/readers.hpp"
+#include "settings/shell_word.hpp"
+
+namespace bellwether::ctl {
+namespace {
+
+struct CommandName {
+  Command command;
+  const char* name;
+};
+constexpr CommandName command_names[] = {{Command::status, "status"},
+                                         {Command::members, "members"},
+                                         {Command::leader, "leader"},
+                                         {Command::watch, "watch"},
+                                         {Command::tail, "tail"},
+                                         {Command::append, "append"},
+                                         {Command::logs, "logs"},
+                                         {Command::log, "log"},
+                                         {Command::readers, "readers"},
+                                         {Command::reader, "reader"},
+                                         {Command::get, "get"},
+                                         {Command::put, "put"},
+                                         {Command::erase, "delete"},
+                                         {Command::keys, "keys"},
+                                         {Command::export_keys, "export"},
+                                         {Command::import_keys, "import"},
+                                         {Command::services, "services"},
+                                         {Command::register_service, "register"},
+                                         {Command::deregister_service, "deregister"},
+                                         {Command::lock, "lock"},
+                                         {Command::locks, "locks"},
+                                         {Command::jobs, "jobs"},
+                                         {Command::remove, "remove"},
+                                         {Command::move_leader, "move-leader"},
+                                         {Command::snapshot, "snapshot"},
+                                         {Command::bench, "bench"},
+                                         {Command::inspect, "inspect"},
+                                         {Command::recover, "recover"},
+                                         {Command::backup, "backup"},
+                                         {Command::check, "check"},
+                                         {Command::restore, "restore"},
+                                         {Command::secret, "secret"},
+                                         {Command::token, "token"},
+                                         {Command::certificate, "certificate"},
+                                         {Command::authority, "authority"},
+                                         {Command::tokens, "tokens"},
+                                         {Command::revoke, "revoke"},
+                                         {Command::proxy, "proxy"}};
+
+}  // namespace
+
+std::string name_of(Command command) {
+  return std::ranges::find(command_names, command, &CommandName::command)->name;
+}
+
+std::optional<Command> command_called(std::string_view name) {
+  const auto* found = std::ranges::find(command_names, name, &CommandName::name);
+  if (found == std::end(command_names)) return std::nullopt;
+  return found->command;
+}
+
+settings::Flag json_flag(Options& options) {
+  return {.names = "--json",
+          .help = "JSON for programs instead of words",
+          .reader = settings::into_switch(options.json)};
+}
+
+settings::Flag timeout_flag(Options& options) {
+  return {.names = "--timeout",
+          .value = "SECONDS",
+          .usual = "10",
+          .help = "give up when nothing goes on for so long; or with its unit: 2m",
+          .reader = settings::into_duration(options.timeout, std::chrono::seconds(1),
+                                            std::chrono::milliseconds(100), longest_wait)};
+}
+
+settings::Flag confirm_flag(Options& options) {
+  return {.names = "--confirm",
+          .value = "WORD",
+          .help = "the word that it asks for at a terminal",
+          .reader = settings::into_text(options.confirm)};
+}
+
+settings::Flag yes_flag(Options& options, std::string help) {
+  return {.names = "--yes,-y", .help = std::move(help), .reader = settings::into_switch(options.yes)};
+}
+
+settings::Command talking(Command command, std::string what, Options& options) {
+  settings::Command defined = {
+      .name = name_of(command),
+      .what = std::move(what),
+      .flags = {settings::members_flag(options.members, "any member; may be given several times"),
+                json_flag(options), timeout_flag(options)}};
+  for (settings::Flag& flag : settings::login_flags()) {
+    flag.reader.take = [&options, name = flag.names, take = flag.reader.take](std::string_view path) {
+      options.login = " " + name + " " + settings::shell_word(std::string(path));
+      return take(path);
+    };
+    defined.flags.push_back(std::move(flag));
+  }
+  return defined;
+}
+
+}  // namespace bellwether::ctl

@@ -1,0 +1,58 @@
+// ctl/jobs/held_key.hpp: the lock of `bellwetherctl lock`. Its calls are those of client::KeyLock, which says what they do.
+// Here they go to the named members alone, wait for their answers, and give way to a signal.
+// Errors:  those of client::KeyLock, a signal, or a member does not answer.
+// Threads: one.
+#pragma once
+
+#include <chrono>
+#include <string>
+#include <vector>
+
+#include "base/result.hpp"
+#include "client/http_call.hpp"
+#include "client/key_lock.hpp"
+#include "ctl/jobs/signals.hpp"
+#include "ctl/jobs/tenure.hpp"
+#include "ctl/options.hpp"
+
+namespace bellwether::ctl {
+
+// Returns true if a signal waits to be taken.
+bool has_signal(const Error& error);
+
+class HeldKey {
+ public:
+  HeldKey(const Options& options, const Signals& signals);
+  HeldKey(const HeldKey&) = delete;
+  HeldKey& operator=(const HeldKey&) = delete;
+
+  Result<bool> try_to_take();
+  bool is_held_by_other() const { return lock_.is_held_by_other(); }
+  std::string other_holder();
+  Result<bool> renew();
+  Result<bool> watch(std::chrono::milliseconds how_long);
+
+  // From now on no signal ends a call: the command has ended, and only what follows from that is to be done.
+  void ignore_signals() { signals_ = nullptr; }
+  void release();
+  void remove();
+
+  // For the keys behind this one.
+  Result<client::HttpAnswer> ask(const client::HttpCall& call) const;
+
+  const std::string& path() const { return lock_.path(); }
+  const std::string& session() const { return lock_.session(); }
+  Tenure tenure() const { return {.renewed = lock_.renewed(), .ttl = options_.ttl}; }
+  bool has_value() const { return lock_.has_value(); }
+
+ private:
+  std::chrono::milliseconds patience() const;
+
+  const Options& options_;
+  const Signals* signals_;
+  // The member that answered last is the first.
+  mutable std::vector<std::string> members_;
+  client::KeyLock lock_;
+};
+
+}  // namespace bellwether::ctl

@@ -1,0 +1,174 @@
+// bellwetherctl jobs and locks: who ran which job last, and who holds which lock.
+#include <algorithm>
+#include <chrono>
+#include <cstddef>
+#include <ctime>
+#include <map>
+#include <nlohmann/json.hpp>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "base/base64.hpp"
+#include "base/printable.hpp"
+#include "base/wall_clock.hpp"
+#include "ctl/commands.hpp"
+#include "ctl/jobs/locks.hpp"
+#include "ctl/jobs/record.hpp"
+#include "ctl/store_call.hpp"
+#include "ctl/table.hpp"
+
+namespace bellwether::ctl {
+namespace {
+
+using Json = nlohmann::json;
+
+constexpr std::size_t jobs_at_once = 32;  // two operations each, and a transaction has 64
+
+std::string date_text(Time time) {
+  const std::time_t seconds = std::chrono::floor<std::chrono::seconds>(time).time_since_epoch().count();
+  std::tm local{};
+  char text[32] = "?";
+  if (::localtime_r(&seconds, &local) != nullptr) std::strftime(text, sizeof text, "%F %T", &local);
+  return text;
+}
+
+std::string span_text(Span span) {
+  const auto seconds = std::chrono::round<std::chrono::seconds>(span).count();
+  constexpr std::int64_t minute = 60;
+  constexpr std::int64_t hour = 60 * minute;
+  if (seconds < minute) return std::to_string(seconds) + " s";
+  if (seconds < hour)
+    return std::to_string(seconds / minute) + " min " + std::to_string(seconds % minute) + " s";
+  return std::to_string(seconds / hour) + " h " + std::to_string(seconds % hour / minute) + " min";
+}
+
+// Returns nullopt after the reason was said. A list without entries may be answered by 404.
+std::optional<Json> asked(const Options& options, const client::HttpCall& call) {
+  const auto answer = ask_store(options, call);
+  if (!answer) {
+    not_done(answer.error().what);
+  } else if (answer->status == 404) {
+    return Json::array();
+  } else if (answer->status != 200) {
+    refused_by_store(*answer);
+  } else {
+    return Json::parse(answer->body);
+  }
+  return std::nullopt;
+}
+
+struct Job {
+  std::optional<JobRecord> record;
+  std::string last_success;  // all that a release without records has written
+};
+using Jobs = std::map<std::string, Job>;
+
+Jobs jobs_among(const Json& keys) {
+  Jobs jobs;
+  for (const Json& name : keys) {
+    const std::string key = name;
+    for (const std::string_view behind : {JobRecord::last_run, JobRecord::last_success})
+      if (key.ends_with(behind)) jobs[key.substr(0, key.size() - behind.size())];
+  }
+  return jobs;
+}
+
+void read_pair(const Json& entry, Jobs& jobs) {
+  const std::string key = entry.at("Key");
+  const std::string value =
+      entry.at("Value").is_null() ? "" : from_base64(entry.at("Value").get<std::string>()).value_or("");
+  const auto job = jobs.find(key.substr(0, std::min(key.rfind('/'), key.size())));
+  if (job == jobs.end()) return;
+  if (key.ends_with(JobRecord::last_run)) job->second.record = read_job_record(value);
+  if (key.ends_with(JobRecord::last_success)) job->second.last_success = value;
+}
+
+// Returns false after the reason was said.
+bool read_jobs(const Options& options, Jobs& jobs) {
+  for (auto job = jobs.begin(); job != jobs.end();) {
+    Json reads = Json::array();
+    for (std::size_t i = 0; i < jobs_at_once && job != jobs.end(); ++i, ++job) {
+      for (const std::string_view behind : {JobRecord::last_run, JobRecord::last_success})
+        reads.push_back({{"KV", {{"Verb", "get-tree"}, {"Key", job->first + std::string(behind)}}}});
+    }
+    const auto results = asked(options, {.method = "PUT", .target = "/v1/txn", .body = reads.dump()});
+    if (!results) return false;
+    for (const Json& result : results->at("Results")) read_pair(result.at("KV"), jobs);
+  }
+  return true;
+}
+
+// Which session holds which key.
+using Holders = std::map<std::string, std::string>;
+
+TableRow row_of(const std::string& name, const Job& job, const Holders& holders) {
+  if (!job.record) {
+    const auto seconds = std::chrono::seconds(std::atoll(job.last_success.c_str()));
+    return {printable(name), "-", "-", "-", "succeeded, " + date_text(Time(seconds))};
+  }
+  const JobRecord& record = *job.record;
+  const Time now{Span(static_cast<Span::rep>(wall_clock_ms()))};
+  const auto holder = holders.find(name);
+  const bool runs = !record.ended && holder != holders.end() && holder->second == record.session;
+  std::string result =
+      record.status == 0 ? "succeeded" : "failed with status " + std::to_string(record.status);
+  if (!record.ended) result = runs ? "runs" : "was cut off";
+  const std::string took =
+      record.ended || runs ? span_text(record.ended.value_or(now) - record.started) : "-";
+  return {printable(name), printable(record.machine), date_text(record.started), took, result};
+}
+
+Json json_of(const std::string& name, const Job& job) {
+  Json json = job.record ? Json::parse(to_text(*job.record)) : Json::object();
+  json["job"] = name;
+  if (!job.last_success.empty()) json["last_success"] = std::atoll(job.last_success.c_str());
+  return json;
+}
+
+int print_rows(const std::vector<TableRow>& rows) {
+  std::string table;
+  for (const std::string& line : lines_of(rows)) table += line;
+  return print(table);
+}
+
+}  // namespace
+
+int run_jobs(const Options& options) {
+  const auto keys = asked(options, {.target = path_of_key(options.key) + "?keys"});
+  if (!keys) return 1;
+  Jobs jobs = jobs_among(*keys);
+  if (!read_jobs(options, jobs)) return 1;
+  if (options.json) {
+    Json list = Json::array();
+    for (const auto& [name, job] : jobs) list.push_back(json_of(name, job));
+    return print(list.dump(-1, ' ', false, Json::error_handler_t::replace) + "\n");
+  }
+  std::erase_if(jobs, [](const auto& job) { return !job.second.record && job.second.last_success.empty(); });
+  if (jobs.empty()) return not_done("no job has run yet by bellwetherctl lock KEY -- COMMAND");
+  const auto locks = read_locks(options, options.key);
+  if (!locks) return 1;
+  Holders holders;
+  for (const LockedKey& lock : *locks) holders[lock.key] = lock.session;
+  std::vector<TableRow> rows = {{"job", "machine", "began", "took", "result"}};
+  for (const auto& [name, job] : jobs) rows.push_back(row_of(name, job, holders));
+  return print_rows(rows);
+}
+
+int run_locks(const Options& options) {
+  const auto locks = read_locks(options, options.key);
+  if (!locks) return 1;
+  if (options.json) {
+    Json list = Json::array();
+    for (const LockedKey& lock : *locks)
+      list.push_back({{"key", lock.key}, {"holder", lock.holder}, {"session", lock.session}});
+    return print(list.dump(-1, ' ', false, Json::error_handler_t::replace) + "\n");
+  }
+  if (locks->empty()) return print("nothing is locked\n");
+  std::vector<TableRow> rows = {{"key", "held by", "session"}};
+  for (const LockedKey& lock : *locks) rows.push_back({printable(lock.key), lock.holder, lock.session});
+  return print_rows(rows);
+}
+
+}  // namespace bellwether::ctl

@@ -1,0 +1,57 @@
+#include "ctl/jobs/memory.hpp"
+
+#include <charconv>
+#include <cstdint>
+#include <string_view>
+#include <system_error>
+
+namespace bellwether::ctl {
+namespace {
+
+using std::chrono::sys_seconds;
+
+// Returns nullopt for what no machine has written.
+std::optional<sys_seconds> seconds_in(const std::string& text) {
+  constexpr std::int64_t seconds_max = std::int64_t{1} << 38;  // some thousand years
+  std::int64_t seconds = 0;
+  std::from_chars(text.data(), text.data() + text.size(), seconds);
+  if (seconds <= 0 || seconds > seconds_max) return std::nullopt;
+  return sys_seconds(std::chrono::seconds(seconds));
+}
+
+// Returns an empty text if there is no such key.
+Result<std::string> get(const HeldKey& key, std::string_view behind) {
+  const auto answer = key.ask({.target = key.path() + std::string(behind) + "?raw"});
+  if (!answer) return tl::unexpected(answer.error());
+  if (answer->status == 404) return std::string();
+  if (answer->status != 200) return failure(std::errc::resource_unavailable_try_again, answer->body);
+  return answer->body;
+}
+
+Result<void> put(const HeldKey& key, std::string_view behind, const std::string& value) {
+  const auto answer = key.ask({.method = "PUT", .target = key.path() + std::string(behind), .body = value});
+  if (!answer) return tl::unexpected(answer.error());
+  if (answer->status != 200) return failure(std::errc::resource_unavailable_try_again, answer->body);
+  return {};
+}
+
+}  // namespace
+
+Result<JobMemory> read_memory(const HeldKey& key) {
+  const auto record = get(key, JobRecord::last_run);
+  if (!record) return tl::unexpected(record.error());
+  const auto last_success = get(key, JobRecord::last_success);
+  if (!last_success) return tl::unexpected(last_success.error());
+  return JobMemory{.record = read_job_record(*record), .last_success = seconds_in(*last_success)};
+}
+
+Result<void> write_memory(const HeldKey& key, const JobRecord& record,
+                          std::optional<sys_seconds> last_success) {
+  if (last_success) {
+    const std::string seconds = std::to_string(last_success->time_since_epoch().count());
+    if (auto written = put(key, JobRecord::last_success, seconds); !written) return written;
+  }
+  return put(key, JobRecord::last_run, to_text(record));
+}
+
+}  // namespace bellwether::ctl

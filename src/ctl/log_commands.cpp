@@ -1,0 +1,202 @@
+// bellwetherctl logs, log, readers and reader: lists and changes of logs and of their readers (docs/logs.md).
+#include <cstdio>
+#include <nlohmann/json.hpp>
+#include <string>
+#include <vector>
+
+#include "base/printable.hpp"
+#include "client/reader_move.hpp"
+#include "ctl/commands.hpp"
+#include "ctl/confirmation.hpp"
+#include "ctl/log_calls.hpp"
+#include "ctl/progress_line.hpp"
+#include "ctl/table.hpp"
+#include "protocol/plain_json.hpp"
+
+namespace bellwether::ctl {
+namespace {
+
+using Json = nlohmann::json;
+
+Result<Json> ask_for_json(const Options& options, const client::HttpCall& call) {
+  return ask_about_logs(options.members, call, options.timeout).map([](const std::string& text) {
+    return Json::parse(text);
+  });
+}
+
+std::string cell(const Json& object, const char* name) {
+  const Json& value = object.at(name);
+  if (value.is_null()) return "-";
+  return value.is_string() ? printable(value.get<std::string>()) : value.dump();
+}
+
+std::string as_table(const std::vector<TableRow>& rows) {
+  std::string table;
+  for (const std::string& line : lines_of(rows)) table += line;
+  return table;
+}
+
+// Prints the answer as it is for programs, or else the words that `show` makes of it.
+template <typename Show>
+int print_answer(const Options& options, const Result<Json>& answer, Show show) {
+  if (!answer) return not_done(answer.error().what);
+  return print(options.json ? answer->dump(-1, ' ', true) + "\n" : show(*answer));
+}
+
+// Both kinds of removal have the same steps: the question to a person says what `loss` finds in the thing.
+template <typename Loss>
+int remove_if_meant(const Options& options, const std::string& path, const std::string& what, Loss loss) {
+  if (asks_first(options)) {
+    const auto found = ask_for_json(options, {.target = path});
+    if (!found) return not_done(found.error().what);
+    if (!is_meant(options, "Remove " + what + " with " + loss(*found) + "?")) return 1;
+  }
+  const auto answer = ask_for_json(options, {.method = "DELETE", .target = path});
+  if (!answer) return not_done(answer.error().what);
+  return print(options.json ? "{\"done\":true}\n" : what + " is removed\n");
+}
+
+// ---- logs
+
+const TableRow log_heading = {"log", "parts", "messages", "bytes", "oldest", "retain"};
+
+TableRow row_of_log(const Json& log) {
+  const Json& retain_ms = log.at("retain_ms");
+  return {
+      cell(log, "name"),     cell(log, "parts"),
+      cell(log, "messages"), size_in_words(log.at("bytes").get<std::uint64_t>()),
+      cell(log, "oldest"),   retain_ms.is_null() ? "-" : duration_in_words(retain_ms.get<std::uint64_t>())};
+}
+
+// Returns "billing 3, audit 0" for the first few readers of the log.
+std::string readers_of(const Json& log, const Json& readers) {
+  constexpr std::size_t named_max = 5;
+  std::string text;
+  std::size_t count = 0;
+  for (const Json& reader : readers) {
+    for (const Json& read : reader.at("logs")) {
+      if (read.at("log") != log.at("name") || ++count > named_max) continue;
+      text += (text.empty() ? "" : ", ") + cell(reader, "name") + " " + cell(read, "behind");
+    }
+  }
+  if (count > named_max) text += " and " + std::to_string(count - named_max) + " more";
+  return count == 0 ? "-" : text;
+}
+
+std::string show_logs(const Json& logs, const Json& readers) {
+  std::vector<TableRow> rows = {log_heading};
+  rows.back().emplace_back("readers behind");
+  for (const Json& log : logs) {
+    rows.push_back(row_of_log(log));
+    rows.back().push_back(readers_of(log, readers));
+  }
+  return as_table(rows);
+}
+
+std::string show_log(const Json& log) {
+  std::vector<TableRow> parts = {{"part", "first", "next"}};
+  for (const Json& part : log.at("offsets"))
+    parts.push_back({cell(part, "part"), cell(part, "first"), cell(part, "next")});
+  return as_table({log_heading, row_of_log(log)}) + "\n" + as_table(parts);
+}
+
+// ---- readers
+
+std::string show_readers(const Json& answer) {
+  std::vector<TableRow> rows = {{"reader", "members", "log", "behind"}};
+  for (const Json& reader : answer.at("readers")) {
+    if (reader.at("logs").empty()) rows.push_back({cell(reader, "name"), cell(reader, "members"), "-", "-"});
+    for (const Json& log : reader.at("logs"))
+      rows.push_back({cell(reader, "name"), cell(reader, "members"), cell(log, "log"), cell(log, "behind")});
+  }
+  return rows.size() == 1 ? "there are no readers\n" : as_table(rows);
+}
+
+std::string show_reader(const Json& reader) {
+  std::vector<TableRow> rows = {{"log", "part", "next", "end", "behind"}};
+  for (const Json& log : reader.at("logs")) {
+    for (const Json& place : log.at("places"))
+      rows.push_back({cell(log, "log"), cell(place, "part"), cell(place, "next"), cell(place, "end"),
+                      cell(place, "behind")});
+  }
+  return as_table({{"reader", "members", "behind"},
+                   {cell(reader, "name"), cell(reader, "members"), cell(reader, "behind")}}) +
+         "\n" + as_table(rows);
+}
+
+std::string show_move(const Json& answer) {
+  std::string text;
+  for (const Json& place : answer.at("places")) {
+    text += cell(answer, "reader") + " goes on with offset " + cell(place, "next") + " in part " +
+            cell(place, "part") + " of " + cell(answer, "log") + "\n";
+  }
+  return text;
+}
+
+std::string body_of_move(const LogOptions& log) {
+  using Kind = NewPlace::Kind;
+  Json body = {{"back", true}};
+  if (log.part) body["part"] = *log.part;
+  if (log.to->kind == Kind::time) {
+    body["since"] = rfc3339(log.to->value);
+  } else if (log.to->kind == Kind::offset) {
+    body["next"] = log.to->value;
+  } else {
+    body["next"] = log.to->kind == Kind::start ? "start" : "end";
+  }
+  return body.dump();
+}
+
+}  // namespace
+
+int run_logs(const Options& options) {
+  return print_answer(options, ask_for_json(options, {.target = "/v1/logs"}), [&](const Json& answer) {
+    // A token that may only append sees the logs, and no readers.
+    const auto readers = ask_for_json(options, {.target = "/v1/readers"});
+    if (!readers)
+      std::fprintf(stderr, "bellwetherctl: readers are not shown: %s\n", readers.error().what.c_str());
+    return show_logs(answer.at("logs"), readers ? readers->at("readers") : Json::array());
+  });
+}
+
+int run_log(const Options& options) {
+  const LogOptions& log = options.log;
+  const std::string path = "/v1/logs/" + log_name_in(options);
+  if (log.removes) {
+    return remove_if_meant(options, path, "the log " + log_name_in(options),
+                           [](const Json& found) { return "its " + cell(found, "messages") + " messages"; });
+  }
+  Json change = Json::object();
+  if (log.parts) change["parts"] = *log.parts;
+  if (log.retain) change["retain_ms"] = log.retain->count() == 0 ? Json() : Json(log.retain->count());
+  const client::HttpCall call =
+      change.empty() ? client::HttpCall{"GET", path} : client::HttpCall{"PUT", path, change.dump()};
+  return print_answer(options, ask_for_json(options, call), show_log);
+}
+
+int run_readers(const Options& options) {
+  return print_answer(options, ask_for_json(options, {.target = "/v1/readers"}), show_readers);
+}
+
+int run_reader(const Options& options) {
+  const LogOptions& log = options.log;
+  const std::string path = client::path_of_reader(log.reader);
+  if (log.removes) {
+    return remove_if_meant(options, path, "the reader " + printable(log.reader), [](const Json& found) {
+      return "its places in " + std::to_string(found.at("logs").size()) + " of the logs";
+    });
+  }
+  if (!log.to) return print_answer(options, ask_for_json(options, {.target = path}), show_reader);
+  if (log.to->kind == NewPlace::Kind::offset && !log.part) {
+    // The cluster would refuse that, too, but in the words of its JSON.
+    const auto found = ask_for_json(options, {.target = "/v1/logs/" + log_name_in(options)});
+    if (found && found->at("parts") != 1) {
+      return not_done("the log " + log_name_in(options) + " has " + cell(*found, "parts") +
+                      " parts, and each has offsets of its own: --part N names the one that is meant");
+    }
+  }
+  const client::HttpCall move{"PUT", path + "/" + log_name_in(options), body_of_move(log)};
+  return print_answer(options, ask_for_json(options, move), show_move);
+}
+
+}  // namespace bellwether::ctl

@@ -1,0 +1,30 @@
+#include "ctl/member_status.hpp"
+
+#include <asio/io_context.hpp>
+#include <system_error>
+#include <variant>
+
+#include "client/request.hpp"
+#include "ctl/complete.hpp"
+
+namespace bellwether::ctl {
+
+Result<StatusAnswer> status_of(const std::string& address, std::chrono::milliseconds within) {
+  asio::io_context io(1);
+  const auto answer = complete(io, client::ask_member(address, StatusRequest(), within));
+  if (!answer) return tl::unexpected(answer.error());
+  const auto* status = std::get_if<StatusAnswer>(&*answer);
+  if (status == nullptr) return failure(std::errc::protocol_error, address + " is no member yet");
+  return *status;
+}
+
+Result<StatusAnswer> status_of_any(const Options& options) {
+  Result<StatusAnswer> status = failure(std::errc::invalid_argument, "no member is named");
+  for (const std::string& address : options.members) {
+    status = status_of(address, options.timeout);
+    if (status) break;
+  }
+  return status;
+}
+
+}  // namespace bellwether::ctl

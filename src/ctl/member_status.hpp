@@ -1,0 +1,19 @@
+// ctl/member_status.hpp: what a member says about itself and the others, for commands that need every member's word.
+// Errors:  the member cannot be reached, refuses, or is none yet.
+// Threads: one.
+#pragma once
+
+#include <chrono>
+#include <string>
+
+#include "base/result.hpp"
+#include "ctl/options.hpp"
+#include "protocol/packets.hpp"
+
+namespace bellwether::ctl {
+
+Result<StatusAnswer> status_of(const std::string& address, std::chrono::milliseconds within);
+Result<StatusAnswer> status_of_any(
+    const Options& options);  // the first that answers of those that the user has named
+
+}  // namespace bellwether::ctl

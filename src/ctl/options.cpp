@@ -1,0 +1,509 @@
+#include "ctl/options.hpp"
+
+#include <algorithm>
+#include <array>
+#include <cstdio>
+#include <string_view>
+#include <utility>
+
+#include "client/group_builder.hpp"
+#include "client/keyed_group.hpp"
+#include "ctl/access_options.hpp"
+#include "ctl/common_flags.hpp"
+#include "ctl/log_options.hpp"
+#include "ctl/service_options.hpp"
+#include "settings/address.hpp"
+#include "settings/command_line.hpp"
+#include "settings/number.hpp"
+#include "settings/place_in_log.hpp"
+#include "settings/readers.hpp"
+
+namespace bellwether::ctl {
+namespace {
+
+using settings::Flag;
+
+Flag offsets_flag(Options& options) {
+  return {.names = "--offsets",
+          .help = "put the offset and a tab before each message",
+          .reader = settings::into_switch(options.offsets)};
+}
+
+Flag optional_key(Options& options, std::string name, std::string help) {
+  return {.names = std::move(name),
+          .help = std::move(help),
+          .reader = {[&options](std::string_view text) -> Result<void> {
+            options.key = text;
+            return {};
+          }}};
+}
+
+settings::Command define_watch(Options& options) {
+  auto watch =
+      talking(Command::watch,
+              "show the cluster as it changes: a screen on a terminal, else a line for each look; or, "
+              "with a key, print its value each time that it changes, or run a command: watch KEY -- COMMAND",
+              options);
+  watch.flags.push_back(optional_key(options, "KEY", "a key of the store"));
+  watch.flags.push_back({.names = "--recurse",
+                         .help = "watch all keys that begin with KEY, and print those that have changed",
+                         .reader = settings::into_switch(options.recurse)});
+  watch.flags.push_back({.names = "--every",
+                         .value = "SECONDS",
+                         .usual = "1",
+                         .help = "how often it looks; or with its unit: 500ms",
+                         .reader = settings::into_duration(options.every, std::chrono::seconds(1),
+                                                           std::chrono::milliseconds(100), longest_wait)});
+  return watch;
+}
+
+// Where the tail begins: whichever of its three flags says it.
+settings::Reader into_place(std::optional<ReadFrom>& to, Result<ReadFrom> (*read)(std::string_view)) {
+  return {[&to, read](std::string_view text) -> Result<void> {
+    return read(text).map([&to](const ReadFrom& place) { to = place; });
+  }};
+}
+
+Result<ReadFrom> read_since_now(std::string_view text) {
+  return settings::read_since(text, std::chrono::system_clock::now());
+}
+
+settings::Command define_tail(Options& options) {
+  auto tail = talking(Command::tail, "print the messages of a log, each as it is and a newline", options);
+  tail.dashed_number = "--last";
+  tail.flags.push_back(log_flag(options, "the log to print"));
+  tail.flags.push_back(
+      part_flag(options, "only this part (default: all, in the order in which they were stored)"));
+  tail.flags.push_back({.names = "--reader",
+                        .value = "NAME",
+                        .help = "go on where this reader was, and let the cluster remember what was printed",
+                        .reader = into_reader(options),
+                        .excludes = {"--from", "--last", "--since", "--local"}});
+  tail.flags.push_back({.names = "--from",
+                        .value = "OFFSET",
+                        .help = "the first offset to print; -10 for the last ten messages, or end",
+                        .reader = into_place(options.from, &settings::read_from),
+                        .excludes = {"--last", "--since"}});
+  tail.flags.push_back({.names = "--last,-n",
+                        .value = "N",
+                        .help = "begin with the last N messages",
+                        .reader = into_place(options.from, &settings::read_last),
+                        .excludes = {"--from", "--since"}});
+  tail.flags.push_back({.names = "--since",
+                        .value = "TIME",
+                        .help =
+                            "begin with the messages of that time: 10m ago, or 2026-12-18T10:00Z; without a "
+                            "zone it is the time of this machine",
+                        .reader = into_place(options.from, &read_since_now),
+                        .excludes = {"--from", "--last"}});
+  tail.flags.push_back({.names = "--limit",
+                        .value = "N",
+                        .help = "stop after so many messages",
+                        .reader = settings::into_whole_number(options.limit)});
+  tail.flags.push_back({.names = "--follow,-f",
+                        .help = "go on with the messages to come, through another member if need be",
+                        .reader = settings::into_switch(options.follow)});
+  tail.flags.push_back(offsets_flag(options));
+  tail.flags.back().help += "; PART:OFFSET for all parts of a --log";
+  tail.flags.push_back({.names = "--local",
+                        .help = "print only what the asked member has itself, without asking the leader",
+                        .reader = settings::into_switch(options.local)});
+  return tail;
+}
+
+Result<void> take_message(std::string_view text, Options& options) {
+  if (text.size() > client::message_bytes_max)
+    return failure(std::errc::message_size, "the message is longer than 8 MiB");
+  if (text != "-") options.message = text;  // a single dash is the standard input, as for other programs
+  return {};
+}
+
+Result<void> take_message_key(std::string_view text, Options& options) {
+  if (text.size() > client::message_key_bytes_max)
+    return failure(std::errc::message_size, "the key is longer than 64 KiB");
+  options.log.message_key = text;
+  return {};
+}
+
+settings::Command define_append(Options& options) {
+  auto append = talking(Command::append, "append a message, exactly once", options);
+  append.flags.push_back(
+      {.names = "MESSAGE",
+       .help = "without it, or with -, each line of --file or of the standard input is a message",
+       .reader = {[&options](std::string_view text) { return take_message(text, options); }},
+       .excludes = {"--file"}});
+  append.flags.push_back({.names = "--file",
+                          .value = "FILE",
+                          .help = "append the lines of this file",
+                          .reader = settings::into_path(options.file),
+                          .excludes = {"MESSAGE"}});
+  append.flags.push_back(log_flag(options, "the log that gets the messages; the first one makes it"));
+  append.flags.push_back(
+      part_flag(options, "the part of the log (default: that of the key, or each in turn)"));
+  append.flags.push_back(
+      {.names = "--key",
+       .value = "KEY",
+       .help = "the key of each message; messages with one key go to one part",
+       .reader = {[&options](std::string_view text) { return take_message_key(text, options); }}});
+  return append;
+}
+
+settings::Command define_with_key(Command command, const std::string& what, Options& options) {
+  auto defined = talking(command, what, options);
+  Flag key = optional_key(options, "KEY", "the key, such as app/limit");
+  key.is_required = true;
+  defined.flags.push_back(std::move(key));
+  return defined;
+}
+
+settings::Command define_get(Options& options) {
+  auto get = define_with_key(Command::get, "print the value of a key", options);
+  get.flags.push_back({.names = "--stale",
+                       .help = "take what the asked member has, also while nobody leads; it may be old",
+                       .reader = settings::into_switch(options.stale)});
+  return get;
+}
+
+settings::Command define_put(Options& options) {
+  auto put = define_with_key(Command::put, "store a value under a key", options);
+  put.flags.push_back({.names = "VALUE",
+                       .help = "without it, or with -, the value is the whole standard input",
+                       .reader = {[&options](std::string_view text) -> Result<void> {
+                         options.reads_stdin = text == "-";
+                         if (!options.reads_stdin) options.value = text;
+                         return {};
+                       }}});
+  put.flags.push_back({.names = "--file",
+                       .value = "FILE",
+                       .help = "store what this file has, byte for byte",
+                       .reader = settings::into_path(options.file),
+                       .excludes = {"VALUE"}});
+  put.flags.push_back(yes_flag(options, "store also what looks like a mistake, as an empty standard input"));
+  return put;
+}
+
+settings::Command define_delete(Options& options) {
+  auto removal = define_with_key(Command::erase, "delete a key", options);
+  removal.flags.push_back({.names = "--recurse",
+                           .help = "delete all keys that begin with KEY",
+                           .reader = settings::into_switch(options.recurse)});
+  removal.flags.push_back({.names = "--force",
+                           .help = "delete also what is locked, and end the command that runs under the lock",
+                           .reader = settings::into_switch(options.force)});
+  removal.flags.push_back(yes_flag(options, "do not ask; with an empty KEY: delete every key"));
+  return removal;
+}
+
+settings::Command define_list(Command command, const std::string& what, Options& options) {
+  auto list = talking(command, what, options);
+  list.flags.push_back(optional_key(options, "PREFIX", "only those that begin with it"));
+  return list;
+}
+
+settings::Command define_export(Options& options) {
+  auto exported = talking(Command::export_keys,
+                          "print keys with their values and flags, a line of JSON each, for import", options);
+  exported.flags.push_back(optional_key(options, "PREFIX", "only the keys that begin with it"));
+  return exported;
+}
+
+settings::Command define_import(Options& options) {
+  auto imported = talking(Command::import_keys, "store the keys that export has printed", options);
+  imported.flags.push_back({.names = "FILE",
+                            .help = "the lines of export; without it, or with -, the standard input",
+                            .reader = {[&options](std::string_view text) -> Result<void> {
+                              if (text == "-") return {};
+                              return settings::into_path(options.file).take(text);
+                            }}});
+  return imported;
+}
+
+settings::Command define_lock(Options& options) {
+  auto lock = define_with_key(
+      Command::lock,
+      "run a command while a key is locked, so that it runs on one machine at a time: lock KEY -- COMMAND",
+      options);
+  lock.flags.push_back({.names = "--ttl",
+                        .value = "DURATION",
+                        .usual = "15s",
+                        .help = "how soon another one takes over if this machine dies",
+                        .reader = settings::into_duration(options.ttl, std::nullopt,
+                                                          std::chrono::milliseconds(100), longest_wait)});
+  lock.flags.push_back(
+      {.names = "--wait",
+       .value = "DURATION",
+       .help = "give up after that time if another one has the lock; 0: at once",
+       .reader = settings::into_duration(options.wait, std::chrono::seconds(1), std::chrono::milliseconds(0),
+                                         std::chrono::days(366))});
+  lock.flags.push_back(
+      {.names = "--every",
+       .value = "DURATION",
+       .help = "for cron on several machines: periods of that length follow one another, and the "
+               "command succeeds once in each",
+       .reader = settings::into_duration(options.once_every, std::nullopt, std::chrono::seconds(1),
+                                         std::chrono::days(366))});
+  lock.flags.push_back({.names = "--once",
+                        .help = "try the command once in each period, also if it fails",
+                        .reader = settings::into_switch(options.once),
+                        .needs = "--every"});
+  lock.flags.push_back(
+      {.names = "--leave-running",
+       .help = "let go of the lock when the command itself has ended, whatever it has started and "
+               "left running",
+       .reader = settings::into_switch(options.leaves_running)});
+  lock.footer =
+      "The command stands behind --, as in this line for cron on three machines:\n"
+      "  0 3 * * * bellwetherctl lock jobs/nightly --every 24h -- ./nightly.sh";
+  return lock;
+}
+
+settings::Command define_services(Options& options) {
+  auto services =
+      talking(Command::services, "list the services, where they run, and what is wrong with them", options);
+  services.flags.push_back(optional_key(options, "NAME", "only this service"));
+  return services;
+}
+
+Flag member_argument(Options& options) {
+  return {.names = "MEMBER",
+          .help = "the member's address, its id or its name, as status shows them",
+          .reader = settings::into_text(options.member),
+          .is_required = true};
+}
+
+settings::Command define_remove(Options& options) {
+  auto remove = talking(Command::remove, "remove a member from the cluster", options);
+  remove.flags.push_back(member_argument(options));
+  remove.flags.push_back(yes_flag(options, "do not ask"));
+  return remove;
+}
+
+settings::Command define_move_leader(Options& options) {
+  auto move = talking(Command::move_leader, "let another member lead", options);
+  move.flags.push_back(member_argument(options));
+  return move;
+}
+
+settings::Command define_inspect(Options& options) {
+  const auto add_offset = [&options](std::string_view text) -> Result<void> {
+    return settings::read_whole_number(text).map([&](Offset offset) { options.dump.push_back(offset); });
+  };
+  return {
+      .name = name_of(Command::inspect),
+      .what = "look at a stopped node's data directory, without changing it",
+      .flags = {{.names = "DIR",
+                 .help = "the node's --data-dir",
+                 .reader = settings::into_path(options.directory),
+                 .is_required = true},
+                {.names = "--verify",
+                 .help = "read every record and check it",
+                 .reader = settings::into_switch(options.verify)},
+                {.names = "--dump",
+                 .value = "FROM TO",
+                 .help = "print the decided messages from one offset up to another, that one not included",
+                 .reader = {add_offset},
+                 .values = 2},
+                offsets_flag(options),
+                json_flag(options)}};
+}
+
+settings::Command define_recover(Options& options) {
+  return {.name = name_of(Command::recover),
+          .what =
+              "the last resort, when a majority of the voters is lost for good: make one stopped node's log "
+              "a cluster of its own. Shows first what that node has",
+          .flags = {{.names = "--data-dir",
+                     .value = "DIR",
+                     .help = "the stopped node's --data-dir",
+                     .reader = settings::into_path(options.directory),
+                     .is_required = true},
+                    {.names = "--accept-loss",
+                     .help = "do it, although acknowledged messages that this node does not hold are lost",
+                     .reader = settings::into_switch(options.accept_loss)},
+                    confirm_flag(options)}};
+}
+
+// A URL such as s3://bucket/x, and the HOST:/x of scp, would be taken for a local folder whose name ends with a colon.
+settings::Reader into_local_folder(std::string& to) {
+  return {[&to](std::string_view text) -> Result<void> {
+    if (auto taken = settings::into_path(to).take(text); !taken) return taken;
+    const auto slash = to.find('/');
+    if (slash == std::string::npos || !std::string_view(to).substr(0, slash).ends_with(':')) return {};
+    return failure(std::errc::invalid_argument,
+                   "this is a URL or a path on another machine, and backups are written to and read from "
+                   "local folders only. "
+                   "Name a local folder, and copy it with a tool such as rsync, rclone or aws s3 sync. If a "
+                   "local folder has this name, write ./ before it");
+  }};
+}
+
+Flag backup_path(Options& options, std::string help) {
+  return {.names = "PATH",
+          .help = std::move(help),
+          .reader = into_local_folder(options.backup),
+          .is_required = true};
+}
+
+settings::Command define_backup(Options& options) {
+  auto backup =
+      talking(Command::backup,
+              "write everything that the cluster holds into a folder, while it runs; the next run into the "
+              "same folder adds what is new",
+              options);
+  backup.flags.push_back(backup_path(options, "the folder, which only its owner can read"));
+  return backup;
+}
+
+settings::Command define_check(Options& options) {
+  return {.name = name_of(Command::check),
+          .what = "read a backup and prove that all of it is whole, without the cluster",
+          .flags = {backup_path(options, "the folder of the backup"), json_flag(options)}};
+}
+
+settings::Command define_restore(Options& options) {
+  const auto add_time = [&options](std::string_view text) -> Result<void> {
+    return read_since_now(text).map([&](const ReadFrom& place) { options.log_limit.time_ms = place.value; });
+  };
+  return {
+      .name = name_of(Command::restore),
+      .what = "make a new cluster of one member from a backup; others join it as usual",
+      .flags = {
+          backup_path(options, "the folder of the backup"),
+          {.names = "--data-dir",
+           .value = "DIR",
+           .help = "a new directory, for the --data-dir of the new member",
+           .reader = into_local_folder(options.directory),
+           .is_required = true},
+          {.names = "--to-offset",
+           .value = "N",
+           .help = "leave out message N and all that came behind it",
+           .reader = settings::into_whole_number(options.log_limit.offset)},
+          {.names = "--log",
+           .value = "NAME",
+           .help = "the log in which --to-offset counts, if that is not messages; the other logs end at the "
+                   "same moment",
+           .reader = settings::into_text(options.log_limit.log),
+           .is_never_empty = true,
+           .needs = "--to-offset"},
+          {.names = "--part",
+           .value = "N",
+           .help = "the part in which --to-offset counts, if that is not 0",
+           .reader = settings::into_whole_number(options.log_limit.part),
+           .needs = "--to-offset"},
+          {.names = "--to-time",
+           .value = "TIME",
+           .help = "leave out what is of that time or later: 10m ago, or 2026-12-18T10:00Z; without a zone "
+                   "it is the time of this machine",
+           .reader = {add_time}}}};
+}
+
+settings::Command define(Options& options) {
+  return {
+      .name = "bellwetherctl",
+      .what = "Looks at a Bellwether cluster and operates it.",
+      .commands =
+          {talking(Command::status, "how the cluster looks from exactly the member that is asked", options),
+           talking(Command::members, "who belongs to the cluster", options),
+           talking(Command::leader, "who leads", options),
+           define_watch(options),
+           define_tail(options),
+           define_append(options),
+           talking(Command::logs, "list the logs, what they hold, and how far their readers are behind",
+                   options),
+           define_log(options),
+           talking(Command::readers, "list the readers of logs, and how far each is behind", options),
+           define_reader(options),
+           define_get(options),
+           define_put(options),
+           define_delete(options),
+           define_list(Command::keys, "list the keys", options),
+           define_export(options),
+           define_import(options),
+           define_services(options),
+           define_register(options),
+           define_deregister(options),
+           define_lock(options),
+           define_list(Command::locks, "list the keys that are locked, and who holds them", options),
+           define_list(
+               Command::jobs,
+               "list what bellwetherctl lock has run: where, when, for how long and with which status",
+               options),
+           define_remove(options),
+           define_move_leader(options),
+           talking(Command::snapshot,
+                   "let a member write its state to its disk now, for a shorter next start", options),
+           {.name = name_of(Command::bench),
+            .what = "put load on a cluster and measure it, by bellwether-bench",
+            .passes_arguments_on = true},
+           define_inspect(options),
+           define_recover(options),
+           define_backup(options),
+           define_check(options),
+           define_restore(options),
+           define_secret(options),
+           define_token(options),
+           define_certificate(options),
+           define_authority(options),
+           define_tokens(options),
+           define_revoke(options),
+           define_proxy(options)},
+      .footer =
+          "bellwetherctl COMMAND --help shows the flags of a command. Exit status: 0 done, 1 not done, 2 "
+          "usage.\n"
+          "~/.config/bellwether/ctl.conf and /etc/bellwetherctl.conf may have defaults: clusterip = "
+          "HOST:PORT, "
+          "token = FILE, secret = FILE.",
+      .version = std::string("bellwetherctl ") + BELLWETHER_VERSION};
+}
+
+bool talks_to_cluster(Command command) {
+  constexpr std::array others = {Command::bench, Command::inspect,     Command::recover,  Command::secret,
+                                 Command::token, Command::certificate, Command::authority};
+  return std::ranges::find(others, command) == others.end();
+}
+
+// Of `lock KEY -- COMMAND` and `watch KEY -- COMMAND`, where the -- stands. For all else it is argc.
+int program_begins_at(int argc, char** argv) {
+  const auto is_command = [](std::string_view word) { return command_called(word).has_value(); };
+  char** const end = argv + argc;
+  char** const command = std::find_if(argv + 1, end, is_command);
+  const bool runs_program = command != end && (std::string_view(*command) == name_of(Command::lock) ||
+                                               std::string_view(*command) == name_of(Command::watch));
+  if (!runs_program) return argc;
+  const auto is_dashes = [](std::string_view word) { return word == "--"; };
+  return static_cast<int>(std::find_if(command, end, is_dashes) - argv);
+}
+
+}  // namespace
+
+ParsedOptions parse_options(int argc, char** argv) {
+  ParsedOptions parsed;
+  Options& options = parsed.options;
+  const int own_arguments = program_begins_at(argc, argv);
+  for (int i = own_arguments + 1; i < argc; ++i) options.program.emplace_back(argv[i]);
+  settings::Outcome outcome;
+  parsed.exit_status = settings::read_command_line(define(options), own_arguments, argv, outcome);
+  const bool is_lock = outcome.command == name_of(Command::lock);
+  if (is_lock && parsed.exit_status.value_or(0) != 0 && own_arguments == argc)
+    std::fputs("bellwetherctl: put -- in front of the command: bellwetherctl lock KEY -- COMMAND\n", stderr);
+  if (parsed.exit_status) return parsed;
+  options.command = command_called(outcome.command).value();
+  if (options.command == Command::watch && options.key.empty() && !options.program.empty()) {
+    std::fputs("bellwetherctl: a command needs a key: bellwetherctl watch KEY -- COMMAND\n", stderr);
+    parsed.exit_status = 2;
+  }
+  if (options.command == Command::lock && options.program.empty()) {
+    std::fputs("bellwetherctl: a command has to be given: bellwetherctl lock KEY -- COMMAND\n", stderr);
+    parsed.exit_status = 2;
+  }
+  if (const std::string mistake = mistake_in(options.service); !mistake.empty()) {
+    std::fprintf(stderr, "bellwetherctl: %s\n", mistake.c_str());
+    parsed.exit_status = 2;
+  }
+  options.bench = std::move(outcome.passed_on);
+  options.asks_usual_member = options.members.empty() && talks_to_cluster(options.command);
+  if (options.members.empty()) options.members = {settings::usual_member};
+  return parsed;
+}
+
+}  // namespace bellwether::ctl

@@ -1,0 +1,170 @@
+// ctl/options.hpp: the commands and their flags.
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "access/keyring.hpp"
+#include "backup/shortened_log.hpp"
+#include "protocol/ids.hpp"
+#include "protocol/read_from.hpp"
+
+namespace bellwether::ctl {
+
+enum class Command {
+  status,
+  members,
+  leader,
+  watch,
+  tail,
+  append,
+  logs,
+  log,
+  readers,
+  reader,
+  get,
+  put,
+  erase,  // delete: a word of C++
+  keys,
+  export_keys,  // export: a word of C++
+  import_keys,
+  services,
+  register_service,
+  deregister_service,
+  lock,
+  locks,
+  jobs,
+  remove,
+  move_leader,
+  snapshot,
+  bench,
+  inspect,
+  recover,
+  backup,
+  check,
+  restore,
+  secret,
+  token,
+  certificate,
+  authority,
+  tokens,
+  revoke,
+  proxy
+};
+
+// What `register` is told about a service. `deregister` takes only the id.
+struct ServiceOptions {
+  std::string name;
+  std::string id;
+  std::string address;
+  std::uint16_t port = 0;
+  std::vector<std::string> tags;
+  std::map<std::string, std::string> meta;
+
+  std::vector<std::string> http_checks;
+  std::vector<std::string> tcp_checks;
+  std::optional<std::chrono::milliseconds> ttl;
+  std::optional<std::chrono::milliseconds> interval;
+  std::optional<std::chrono::milliseconds> check_timeout;
+  std::optional<std::chrono::milliseconds> deregister_after;
+  std::string status = "passing";
+};
+
+// Where `reader --to` puts a reader.
+struct NewPlace {
+  enum class Kind { offset, start, end, time };
+  Kind kind = Kind::start;
+  // An offset, or milliseconds since 1970.
+  std::uint64_t value = 0;
+};
+
+// What `append`, `tail`, `log` and `reader` are told about a log.
+struct LogOptions {
+  std::string name;  // empty: `messages`
+  std::optional<std::uint32_t> part;
+  std::optional<std::string> message_key;
+  std::string reader;
+  std::optional<std::uint32_t> parts;
+  std::optional<std::chrono::milliseconds> retain;  // 0: none
+  std::optional<NewPlace> to;
+  bool removes = false;
+
+  // Returns false for a tail that older releases serve, too, and whose lines name no part.
+  bool is_by_name() const { return !name.empty() || part || !reader.empty(); }
+};
+
+struct Options {
+  Command command = Command::status;
+  std::vector<std::string> members;  // HOST:PORT
+  bool asks_usual_member = false;    // nobody has named a member
+  std::string login;                 // " --secret FILE" or " --token FILE", for the commands that are shown
+  bool json = false;
+  std::chrono::milliseconds timeout{10'000};
+
+  LogOptions log;
+
+  std::optional<ReadFrom> from;  // tail
+  std::optional<std::uint64_t> limit;
+  bool follow = false;
+  bool offsets = false;
+  bool local = false;
+
+  std::chrono::milliseconds every{1'000};  // watch
+
+  std::optional<std::string> message;  // append; none: the lines of `file`, or of the standard input
+  std::string file;                    // append, put, import; none: the standard input. tokens
+
+  std::string key;  // get, put, delete, watch; keys, export: what they begin with; services: the name
+  std::optional<std::string> value;  // put; none: the standard input
+  bool reads_stdin = false;          // put: a dash says so
+  bool recurse = false;              // delete, watch
+  bool stale = false;                // get
+  bool force = false;                // delete, deregister
+  bool yes = false;                  // no question, and no doubt
+  std::vector<std::string> program;  // lock: what runs while it is held; watch: at each change
+  std::chrono::milliseconds ttl{15'000};
+  std::optional<std::chrono::milliseconds> wait;  // none: for as long as it takes
+  std::optional<std::chrono::milliseconds> once_every;
+  bool once = false;
+  bool leaves_running = false;
+
+  ServiceOptions service;  // register, deregister
+
+  std::string member;  // remove, move-leader: an id, an address or a name
+
+  std::vector<std::string> bench;  // the load generator's own arguments
+
+  std::string directory;  // inspect, recover, restore
+  bool verify = false;
+  std::vector<Offset> dump;  // empty, or from and to
+
+  std::string backup;          // backup, check, restore
+  backup::LogLimit log_limit;  // restore
+
+  std::string secret_file;  // secret
+  bool adds_next = false;
+  bool drops_old = false;
+  std::shared_ptr<access::Keyring> keyring;  // token, certificate, authority
+  std::string grant;                         // token, certificate
+
+  std::string name;  // revoke
+
+  std::uint16_t port = 8001;  // proxy: programs that are told nothing look there
+
+  bool accept_loss = false;            // recover
+  std::optional<std::string> confirm;  // recover, secret
+};
+
+struct ParsedOptions {
+  std::optional<int>
+      exit_status;  // set: nothing is left to do (help, or a usage error; the words are printed)
+  Options options;
+};
+ParsedOptions parse_options(int argc, char** argv);
+
+}  // namespace bellwether::ctl

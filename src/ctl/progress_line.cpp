@@ -1,0 +1,70 @@
+#include "ctl/progress_line.hpp"
+
+#include <unistd.h>
+
+#include <algorithm>
+#include <array>
+#include <cmath>
+#include <cstdio>
+#include <ctime>
+#include <utility>
+
+namespace bellwether::ctl {
+namespace {
+
+constexpr std::chrono::milliseconds shown_every{200};
+constexpr const char* clear_line = "\r\x1B[K";
+
+// With one decimal below ten.
+std::string rounded(double value, const char* unit) {
+  std::array<char, 32> text{};
+  std::snprintf(text.data(), text.size(), value < 10 ? "%.1f %s" : "%.0f %s", value, unit);
+  return text.data();
+}
+
+}  // namespace
+
+ProgressLine::ProgressLine(std::string what)
+    : what_(std::move(what)),
+      is_seen_(::isatty(STDERR_FILENO) == 1),
+      next_(std::chrono::steady_clock::now()) {}
+
+ProgressLine::~ProgressLine() {
+  if (is_seen_) std::fputs(clear_line, stderr);
+}
+
+void ProgressLine::show(double share, const std::string& more) {
+  const auto now = std::chrono::steady_clock::now();
+  if (!is_seen_ || now < next_) return;
+  next_ = now + shown_every;
+  const int percent = static_cast<int>(std::floor(100 * std::clamp(share, 0.0, 1.0)));
+  std::fprintf(stderr, "%s%s: %d %%%s%s", clear_line, what_.c_str(), percent, more.empty() ? "" : ", ",
+               more.c_str());
+}
+
+std::string size_in_words(std::uint64_t bytes) {
+  constexpr std::array<const char*, 5> units = {"bytes", "KiB", "MiB", "GiB", "TiB"};
+  if (bytes < 1024) return std::to_string(bytes) + " bytes";
+  double value = static_cast<double>(bytes);
+  std::size_t unit = 0;
+  for (; value >= 1024 && unit + 1 < units.size(); ++unit) value /= 1024;
+  return rounded(value, units.at(unit));
+}
+
+std::string duration_in_words(std::uint64_t ms) {
+  const double seconds = static_cast<double>(ms) / 1000;
+  if (seconds < 120) return rounded(seconds, "s");
+  if (seconds < 120 * 60) return rounded(seconds / 60, "min");
+  if (seconds < 48 * 3600) return rounded(seconds / 3600, "h");
+  return rounded(seconds / 86400, "days");
+}
+
+std::string utc_time_in_words(std::uint64_t ms) {
+  const auto seconds = static_cast<std::time_t>(ms / 1000);
+  std::tm parts{};
+  gmtime_r(&seconds, &parts);
+  std::array<char, 32> text{};
+  return {text.data(), std::strftime(text.data(), text.size(), "%Y-%m-%d %H:%M:%S UTC", &parts)};
+}
+
+}  // namespace bellwether::ctl

@@ -1,0 +1,31 @@
+// ctl/progress_line.hpp: one line on stderr that says how far a long piece of work is, if that is a terminal.
+// Threads: one.
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+#include <string>
+
+namespace bellwether::ctl {
+
+class ProgressLine {
+ public:
+  explicit ProgressLine(std::string what);  // such as "reading the backup"
+  ~ProgressLine();                          // the line goes
+  ProgressLine(const ProgressLine&) = delete;
+  ProgressLine& operator=(const ProgressLine&) = delete;
+
+  // `share`: 0 to 1. `more`: what else is worth a word, such as "1.2 GiB".
+  void show(double share, const std::string& more = {});
+
+ private:
+  const std::string what_;
+  const bool is_seen_;
+  std::chrono::steady_clock::time_point next_;
+};
+
+std::string size_in_words(std::uint64_t bytes);   // 1.2 GiB
+std::string duration_in_words(std::uint64_t ms);  // 0.4 s, 12 s, 3 min, 5 h, 2 days
+std::string utc_time_in_words(std::uint64_t ms);  // 2026-12-18 10:00:00 UTC
+
+}  // namespace bellwether::ctl

@@ -1,0 +1,78 @@
+// Proves a backup, and makes a new cluster of one member out of it.
+#include <unistd.h>
+
+#include <filesystem>
+#include <string>
+#include <system_error>
+
+#include "backup/reader.hpp"
+#include "backup/restore.hpp"
+#include "base/wall_clock.hpp"
+#include "ctl/backup_view.hpp"
+#include "ctl/commands.hpp"
+#include "ctl/ownership.hpp"
+#include "ctl/progress_line.hpp"
+
+namespace bellwether::ctl {
+namespace {
+
+std::string what_was_restored(const Options& options, const backup::Contents& contents,
+                              const backup::Restored& restored) {
+  std::string text = options.directory + " is the directory of the only member of the new cluster " +
+                     restored.cluster + ", with " +
+                     messages_in_words(restored.first_offset, restored.next_offset) +
+                     (restored.named_logs > 0 ? " in the log `messages`\n" : "\n");
+  if (restored.named_logs > 0) {
+    text += "other logs: " + std::to_string(restored.named_logs) + "; each of their parts goes on " +
+            std::to_string(state::offsets_passed_over) + " offsets further on\n";
+  }
+  if (contents.complete_to_ms == 0)
+    text += "more is missing: the first run of this backup has not come to its end\n";
+  if (options.log_limit.offset || options.log_limit.time_ms)
+    text += "the last change that was kept is of " + utc_time_in_words(restored.last_time_ms) + "\n";
+  if (restored.later_revocations > 0)
+    text += "names that were revoked after that are revoked here, too: " +
+            std::to_string(restored.later_revocations) + "\n";
+  if (contents.is_closed)
+    text += "the former cluster was closed to strangers: start this node with --secret\n";
+  return text + "start it: bellwether-node --data-dir " + options.directory +
+         "; then let the others join it, each with an empty directory\n";
+}
+
+}  // namespace
+
+int run_check(const Options& options) {
+  auto reader = backup::Reader::open(options.backup);
+  if (!reader) return not_done(reader.error().what);
+  const auto state = [&] {
+    ProgressLine line("checking " + options.backup);
+    return backup::check(*reader, [&line](double share) { line.show(share); });
+  }();
+  if (!state) return not_done(state.error().what);
+  if (options.json) return print(backup_json(options.backup, reader->contents(), 0));
+  return print(show_backup(options.backup, reader->contents(), wall_clock_ms()) +
+               "every byte of it is as it was written\n");
+}
+
+int run_restore(const Options& options) {
+  auto reader = backup::Reader::open(options.backup);
+  if (!reader) return not_done(reader.error().what);
+  std::error_code error;
+  const bool is_new = !std::filesystem::exists(options.directory, error);
+  const auto restored = [&] {
+    ProgressLine line("restoring " + options.backup);
+    return backup::restore(*reader, options.directory, options.log_limit,
+                           [&line](double share) { line.show(share); });
+  }();
+  if (!restored) return not_done(restored.error().what);
+  // A node that runs as a user of its own could not open what root has written.
+  const bool is_given = ::geteuid() != 0 || ((!is_new || give_to_owner_of_parent(options.directory)) &&
+                                             give_all_to_owner(options.directory));
+  if (!is_given) {
+    return not_done("the backup is restored, but what was written in " + options.directory +
+                    " is root's: give it to the node's user by chown -R");
+  }
+  return print(what_was_restored(options, reader->contents(), *restored));
+}
+
+}  // namespace bellwether::ctl

@@ -1,0 +1,49 @@
+// bellwetherctl services [NAME]: the instances of services, and what is wrong with them (docs/services.md).
+#include <nlohmann/json.hpp>
+#include <string>
+#include <vector>
+
+#include "base/printable.hpp"
+#include "ctl/commands.hpp"
+#include "ctl/store_call.hpp"
+#include "ctl/table.hpp"
+
+namespace bellwether::ctl {
+namespace {
+
+using Json = nlohmann::json;
+
+std::string text_in(const Json& service, const char* name) {
+  return printable(service.at(name).get<std::string>());
+}
+
+TableRow row_of(const Json& service) {
+  std::string problems;
+  for (const Json& problem : service.at("problems"))
+    problems += (problems.empty() ? "" : "; ") + printable(problem.get<std::string>());
+  return {text_in(service, "name"), text_in(service, "id"), text_in(service, "address"),
+          text_in(service, "health"), problems};
+}
+
+}  // namespace
+
+int run_services(const Options& options) {
+  const auto answer = ask_store(options, {.target = "/v1/services?limit=10000"});
+  if (!answer) return not_done(answer.error().what);
+  if (answer->status != 200) return refused_by_store(*answer);
+  Json services = Json::parse(answer->body).at("services");
+  if (!options.key.empty()) {
+    std::erase_if(services.get_ref<Json::array_t&>(),
+                  [&](const Json& service) { return service.at("name") != options.key; });
+  }
+  if (options.json) return print(services.dump() + "\n");
+  std::vector<TableRow> rows = {{"service", "id", "address", "health", "problems"}};
+  for (const Json& service : services) rows.push_back(row_of(service));
+  if (rows.size() == 1)
+    return not_done(options.key.empty() ? "no service is registered" : "there is no service " + options.key);
+  std::string table;
+  for (const std::string& line : lines_of(rows)) table += line;
+  return print(table);
+}
+
+}  // namespace bellwether::ctl

@@ -1,0 +1,168 @@
+#include "ctl/status_view.hpp"
+
+#include <algorithm>
+#include <array>
+#include <cstddef>
+#include <cstdint>
+
+#include "access/grant.hpp"
+#include "base/printable.hpp"
+#include "client/describe.hpp"
+#include "ctl/output.hpp"
+#include "ctl/table.hpp"
+#include "settings/credentials.hpp"
+
+namespace bellwether::ctl {
+namespace {
+
+constexpr const char* green = "\x1b[32m";
+constexpr const char* red = "\x1b[31m";
+constexpr const char* plain = "\x1b[0m";
+constexpr std::uint64_t advice_after_ms = 10'000;  // longer than a restart takes
+
+std::string painted(const std::string& text, const char* paint, bool colour) {
+  return colour ? paint + text + plain : text;
+}
+
+const char* role_name(MemberRole role) {
+  constexpr std::array names = {"leader", "candidate", "follower", "learner"};
+  return names[static_cast<std::size_t>(role)];
+}
+
+// Where all members run on one machine, its name tells nothing.
+bool have_names_apart(const std::vector<MemberStatus>& members) {
+  return std::ranges::any_of(members,
+                             [&](const auto& member) { return member.name != members.front().name; });
+}
+
+TableRow row_of(const MemberStatus& member) {
+  const std::uint64_t silent_s = member.unreachable_ms / 1000;
+  std::string reachable = member.reachable ? "yes" : "no";
+  if (!member.reachable && silent_s > 0) reachable += ", for " + std::to_string(silent_s) + " s";
+  const char* const votes = member.vote ? "yes" : member.learner ? "never" : "not yet";
+  return {std::to_string(number(member.id)), member.address, votes,
+          member.leads ? "yes" : "",         reachable,      member.lag ? std::to_string(*member.lag) : "-",
+          member.room ? "" : "full"};
+}
+
+const char* paint_of(const MemberStatus& member) {
+  if (!member.reachable || !member.room) return red;
+  return member.leads ? green : "";
+}
+
+bool is_long_silent(const MemberStatus& member) {
+  return !member.reachable && member.unreachable_ms >= advice_after_ms;
+}
+
+bool has_lost_majority_for_long(const StatusAnswer& status) {
+  const auto votes = std::ranges::count_if(status.members, &MemberStatus::vote);
+  const auto silent = std::ranges::count_if(
+      status.members, [](const MemberStatus& member) { return member.vote && is_long_silent(member); });
+  return votes - silent < votes / 2 + 1;
+}
+
+// Where a removal is decided: at the leader, or at the one that was asked, if it leads without a majority.
+std::string where_to_remove(const StatusAnswer& status) {
+  if (status.leader) return status.leader->address;
+  const auto own = std::ranges::find(status.members, status.id, &MemberStatus::id);
+  return own == status.members.end() ? std::string() : own->address;
+}
+
+// Nobody removes a silent member by itself (--evict-after), as only a person knows whether it will come back. Who leads
+// and has lost its majority names no leader, and can be asked to remove one all the same.
+std::string advice(const StatusAnswer& status, const Viewer& viewer) {
+  const bool is_removable = status.leader || status.role == MemberRole::leader;
+  if (!is_removable && has_lost_majority_for_long(status)) {
+    return "\nstart the missing members again, with all flags that they had, such as --data-dir and "
+           "--secret; if a "
+           "majority is lost for good, the last resort is bellwetherctl recover, on one stopped node\n";
+  }
+  std::string text;
+  for (const MemberStatus& member : status.members) {
+    if (!is_long_silent(member) || !is_removable) continue;
+    const std::string id = std::to_string(number(member.id));
+    text += "\nmember " + id + " has not answered for " + std::to_string(member.unreachable_ms / 1000) +
+            " s; if it is gone for good: bellwetherctl remove " + id + " --clusterip " +
+            where_to_remove(status) + viewer.login + "\n";
+  }
+  return text;
+}
+
+std::string under_way(const StatusAnswer& status, const Viewer& viewer) {
+  std::string text;
+  for (const std::string& change : status.changes) {
+    const bool names_viewer = !viewer.name.empty() && change.find(viewer.name) != std::string::npos;
+    text +=
+        "\nunder way: " + change +
+        (names_viewer ? " (" + viewer.name + " is you, who asks this with the secret in" + viewer.login + ")"
+                      : "") +
+        "\n";
+  }
+  return text;
+}
+
+// These stand below the table, since scripts cut its columns by their places.
+std::string round_trips(const StatusAnswer& status) {
+  std::string text;
+  for (const MemberStatus& member : status.members) {
+    if (!member.round_trip_ms) continue;
+    text += (text.empty() ? "\nround trips: " : ", ") +
+            (*member.round_trip_ms == 0 ? "<1" : std::to_string(*member.round_trip_ms)) + " ms to member " +
+            std::to_string(number(member.id));
+  }
+  return text.empty() ? text : text + "\n";
+}
+
+std::string readable(const StatusAnswer& status) {
+  if (status.next_offset == status.first_offset) return "no message is readable here yet";
+  return "messages " + std::to_string(status.first_offset) + " to " + std::to_string(status.next_offset - 1) +
+         " are readable here";
+}
+
+}  // namespace
+
+Viewer viewer_of(const Options& options) {
+  const bool has_secret = options.login.starts_with(" --secret");
+  return {.has_colour = stdout_has_colour(),
+          .login = options.login,
+          .name = has_secret ? access::as_name(settings::user_and_host()) : std::string()};
+}
+
+std::string show_members_and_advice(const StatusAnswer& status, const Viewer& viewer) {
+  return show_members(status.members, viewer.has_colour) + advice(status, viewer);
+}
+
+std::string show_members(const std::vector<MemberStatus>& members, bool colour) {
+  std::vector<TableRow> rows = {{"id", "address", "votes", "leads", "reachable", "lag", "disk"}};
+  for (const MemberStatus& member : members) rows.push_back(row_of(member));
+  // Behind the others, since scripts cut these by their places.
+  if (have_names_apart(members)) {
+    rows.front().emplace_back("name");
+    for (std::size_t i = 0; i < members.size(); ++i) {
+      const std::string& name = members[i].name;
+      rows[i + 1].push_back(name.empty() ? "-" : printable(name));
+    }
+  }
+  const std::vector<std::string> lines = lines_of(rows);
+  std::string table = lines.front();
+  for (std::size_t i = 0; i < members.size(); ++i)
+    table += painted(lines[i + 1], paint_of(members[i]), colour);
+  return table;
+}
+
+std::string show_status(const StatusAnswer& status, const Viewer& viewer) {
+  std::string text = "cluster " + status.cluster + ", as member " + std::to_string(number(status.id)) + " (" +
+                     role_name(status.role) + ") sees it\n";
+  if (status.leader) {
+    text += "member " + std::to_string(number(status.leader->id)) + " leads, at " + status.leader->address +
+            ", since ballot round " + std::to_string(status.ballot.round) + "\n";
+  } else {
+    text += painted("nobody leads: " + client::describe_no_leader(status), red, viewer.has_colour) +
+            "\nmessages are refused until somebody does, so that none is lost\n";
+  }
+  text += readable(status) + "; the log is final up to entry " + std::to_string(status.decided) + "\n\n";
+  return text + show_members(status.members, viewer.has_colour) + round_trips(status) +
+         under_way(status, viewer) + advice(status, viewer);
+}
+
+}  // namespace bellwether::ctl

@@ -1,0 +1,27 @@
+// ctl/status_view.hpp: the cluster as a small table and a few sentences.
+// Threads: one.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "ctl/options.hpp"
+#include "protocol/packets.hpp"
+
+namespace bellwether::ctl {
+
+// Who looks. The commands that the view names have to work for him, and what he does himself is no news to him.
+struct Viewer {
+  bool has_colour = false;
+  std::string login;  // " --secret FILE", as this command was given it; empty: nothing
+  std::string name;   // by which the nodes know this command; empty: by none of its own
+};
+
+Viewer viewer_of(const Options& options);
+
+std::string show_status(const StatusAnswer& status, const Viewer& viewer);
+// The members, and what to do about those that are silent for long.
+std::string show_members_and_advice(const StatusAnswer& status, const Viewer& viewer);
+std::string show_members(const std::vector<MemberStatus>& members, bool colour);
+
+}  // namespace bellwether::ctl

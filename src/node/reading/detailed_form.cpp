@@ -1,0 +1,33 @@
+#include "node/reading/detailed_form.hpp"
+
+#include "protocol/limits.hpp"
+#include "protocol/log_message.hpp"
+#include "records/values.hpp"
+
+namespace bellwether::node {
+namespace {
+
+// With its own lengths, and behind the small messages of a piece, such a message fits into the body that a client takes.
+constexpr std::size_t detailed_bytes_max = limits::peer_body_bytes_max - 2 * limits::mib;
+
+}  // namespace
+
+void append_detailed_message(std::string& body, const records::Unpacked& batch, std::uint32_t position) {
+  const records::Message stored = batch.message(position);
+  LogMessage shown{.value = stored.value, .key = stored.key};
+  if (stored.time_ms >= 0) shown.own_time_ms = static_cast<std::uint64_t>(stored.time_ms);
+  const std::size_t value_bytes = stored.value.value_or("").size();
+  std::size_t bytes = value_bytes + stored.key.value_or("").size();
+  shown.headers.reserve(stored.headers.size());
+  for (const records::Header& header : stored.headers) {
+    shown.headers.push_back({header.name, header.value});
+    bytes += header.name.size() + header.value.value_or("").size();
+  }
+  if (value_bytes <= records::value_bytes_max && bytes <= detailed_bytes_max)
+    return append_detailed(body, shown);
+  const std::string sentence =
+      records::too_long(value_bytes > records::value_bytes_max ? value_bytes : bytes);
+  append_detailed(body, {.value = sentence});
+}
+
+}  // namespace bellwether::node

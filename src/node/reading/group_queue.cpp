@@ -1,0 +1,149 @@
+#include "node/reading/group_queue.hpp"
+
+#include <algorithm>
+#include <string>
+#include <utility>
+
+#include "base/little_endian.hpp"
+#include "node/reading/detailed_form.hpp"
+#include "protocol/limits.hpp"
+
+namespace bellwether::node {
+namespace {
+
+// A slice keeps its whole entry in memory, and is an element of the gathered write. So small ones are copied together.
+constexpr std::size_t gathered_slice_bytes_max = 16 * limits::kib;
+// To pass over so many plain messages takes as long as to look at one record of the store.
+constexpr std::uint32_t passed_for_a_record = 128;
+
+// The lengths in a plain group were checked when it came.
+std::size_t behind_message(const Bytes& group, std::size_t position) {
+  return position + sizeof(std::uint32_t) + load_little_endian<std::uint32_t>(group.data() + position);
+}
+
+}  // namespace
+
+class GroupQueue::Piece {
+ public:
+  explicit Piece(const Room& room) : room_(room) {}
+
+  bool is_full() const { return count_ == room_.count || messages_.runs.size() == limits::message_runs_max; }
+  // Counts the messages if there is room for them, and returns whether there is.
+  bool admit(std::uint32_t count, std::size_t bytes) {
+    const bool is_first = count_ == 0 && count == 1;
+    if (count > room_.count - count_ || (!is_first && bytes_ + bytes > room_.bytes)) return false;
+    count_ += count;
+    bytes_ += bytes;
+    return true;
+  }
+  void add(const MessageRun& run) { messages_.runs.push_back(run); }
+  void add(Bytes slice) {
+    if (slice.size() <= gathered_slice_bytes_max) {
+      gathered += slice.text();
+      return;
+    }
+    close_gathered();
+    messages_.body.push_back(std::move(slice));
+  }
+  LogMessages finish() {
+    close_gathered();
+    return std::move(messages_);
+  }
+
+  std::string gathered;
+
+ private:
+  void close_gathered() {
+    if (!gathered.empty()) messages_.body.push_back(Bytes::of(std::exchange(gathered, {})));
+  }
+
+  const Room room_;
+  LogMessages messages_;
+  std::uint32_t count_ = 0;
+  std::size_t bytes_ = 0;
+};
+
+void GroupQueue::add(StoredGroup group, std::uint32_t part, Offset first) {
+  bytes_ += group.bytes.size();
+  const auto next = static_cast<std::uint32_t>(first - group.offset);
+  items_.push_back({std::move(group), part, next});
+}
+
+Effort GroupQueue::effort(const Room& room) const {
+  Effort effort;
+  std::uint64_t count = 0;
+  for (std::size_t at = 0; at < std::min(items_.size(), limits::message_runs_max) && count < room.count;
+       ++at) {
+    const auto& [group, part, next] = items_[at];
+    count += group.count - next;
+    if (!group.is_record_batch) {
+      effort.records += (next - (at == 0 ? walked_ : 0)) / passed_for_a_record;
+    } else if (at == 0 && unpacked_) {
+      effort += {.records = std::min(group.count - next, room.count), .bytes = unpacked_->bytes()};
+    } else {
+      effort += records::effort_to_unpack(group.bytes.span());
+    }
+  }
+  return effort;
+}
+
+LogMessages GroupQueue::take(const Room& room) {
+  Piece piece(room);
+  while (!items_.empty() && !piece.is_full()) {
+    Item& item = items_.front();
+    const StoredGroup& group = item.group;
+    const std::uint32_t count = group.is_record_batch ? add_unpacked(piece) : add_plain(piece);
+    if (count > 0)
+      piece.add({item.part, group.offset + item.next, count, group.time_ms, group.is_record_batch});
+    item.next += count;
+    if (item.next < group.count) break;
+    // To find out that a batch is unreadable may take as long as to unpack 64 MiB, and fills no piece.
+    const bool was_in_vain = unpacked_ && !unpacked_->is_readable();
+    pop();
+    if (was_in_vain) break;
+  }
+  return piece.finish();
+}
+
+std::uint32_t GroupQueue::add_plain(Piece& piece) {
+  const Item& item = items_.front();
+  const Bytes& bytes = item.group.bytes;
+  for (; walked_ < item.next; ++walked_) position_ = behind_message(bytes, position_);
+  const std::size_t begin = position_;
+  if (piece.admit(item.group.count - walked_, bytes.size() - position_)) {
+    walked_ = item.group.count;
+    position_ = bytes.size();
+  }
+  for (; walked_ < item.group.count; ++walked_) {
+    const std::size_t end = behind_message(bytes, position_);
+    if (!piece.admit(1, end - position_)) break;
+    position_ = end;
+  }
+  piece.add(bytes.slice(begin, position_ - begin));
+  return walked_ - item.next;
+}
+
+std::uint32_t GroupQueue::add_unpacked(Piece& piece) {
+  const Item& item = items_.front();
+  if (!unpacked_) unpacked_.emplace(item.group.bytes, item.group.count);
+  std::uint32_t number = item.next;
+  for (; number < item.group.count; ++number) {
+    const std::size_t before = piece.gathered.size();
+    append_detailed_message(piece.gathered, *unpacked_, number);
+    if (piece.admit(1, piece.gathered.size() - before)) continue;
+    piece.gathered.resize(before);
+    piece.gathered.shrink_to_fit();
+    break;
+  }
+  return number - item.next;
+}
+
+void GroupQueue::pop() {
+  bytes_ -= items_.front().group.bytes.size();
+  items_.pop_front();
+  walked_ = 0;
+  position_ = 0;
+  unpacked_.reset();
+}
+
+}  // namespace bellwether::node

@@ -1,0 +1,48 @@
+// node/reading/log_retention.hpp: at the leader, moves the first offsets of the logs that have a retention of their own behind the messages
+// that are older than that (docs/internals/logs.md, LG6).
+// Bounds:  logs_per_look logs are searched or trimmed at a time, so a thousand of them add at most 64 entries a second.
+// Threads: the I/O thread.
+#pragma once
+
+#include <asio/io_context.hpp>
+#include <asio/steady_timer.hpp>
+#include <chrono>
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <unordered_map>
+#include <vector>
+
+#include "service/log_service.hpp"
+#include "service/part_service.hpp"
+
+namespace bellwether::node {
+
+class LogRetention {
+ public:
+  static constexpr std::chrono::milliseconds looks_every{250};
+  static constexpr std::size_t logs_per_look = 16;
+
+  LogRetention(asio::io_context& io, LogService& logs, PartService& parts);
+
+  // The timer calls it with the wall clock.
+  void look(std::uint64_t now_ms);
+
+ private:
+  void look_later();
+  bool is_due(const state::NamedLog& log, std::uint64_t now_ms) const;
+  void search(const state::NamedLog& log, std::uint64_t now_ms);
+  void trim(LogId id, std::uint64_t retain_ms, const std::vector<PartTime>& young);
+
+  LogService& logs_;
+  PartService& parts_;
+  asio::steady_timer timer_;
+  // Each log was last searched at this time.
+  std::unordered_map<LogId, std::uint64_t> searched_ms_;
+  // The next look begins behind this log.
+  std::string last_name_;
+  std::size_t under_way_ = 0;
+  const std::shared_ptr<bool> alive_ = std::make_shared<bool>();
+};
+
+}  // namespace bellwether::node

@@ -1,0 +1,251 @@
+#include "node/reading/member_parts.hpp"
+
+#include <algorithm>
+#include <asio/post.hpp>
+#include <limits>
+#include <utility>
+
+#include "base/step_name.hpp"
+#include "node/report/refusals.hpp"
+#include "protocol/limits.hpp"
+
+namespace bellwether::node {
+namespace {
+
+tl::unexpected<ErrorAnswer> reads_no_more() {
+  return tl::unexpected(refusal(ErrorCode::leaving, "this member stops", "read from another member"));
+}
+
+bool is_unreadable(const storage::PartWant& want) {
+  return want.state == storage::PartWant::State::unreadable;
+}
+
+std::size_t bytes_of_groups(const std::vector<StoredGroup>& groups) {
+  std::size_t bytes = 0;
+  for (const StoredGroup& group : groups) bytes += group.bytes.size();
+  return bytes;
+}
+
+}  // namespace
+
+// The two budgets leave three eighths of the clients' memory to requests, and to reads whose first batch exceeds their lease.
+MemberParts::MemberParts(asio::io_context& io, Engine& engine, const transport::ConnectionLimits& limits)
+    : io_(io),
+      engine_(engine),
+      waiters_(std::make_shared<PartWaiters>(io, [this]() -> const state::Logs& { return logs(); })),
+      disk_budget_(std::make_shared<ReadBudget>(io, limits.clients_bytes_max / 8 * 3)),
+      cache_budget_(std::make_shared<ReadBudget>(io, limits.clients_bytes_max / 4)),
+      little_bytes_(limits.output_bytes_pause_min) {}
+
+void MemberParts::end() {
+  is_ending_ = true;
+  waiters_->wake_all();
+  disk_budget_->wake_all();
+  cache_budget_->wake_all();
+}
+
+std::optional<std::string_view> MemberParts::log_of(PartId part) const {
+  const state::Part* const found = logs().find(part);
+  if (found == nullptr) return std::nullopt;
+  return logs().find(found->log)->name;
+}
+
+std::optional<PartSpan> MemberParts::span(PartId part) const {
+  const state::Part* const found = logs().find(part);
+  if (found == nullptr) return std::nullopt;
+  return PartSpan{.first = std::max(found->first, engine_.first_offset(part)), .next = found->next};
+}
+
+std::shared_ptr<void> MemberParts::wait(const std::vector<PartFrom>& parts, std::function<void()> woken) {
+  auto waiter = waiters_->add(parts, std::move(woken));
+  if (is_ending_) waiters_->wake_all();
+  return waiter;
+}
+
+// A search would take decided messages that are neither in the cache nor on the disk for a gap. So it waits for the end of the step.
+// Only an engine that has stopped does not catch up there.
+void MemberParts::after_step(std::function<void()> again) {
+  asio::post(io_,
+             [this, alive = std::weak_ptr(waiters_), again = std::move(again), name = StepName::current()] {
+               if (alive.expired()) return;
+               name.begin();
+               if (!engine_.is_cache_current()) end();
+               again();
+             });
+}
+
+void MemberParts::search(std::vector<storage::PartWant> wants, const storage::GroupPicker::Limits& limits,
+                         std::function<void(storage::GroupPicker&)> done) {
+  const auto search = std::make_shared<PartSearch>(io_, engine_, std::move(wants), limits);
+  const auto kept = searches_.insert(searches_.end(), search);
+  search->start([this, kept, done = std::move(done)](storage::GroupPicker& picker) {
+    searches_.erase(kept);
+    done(picker);
+  });
+}
+
+void MemberParts::read(std::vector<PartFrom> parts, const ReadLimits& limits, OnRead done) {
+  admit({.parts = std::move(parts), .limits = limits, .done = std::move(done)});
+}
+
+void MemberParts::admit(Request request) {
+  if (is_ending_) return request.done(reads_no_more());
+  if (!engine_.is_cache_current())
+    return after_step([this, request = std::move(request)] { admit(request); });
+  Plan plan = plan_of(request.parts);
+  if (!plan.wants.empty()) {
+    ReadBudget& budget = plan.needs_disk ? *disk_budget_ : *cache_budget_;
+    const bool is_follow_up = request.limits.is_follow_up;
+    const bool is_next = request.has_waited || is_follow_up || !budget.has_waiters();
+    if (is_next && budget.has_room()) return read_within(budget, std::move(request), std::move(plan));
+    if (!is_follow_up && !plan.needs_disk) return read_little_or_wait(std::move(request), std::move(plan));
+    if (!is_follow_up) return wait_for(budget, std::move(request));
+  }
+  request.done(PartsRead{.groups = {}, .parts = std::move(plan.parts), .damage = {}});
+}
+
+MemberParts::Plan MemberParts::plan_of(const std::vector<PartFrom>& parts) const {
+  Plan plan;
+  plan.parts.reserve(parts.size());
+  for (const PartFrom& from : parts) {
+    const auto kept = span(from.part);
+    const PartFault fault = !kept                       ? PartFault::unknown
+                            : from.offset < kept->first ? PartFault::dropped
+                                                        : PartFault::none;
+    if (fault == PartFault::none && from.offset < kept->next) {
+      plan.wants.push_back({.part = from.part,
+                            .offset = from.offset,
+                            .until = kept->next,
+                            .bytes_left = from.bytes_max,
+                            .request = plan.parts.size()});
+      plan.needs_disk =
+          plan.needs_disk || from.offset < engine_.cache().first_offset(from.part).value_or(kept->next);
+    }
+    plan.parts.push_back({.fault = fault, .span = kept.value_or(PartSpan{}), .next = from.offset});
+  }
+  return plan;
+}
+
+void MemberParts::read_within(ReadBudget& budget, Request request, Plan plan) {
+  const auto lease = budget.begin_read(request.limits.bytes_max);
+  search(std::move(plan.wants), {.bytes_max = lease->bytes(), .groups_max = request.limits.groups_max},
+         [this, &budget, lease = lease, parts = std::move(plan.parts),
+          done = std::move(request.done)](storage::GroupPicker& picker) mutable {
+           PartsRead read = finish_read(std::move(parts), picker);
+           lease->resize(bytes_of_groups(read.groups));
+           read.lease = std::move(lease);
+           budget.end_read();
+           done(std::move(read));
+         });
+}
+
+// A read from the cache costs little, so it is tried. Then slow clients do not hold up a consumer that only needs the newest messages.
+void MemberParts::read_little_or_wait(Request request, Plan plan) {
+  const storage::GroupPicker::Limits limits{.bytes_max = std::min(request.limits.bytes_max, little_bytes_),
+                                            .groups_max = request.limits.groups_max};
+  search(std::move(plan.wants), limits,
+         [this, request = std::move(request),
+          parts = std::move(plan.parts)](storage::GroupPicker& picker) mutable {
+           PartsRead read = finish_read(std::move(parts), picker);
+           if (bytes_of_groups(read.groups) <= little_bytes_) return request.done(std::move(read));
+           wait_for(*cache_budget_, std::move(request));
+         });
+}
+
+void MemberParts::wait_for(ReadBudget& budget, Request request) {
+  if (is_ending_) return request.done(reads_no_more());
+  const auto now = ReadBudget::Clock::now();
+  const auto until = request.limits.wait_until;
+  if (now >= until)
+    return request.done(PartsRead{.groups = {}, .parts = plan_of(request.parts).parts, .damage = {}});
+  const auto since = request.limits.waits_since.value_or(now);
+  request.limits.waits_since = since;
+  request.has_waited = true;
+  auto is_gone = request.limits.is_gone;
+  auto on_turn = [this, request = std::move(request), name = StepName::current()]() mutable {
+    name.begin();
+    admit(std::move(request));
+  };
+  budget.wait({std::move(on_turn), std::move(is_gone), until}, since);
+}
+
+// A part may have lost its front, or its log, while the disk was read. Then some of its groups may be missing, so it gets none.
+PartsRead MemberParts::finish_read(std::vector<PartRead> parts, storage::GroupPicker& picker) const {
+  std::vector<PartId> lost;
+  for (const storage::PartWant& want : picker.wants()) {
+    PartRead& part = parts[want.request];
+    const auto kept = span(want.part);
+    part.span = kept.value_or(PartSpan{});
+    if (!kept || part.next < kept->first) {
+      part.fault = kept ? PartFault::dropped : PartFault::unknown;
+      lost.push_back(want.part);
+    } else {
+      part.fault = is_unreadable(want) ? PartFault::unreadable : PartFault::none;
+      part.next = want.offset;
+    }
+  }
+  if (!lost.empty()) {
+    std::erase_if(picker.groups(),
+                  [&lost](const StoredGroup& group) { return std::ranges::binary_search(lost, group.part); });
+  }
+  return {.groups = std::move(picker.groups()), .parts = std::move(parts), .damage = picker.damage()};
+}
+
+void MemberParts::find_times(std::vector<PartSince> parts, OnTimes done) {
+  if (is_ending_) return done(reads_no_more());
+  if (!engine_.is_cache_current()) {
+    return after_step([this, parts = std::move(parts), done = std::move(done)] { find_times(parts, done); });
+  }
+  std::vector<PartTime> times;
+  times.reserve(parts.size());
+  std::vector<storage::PartWant> wants;
+  for (const auto& [part, time_ms] : parts) {
+    PartTime& time = times.emplace_back();
+    const auto kept = span(part);
+    if (!kept) {
+      time.fault = PartFault::unknown;
+      continue;
+    }
+    const auto oldest = oldest_.find(part);
+    if (oldest != oldest_.end() && oldest->second.first == kept->first && oldest->second.time_ms >= time_ms) {
+      time.offset = oldest->second.offset;
+      time.time_ms = oldest->second.time_ms;
+      continue;
+    }
+    time.offset = kept->next;
+    wants.push_back({.part = part,
+                     .offset = kept->first,
+                     .until = kept->next,
+                     .since_ms = time_ms,
+                     .request = times.size() - 1});
+  }
+  constexpr std::size_t any = std::numeric_limits<std::size_t>::max();
+  search(std::move(wants), {.bytes_max = any, .groups_max = any, .wants_bytes = false},
+         [this, times = std::move(times), done = std::move(done)](storage::GroupPicker& picker) mutable {
+           done(finish_times(std::move(times), picker));
+         });
+}
+
+// Each part has one group at most, since its want has no bytes left.
+std::vector<PartTime> MemberParts::finish_times(std::vector<PartTime> times, storage::GroupPicker& picker) {
+  const std::vector<storage::PartWant>& wants = picker.wants();
+  for (const storage::PartWant& want : wants) {
+    if (is_unreadable(want)) times[want.request].fault = PartFault::unreadable;
+  }
+  // Parts that were removed are forgotten here, in one go for many of them.
+  if (oldest_.size() > 2 * limits::parts_max)
+    std::erase_if(oldest_, [this](const auto& known) { return logs().find(known.first) == nullptr; });
+  for (const StoredGroup& group : picker.groups()) {
+    const storage::PartWant& want =
+        *std::ranges::lower_bound(wants, group.part, {}, &storage::PartWant::part);
+    const Offset first = span(group.part).value_or(PartSpan{}).first;
+    PartTime& time = times[want.request];
+    time.offset = std::max(group.offset, first);
+    time.time_ms = group.time_ms;
+    const bool is_oldest = first < group.next() && (want.since_ms == 0 || group.offset <= first);
+    if (is_oldest) oldest_[group.part] = {.first = first, .offset = time.offset, .time_ms = group.time_ms};
+  }
+  return times;
+}
+
+}  // namespace bellwether::node

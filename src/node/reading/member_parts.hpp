@@ -1,0 +1,84 @@
+// node/reading/member_parts.hpp: the PartService of a member.
+// Threads: the I/O thread.
+#pragma once
+
+#include <asio/io_context.hpp>
+#include <functional>
+#include <list>
+#include <memory>
+#include <optional>
+#include <unordered_map>
+#include <vector>
+
+#include "node/engine/engine.hpp"
+#include "node/reading/part_search.hpp"
+#include "node/reading/part_waiters.hpp"
+#include "node/reading/read_budget.hpp"
+#include "service/part_service.hpp"
+#include "transport/limits.hpp"
+
+namespace bellwether::node {
+
+class MemberParts : public PartService {
+ public:
+  MemberParts(asio::io_context& io, Engine& engine, const transport::ConnectionLimits& limits = {});
+
+  void on_decided(const Entry& entry) { waiters_->on_decided(entry); }
+  void on_installed() { waiters_->wake_all(); }
+  // The member stops: all waiters are woken, and reads fail from now on.
+  void end();
+
+ private:
+  // The oldest message of a part, as long as the part begins at `first`.
+  struct Oldest {
+    Offset first = 0;
+    Offset offset = 0;
+    std::uint64_t time_ms = 0;
+  };
+
+  // A call of read() that has not begun yet.
+  struct Request {
+    std::vector<PartFrom> parts;
+    ReadLimits limits;
+    OnRead done;
+    bool has_waited = false;
+  };
+  // What a request finds when it looks at the spans of its partitions.
+  struct Plan {
+    std::vector<PartRead> parts;
+    std::vector<storage::PartWant> wants;
+    bool needs_disk = false;
+  };
+
+  std::optional<std::string_view> log_of(PartId part) const override;
+  std::optional<PartSpan> span(PartId part) const override;
+  void read(std::vector<PartFrom> parts, const ReadLimits& limits, OnRead done) override;
+  void find_times(std::vector<PartSince> parts, OnTimes done) override;
+  std::shared_ptr<void> wait(const std::vector<PartFrom>& parts, std::function<void()> woken) override;
+
+  const state::Logs& logs() const { return engine_.replica().decided_state().logs(); }
+  void after_step(std::function<void()> again);
+  void search(std::vector<storage::PartWant> wants, const storage::GroupPicker::Limits& limits,
+              std::function<void(storage::GroupPicker&)> done);
+  void admit(Request request);
+  Plan plan_of(const std::vector<PartFrom>& parts) const;
+  void read_within(ReadBudget& budget, Request request, Plan plan);
+  void read_little_or_wait(Request request, Plan plan);
+  void wait_for(ReadBudget& budget, Request request);
+  PartsRead finish_read(std::vector<PartRead> parts, storage::GroupPicker& picker) const;
+  std::vector<PartTime> finish_times(std::vector<PartTime> times, storage::GroupPicker& picker);
+
+  asio::io_context& io_;
+  Engine& engine_;
+  const std::shared_ptr<PartWaiters> waiters_;
+  // Reads from the entry cache have a budget of their own, so that consumers which keep up do not wait for those that catch up.
+  const std::shared_ptr<ReadBudget> disk_budget_;
+  const std::shared_ptr<ReadBudget> cache_budget_;
+  // A read of so few bytes from the cache never waits.
+  const std::size_t little_bytes_;
+  std::list<std::shared_ptr<PartSearch>> searches_;
+  std::unordered_map<PartId, Oldest> oldest_;
+  bool is_ending_ = false;
+};
+
+}  // namespace bellwether::node

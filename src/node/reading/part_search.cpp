@@ -1,0 +1,101 @@
+#include "node/reading/part_search.hpp"
+
+#include <algorithm>
+#include <asio/post.hpp>
+#include <queue>
+#include <utility>
+
+namespace bellwether::node {
+namespace {
+
+// In the units of GroupPicker::work(). A turn takes about a millisecond.
+constexpr std::uint64_t picking_work_per_turn = 100'000;
+constexpr std::uint64_t work_of_aiming = 16;
+// A caller that names more parts than these has used up its own turn.
+constexpr std::size_t parts_searched_at_once_max = 2'000;
+
+}  // namespace
+
+PartSearch::PartSearch(asio::io_context& io, Engine& engine, std::vector<storage::PartWant> wants,
+                       const storage::GroupPicker::Limits& limits)
+    : io_(io), engine_(engine), picker_(std::make_shared<storage::GroupPicker>(std::move(wants), limits)) {
+  ends_.reserve(picker_->wants().size());
+  for (const storage::PartWant& want : picker_->wants()) ends_.push_back(want.until);
+}
+
+void PartSearch::start(std::function<void(storage::GroupPicker&)> done) {
+  done_ = std::move(done);
+  if (ends_.size() > parts_searched_at_once_max) return continuation()();
+  go_on();
+}
+
+// What it returns may be called on any thread.
+std::function<void()> PartSearch::continuation() {
+  return [&io = io_, weak = weak_from_this()] {
+    asio::post(io, [weak] {
+      const auto self = weak.lock();
+      if (!self) return;
+      self->name_.begin();
+      self->go_on();
+    });
+  };
+}
+
+// The cache lets entries go while the disk is read, so the disk may be needed once more. A read that has groups ends there.
+void PartSearch::go_on() {
+  if (!picker_->is_full() && aim_at_disk()) {
+    picker_->end_early();
+    const Index end = std::min(engine_.cache().first(), engine_.replica().decided() + 1);
+    if (!picker_->is_full()) return engine_.store().read_parts(picker_, end, continuation());
+  }
+  if (!picker_->is_full() && !read_memory()) return continuation()();
+  done_(*picker_);
+}
+
+// Returns true if a part wants messages that stand before those in the cache.
+bool PartSearch::aim_at_disk() {
+  bool needs_disk = false;
+  auto end = ends_.begin();
+  for (storage::PartWant& want : picker_->wants()) {
+    want.until = *end++;
+    if (!want.wants_more()) continue;
+    want.until = std::min(want.until, engine_.cache().first_offset(want.part).value_or(want.until));
+    needs_disk = needs_disk || want.wants_more();
+  }
+  return needs_disk;
+}
+
+// Returns false if that takes another turn.
+bool PartSearch::read_memory() {
+  using Aim = std::pair<Index, storage::PartWant*>;
+  const EntryCache& cache = engine_.cache();
+  std::priority_queue<Aim, std::vector<Aim>, std::greater<>> aimed;
+  const auto aim = [&](storage::PartWant& want, Index from) {
+    if (!want.wants_more()) return;
+    if (const auto next = cache.next_entry(want.part, want.offset, from)) return aimed.emplace(*next, &want);
+    want.offset = want.until;
+  };
+  auto end = ends_.begin();
+  for (storage::PartWant& want : picker_->wants()) {
+    want.until = *end++;
+    aim(want, want.since_ms == 0 || !want.wants_more() ? 0 : cache.before_time(want.since_ms));
+  }
+  const std::uint64_t work_max = picker_->work() + picking_work_per_turn;
+  for (std::uint64_t aims = 0; !aimed.empty() && !picker_->is_full();) {
+    if (picker_->work() + aims * work_of_aiming >= work_max) {
+      picker_->end_early();
+      return picker_->is_full();
+    }
+    const Index index = aimed.top().first;
+    const Entry& entry = *cache.at(index);
+    picker_->take(index, entry, cache.offset_of(index), entry.encoded_bytes);
+    for (; !picker_->is_full() && !aimed.empty() && aimed.top().first == index; ++aims) {
+      storage::PartWant& want = *aimed.top().second;
+      aimed.pop();
+      aim(want, index + 1);
+    }
+  }
+  return true;
+}
+
+}  // namespace bellwether::node

@@ -1,0 +1,430 @@
+#include "node/reading/read_session.hpp"
+
+#include <algorithm>
+#include <utility>
+#include <variant>
+
+#include "base/step_name.hpp"
+#include "node/report/refusals.hpp"
+#include "protocol/limits.hpp"
+#include "service/store_service.hpp"
+
+namespace bellwether::node {
+namespace {
+
+const StepName read_step("read");
+
+// The id of a server-sent event has an offset for each part. So a piece of text has fewer messages if there are more parts than this.
+constexpr std::size_t parts_in_short_id_max = 8;
+
+// Tails measures a turn by its bytes. Groups and messages take their time even if they are empty, so each counts as so many more.
+constexpr std::size_t bytes_for_a_group = 256;
+constexpr std::size_t bytes_for_a_message = 16;
+
+}  // namespace
+
+ReadSession::ReadSession(Service& service, std::shared_ptr<TailReader> reader, ReadRequest request,
+                         GrantPtr grant, Events events)
+    : service_(service),
+      reader_(std::move(reader)),
+      request_(std::move(request)),
+      grant_(std::move(grant)),
+      events_(std::move(events)) {}
+
+template <typename Function>
+auto ReadSession::while_running(Function function) {
+  return [weak = weak_from_this(), function = std::move(function)](auto&&... answer) {
+    const auto self = weak.lock();
+    if (!self || self->is_done()) return;
+    read_step.begin();
+    function(std::forward<decltype(answer)>(answer)...);
+  };
+}
+
+// ---- where it begins
+
+void ReadSession::start() {
+  if (!request_.reader.empty()) return ask_for_places();
+  if (!needs_leader()) return begin(nullptr);
+  service_.logs()->confirm(while_running([this](const Packet& answer) {
+    const auto* error = std::get_if<ErrorAnswer>(&answer);
+    error != nullptr ? fail(*error) : begin(nullptr);
+  }));
+}
+
+// A follower that comes from another member goes on while nobody leads. Only the leader's word says that its log is gone.
+bool ReadSession::needs_leader() const {
+  if (request_.local) return false;
+  const bool names_offsets = !request_.from || request_.from->kind == ReadFrom::Kind::offset;
+  if (!request_.follow || !request_.log_id || !names_offsets) return true;
+  return refuse_log(service_.logs()->logs().find(request_.log)).has_value();
+}
+
+// The latest store comes only when this member has all that was decided, so the same question confirms the logs.
+void ReadSession::ask_for_places() {
+  using Found = std::optional<state::Reader>;
+  auto look = [name = request_.reader](const state::Store& store) {
+    const state::Reader* reader = store.readers().find(name);
+    return reader != nullptr ? Found(*reader) : Found();
+  };
+  auto done = while_running([this](const tl::expected<Found, ErrorAnswer>& found) {
+    if (!found) return fail(found.error());
+    begin(*found ? &**found : nullptr);
+  });
+  const auto freshness = request_.local ? StoreService::Freshness::present : StoreService::Freshness::latest;
+  service_.store()->ask(freshness, grant_, OfLog{access::Right::read, request_.log}, StoreService::glance,
+                        std::move(look), std::move(done));
+}
+
+void ReadSession::begin(const state::Reader* places) {
+  const state::NamedLog* log = service_.logs()->logs().find(request_.log);
+  if (const auto error = refuse_log(log)) return fail(*error);
+  log_ = log->id;
+  add_cursors(*log);
+  const auto& from = request_.from;
+  if (from && from->kind == ReadFrom::Kind::last) return begin_with_last(from->value);
+  if (from && from->kind == ReadFrom::Kind::time) {
+    phase_ = Phase::finding_time;
+    return go_on();
+  }
+  for (std::size_t at = 0; at < cursors_.size(); ++at) {
+    Cursor& cursor = cursors_[at];
+    std::optional<Offset> named;
+    if (from) named = from->kind == ReadFrom::Kind::end ? cursor.end : from->value;
+    if (at < request_.offsets.size()) named = request_.offsets[at];
+    if (const auto* place = places != nullptr ? places->find(cursor.part) : nullptr) named = place->next;
+    if (!named) continue;
+    const Offset oldest = std::exchange(cursor.next, *named);
+    cursor.is_named = true;
+    if (cursor.next < oldest) return fail_dropped(cursor, oldest);
+  }
+  begin_sending();
+}
+
+std::optional<ErrorAnswer> ReadSession::refuse_log(const state::NamedLog* log) const {
+  if (log == nullptr) return service_.logs()->no_such_log(request_.log, grant_);
+  if (request_.log_id.value_or(log->id) != log->id) {
+    return refusal(ErrorCode::no_log,
+                   "the log " + log->name + " was removed, and another one has its name now",
+                   "read the new one from its beginning: the offsets of the old one mean nothing there");
+  }
+  const std::size_t parts = log->parts.size();
+  if (request_.part && *request_.part >= parts) {
+    return refusal(ErrorCode::no_log,
+                   "the log " + log->name + " has no part " + std::to_string(*request_.part),
+                   "its parts are 0 to " + std::to_string(parts - 1));
+  }
+  const bool is_offset =
+      request_.from && request_.from->kind == ReadFrom::Kind::offset && request_.from->value > 0;
+  if (is_offset && !request_.part && parts > 1) {
+    return refusal(
+        ErrorCode::bad_packet,
+        "the log " + log->name + " has " + std::to_string(parts) + " parts, and each has offsets of its own",
+        "name the part that the offset is of, or give an offset for each part");
+  }
+  if (request_.offsets.size() > (request_.part ? 1 : parts)) {
+    return refusal(ErrorCode::bad_packet, "there are more offsets than parts to read",
+                   "send one offset for each part that is read");
+  }
+  return std::nullopt;
+}
+
+// Each part that is read and has no cursor yet gets one at its oldest message.
+void ReadSession::add_cursors(const state::NamedLog& log) {
+  const std::size_t end = request_.part ? *request_.part + 1 : log.parts.size();
+  for (std::size_t number = request_.part.value_or(0) + cursors_.size(); number < end; ++number) {
+    const PartSpan span = service_.parts()->span(log.parts[number], grant_).value_or(PartSpan{});
+    cursors_.push_back({log.parts[number], static_cast<std::uint32_t>(number), span.first, span.next});
+  }
+}
+
+void ReadSession::begin_with_last(std::uint64_t count) {
+  go_to_last(count);
+  std::uint64_t offsets = 0;
+  for (const Cursor& cursor : cursors_) offsets += cursor.end - cursor.next;
+  if (offsets <= count) return begin_sending();
+  phase_ = Phase::counting;
+  go_on();
+}
+
+void ReadSession::go_to_last(std::uint64_t count) {
+  for (Cursor& cursor : cursors_) {
+    const Offset oldest = service_.parts()->span(cursor.part, grant_).value_or(PartSpan{}).first;
+    cursor.next = std::max(oldest, cursor.end - std::min(count, cursor.end));
+  }
+}
+
+// The reader hears its place at once: should this member die before there is a message, it goes on from there at another one.
+void ReadSession::begin_sending() {
+  phase_ = Phase::sending;
+  send_place();
+  go_on();
+}
+
+void ReadSession::find_time() {
+  std::vector<PartSince> parts;
+  for (const Cursor& cursor : cursors_) parts.push_back({cursor.part, request_.from->value});
+  pause_ = Pause::for_answer;
+  auto done = while_running([this](const auto& times) { times ? on_times(*times) : fail(times.error()); });
+  service_.parts()->find_times(std::move(parts), grant_, std::move(done));
+}
+
+void ReadSession::on_times(const std::vector<PartTime>& times) {
+  for (std::size_t at = 0; at < times.size(); ++at) {
+    if (times[at].fault == PartFault::unknown) return fail_removed();
+    if (times[at].fault == PartFault::unreadable) return wait_for_repair("an entry is damaged");
+    cursors_[at].next = times[at].offset;
+  }
+  repaired_by_.reset();
+  begin_sending();
+}
+
+// ---- streaming
+
+bool ReadSession::send_piece() {
+  read_step.begin();
+  if (is_done() || pause_ != Pause::none || reader_->is_full()) return false;
+  if (groups_.empty()) lease_.reset();
+  if (phase_ == Phase::finding_time) {
+    find_time();
+  } else if (phase_ == Phase::sending && request_.limit && sent_count_ >= *request_.limit) {
+    end("limit");
+  } else if (!groups_.empty()) {
+    make_piece();
+  } else if (!notice_changes()) {
+    std::exchange(was_woken_, false) || has_unread() ? read() : on_all_read();
+  }
+  return false;
+}
+
+bool ReadSession::has_unread() const {
+  return std::ranges::any_of(cursors_, [](const Cursor& cursor) { return cursor.next < cursor.end; });
+}
+
+void ReadSession::on_all_read() {
+  if (phase_ == Phase::counting) {
+    go_to_last(request_.from->value);
+    counted_ -= std::min(counted_, request_.from->value);
+    phase_ = Phase::skipping;
+    return counted_ > 0 ? go_on() : begin_sending();
+  }
+  if (phase_ == Phase::skipping) return begin_sending();
+  if (!request_.follow) return end("caught-up");
+  wait_for_messages();
+}
+
+void ReadSession::wait_for_messages() {
+  pause_ = Pause::for_messages;
+  auto woken = while_running([this] {
+    was_woken_ = true;
+    go_on();
+  });
+  waiting_ = service_.parts()->wait(parts_to_read(), grant_, std::move(woken));
+}
+
+// Returns true if the log is gone, or if it has got parts that the session now reads, too. Either way the turn is over.
+bool ReadSession::notice_changes() {
+  const state::NamedLog* log = service_.logs()->logs().find(log_);
+  if (log == nullptr) return fail_removed(), true;
+  if (!is_following() || request_.part || log->parts.size() == cursors_.size()) return false;
+  add_cursors(*log);
+  send_place();
+  go_on();
+  return true;
+}
+
+// A follower names all parts, because one that was at its end a moment ago may have a message that stands before those of the others.
+std::vector<PartFrom> ReadSession::parts_to_read() const {
+  std::vector<PartFrom> parts;
+  for (const Cursor& cursor : cursors_) {
+    if (is_following() || cursor.next < cursor.end) parts.push_back({cursor.part, cursor.next});
+  }
+  return parts;
+}
+
+ReadSession::Cursor& ReadSession::cursor_of(PartId part) {
+  return *std::ranges::find(cursors_, part, &Cursor::part);
+}
+
+void ReadSession::read() {
+  pause_ = Pause::for_answer;
+  const std::vector<PartFrom> asked = parts_to_read();
+  const ReadLimits bounds{.bytes_max = std::min(limits::messages_answer_bytes_max, reader_->share()),
+                          .groups_max = limits::message_runs_max,
+                          .is_gone = [this, weak = weak_from_this()] { return weak.expired() || is_done(); }};
+  auto done = while_running([this, asked](tl::expected<PartsRead, ErrorAnswer> answer) {
+    if (answer) return on_read(asked, *std::move(answer));
+    answer.error().code == ErrorCode::leaving ? end("leaving") : fail(answer.error());
+  });
+  service_.parts()->read(asked, bounds, grant_, std::move(done));
+}
+
+void ReadSession::on_read(const std::vector<PartFrom>& asked, PartsRead read) {
+  // A new part may have messages that stand before these groups, so all are read again.
+  if (notice_changes()) return;
+  bool is_damaged = false;
+  for (std::size_t at = 0; at < asked.size(); ++at) {
+    const PartRead& part = read.parts[at];
+    Cursor& cursor = cursor_of(asked[at].part);
+    if (part.fault == PartFault::unknown) return fail_removed();
+    if (is_following()) cursor.end = part.span.next;
+    if (part.fault == PartFault::dropped) {
+      if (cursor.is_named || sent_count_ > 0) return fail_dropped(cursor, part.span.first);
+      cursor.next = part.span.first;
+      return go_on();
+    }
+    is_damaged = is_damaged || part.fault == PartFault::unreadable;
+    // Nothing but a gap stands behind the cursor (LG13).
+    if (read.groups.empty() && part.fault == PartFault::none)
+      cursor.next = std::max(cursor.next, std::min(part.next, cursor.end));
+  }
+  // Groups of other parts may stand behind the damaged entry, and would overtake its messages.
+  if (is_damaged && (read.groups.empty() || asked.size() > 1)) return wait_for_repair(read.damage);
+  repaired_by_.reset();
+  sent_bytes_ += (asked.size() + read.groups.size()) * bytes_for_a_group;
+  for (StoredGroup& group : read.groups) {
+    take(std::move(group));
+    if (phase_ == Phase::skipping && counted_ == 0) return begin_sending();
+  }
+  lease_ = std::move(read.lease);
+  reader_->hold(groups_.held_bytes());
+  go_on();
+}
+
+void ReadSession::take(StoredGroup group) {
+  Cursor& cursor = cursor_of(group.part);
+  const Offset first = std::max(group.offset, cursor.next);
+  if (first >= cursor.end) {
+    // The group came after the session began. Whatever of this part stands before it is in the queue, or is a gap.
+    if (groups_.empty()) cursor.next = std::max(cursor.next, cursor.end);
+    return;
+  }
+  if (phase_ == Phase::sending) return groups_.add(std::move(group), cursor.number, first);
+  sent_bytes_ += group.bytes.size();
+  const std::uint64_t count = group.next() - first;
+  const std::uint64_t passed = phase_ == Phase::counting ? count : std::min(count, counted_);
+  counted_ = phase_ == Phase::counting ? counted_ + passed : counted_ - passed;
+  cursor.next = first + passed;
+}
+
+// The time is for each place anew: what is damaged comes in pieces (S6).
+void ReadSession::wait_for_repair(const std::string& damage) {
+  if (!repaired_by_) repaired_by_ = Clock::now() + repaired_within;
+  if (Clock::now() >= *repaired_by_)
+    return fail(
+        refusal(ErrorCode::retry, "this member cannot read its log: " + damage, "ask another member"));
+  pause_ = Pause::for_repair;
+}
+
+void ReadSession::on_readable() {
+  if (pause_ == Pause::for_repair && !is_done()) go_on();
+}
+
+void ReadSession::go_on() {
+  pause_ = Pause::none;
+  events_.on_ready();
+}
+
+GroupQueue::Room ReadSession::room() const {
+  std::uint64_t count = limits::messages_answer_count_max;
+  if (reader_->writes_text()) count /= 1 + (cursors_.size() - 1) / parts_in_short_id_max;
+  if (request_.limit) count = std::min(count, *request_.limit - sent_count_);
+  const std::size_t bytes = reader_->writes_text() ? text_piece_bytes_max : limits::messages_answer_bytes_max;
+  return {static_cast<std::uint32_t>(count), std::min(bytes, reader_->share())};
+}
+
+void ReadSession::make_piece() {
+  const GroupQueue::Room room = this->room();
+  if (service_.workers().takes_at_once(groups_.effort(room))) return send(groups_.take(room));
+  pause_ = Pause::for_answer;
+  auto work = [groups = std::exchange(groups_, {}), room]() mutable {
+    LogMessages messages = groups.take(room);
+    return std::pair(std::move(groups), std::move(messages));
+  };
+  auto done = while_running([this](std::pair<GroupQueue, LogMessages> made) {
+    groups_ = std::move(made.first);
+    send(std::move(made.second));
+  });
+  auto is_gone = [this, weak = weak_from_this()] { return weak.expired() || is_done(); };
+  service_.workers().put_aside(std::move(work), std::move(done), {.is_gone = std::move(is_gone)});
+}
+
+void ReadSession::send(LogMessages messages) {
+  for (const MessageRun& run : messages.runs) {
+    Cursor& cursor = cursors_[run.part - cursors_.front().number];
+    cursor.next = run.offset + run.count;
+    sent_count_ += run.count;
+    sent_bytes_ += bytes_for_a_group + run.count * bytes_for_a_message;
+  }
+  for (const Bytes& piece : messages.body) sent_bytes_ += piece.size();
+  last_sent_ = Clock::now();
+  reader_->hold(groups_.held_bytes());
+  reader_->add(Packet(std::move(messages)));
+  go_on();
+}
+
+void ReadSession::keep_alive() {
+  on_readable();
+  if (is_following() && Clock::now() - last_sent_ >= keep_alive_every && !reader_->is_full()) send_place();
+}
+
+ReadPlace ReadSession::place() const {
+  ReadPlace place{log_, {}};
+  for (const Cursor& cursor : cursors_) place.next.push_back(cursor.next);
+  const Packet leader = service_.leader();
+  if (const auto* known = std::get_if<LeaderAnswer>(&leader)) place.leader = known->leader;
+  return place;
+}
+
+void ReadSession::send_place() {
+  last_sent_ = Clock::now();
+  reader_->add(Packet(place()));
+}
+
+// ---- the end
+
+// A session that has not found its beginning has no place to tell.
+void ReadSession::end(const std::string& reason) {
+  if (is_done()) return;
+  if (phase_ != Phase::sending) {
+    return fail(refusal(reason == "removed" ? ErrorCode::removed : ErrorCode::leaving,
+                        "this member stops, or is no member any more", "ask another member"));
+  }
+  ReadPlace last = place();
+  last.end = reason;
+  answer_last(Packet(std::move(last)));
+}
+
+void ReadSession::fail_dropped(const Cursor& cursor, Offset first) {
+  const std::string way_out = request_.reader.empty() ? "read from " : "move the reader to go on from ";
+  ErrorAnswer error = refusal(ErrorCode::offset_dropped,
+                              "message " + std::to_string(cursor.next) + " of part " +
+                                  std::to_string(cursor.number) + " of " + request_.log +
+                                  " is no longer kept here, the first one is " + std::to_string(first),
+                              way_out + std::to_string(first) + " on, or ask a member that keeps more");
+  error.first_offset = first;
+  fail(error);
+}
+
+void ReadSession::fail_removed() {
+  fail(refusal(ErrorCode::no_log, "the log " + request_.log + " was removed",
+               "a log that gets this name again is another one, and begins at 0"));
+}
+
+void ReadSession::fail(const ErrorAnswer& error) { answer_last(Packet(error)); }
+
+void ReadSession::answer_last(const Packet& packet) {
+  abandon();
+  reader_->end(packet);
+  events_.on_done();
+}
+
+void ReadSession::abandon() {
+  phase_ = Phase::done;
+  groups_ = {};
+  lease_.reset();
+  waiting_.reset();
+  reader_->hold(0);
+}
+
+}  // namespace bellwether::node

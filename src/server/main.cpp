@@ -1,0 +1,95 @@
+// bellwether-node: a node of a cluster. Exit status: see node/report/exit_status.hpp.
+#include <malloc.h>
+
+#include <csignal>
+#include <cstdio>
+#include <cstdlib>
+#include <memory>
+#include <string>
+#include <variant>
+#include <vector>
+
+#include "api/catalog/checker.hpp"
+#include "api/consul/front_end.hpp"
+#include "api/etcd/json_gateway.hpp"
+#include "api/etcd/service.hpp"
+#include "api/grpc/server.hpp"
+#include "api/http/front_ends.hpp"
+#include "api/http/server.hpp"
+#include "api/kafka/server.hpp"
+#include "api/syslog/server.hpp"
+#include "node/descriptors.hpp"
+#include "node/options/options.hpp"
+#include "node/program.hpp"
+#include "node/report/log.hpp"
+
+namespace {
+
+const char* environment(const char* name) { return std::getenv(name); }
+
+// glibc keeps small freed blocks in "fastbins", and merges all of them at the next large request (mallopt(3), M_MXFAST). That would
+// gather in one step the work that the freeing of a store has spread over many turns (docs/internals/calm.md, CA5).
+void merge_freed_memory_at_once() {
+#ifdef M_MXFAST
+  mallopt(M_MXFAST, 0);
+#endif
+}
+
+int run(const bellwether::node::Options& options) {
+  namespace log = bellwether::node::log;
+  if (const auto started = log::start({options.log_level, options.log_json, options.log_file}); !started) {
+    std::fprintf(stderr, "bellwether-node: %s\n", started.error().what.c_str());
+    return bellwether::node::exit_status::failed;
+  }
+  for (const std::string& warning : options.warnings) log::warn(warning);
+  int status = 0;
+  bool is_over = false;
+  while (!is_over) {
+    using bellwether::node::Program;
+    auto make_languages = [&options](bellwether::node::Service& service,
+                                     const asio::any_io_executor& executor) -> Program::Languages {
+      auto checker = std::make_shared<bellwether::catalog::Checker>(
+          service, executor, bellwether::transport::reach_named(options.check_hosts));
+      checker->start();
+      auto consul = std::make_shared<bellwether::consul::FrontEnd>(service, options.session_ttl_min);
+      const bellwether::etcd::Service::Options etcd_options{options.keyring, options.store_bytes};
+      auto etcd = std::make_shared<bellwether::etcd::Service>(service, executor, etcd_options);
+      auto gateway = std::make_shared<bellwether::etcd::JsonGateway>(service, etcd);
+      std::vector<std::shared_ptr<bellwether::http::FrontEnd>> all{std::move(consul), std::move(gateway)};
+      auto front_ends = std::make_shared<bellwether::http::FrontEnds>(std::move(all));
+      auto count_call = [&service](std::string_view method, std::string_view code) {
+        service.on_grpc_call(method, code);
+      };
+      const bellwether::transport::ConnectionLimits limits;
+      const bellwether::kafka::Server::Options kafka_options{options.keyring, limits, options.inside,
+                                                             options.initial_rebalance_delay};
+      return {
+          std::make_shared<bellwether::http::Server>(service, limits, std::move(front_ends), options.keyring),
+          std::make_shared<bellwether::http2::Server>(std::move(etcd), limits, std::move(count_call)),
+          std::make_shared<bellwether::syslog::Server>(service, options.syslog_log),
+          std::make_shared<bellwether::kafka::Server>(service, executor, kafka_options), std::move(checker)};
+    };
+    Program program(options, make_languages, &environment);
+    status = program.run();
+    is_over = !program.is_to_join_anew();
+  }
+  log::stop();
+  return status;
+}
+
+}  // namespace
+
+int main(int count, char** arguments) {
+  merge_freed_memory_at_once();
+  bellwether::node::raise_descriptor_limit();
+  std::signal(SIGPIPE, SIG_IGN);  // a closed stdout or socket is an error where it is written, not the end
+  // A shell's background job inherits it ignored; one that comes before this node listens would be lost.
+  std::signal(SIGINT, SIG_DFL);
+  const std::vector<std::string> given(arguments + 1, arguments + count);
+  auto options = bellwether::node::parse_options(given, bellwether::settings::environment_of_process());
+  if (const auto* early = std::get_if<bellwether::node::EarlyExit>(&options)) {
+    std::fputs(early->text.c_str(), early->status == 0 ? stdout : stderr);
+    return early->status;
+  }
+  return run(std::get<bellwether::node::Options>(options));
+}

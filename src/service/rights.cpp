@@ -1,0 +1,347 @@
+#include "service/rights.hpp"
+
+#include <algorithm>
+#include <string>
+#include <type_traits>
+#include <utility>
+
+#include "access/fingerprint.hpp"
+#include "base/little_endian.hpp"
+#include "base/printable.hpp"
+#include "protocol/program_write.hpp"
+
+namespace bellwether::node {
+namespace {
+
+using access::Grant;
+using access::Right;
+
+ErrorAnswer denial(std::string message, std::string hint = {}) {
+  ErrorAnswer error;
+  error.code = ErrorCode::refused;
+  error.message = std::move(message);
+  error.hint = std::move(hint);
+  return error;
+}
+
+// Each of these functions returns the missing right as `bellwetherctl token` takes it, or nullopt if the grant has it.
+struct Missing {
+  using Text = std::optional<std::string>;
+  const Grant& grant;
+
+  static Text unless(bool is_there, std::string_view right) { return is_there ? Text() : Text(right); }
+  static Text of_keys(const std::string& verb, std::string_view front) {
+    constexpr std::size_t shown_bytes_max = 8 * 1024;
+    return front.empty() ? verb + " for all keys" : verb + "=" + printable(front.substr(0, shown_bytes_max));
+  }
+  Text to_get(std::string_view front) const { return grant.may_get(front) ? Text() : of_keys("get", front); }
+  Text to_put(std::string_view front) const { return grant.may_put(front) ? Text() : of_keys("put", front); }
+
+  Text operator()(Right right) const {
+    return grant.has(right) ? Text() : "the right " + std::string(to_string(right));
+  }
+  Text operator()(const OfLog& log) const {
+    constexpr std::size_t shown_bytes_max = 256;
+    if (!grant.has(log.right) && log.name == messages_log_name) return (*this)(log.right);
+    if (grant.may_use_log(log.right, log.name)) return std::nullopt;
+    const std::string verb(to_string(log.right));
+    return log.name.empty() ? verb + " for all logs"
+                            : verb + "=" + printable(log.name.substr(0, shown_bytes_max));
+  }
+  Text operator()(Deed deed) const {
+    switch (deed) {
+      case Deed::see_sessions:
+        return unless(grant.has(Right::keys), "get=PREFIX");
+      case Deed::hold_sessions:
+        return unless(grant.may_put_some(), "put=PREFIX");
+      case Deed::end_sessions:
+        return unless(grant.may_put_some() || grant.has(Right::operate), "put=PREFIX");
+      case Deed::transact:
+        return unless(grant.has(Right::keys), "put=PREFIX");
+      case Deed::change_services:
+        return unless(grant.has(Right::services), "services");
+      case Deed::hash_keys:  // A client that may read all keys could compute the hash by itself.
+        return grant.has(Right::operate) ? Text() : to_get({});
+    }
+    return "all";
+  }
+  Text operator()(const KeyRange* keys) const { return to_get(front_of(*keys)); }
+  // The branch that will not run counts, too. Even a transaction without any key would write an entry.
+  Text operator()(const command::Transaction* transaction) const {
+    for (const command::Compare& compare : transaction->compares) {
+      if (auto right = (*this)(&compare.keys)) return right;
+    }
+    for (const auto* branch : {&transaction->operations, &transaction->otherwise}) {
+      for (const command::Operation& operation : *branch) {
+        if (auto right = std::visit(*this, operation)) return right;
+      }
+    }
+    return (*this)(Deed::transact);
+  }
+
+  Text operator()(const command::Put& put) const { return to_put(put.key); }
+  Text operator()(const command::Delete& deletion) const { return to_put(front_of(deletion.keys)); }
+  Text operator()(const command::Read& read) const { return (*this)(&read.keys); }
+  Text operator()(const command::Check& check) const { return to_get(check.key); }
+  Text operator()(const command::Acquire& acquire) const { return to_put(acquire.key); }
+  Text operator()(const command::Release& release) const { return to_put(release.key); }
+  Text operator()(const command::CheckHolder& check) const { return to_get(check.key); }
+  Text operator()(const command::Nested& nested) const { return (*this)(nested.transaction.get()); }
+
+  Text operator()(const command::Transaction& transaction) const { return (*this)(&transaction); }
+  Text operator()(const command::Open&) const { return (*this)(Deed::hold_sessions); }
+  Text operator()(const command::End&) const { return std::nullopt; }  // see sessions_used()
+  Text operator()(const command::Lift&) const { return (*this)(Right::member); }
+  Text operator()(const command::Compact&) const { return (*this)(Right::operate); }
+  Text operator()(const command::Revoke&) const { return (*this)(Right::operate); }
+  // The logs that these three touch are left to refuse_parts().
+  Text operator()(const command::SetPlaces&) const { return (*this)(Right::read); }
+  Text operator()(const command::RemovePlaces&) const { return (*this)(Right::read); }
+  Text operator()(const command::RemoveReader&) const { return (*this)(Right::read); }
+  Text operator()(const command::SetAgreement&) const { return (*this)(Right::member); }
+  Text operator()(const command::ForgetParts&) const { return (*this)(Right::member); }
+};
+
+template <typename Variant>
+std::optional<ErrorAnswer> refuse_for(const Grant* grant, const Variant& wanted) {
+  const auto right = grant == nullptr ? std::nullopt : std::visit(Missing{*grant}, wanted);
+  if (!right) return std::nullopt;
+  return denial("the token of " + grant->name() + " lacks " + *right,
+                "make a token with that right, under another name");
+}
+
+// The answer to an append that depends on a lock reveals who holds the key.
+std::optional<ErrorAnswer> refuse_lock(const Grant* grant, const AppendRequest& append) {
+  if (grant == nullptr || !append.lock || grant->may_get(append.lock->key)) return std::nullopt;
+  return denial("the token of " + grant->name() + " may not read the key of the lock",
+                "make a token with get=KEY as well, under another name");
+}
+
+Need need_of(const AppendRequest& append) { return OfLog{Right::append, append.to.name()}; }
+Need need_of(const TailRequest&) { return OfLog{Right::read, messages_log_name}; }
+
+std::optional<ErrorAnswer> refuse_append_for(const Grant* grant, const AppendRequest& append) {
+  auto refusal = refuse_for(grant, need_of(append));
+  return refusal ? refusal : refuse_lock(grant, append);
+}
+
+// Who may append to a log may make it (LG8). The level for logs shuts older releases out for good, so only a token that could raise it
+// by using a log or a reader may ask for it.
+std::optional<ErrorAnswer> refuse_change_for(const Grant* grant, const ChangeLogRequest& change) {
+  using enum ChangeLogRequest::Action;
+  if (grant == nullptr || grant->has(Right::operate)) return std::nullopt;
+  if (change.action == prepare)
+    return grant->has(Right::read) ? std::nullopt : refuse_for(grant, Need(Right::append));
+  const bool makes = change.action == ensure || change.action == make;
+  return refuse_for(grant, makes ? Need(OfLog{Right::append, change.log}) : Need(Right::operate));
+}
+
+// The front ends check sizes and sessions before they make a command. A packet has passed none of them, so a token may send only the
+// few commands that need no such check (KV15).
+std::optional<ErrorAnswer> refuse_run_for(const Grant* grant, const RunRequest& run) {
+  constexpr std::size_t bytes_max = 2 * command::program_value_bytes_max;
+  const bool is_small = run.count == 1 && run.traces.size() <= 1 && run.commands.size() <= bytes_max;
+  const auto commands = is_small ? command::read(run.commands.span(), 1) : std::nullopt;
+  if (commands && command::is_program_write(commands->front())) return refuse_for(grant, commands->front());
+  return denial("a token may run one put or deletion of one key, and only a member other commands",
+                "change the store by HTTP or gRPC");
+}
+
+// Under the number of another caller, a token could take the place of that caller's next group. Nobody finds a number whose
+// fingerprint is a given one (KV15).
+CallerId caller_of(const Grant& grant, CallerId named) {
+  const std::string text = grant.name() + " " + std::to_string(number(named));
+  const auto fingerprint =
+      access::fingerprint_of({reinterpret_cast<const unsigned char*>(text.data()), text.size()});
+  return CallerId{load_little_endian<std::uint64_t>(reinterpret_cast<const std::byte*>(fingerprint.data())) |
+                  1};
+}
+
+void add_sessions(const command::Transaction& transaction, std::vector<SessionId>& used) {
+  for (const auto* branch : {&transaction.operations, &transaction.otherwise}) {
+    for (const command::Operation& one : *branch) {
+      if (const auto* put = std::get_if<command::Put>(&one); put && put->lease.value_or(no_lease) != no_lease)
+        used.push_back(session_of(*put->lease));
+      if (const auto* acquire = std::get_if<command::Acquire>(&one)) used.push_back(acquire->session);
+      if (const auto* release = std::get_if<command::Release>(&one)) used.push_back(release->session);
+      if (const auto* nested = std::get_if<command::Nested>(&one)) add_sessions(*nested->transaction, used);
+    }
+  }
+}
+
+bool may_use(const Grant& grant, const state::Sessions& sessions, const SessionId& id) {
+  const Session* session = sessions.find(id);
+  if (session == nullptr) return true;
+  if (!session->owner.empty()) return session->owner == grant.name();
+  if (grant.may_put({})) return true;
+  bool may_write_all = grant.may_put_some();
+  sessions.visit_held_while(id, [&](const std::string& key) { return may_write_all &= grant.may_put(key); });
+  return may_write_all;
+}
+
+template <typename Kind, typename... Kinds>
+constexpr bool is_one_of = (std::is_same_v<Kind, Kinds> || ...);
+
+template <typename Kind>
+constexpr Right right_of_kind() {
+  if (is_one_of<Kind, RegisterRequest, AppendRequest, ChangeLogRequest>) return Right::append;
+  if (is_one_of<Kind, TailRequest, ReadRequest>) return Right::read;
+  if (is_one_of<Kind, RunRequest>) return Right::keys;
+  if (is_one_of<Kind, BackupRequest>) return Right::backup;
+  if (is_one_of<Kind, RemoveRequest, MoveLeaderRequest, RevokeRequest, SnapshotRequest>)
+    return Right::operate;
+  if (is_one_of<Kind, LeaderRequest, StatusRequest, MembersRequest, ArticlePacket>) return Right::token;
+  // These packets are no requests, and their senders are told so.
+  if (is_one_of<Kind, Login, Joined, LeaderAnswer, Registered, Appended, Ran, Renewed, Messages, TextMessage,
+                End, Done, BackupAnswer, StatusAnswer, MembersAnswer, ErrorAnswer, LogMessages, ReadPlace>)
+    return Right::token;
+  // Hello, Join, Message and RenewRequest are for members alone, and so is a new packet that was forgotten here.
+  return Right::member;
+}
+
+Right right_of(const Packet& packet) {
+  return std::visit([]<typename Kind>(const Kind&) { return right_of_kind<Kind>(); }, packet);
+}
+
+// A member may speak only for the link that it has proved. A request that it passes on for a client needs no link.
+bool is_of_proved_link(const transport::Standing& standing, const Packet& packet) {
+  const auto* hello = std::get_if<Hello>(&packet);
+  return hello == nullptr ||
+         standing.link == access::LinkName{hello->cluster, number(hello->from), number(hello->to)};
+}
+
+}  // namespace
+
+std::optional<ErrorAnswer> refuse(const GrantPtr& grant, const Need& need) {
+  return refuse_for(grant.get(), need);
+}
+
+std::optional<ErrorAnswer> refuse_command(const GrantPtr& grant, const command::Command& command) {
+  return refuse_for(grant.get(), command);
+}
+
+std::optional<ErrorAnswer> refuse_append(const GrantPtr& grant, const AppendRequest& append) {
+  return refuse_append_for(grant.get(), append);
+}
+
+std::optional<ErrorAnswer> refuse_change(const GrantPtr& grant, const ChangeLogRequest& change) {
+  return refuse_change_for(grant.get(), change);
+}
+
+std::optional<ErrorAnswer> refuse_tail(const GrantPtr& grant, const TailRequest& tail) {
+  return refuse(grant, need_of(tail));
+}
+
+std::optional<ErrorAnswer> refuse_packet(const transport::Standing& standing, const Packet& packet) {
+  using Kind = transport::Standing::Kind;
+  if (standing.kind == Kind::anybody ||
+      (standing.kind == Kind::member && is_of_proved_link(standing, packet)))
+    return std::nullopt;
+  const Right right = right_of(packet);
+  if (right == Right::member || !standing.grant) {
+    return denial("only a member may say that, and a token makes none",
+                  "start the node with the cluster's --secret");
+  }
+  const Grant* grant = &*standing.grant;
+  if (const auto* append = std::get_if<AppendRequest>(&packet)) return refuse_append_for(grant, *append);
+  if (const auto* change = std::get_if<ChangeLogRequest>(&packet)) return refuse_change_for(grant, *change);
+  if (const auto* run = std::get_if<RunRequest>(&packet)) return refuse_run_for(grant, *run);
+  if (const auto* tail = std::get_if<TailRequest>(&packet)) return refuse_for(grant, need_of(*tail));
+  if (const auto* read = std::get_if<ReadRequest>(&packet))
+    return refuse_for(grant, Need(OfLog{Right::read, read->log}));
+  return refuse_for(grant, Need(right));
+}
+
+std::vector<SessionId> sessions_used(const Grant& grant, const command::Command& command) {
+  std::vector<SessionId> used;
+  if (const auto* transaction = std::get_if<command::Transaction>(&command)) add_sessions(*transaction, used);
+  const auto* end = std::get_if<command::End>(&command);
+  if (end != nullptr && !grant.has(Right::operate)) used.push_back(end->session);
+  std::ranges::sort(used);
+  used.erase(std::unique(used.begin(), used.end()), used.end());
+  return used;
+}
+
+std::optional<ErrorAnswer> refuse_use(const Grant& grant, const state::Sessions& sessions,
+                                      const std::vector<SessionId>& used) {
+  const auto is_own = [&](const SessionId& id) { return may_use(grant, sessions, id); };
+  if (std::ranges::all_of(used, is_own)) return std::nullopt;
+  return denial("the session is not that of " + grant.name());
+}
+
+// Nobody counts the keys of one session, so one without a name may have all that are held.
+Effort effort_of_use(const Grant& grant, const state::Sessions& sessions,
+                     const std::vector<SessionId>& used) {
+  constexpr std::size_t looked_up_max = 128;
+  const auto has_no_name = [&](const SessionId& id) {
+    const Session* session = sessions.find(id);
+    return session != nullptr && session->owner.empty();
+  };
+  const bool is_by_keys =
+      !grant.may_put({}) && (used.size() > looked_up_max || std::ranges::any_of(used, has_no_name));
+  return {.records = used.size() + (is_by_keys ? sessions.held() : 0)};
+}
+
+std::optional<ErrorAnswer> refuse_parts(const GrantPtr& grant, const std::vector<PartId>& parts,
+                                        const LogOfPart& log_of) {
+  if (!grant || grant->may_use_log(Right::read, {})) return std::nullopt;
+  for (const PartId part : parts) {
+    const auto name = log_of(part);
+    if (name && !grant->may_use_log(Right::read, *name)) {
+      return denial("the token of " + grant->name() + " may not read every log that this reader is in",
+                    "make a token with read=PREFIX for these logs, under another name");
+    }
+  }
+  return std::nullopt;
+}
+
+std::vector<PartId> parts_named_by(const command::Command& command) {
+  if (const auto* removal = std::get_if<command::RemovePlaces>(&command)) return removal->parts;
+  std::vector<PartId> parts;
+  if (const auto* setting = std::get_if<command::SetPlaces>(&command)) {
+    for (const command::Place& place : setting->places) parts.push_back(place.part);
+  }
+  return parts;
+}
+
+std::vector<PartId> parts_read_by(const state::Reader* reader) {
+  std::vector<PartId> parts;
+  if (reader != nullptr)
+    reader->visit_places([&](const state::Place& place) { parts.push_back(place.part); });
+  return parts;
+}
+
+bool may_see_key(const GrantPtr& grant, std::string_view key) { return !grant || grant->may_get(key); }
+
+// What a check has said can be a page that only a member can fetch.
+bool may_see_outputs(const GrantPtr& grant) { return !grant || grant->has(Right::services); }
+
+bool may_use_log(const GrantPtr& grant, std::string_view name) {
+  return !grant || grant->may_use_log(Right::read, name) || grant->may_use_log(Right::append, name) ||
+         grant->has(Right::operate);
+}
+
+// The keys share what both limits have in common. They share more if the range ends with a prefix: [app/b, app0) lies in app/.
+// Behind the byte 0xff no other one can come, so the keys also share those that `first` goes on with.
+std::string_view front_of(const KeyRange& keys) {
+  const std::string_view first = keys.first;
+  if (keys.is_one_key()) return first;
+  auto common = static_cast<std::size_t>(std::ranges::mismatch(first, keys.end).in1 - first.begin());
+  if (common == first.size()) return first;
+  if (!keys.end.empty() && keys_with_prefix(first.substr(0, ++common)).end != keys.end)
+    return first.substr(0, common - 1);
+  return first.substr(0, first.find_first_not_of('\xff', common));
+}
+
+bool is_for_every_token(const Packet& packet) { return right_of(packet) == Right::token; }
+
+void name_client(const transport::Standing& standing, Packet& packet) {
+  if (standing.kind == transport::Standing::Kind::member) return;
+  const ClientName client = standing.grant ? ClientName(standing.grant->name()) : std::nullopt;
+  if (auto* append = std::get_if<AppendRequest>(&packet)) append->client = client;
+  if (auto* registration = std::get_if<RegisterRequest>(&packet)) registration->client = client;
+  if (auto* run = std::get_if<RunRequest>(&packet); run != nullptr && standing.grant)
+    run->caller = caller_of(*standing.grant, run->caller);
+}
+
+}  // namespace bellwether::node

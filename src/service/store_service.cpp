@@ -1,0 +1,100 @@
+#include "service/store_service.hpp"
+
+#include <algorithm>
+#include <span>
+#include <string>
+
+namespace bellwether::node {
+
+void StoreService::read_for(const GrantPtr& grant, const Need& need, Freshness freshness, OnStore done) {
+  if (auto refusal = refuse(grant, need)) return done(tl::unexpected(*std::move(refusal)));
+  read(freshness, std::move(done));
+}
+
+// The owner of a session never changes, so this member's own store will do unless it lacks one of them.
+void StoreService::judge_use(Freshness freshness, const GrantPtr& grant, const std::vector<SessionId>& used,
+                             const Customer& customer, OnJudged done) {
+  struct Verdict {
+    bool is_sure = false;
+    std::optional<ErrorAnswer> refusal;
+  };
+  auto size = [grant, used](const state::Store& store) {
+    return effort_of_use(*grant, store.sessions(), used);
+  };
+  auto look = [grant, used, freshness](const state::Store& store) {
+    const auto is_known = [&](const SessionId& id) { return store.sessions().find(id) != nullptr; };
+    return Verdict{freshness == Freshness::latest || std::ranges::all_of(used, is_known),
+                   refuse_use(*grant, store.sessions(), used)};
+  };
+  auto tell = [this, grant, used, customer, done = std::move(done)](const auto& verdict) {
+    if (!verdict) return done(verdict.error());
+    verdict->is_sure ? done(verdict->refusal) : judge_use(Freshness::latest, grant, used, customer, done);
+  };
+  ask(freshness, own_work, access::Right::token, std::move(size), std::move(look), std::move(tell), customer);
+}
+
+void StoreService::remove_reader(std::string name, const GrantPtr& grant, OnOutcome done,
+                                 const TraceParent& trace) {
+  read(Freshness::latest,
+       [this, name = std::move(name), grant, trace, done = std::move(done)](const auto& store) {
+         if (!store) return done(tl::unexpected(store.error()));
+         const auto refusal = refuse_parts(grant, parts_read_by(store->readers().find(name)),
+                                           std::bind_front(&StoreService::log_of, this));
+         refusal ? done(tl::unexpected(*refusal)) : run(command::RemoveReader{name}, done, trace);
+       });
+}
+
+void StoreService::run(const command::Command& command, const GrantPtr& grant, OnOutcome done,
+                       const Customer& customer) {
+  if (!grant) return run(command, std::move(done), customer.trace);
+  if (auto refusal = refuse_command(grant, command)) return done(tl::unexpected(*std::move(refusal)));
+  if (const auto* open = std::get_if<command::Open>(&command)) {
+    command::Open owned{open->session, grant->bearer()};
+    owned.session.owner = grant->name();
+    return run(owned, std::move(done), customer.trace);
+  }
+  if (const auto* removal = std::get_if<command::RemoveReader>(&command))
+    return remove_reader(std::string(removal->reader), grant, std::move(done), customer.trace);
+  if (auto refusal =
+          refuse_parts(grant, parts_named_by(command), std::bind_front(&StoreService::log_of, this)))
+    return done(tl::unexpected(*std::move(refusal)));
+  const std::vector<SessionId> used = sessions_used(*grant, command);
+  if (used.empty()) return run(command, std::move(done), customer.trace);
+  // The command shows texts of the caller, which may be gone when the store has answered.
+  const auto bytes = std::make_shared<std::string>();
+  command::write(*bytes, command);
+  auto go_on = [this, bytes, trace = customer.trace,
+                done = std::move(done)](const std::optional<ErrorAnswer>& refusal) {
+    const auto kept = refusal ? std::nullopt : command::read(std::as_bytes(std::span(*bytes)), 1);
+    kept ? run(kept->front(), done, trace) : done(tl::unexpected(refusal.value_or(ErrorAnswer())));
+  };
+  // Clients choose the ids of leases, so the id of one that has ended may be another name's by now.
+  const Freshness freshness = std::ranges::any_of(used, is_lease) ? Freshness::latest : Freshness::present;
+  judge_use(freshness, grant, used, customer, std::move(go_on));
+}
+
+// The owner may keep a session or a lease alive with any token that sees it.
+void StoreService::renew(const SessionId& session, const GrantPtr& grant, OnRenewed done,
+                         const Customer& customer) {
+  if (!grant) return renew(session, std::move(done));
+  if (auto refusal = refuse(grant, Deed::see_sessions)) return done(tl::unexpected(*std::move(refusal)));
+  judge_use(Freshness::present, grant, {session}, customer,
+            [this, session, done = std::move(done)](const std::optional<ErrorAnswer>& refusal) {
+              refusal ? done(tl::unexpected(*refusal)) : renew(session, done);
+            });
+}
+
+void StoreService::ask_time_left(const SessionId& session, const GrantPtr& grant, OnTimeLeft done) {
+  if (auto refusal = refuse(grant, Deed::see_sessions)) return done(tl::unexpected(*std::move(refusal)));
+  ask_time_left(session, std::move(done));
+}
+
+// Every token may wait for the catalogue and the sessions, because a watch by itself shows nothing of them.
+std::shared_ptr<void> StoreService::watch(KeyRange range, const GrantPtr& grant,
+                                          std::function<void()> changed) {
+  const bool is_of_cluster = range.first < "\1" && !range.has("\1");
+  if (!is_of_cluster && refuse(grant, &range)) return nullptr;
+  return watch(std::move(range), std::move(changed));
+}
+
+}  // namespace bellwether::node

@@ -1,0 +1,75 @@
+// The URLs, methods and headers of checks, as people write them.
+#include "api/catalog/http_target.hpp"
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+namespace bellwether::catalog {
+namespace {
+
+using testing::HasSubstr;
+
+TEST(HttpTarget, ReadsUrlsAsPeopleWriteThem) {
+  struct Case {
+    const char* url;
+    const char* address;
+    const char* path;
+  };
+  for (const Case& one :
+       {Case{"http://web", "web:80", "/"}, Case{"http://web:8080/health?x=1#top", "web:8080", "/health?x=1"},
+        Case{"http://[::1]/a", "[::1]:80", "/a"}, Case{"http://[::1]:81", "[::1]:81", "/"},
+        Case{"http://web?x", "web:80", "/?x"}}) {
+    const auto target = http_target_in(one.url);
+    ASSERT_TRUE(target) << one.url << ": " << target.error();
+    EXPECT_EQ(target->address, one.address);
+    EXPECT_EQ(target->path, one.path);
+  }
+}
+
+TEST(HttpTarget, SaysWhatIsWrongWithAUrl) {
+  for (const char* url : {"https://web/", "web:80/health", "http://", "http://a b/", "http://a/\r\nX: 1",
+                          "http://me:pw@web/", "http://web:99999/"}) {
+    const auto target = http_target_in(url);
+    ASSERT_FALSE(target) << url;
+    EXPECT_THAT(target.error(), HasSubstr(url));
+  }
+}
+
+Check check_of(const char* url) {
+  Check check;
+  check.kind = Check::Kind::http;
+  check.target = url;
+  check.method = "GET";
+  return check;
+}
+
+TEST(HttpTarget, AHeaderCannotBeginAnotherOne) {
+  Check check = check_of("http://web/");
+  check.headers = {{"X-A", "1"}};
+  EXPECT_EQ(why_not_possible(check), "");
+  check.headers = {{"X-A", "1\r\nX-B: 2"}};
+  EXPECT_THAT(why_not_possible(check), HasSubstr("X-A"));
+  check.headers = {{"X A", "1"}};
+  EXPECT_THAT(why_not_possible(check), HasSubstr("X A"));
+  check.headers = {};
+  check.method = "GET / HTTP/1.1\r\n";
+  EXPECT_THAT(why_not_possible(check), HasSubstr("Method"));
+}
+
+TEST(HttpTarget, TheHostIsNamedAsInTheUrl) {
+  EXPECT_THAT(http_request_of(check_of("http://web/a")), HasSubstr("\r\nHost: web\r\n"));
+  EXPECT_THAT(http_request_of(check_of("http://web:81/a")), HasSubstr("\r\nHost: web:81\r\n"));
+}
+
+TEST(HttpTarget, HeadersOfTheCheckTakeThePlaceOfTheUsualOnes) {
+  Check check = check_of("http://web/a");
+  check.method = "POST";
+  check.headers = {{"Host", "shop.example"}};
+  check.body = "ping";
+  EXPECT_EQ(http_request_of(check),
+            "POST /a HTTP/1.1\r\nUser-Agent: Bellwether Health Check\r\nAccept: text/plain, text/*, */*\r\n"
+            "Host: shop.example\r\nContent-Length: 4\r\nConnection: close\r\n\r\nping");
+}
+
+}  // namespace
+}  // namespace bellwether::catalog

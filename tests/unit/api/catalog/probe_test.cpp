@@ -1,0 +1,65 @@
+// What a check sees from where it looks, and what it must not reach. All connections are to an acceptor of the test's own.
+#include "api/catalog/probe.hpp"
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <asio/co_spawn.hpp>
+#include <asio/io_context.hpp>
+#include <asio/ip/tcp.hpp>
+#include <exception>
+
+namespace bellwether::catalog {
+namespace {
+
+using testing::HasSubstr;
+using transport::Reach;
+
+class ProbeTest : public testing::Test {
+ protected:
+  Finding look(const Vantage& vantage) {
+    Check check;
+    check.kind = Check::Kind::tcp;
+    check.target = "127.0.0.1:" + std::to_string(open.local_endpoint().port());
+    check.timeout_ms = 5'000;
+    Finding found;
+    asio::co_spawn(io, probe(check, vantage), [&](const std::exception_ptr&, Finding finding) {
+      found = std::move(finding);
+      io.stop();
+    });
+    io.restart();
+    io.run();
+    return found;
+  }
+  bool was_reached() {
+    std::error_code error;
+    open.non_blocking(true);
+    const auto socket = open.accept(error);
+    return !error;
+  }
+
+  asio::io_context io{1};
+  asio::ip::tcp::acceptor open{io, {asio::ip::address_v4::loopback(), 0}};
+};
+
+TEST_F(ProbeTest, AClientOnThisMachineMayNameItsPorts) {
+  EXPECT_EQ(look({Reach::own, "127.0.0.1", {}}).health, Health::passing);
+  EXPECT_TRUE(was_reached());
+}
+
+TEST_F(ProbeTest, AClientFromElsewhereOrFromNowhereMayNot) {
+  for (const char* client : {"192.0.2.1", "0.0.0.0", ""}) {  // RFC 5737: nobody has the first one
+    EXPECT_EQ(look({Reach::own, client, {}}).health, Health::critical) << client;
+    EXPECT_FALSE(was_reached()) << client;
+  }
+}
+
+TEST_F(ProbeTest, LoopbackOfAnAbsentMemberIsAnotherMachine) {
+  const Finding found = look({Reach::any, "127.0.0.1", "node 3"});
+  EXPECT_EQ(found.health, Health::critical);
+  EXPECT_THAT(found.output, HasSubstr("only node 3 can reach 127.0.0.1"));
+  EXPECT_FALSE(was_reached());
+}
+
+}  // namespace
+}  // namespace bellwether::catalog

@@ -1,0 +1,108 @@
+// A busy leader once refused a batch and stored the next one of the same connection, which reordered the partition (KA14).
+#include <gtest/gtest.h>
+
+#include "api/kafka/intake.hpp"
+#include "fixture.hpp"
+
+namespace bellwether::kafka::backpressure_test {
+namespace {
+
+class KafkaBackpressure : public KafkaFixture {
+ protected:
+  void SetUp() override { connect(); }
+
+  void send_together(const std::string& first, const std::string& second) {
+    std::string both = request(produce_key, 4, produce(batch_of(first)));
+    both += request(produce_key, 4, produce(batch_of(second)));
+    send_bytes(both);
+  }
+
+  void refuse_two_in_flight(ErrorCode cause) {
+    send_together("a", "b");
+    run_until([&] { return node_.log.appends.size() == 2; });
+    for (int count = 0; count < 2; ++count) {
+      answer(node_.log.appends, error_of(cause));
+      EXPECT_NE(receive_error(), Code::none);
+    }
+    node_.log.batches.clear();
+  }
+};
+
+TEST_F(KafkaBackpressure, ABatchWaitsForCapacityAndTheNextOneWaitsForIt) {
+  node_.log.has_capacity = false;
+  send_together("a", "b");
+  run_until([&] { return !node_.log.waiting.empty(); });
+  node_.log.has_capacity = true;
+  io_.poll();
+  EXPECT_TRUE(node_.log.batches.empty());
+  std::exchange(node_.log.waiting, {}).front()();
+  run_until([&] { return node_.log.batches.size() == 2; });
+  EXPECT_EQ(node_.log.batches[0].bytes.text(), batch_of("a").text());
+}
+
+TEST_F(KafkaBackpressure, ABatchWithoutNumbersDoesNotOvertakeARefusedOne) {
+  refuse_two_in_flight(ErrorCode::retry);
+  send(produce_key, 4, produce(batch_of("c")));
+  EXPECT_EQ(receive_error(), Code::not_leader_or_follower);
+  run_until([&] { return is_closed(); });
+  EXPECT_TRUE(node_.log.batches.empty());
+}
+
+TEST_F(KafkaBackpressure, TheConnectionStaysWhileTheDiskIsFull) {
+  node_.log.is_full = true;
+  refuse_two_in_flight(ErrorCode::disk_full);
+  for (int count = 0; count < 2; ++count) {
+    send(produce_key, 4, produce(batch_of("a")));
+    EXPECT_EQ(receive_error(), Code::kafka_storage_error);
+  }
+  EXPECT_TRUE(node_.log.batches.empty());
+}
+
+TEST_F(KafkaBackpressure, ABatchMayFollowOneThatItsClientGivesUp) {
+  refuse_two_in_flight(ErrorCode::too_large);
+  send(produce_key, 4, produce(batch_of("c")));
+  answer(node_.log.appends, Appended{0});
+  EXPECT_EQ(receive_error(), Code::none);
+}
+
+TEST_F(KafkaBackpressure, ABatchDoesNotOvertakeOneThatAnEarlierLeadershipMayHaveLost) {
+  send(produce_key, 4, produce(batch_of("a")));
+  run_until([&] { return !node_.log.appends.empty(); });
+  node_.log.epoch += 2;
+  send(produce_key, 4, produce(batch_of("b")));
+  run_until([&] { return node_.calls_answered == 1 || node_.log.batches.size() > 1; });
+  EXPECT_EQ(node_.log.batches.size(), 1U);
+}
+
+class KafkaIntake : public testing::Test {
+ protected:
+  asio::io_context io_;
+  Intake intake_{io_.get_executor(), 100};
+  std::string admitted_;
+  Intake::Share a_{intake_, [this] { admitted_ += 'a'; }};
+  Intake::Share b_{intake_, [this] { admitted_ += 'b'; }};
+  Intake::Share c_{intake_, [this] { admitted_ += 'c'; }};
+};
+
+TEST_F(KafkaIntake, AdmitsInTheOrderOfAskingOnceEarlierRequestsAreAnswered) {
+  a_.ask(1000);
+  c_.ask(100);
+  b_.ask(1);
+  a_.update(1000, true);
+  EXPECT_EQ(admitted_, "a");
+  a_.update(0, false);
+  EXPECT_EQ(admitted_, "ac");
+  c_.update(0, true);
+  EXPECT_EQ(admitted_, "acb");
+}
+
+TEST_F(KafkaIntake, AClientThatStopsInMidRequestHoldsNobodyUpForLong) {
+  a_.ask(100);
+  b_.ask(1);
+  io_.run();
+  EXPECT_EQ(admitted_, "ab");
+  EXPECT_TRUE(a_.is_admitted());
+}
+
+}  // namespace
+}  // namespace bellwether::kafka::backpressure_test

@@ -1,0 +1,126 @@
+#include "api/kafka/time_search.hpp"
+
+#include <gtest/gtest.h>
+
+#include <algorithm>
+#include <random>
+
+#include "fixture.hpp"
+
+namespace bellwether::kafka::time_search_test {
+namespace {
+
+constexpr std::int64_t greatest = -3;
+
+// One partition, of which each read returns one group.
+struct OnePartition : FakeParts {
+  void read(std::vector<node::PartFrom> parts, const node::ReadLimits&, OnRead done) override {
+    ++reads;
+    node::PartsRead read{.groups = {}, .parts = {{fault, {0, next}, next}}, .damage = {}};
+    const auto group = std::ranges::upper_bound(groups, parts.at(0).offset, {}, &StoredGroup::next);
+    if (group != groups.end() && fault == node::PartFault::none) {
+      read.groups = {*group};
+      read.parts[0].next = group->next();
+    }
+    done(std::move(read));
+  }
+  void find_times(std::vector<node::PartSince> parts, OnTimes done) override {
+    const auto group = std::ranges::lower_bound(groups, parts.at(0).time_ms, {}, &StoredGroup::time_ms);
+    done(std::vector<node::PartTime>{{{}, group == groups.end() ? next : group->offset, std::nullopt}});
+  }
+
+  std::size_t reads = 0;
+};
+
+struct SearchedNode : FakeNode {
+  node::PartService* parts() override { return &partition; }
+  OnePartition partition;
+};
+
+class KafkaTimeSearch : public KafkaFixture {
+ protected:
+  using Found = std::pair<std::int64_t, std::int64_t>;
+
+  void SetUp() override { connect_to(searched_); }
+  void TearDown() override { server_.reset(); }
+
+  void store(const std::vector<std::int64_t>& times_ms, std::uint64_t entry_ms = 0) {
+    records::BatchBuilder builder;
+    for (const std::int64_t time_ms : times_ms) builder.add({.value = "a", .time_ms = time_ms});
+    const std::uint32_t count = builder.count();
+    partition_.groups.push_back(
+        {messages_part, partition_.next, count, true, 0, entry_ms, std::move(builder).finish()});
+    partition_.next += count;
+  }
+
+  // Returns the offset and the timestamp.
+  Found search(std::int64_t time_ms, Code expected = Code::none) {
+    partition_.reads = 0;
+    send(2, 1, on_wire(-1) + part_of_log("messages") + on_wire(time_ms));
+    answer(searched_.log.confirmations, Done{});
+    Wire io = receive();
+    io.constant(std::int32_t{0});
+    io.constant(std::string_view());
+    io.constant(std::int64_t{0});
+    Code error = Code::unknown_server_error;
+    Found found;
+    io.field(error);
+    io.field(found.second);
+    io.field(found.first);
+    EXPECT_EQ(error, expected);
+    return found;
+  }
+
+  SearchedNode searched_;
+  OnePartition& partition_ = searched_.partition;
+};
+
+TEST_F(KafkaTimeSearch, FindsTheFirstRecordThatIsYoungEnoughInAnyOrderOfTimestamps) {
+  std::mt19937 chance(1);
+  std::vector<std::int64_t> all;
+  for (int batch = 0; batch < 100; ++batch) {
+    std::vector<std::int64_t> times_ms(1 + chance() % 4);
+    for (std::int64_t& time_ms : times_ms) time_ms = batch + static_cast<std::int64_t>(chance() % 50) - 1;
+    store(times_ms);
+    all.insert(all.end(), times_ms.begin(), times_ms.end());
+    const auto wanted_ms = static_cast<std::int64_t>(chance() % 160);
+    const auto first = std::ranges::find_if(all, [&](std::int64_t time_ms) { return time_ms >= wanted_ms; });
+    ASSERT_EQ(search(wanted_ms), first == all.end() ? Found(-1, -1) : Found(first - all.begin(), *first));
+    const auto youngest = std::ranges::max_element(all);
+    ASSERT_EQ(search(greatest), Found(youngest - all.begin(), *youngest));
+  }
+}
+
+TEST_F(KafkaTimeSearch, ALaterSearchSkipsWhatAnEarlierOneHasRead) {
+  for (std::int64_t time_ms = 0; time_ms < 500; ++time_ms) store({time_ms});
+  EXPECT_EQ(search(500), Found(-1, -1));
+  EXPECT_EQ(search(400), Found(400, 400));
+  EXPECT_LT(partition_.reads, 20U);
+  EXPECT_EQ(search(greatest), Found(499, 499));
+  EXPECT_LT(partition_.reads, 20U);
+}
+
+TEST_F(KafkaTimeSearch, ALongSearchSkipsEntriesThatAreMoreThanAnHourTooOld) {
+  constexpr std::int64_t minute = 60'000;
+  // The producer's clock is an hour ahead.
+  for (std::int64_t at = 0; at < 1000; ++at)
+    store({(at + 60) * minute}, static_cast<std::uint64_t>(at * minute));
+  EXPECT_EQ(search(960 * minute), Found(900, 960 * minute));
+  EXPECT_EQ(partition_.reads, limits::time_search_reads_max + 1);
+  EXPECT_EQ(search(greatest), Found(999, 1059 * minute));
+  EXPECT_LT(partition_.reads, 2 * limits::time_search_reads_max);
+}
+
+TEST_F(KafkaTimeSearch, PassesOverGapsAndReportsDamage) {
+  store({5, 9});
+  partition_.next += 1'000'000;
+  EXPECT_EQ(search(greatest), Found(1, 9));
+  EXPECT_EQ(search(10), Found(-1, -1));
+  store({7, 11});
+  EXPECT_EQ(search(10), Found(1'000'003, 11));
+  partition_.fault = node::PartFault::unreadable;
+  search(1, Code::kafka_storage_error);
+}
+
+}  // namespace
+}  // namespace bellwether::kafka::time_search_test

@@ -1,0 +1,198 @@
+// Sessions at a node that answers what the test says, with a plain socket as the sender.
+#include "api/syslog/session.hpp"
+
+#include <gtest/gtest.h>
+
+#include <algorithm>
+#include <asio/buffer.hpp>
+#include <asio/io_context.hpp>
+#include <asio/write.hpp>
+#include <functional>
+#include <string>
+#include <vector>
+
+#include "api/syslog/server.hpp"
+#include "fixture.hpp"
+
+namespace bellwether::syslog::session_test {
+namespace {
+
+using asio::ip::tcp;
+using std::chrono::milliseconds;
+
+Packet error(ErrorCode code) {
+  ErrorAnswer answer;
+  answer.code = code;
+  return answer;
+}
+
+class SyslogSession : public testing::Test {
+ protected:
+  tcp::socket connect() {
+    tcp::socket client(io);
+    tcp::acceptor acceptor(io, tcp::endpoint(asio::ip::address_v4::loopback(), 0));
+    client.connect(acceptor.local_endpoint());
+    sessions.push_back(server().make(acceptor.accept(), {}, nullptr));
+    sessions.back()->place = std::make_shared<int>(0);
+    places.push_back(sessions.back()->place);
+    sessions.back()->start();
+    return client;
+  }
+  Server& server() {
+    if (!server_) server_.emplace(service, log, limits, in_hand_max);
+    return *server_;
+  }
+  void TearDown() override {
+    service.answers.clear();
+    for (const auto& session : sessions) session->close();
+    EXPECT_TRUE(run([&] {
+      return std::ranges::all_of(sessions, [](const auto& session) { return session.use_count() == 1; });
+    }));
+  }
+  void send(tcp::socket& client, std::string_view text) { asio::write(client, asio::buffer(text)); }
+  bool run(const std::function<bool()>& condition) {
+    const auto end = std::chrono::steady_clock::now() + milliseconds(20'000);
+    while (!condition()) {
+      if (std::chrono::steady_clock::now() > end) return false;
+      io.restart();
+      io.run_one_for(milliseconds(10));
+    }
+    return true;
+  }
+  void run_for(milliseconds time) {
+    io.restart();
+    io.run_for(time);
+  }
+  bool wait_for_appends(std::size_t count) {
+    return run([&] { return service.appended.size() >= count; });
+  }
+  bool is_closed(std::size_t session) {
+    return run([&] { return places[session].expired(); });
+  }
+
+  FakeService service;
+  std::string log;
+  transport::ConnectionLimits limits;
+  std::size_t in_hand_max = 2;
+  asio::io_context io{1};
+  std::optional<Server> server_;
+  std::vector<std::shared_ptr<transport::Session>> sessions;
+  std::vector<std::weak_ptr<void>> places;
+};
+
+TEST_F(SyslogSession, WhatComesTogetherIsOneAppendAndEachRecordAMessage) {
+  service.answer = Appended{0, 1};
+  auto client = connect();
+  send(client, "<13>a\n<13>bc\n");
+  ASSERT_TRUE(wait_for_appends(1));
+  EXPECT_EQ(service.appended[0].count, 2U);
+  EXPECT_EQ(service.appended[0].messages.text(), std::string("\5\0\0\0<13>a\6\0\0\0<13>bc", 19));
+  EXPECT_EQ(service.appended[0].producer, no_producer);
+}
+
+TEST_F(SyslogSession, RecordsGoToTheLogThatTheServerWasGiven) {
+  log = "machines";
+  service.answer = Appended{0, 1};
+  auto client = connect();
+  send(client, "<13>a\n");
+  ASSERT_TRUE(wait_for_appends(1));
+  EXPECT_EQ(service.appended[0].to.log, "machines");
+}
+
+TEST_F(SyslogSession, NothingMoreIsReadUntilItIsStored) {
+  auto client = connect();
+  send(client, "<13>a\n");
+  ASSERT_TRUE(wait_for_appends(1));
+  send(client, "<13>b\n");
+  run_for(milliseconds(50));
+  EXPECT_EQ(service.appended.size(), 1U);
+  service.answer_next(Appended{0, 1});
+  ASSERT_TRUE(wait_for_appends(2));
+}
+
+TEST_F(SyslogSession, WhatCouldNotBeStoredIsTriedAgainAsItWas) {
+  auto client = connect();
+  send(client, "<13>a\n");
+  for (const auto code : {ErrorCode::no_leader, ErrorCode::disk_full, ErrorCode::unknown}) {
+    ASSERT_TRUE(run([&] { return !service.answers.empty(); }));
+    service.answer_next(error(code));
+  }
+  ASSERT_TRUE(wait_for_appends(4));
+  for (const auto& request : service.appended)
+    EXPECT_EQ(request.messages.text(), service.appended[0].messages.text());
+  EXPECT_EQ(service.refused, (std::vector{ErrorCode::no_leader, ErrorCode::disk_full, ErrorCode::unknown}));
+}
+
+TEST_F(SyslogSession, WhatItsSenderSentBeforeItClosedIsStoredAndThenItIsOver) {
+  auto client = connect();
+  send(client, "<13>a\n<13>the last one has no end");
+  client.close();
+  ASSERT_TRUE(wait_for_appends(1));
+  service.answer = Appended{0, 1};
+  service.answer_next(Appended{0, 1});
+  ASSERT_TRUE(is_closed(0));
+  const auto& last = service.appended.back();
+  EXPECT_NE(last.messages.text().find("no end"), std::string_view::npos);
+}
+
+TEST_F(SyslogSession, ARecordThatDoesNotComeToItsEndIsStoredAndClosesItAndAnIdleConnectionStays) {
+  service.answer = Appended{0, 1};
+  limits.packet_within = milliseconds(50);
+  limits.idle_within = milliseconds(50);
+  auto idle = connect();
+  auto slow = connect();
+  send(slow, "<13>and then");
+  ASSERT_TRUE(is_closed(1));
+  run_for(milliseconds(100));
+  EXPECT_FALSE(places[0].expired());
+  EXPECT_EQ(service.refused, std::vector{ErrorCode::bad_packet});
+  ASSERT_EQ(service.appended.size(), 1U);
+  EXPECT_EQ(service.appended[0].messages.text(), std::string("\14\0\0\0<13>and then", 16));
+}
+
+// A leader that was missing for longer than a record may take cost the second half of a record.
+TEST_F(SyslogSession, TheTimeInWhichNothingIsReadIsNotTheSenders) {
+  limits.packet_within = milliseconds(300);
+  auto client = connect();
+  send(client, "<13>a\n<13>b");
+  ASSERT_TRUE(wait_for_appends(1));
+  run_for(milliseconds(400));
+  service.answer_next(Appended{0, 1});
+  send(client, "c\n");
+  ASSERT_TRUE(wait_for_appends(2));
+  EXPECT_EQ(service.appended[1].messages.text(), std::string("\6\0\0\0<13>bc", 10));
+  EXPECT_TRUE(service.refused.empty());
+}
+
+TEST_F(SyslogSession, WhatIsRefusedIsToldToTheOperatorOnceForAllConnectionsOfItsSender) {
+  ErrorAnswer full;
+  full.code = ErrorCode::disk_full;
+  full.message = "there is no room";
+  auto first = connect();
+  auto second = connect();
+  for (auto* client : {&first, &second}) {
+    send(*client, "<13>a\n");
+    ASSERT_TRUE(run([&] { return !service.answers.empty(); }));
+    service.answer_next(full);
+  }
+  ASSERT_TRUE(run([&] { return service.refused.size() == 2; }));
+  ASSERT_EQ(service.warnings.size(), 1U);
+  EXPECT_TRUE(service.warnings[0].starts_with("syslog from 127.0.0.1: there is no room; "))
+      << service.warnings[0];
+}
+
+TEST_F(SyslogSession, OnlySoManyHoldSomethingAndTheOthersHaveTheirTurn) {
+  std::vector<tcp::socket> clients;
+  for (int i = 0; i < 5; ++i) clients.push_back(connect());
+  for (auto& client : clients) send(client, "<13>a\n");
+  ASSERT_TRUE(wait_for_appends(2));
+  run_for(milliseconds(50));
+  EXPECT_EQ(service.appended.size(), 2U);
+  sessions.back()->close();  // while it waits, maybe
+  service.answer = Appended{0, 1};
+  while (!service.answers.empty()) service.answer_next(Appended{0, 1});
+  ASSERT_TRUE(wait_for_appends(4));
+}
+
+}  // namespace
+}  // namespace bellwether::syslog::session_test
