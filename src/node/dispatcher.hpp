@@ -25,7 +25,7 @@ class Dispatcher : public transport::PacketHandler {
     std::function<void(NodeId)> on_silent;       // the last connection of that member is gone
     std::function<void(const Accept&)> on_accept;
     std::function<void(NodeId, const HeartbeatRequest&)> on_heartbeat;
-    std::function<void(const RevokeRequest&, Service::OnAnswered)> on_revoke;
+    std::function<void(const RevokeRequest&, service::Service::OnAnswered)> on_revoke;
     std::function<void(const Asker&, const ReadRequest&)> on_read;
   };
 

@@ -23,7 +23,7 @@ Packet outcome_of_making(const ChangeLogRequest& request, const state::NamedLog&
 
 }  // namespace
 
-LogService::Leadership MemberLogs::leadership() const {
+service::LogService::Leadership MemberLogs::leadership() const {
   const replication::Replica& replica = engine_.replica();
   const state::Tables& decided = replica.decided_state();
   Leadership known{.self = self_, .cut_off_since = members_.cut_off_since()};

@@ -17,7 +17,7 @@
 
 namespace bellwether::node {
 
-class MemberLogs : public LogService {
+class MemberLogs : public service::LogService {
  public:
   MemberLogs(asio::io_context& io, NodeId self, Engine& engine, Relay& relay, const MemberStates& members)
       : io_(io), self_(self), engine_(engine), relay_(relay), members_(members) {}

@@ -21,12 +21,13 @@ void MemberService::register_producer(ClientName client, OnAnswered done) {
   relay_.register_producer(std::move(client), std::move(done));
 }
 
-std::unique_ptr<Service::Reading> MemberService::read(const TailRequest& request, OnMore on_more) {
+std::unique_ptr<service::Service::Reading> MemberService::read(const TailRequest& request, OnMore on_more) {
   return std::make_unique<TailReading>(tails_, request, std::move(on_more));
 }
 
-std::unique_ptr<Service::Reading> MemberService::begin_reading(const ReadRequest& request,
-                                                               const GrantPtr& grant, OnMore on_more) {
+std::unique_ptr<service::Service::Reading> MemberService::begin_reading(const ReadRequest& request,
+                                                                        const service::GrantPtr& grant,
+                                                                        OnMore on_more) {
   return std::make_unique<TailReading>(tails_, request, *this, grant, std::move(on_more));
 }
 
@@ -40,10 +41,12 @@ void MemberService::move_leader(NodeId member, OnAnswered done) {
   step->move_leader(request, member);
 }
 
-Service::LogMetrics MemberService::log_metrics(const GrantPtr& grant) {
+service::Service::LogMetrics MemberService::log_metrics(const service::GrantPtr& grant) {
   LogCensus::View view;
-  view.may_name = [&grant](std::string_view log) { return may_use_log(grant, log); };
-  view.first_kept = [this](PartId part) { return parts()->span(part, own_work).value_or(PartSpan()).first; };
+  view.may_name = [&grant](std::string_view log) { return service::may_use_log(grant, log); };
+  view.first_kept = [this](PartId part) {
+    return parts()->span(part, service::own_work).value_or(service::PartSpan()).first;
+  };
   LogCensus census(logs()->logs(), engine_.replica().store().readers(), view);
   const Effort effort = census.effort();
   return {effort, [census = std::move(census)] { return census.text(); }};
@@ -55,21 +58,21 @@ bool MemberService::is_known_as(std::string_view host) {
                              [&](const auto& known) { return has_host(known.second.address, host); });
 }
 
-std::vector<Service::Check> MemberService::readiness() {
+std::vector<service::Service::Check> MemberService::readiness() {
   return {check_staying(), check_leader(), check_catch_up(), check_disk()};
 }
 
-Service::Check MemberService::check_staying() const {
+service::Service::Check MemberService::check_staying() const {
   const bool goes = is_leaving_ || engine_.replica().is_removed();
   return {"staying", !goes, "leaving", "this node is on its way out of the cluster, or stops"};
 }
 
-Service::Check MemberService::check_leader() const {
+service::Service::Check MemberService::check_leader() const {
   const auto why = why_nobody_leads(engine_.replica(), status_.self);
   return {"leader", why.empty(), "no-leader", why};
 }
 
-Service::Check MemberService::check_catch_up() const {
+service::Service::Check MemberService::check_catch_up() const {
   const auto& replica = engine_.replica();
   const auto& members = replica.tail_state().members();
   const auto* member = members.find(status_.self);
@@ -83,7 +86,7 @@ Service::Check MemberService::check_catch_up() const {
           "this member gets what the others have, " + std::to_string(behind) + " entries behind"};
 }
 
-Service::Check MemberService::check_disk() const {
+service::Service::Check MemberService::check_disk() const {
   const auto& replica = engine_.replica();
   if (replica.disk_stalled()) return {"disk", false, "disk-refusing", "the disk takes no writes"};
   return {"disk", replica.room() != replication::Room::none, "disk-refusing",

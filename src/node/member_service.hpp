@@ -23,7 +23,7 @@
 
 namespace bellwether::node {
 
-class MemberService : public Service {
+class MemberService : public service::Service {
  public:
   // For `keyring` and `on_revoked` see Revocations.
   MemberService(asio::io_context& io, StatusSource status, Engine& engine, const MemberStates& members,
@@ -67,24 +67,24 @@ class MemberService : public Service {
   std::vector<Check> readiness() override;
   bool is_known_as(std::string_view host) override;
   std::string metrics() override { return metrics_.text(); }
-  LogMetrics log_metrics(const GrantPtr& grant) override;
+  LogMetrics log_metrics(const service::GrantPtr& grant) override;
   void on_refused(Speaker speaker, ErrorCode reason) override {
     metrics_.on_refused(Metrics::protocol_of(speaker), reason);
   }
   void append(AppendRequest request, OnAnswered done) override;
   void register_producer(ClientName client, OnAnswered done) override;
   std::unique_ptr<Reading> read(const TailRequest& request, OnMore on_more) override;
-  std::unique_ptr<Reading> begin_reading(const ReadRequest& request, const GrantPtr& grant,
+  std::unique_ptr<Reading> begin_reading(const ReadRequest& request, const service::GrantPtr& grant,
                                          OnMore on_more) override;
   void learn_revoked(OnAnswered done) override { revocations_.learn(std::move(done)); }
   void revoke(const RevokeRequest& request, OnAnswered done) {
     revocations_.revoke(request, std::move(done));
   }
   void move_leader(NodeId member, OnAnswered done) override;
-  WorkService& workers() override { return engine_.workers(); }
-  StoreService* store() override { return &store_; }
-  LogService* logs() override { return &logs_; }
-  PartService* parts() override { return &parts_; }
+  service::WorkService& workers() override { return engine_.workers(); }
+  service::StoreService* store() override { return &store_; }
+  service::LogService* logs() override { return &logs_; }
+  service::PartService* parts() override { return &parts_; }
   std::size_t store_watches() const { return store_.watches(); }
 
  private:

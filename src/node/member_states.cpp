@@ -53,7 +53,7 @@ void MemberStates::follow_majority(const replication::Replica& replica, Time now
   }
 }
 
-LogService::MemberState MemberStates::of(NodeId member) const {
+service::LogService::MemberState MemberStates::of(NodeId member) const {
   const auto found = members_.find(member);
   if (found == members_.end()) return {.is_in_sync = false};
   return {found->second.in_sync.holds(), found->second.has_stopped, found->second.outside_address};

@@ -26,7 +26,7 @@ class MemberStates {
   void on_accept(const Accept& accept) { committed_ = std::max(committed_, accept.decided); }
   void on_step(const replication::Replica& replica, Time now);
 
-  LogService::MemberState of(NodeId member) const;
+  service::LogService::MemberState of(NodeId member) const;
   // Returns the last entry that this node knows to be committed, whether it has that entry or not.
   Index committed() const { return committed_; }
   std::optional<Time> cut_off_since() const { return cut_off_since_; }

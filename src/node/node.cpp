@@ -173,7 +173,7 @@ Dispatcher::Events Node::dispatcher_events() {
     member_states_.on_heartbeat(from, heartbeat);
   };
   events.on_silent = [this](NodeId peer) { peers_.on_silent(peer); };
-  events.on_revoke = [this](const RevokeRequest& request, Service::OnAnswered done) {
+  events.on_revoke = [this](const RevokeRequest& request, service::Service::OnAnswered done) {
     service_.revoke(request, std::move(done));
   };
   events.on_read = [this](const Asker& asker, const ReadRequest& request) {

@@ -52,7 +52,7 @@ class Node {
        Metrics& metrics, const DoorWatch& door, Events events);
 
   transport::PacketHandler& packets() { return dispatcher_; }
-  Service& service() { return service_; }
+  service::Service& service() { return service_; }
   void on_durable(RecordNumber upto) { engine_.on_durable(upto); }
   void on_damage(const storage::Damage& damage);
   void depart(Departure::Way way);

@@ -45,7 +45,7 @@ class Program {
     std::shared_ptr<transport::SessionMaker> kafka;
     std::shared_ptr<void> companion;  // lives as long as the program
   };
-  using MakeLanguages = std::function<Languages(Service&, asio::any_io_executor)>;
+  using MakeLanguages = std::function<Languages(service::Service&, asio::any_io_executor)>;
 
   Program(Options options, MakeLanguages make_languages, EnvironmentLookup environment);
   ~Program();

@@ -46,7 +46,7 @@ int run(const bellwether::node::Options& options) {
   bool is_over = false;
   while (!is_over) {
     using bellwether::node::Program;
-    auto make_languages = [&options](bellwether::node::Service& service,
+    auto make_languages = [&options](bellwether::service::Service& service,
                                      const asio::any_io_executor& executor) -> Program::Languages {
       auto checker = std::make_shared<bellwether::catalog::Checker>(
           service, executor, bellwether::transport::reach_named(options.check_hosts));
@@ -65,7 +65,7 @@ int run(const bellwether::node::Options& options) {
                                                              options.initial_rebalance_delay};
       return {
           std::make_shared<bellwether::http::Server>(service, limits, std::move(front_ends), options.keyring),
-          std::make_shared<bellwether::http2::Server>(std::move(etcd), limits, std::move(count_call)),
+          std::make_shared<bellwether::grpc::Server>(std::move(etcd), limits, std::move(count_call)),
           std::make_shared<bellwether::syslog::Server>(service, options.syslog_log),
           std::make_shared<bellwether::kafka::Server>(service, executor, kafka_options), std::move(checker)};
     };

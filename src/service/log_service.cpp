@@ -7,7 +7,7 @@
 #include "base/little_endian.hpp"
 #include "settings/suggestion.hpp"
 
-namespace bellwether::node {
+namespace bellwether::service {
 namespace {
 
 // To compare two names takes the product of their lengths, so a suggestion looks at no more pairs of letters than this (CA1).
@@ -66,4 +66,4 @@ ErrorAnswer LogService::no_such_log(std::string_view name, const GrantPtr& grant
   return error;
 }
 
-}  // namespace bellwether::node
+}  // namespace bellwether::service

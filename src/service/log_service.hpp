@@ -20,7 +20,7 @@
 #include "service/rights.hpp"
 #include "state/logs.hpp"
 
-namespace bellwether::node {
+namespace bellwether::service {
 
 class LogService {
  public:
@@ -101,4 +101,4 @@ class LogService {
   virtual void append(RecordBatch batch, OnAnswered done) = 0;
 };
 
-}  // namespace bellwether::node
+}  // namespace bellwether::service

@@ -2,7 +2,7 @@
 
 #include <utility>
 
-namespace bellwether::node {
+namespace bellwether::service {
 
 // The parts of one log usually follow one another, and then the log is judged once.
 template <typename Parts>
@@ -42,4 +42,4 @@ std::shared_ptr<void> PartService::wait(const std::vector<PartFrom>& parts, cons
   return refuse_parts(grant, parts) ? nullptr : wait(parts, std::move(woken));
 }
 
-}  // namespace bellwether::node
+}  // namespace bellwether::service

@@ -23,7 +23,7 @@
 #include "protocol/stored_group.hpp"
 #include "service/rights.hpp"
 
-namespace bellwether::node {
+namespace bellwether::service {
 
 // The messages [first, next) of a part can be read at this member. Offsets within a gap of LG13 have no message.
 struct PartSpan {
@@ -136,4 +136,4 @@ class PartService {
   std::optional<ErrorAnswer> refuse_parts(const GrantPtr& grant, const Parts& parts) const;
 };
 
-}  // namespace bellwether::node
+}  // namespace bellwether::service

@@ -10,7 +10,7 @@
 #include "base/printable.hpp"
 #include "protocol/program_write.hpp"
 
-namespace bellwether::node {
+namespace bellwether::service {
 namespace {
 
 using access::Grant;
@@ -344,4 +344,4 @@ void name_client(const transport::Standing& standing, Packet& packet) {
     run->caller = caller_of(*standing.grant, run->caller);
 }
 
-}  // namespace bellwether::node
+}  // namespace bellwether::service

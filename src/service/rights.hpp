@@ -20,7 +20,7 @@
 #include "state/sessions.hpp"
 #include "transport/standing.hpp"
 
-namespace bellwether::node {
+namespace bellwether::service {
 
 // A null grant allows everything. Clients of an open node have it, and so do members.
 using GrantPtr = std::shared_ptr<const access::Grant>;
@@ -80,4 +80,4 @@ bool is_for_every_token(const Packet& packet);
 // Writes who asks into a packet whose effect belongs to a name. Only members may say it of somebody else.
 void name_client(const transport::Standing& standing, Packet& packet);
 
-}  // namespace bellwether::node
+}  // namespace bellwether::service

@@ -1,6 +1,6 @@
 #include "service/service.hpp"
 
-namespace bellwether::node {
+namespace bellwether::service {
 
 void Service::append(AppendRequest request, const GrantPtr& grant, OnAnswered done) {
   if (auto refusal = refuse_append(grant, request)) return done(*std::move(refusal));
@@ -32,4 +32,4 @@ void Service::move_leader(NodeId member, const GrantPtr& grant, OnAnswered done)
   move_leader(member, std::move(done));
 }
 
-}  // namespace bellwether::node
+}  // namespace bellwether::service

@@ -20,6 +20,10 @@
 #include "service/work_service.hpp"
 
 namespace bellwether::node {
+class ServiceReception;
+}
+
+namespace bellwether::service {
 
 class LogService;
 class PartService;
@@ -143,9 +147,9 @@ class Service {
   virtual void move_leader(NodeId, OnAnswered done) { done(ErrorAnswer{}); }
 
  private:
-  friend class ServiceReception;  // passes on what it has judged
+  friend class node::ServiceReception;  // passes on what it has judged
 
   WorkService at_once_;
 };
 
-}  // namespace bellwether::node
+}  // namespace bellwether::service

@@ -4,7 +4,7 @@
 #include <span>
 #include <string>
 
-namespace bellwether::node {
+namespace bellwether::service {
 
 void StoreService::read_for(const GrantPtr& grant, const Need& need, Freshness freshness, OnStore done) {
   if (auto refusal = refuse(grant, need)) return done(tl::unexpected(*std::move(refusal)));
@@ -97,4 +97,4 @@ std::shared_ptr<void> StoreService::watch(KeyRange range, const GrantPtr& grant,
   return watch(std::move(range), std::move(changed));
 }
 
-}  // namespace bellwether::node
+}  // namespace bellwether::service

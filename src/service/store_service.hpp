@@ -24,7 +24,7 @@
 #include "service/work_service.hpp"
 #include "state/store.hpp"
 
-namespace bellwether::node {
+namespace bellwether::service {
 
 class StoreService {
  public:
@@ -114,4 +114,4 @@ void StoreService::ask(Freshness freshness, const GrantPtr& grant, const Need& n
   read_for(grant, need, freshness, std::move(use));
 }
 
-}  // namespace bellwether::node
+}  // namespace bellwether::service

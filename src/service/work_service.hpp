@@ -12,7 +12,7 @@
 #include "base/effort.hpp"
 #include "base/trace_parent.hpp"
 
-namespace bellwether::node {
+namespace bellwether::service {
 
 // For whom work is done.
 struct Customer {
@@ -71,4 +71,4 @@ class WorkService {
   };
 };
 
-}  // namespace bellwether::node
+}  // namespace bellwether::service

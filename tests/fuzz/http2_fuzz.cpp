@@ -9,7 +9,7 @@
 #include "base/assert.hpp"
 #include "input.hpp"
 
-namespace bellwether::http2 {
+namespace bellwether::grpc {
 namespace {
 
 constexpr std::string_view client_begins("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n\0\0\0\4\0\0\0\0\0", 33);
@@ -27,7 +27,7 @@ class Echo : public Handler {
   Call& call_;
 };
 
-class Service : public http2::Service {
+class Service : public grpc::Service {
  public:
   std::unique_ptr<Handler> open(Call& call) override {
     if (call.request().path != "/") return nullptr;
@@ -62,13 +62,13 @@ std::map<Code, int> hear(std::string_view bytes, std::size_t piece_bytes_max) {
 }
 
 }  // namespace
-}  // namespace bellwether::http2
+}  // namespace bellwether::grpc
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   using namespace bellwether;
   fuzz::Input input(data, size);
   const std::size_t piece_bytes_max = std::size_t{1} << (input.byte() % 12);
   const std::string bytes = input.text(size);
-  BELLWETHER_ASSERT(http2::hear(bytes, piece_bytes_max) == http2::hear(bytes, bytes.size() + 1));
+  BELLWETHER_ASSERT(grpc::hear(bytes, piece_bytes_max) == grpc::hear(bytes, bytes.size() + 1));
   return 0;
 }

@@ -22,7 +22,7 @@ namespace {
 // To write more messages as text would slow the fuzzer down.
 constexpr std::size_t written_bytes_max = 4 * 1024 * 1024;
 
-class Node : public node::Service {
+class Node : public service::Service {
  public:
   Packet status() override { return StatusAnswer{}; }
   Packet members() override { return MembersAnswer{}; }

@@ -54,7 +54,7 @@ void read_in_every_version(const Calls::Entry& entry, const Bytes& body) {
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   using namespace bellwether;
   static asio::io_context io;
-  static node::FakeNode node;
+  static service::FakeNode node;
   static const kafka::Server server(node, io.get_executor(), {});
   fuzz::Input input(data, size);
   const std::size_t piece_bytes_max = std::size_t{1} << (input.byte() % 12);

@@ -19,7 +19,7 @@ constexpr std::size_t removals_per_tick_max = 32;
 
 }  // namespace
 
-Checker::Checker(node::Service& service, asio::any_io_executor executor, transport::Reach reach)
+Checker::Checker(service::Service& service, asio::any_io_executor executor, transport::Reach reach)
     : service_(service),
       registry_(service),
       roll_call_(std::make_shared<RollCall>(service)),
@@ -58,7 +58,7 @@ void Checker::follow() {
   if (std::exchange(is_following_, true)) return;
   const Members members = members_of(service_);
   service_.store()->ask(
-      node::StoreService::Freshness::present, node::own_work, access::Right::token,
+      service::StoreService::Freshness::present, service::own_work, access::Right::token,
       [duties = duties_, members](const state::Store& store) {
         return duties->size_of_update(store, members);
       },

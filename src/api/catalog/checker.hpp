@@ -29,7 +29,7 @@ class Checker : public std::enable_shared_from_this<Checker> {
   static constexpr std::size_t probes_at_once_max = 256;
 
   // `service` outlives the executor's work.
-  Checker(node::Service& service, asio::any_io_executor executor, transport::Reach reach);
+  Checker(service::Service& service, asio::any_io_executor executor, transport::Reach reach);
 
   void start();
 
@@ -57,7 +57,7 @@ class Checker : public std::enable_shared_from_this<Checker> {
   asio::awaitable<void> look(RunPointer run);
   void judge(Run& run, Finding finding);
 
-  node::Service& service_;
+  service::Service& service_;
   const StepName name_{"checks"};
   Registry registry_;
   const std::shared_ptr<RollCall> roll_call_;

@@ -11,7 +11,7 @@ std::string Members::host_of(NodeId member) const {
   return host == hosts.end() ? std::string() : host->second;
 }
 
-Members members_of(node::Service& service) {
+Members members_of(service::Service& service) {
   Members members;
   const Packet answer = service.status();
   const auto* status = std::get_if<StatusAnswer>(&answer);

@@ -28,6 +28,6 @@ struct Members {
   friend bool operator==(const Members&, const Members&) = default;
 };
 
-Members members_of(node::Service& service);
+Members members_of(service::Service& service);
 
 }  // namespace bellwether::catalog

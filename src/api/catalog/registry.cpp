@@ -12,10 +12,10 @@
 namespace bellwether::catalog {
 namespace {
 
-using Freshness = node::StoreService::Freshness;
-using node::Deed;
-using node::GrantPtr;
-using node::own_work;
+using Freshness = service::StoreService::Freshness;
+using service::Deed;
+using service::GrantPtr;
+using service::own_work;
 
 tl::unexpected<ErrorAnswer> refused(ErrorCode code, std::string message, std::string hint) {
   ErrorAnswer answer;
@@ -196,7 +196,7 @@ void Registry::attempt(const std::shared_ptr<const Task>& task, Done done, int t
 }
 
 void Registry::write_edit(const std::shared_ptr<const Edit>& edit, std::size_t opened,
-                          node::StoreService::OnOutcome done) {
+                          service::StoreService::OnOutcome done) {
   if (opened == edit->new_sessions().size())
     return service_.store()->run(edit->transaction(), own_work, std::move(done));
   auto go_on = [this, edit, opened, done = std::move(done)](const auto& outcome) {

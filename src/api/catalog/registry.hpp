@@ -38,22 +38,23 @@ class Registry {
   using Planned = tl::expected<std::optional<Change>, ErrorAnswer>;
 
   // `service` outlives the registry, and its store is there when a function is called.
-  explicit Registry(node::Service& service) : service_(service) {}
+  explicit Registry(service::Service& service) : service_(service) {}
 
   // Adds the service with these checks, or replaces the one with this id. A check that it had already keeps its health, and one
   // that is not named again stays, unless `replaces_checks`. A service that was registered at an absent member with the same
   // address and port moves here. `size` is that of the service with these checks.
   void add(Service service, std::vector<NewCheck> checks, bool replaces_checks, Effort size,
-           const node::GrantPtr& grant, Done done);
+           const service::GrantPtr& grant, Done done);
   // This and the next calls mean the instance at this member, or else the only one in the cluster. But a member that had such an
   // instance itself leaves that of another one alone, unless `is_forced`.
-  void remove(std::string service_id, bool is_forced, const node::GrantPtr& grant, Done done);
+  void remove(std::string service_id, bool is_forced, const service::GrantPtr& grant, Done done);
   void remove_at(const Place& place, Done done);
   // Adds a check to a service, or to this member if the id is empty.
-  void add_check(std::string service_id, NewCheck check, Effort size, const node::GrantPtr& grant, Done done);
-  void remove_check(const std::string& check_id, const node::GrantPtr& grant, Done done);
+  void add_check(std::string service_id, NewCheck check, Effort size, const service::GrantPtr& grant,
+                 Done done);
+  void remove_check(const std::string& check_id, const service::GrantPtr& grant, Done done);
   // A client says how a TTL check goes. That renews the check's session, and writes only what is news.
-  void report(const std::string& check_id, Finding finding, const node::GrantPtr& grant, Done done);
+  void report(const std::string& check_id, Finding finding, const service::GrantPtr& grant, Done done);
   // A member has looked. Gets false if the check was changed or removed meanwhile.
   void note(const Place& place, std::shared_ptr<const Check> check, Finding finding, Done done);
 
@@ -63,7 +64,7 @@ class Registry {
   using Places = std::function<std::vector<Place>(const state::Store&)>;
   // Both functions may run on any thread.
   struct Task {
-    node::GrantPtr grant;
+    service::GrantPtr grant;
     // Returns the few places that the change is about.
     Places places;
     // Gets the instances that are at these places.
@@ -77,7 +78,7 @@ class Registry {
   void attempt(const std::shared_ptr<const Task>& task, Done done, int tries);
   // Opens the new sessions of the edit from the one at `opened` on, and then runs its transaction.
   void write_edit(const std::shared_ptr<const Edit>& edit, std::size_t opened,
-                  node::StoreService::OnOutcome done);
+                  service::StoreService::OnOutcome done);
   Places place_of_service(std::string id, bool is_forced = false) const;
   Places place_of_check(std::string id) const;
   static Places just(Place place);
@@ -91,7 +92,7 @@ class Registry {
 
   static constexpr int tries_max = 8;
 
-  node::Service& service_;
+  service::Service& service_;
   UnwrittenOutputs unwritten_outputs_;
 };
 

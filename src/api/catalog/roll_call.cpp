@@ -41,24 +41,24 @@ void RollCall::tick(Clock::time_point now) {
     if (self->leads_since_ == since) self->carry_out(*chores);
   };
   service_.store()->ask(
-      node::StoreService::Freshness::present, node::own_work, access::Right::token, size_of_chores,
+      service::StoreService::Freshness::present, service::own_work, access::Right::token, size_of_chores,
       [roll = std::move(roll)](const state::Store& store) { return chores_in(store, roll); },
       std::move(go_on));
 }
 
 // A chore that fails here is found again by the next search.
 void RollCall::carry_out(const Chores& chores) {
-  node::StoreService& store = *service_.store();
+  service::StoreService& store = *service_.store();
   const auto ignore = [](const auto&) {};
   for (const NodeId member : chores.to_mark_failed) {
     const std::string key = key_of_failure(member);
-    store.run(command::Transaction{{command::Put{key}}}, node::own_work, ignore);
+    store.run(command::Transaction{{command::Put{key}}}, service::own_work, ignore);
   }
   for (const NodeId member : chores.to_unmark)
-    store.run(command::Transaction{{command::Delete{one_key(key_of_failure(member))}}}, node::own_work,
+    store.run(command::Transaction{{command::Delete{one_key(key_of_failure(member))}}}, service::own_work,
               ignore);
   for (const SessionId& session : chores.to_end) {
-    store.run(command::End{session}, node::own_work, [&service = service_, session](const auto& outcome) {
+    store.run(command::End{session}, service::own_work, [&service = service_, session](const auto& outcome) {
       if (outcome && outcome->verdict == Outcome::Verdict::done)
         service.warn("session " + to_string(session) +
                      " is ended: it has no TTL, and its member is dead or removed");

@@ -18,14 +18,14 @@ class RollCall : public std::enable_shared_from_this<RollCall> {
   using Clock = std::chrono::steady_clock;
 
   // `service` outlives the roll call, and its store is there when tick() is called.
-  explicit RollCall(node::Service& service) : service_(service), registry_(service) {}
+  explicit RollCall(service::Service& service) : service_(service), registry_(service) {}
 
   void tick(Clock::time_point now);
 
  private:
   void carry_out(const Chores& chores);
 
-  node::Service& service_;
+  service::Service& service_;
   Registry registry_;
   // All members that there have been since this process has had a vote.
   std::set<NodeId> fellows_;

@@ -81,7 +81,7 @@ void AgentCalls::answer(const http::Request& request, const http::Target& target
   if (request.body().size() > body_bytes_max)
     return done(refuse(413, "the body has more than " + std::to_string(body_bytes_max) + " bytes"));
   const std::string id = http::decoded(target.path.substr(agent_path.size() + verb.path.size()));
-  const node::GrantPtr& grant = request.grant;
+  const service::GrantPtr& grant = request.grant;
   const std::string no_check = "Unknown check ID \"" + id + "\": there is no TTL check with this id";
   if (verb.path == "service/register") {
     register_service(request, target.query, std::move(done));
@@ -132,8 +132,8 @@ void AgentCalls::register_check(const http::Request& request, Reply done) {
   read_body(service_.workers(), request, read_check, std::move(add));
 }
 
-void AgentCalls::maintain(const std::string& service_id, std::string_view query, const node::GrantPtr& grant,
-                          Reply done) {
+void AgentCalls::maintain(const std::string& service_id, std::string_view query,
+                          const service::GrantPtr& grant, Reply done) {
   const auto enable = http::query_value(query, "enable");
   if (enable != "true" && enable != "false")
     return done(refuse(400, "Missing value for enable: it is true or false"));

@@ -19,7 +19,7 @@ class AgentCalls {
  public:
   static constexpr std::size_t body_bytes_max = 512 * 1024;
 
-  explicit AgentCalls(node::Service& service) : service_(service), registry_(service) {}
+  explicit AgentCalls(service::Service& service) : service_(service), registry_(service) {}
 
   // Whether this call changes something. Old clients send some of these as a GET.
   static bool has(std::string_view path);
@@ -30,10 +30,10 @@ class AgentCalls {
  private:
   void register_service(const http::Request& request, std::string_view query, Reply done);
   void register_check(const http::Request& request, Reply done);
-  void maintain(const std::string& service_id, std::string_view query, const node::GrantPtr& grant,
+  void maintain(const std::string& service_id, std::string_view query, const service::GrantPtr& grant,
                 Reply done);
 
-  node::Service& service_;
+  service::Service& service_;
   catalog::Registry registry_;
 };
 

@@ -15,7 +15,7 @@ constexpr std::string_view json_type = "application/json";
 
 class WorkedPieces : public http::Pieces, public std::enable_shared_from_this<WorkedPieces> {
  public:
-  WorkedPieces(node::Service& service, Answer& answer, bool is_pretty)
+  WorkedPieces(service::Service& service, Answer& answer, bool is_pretty)
       : service_(service),
         source_(std::move(answer.source)),
         kept_bytes_(answer.kept_bytes),
@@ -32,7 +32,7 @@ class WorkedPieces : public http::Pieces, public std::enable_shared_from_this<Wo
 
   Piece take() override {
     name_.begin();
-    const node::StoreService* store = service_.store();
+    const service::StoreService* store = service_.store();
     if (source_ && store != nullptr && store->is_too_old(*source_)) return {.text = {}, .breaks_off = true};
     if (!is_ordered_) order();
     if (!made_) return {};
@@ -68,7 +68,7 @@ class WorkedPieces : public http::Pieces, public std::enable_shared_from_this<Wo
     is_ordered_ = true;
   }
 
-  node::Service& service_;
+  service::Service& service_;
   const std::optional<state::Store> source_;
   const std::size_t kept_bytes_;
   const bool is_json_;
@@ -107,7 +107,7 @@ Answer long_answer(std::string front, Fill fill, std::string behind, std::string
   return answer;
 }
 
-Reply reply_to(node::Service& service, bool is_pretty, http::FrontEnd::OnResponse done) {
+Reply reply_to(service::Service& service, bool is_pretty, http::FrontEnd::OnResponse done) {
   return [&service, is_pretty, done = std::move(done)](Answer answer) {
     const bool indents = is_pretty && answer.response.type == json_type;
     if (answer.rest) answer.response.pieces = std::make_shared<WorkedPieces>(service, answer, indents);

@@ -55,6 +55,6 @@ inline Answer list_answer(Fill fill) { return long_answer("[", std::move(fill), 
 
 using Reply = std::function<void(Answer)>;
 // Returns what passes an answer on to `done`, with its JSON indented if `is_pretty`. `service` outlives the answer.
-Reply reply_to(node::Service& service, bool is_pretty, http::FrontEnd::OnResponse done);
+Reply reply_to(service::Service& service, bool is_pretty, http::FrontEnd::OnResponse done);
 
 }  // namespace bellwether::consul

@@ -21,7 +21,9 @@ class CatalogQuestion : public Question {
         with_output_(with_output),
         present_outputs_(unwritten) {}
 
-  node::Need need() const override { return with_output_ ? access::Right::services : access::Right::token; }
+  service::Need need() const override {
+    return with_output_ ? access::Right::services : access::Right::token;
+  }
   std::vector<KeyRange> ranges(const state::Store& store) const override {
     if (view_.reads == View::Reads::nothing) return {one_key("")};
     std::vector<KeyRange> ranges = listed(store);
@@ -29,7 +31,7 @@ class CatalogQuestion : public Question {
     if (view_.reads == View::Reads::service_and_members) ranges.push_back(catalog::range_of_members());
     return ranges;
   }
-  void take_along(node::Service& service) override {
+  void take_along(service::Service& service) override {
     nodes_.emplace(service);
     unwritten_ = present_outputs_;
   }
@@ -61,7 +63,7 @@ class CatalogQuestion : public Question {
   std::optional<Nodes> nodes_;
 };
 
-std::variant<Filter, http::Response> filter_of(node::Service& service, const View& view,
+std::variant<Filter, http::Response> filter_of(service::Service& service, const View& view,
                                                const http::Target& target) {
   // No member has metadata. As in Consul, the calls about one member do not look for them.
   const bool is_of_one_member = target.path.starts_with("/v1/agent/") ||
@@ -76,8 +78,9 @@ std::variant<Filter, http::Response> filter_of(node::Service& service, const Vie
 
 }  // namespace
 
-std::shared_ptr<void> answer_from_catalog(node::Service& service, const catalog::UnwrittenOutputs& unwritten,
-                                          const http::Target& target, const node::GrantPtr& grant,
+std::shared_ptr<void> answer_from_catalog(service::Service& service,
+                                          const catalog::UnwrittenOutputs& unwritten,
+                                          const http::Target& target, const service::GrantPtr& grant,
                                           asio::any_io_executor executor, Reply done) {
   auto waiting = read_waiting(target.query);
   if (auto* refusal = std::get_if<http::Response>(&waiting)) return done(std::move(*refusal)), nullptr;
@@ -86,7 +89,7 @@ std::shared_ptr<void> answer_from_catalog(node::Service& service, const catalog:
   auto filter = filter_of(service, *view, target);
   if (auto* refusal = std::get_if<http::Response>(&filter)) return done(std::move(*refusal)), nullptr;
   auto question = std::make_shared<CatalogQuestion>(*std::move(view), std::get<Filter>(filter),
-                                                    node::may_see_outputs(grant), unwritten);
+                                                    service::may_see_outputs(grant), unwritten);
   return start_reading(service, std::move(question), grant, std::get<Waiting>(waiting), std::move(executor),
                        std::move(done));
 }

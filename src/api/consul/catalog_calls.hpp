@@ -14,8 +14,9 @@
 namespace bellwether::consul {
 
 // As FrontEnd::answer(), for a GET. The node's store is there, and `unwritten` outlives the call.
-std::shared_ptr<void> answer_from_catalog(node::Service& service, const catalog::UnwrittenOutputs& unwritten,
-                                          const http::Target& target, const node::GrantPtr& grant,
+std::shared_ptr<void> answer_from_catalog(service::Service& service,
+                                          const catalog::UnwrittenOutputs& unwritten,
+                                          const http::Target& target, const service::GrantPtr& grant,
                                           asio::any_io_executor executor, Reply done);
 
 }  // namespace bellwether::consul

@@ -37,23 +37,23 @@ http::Response not_for(std::string_view methods) {
 }
 
 // Returns what a call needs whatever its body says, so that no body is parsed in vain. The store judges the keys and the sessions.
-node::Need need_of(Method method, std::string_view path) {
-  using node::Deed;
+service::Need need_of(Method method, std::string_view path) {
+  using service::Deed;
   if (path.starts_with("/v1/session/destroy/")) return Deed::end_sessions;
   if (SessionCalls::has(path)) return is_read(method) ? Deed::see_sessions : Deed::hold_sessions;
   if (path == txn_path) return Deed::transact;
-  return AgentCalls::has(path) ? node::Need(Deed::change_services) : access::Right::token;
+  return AgentCalls::has(path) ? service::Need(Deed::change_services) : access::Right::token;
 }
 
-http::Response answer_txn_error(ErrorAnswer error, const node::GrantPtr& grant) {
+http::Response answer_txn_error(ErrorAnswer error, const service::GrantPtr& grant) {
   if (grant && error.code == ErrorCode::refused)
     error.message = "the token of " + grant->name() + " lacks a right for one of the transaction's keys";
   return answer_error(error, grant);
 }
 
-void run_txn(node::StoreService& service, const std::shared_ptr<const Txn>& txn, const node::GrantPtr& grant,
-             const TraceParent& trace, const Reply& done) {
-  using Freshness = node::StoreService::Freshness;
+void run_txn(service::StoreService& service, const std::shared_ptr<const Txn>& txn,
+             const service::GrantPtr& grant, const TraceParent& trace, const Reply& done) {
+  using Freshness = service::StoreService::Freshness;
   if (txn->only_reads()) {
     return service.ask(
         Freshness::latest, grant, &txn->command(),
@@ -72,7 +72,7 @@ void run_txn(node::StoreService& service, const std::shared_ptr<const Txn>& txn,
   // This member's own copy is good enough to judge what a write costs. The tree sums up each range without visiting its keys, in at
   // most half a millisecond for all operations. Writes should not stand behind long reads for that.
   service.ask(
-      Freshness::present, grant, &txn->command(), node::StoreService::glance,
+      Freshness::present, grant, &txn->command(), service::StoreService::glance,
       [txn](const state::Store& store) { return txn->check_cost(store.keys()); },
       [&service, txn, grant, trace, done, tell = std::move(tell)](auto refusal) {
         if (!refusal) return done(answer_txn_error(refusal.error(), grant));
@@ -100,7 +100,7 @@ std::shared_ptr<void> FrontEnd::answer(const http::Request& request, asio::any_i
     done(is_read(request.method) ? *std::move(known) : not_for("GET, HEAD"));
     return nullptr;
   }
-  if (const auto why = node::refuse(request.grant, need_of(request.method, target.path)))
+  if (const auto why = service::refuse(request.grant, need_of(request.method, target.path)))
     return done(answer_error(*why, request.grant)), nullptr;
   if (service_.store() == nullptr) {
     return done(refuse(500, "No cluster leader: this node has not joined a cluster yet")), nullptr;

@@ -31,7 +31,7 @@ class FrontEnd : public http::FrontEnd {
   static constexpr std::size_t value_bytes_max = 512 * 1024;
 
   // `ttl_min`: no session may promise to renew more often.
-  FrontEnd(node::Service& service, std::chrono::milliseconds ttl_min)
+  FrontEnd(service::Service& service, std::chrono::milliseconds ttl_min)
       : service_(service), sessions_(service, ttl_min), agent_(service) {}
 
   bool has(std::string_view path) const override;
@@ -54,7 +54,7 @@ class FrontEnd : public http::FrontEnd {
   http::Response peers();
   http::Response self();
 
-  node::Service& service_;
+  service::Service& service_;
   const CallNames names_;
   SessionCalls sessions_;
   AgentCalls agent_;

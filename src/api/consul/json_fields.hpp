@@ -27,7 +27,7 @@ std::optional<http::Response> parse_body(std::string_view body, nlohmann::json& 
 
 // Calls `read` with the request's body, on a worker if that is large, and then `done` with what `read` has returned.
 template <typename Read, typename Done>
-void read_body(node::WorkService& workers, const http::Request& request, Read read, Done done) {
+void read_body(service::WorkService& workers, const http::Request& request, Read read, Done done) {
   const std::string_view body = request.body();
   auto work = [kept = request.message, body, read = std::move(read)] { return read(body); };
   workers.run({.bytes = body.size()}, std::move(work), std::move(done));

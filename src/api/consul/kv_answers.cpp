@@ -43,7 +43,7 @@ class KeyQuestion : public Question {
   explicit KeyQuestion(KvQuery query) : query_(std::move(query)), range_(one_key(query_.key)) {}
 
   std::vector<KeyRange> ranges(const state::Store&) const override { return {range_}; }
-  node::Need need() const override { return &range_; }
+  service::Need need() const override { return &range_; }
   Revision index(const state::Store& store) const override { return store.index_of(range_); }
   Effort size(const state::Store& store) const override {
     const KeyRecord* record = query_.raw ? nullptr : store.keys().present(query_.key);
@@ -65,7 +65,7 @@ class PrefixQuestion : public Question {
   explicit PrefixQuestion(KvQuery query) : query_(std::move(query)), range_(keys_with_prefix(query_.key)) {}
 
   std::vector<KeyRange> ranges(const state::Store&) const override { return {range_}; }
-  node::Need need() const override { return &range_; }
+  service::Need need() const override { return &range_; }
   Effort size(const state::Store& store) const override { return size_of(store.keys(), range_); }
   Answer answer(const state::Store& store) const override {
     const bool may_be_empty = query_.key.empty() && (query_.keys || query_.lines);
@@ -153,7 +153,7 @@ http::Response answer_error(const ErrorAnswer& error) {
 }
 
 // Consul's own text begins in the same way, and some clients look for that.
-http::Response answer_error(const ErrorAnswer& error, const node::GrantPtr& grant) {
+http::Response answer_error(const ErrorAnswer& error, const service::GrantPtr& grant) {
   if (error.code != ErrorCode::refused || !grant) return answer_error(error);
   if (error.hint.empty()) return refuse(403, "Permission denied");
   return refuse(403, "Permission denied: " + error.message + "; it has " +

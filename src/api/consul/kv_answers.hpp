@@ -34,6 +34,6 @@ http::Response json_response(std::string body);
 // after 500.
 http::Response answer_error(const ErrorAnswer& error);
 // Does the same for an error of the store, which may also say that the grant is not enough.
-http::Response answer_error(const ErrorAnswer& error, const node::GrantPtr& grant);
+http::Response answer_error(const ErrorAnswer& error, const service::GrantPtr& grant);
 
 }  // namespace bellwether::consul

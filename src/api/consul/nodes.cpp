@@ -11,7 +11,7 @@ namespace bellwether::consul {
 
 std::string name_of_node(NodeId id) { return "node-" + std::to_string(number(id)); }
 
-Nodes::Nodes(node::Service& service) {
+Nodes::Nodes(service::Service& service) {
   Packet answer = service.status();
   if (auto* status = std::get_if<StatusAnswer>(&answer)) status_ = std::move(*status);
 }

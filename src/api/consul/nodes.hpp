@@ -17,7 +17,7 @@ std::string name_of_node(NodeId id);
 
 class Nodes {
  public:
-  explicit Nodes(node::Service& service);
+  explicit Nodes(service::Service& service);
 
   NodeId self() const { return status_.id; }
   bool has_leader() const { return status_.leader.has_value(); }

@@ -77,11 +77,11 @@ std::string lock_at_a_glance(const state::Store& store, const std::string& key) 
   return text_of(writer.close_object());
 }
 
-Answer locks(const state::Store& store, std::size_t limit, const node::GrantPtr& grant) {
+Answer locks(const state::Store& store, std::size_t limit, const service::GrantPtr& grant) {
   std::size_t count = 0;
   std::vector<const std::string*> keys;
   store.sessions().visit_all_held([&](const SessionId&, const std::string& key) {
-    const bool may_see = !is_own_key(key) && node::may_see_key(grant, key);
+    const bool may_see = !is_own_key(key) && service::may_see_key(grant, key);
     if (may_see && count++ < limit) keys.push_back(&key);
   });
   const std::size_t kept_bytes = keys.size() * sizeof(void*);
@@ -98,9 +98,9 @@ Answer locks(const state::Store& store, std::size_t limit, const node::GrantPtr&
 
 bool is_overview(std::string_view path) { return path == services_path || path == locks_path; }
 
-void answer_overview(node::Service& service, const http::Target& target, const node::GrantPtr& grant,
+void answer_overview(service::Service& service, const http::Target& target, const service::GrantPtr& grant,
                      Reply done) {
-  using Freshness = node::StoreService::Freshness;
+  using Freshness = service::StoreService::Freshness;
   const bool is_of_services = target.path == services_path;
   // Nobody counts the locks, but there are no more of them than keys.
   const auto size = [is_of_services](const state::Store& store) {
@@ -109,7 +109,7 @@ void answer_overview(node::Service& service, const http::Target& target, const n
   };
   auto look = [is_of_services, limit = limit_in(target.query), nodes = Nodes(service),
                grant](const state::Store& store) {
-    Answer answer = is_of_services ? services(store, nodes, limit, node::may_see_outputs(grant))
+    Answer answer = is_of_services ? services(store, nodes, limit, service::may_see_outputs(grant))
                                    : locks(store, limit, grant);
     if (answer.rest) answer.source = store;
     return answer;

@@ -16,7 +16,7 @@ bool is_overview(std::string_view path);  // /v1/services or /v1/locks
 // Answers one of these two. `limit=N` in the query leaves out what comes after the first N; the answer's count
 // tells how many there are. With a grant (null: everything may be seen) only the locks are there whose keys it may read, and what
 // checks have said only with the right to it.
-void answer_overview(node::Service& service, const http::Target& target, const node::GrantPtr& grant,
+void answer_overview(service::Service& service, const http::Target& target, const service::GrantPtr& grant,
                      Reply done);
 
 }  // namespace bellwether::consul

@@ -21,7 +21,7 @@ std::chrono::nanoseconds with_random_part(std::chrono::nanoseconds wait) {
 
 // How long ago this member has heard from the leader. Consul's clients take an answer without that for one of a node that
 // knows no leader.
-std::vector<http::Header> headers_of(node::Service& service, Revision index, bool is_stale) {
+std::vector<http::Header> headers_of(service::Service& service, Revision index, bool is_stale) {
   const Packet members = is_stale ? service.members() : Packet();
   const auto* all = std::get_if<MembersAnswer>(&members);
   const MemberStatus* leader = nullptr;
@@ -37,9 +37,9 @@ std::vector<http::Header> headers_of(node::Service& service, Revision index, boo
 
 class Reading : public std::enable_shared_from_this<Reading> {
  public:
-  using Freshness = node::StoreService::Freshness;
+  using Freshness = service::StoreService::Freshness;
 
-  Reading(node::Service& service, std::shared_ptr<Question> question, node::GrantPtr grant,
+  Reading(service::Service& service, std::shared_ptr<Question> question, service::GrantPtr grant,
           const Waiting& manner, asio::any_io_executor executor, Reply done)
       : service_(service),
         question_(std::move(question)),
@@ -56,9 +56,9 @@ class Reading : public std::enable_shared_from_this<Reading> {
  private:
   void wait(const std::vector<KeyRange>& ranges);
 
-  node::Service& service_;
+  service::Service& service_;
   const std::shared_ptr<Question> question_;
-  const node::GrantPtr grant_;
+  const service::GrantPtr grant_;
   const Waiting manner_;
   const StepName name_ = StepName::current();
   Reply done_;  // empty: the answer is under way
@@ -77,7 +77,7 @@ void Reading::look(Freshness freshness) {
     const bool is_over = self->is_late_ || self->service_.store()->is_ending();
     unchanged->empty() || is_over ? self->answer(Freshness::present) : self->wait(*unchanged);
   };
-  service_.store()->ask(freshness, grant_, question_->need(), node::StoreService::glance,
+  service_.store()->ask(freshness, grant_, question_->need(), service::StoreService::glance,
                         std::move(unchanged_ranges), std::move(judge));
 }
 
@@ -119,7 +119,7 @@ void Reading::answer(Freshness freshness) {
       answer.response.headers.push_back(std::move(header));
     done(std::move(answer));
   };
-  node::Customer customer;
+  service::Customer customer;
   if (waits()) customer.is_gone = [weak = weak_from_this()] { return weak.expired(); };
   // The question takes its values along when the store is there, so that they are as fresh as the store.
   const auto size = [&service = service_, question = question_](const state::Store& store) {
@@ -138,8 +138,8 @@ Revision Question::index(const state::Store& store) const {
   return greatest;
 }
 
-std::shared_ptr<void> start_reading(node::Service& service, std::shared_ptr<Question> question,
-                                    node::GrantPtr grant, const Waiting& manner,
+std::shared_ptr<void> start_reading(service::Service& service, std::shared_ptr<Question> question,
+                                    service::GrantPtr grant, const Waiting& manner,
                                     asio::any_io_executor executor, Reply done) {
   const auto reading = std::make_shared<Reading>(service, std::move(question), std::move(grant), manner,
                                                  std::move(executor), std::move(done));

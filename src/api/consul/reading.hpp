@@ -21,21 +21,21 @@ class Question {
  public:
   virtual ~Question() = default;
 
-  virtual node::Need need() const = 0;
+  virtual service::Need need() const = 0;
   // A change outside these ranges leaves the answer as it is.
   virtual std::vector<KeyRange> ranges(const state::Store& store) const = 0;
   // Returns the greatest index of the ranges, unless the question knows better.
   virtual Revision index(const state::Store& store) const;
   // Copies what the answer needs beside the store. This is called once, right before size() and answer().
-  virtual void take_along(node::Service&) {}
+  virtual void take_along(service::Service&) {}
   virtual Effort size(const state::Store& store) const = 0;
   // Returns the answer without the headers that tell the index.
   virtual Answer answer(const state::Store& store) const = 0;
 };
 
 // As FrontEnd::answer(). `service` outlives the reading, and its store is there.
-std::shared_ptr<void> start_reading(node::Service& service, std::shared_ptr<Question> question,
-                                    node::GrantPtr grant, const Waiting& manner,
+std::shared_ptr<void> start_reading(service::Service& service, std::shared_ptr<Question> question,
+                                    service::GrantPtr grant, const Waiting& manner,
                                     asio::any_io_executor executor, Reply done);
 
 }  // namespace bellwether::consul

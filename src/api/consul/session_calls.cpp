@@ -21,7 +21,7 @@ namespace bellwether::consul {
 namespace {
 
 using Json = nlohmann::json;
-using Freshness = node::StoreService::Freshness;
+using Freshness = service::StoreService::Freshness;
 using http::Method;
 using std::chrono::milliseconds;
 
@@ -99,7 +99,7 @@ class SessionQuestion : public Question {
  public:
   explicit SessionQuestion(std::string_view call) : call_(call) {}
 
-  node::Need need() const override { return node::Deed::see_sessions; }
+  service::Need need() const override { return service::Deed::see_sessions; }
   std::vector<KeyRange> ranges(const state::Store&) const override { return {one_key("")}; }
   Revision index(const state::Store& store) const override { return store.sessions_index(); }
   Effort size(const state::Store& store) const override {
@@ -226,7 +226,7 @@ void SessionCalls::create(const http::Request& request, Reply done) {
       });
 }
 
-void SessionCalls::renew(std::string_view text, const node::GrantPtr& grant, Reply done) {
+void SessionCalls::renew(std::string_view text, const service::GrantPtr& grant, Reply done) {
   const auto id = session_id_in(text);
   if (!id || is_lease(*id)) return done(not_found(text));
   service_.store()->renew(*id, grant, [this, id = *id, grant, done = std::move(done)](const auto& is_alive) {
@@ -236,7 +236,8 @@ void SessionCalls::renew(std::string_view text, const node::GrantPtr& grant, Rep
 }
 
 // A session never changes, so this member's own store will do. Only one that was opened a moment ago may be missing there.
-void SessionCalls::show(const SessionId& id, Freshness freshness, const node::GrantPtr& grant, Reply done) {
+void SessionCalls::show(const SessionId& id, Freshness freshness, const service::GrantPtr& grant,
+                        Reply done) {
   auto look = [id](const state::Store& store) {
     const Session* session = store.sessions().find(id);
     return session == nullptr ? std::string() : session_json(*session);
@@ -247,7 +248,7 @@ void SessionCalls::show(const SessionId& id, Freshness freshness, const node::Gr
     freshness == Freshness::latest ? done(not_found(to_string(id)))
                                    : show(id, Freshness::latest, grant, done);
   };
-  service_.store()->ask(freshness, grant, node::Deed::see_sessions, node::StoreService::glance, look,
+  service_.store()->ask(freshness, grant, service::Deed::see_sessions, service::StoreService::glance, look,
                         std::move(tell));
 }
 
@@ -261,7 +262,7 @@ void SessionCalls::destroy(std::string_view text, const http::Request& request, 
   service_.store()->run(command::End{*id}, request.grant, std::move(tell), {.trace = request.trace});
 }
 
-std::shared_ptr<void> SessionCalls::list(const http::Target& target, const node::GrantPtr& grant,
+std::shared_ptr<void> SessionCalls::list(const http::Target& target, const service::GrantPtr& grant,
                                          asio::any_io_executor executor, Reply done) {
   auto waiting = read_waiting(target.query);
   if (auto* refusal = std::get_if<http::Response>(&waiting)) return done(std::move(*refusal)), nullptr;

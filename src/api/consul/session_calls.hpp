@@ -20,7 +20,7 @@ namespace bellwether::consul {
 
 class SessionCalls {
  public:
-  SessionCalls(node::Service& service, std::chrono::milliseconds ttl_min)
+  SessionCalls(service::Service& service, std::chrono::milliseconds ttl_min)
       : service_(service), ttl_min_(ttl_min) {}
 
   std::chrono::milliseconds ttl_min() const { return ttl_min_; }
@@ -34,14 +34,14 @@ class SessionCalls {
   static std::variant<Session, http::Response> read_session(std::string_view body, const Nodes& nodes,
                                                             std::chrono::milliseconds ttl_min);
   void create(const http::Request& request, Reply done);
-  void renew(std::string_view id, const node::GrantPtr& grant, Reply done);
-  void show(const SessionId& id, node::StoreService::Freshness freshness, const node::GrantPtr& grant,
+  void renew(std::string_view id, const service::GrantPtr& grant, Reply done);
+  void show(const SessionId& id, service::StoreService::Freshness freshness, const service::GrantPtr& grant,
             Reply done);
   void destroy(std::string_view id, const http::Request& request, Reply done);
-  std::shared_ptr<void> list(const http::Target& target, const node::GrantPtr& grant,
+  std::shared_ptr<void> list(const http::Target& target, const service::GrantPtr& grant,
                              asio::any_io_executor executor, Reply done);
 
-  node::Service& service_;
+  service::Service& service_;
   const std::chrono::milliseconds ttl_min_;
 };
 

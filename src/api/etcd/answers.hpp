@@ -17,7 +17,7 @@
 
 namespace bellwether::etcd {
 
-using Freshness = node::StoreService::Freshness;
+using Freshness = service::StoreService::Freshness;
 
 inline Answer refusal(Status status) { return tl::unexpected(std::move(status)); }
 
@@ -30,7 +30,7 @@ std::string header_alone(const Outcome& outcome, const Stamp& stamp) {
 
 // Calls `use` with the asker and what `look` has seen in the store.
 template <typename Size, typename Look, typename Use>
-void ask_for(const Asker& asker, node::StoreService& store, Freshness freshness, const node::Need& need,
+void ask_for(const Asker& asker, service::StoreService& store, Freshness freshness, const service::Need& need,
              Size size, Look look, Use use) {
   auto done = [asker, use = std::move(use)](auto seen) mutable {
     seen ? use(asker, *std::move(seen)) : asker.fail(status_of(seen.error()));
@@ -42,12 +42,12 @@ void ask_for(const Asker& asker, node::StoreService& store, Freshness freshness,
 class Answers {
  public:
   // The node's store is there whenever a call comes.
-  Answers(node::Service& service, Headers& headers, SpaceAlarm& alarm)
+  Answers(service::Service& service, Headers& headers, SpaceAlarm& alarm)
       : service_(service), headers_(headers), alarm_(alarm) {}
 
   // `look(store, stamp)` returns the Answer. The stamp is taken when the store is there, because a read may wait for the next term.
   template <typename Size, typename Look>
-  void from_store(const Asker& asker, Freshness freshness, const node::Need& need, Size size,
+  void from_store(const Asker& asker, Freshness freshness, const service::Need& need, Size size,
                   Look look) const {
     Stamp* stamp = &asker.reply->stamp;
     ask_for(
@@ -84,7 +84,7 @@ class Answers {
   }
 
  private:
-  node::Service& service_;
+  service::Service& service_;
   Headers& headers_;
   SpaceAlarm& alarm_;
 };

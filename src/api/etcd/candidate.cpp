@@ -43,7 +43,7 @@ struct Candidate::Sight {
   std::optional<Place> before;
 };
 
-Candidate::Candidate(node::StoreService& store, asio::any_io_executor executor, Asker asker,
+Candidate::Candidate(service::StoreService& store, asio::any_io_executor executor, Asker asker,
                      std::string_view name, LeaseId lease, OnWon on_won)
     : store_(store),
       executor_(std::move(executor)),
@@ -125,7 +125,7 @@ void Candidate::on_change() {
   auto has_to_wait = [own = own_, before = *before_](const state::Store& store) {
     return is_still_there(own, store) && is_still_there(before, store);
   };
-  ask_for(asker_, store_, Freshness::present, &all_, node::StoreService::glance, std::move(has_to_wait),
+  ask_for(asker_, store_, Freshness::present, &all_, service::StoreService::glance, std::move(has_to_wait),
           [self = shared_from_this()](const Asker&, bool waits) {
             if (!waits) self->look();
           });

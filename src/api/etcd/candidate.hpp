@@ -34,7 +34,7 @@ class Candidate : public std::enable_shared_from_this<Candidate> {
   // `revision` is that of a store in which the candidate has won.
   using OnWon = std::function<void(const Place& place, LeaseId lease, Revision revision)>;
 
-  Candidate(node::StoreService& store, asio::any_io_executor executor, Asker asker, std::string_view name,
+  Candidate(service::StoreService& store, asio::any_io_executor executor, Asker asker, std::string_view name,
             LeaseId lease, OnWon on_won);
 
   // Puts the key and waits. Without a value a key that is there keeps its own. A call that ends without having won gives its place up.
@@ -50,7 +50,7 @@ class Candidate : public std::enable_shared_from_this<Candidate> {
   void on_end();
   void leave();
 
-  node::StoreService& store_;
+  service::StoreService& store_;
   const asio::any_io_executor executor_;
   const Asker asker_;
   const KeyRange all_;

@@ -44,7 +44,7 @@ Effort effort_of_hash(const state::Store& store, Revision revision) {
 template <typename Tell>
 void ClusterCalls::with_figures(const Asker& asker, Tell tell) {
   ask_for(
-      asker, *service_.store(), Freshness::stale, access::Right::none, node::StoreService::glance,
+      asker, *service_.store(), Freshness::stale, access::Right::none, service::StoreService::glance,
       [](const state::Store& store) {
         return Figures{store.revision(), store.bytes()};
       },
@@ -130,7 +130,7 @@ void ClusterCalls::defragment(const Ptr<etcdserverpb::DefragmentRequest>&, const
 
 void ClusterCalls::hash(const Ptr<etcdserverpb::HashRequest>&, const Asker& asker) {
   const auto size = [](const state::Store& store) { return effort_of_hash(store, store.revision()); };
-  answers_.from_store(asker, Freshness::stale, node::Deed::hash_keys, size,
+  answers_.from_store(asker, Freshness::stale, service::Deed::hash_keys, size,
                       [](const state::Store& store, const Stamp& stamp) {
                         etcdserverpb::HashResponse response;
                         stamp.fill(*response.mutable_header(), store.revision());
@@ -153,7 +153,7 @@ void ClusterCalls::hash_kv(const Ptr<etcdserverpb::HashKVRequest>& request, cons
     response.set_hash(hash_at(store, revision));
     return response.SerializeAsString();
   };
-  answers_.from_store(asker, Freshness::stale, node::Deed::hash_keys, size, look);
+  answers_.from_store(asker, Freshness::stale, service::Deed::hash_keys, size, look);
 }
 
 // Only the leader can hand its role over; etcdctl asks it.

@@ -33,7 +33,7 @@ constexpr const char* cluster_version = "3.5.0";
 
 class ClusterCalls {
  public:
-  ClusterCalls(node::Service& service, Headers& headers, Answers& answers, Permission& permission,
+  ClusterCalls(service::Service& service, Headers& headers, Answers& answers, Permission& permission,
                SpaceAlarm& alarm)
       : service_(service), headers_(headers), answers_(answers), permission_(permission), alarm_(alarm) {}
 
@@ -59,7 +59,7 @@ class ClusterCalls {
   // Fills the header of a call that strangers may make, too. A stranger sees neither the revision nor the term.
   void fill_header(etcdserverpb::ResponseHeader& header, const Asker& asker, Revision revision);
 
-  node::Service& service_;
+  service::Service& service_;
   Headers& headers_;
   Answers& answers_;
   Permission& permission_;

@@ -11,8 +11,8 @@
 
 namespace bellwether::etcd {
 
-using http2::Code;
-using http2::Status;
+using grpc::Code;
+using grpc::Status;
 
 // An error with the text that follows `etcdserver: `.
 struct KnownError {

@@ -24,7 +24,7 @@ struct Stamp {
 
 class Headers {
  public:
-  explicit Headers(node::Service& service) : service_(service) {}
+  explicit Headers(service::Service& service) : service_(service) {}
 
   Stamp stamp();
   void fill(etcdserverpb::ResponseHeader& header, Revision revision) { stamp().fill(header, revision); }
@@ -33,7 +33,7 @@ class Headers {
   std::uint64_t term();
 
  private:
-  node::Service& service_;
+  service::Service& service_;
   // Both ids are 0 until the first answer needs them, because the node may not have joined a cluster before.
   std::uint64_t cluster_ = 0;
   std::uint64_t member_ = 0;

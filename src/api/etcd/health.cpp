@@ -11,7 +11,7 @@
 namespace bellwether::etcd {
 namespace {
 
-using grpc::health::v1::HealthCheckResponse;
+using ::grpc::health::v1::HealthCheckResponse;
 
 // The empty name stands for the whole server.
 bool is_served(std::string_view name) {
@@ -28,23 +28,23 @@ HealthCheckResponse answer_for(bool is_serving) {
 
 }  // namespace
 
-bool is_ready(node::Service& service) {
-  return std::ranges::all_of(service.readiness(), &node::Service::Check::passed);
+bool is_ready(service::Service& service) {
+  return std::ranges::all_of(service.readiness(), &service::Service::Check::passed);
 }
 
-void HealthCalls::check(const Ptr<grpc::health::v1::HealthCheckRequest>& request, const Asker& asker) {
+void HealthCalls::check(const Ptr<::grpc::health::v1::HealthCheckRequest>& request, const Asker& asker) {
   if (!is_served(request->service())) return asker.fail({Code::not_found, "unknown service"});
   asker.finish(answer_for(is_ready(service_)));
 }
 
-HealthWatch::HealthWatch(http2::Call& call, asio::any_io_executor executor, node::Service& service)
+HealthWatch::HealthWatch(grpc::Call& call, asio::any_io_executor executor, service::Service& service)
     : call_(call), service_(service), timer_(std::move(executor)) {}
 
 void HealthWatch::on_message(std::string_view message) {
   if (std::exchange(has_asked_, true)) return;
   // No name of a service is as long, so a longer request is not worth parsing.
   constexpr std::size_t message_bytes_max = 1024;
-  grpc::health::v1::HealthCheckRequest request;
+  ::grpc::health::v1::HealthCheckRequest request;
   if (message.size() <= message_bytes_max && request.ParseFromString(std::string(message)) &&
       is_served(request.service()))
     return look();

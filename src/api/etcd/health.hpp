@@ -20,30 +20,30 @@ class HealthCheckRequest;
 
 namespace bellwether::etcd {
 
-bool is_ready(node::Service& service);
+bool is_ready(service::Service& service);
 
 class HealthCalls {
  public:
-  explicit HealthCalls(node::Service& service) : service_(service) {}
-  void check(const Ptr<grpc::health::v1::HealthCheckRequest>& request, const Asker& asker);
+  explicit HealthCalls(service::Service& service) : service_(service) {}
+  void check(const Ptr<::grpc::health::v1::HealthCheckRequest>& request, const Asker& asker);
 
  private:
-  node::Service& service_;
+  service::Service& service_;
 };
 
 // Tells the answer and each change of it.
-class HealthWatch : public http2::Handler {
+class HealthWatch : public grpc::Handler {
  public:
   static constexpr std::chrono::seconds looks_every{1};
 
-  HealthWatch(http2::Call& call, asio::any_io_executor executor, node::Service& service);
+  HealthWatch(grpc::Call& call, asio::any_io_executor executor, service::Service& service);
   void on_message(std::string_view message) override;
 
  private:
   void look();
 
-  http2::Call& call_;
-  node::Service& service_;
+  grpc::Call& call_;
+  service::Service& service_;
   asio::steady_timer timer_;
   bool has_asked_ = false;
   std::optional<bool> told_;

@@ -59,7 +59,7 @@ http::Response response_of(const Status& error) {
           .allowed = {}};
 }
 
-JsonCall::JsonCall(const Service::Method& method, const http::Request& request, node::WorkService& workers,
+JsonCall::JsonCall(const Service::Method& method, const http::Request& request, service::WorkService& workers,
                    http::FrontEnd::OnResponse done)
     : method_(method),
       workers_(workers),
@@ -67,11 +67,11 @@ JsonCall::JsonCall(const Service::Method& method, const http::Request& request, 
       request_{std::string(method.path), {}, {}, client_, request.trace},
       done_(std::move(done)) {}
 
-node::Customer JsonCall::customer() {
+service::Customer JsonCall::customer() {
   return {&client_, [weak = weak_from_this()] { return weak.expired(); }};
 }
 
-void JsonCall::begin(http2::Service& service, const http::Request& request) {
+void JsonCall::begin(grpc::Service& service, const http::Request& request) {
   handler_ = service.open(*this);
   name_ = StepName::current();
   if (end_) return;  // it may not do this, whatever the body says

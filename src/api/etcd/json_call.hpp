@@ -25,20 +25,20 @@ namespace bellwether::etcd {
 // {"error":"etcdserver: …","code":5,"message":"etcdserver: …"}
 http::Response response_of(const Status& error);
 
-class JsonCall : public http2::Call, public http::Pieces, public std::enable_shared_from_this<JsonCall> {
+class JsonCall : public grpc::Call, public http::Pieces, public std::enable_shared_from_this<JsonCall> {
  public:
   // `done` gets the answer to a call of one request, and of a stream its first message or why there is none.
-  JsonCall(const Service::Method& method, const http::Request& request, node::WorkService& workers,
+  JsonCall(const Service::Method& method, const http::Request& request, service::WorkService& workers,
            http::FrontEnd::OnResponse done);
 
   // The body has one message, or several for a stream.
-  void begin(http2::Service& service, const http::Request& request);
+  void begin(grpc::Service& service, const http::Request& request);
 
-  const http2::Request& request() const override { return request_; }
+  const grpc::Request& request() const override { return request_; }
   void send(std::string message) override;
   bool has_room() override;
   void finish(Status status) override;
-  void finish_at(http2::Request::Clock::time_point, Status) override {}  // the connection ends with its token
+  void finish_at(grpc::Request::Clock::time_point, Status) override {}  // the connection ends with its token
   void pause() override { is_paused_ = true; }
   void resume() override;
   void introduce(transport::GuestBook::Guest) override {}  // http::Permission has done so
@@ -48,7 +48,7 @@ class JsonCall : public http2::Call, public http::Pieces, public std::enable_sha
   std::size_t kept_bytes() const override { return unwritten_bytes_ + text_bytes_; }
 
  private:
-  node::Customer customer();
+  service::Customer customer();
   void on_read(tl::expected<std::vector<std::string>, Status> messages);
   void deliver();
   void write();
@@ -60,10 +60,10 @@ class JsonCall : public http2::Call, public http::Pieces, public std::enable_sha
   void answer(http::Response response);
 
   const Service::Method& method_;
-  node::WorkService& workers_;
+  service::WorkService& workers_;
   StepName name_;
-  http2::Client client_;
-  http2::Request request_;
+  grpc::Client client_;
+  grpc::Request request_;
   http::FrontEnd::OnResponse done_;  // empty: it was called
   std::function<void()> on_more_;
   std::deque<std::string> messages_;  // that the handler is still to get
@@ -85,7 +85,7 @@ class JsonCall : public http2::Call, public http::Pieces, public std::enable_sha
   bool is_delivering_ = false;
   bool has_ended_ = false;  // the handler knows that no more messages come
   bool lacks_room_ = false;
-  std::unique_ptr<http2::Handler> handler_;  // destroyed first
+  std::unique_ptr<grpc::Handler> handler_;  // destroyed first
 };
 
 }  // namespace bellwether::etcd

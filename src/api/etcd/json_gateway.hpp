@@ -17,7 +17,7 @@ namespace bellwether::etcd {
 
 class JsonGateway : public http::FrontEnd {
  public:
-  JsonGateway(node::Service& node, std::shared_ptr<Service> service)
+  JsonGateway(service::Service& node, std::shared_ptr<Service> service)
       : node_(node), service_(std::move(service)) {}
 
   bool has(std::string_view path) const override;
@@ -31,7 +31,7 @@ class JsonGateway : public http::FrontEnd {
  private:
   http::Response answer_probe(http::Method method, std::string_view path) const;
 
-  node::Service& node_;
+  service::Service& node_;
   const std::shared_ptr<Service> service_;
   const StepName version_name_{"GET /version"};
   const StepName health_name_{"GET /health"};

@@ -34,11 +34,11 @@ struct KnownLease {
 struct KeepAlive::Renewals : std::enable_shared_from_this<Renewals> {
   using RenewalPtr = std::shared_ptr<Renewal>;
 
-  Renewals(http2::Call& its_call, GrantPtr its_grant, node::Service& node, Headers& its_headers)
+  Renewals(grpc::Call& its_call, GrantPtr its_grant, service::Service& node, Headers& its_headers)
       : call(&its_call), pauses(its_call), grant(std::move(its_grant)), service(node), headers(its_headers) {}
 
   // The job has to keep this object alive.
-  node::Customer customer() const {
+  service::Customer customer() const {
     return {&call->request().client, [this] { return call == nullptr; }};
   }
 
@@ -52,7 +52,7 @@ struct KeepAlive::Renewals : std::enable_shared_from_this<Renewals> {
     auto done = [self = shared_from_this(), use = std::move(use)](const auto& known) {
       known ? use(*known) : self->fail(status_of(known.error()));
     };
-    service.store()->ask(freshness, grant, node::Deed::see_sessions, node::StoreService::glance,
+    service.store()->ask(freshness, grant, service::Deed::see_sessions, service::StoreService::glance,
                          std::move(look), std::move(done), customer());
   }
 
@@ -104,17 +104,17 @@ struct KeepAlive::Renewals : std::enable_shared_from_this<Renewals> {
     if (call != nullptr) call->finish(std::move(status));
   }
 
-  http2::Call* call;  // null: it is over
+  grpc::Call* call;  // null: it is over
   Pauses pauses;
   const StepName name = StepName::current();
   const GrantPtr grant;
-  node::Service& service;
+  service::Service& service;
   Headers& headers;
   std::deque<RenewalPtr> waiting;
   bool has_ended = false;  // no more requests come
 };
 
-KeepAlive::KeepAlive(http2::Call& call, GrantPtr grant, node::Service& service, Headers& headers)
+KeepAlive::KeepAlive(grpc::Call& call, GrantPtr grant, service::Service& service, Headers& headers)
     : renewals_(std::make_shared<Renewals>(call, std::move(grant), service, headers)) {}
 
 KeepAlive::~KeepAlive() { renewals_->call = nullptr; }

@@ -13,9 +13,9 @@
 
 namespace bellwether::etcd {
 
-class KeepAlive : public http2::Handler {
+class KeepAlive : public grpc::Handler {
  public:
-  KeepAlive(http2::Call& call, GrantPtr grant, node::Service& service, Headers& headers);
+  KeepAlive(grpc::Call& call, GrantPtr grant, service::Service& service, Headers& headers);
   ~KeepAlive() override;
   void on_message(std::string_view message) override;
   void on_end() override;

@@ -80,7 +80,7 @@ void KvCalls::delete_range(const Ptr<etcdserverpb::DeleteRangeRequest>& request,
   auto look = [request](const state::Store& store) {
     return store.keys().summary_of_range(command_of(*request).keys).bytes > answer_bytes_max;
   };
-  ask_for(asker, *service_.store(), Freshness::present, &deletion, node::StoreService::glance,
+  ask_for(asker, *service_.store(), Freshness::present, &deletion, service::StoreService::glance,
           std::move(look), std::move(run));
 }
 
@@ -90,7 +90,7 @@ void KvCalls::txn(const Ptr<etcdserverpb::TxnRequest>& request, const Asker& ask
   using Made = tl::expected<Ptr<command::Command>, Status>;
   auto make = [request, grant = asker.grant]() -> Made {
     auto command = std::make_shared<const command::Command>(command_of(*request));
-    if (const auto why = node::refuse_command(grant, *command)) return tl::unexpected(status_of(*why));
+    if (const auto why = service::refuse_command(grant, *command)) return tl::unexpected(status_of(*why));
     if (auto refused = check(*request)) return tl::unexpected(*std::move(refused));
     return command;
   };

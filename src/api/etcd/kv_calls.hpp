@@ -20,7 +20,7 @@ namespace bellwether::etcd {
 class KvCalls {
  public:
   // The node's store is there whenever a call comes.
-  KvCalls(node::Service& service, Answers& answers) : service_(service), answers_(answers) {}
+  KvCalls(service::Service& service, Answers& answers) : service_(service), answers_(answers) {}
 
   void range(const Ptr<etcdserverpb::RangeRequest>& request, const Asker& asker);
   void put(const Ptr<etcdserverpb::PutRequest>& request, const Asker& asker);
@@ -34,7 +34,7 @@ class KvCalls {
   void write_txn(const Ptr<etcdserverpb::TxnRequest>& request, const Ptr<command::Command>& command,
                  const Asker& asker);
 
-  node::Service& service_;
+  service::Service& service_;
   Answers& answers_;
 };
 

@@ -38,7 +38,7 @@ Answer time_to_live_answer(const etcdserverpb::LeaseTimeToLiveRequest& request, 
   bool may_see_keys = true;
   if (request.keys()) {
     store.sessions().visit_held(lease->id, [&](const std::string& key) {
-      may_see_keys = may_see_keys && node::may_see_key(grant, key);
+      may_see_keys = may_see_keys && service::may_see_key(grant, key);
       response.add_keys(key);
     });
   }
@@ -105,7 +105,7 @@ void LeaseCalls::time_to_live(const Ptr<etcdserverpb::LeaseTimeToLiveRequest>& r
     auto look = [request, grant = asker.grant, left_ms](const state::Store& store, const Stamp& stamp) {
       return time_to_live_answer(*request, grant, left_ms, store, stamp);
     };
-    answers_.from_store(asker, freshness, node::Deed::see_sessions, size, std::move(look));
+    answers_.from_store(asker, freshness, service::Deed::see_sessions, size, std::move(look));
   };
   if (request->id() <= 0) return tell(Freshness::present, std::nullopt);
   service_.store()->ask_time_left(id_of(request->id()), asker.grant, [tell, asker](const auto& left_ms) {
@@ -115,7 +115,7 @@ void LeaseCalls::time_to_live(const Ptr<etcdserverpb::LeaseTimeToLiveRequest>& r
 
 void LeaseCalls::leases(const Ptr<etcdserverpb::LeaseLeasesRequest>&, const Asker& asker) {
   const auto size = [](const state::Store& store) { return Effort{.records = store.sessions().size()}; };
-  answers_.from_store(asker, latest_if_led(service_), node::Deed::see_sessions, size, leases_answer);
+  answers_.from_store(asker, latest_if_led(service_), service::Deed::see_sessions, size, leases_answer);
 }
 
 }  // namespace bellwether::etcd

@@ -22,7 +22,7 @@ command::Open opening_of_lease(LeaseId id, std::uint64_t ttl_ms);
 
 class LeaseCalls {
  public:
-  LeaseCalls(node::Service& service, Answers& answers) : service_(service), answers_(answers) {}
+  LeaseCalls(service::Service& service, Answers& answers) : service_(service), answers_(answers) {}
 
   void grant(const Ptr<etcdserverpb::LeaseGrantRequest>& request, const Asker& asker);
   void revoke(const Ptr<etcdserverpb::LeaseRevokeRequest>& request, const Asker& asker);
@@ -30,7 +30,7 @@ class LeaseCalls {
   void leases(const Ptr<etcdserverpb::LeaseLeasesRequest>& request, const Asker& asker);
 
  private:
-  node::Service& service_;
+  service::Service& service_;
   Answers& answers_;
 };
 

@@ -36,7 +36,7 @@ void LockCalls::admit(const std::string& name, std::int64_t lease, const Asker& 
   // A call that would be refused half way is to leave no lease and no key behind.
   const command::Transaction whole{
       .operations = {command::Put{key}, command::Read{keys_of_candidates(name)}}};
-  if (const auto why = node::refuse(asker.grant, &whole)) return asker.fail(status_of(*why));
+  if (const auto why = service::refuse(asker.grant, &whole)) return asker.fail(status_of(*why));
   if (lease != 0) return begin(id);
   auto go_on = [asker, id, begin = std::move(begin)](const auto& outcome) {
     if (!outcome) return asker.fail(status_of(outcome.error()));

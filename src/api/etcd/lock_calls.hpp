@@ -28,7 +28,7 @@ namespace bellwether::etcd {
 
 class LockCalls {
  public:
-  LockCalls(node::Service& service, asio::any_io_executor executor, Headers& headers, Answers& answers)
+  LockCalls(service::Service& service, asio::any_io_executor executor, Headers& headers, Answers& answers)
       : service_(service), executor_(std::move(executor)), headers_(headers), answers_(answers) {}
 
   void lock(const Ptr<v3lockpb::LockRequest>& request, const Asker& asker);
@@ -43,7 +43,7 @@ class LockCalls {
   void admit(const std::string& name, std::int64_t lease, const Asker& asker,
              std::function<void(LeaseId)> begin);
 
-  node::Service& service_;
+  service::Service& service_;
   asio::any_io_executor executor_;
   Headers& headers_;
   Answers& answers_;

@@ -70,7 +70,7 @@ Observer::News Observer::news_in(const state::Store& store, const KeyRange& cand
   return news;
 }
 
-node::Customer Observer::customer() const {
+service::Customer Observer::customer() const {
   return {&call_.request().client, [life = std::weak_ptr(life_)] { return life.expired(); }};
 }
 

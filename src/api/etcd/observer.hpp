@@ -24,9 +24,9 @@ Effort effort_of_leader(const state::Store& store, const KeyRange& candidates);
 // Returns the bytes of a LeaderResponse.
 std::string leader_answer(const KeyRecord& leader, Revision revision, const Stamp& stamp);
 
-class Observer : public http2::Handler {
+class Observer : public grpc::Handler {
  public:
-  Observer(http2::Call& call, GrantPtr grant, node::Service& service, Headers& headers)
+  Observer(grpc::Call& call, GrantPtr grant, service::Service& service, Headers& headers)
       : call_(call), grant_(std::move(grant)), service_(service), headers_(headers), pauses_(call) {}
 
   void on_message(std::string_view message) override;
@@ -43,14 +43,14 @@ class Observer : public http2::Handler {
   static News news_in(const state::Store& store, const KeyRange& candidates, const Known& known,
                       const Stamp& stamp);
 
-  node::Customer customer() const;
+  service::Customer customer() const;
   void begin(std::string_view name);
   void go_on();
   void tell(News news);
 
-  http2::Call& call_;
+  grpc::Call& call_;
   const GrantPtr grant_;
-  node::Service& service_;
+  service::Service& service_;
   Headers& headers_;
   const StepName name_ = StepName::current();
   Pauses pauses_;

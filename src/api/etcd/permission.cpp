@@ -14,7 +14,7 @@ namespace {
 using transport::Standing;
 
 // etcd's clients send the token alone, others may put a word in front of it.
-std::string token_of(const http2::Metadata& metadata) {
+std::string token_of(const grpc::Metadata& metadata) {
   auto value = metadata.find("token");
   if (!value) value = metadata.find("authorization");
   std::string_view token = value.value_or(std::string_view());
@@ -24,7 +24,7 @@ std::string token_of(const http2::Metadata& metadata) {
 }
 
 // Returns null if the standing says nothing about what the client may do.
-const Standing* known_standing(const http2::Request& request) {
+const Standing* known_standing(const grpc::Request& request) {
   if (request.client.is_by_certificate && !token_of(request.metadata).empty()) return nullptr;
   const Standing& standing = request.client.standing;
   return standing.is_known() || !standing.plain_from.empty() ? &standing : nullptr;
@@ -36,8 +36,8 @@ bool Permission::knows(const std::string& token) {
   return keyring_ && known_.grant_of(*keyring_, token, wall_clock_ms());
 }
 
-tl::expected<GrantPtr, Status> Permission::judge(http2::Call& call, access::Right right) {
-  const http2::Client& client = call.request().client;
+tl::expected<GrantPtr, Status> Permission::judge(grpc::Call& call, access::Right right) {
+  const grpc::Client& client = call.request().client;
   if (!keyring_) return nullptr;
   GrantPtr grant;
   if (const Standing* standing = known_standing(call.request())) {
@@ -55,7 +55,7 @@ tl::expected<GrantPtr, Status> Permission::judge(http2::Call& call, access::Righ
     if (!grant) return tl::unexpected(Status(errors::invalid_token));
     call.introduce({*access::mark_in(token), grant->name(), grant->ends_ms(), grant->rights()});
   }
-  if (node::refuse(grant, right)) return tl::unexpected(Status(errors::permission_denied));
+  if (service::refuse(grant, right)) return tl::unexpected(Status(errors::permission_denied));
   if (!keyring_->knows_revoked()) {  // for a moment after its start
     node_.learn_revoked([](const Packet&) {});
     return tl::unexpected(Status(errors::no_leader));
@@ -65,7 +65,7 @@ tl::expected<GrantPtr, Status> Permission::judge(http2::Call& call, access::Righ
     constexpr std::uint64_t day_ms = 24 * 60 * 60 * 1000;
     const std::uint64_t now_ms = wall_clock_ms();
     const std::uint64_t left_ms = std::min(*ends_ms > now_ms ? *ends_ms - now_ms : 0, day_ms);
-    call.finish_at(http2::Request::Clock::now() + std::chrono::milliseconds(left_ms), errors::invalid_token);
+    call.finish_at(grpc::Request::Clock::now() + std::chrono::milliseconds(left_ms), errors::invalid_token);
   }
   return grant;
 }

@@ -19,19 +19,19 @@ namespace bellwether::etcd {
 class Permission {
  public:
   // `keyring` is null on an open node, which does everything for everybody.
-  Permission(node::Service& node, std::shared_ptr<const access::Keyring> keyring)
+  Permission(service::Service& node, std::shared_ptr<const access::Keyring> keyring)
       : node_(node), keyring_(std::move(keyring)) {}
 
   bool is_open() const { return keyring_ == nullptr; }
   // Returns the grant of whoever calls, if it has the right. A call that needs no right has no grant.
-  tl::expected<GrantPtr, Status> judge(http2::Call& call, access::Right right);
+  tl::expected<GrantPtr, Status> judge(grpc::Call& call, access::Right right);
   // Whether that is a valid token.
   bool knows(const std::string& token);
 
  private:
   static constexpr std::size_t known_tokens_max = 1'000;
 
-  node::Service& node_;
+  service::Service& node_;
   std::shared_ptr<const access::Keyring> keyring_;
   access::KnownTokens known_{known_tokens_max};
 };

@@ -16,7 +16,7 @@ void Reply::finish(Answer answer) {
   if (call_ != nullptr) call_->finish();
 }
 
-void Reply::fail(http2::Status status) {
+void Reply::fail(grpc::Status status) {
   if (call_ != nullptr) call_->finish(std::move(status));
 }
 

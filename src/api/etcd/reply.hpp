@@ -19,26 +19,26 @@ class MessageLite;
 
 namespace bellwether::etcd {
 
-using node::GrantPtr;
+using service::GrantPtr;
 template <typename Message>
 using Ptr = std::shared_ptr<const Message>;  // a request, which has to be there until the store has answered
 
 // The bytes of a response, or the reason why there is none.
-using Answer = tl::expected<std::string, http2::Status>;
+using Answer = tl::expected<std::string, grpc::Status>;
 
 class Reply {
  public:
-  explicit Reply(http2::Call& call)
+  explicit Reply(grpc::Call& call)
       : call_(&call), connection_(&call.request().client), trace_(call.request().trace) {}
 
   // Sends the only answer of a unary call.
   void finish(const google::protobuf::MessageLite& message);
   void finish(Answer answer);
-  void fail(http2::Status status);
+  void fail(grpc::Status status);
   void drop();  // the call is over
   bool is_open() const { return call_ != nullptr; }
   // The job has to keep this Reply alive, as a function does that holds the Asker.
-  node::Customer customer() const {
+  service::Customer customer() const {
     return {connection_, [this] { return !is_open(); }, trace_};
   }
 
@@ -48,7 +48,7 @@ class Reply {
   std::function<void()> on_drop;
 
  private:
-  http2::Call* call_;
+  grpc::Call* call_;
   const void* connection_;
   TraceParent trace_;
 };
@@ -60,7 +60,7 @@ struct Asker {
 
   void finish(const google::protobuf::MessageLite& message) const { reply->finish(message); }
   void finish(Answer answer) const { reply->finish(std::move(answer)); }
-  void fail(http2::Status status) const { reply->fail(std::move(status)); }
+  void fail(grpc::Status status) const { reply->fail(std::move(status)); }
 };
 
 }  // namespace bellwether::etcd

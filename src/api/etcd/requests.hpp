@@ -34,7 +34,7 @@ Parsed<Request> parse(std::string_view message) {
 // A stream takes no messages as long as there is a reason for a pause.
 class Pauses {
  public:
-  explicit Pauses(http2::Call& call) : call_(call) {}
+  explicit Pauses(grpc::Call& call) : call_(call) {}
   void begin() {
     if (reasons_++ == 0) call_.pause();
   }
@@ -43,14 +43,14 @@ class Pauses {
   }
 
  private:
-  http2::Call& call_;
+  grpc::Call& call_;
   int reasons_ = 0;
 };
 
 // Calls `take` with the next request of a stream. The stream pauses while a worker parses, so that its requests keep their order.
 // `make_customer` returns the Customer, which has to be gone when `pauses` is.
 template <typename Request, typename Take, typename MakeCustomer>
-void parse_in_order(node::WorkService& workers, std::string_view message, Pauses& pauses, Take take,
+void parse_in_order(service::WorkService& workers, std::string_view message, Pauses& pauses, Take take,
                     const MakeCustomer& make_customer) {
   if (workers.takes_at_once(effort_of_parsing(message, false))) return take(parse<Request>(message));
   pauses.begin();

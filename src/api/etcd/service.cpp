@@ -35,11 +35,11 @@ Parsed<Request> parse_unary(std::string_view message) {
 
 // A call with one request and one answer.
 template <typename Calls, typename Request>
-class Unary : public http2::Handler {
+class Unary : public grpc::Handler {
  public:
   using Serve = void (Calls::*)(const Ptr<Request>&, const Asker&);
 
-  Unary(http2::Call& call, GrantPtr grant, node::WorkService& workers, Calls& calls, Serve serve)
+  Unary(grpc::Call& call, GrantPtr grant, service::WorkService& workers, Calls& calls, Serve serve)
       : asker_{std::make_shared<Reply>(call), std::move(grant), call.request().client.is_by_tls},
         workers_(workers),
         calls_(calls),
@@ -68,16 +68,16 @@ class Unary : public http2::Handler {
 
   const Asker asker_;
   const StepName name_ = StepName::current();
-  node::WorkService& workers_;
+  service::WorkService& workers_;
   Calls& calls_;
   const Serve serve_;
   bool has_asked_ = false;
 };
 
 template <typename Calls, typename Request>
-std::unique_ptr<http2::Handler> make_unary(void (Calls::*serve)(const Ptr<Request>&, const Asker&),
-                                           Calls& calls, node::WorkService& workers, http2::Call& call,
-                                           GrantPtr grant) {
+std::unique_ptr<grpc::Handler> make_unary(void (Calls::*serve)(const Ptr<Request>&, const Asker&),
+                                          Calls& calls, service::WorkService& workers, grpc::Call& call,
+                                          GrantPtr grant) {
   return std::make_unique<Unary<Calls, Request>>(call, std::move(grant), workers, calls, serve);
 }
 
@@ -102,21 +102,21 @@ constexpr std::array elsewhere = {
 
 struct Opening {
   template <auto serve>
-  static std::unique_ptr<http2::Handler> unary(Service& service, http2::Call& call, GrantPtr grant) {
+  static std::unique_ptr<grpc::Handler> unary(Service& service, grpc::Call& call, GrantPtr grant) {
     using Calls = decltype(calls_of(serve));
     return make_unary(serve, std::get<Calls>(service.calls_), service.node_.workers(), call,
                       std::move(grant));
   }
-  static std::unique_ptr<http2::Handler> watch(Service& service, http2::Call& call, GrantPtr grant) {
+  static std::unique_ptr<grpc::Handler> watch(Service& service, grpc::Call& call, GrantPtr grant) {
     return std::make_unique<WatchStream>(call, std::move(grant), service.executor_, service.watches_);
   }
-  static std::unique_ptr<http2::Handler> keep_alive(Service& service, http2::Call& call, GrantPtr grant) {
+  static std::unique_ptr<grpc::Handler> keep_alive(Service& service, grpc::Call& call, GrantPtr grant) {
     return std::make_unique<KeepAlive>(call, std::move(grant), service.node_, service.headers_);
   }
-  static std::unique_ptr<http2::Handler> observe(Service& service, http2::Call& call, GrantPtr grant) {
+  static std::unique_ptr<grpc::Handler> observe(Service& service, grpc::Call& call, GrantPtr grant) {
     return std::make_unique<Observer>(call, std::move(grant), service.node_, service.headers_);
   }
-  static std::unique_ptr<http2::Handler> watch_health(Service& service, http2::Call& call, GrantPtr) {
+  static std::unique_ptr<grpc::Handler> watch_health(Service& service, grpc::Call& call, GrantPtr) {
     return std::make_unique<HealthWatch>(call, service.executor_, service.node_);
   }
 };
@@ -198,7 +198,7 @@ constexpr std::array all_methods = {
 
 std::span<const Service::Method> Service::methods() { return all_methods; }
 
-Service::Service(node::Service& node, asio::any_io_executor executor, const Options& options)
+Service::Service(service::Service& node, asio::any_io_executor executor, const Options& options)
     : node_(node),
       executor_(std::move(executor)),
       permission_(node, options.keyring),
@@ -222,8 +222,8 @@ void Service::take_back(std::string message) {
   });
 }
 
-std::unique_ptr<http2::Handler> Service::open(http2::Call& call) {
-  const http2::Request& request = call.request();
+std::unique_ptr<grpc::Handler> Service::open(grpc::Call& call) {
+  const grpc::Request& request = call.request();
   const auto method = std::ranges::find(all_methods, request.path, &Method::path);
   if (method == all_methods.end()) {
     const auto other = std::ranges::find(elsewhere, request.path, &Elsewhere::path);

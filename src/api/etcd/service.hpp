@@ -28,7 +28,7 @@
 
 namespace bellwether::etcd {
 
-class Service : public http2::Service {
+class Service : public grpc::Service {
  public:
   struct Method {
     std::string_view path;  // of gRPC
@@ -38,7 +38,7 @@ class Service : public http2::Service {
     bool is_stream;
     access::Right
         right;  // what it needs at a closed node, beside the keys; without a default, so that none is forgotten
-    std::unique_ptr<http2::Handler> (*open)(Service& service, http2::Call& call, GrantPtr grant);
+    std::unique_ptr<grpc::Handler> (*open)(Service& service, grpc::Call& call, GrantPtr grant);
   };
   static std::span<const Method> methods();
 
@@ -46,17 +46,17 @@ class Service : public http2::Service {
     std::shared_ptr<const access::Keyring> keyring;  // null: the node is open to everybody
     std::uint64_t store_bytes_max = 0;
   };
-  Service(node::Service& node, asio::any_io_executor executor, const Options& options);
+  Service(service::Service& node, asio::any_io_executor executor, const Options& options);
 
-  std::unique_ptr<http2::Handler> open(http2::Call& call) override;
-  http2::Status farewell() override { return errors::stopped; }
+  std::unique_ptr<grpc::Handler> open(grpc::Call& call) override;
+  grpc::Status farewell() override { return errors::stopped; }
   void take_back(std::string message) override;
 
  private:
   friend struct Opening;
   using Calls = std::tuple<KvCalls, LeaseCalls, LockCalls, ClusterCalls, HealthCalls>;
 
-  node::Service& node_;
+  service::Service& node_;
   asio::any_io_executor executor_;
   Permission permission_;
   Headers headers_;

@@ -14,11 +14,11 @@ class SpaceAlarm {
  public:
   explicit SpaceAlarm(std::uint64_t store_bytes_max) : store_bytes_max_(store_bytes_max) {}
 
-  void on_error(const ErrorAnswer& error, node::StoreService& store) {
+  void on_error(const ErrorAnswer& error, service::StoreService& store) {
     if (error.code != ErrorCode::store_full && error.code != ErrorCode::disk_full) return;
     store.ask(
-        node::StoreService::Freshness::present, node::own_work, access::Right::token,
-        node::StoreService::glance, [](const state::Store& now) { return now.bytes(); },
+        service::StoreService::Freshness::present, service::own_work, access::Right::token,
+        service::StoreService::glance, [](const state::Store& now) { return now.bytes(); },
         [this](const auto& bytes) { refused_at_bytes_ = bytes.value_or(0); });
   }
   void end() { refused_at_bytes_.reset(); }

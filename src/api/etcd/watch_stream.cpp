@@ -20,7 +20,7 @@ constexpr std::int64_t no_watch = -1;
 
 }  // namespace
 
-WatchStream::WatchStream(http2::Call& call, GrantPtr grant, const asio::any_io_executor& executor,
+WatchStream::WatchStream(grpc::Call& call, GrantPtr grant, const asio::any_io_executor& executor,
                          Shared& shared)
     : call_(call),
       grant_(std::move(grant)),
@@ -44,7 +44,7 @@ void WatchStream::drop_in_turns(const asio::any_io_executor& executor, std::shar
 }
 
 void WatchStream::count(std::size_t more, std::size_t fewer) {
-  const http2::Client* client = &call_.request().client;
+  const grpc::Client* client = &call_.request().client;
   std::size_t& of_client = shared_.watches_of[client];
   of_client += more - fewer;
   shared_.watches += more - fewer;
@@ -62,21 +62,21 @@ void WatchStream::set(Timer& timer, asio::steady_timer::duration time, void (Wat
   });
 }
 
-node::Customer WatchStream::customer() const {
+service::Customer WatchStream::customer() const {
   return {&call_.request().client, [life = std::weak_ptr(life_)] { return life.expired(); }};
 }
 
 template <typename Use>
 void WatchStream::with_store(Freshness freshness, Use use) {
   // Where GCC 12 can inline this function, it wrongly warns of an uninitialized store.
-  node::StoreService::OnStore done = [this, life = std::weak_ptr(life_),
-                                      use = std::move(use)](const auto& store) {
+  service::StoreService::OnStore done = [this, life = std::weak_ptr(life_),
+                                         use = std::move(use)](const auto& store) {
     if (life.expired()) return;
     if (store) revision_ = std::max(revision_, store->revision());
     use(store);
   };
   shared_.service.store()->ask(
-      freshness, grant_, access::Right::keys, node::StoreService::glance,
+      freshness, grant_, access::Right::keys, service::StoreService::glance,
       [](const state::Store& store) { return store; }, std::move(done));
 }
 
@@ -170,7 +170,7 @@ void WatchStream::cancel(std::int64_t id, const state::Store& store) {
 // ---- events
 
 void WatchStream::on_change(std::int64_t id) {
-  node::StoreService& service = *shared_.service.store();
+  service::StoreService& service = *shared_.service.store();
   if (service.is_ending()) return call_.finish(errors::stopped);
   with_store(Freshness::present, [this, id, &service](const auto& present) {
     if (!present) return call_.finish(status_of(present.error()));
@@ -224,7 +224,7 @@ void WatchStream::serve(std::int64_t id, Watcher& watcher) {
     return send(response, id, revision_);
   }
   const Stamp stamp = shared_.headers.stamp();
-  node::WorkService& workers = shared_.service.workers();
+  service::WorkService& workers = shared_.service.workers();
   if (workers.takes_at_once(watcher.selection->effort_of_taking(store, watcher.next())))
     return send_batch(id, watcher, watcher.selection->take(store, watcher.next(), stamp));
   is_working_ = true;

@@ -34,7 +34,7 @@ class WatchResponse;
 
 namespace bellwether::etcd {
 
-class WatchStream : public http2::Handler {
+class WatchStream : public grpc::Handler {
  public:
   // kubeadm gives its own etcd this time.
   static constexpr std::chrono::seconds progress_every{5};
@@ -46,13 +46,13 @@ class WatchStream : public http2::Handler {
   static constexpr std::size_t requests_per_turn = 256;
 
   struct Shared {  // by all streams
-    node::Service& service;
+    service::Service& service;
     Headers& headers;
     std::size_t watches = 0;
-    std::map<const http2::Client*, std::size_t> watches_of = {};  // each connection that has some
+    std::map<const grpc::Client*, std::size_t> watches_of = {};  // each connection that has some
   };
 
-  WatchStream(http2::Call& call, GrantPtr grant, const asio::any_io_executor& executor, Shared& shared);
+  WatchStream(grpc::Call& call, GrantPtr grant, const asio::any_io_executor& executor, Shared& shared);
   ~WatchStream() override;
 
   void on_message(std::string_view message) override;
@@ -68,7 +68,7 @@ class WatchStream : public http2::Handler {
   };
   void set(Timer& timer, asio::steady_timer::duration time, void (WatchStream::*then)());
   static void drop_in_turns(const asio::any_io_executor& executor, std::shared_ptr<Watchers> watchers);
-  node::Customer customer() const;
+  service::Customer customer() const;
   // Calls `use` with a tl::expected of a copy of the store, unless the stream is over by then.
   template <typename Use>
   void with_store(Freshness freshness, Use use);
@@ -92,7 +92,7 @@ class WatchStream : public http2::Handler {
   void answer_progress();
   void report_progress();
 
-  http2::Call& call_;
+  grpc::Call& call_;
   const GrantPtr grant_;
   Shared& shared_;
   const StepName name_ = StepName::current();

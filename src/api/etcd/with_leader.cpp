@@ -8,18 +8,18 @@
 
 namespace bellwether::etcd {
 
-bool has_leader(node::Service& service) {
+bool has_leader(service::Service& service) {
   const Packet answer = service.leader();
   const auto* known = std::get_if<LeaderAnswer>(&answer);
   return known != nullptr && known->leader.has_value();
 }
 
-Freshness latest_if_led(node::Service& service) {
+Freshness latest_if_led(service::Service& service) {
   return has_leader(service) ? Freshness::latest : Freshness::stale;
 }
 
-WithLeader::WithLeader(http2::Call& call, std::unique_ptr<http2::Handler> stream,
-                       asio::any_io_executor executor, node::Service& service)
+WithLeader::WithLeader(grpc::Call& call, std::unique_ptr<grpc::Handler> stream,
+                       asio::any_io_executor executor, service::Service& service)
     : call_(call), stream_(std::move(stream)), timer_(std::move(executor)), service_(service) {
   wait();
 }

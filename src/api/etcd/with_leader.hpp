@@ -15,17 +15,17 @@
 
 namespace bellwether::etcd {
 
-bool has_leader(node::Service& service);
+bool has_leader(service::Service& service);
 // Some calls that etcd answers from the member's own copy have no way to ask for the latest store. They get it while somebody leads.
-Freshness latest_if_led(node::Service& service);
+Freshness latest_if_led(service::Service& service);
 
-class WithLeader : public http2::Handler {
+class WithLeader : public grpc::Handler {
  public:
   static constexpr std::chrono::seconds looks_every{1};
   static constexpr int looks_without_leader_max = 5;
 
-  WithLeader(http2::Call& call, std::unique_ptr<http2::Handler> stream, asio::any_io_executor executor,
-             node::Service& service);
+  WithLeader(grpc::Call& call, std::unique_ptr<grpc::Handler> stream, asio::any_io_executor executor,
+             service::Service& service);
 
   void on_message(std::string_view message) override { stream_->on_message(message); }
   void on_end() override { stream_->on_end(); }
@@ -34,10 +34,10 @@ class WithLeader : public http2::Handler {
  private:
   void wait();
 
-  http2::Call& call_;
-  const std::unique_ptr<http2::Handler> stream_;
+  grpc::Call& call_;
+  const std::unique_ptr<grpc::Handler> stream_;
   asio::steady_timer timer_;
-  node::Service& service_;
+  service::Service& service_;
   int looks_without_leader_ = 0;                          // in a row
   std::shared_ptr<int> life_ = std::make_shared<int>(0);  // ends with the stream
 };

@@ -5,7 +5,7 @@
 
 #include "base/assert.hpp"
 
-namespace bellwether::http2 {
+namespace bellwether::grpc {
 namespace {
 
 constexpr std::size_t copied_bytes_max = 2048;         // to copy a larger piece costs more than to share it
@@ -79,4 +79,4 @@ void ByteQueue::drop(std::size_t bytes) {
   first_ = 0;
 }
 
-}  // namespace bellwether::http2
+}  // namespace bellwether::grpc

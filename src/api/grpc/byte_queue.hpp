@@ -12,7 +12,7 @@
 
 #include "base/bytes.hpp"
 
-namespace bellwether::http2 {
+namespace bellwether::grpc {
 
 class ByteQueue {
  public:
@@ -43,4 +43,4 @@ class ByteQueue {
   std::vector<asio::const_buffer> buffers_;
 };
 
-}  // namespace bellwether::http2
+}  // namespace bellwether::grpc

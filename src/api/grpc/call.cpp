@@ -1,6 +1,6 @@
 #include "api/grpc/call.hpp"
 
-namespace bellwether::http2 {
+namespace bellwether::grpc {
 namespace {
 
 // Most calls have no more than that beside the headers that StreamCall reads. With room for it nothing has to grow.
@@ -30,4 +30,4 @@ std::optional<std::string_view> Metadata::find(std::string_view name) const {
   return std::nullopt;
 }
 
-}  // namespace bellwether::http2
+}  // namespace bellwether::grpc

@@ -1,13 +1,13 @@
 // api/grpc/call.hpp: calls by gRPC, as those who answer them see them. A unary call and a stream are the same here: messages come,
 // messages go, and a status ends the call.
 //
-//     class Echo : public http2::Handler {
+//     class Echo : public grpc::Handler {
 //      public:
-//       explicit Echo(http2::Call& call) : call_(call) {}
+//       explicit Echo(grpc::Call& call) : call_(call) {}
 //       void on_message(std::string_view message) override { call_.send(std::string(message)); }
 //       void on_end() override { call_.finish(); }
 //      private:
-//       http2::Call& call_;
+//       grpc::Call& call_;
 //     };
 //
 // Threads: the I/O thread.
@@ -25,7 +25,7 @@
 #include "transport/guest_book.hpp"
 #include "transport/standing.hpp"
 
-namespace bellwether::http2 {
+namespace bellwether::grpc {
 
 // The codes of gRPC, with its numbers.
 enum class Code : std::uint8_t {
@@ -155,4 +155,4 @@ class Service {
   virtual void take_back(std::string) {}
 };
 
-}  // namespace bellwether::http2
+}  // namespace bellwether::grpc

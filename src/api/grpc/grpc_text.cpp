@@ -5,7 +5,7 @@
 #include <cstddef>
 #include <cstdint>
 
-namespace bellwether::http2 {
+namespace bellwether::grpc {
 namespace {
 
 struct CodeText {
@@ -89,4 +89,4 @@ std::string percent_encoded(std::string_view text) {
 std::string_view number_of(Code code) { return code_texts.at(static_cast<std::size_t>(code)).number; }
 std::string_view name_of(Code code) { return code_texts.at(static_cast<std::size_t>(code)).name; }
 
-}  // namespace bellwether::http2
+}  // namespace bellwether::grpc

@@ -10,7 +10,7 @@
 
 #include "api/grpc/call.hpp"
 
-namespace bellwether::http2 {
+namespace bellwether::grpc {
 
 // Reads "997320u", the header grpc-timeout. Returns nullopt for anything else.
 std::optional<std::chrono::nanoseconds> read_timeout(std::string_view text);
@@ -23,4 +23,4 @@ std::string percent_encoded(std::string_view text);
 std::string_view number_of(Code code);  // "14"
 std::string_view name_of(Code code);    // "UNAVAILABLE"
 
-}  // namespace bellwether::http2
+}  // namespace bellwether::grpc

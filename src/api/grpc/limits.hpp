@@ -6,7 +6,7 @@
 #include <cstddef>
 #include <cstdint>
 
-namespace bellwether::http2::limits {
+namespace bellwether::grpc::limits {
 
 constexpr std::size_t kib = 1024;
 constexpr std::size_t mib = 1024 * kib;
@@ -41,4 +41,4 @@ constexpr std::chrono::minutes ping_after{2};  // of silence
 constexpr std::chrono::seconds ping_answered_within{20};
 constexpr std::chrono::milliseconds ping_owed_max{100};  // to a client that has calls
 
-}  // namespace bellwether::http2::limits
+}  // namespace bellwether::grpc::limits

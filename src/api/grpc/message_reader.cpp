@@ -5,7 +5,7 @@
 
 #include "api/grpc/limits.hpp"
 
-namespace bellwether::http2 {
+namespace bellwether::grpc {
 
 std::optional<std::string_view> MessageReader::next(std::string_view& bytes) {
   if (is_delivered_) {
@@ -58,4 +58,4 @@ std::string prefix_of_message(std::size_t bytes) {
   return prefix;
 }
 
-}  // namespace bellwether::http2
+}  // namespace bellwether::grpc

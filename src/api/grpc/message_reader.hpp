@@ -10,7 +10,7 @@
 #include <string>
 #include <string_view>
 
-namespace bellwether::http2 {
+namespace bellwether::grpc {
 
 constexpr std::size_t message_prefix_bytes = 5;
 
@@ -38,4 +38,4 @@ class MessageReader {
 
 std::string prefix_of_message(std::size_t bytes);
 
-}  // namespace bellwether::http2
+}  // namespace bellwether::grpc

@@ -10,7 +10,7 @@
 #include "api/grpc/limits.hpp"
 #include "base/assert.hpp"
 
-namespace bellwether::http2 {
+namespace bellwether::grpc {
 namespace {
 
 // What one connection takes when it has no calls, nearly all of it nghttp2's, and one call with a small handler, as measured.
@@ -423,4 +423,4 @@ std::size_t Multiplexer::held_bytes() const {
   return connection_bytes + calls_.size() * call_bytes + input_bytes_ + queued_bytes_;
 }
 
-}  // namespace bellwether::http2
+}  // namespace bellwether::grpc

@@ -23,7 +23,7 @@
 
 struct nghttp2_session;
 
-namespace bellwether::http2 {
+namespace bellwether::grpc {
 
 class Multiplexer {
  public:
@@ -122,4 +122,4 @@ class Multiplexer {
   bool is_dropped_ = false;
 };
 
-}  // namespace bellwether::http2
+}  // namespace bellwether::grpc

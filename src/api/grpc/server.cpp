@@ -4,7 +4,7 @@
 
 #include "api/grpc/session.hpp"
 
-namespace bellwether::http2 {
+namespace bellwether::grpc {
 
 Server::Server(std::shared_ptr<Service> service, const transport::ConnectionLimits& limits,
                OnFinished on_finished)
@@ -24,4 +24,4 @@ void Server::stop() {
   for (Session* session : *sessions_) session->stop(why);
 }
 
-}  // namespace bellwether::http2
+}  // namespace bellwether::grpc

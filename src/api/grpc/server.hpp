@@ -11,7 +11,7 @@
 #include "transport/limits.hpp"
 #include "transport/session.hpp"
 
-namespace bellwether::http2 {
+namespace bellwether::grpc {
 
 class Session;
 
@@ -35,4 +35,4 @@ class Server : public transport::SessionMaker {
   std::shared_ptr<std::set<Session*>> sessions_;
 };
 
-}  // namespace bellwether::http2
+}  // namespace bellwether::grpc

@@ -13,7 +13,7 @@
 #include "transport/network.hpp"
 #include "transport/socket_options.hpp"
 
-namespace bellwether::http2 {
+namespace bellwether::grpc {
 namespace {
 
 using transport::as_result;
@@ -231,4 +231,4 @@ void Session::look(Clock::time_point now) {
   multiplexer_.go_away();
 }
 
-}  // namespace bellwether::http2
+}  // namespace bellwether::grpc

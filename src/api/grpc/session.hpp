@@ -25,7 +25,7 @@
 #include "transport/session.hpp"
 #include "transport/stream.hpp"
 
-namespace bellwether::http2 {
+namespace bellwether::grpc {
 
 class Session : public transport::Session, public std::enable_shared_from_this<Session> {
  public:
@@ -82,4 +82,4 @@ class Session : public transport::Session, public std::enable_shared_from_this<S
   bool is_going_away_ = false;  // for want of calls
 };
 
-}  // namespace bellwether::http2
+}  // namespace bellwether::grpc

@@ -8,7 +8,7 @@
 #include "api/grpc/limits.hpp"
 #include "api/grpc/multiplexer.hpp"
 
-namespace bellwether::http2 {
+namespace bellwether::grpc {
 namespace {
 
 constexpr std::size_t path_bytes_told_max = 200;
@@ -45,7 +45,7 @@ void StreamCall::add_header(std::string_view name, std::string_view value) {
     is_post_ = value == "POST";
     is_head_ = value == "HEAD";
   } else if (name == "content-type") {
-    is_grpc_ = http2::is_grpc(value);
+    is_grpc_ = grpc::is_grpc(value);
   } else if (name == "grpc-timeout") {
     timeout_ = read_timeout(value);
     has_bad_timeout_ = !timeout_;
@@ -262,4 +262,4 @@ void StreamCall::end_span() {
   span_.end();
 }
 
-}  // namespace bellwether::http2
+}  // namespace bellwether::grpc

@@ -20,7 +20,7 @@
 #include "api/grpc/message_reader.hpp"
 #include "tracing/span.hpp"
 
-namespace bellwether::http2 {
+namespace bellwether::grpc {
 
 class Multiplexer;
 
@@ -110,4 +110,4 @@ class StreamCall final : public Call {
   Status end_;  // the status at that time
 };
 
-}  // namespace bellwether::http2
+}  // namespace bellwether::grpc

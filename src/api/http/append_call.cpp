@@ -188,7 +188,7 @@ asio::awaitable<Response> append_as(AppendCall call, Request request, Exchange& 
     read = co_await exchange.read_on_worker(std::move(work), bytes);
   }
   if (const auto* refusal = std::get_if<Refusal>(&*read)) co_return response_of(*refusal);
-  Exchange::Question question = [&exchange, &read](node::Service::OnAnswered done) {
+  Exchange::Question question = [&exchange, &read](service::Service::OnAnswered done) {
     exchange.service().append(std::move(std::get<AppendRequest>(*read)), exchange.grant(), std::move(done));
   };
   const Packet answer = co_await exchange.ask(std::move(question));
@@ -233,7 +233,7 @@ ReadAppend read_append(Request request, AppendCall call) {
   if (auto refusal = read_lock(request, append)) return *std::move(refusal);
   if (auto refusal = is_named ? read_destination(request, append.to) : std::nullopt)
     return *std::move(refusal);
-  if (const auto why = node::refuse_append(request.grant, append)) return Refusal{403, *why};
+  if (const auto why = service::refuse_append(request.grant, append)) return Refusal{403, *why};
   append.messages = std::move(request.message);
   if (call != AppendCall::log_line && is_lines(request)) {
     auto split = split_lines(append.messages.text().substr(limits::message_prefix_bytes));
@@ -259,7 +259,7 @@ asio::awaitable<Response> append_log_line(Request request, Manner& /*manner*/, E
 }
 
 asio::awaitable<Response> register_producer(Request /*request*/, Manner& /*manner*/, Exchange& exchange) {
-  Exchange::Question question = [&exchange](node::Service::OnAnswered done) {
+  Exchange::Question question = [&exchange](service::Service::OnAnswered done) {
     exchange.service().new_producer(exchange.grant(), std::move(done));
   };
   const Packet answer = co_await exchange.ask(std::move(question));

@@ -22,7 +22,7 @@ namespace bellwether::http {
 namespace {
 
 using access::Right;
-using node::Service;
+using service::Service;
 
 constexpr const char* plain_text = "text/plain; charset=utf-8";
 

@@ -13,7 +13,7 @@
 #include "api/http/response.hpp"
 #include "base/step_name.hpp"
 
-namespace bellwether::node {
+namespace bellwether::service {
 class Service;
 }
 
@@ -31,7 +31,7 @@ Target target_of(const Request& request);
 StepName step_of(Method method, std::string_view path);
 
 struct Route {
-  using AtOnce = Response (*)(const Target& target, node::Service& service);
+  using AtOnce = Response (*)(const Target& target, service::Service& service);
   // A handler that takes its time. It may change the manner in which its response is sent.
   using Later = asio::awaitable<Response> (*)(Request request, Manner& manner, Exchange& exchange);
   struct Traits {

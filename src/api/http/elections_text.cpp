@@ -9,7 +9,7 @@ namespace {
 
 using nlohmann::ordered_json;
 
-ordered_json object_of(const node::Service::Sighting& sighting) {
+ordered_json object_of(const service::Service::Sighting& sighting) {
   ordered_json object;
   object["time"] = rfc3339(sighting.time_ms);
   object["leader"] = nullptr;
@@ -23,7 +23,7 @@ ordered_json object_of(const node::Service::Sighting& sighting) {
 
 }  // namespace
 
-std::string json_of(const std::vector<node::Service::Sighting>& sightings) {
+std::string json_of(const std::vector<service::Service::Sighting>& sightings) {
   ordered_json list = ordered_json::array();
   for (const auto& sighting : sightings) list.push_back(object_of(sighting));
   return ordered_json{{"elections", std::move(list)}}.dump() + "\n";

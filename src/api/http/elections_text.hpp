@@ -9,6 +9,6 @@
 
 namespace bellwether::http {
 
-std::string json_of(const std::vector<node::Service::Sighting>& sightings);  // one line
+std::string json_of(const std::vector<service::Service::Sighting>& sightings);  // one line
 
 }  // namespace bellwether::http

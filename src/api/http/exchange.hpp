@@ -17,11 +17,11 @@ using ReadAppend = std::variant<AppendRequest, Refusal>;
 
 class Exchange {
  public:
-  using Question = std::function<void(node::Service::OnAnswered)>;
+  using Question = std::function<void(service::Service::OnAnswered)>;
 
   virtual ~Exchange() = default;
 
-  virtual node::Service& service() = 0;
+  virtual service::Service& service() = 0;
   // Returns what the request's token allows, or null if the request may do everything.
   virtual const std::shared_ptr<const access::Grant>& grant() const = 0;
   // Returns what the node answers in its own time, or an error that nobody hears if the connection has ended before.

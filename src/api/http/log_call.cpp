@@ -8,13 +8,13 @@
 namespace bellwether::http {
 
 asio::awaitable<Response> LogCall::serve(Request request, Exchange& exchange, Step first) {
-  node::Service& service = exchange.service();
+  service::Service& service = exchange.service();
   if (service.logs() == nullptr) {
     co_return response_of(
         http::refuse(503, ErrorCode::no_leader, "this node has not joined a cluster yet", "try again soon"));
   }
   const auto call = std::make_shared<LogCall>(std::move(request), service);
-  Exchange::Question question = [&call, &first](node::Service::OnAnswered done) {
+  Exchange::Question question = [&call, &first](service::Service::OnAnswered done) {
     call->on_finished_ = std::move(done);
     first(call);
   };
@@ -28,7 +28,7 @@ bool LogCall::is_local() const {
   return is_read && local && flag_of(*local).value_or(false);
 }
 
-node::Service::OnAnswered LogCall::then(Step next) {
+service::Service::OnAnswered LogCall::then(Step next) {
   return [self = shared_from_this(), next = std::move(next)](const Packet& answer) {
     self->resume();
     const auto* error = std::get_if<ErrorAnswer>(&answer);

@@ -28,17 +28,17 @@ class LogCall : public std::enable_shared_from_this<LogCall> {
   // Calls `first` if this node is a member, and returns the response that some step has given.
   static asio::awaitable<Response> serve(Request request, Exchange& exchange, Step first);
 
-  LogCall(Request request, node::Service& service) : request_(std::move(request)), service_(service) {}
+  LogCall(Request request, service::Service& service) : request_(std::move(request)), service_(service) {}
 
   const Request& request() const { return request_; }
-  const node::GrantPtr& grant() const { return request_.grant; }
-  node::Service& service() const { return service_; }
+  const service::GrantPtr& grant() const { return request_.grant; }
+  service::Service& service() const { return service_; }
   const state::Logs& logs() const { return service_.logs()->logs(); }
   // Returns true for a GET with `local`, which wants what this member has at once.
   bool is_local() const;
 
   // Returns a callback for the node. It answers an error, and otherwise goes on with `next`.
-  node::Service::OnAnswered then(Step next);
+  service::Service::OnAnswered then(Step next);
   // Goes on with `next` when this member has all that was decided before the call (Q2), unless the call is local.
   void confirm(Step next);
   // A step that the node calls back says this first, so that its time counts for the call (CA20).
@@ -56,10 +56,10 @@ class LogCall : public std::enable_shared_from_this<LogCall> {
   void finish(Response response);
 
   const Request request_;
-  node::Service& service_;
+  service::Service& service_;
   const StepName step_ = StepName::current();
   Response response_;
-  node::Service::OnAnswered on_finished_;
+  service::Service::OnAnswered on_finished_;
 };
 
 }  // namespace bellwether::http

@@ -19,14 +19,14 @@ struct LogFacts {
   std::string name;
   LogId id = no_log_id;
   std::uint64_t retain_ms = 0;
-  std::vector<node::PartSpan> spans = {};
+  std::vector<service::PartSpan> spans = {};
   std::uint64_t bytes = 0;
   std::optional<std::uint64_t> oldest_ms = {};
 };
 using AllFacts = std::shared_ptr<std::vector<LogFacts>>;
 
 // The cluster counts only the bytes that were ever appended to a part. Those that are kept are estimated by their share of the offsets.
-std::uint64_t kept_bytes(const state::Part& part, const node::PartSpan& span) {
+std::uint64_t kept_bytes(const state::Part& part, const service::PartSpan& span) {
   if (span.first == 0) return part.bytes;
   const double share = static_cast<double>(span.next - span.first) / static_cast<double>(span.next);
   return static_cast<std::uint64_t>(static_cast<double>(part.bytes) * share);
@@ -48,7 +48,7 @@ struct OldestSearch {
 void find_oldest(const LogCall::Ptr& call, const std::shared_ptr<OldestSearch>& search) {
   constexpr std::size_t parts_at_once_max = 1024;
   const std::size_t first = search->parts.size() - std::min(search->parts.size(), parts_at_once_max);
-  std::vector<node::PartSince> asked;
+  std::vector<service::PartSince> asked;
   for (std::size_t at = first; at < search->parts.size(); ++at) asked.push_back({search->parts[at].id, 0});
   auto found = [call, search, first](const auto& times) {
     call->resume();
@@ -63,7 +63,7 @@ void find_oldest(const LogCall::Ptr& call, const std::shared_ptr<OldestSearch>& 
     call->service().workers().put_aside([] { return true; },
                                         [call, search](bool) { find_oldest(call, search); });
   };
-  call->service().parts()->find_times(std::move(asked), node::own_work, std::move(found));
+  call->service().parts()->find_times(std::move(asked), service::own_work, std::move(found));
 }
 
 // The caller has chosen the logs by the token's rights. A token that only appends to a log is told these facts, too.
@@ -74,7 +74,7 @@ void gather_facts(const LogCall::Ptr& call, const std::vector<const state::Named
   for (const state::NamedLog* log : logs) {
     LogFacts facts{log->name, log->id, log->retain_ms};
     for (const PartId part : log->parts) {
-      const auto span = call->service().parts()->span(part, node::own_work).value_or(node::PartSpan{});
+      const auto span = call->service().parts()->span(part, service::own_work).value_or(service::PartSpan{});
       facts.spans.push_back(span);
       if (span.first >= span.next) continue;
       facts.bytes += kept_bytes(*call->logs().find(part), span);
@@ -88,7 +88,7 @@ void gather_facts(const LogCall::Ptr& call, const std::vector<const state::Named
 void write_facts(JsonWriter& out, const LogFacts& log) {
   std::uint64_t kept = 0;
   std::uint64_t next = 0;
-  for (const node::PartSpan& span : log.spans) {
+  for (const service::PartSpan& span : log.spans) {
     kept += span.next - span.first;
     next += span.next;
   }
@@ -122,7 +122,7 @@ std::string json_of_log(const LogFacts& log) {
 void answer_with_logs(const LogCall::Ptr& call) {
   std::vector<const state::NamedLog*> usable;
   for (const auto& [name, log] : call->logs().all()) {
-    if (node::may_use_log(call->grant(), name)) usable.push_back(&log);
+    if (service::may_use_log(call->grant(), name)) usable.push_back(&log);
   }
   gather_facts(call, usable, [call](const AllFacts& gathered) {
     constexpr std::uint64_t bytes_of_a_log = 256;
@@ -142,8 +142,8 @@ void answer_with_log(const LogCall::Ptr& call, const std::string& name) {
 std::optional<std::string> usable_log(const LogCall::Ptr& call) {
   const auto name = log_in_path(call->request());
   if (!name) return call->refuse(name.error()), std::nullopt;
-  if (node::may_use_log(call->grant(), *name)) return *name;
-  call->refuse(*node::refuse(call->grant(), node::OfLog{access::Right::read, *name}));
+  if (service::may_use_log(call->grant(), *name)) return *name;
+  call->refuse(*service::refuse(call->grant(), service::OfLog{access::Right::read, *name}));
   return std::nullopt;
 }
 

@@ -106,7 +106,7 @@ class MessagePieces final : public Pieces, public std::enable_shared_from_this<M
   bool fetch() {
     if (!reading_) {
       const auto wake = [this] { exchange_.wake(); };
-      node::Service& service = exchange_.service();
+      service::Service& service = exchange_.service();
       reading_ = query_.of_log ? service.read_log(*query_.of_log, exchange_.grant(), wake)
                                : service.read(query_.tail, exchange_.grant(), wake);
     }
@@ -150,7 +150,7 @@ class MessagePieces final : public Pieces, public std::enable_shared_from_this<M
     if (const auto* end = std::get_if<End>(&last)) reason = end->reason;
     if (const auto* place = std::get_if<ReadPlace>(&last)) reason = place->end;
     if (const auto* error = std::get_if<ErrorAnswer>(&last))
-      exchange_.service().on_refused(node::Service::Speaker::http, error->code);
+      exchange_.service().on_refused(service::Service::Speaker::http, error->code);
     if (query_.as_events) return {.text = event_of(reason.empty() ? "error" : "end", last), .is_last = true};
     const bool is_whole = reason == "limit" || reason == "caught-up";
     // The compressor is freed here, since the budget does not count it during the last write.
@@ -172,14 +172,14 @@ class MessagePieces final : public Pieces, public std::enable_shared_from_this<M
   std::size_t held_bytes_ = 0;
   // These two call back, so they are destroyed first.
   std::shared_ptr<void> joining_;
-  std::unique_ptr<node::Service::Reading> reading_;
+  std::unique_ptr<service::Service::Reading> reading_;
 };
 
 using AskedMessages = std::variant<MessageQuery, Refusal>;
 
 // The session has only seen that the token may read some log.
 AskedMessages read_query_of(const Request& request, std::string_view log, bool is_named) {
-  if (const auto why = node::refuse(request.grant, node::OfLog{access::Right::read, log}))
+  if (const auto why = service::refuse(request.grant, service::OfLog{access::Right::read, log}))
     return Refusal{403, *why};
   const std::string_view query = target_of(request).query;
   return is_named ? read_log_query(request, std::string(log), query, wall_clock_ms())

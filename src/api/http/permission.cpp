@@ -83,7 +83,7 @@ std::optional<Refusal> Permission::refuse(const Request& request, std::optional<
     refusal->ends_connection = wrong_tokens_ >= wrong_tokens_max;
     return refusal;
   }
-  const auto why = node::refuse(grant_, right);
+  const auto why = service::refuse(grant_, right);
   return why ? std::optional(http::refuse(403, why->code, why->message, why->hint)) : std::nullopt;
 }
 

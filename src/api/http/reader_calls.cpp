@@ -16,7 +16,7 @@
 namespace bellwether::http {
 namespace {
 
-using node::StoreService;
+using service::StoreService;
 
 Refusal no_such_reader(std::string_view name) {
   return refuse(
@@ -124,13 +124,13 @@ void set_places(const LogCall::Ptr& call, const Moving& moving) {
 }
 
 void find_places_by_time(const LogCall::Ptr& call, Moving moving) {
-  std::vector<node::PartSince> parts;
+  std::vector<service::PartSince> parts;
   for (const command::Place& place : moving.places) parts.push_back({place.part, moving.move.time_ms});
   auto found = [call, moving = std::move(moving)](const auto& times) mutable {
     call->resume();
     if (!times) return call->refuse(times.error());
     for (std::size_t at = 0; at < times->size(); ++at) {
-      if ((*times)[at].fault != node::PartFault::none) {
+      if ((*times)[at].fault != service::PartFault::none) {
         return call->refuse(refuse(503, ErrorCode::retry, "this member cannot search the log at the moment",
                                    "try again, or ask another member"));
       }
@@ -170,7 +170,8 @@ void find_places(const LogCall::Ptr& call, Moving moving) {
   if (const auto refusal = refuse_move(move, *log)) return call->refuse(*refusal);
   for (std::size_t at = 0; at < (move.part ? 1 : log->parts.size()); ++at) {
     const PartId part = log->parts[moving.part_number(at)];
-    const node::PartSpan span = call->service().parts()->span(part, call->grant()).value_or(node::PartSpan{});
+    const service::PartSpan span =
+        call->service().parts()->span(part, call->grant()).value_or(service::PartSpan{});
     const Offset next = move.to == ReaderMove::To::offsets ? move.offsets[at]
                         : move.to == ReaderMove::To::start ? span.first
                                                            : span.next;
@@ -192,7 +193,7 @@ void begin_to_move_reader(const LogCall::Ptr& call) {
   if (!reader) return call->refuse(reader.error());
   const auto log = log_in_path(call->request());
   if (!log) return call->refuse(log.error());
-  if (const auto why = node::refuse(call->grant(), node::OfLog{access::Right::read, *log}))
+  if (const auto why = service::refuse(call->grant(), service::OfLog{access::Right::read, *log}))
     return call->refuse(*why);
   const auto move = read_reader_move(call->request().body(), wall_clock_ms());
   if (!move) return call->refuse(move.error());

@@ -49,13 +49,14 @@ class ReadersText::Writer {
   const state::LogView::Lags lags_;
 };
 
-ReadersText::ReadersText(const state::Logs& logs, const node::PartService& parts, const node::GrantPtr& grant)
-    : view_(logs, {.may_name = [&grant](std::string_view log) { return node::may_use_log(grant, log); },
+ReadersText::ReadersText(const state::Logs& logs, const service::PartService& parts,
+                         const service::GrantPtr& grant)
+    : view_(logs, {.may_name = [&grant](std::string_view log) { return service::may_use_log(grant, log); },
                    .first_kept =
                        [&parts](PartId part) {
-                         return parts.span(part, node::own_work).value_or(node::PartSpan()).first;
+                         return parts.span(part, service::own_work).value_or(service::PartSpan()).first;
                        }}),
-      sees_all_(node::may_use_log(grant, {})) {}
+      sees_all_(service::may_use_log(grant, {})) {}
 
 std::string ReadersText::of_all(const state::Readers& readers) const {
   Writer writer(*this);

@@ -16,7 +16,7 @@ namespace bellwether::http {
 class Server : public transport::SessionMaker {
  public:
   // `front_end` may be null. So is `keyring` on a node that is open to everybody.
-  explicit Server(node::Service& service, const transport::ConnectionLimits& limits = {},
+  explicit Server(service::Service& service, const transport::ConnectionLimits& limits = {},
                   std::shared_ptr<FrontEnd> front_end = nullptr,
                   std::shared_ptr<const access::Keyring> keyring = nullptr)
       : service_(service), limits_(limits), front_end_(std::move(front_end)), keyring_(std::move(keyring)) {}
@@ -25,7 +25,7 @@ class Server : public transport::SessionMaker {
                                            std::shared_ptr<transport::MemoryBudget> memory) override;
 
  private:
-  node::Service& service_;
+  service::Service& service_;
   transport::ConnectionLimits limits_;
   std::shared_ptr<FrontEnd> front_end_;
   std::shared_ptr<const access::Keyring> keyring_;

@@ -44,9 +44,9 @@ const StepName http_step("HTTP");
 
 }  // namespace
 
-Session::Session(transport::Stream stream, node::Service& service, const transport::ConnectionLimits& limits,
-                 std::shared_ptr<transport::MemoryBudget> memory, std::shared_ptr<FrontEnd> front_end,
-                 Permission permission)
+Session::Session(transport::Stream stream, service::Service& service,
+                 const transport::ConnectionLimits& limits, std::shared_ptr<transport::MemoryBudget> memory,
+                 std::shared_ptr<FrontEnd> front_end, Permission permission)
     : socket_(std::move(stream)),
       service_(service),
       front_end_(std::move(front_end)),
@@ -267,7 +267,7 @@ void Session::begin_span(Request& request, const Route* const* route) {
 
 // Returns a refusal if the client's token turns out to be revoked, or if nobody tells this node whether it is.
 asio::awaitable<std::optional<Response>> Session::learn_revoked(const Request& request) {
-  Question question = [this](node::Service::OnAnswered done) { service_.learn_revoked(std::move(done)); };
+  Question question = [this](service::Service::OnAnswered done) { service_.learn_revoked(std::move(done)); };
   const Packet learnt = co_await ask(std::move(question));
   if (std::holds_alternative<ErrorAnswer>(learnt)) co_return response_of(learnt);
   const auto refusal = refuse_stranger(request);
@@ -411,7 +411,7 @@ asio::awaitable<void> Session::watch_input() {
 
 asio::awaitable<bool> Session::send(Response response, Manner manner) {
   if (span_ && is_open_) note_status(span_, response.status);
-  if (response.refused) service_.on_refused(node::Service::Speaker::http, *response.refused);
+  if (response.refused) service_.on_refused(service::Service::Speaker::http, *response.refused);
   std::optional<EncodedResponse> encoded;
   const std::size_t bytes = response.body.size();
   if (is_packed(response, manner) && bytes > limits::worked_at_once_bytes_max) {

@@ -37,14 +37,14 @@ namespace bellwether::http {
 
 class Session : public transport::Session, private Exchange, public std::enable_shared_from_this<Session> {
  public:
-  Session(transport::Stream stream, node::Service& service, const transport::ConnectionLimits& limits,
+  Session(transport::Stream stream, service::Service& service, const transport::ConnectionLimits& limits,
           std::shared_ptr<transport::MemoryBudget> memory, std::shared_ptr<FrontEnd> front_end,
           Permission permission);
   void start() override;
   void close() override;
 
  private:
-  node::Service& service() override { return service_; }
+  service::Service& service() override { return service_; }
   const std::shared_ptr<const access::Grant>& grant() const override { return permission_.grant(); }
   asio::awaitable<Packet> ask(Question question) override;
   asio::awaitable<ReadAppend> read_on_worker(std::function<ReadAppend()> work, std::size_t bytes) override;
@@ -86,7 +86,7 @@ class Session : public transport::Session, private Exchange, public std::enable_
   std::chrono::milliseconds patience() const;  // with what is being read
 
   transport::Stream socket_;
-  node::Service& service_;
+  service::Service& service_;
   const std::shared_ptr<FrontEnd> front_end_;  // or null
   Permission permission_;
   std::string client_;  // once it was asked for

@@ -5,7 +5,7 @@
 
 namespace bellwether::http {
 
-std::string json_of(const std::vector<node::Service::TokenInUse>& tokens) {
+std::string json_of(const std::vector<service::Service::TokenInUse>& tokens) {
   using nlohmann::ordered_json;
   ordered_json list = ordered_json::array();
   for (const auto& token : tokens) {

@@ -9,6 +9,6 @@
 
 namespace bellwether::http {
 
-std::string json_of(const std::vector<node::Service::TokenInUse>& tokens);  // one line
+std::string json_of(const std::vector<service::Service::TokenInUse>& tokens);  // one line
 
 }  // namespace bellwether::http

@@ -110,7 +110,7 @@ struct DescribeLogDirsAnswer {
 };
 
 // All parts share the segments, so a part's size is an estimate: the share of all its bytes that its kept messages stand for.
-std::int64_t estimate_kept_bytes(const state::Part& part, const node::PartSpan& span) {
+std::int64_t estimate_kept_bytes(const state::Part& part, const service::PartSpan& span) {
   if (span.next == 0) return 0;
   const double share = static_cast<double>(span.next - span.first) / static_cast<double>(span.next);
   return static_cast<std::int64_t>(share * static_cast<double>(part.bytes));
@@ -122,13 +122,13 @@ void describe_log_dirs(const CallPtr& call, const DescribeLogDirsRequest& reques
   Effort effort;
   for (const auto& [name, log] : logs.all()) {
     const auto* asked = request.topics ? request.find(name) : nullptr;
-    if ((request.topics && asked == nullptr) || !node::may_use_log(call->grant(), name)) continue;
+    if ((request.topics && asked == nullptr) || !service::may_use_log(call->grant(), name)) continue;
     LogFolder::Topic topic{name};
     for (const PartId id : log.parts) {
       const state::Part& part = *logs.find(id);
       const auto number = static_cast<std::int32_t>(part.number);
       if (asked != nullptr && !std::ranges::binary_search(asked->parts, number)) continue;
-      if (const auto span = call->service().parts()->span(id, node::own_work))
+      if (const auto span = call->service().parts()->span(id, service::own_work))
         topic.parts.push_back({number, estimate_kept_bytes(part, *span)});
     }
     effort += {.records = topic.parts.size(), .bytes = name.size()};

@@ -89,9 +89,9 @@ struct ResourceToDescribe {
     if (resource.type != topic_resource) return unknown_resource();
     if (!is_log_name(resource.name))
       return Verdict{Code::invalid_topic_exception, std::string(log_name_rule)};
-    if (!node::may_use_log(call.grant(), resource.name))
-      return verdict_of(*node::refuse(call.grant(), node::OfLog{access::Right::read, resource.name}));
-    const node::LogService& logs = *call.service().logs();
+    if (!service::may_use_log(call.grant(), resource.name))
+      return verdict_of(*service::refuse(call.grant(), service::OfLog{access::Right::read, resource.name}));
+    const service::LogService& logs = *call.service().logs();
     const state::NamedLog* log = logs.logs().find(resource.name);
     if (log == nullptr) return verdict_of(logs.no_such_log(resource.name, call.grant()));
     found = settings_of_log(log->retain_ms, size_of_cluster(call.service()));

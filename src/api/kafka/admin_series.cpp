@@ -55,7 +55,7 @@ class SeriesRun : public std::enable_shared_from_this<SeriesRun> {
   }
 
   void go_on() {
-    node::LogService* logs = call_->service().logs();
+    service::LogService* logs = call_->service().logs();
     if (call_->is_gone() || logs == nullptr) return;
     step_.begin();
     if (at_ == series_.count) return series_.finish();
@@ -99,11 +99,11 @@ Verdict verdict_of(const ErrorAnswer& error) {
 }
 
 tl::expected<const state::NamedLog*, Verdict> log_to_change(const Call& call, std::string_view name) {
-  if (const auto refusal = node::refuse(call.grant(), access::Right::operate))
+  if (const auto refusal = service::refuse(call.grant(), access::Right::operate))
     return tl::unexpected(verdict_of(*refusal));
   if (!is_log_name(name))
     return tl::unexpected(Verdict{Code::invalid_topic_exception, std::string(log_name_rule)});
-  const node::LogService& logs = *call.service().logs();
+  const service::LogService& logs = *call.service().logs();
   if (const state::NamedLog* log = logs.logs().find(name)) return log;
   return tl::unexpected(verdict_of(logs.no_such_log(name, call.grant())));
 }

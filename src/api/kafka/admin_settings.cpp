@@ -40,7 +40,7 @@ tl::expected<std::uint64_t, Verdict> retention_after(const WantedSetting& wanted
   return adds ? retention_in(*wanted.value) : 0;
 }
 
-ClusterSize size_of_cluster(node::Service& service) {
+ClusterSize size_of_cluster(service::Service& service) {
   const Packet answer = service.members();
   const auto* known = std::get_if<MembersAnswer>(&answer);
   if (known == nullptr) return {};

@@ -62,7 +62,7 @@ struct ClusterSize {
   std::size_t members = 1;
   std::size_t majority = 1;
 };
-ClusterSize size_of_cluster(node::Service& service);
+ClusterSize size_of_cluster(service::Service& service);
 
 std::vector<ShownSetting> settings_of_log(std::uint64_t retain_ms, const ClusterSize& size);
 std::vector<ShownSetting> settings_of_member(const ClusterSize& size, std::uint32_t default_parts);

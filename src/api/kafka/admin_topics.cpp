@@ -119,7 +119,7 @@ struct TopicToCreate {
     if (is_duplicate) return named_twice();
     if (!is_log_name(name)) return Verdict{Code::invalid_topic_exception, std::string(log_name_rule)};
     ChangeLogRequest change{.action = LogAction::make, .log = std::string(name)};
-    if (const auto refusal = node::refuse_change(call.grant(), change)) return verdict_of(*refusal);
+    if (const auto refusal = service::refuse_change(call.grant(), change)) return verdict_of(*refusal);
     const state::Logs& logs = call.service().logs()->logs();
     if (logs.find(name) != nullptr)
       return Verdict{Code::topic_already_exists, "the log " + change.log + " exists already"};
@@ -191,7 +191,8 @@ struct TopicToDelete {
     if (is_duplicate) return named_twice();
     if (name && id != Uuid())
       return Verdict{Code::invalid_request, "name a topic either by its name or by its id"};
-    if (const auto refusal = node::refuse(call.grant(), access::Right::operate)) return verdict_of(*refusal);
+    if (const auto refusal = service::refuse(call.grant(), access::Right::operate))
+      return verdict_of(*refusal);
     if (!name) {
       const state::NamedLog* log = call.service().logs()->logs().find(log_id_of(id));
       if (log == nullptr) return Verdict{Code::unknown_topic_id, "no log has this id"};

@@ -2,7 +2,7 @@
 
 namespace bellwether::kafka {
 
-Call::Call(node::Service& service, std::weak_ptr<Line> line, std::shared_ptr<Client> client,
+Call::Call(service::Service& service, std::weak_ptr<Line> line, std::shared_ptr<Client> client,
            std::uint64_t slot, Bytes frame, const Header& header)
     : service_(service),
       line_(std::move(line)),
@@ -25,7 +25,7 @@ std::size_t Call::output_share() const {
   return line ? line->output_share() : 0;
 }
 
-node::Customer Call::customer() const {
+service::Customer Call::customer() const {
   auto is_gone = [weak = line_] {
     const auto line = weak.lock();
     return !line || !line->is_open();

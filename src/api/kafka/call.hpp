@@ -34,7 +34,7 @@ struct Client {
   bool knows_brokers = false;
   transport::Standing standing;
   // Null allows everything, so no call that needs a login is begun before `standing` is known.
-  node::GrantPtr grant;
+  service::GrantPtr grant;
   // Whether SaslHandshake was answered, so that SaslAuthenticate may follow.
   bool has_shaken_hands = false;
   // If this is set, it is called once with the next frame, which has no header. The answer of that call has none either.
@@ -87,15 +87,15 @@ class Call : public std::enable_shared_from_this<Call> {
     AnswerHeader answer = AnswerHeader::plain;
   };
 
-  Call(node::Service& service, std::weak_ptr<Line> line, std::shared_ptr<Client> client, std::uint64_t slot,
-       Bytes frame, const Header& header);
+  Call(service::Service& service, std::weak_ptr<Line> line, std::shared_ptr<Client> client,
+       std::uint64_t slot, Bytes frame, const Header& header);
   ~Call();
   Call(const Call&) = delete;
   Call& operator=(const Call&) = delete;
 
-  node::Service& service() const { return service_; }
+  service::Service& service() const { return service_; }
   Client& client() const { return *client_; }
-  const node::GrantPtr& grant() const { return client_->grant; }
+  const service::GrantPtr& grant() const { return client_->grant; }
   std::string_view client_id() const { return header_.client_id; }
   std::string_view name() const { return header_.name; }
   std::uint64_t slot() const { return slot_; }
@@ -108,7 +108,7 @@ class Call : public std::enable_shared_from_this<Call> {
   std::size_t output_share() const;
   bool is_answered() const { return is_answered_; }
   // For WorkService and StoreService: the connection takes its turns, and its jobs are dropped when it is gone.
-  node::Customer customer() const;
+  service::Customer customer() const;
 
   // The first of these four counts, and later ones do nothing.
   template <typename Answer>
@@ -147,7 +147,7 @@ class Call : public std::enable_shared_from_this<Call> {
  private:
   void fill(Pieces frame, Code outcome);
 
-  node::Service& service_;
+  service::Service& service_;
   const std::weak_ptr<Line> line_;
   const std::shared_ptr<Client> client_;
   const std::uint64_t slot_;

@@ -19,7 +19,7 @@ constexpr std::string_view uuid_front = "bellweth";
 // The timer's handler owns the wait.
 class LeaderWait : public std::enable_shared_from_this<LeaderWait> {
  public:
-  LeaderWait(node::LogService& logs, const asio::any_io_executor& executor, std::function<void(bool)> then)
+  LeaderWait(service::LogService& logs, const asio::any_io_executor& executor, std::function<void(bool)> then)
       : logs_(logs), timer_(executor, limits::leader_within), then_(std::move(then)) {}
 
   void start() {
@@ -49,7 +49,7 @@ class LeaderWait : public std::enable_shared_from_this<LeaderWait> {
     if (const auto then = std::exchange(then_, nullptr)) then(is_confirmed);
   }
 
-  node::LogService& logs_;
+  service::LogService& logs_;
   asio::steady_timer timer_;
   std::function<void(bool)> then_;
   std::shared_ptr<void> watch_;
@@ -67,8 +67,8 @@ struct ListedBroker {
   }
 };
 
-bool is_broker(const MemberStatus& member, const node::LogService::MemberState& state,
-               const node::LogService::Leadership& leadership) {
+bool is_broker(const MemberStatus& member, const service::LogService::MemberState& state,
+               const service::LogService::Leadership& leadership) {
   if (state.has_stopped) return false;
   if (leadership.leader == nobody) return member.id != leadership.self;
   return member.reachable || member.unreachable_ms < limits::silent_broker_ms;
@@ -83,7 +83,7 @@ void write_brokers(Wire& io, const ClusterView& view, bool with_racks) {
 }
 
 ClusterView view_of(const Call& call) {
-  const node::LogService& logs = *call.service().logs();
+  const service::LogService& logs = *call.service().logs();
   const auto leadership = logs.leadership();
   const StatusAnswer status = std::get<StatusAnswer>(call.service().status());
   ClusterView view;

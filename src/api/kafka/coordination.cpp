@@ -17,15 +17,15 @@ constexpr std::chrono::milliseconds coordinator_tick{200};
 constexpr std::chrono::milliseconds coordinator_turn{1};
 
 template <typename Done>
-void ask_for_readers(node::StoreService& store, node::StoreService::Freshness freshness, Done done) {
+void ask_for_readers(service::StoreService& store, service::StoreService::Freshness freshness, Done done) {
   store.ask(
-      freshness, node::own_work, access::Right::token, &node::StoreService::glance,
+      freshness, service::own_work, access::Right::token, &service::StoreService::glance,
       [](const state::Store& seen) { return seen.readers(); }, std::move(done));
 }
 
 }  // namespace
 
-Coordination::Coordination(node::Service& service, const asio::any_io_executor& executor,
+Coordination::Coordination(service::Service& service, const asio::any_io_executor& executor,
                            std::chrono::milliseconds initial_rebalance_delay)
     : service_(service), initial_rebalance_delay_(initial_rebalance_delay), timer_(executor) {}
 
@@ -48,14 +48,14 @@ void Coordination::stop() {
 
 // Returns -1 unless this member leads a cluster that may have groups.
 std::int32_t Coordination::own_epoch() const {
-  const node::LogService* logs = is_stopped_ || service_.store() == nullptr ? nullptr : service_.logs();
+  const service::LogService* logs = is_stopped_ || service_.store() == nullptr ? nullptr : service_.logs();
   return logs != nullptr && logs->leadership().is_here() ? logs->leadership().epoch : -1;
 }
 
 // A glance at the present store is answered at once.
 state::Readers Coordination::readers() const {
   state::Readers present;
-  ask_for_readers(*service_.store(), node::StoreService::Freshness::present,
+  ask_for_readers(*service_.store(), service::StoreService::Freshness::present,
                   [&present](tl::expected<state::Readers, ErrorAnswer> seen) { present = *std::move(seen); });
   return present;
 }
@@ -80,7 +80,7 @@ void Coordination::load() {
     self->tick_soon();
     self->go_on_soon();
   };
-  ask_for_readers(*service_.store(), node::StoreService::Freshness::latest, std::move(begin));
+  ask_for_readers(*service_.store(), service::StoreService::Freshness::latest, std::move(begin));
 }
 
 void Coordination::begin_to_coordinate(std::uint32_t epoch) {
@@ -214,7 +214,7 @@ void Coordination::store(const Coordinator::Write& write) {
     self->coordinator_->on_written(group, is_stored);
     self->go_on_soon();
   };
-  service_.store()->run(write.command(), node::own_work, std::move(done));
+  service_.store()->run(write.command(), service::own_work, std::move(done));
 }
 
 }  // namespace bellwether::kafka

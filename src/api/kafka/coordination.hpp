@@ -24,7 +24,7 @@ class Coordination : public std::enable_shared_from_this<Coordination> {
   // The coordinator is null if this member is none. Neither argument may be kept.
   using Use = std::function<void(Coordinator*, const state::Readers&)>;
 
-  Coordination(node::Service& service, const asio::any_io_executor& executor,
+  Coordination(service::Service& service, const asio::any_io_executor& executor,
                std::chrono::milliseconds initial_rebalance_delay);
 
   void start();
@@ -54,7 +54,7 @@ class Coordination : public std::enable_shared_from_this<Coordination> {
   bool work();
   void store(const Coordinator::Write& write);
 
-  node::Service& service_;
+  service::Service& service_;
   const std::chrono::milliseconds initial_rebalance_delay_;
   const StepName step_{"Kafka/groups"};
   asio::steady_timer timer_;

@@ -56,7 +56,7 @@ class WaitingFetches : public std::enable_shared_from_this<WaitingFetches> {
 
   explicit WaitingFetches(const asio::any_io_executor& executor) : timer_(executor) {}
 
-  Queue::iterator add(FetchClock::time_point until, std::shared_ptr<Fetch> fetch, node::LogService& logs);
+  Queue::iterator add(FetchClock::time_point until, std::shared_ptr<Fetch> fetch, service::LogService& logs);
   void remove(Queue::iterator place) { queue_.erase(place); }
 
   asio::any_io_executor executor() { return timer_.get_executor(); }
@@ -70,7 +70,7 @@ class WaitingFetches : public std::enable_shared_from_this<WaitingFetches> {
   Queue queue_;
   asio::steady_timer timer_;
   FetchClock::time_point rings_at_ = FetchClock::time_point::max();
-  node::LogService* logs_ = nullptr;
+  service::LogService* logs_ = nullptr;
   std::shared_ptr<void> leadership_watch_;
 };
 
@@ -120,12 +120,12 @@ class Fetch : public std::enable_shared_from_this<Fetch> {
     for (FetchedLog& log : request_.logs) {
       const state::NamedLog* named =
           is_by_id ? logs_.logs().find(log_id_of(log.id)) : logs_.logs().find(log.name);
-      const node::OfLog need{access::Right::read,
-                             named == nullptr ? log.name : std::string_view(named->name)};
+      const service::OfLog need{access::Right::read,
+                                named == nullptr ? log.name : std::string_view(named->name)};
       Code error = leads ? Code::none : Code::not_leader_or_follower;
       if (is_by_id && named == nullptr) {
         if (leads) error = Code::unknown_topic_id;
-      } else if (node::refuse(call_->grant(), need)) {
+      } else if (service::refuse(call_->grant(), need)) {
         error = Code::topic_authorization_failed;
       }
       parts_named_ += log.parts.size();
@@ -164,7 +164,7 @@ class Fetch : public std::enable_shared_from_this<Fetch> {
     return Code::none;
   }
 
-  static void tell(FetchedPart& part, const node::PartSpan& span) {
+  static void tell(FetchedPart& part, const service::PartSpan& span) {
     part.first_offset = static_cast<std::int64_t>(span.first);
     part.next_offset = static_cast<std::int64_t>(span.next);
   }
@@ -188,17 +188,17 @@ class Fetch : public std::enable_shared_from_this<Fetch> {
     const std::size_t bytes = bytes_max();
     auto first = call_->client().fetch_turns.first_read(from_, behind_, bytes);
     if (!first)
-      return read_then({from_, bytes}, false, [this](node::PartsRead all) { on_read(std::move(all)); });
+      return read_then({from_, bytes}, false, [this](service::PartsRead all) { on_read(std::move(all)); });
     read_then(*std::move(first), false,
-              [this, bytes](node::PartsRead read) { read_others(std::move(read), bytes); });
+              [this, bytes](service::PartsRead read) { read_others(std::move(read), bytes); });
   }
 
-  void read_others(node::PartsRead first, std::size_t bytes) {
+  void read_others(service::PartsRead first, std::size_t bytes) {
     PlannedRead others = second_read(from_, first, bytes);
     if (others.bytes_max == 0) return on_read(join_reads(from_, std::move(first), std::nullopt, bytes));
     const bool is_follow_up = !first.groups.empty();
     read_then(std::move(others), is_follow_up,
-              [this, first = std::move(first), bytes](node::PartsRead second) mutable {
+              [this, first = std::move(first), bytes](service::PartsRead second) mutable {
                 on_read(join_reads(from_, std::move(first), std::move(second), bytes));
               });
   }
@@ -207,12 +207,12 @@ class Fetch : public std::enable_shared_from_this<Fetch> {
     return call_->client().fetch_turns.waits_since.value_or(began_);
   }
 
-  void read_then(PlannedRead planned, bool is_follow_up, std::function<void(node::PartsRead)> then) {
-    const node::ReadLimits bounds{.bytes_max = planned.bytes_max,
-                                  .wait_until = std::max(until_, began_ + limits::fetch_memory_within),
-                                  .waits_since = waits_since(),
-                                  .is_follow_up = is_follow_up,
-                                  .is_gone = call_->customer().is_gone};
+  void read_then(PlannedRead planned, bool is_follow_up, std::function<void(service::PartsRead)> then) {
+    const service::ReadLimits bounds{.bytes_max = planned.bytes_max,
+                                     .wait_until = std::max(until_, began_ + limits::fetch_memory_within),
+                                     .waits_since = waits_since(),
+                                     .is_follow_up = is_follow_up,
+                                     .is_gone = call_->customer().is_gone};
     auto done = [self = shared_from_this(), then = std::move(then)](auto read) mutable {
       self->step_.begin();
       if (read)
@@ -225,16 +225,17 @@ class Fetch : public std::enable_shared_from_this<Fetch> {
     parts_.read(std::move(planned.parts), bounds, call_->grant(), std::move(done));
   }
 
-  void on_read(node::PartsRead read) {
+  void on_read(service::PartsRead read) {
     if (call_->is_gone()) return;
     const std::size_t bytes = counted_bytes_ + bytes_read(read);
     bool has_more = false;
-    std::vector<node::PartFrom> awaited;
+    std::vector<service::PartFrom> awaited;
     for (std::size_t at = 0; at < from_.size(); ++at) {
-      const node::PartRead& part = read.parts[at];
+      const service::PartRead& part = read.parts[at];
       // A part that was removed or trimmed meanwhile gets its error from the client's next request.
-      has_more = has_more || part.fault == node::PartFault::unknown || part.fault == node::PartFault::dropped;
-      if (part.fault != node::PartFault::none) continue;
+      has_more =
+          has_more || part.fault == service::PartFault::unknown || part.fault == service::PartFault::dropped;
+      if (part.fault != service::PartFault::none) continue;
       has_more = has_more || part.next < part.span.next;
       awaited.push_back({from_[at].part, part.next});
     }
@@ -249,10 +250,10 @@ class Fetch : public std::enable_shared_from_this<Fetch> {
   }
 
   // A fetch that waits holds no messages. It only counts them, and reads all of them again when there are enough.
-  void wait(const std::vector<node::PartFrom>& awaited, std::size_t bytes) {
+  void wait(const std::vector<service::PartFrom>& awaited, std::size_t bytes) {
     counted_bytes_ = bytes;
     if (bytes > 0)
-      for (const node::PartFrom& part : awaited) counted_upto_[part.part] = part.offset;
+      for (const service::PartFrom& part : awaited) counted_upto_[part.part] = part.offset;
     place_ = waiting_.add(until_, shared_from_this(), logs_);
     wait_ = parts_.wait(awaited, call_->grant(), [weak = weak_from_this()] {
       if (const auto self = weak.lock()) self->wake();
@@ -260,24 +261,25 @@ class Fetch : public std::enable_shared_from_this<Fetch> {
   }
 
   // A part may end with a gap (LG13). Without a batch that leads over it, a consumer would never see that it is at the end.
-  void pass_over_gaps(const node::PartsRead& read) {
+  void pass_over_gaps(const service::PartsRead& read) {
     std::unordered_set<PartId> with_groups;
     for (const StoredGroup& group : read.groups) with_groups.insert(group.part);
     for (std::size_t at = 0; at < from_.size(); ++at) {
-      const node::PartFrom& from = from_[at];
-      const node::PartRead& part = read.parts[at];
-      if (part.fault == node::PartFault::none && part.next > from.offset && !with_groups.contains(from.part))
+      const service::PartFrom& from = from_[at];
+      const service::PartRead& part = read.parts[at];
+      if (part.fault == service::PartFault::none && part.next > from.offset &&
+          !with_groups.contains(from.part))
         readable_.at(from.part)->batches.all = {empty_batch(from.offset, part.next)};
     }
   }
 
-  void answer(node::PartsRead read) {
+  void answer(service::PartsRead read) {
     const Version version = call_->version();
     for (std::size_t at = 0; at < from_.size(); ++at) {
       FetchedPart& part = *readable_.at(from_[at].part);
-      if (read.parts[at].fault == node::PartFault::none) tell(part, read.parts[at].span);
+      if (read.parts[at].fault == service::PartFault::none) tell(part, read.parts[at].span);
       // The consumer asks again until the damage is repaired (S6). Clients know error 56 from version 6 on.
-      if (read.parts[at].fault == node::PartFault::unreadable)
+      if (read.parts[at].fault == service::PartFault::unreadable)
         part.error = version.number >= 6 ? Code::kafka_storage_error : Code::not_leader_or_follower;
     }
     FetchTurns& turns = call_->client().fetch_turns;
@@ -308,8 +310,8 @@ class Fetch : public std::enable_shared_from_this<Fetch> {
 
   const CallPtr call_;
   FetchRequest request_;
-  node::LogService& logs_;
-  node::PartService& parts_;
+  service::LogService& logs_;
+  service::PartService& parts_;
   WaitingFetches& waiting_;
   const FetchClock::time_point began_ = FetchClock::now();
   const FetchClock::time_point until_;
@@ -317,7 +319,7 @@ class Fetch : public std::enable_shared_from_this<Fetch> {
   Confirmation confirmation_ = Confirmation::none;
 
   // These five are what look() has found.
-  std::vector<node::PartFrom> from_;
+  std::vector<service::PartFrom> from_;
   // The positions in `from_` of the partitions that have something to read.
   std::vector<std::size_t> behind_;
   std::unordered_map<PartId, FetchedPart*> readable_;
@@ -333,7 +335,7 @@ class Fetch : public std::enable_shared_from_this<Fetch> {
 };
 
 WaitingFetches::Queue::iterator WaitingFetches::add(FetchClock::time_point until,
-                                                    std::shared_ptr<Fetch> fetch, node::LogService& logs) {
+                                                    std::shared_ptr<Fetch> fetch, service::LogService& logs) {
   if (std::exchange(logs_, &logs) == nullptr) {
     leadership_watch_ = logs.watch_leadership([weak = weak_from_this()] {
       if (const auto self = weak.lock()) self->ring_at(FetchClock::now());

@@ -12,27 +12,28 @@ namespace {
 constexpr Offset beyond_any_end = std::numeric_limits<Offset>::max();
 
 // Returns for each partition whether the read has given it a batch or an error.
-std::vector<bool> served_by(std::span<const node::PartFrom> all, const node::PartsRead& read) {
+std::vector<bool> served_by(std::span<const service::PartFrom> all, const service::PartsRead& read) {
   std::vector<PartId> with_groups;
   for (const StoredGroup& group : read.groups) with_groups.push_back(group.part);
   std::ranges::sort(with_groups);
   std::vector<bool> served(all.size());
   for (std::size_t at = 0; at < all.size(); ++at) {
-    const node::PartRead& part = read.parts[at];
-    served[at] = part.fault != node::PartFault::none || std::ranges::binary_search(with_groups, all[at].part);
+    const service::PartRead& part = read.parts[at];
+    served[at] =
+        part.fault != service::PartFault::none || std::ranges::binary_search(with_groups, all[at].part);
   }
   return served;
 }
 
 }  // namespace
 
-std::size_t bytes_read(const node::PartsRead& read) {
+std::size_t bytes_read(const service::PartsRead& read) {
   std::size_t bytes = 0;
   for (const StoredGroup& group : read.groups) bytes += group.bytes.size();
   return bytes;
 }
 
-std::optional<PlannedRead> FetchTurns::first_read(std::span<const node::PartFrom> all,
+std::optional<PlannedRead> FetchTurns::first_read(std::span<const service::PartFrom> all,
                                                   std::span<const std::size_t> behind,
                                                   std::size_t bytes_max) const {
   if (behind.size() < 2) return std::nullopt;
@@ -47,15 +48,15 @@ std::optional<PlannedRead> FetchTurns::first_read(std::span<const node::PartFrom
   }
   if (chosen.empty()) return std::nullopt;
   PlannedRead read{{all.begin(), all.end()}, bytes_max};
-  for (node::PartFrom& part : read.parts) part.offset = beyond_any_end;
+  for (service::PartFrom& part : read.parts) part.offset = beyond_any_end;
   for (const std::size_t at : chosen)
     read.parts[at] = {all[at].part, all[at].offset, std::min(all[at].bytes_max, bytes_max / chosen.size())};
   return read;
 }
 
-void FetchTurns::on_response(std::span<const node::PartFrom> all, const node::PartsRead& read) {
+void FetchTurns::on_response(std::span<const service::PartFrom> all, const service::PartsRead& read) {
   has_responded_ = true;
-  const auto has_more = [](const node::PartRead& part) { return part.next < part.span.next; };
+  const auto has_more = [](const service::PartRead& part) { return part.next < part.span.next; };
   if (std::ranges::none_of(read.parts, has_more)) return round_.clear();
   const std::vector<bool> served = served_by(all, read);
   std::vector<PartId> left_out;
@@ -69,7 +70,7 @@ void FetchTurns::on_response(std::span<const node::PartFrom> all, const node::Pa
   round_ = rest.empty() ? std::move(left_out) : std::move(rest);
 }
 
-PlannedRead second_read(std::span<const node::PartFrom> all, const node::PartsRead& first,
+PlannedRead second_read(std::span<const service::PartFrom> all, const service::PartsRead& first,
                         std::size_t bytes_max) {
   PlannedRead read{{all.begin(), all.end()}, bytes_max - std::min(bytes_max, bytes_read(first))};
   const std::vector<bool> served = served_by(all, first);
@@ -79,13 +80,13 @@ PlannedRead second_read(std::span<const node::PartFrom> all, const node::PartsRe
   return read;
 }
 
-node::PartsRead join_reads(std::span<const node::PartFrom> all, node::PartsRead first,
-                           std::optional<node::PartsRead> second, std::size_t bytes_max) {
+service::PartsRead join_reads(std::span<const service::PartFrom> all, service::PartsRead first,
+                              std::optional<service::PartsRead> second, std::size_t bytes_max) {
   // A read returns its first batch whatever its size, but only the first batch of a response may exceed the limit.
   if (second && !first.groups.empty() && bytes_read(first) + bytes_read(*second) > bytes_max) second.reset();
   const std::vector<bool> served = served_by(all, first);
   for (std::size_t at = 0; at < all.size(); ++at) {
-    node::PartRead& part = first.parts[at];
+    service::PartRead& part = first.parts[at];
     if (served[at]) continue;
     if (second) part = second->parts[at];
     if (part.next == beyond_any_end) part.next = all[at].offset;

@@ -18,17 +18,17 @@ namespace bellwether::kafka {
 
 // Every read of a fetch names all of its partitions in the same order. Those that it is not meant for begin beyond any end.
 struct PlannedRead {
-  std::vector<node::PartFrom> parts;
+  std::vector<service::PartFrom> parts;
   std::size_t bytes_max = 0;
 };
 
 class FetchTurns {
  public:
   // Returns nullopt if one read of all partitions will do. `behind` has the positions in `all` of the partitions with unread messages.
-  std::optional<PlannedRead> first_read(std::span<const node::PartFrom> all,
+  std::optional<PlannedRead> first_read(std::span<const service::PartFrom> all,
                                         std::span<const std::size_t> behind, std::size_t bytes_max) const;
   // Notes which partitions the response leaves out.
-  void on_response(std::span<const node::PartFrom> all, const node::PartsRead& read);
+  void on_response(std::span<const service::PartFrom> all, const service::PartsRead& read);
 
   // If the last fetch got no memory in time, this is when the connection began to wait. Its next fetch keeps that place in the queue.
   std::optional<std::chrono::steady_clock::time_point> waits_since;
@@ -40,13 +40,13 @@ class FetchTurns {
 };
 
 // Returns the read that fills the response with the partitions which got nothing from the first read.
-PlannedRead second_read(std::span<const node::PartFrom> all, const node::PartsRead& first,
+PlannedRead second_read(std::span<const service::PartFrom> all, const service::PartsRead& first,
                         std::size_t bytes_max);
 
 // Returns both results as that of one read of `all`. The second one is left out if it is missing or does not fit.
-node::PartsRead join_reads(std::span<const node::PartFrom> all, node::PartsRead first,
-                           std::optional<node::PartsRead> second, std::size_t bytes_max);
+service::PartsRead join_reads(std::span<const service::PartFrom> all, service::PartsRead first,
+                              std::optional<service::PartsRead> second, std::size_t bytes_max);
 
-std::size_t bytes_read(const node::PartsRead& read);
+std::size_t bytes_read(const service::PartsRead& read);
 
 }  // namespace bellwether::kafka

@@ -84,7 +84,7 @@ void find_coordinator(const asio::any_io_executor& executor, const CallPtr& call
                  "Bellwether has no transactions: use enable.idempotence"});
   if (request->kind != FindCoordinatorRequest::of_groups)
     return tell({Code::invalid_request, "Bellwether coordinates only groups of consumers"});
-  if (const auto refusal = node::refuse(call->grant(), access::Right::read))
+  if (const auto refusal = service::refuse(call->grant(), access::Right::read))
     return tell({Code::group_authorization_failed, refusal->message});
   with_leader(call, executor, [call, tell = std::move(tell), step = StepName::current()](bool is_confirmed) {
     if (!is_confirmed) return tell({Code::coordinator_not_available, std::string(no_leader_text)});
@@ -156,13 +156,13 @@ Code refuse_whole_group(const Call& call, std::string_view group, const Coordina
   return may_use ? Code::none : Code::group_authorization_failed;
 }
 
-bool may_use_reader(const node::GrantPtr& grant, const state::Reader* reader, const state::Logs& logs) {
+bool may_use_reader(const service::GrantPtr& grant, const state::Reader* reader, const state::Logs& logs) {
   const auto log_of = [&logs](PartId id) -> std::optional<std::string_view> {
     const state::Part* part = logs.find(id);
     if (part == nullptr) return std::nullopt;
     return logs.find(part->log)->name;
   };
-  return !grant || !node::refuse_parts(grant, node::parts_read_by(reader), log_of);
+  return !grant || !service::refuse_parts(grant, service::parts_read_by(reader), log_of);
 }
 
 Code group_code_of(const ErrorAnswer& error) {

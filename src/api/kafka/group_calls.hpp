@@ -32,14 +32,14 @@ Code refuse_group_call(const Call& call, std::string_view group, const Coordinat
 Code refuse_whole_group(const Call& call, std::string_view group, const Coordinator* coordinator,
                         const state::Readers& readers);
 // Returns true if the grant may read every log in which the reader has a place (LG8). The reader may be null. Any thread.
-bool may_use_reader(const node::GrantPtr& grant, const state::Reader* reader, const state::Logs& logs);
+bool may_use_reader(const service::GrantPtr& grant, const state::Reader* reader, const state::Logs& logs);
 // Returns what a command's refusal means to a client.
 Code group_code_of(const ErrorAnswer& error);
 
 // Calls `look(logs)`, which encodes the answer, and sends that. A worker gets a copy of the table of logs (CA1).
 template <typename Look>
 void answer_from_logs(const CallPtr& call, const state::Logs& logs, const Effort& effort, Look look) {
-  node::WorkService& workers = call->service().workers();
+  service::WorkService& workers = call->service().workers();
   if (workers.takes_at_once(effort)) return call->send(look(logs));
   // The worker frees the table and the request, too: with 10,000 parts that takes as long as to copy them.
   auto work = [look = std::move(look), copy = logs]() mutable {

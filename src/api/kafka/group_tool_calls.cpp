@@ -90,7 +90,7 @@ struct ListGroupsAnswer {
 // `rebalancing` are the groups of which the store does not tell the state, in the order of their names.
 ListGroupsAnswer listed_groups(const ListGroupsRequest& request, const std::vector<ListedGroup>& rebalancing,
                                const state::Readers& readers, const state::Logs& logs,
-                               const node::GrantPtr& grant) {
+                               const service::GrantPtr& grant) {
   std::set<GroupState> wanted;
   for (const GroupState state : {GroupState::empty, GroupState::joining, GroupState::assigning,
                                  GroupState::storing, GroupState::stable}) {
@@ -112,13 +112,13 @@ ListGroupsAnswer listed_groups(const ListGroupsRequest& request, const std::vect
 void list_groups(const CoordinationPtr& coordination, const CallPtr& call, ListGroupsRequest request) {
   coordination->with([call, request = std::move(request)](Coordinator* coordinator,
                                                           const auto& readers) mutable {
-    node::LogService& logs = *call->service().logs();
+    service::LogService& logs = *call->service().logs();
     if (coordinator == nullptr) {
       const auto leadership = logs.leadership();
       const bool is_in_order = leadership.leader != nobody && (!leadership.is_here() || !logs.is_prepared());
       return call->answer(ListGroupsAnswer{is_in_order ? Code::none : Code::coordinator_not_available});
     }
-    if (node::refuse(call->grant(), access::Right::read)) return call->answer(ListGroupsAnswer());
+    if (service::refuse(call->grant(), access::Right::read)) return call->answer(ListGroupsAnswer());
     std::vector<ListedGroup> rebalancing;
     coordinator->visit([&](const std::string& name, const ConsumerGroup& group) {
       if (group.has_members() && group.state() != GroupState::stable)

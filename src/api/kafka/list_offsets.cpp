@@ -78,8 +78,8 @@ struct ListedLogs {
   }
 };
 
-Code code_of_search(node::PartFault fault) {
-  return fault == node::PartFault::unreadable ? Code::kafka_storage_error : Code::not_leader_or_follower;
+Code code_of_search(service::PartFault fault) {
+  return fault == service::PartFault::unreadable ? Code::kafka_storage_error : Code::not_leader_or_follower;
 }
 
 class ListOffsets : public std::enable_shared_from_this<ListOffsets> {
@@ -105,8 +105,8 @@ class ListOffsets : public std::enable_shared_from_this<ListOffsets> {
   void look(bool is_confirmed) {
     for (ListedLogs::Log& log : listed_.logs) {
       const state::NamedLog* named = logs_.logs().find(log.name);
-      const bool may_use = node::may_use_log(call_->grant(), log.name);
-      const bool may_read = !node::refuse(call_->grant(), node::OfLog{access::Right::read, log.name});
+      const bool may_use = service::may_use_log(call_->grant(), log.name);
+      const bool may_read = !service::refuse(call_->grant(), service::OfLog{access::Right::read, log.name});
       effort_.records += 1 + log.parts.size();
       for (ListedPart& part : log.parts) {
         if (part.is_search() ? !may_read : !may_use) {
@@ -153,7 +153,7 @@ class ListOffsets : public std::enable_shared_from_this<ListOffsets> {
   void on_results(std::size_t first, const std::vector<TimeResult>& results) {
     for (std::size_t at = 0; at < results.size(); ++at) {
       ListedPart& part = *searched_[first + at];
-      if (results[at].fault != node::PartFault::none) {
+      if (results[at].fault != service::PartFault::none) {
         part.error = code_of_search(results[at].fault);
         continue;
       }
@@ -169,8 +169,8 @@ class ListOffsets : public std::enable_shared_from_this<ListOffsets> {
   const asio::any_io_executor executor_;
   const std::shared_ptr<TimeIndex> index_;
   ListedLogs listed_;
-  node::LogService& logs_;
-  node::PartService& parts_;
+  service::LogService& logs_;
+  service::PartService& parts_;
   const StepName step_ = StepName::current();
   Effort effort_;
   std::unordered_set<PartId> searched_ids_;

@@ -133,7 +133,7 @@ class Metadata : public std::enable_shared_from_this<Metadata> {
     for (const MetadataRequest::Log& log : *request_.logs) {
       const std::string_view name = log.name.value_or("");
       if (!is_log_name(name) || logs_.logs().find(name) != nullptr) continue;
-      if (node::refuse(call_->grant(), node::OfLog{access::Right::append, name})) continue;
+      if (service::refuse(call_->grant(), service::OfLog{access::Right::append, name})) continue;
       outcomes_.emplace(name, Code::leader_not_available);
       if (outcomes_.size() > logs_made_at_once) continue;
       ++awaited_;
@@ -164,7 +164,7 @@ class Metadata : public std::enable_shared_from_this<Metadata> {
       for (const MetadataRequest::Log& asked : *request_.logs) answer.logs.push_back(describe(asked));
     } else {
       for (const auto& [name, log] : logs_.logs().all())
-        if (node::may_use_log(call_->grant(), name)) answer.logs.push_back(describe(log));
+        if (service::may_use_log(call_->grant(), name)) answer.logs.push_back(describe(log));
     }
     Effort effort;
     for (const MetadataAnswer::Log& log : answer.logs) effort.records += 1 + log.parts;
@@ -181,12 +181,12 @@ class Metadata : public std::enable_shared_from_this<Metadata> {
     if (asked.is_by_id()) {
       if (!is_confirmed_) return {Code::leader_not_available, std::nullopt, asked.id};
       const state::NamedLog* log = logs_.logs().find(log_id_of(asked.id));
-      if (log != nullptr && node::may_use_log(call_->grant(), log->name)) return describe(*log);
+      if (log != nullptr && service::may_use_log(call_->grant(), log->name)) return describe(*log);
       return {log == nullptr ? Code::unknown_topic_id : Code::topic_authorization_failed, std::nullopt,
               asked.id};
     }
     const std::string name(asked.name.value_or(""));
-    if (!node::may_use_log(call_->grant(), name)) return {Code::topic_authorization_failed, name};
+    if (!service::may_use_log(call_->grant(), name)) return {Code::topic_authorization_failed, name};
     if (const state::NamedLog* log = logs_.logs().find(name); log != nullptr && is_confirmed_)
       return describe(*log);
     if (!is_log_name(name)) return {Code::invalid_topic_exception, name};
@@ -198,7 +198,7 @@ class Metadata : public std::enable_shared_from_this<Metadata> {
 
   const CallPtr call_;
   const MetadataRequest request_;
-  node::LogService& logs_;
+  service::LogService& logs_;
   const StepName step_ = StepName::current();
   bool is_confirmed_ = false;
   // The leader has `--no-new-logs`.

@@ -20,7 +20,7 @@
 namespace bellwether::kafka {
 namespace {
 
-bool may_read_log(const node::GrantPtr& grant, std::string_view name) {
+bool may_read_log(const service::GrantPtr& grant, std::string_view name) {
   return !grant || (!name.empty() && grant->may_use_log(access::Right::read, name));
 }
 
@@ -63,7 +63,7 @@ CodesOfParts judge_parts(const Call& call, const std::vector<PartsOfLog<Part>>& 
 template <typename Part>
 void know_parts(const CallPtr& call, const std::vector<PartsOfLog<Part>>& logs,
                 std::function<void(Code)> go_on) {
-  node::LogService& service = *call->service().logs();
+  service::LogService& service = *call->service().logs();
   const auto is_known = [&](const PartsOfLog<Part>& asked) {
     const state::NamedLog* log = service.logs().find(asked.name);
     return std::ranges::all_of(asked.parts,
@@ -82,10 +82,10 @@ using OnRemoved = std::function<void(const tl::expected<Outcome, ErrorAnswer>&)>
 // So a group that has never had members gets an empty agreement first. If that fails, the removal still tells what matters.
 void remove_offsets(const CallPtr& call, command::RemovePlaces removal, bool needs_agreement,
                     OnRemoved done) {
-  node::StoreService& store = *call->service().store();
+  service::StoreService& store = *call->service().store();
   if (!needs_agreement) return store.run(removal, call->grant(), std::move(done));
   const command::SetAgreement keeping{.reader = removal.reader, .terms = {0, removal.terms.epoch}};
-  store.run(keeping, node::own_work,
+  store.run(keeping, service::own_work,
             [call, removal = std::move(removal), done = std::move(done)](const auto&) {
               call->service().store()->run(removal, call->grant(), done);
             });
@@ -140,8 +140,8 @@ Code code_of_commit(const tl::expected<Outcome, ErrorAnswer>& outcome) {
 
 // Readers by HTTP know no special offsets, and go on at the oldest message as they do without a committed offset.
 Offset oldest_offset_in(const Call& call, PartId part) {
-  const node::PartService* parts = call.service().parts();
-  return parts == nullptr ? 0 : parts->span(part, call.grant()).value_or(node::PartSpan()).first;
+  const service::PartService* parts = call.service().parts();
+  return parts == nullptr ? 0 : parts->span(part, call.grant()).value_or(service::PartSpan()).first;
 }
 
 // Kafka lets a commit go back. It returns -1 for a partition without a committed offset, so a plain -1 removes the offset.
@@ -274,7 +274,7 @@ OffsetFetchAnswer::Part fetched_place(std::int32_t index, const state::Place& pl
 }
 
 FetchedPlaces all_places_of(const state::Reader& reader, const state::Logs& logs,
-                            const node::GrantPtr& grant) {
+                            const service::GrantPtr& grant) {
   std::map<std::string_view, std::vector<OffsetFetchAnswer::Part>> by_log;
   reader.visit_places([&](const state::Place& place) {
     if (const state::Part* part = logs.find(place.part))
@@ -291,7 +291,7 @@ FetchedPlaces all_places_of(const state::Reader& reader, const state::Logs& logs
 // A part that is not there has no place, as in Kafka. Version 1 has no code for the group, so each part gets that code, too. A part
 // that is named twice is told once, or a short request could ask for gigabytes of texts.
 FetchedPlaces named_places_of(const OffsetFetchRequest::Group& group, Code code, const state::Reader* reader,
-                              const state::Logs& logs, const node::GrantPtr& grant) {
+                              const state::Logs& logs, const service::GrantPtr& grant) {
   FetchedPlaces places;
   std::set<PartId> told;
   for (const auto& [name, indexes] : *group.logs) {
@@ -348,8 +348,8 @@ void tell_offsets(const CallPtr& call, OffsetFetchRequest request, Code code, st
 // Every member can read the latest store, so this call needs no coordinator.
 void fetch_offsets(const CallPtr& call, OffsetFetchRequest request) {
   call->service().store()->ask(
-      node::StoreService::Freshness::latest, call->grant(), access::Right::read, &node::StoreService::glance,
-      [](const state::Store& store) { return store.readers(); },
+      service::StoreService::Freshness::latest, call->grant(), access::Right::read,
+      &service::StoreService::glance, [](const state::Store& store) { return store.readers(); },
       [call, request = std::move(request)](const tl::expected<state::Readers, ErrorAnswer>& readers) mutable {
         tell_offsets(call, std::move(request), readers ? Code::none : group_code_of(readers.error()),
                      readers.value_or(state::Readers()));

@@ -28,18 +28,18 @@ constexpr std::int32_t idempotent_write = 1 << 12;
 constexpr std::int32_t on_group = read | remove | describe;
 
 // The token has to be one that may see the topic.
-inline std::int32_t on_topic(const node::GrantPtr& grant, std::string_view name) {
+inline std::int32_t on_topic(const service::GrantPtr& grant, std::string_view name) {
   std::int32_t allowed = describe | describe_configs;
-  if (!node::refuse(grant, node::OfLog{access::Right::read, name})) allowed |= read;
-  if (!node::refuse(grant, node::OfLog{access::Right::append, name})) allowed |= write | create;
-  if (!node::refuse(grant, access::Right::operate)) allowed |= create | remove | alter | alter_configs;
+  if (!service::refuse(grant, service::OfLog{access::Right::read, name})) allowed |= read;
+  if (!service::refuse(grant, service::OfLog{access::Right::append, name})) allowed |= write | create;
+  if (!service::refuse(grant, access::Right::operate)) allowed |= create | remove | alter | alter_configs;
   return allowed;
 }
 
-inline std::int32_t on_cluster(const node::GrantPtr& grant) {
+inline std::int32_t on_cluster(const service::GrantPtr& grant) {
   std::int32_t allowed = describe | describe_configs;
-  if (!node::refuse(grant, access::Right::append)) allowed |= idempotent_write;
-  if (!node::refuse(grant, access::Right::operate)) allowed |= create;
+  if (!service::refuse(grant, access::Right::append)) allowed |= idempotent_write;
+  if (!service::refuse(grant, access::Right::operate)) allowed |= create;
   return allowed;
 }
 

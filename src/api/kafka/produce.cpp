@@ -152,9 +152,9 @@ struct ProduceRequest {
   }
 
   // A few bytes can keep a worker unpacking for long, and a client that may not append must not cause that.
-  void refuse_without_right(const node::GrantPtr& grant) {
+  void refuse_without_right(const service::GrantPtr& grant) {
     for (ProducedLog& log : logs) {
-      if (!node::refuse(grant, node::OfLog{access::Right::append, log.name})) continue;
+      if (!service::refuse(grant, service::OfLog{access::Right::append, log.name})) continue;
       for (ProducedPart& part : log.parts) part.error = Code::topic_authorization_failed;
     }
   }
@@ -347,14 +347,15 @@ class Produce : public std::enable_shared_from_this<Produce> {
 
   void append(const Place& place) {
     ProducedPart& part = *place.part;
-    if (const auto refusal = node::refuse(call_->grant(), node::OfLog{access::Right::append, place.log}))
+    if (const auto refusal =
+            service::refuse(call_->grant(), service::OfLog{access::Right::append, place.log}))
       return part.refuse(Code::topic_authorization_failed, refusal->message);
     if (refuse_here(place)) return;
     if (needs_copy(part)) part.batch = Bytes::copy_of(part.batch.text());
     ++awaited_;
     ++call_->client().batches_in_flight;
-    node::LogService::RecordBatch batch{std::string(place.log), static_cast<std::uint32_t>(part.number),
-                                        part.header.count, std::move(part.batch), part.batch_number()};
+    service::LogService::RecordBatch batch{std::string(place.log), static_cast<std::uint32_t>(part.number),
+                                           part.header.count, std::move(part.batch), part.batch_number()};
     logs_.append(std::move(batch), call_->grant(), [self = shared_from_this(), place](const Packet& answer) {
       self->on_appended(place, answer);
     });
@@ -423,7 +424,7 @@ class Produce : public std::enable_shared_from_this<Produce> {
 
   const CallPtr call_;
   ProduceRequest request_;
-  node::LogService& logs_;
+  service::LogService& logs_;
   const asio::any_io_executor executor_;
   const StepName step_ = StepName::current();
   // The connection's next request must not overtake batches that are not appended yet.
@@ -466,7 +467,7 @@ struct InitProducerIdAnswer {
 InitProducerIdAnswer new_producer_id(const Call& call, const InitProducerIdRequest& request) {
   // After most other errors librdkafka would ask again for ever.
   if (!request.transaction.empty()) return {Code::transactional_id_authorization_failed};
-  if (node::refuse(call.grant(), access::Right::append)) return {Code::cluster_authorization_failed};
+  if (service::refuse(call.grant(), access::Right::append)) return {Code::cluster_authorization_failed};
   return {Code::none, static_cast<std::int64_t>(random_number() >> 1), 0};
 }
 

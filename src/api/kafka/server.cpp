@@ -12,7 +12,7 @@
 
 namespace bellwether::kafka {
 
-Server::Server(node::Service& service, const asio::any_io_executor& executor, const Options& options)
+Server::Server(service::Service& service, const asio::any_io_executor& executor, const Options& options)
     : shared_(std::make_shared<Shared>(service, executor, options.limits)),
       coordination_(std::make_shared<Coordination>(service, executor, options.initial_rebalance_delay)) {
   shared_->inside = options.inside;

@@ -30,7 +30,7 @@ class Server : public transport::SessionMaker {
     std::chrono::milliseconds initial_rebalance_delay{0};
   };
 
-  Server(node::Service& service, const asio::any_io_executor& executor, const Options& options);
+  Server(service::Service& service, const asio::any_io_executor& executor, const Options& options);
   ~Server() override;
 
   std::shared_ptr<transport::Session> make(transport::Stream stream, transport::Standing standing,

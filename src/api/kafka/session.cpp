@@ -331,7 +331,7 @@ void Session::read_request(const Calls::Entry& entry, const CallPtr& call, Bytes
     self->refuse(call->client_id(), "sends version " + std::to_string(call->version().number) + " of " +
                                         std::string(call->name()) + ", and " + std::string(request.problem));
   };
-  node::WorkService& workers = shared_->service.workers();
+  service::WorkService& workers = shared_->service.workers();
   if (workers.takes_at_once(effort)) return hand_on(read());
   auto on_read = [hand_on = std::move(hand_on), hold = hold_back_calls()](Read request) {
     hand_on(std::move(request));

@@ -31,7 +31,7 @@ class Session;
 
 // What all sessions of a node have in common.
 struct Shared {
-  Shared(node::Service& of_node, const asio::any_io_executor& executor,
+  Shared(service::Service& of_node, const asio::any_io_executor& executor,
          const transport::ConnectionLimits& of_connections)
       : service(of_node), limits(of_connections), intake(executor, limits.clients_bytes_max / 4) {}
   // Writes a line into the node's log unless it was written within the last minute, because clients try again at once.
@@ -40,7 +40,7 @@ struct Shared {
   // Closes all connections when this member is cut off, since some clients ask no other member while theirs is open (KA2).
   void follow_leadership();
 
-  node::Service& service;
+  service::Service& service;
   const transport::ConnectionLimits limits;
   std::vector<transport::Network> inside;
   const StepName step{"Kafka"};

@@ -29,7 +29,7 @@ struct TimeCursor {
   };
 
   PartId part{};
-  node::PartSpan span;
+  service::PartSpan span;
   std::size_t query = 0;
   Goal goal = Goal::first_match;
   Offset offset = 0;
@@ -39,7 +39,7 @@ struct TimeCursor {
   // What the current read has shown.
   TimeIndex::Range seen = {};
 
-  void finish(node::PartFault fault) {
+  void finish(service::PartFault fault) {
     result.fault = fault;
     goal = Goal::done;
   }
@@ -47,10 +47,10 @@ struct TimeCursor {
   // The records from `offset` up to `next` have this timestamp, or a smaller one if it is less than the wanted one.
   void visit(Offset next, std::int64_t time_ms) {
     if (time_ms >= wanted_ms) {
-      result = {node::PartFault::none, static_cast<std::int64_t>(offset), time_ms};
+      result = {service::PartFault::none, static_cast<std::int64_t>(offset), time_ms};
       if (goal == Goal::first_match ||
           (goal == Goal::greatest && time_ms == std::numeric_limits<std::int64_t>::max()))
-        return finish(node::PartFault::none);
+        return finish(service::PartFault::none);
       if (goal == Goal::greatest) wanted_ms = time_ms + 1;
     }
     offset = seen.next = next;
@@ -86,7 +86,7 @@ std::size_t search_group(const StoredGroup& group, TimeCursor& cursor) {
 }
 
 // `read` has one partition for each cursor.
-void search_read(const node::PartsRead& read, std::vector<TimeCursor>& cursors) {
+void search_read(const service::PartsRead& read, std::vector<TimeCursor>& cursors) {
   std::unordered_map<PartId, TimeCursor*> by_part;
   for (TimeCursor& cursor : cursors) {
     cursor.seen = {cursor.offset, cursor.offset};
@@ -101,11 +101,11 @@ void search_read(const node::PartsRead& read, std::vector<TimeCursor>& cursors) 
   }
   for (std::size_t at = 0; at < cursors.size(); ++at) {
     TimeCursor& cursor = cursors[at];
-    const node::PartRead& part = read.parts[at];
+    const service::PartRead& part = read.parts[at];
     if (cursor.goal == TimeCursor::Goal::done) continue;
-    if (part.fault == node::PartFault::dropped) {
+    if (part.fault == service::PartFault::dropped) {
       cursor.offset = part.span.first;
-    } else if (part.fault != node::PartFault::none) {
+    } else if (part.fault != service::PartFault::none) {
       cursor.finish(part.fault);
     } else {
       cursor.offset = cursor.seen.next = std::max(cursor.offset, part.next);
@@ -179,9 +179,10 @@ class TimeSearch : public std::enable_shared_from_this<TimeSearch> {
 
   void read() {
     ++reads_;
-    std::vector<node::PartFrom> parts;
+    std::vector<service::PartFrom> parts;
     for (const TimeCursor& cursor : cursors_) parts.push_back({cursor.part, cursor.offset, cursor.bytes_max});
-    const node::ReadLimits bounds{.bytes_max = searched_at_once_bytes, .is_gone = call_->customer().is_gone};
+    const service::ReadLimits bounds{.bytes_max = searched_at_once_bytes,
+                                     .is_gone = call_->customer().is_gone};
     call_->service().parts()->read(std::move(parts), bounds, call_->grant(),
                                    [self = shared_from_this()](auto read) {
                                      self->step_.begin();
@@ -189,7 +190,7 @@ class TimeSearch : public std::enable_shared_from_this<TimeSearch> {
                                    });
   }
 
-  void search(node::PartsRead read) {
+  void search(service::PartsRead read) {
     Effort effort{.records = cursors_.size() + read.groups.size()};
     for (const StoredGroup& group : read.groups) {
       if (group.is_record_batch) effort += records::effort_to_unpack(group.bytes.span());
@@ -208,7 +209,7 @@ class TimeSearch : public std::enable_shared_from_this<TimeSearch> {
   // A long search goes on at the first entry that is young enough to have the record, unless its producer's clock was far ahead.
   void skip_old_entries() {
     has_skipped_ = true;
-    std::vector<node::PartSince> parts;
+    std::vector<service::PartSince> parts;
     for (const TimeCursor& cursor : cursors_) {
       const std::int64_t since_ms =
           std::max<std::int64_t>(cursor.wanted_ms - limits::timestamp_ahead_ms_max, 0);
@@ -222,9 +223,9 @@ class TimeSearch : public std::enable_shared_from_this<TimeSearch> {
   }
 
   // The next read reports a fault again.
-  void on_entry_times(const std::vector<node::PartTime>& times) {
+  void on_entry_times(const std::vector<service::PartTime>& times) {
     for (std::size_t at = 0; at < cursors_.size(); ++at) {
-      if (times[at].fault == node::PartFault::none)
+      if (times[at].fault == service::PartFault::none)
         cursors_[at].offset = std::max(cursors_[at].offset, times[at].offset);
     }
     in_next_step(&TimeSearch::advance);
@@ -232,7 +233,7 @@ class TimeSearch : public std::enable_shared_from_this<TimeSearch> {
 
   // The grant was judged before, so this member is stopping.
   void give_up() {
-    for (TimeCursor& cursor : cursors_) cursor.finish(node::PartFault::unknown);
+    for (TimeCursor& cursor : cursors_) cursor.finish(service::PartFault::unknown);
     advance();
   }
 

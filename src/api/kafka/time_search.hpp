@@ -19,13 +19,13 @@ namespace bellwether::kafka {
 
 struct TimeQuery {
   PartId part{};
-  node::PartSpan span;
+  service::PartSpan span;
   // The query is for the first record with at least this timestamp, or without it for the first one with the greatest timestamp.
   std::optional<std::int64_t> time_ms;
 };
 
 struct TimeResult {
-  node::PartFault fault = node::PartFault::none;
+  service::PartFault fault = service::PartFault::none;
   // These are -1 if there is no such record.
   std::int64_t offset = -1;
   std::int64_t time_ms = -1;

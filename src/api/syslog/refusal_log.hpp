@@ -15,13 +15,13 @@ class RefusalLog {
  public:
   using Time = std::chrono::steady_clock::time_point;
 
-  explicit RefusalLog(node::Service& service) : service_(service) {}
+  explicit RefusalLog(service::Service& service) : service_(service) {}
 
   // `sender` is the address without the port, which changes with each connection; `what` goes on behind it.
   void say(const std::string& sender, const std::string& what, Time now);
 
  private:
-  node::Service& service_;
+  service::Service& service_;
   std::map<std::string, Time> said_;  // when each sender was named last
 };
 

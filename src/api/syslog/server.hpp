@@ -18,7 +18,7 @@ namespace bellwether::syslog {
 class Server : public transport::SessionMaker {
  public:
   // All records go to the log of that name, or to `messages` if the name is empty (LG12).
-  Server(node::Service& service, std::string log, const transport::ConnectionLimits& limits = {},
+  Server(service::Service& service, std::string log, const transport::ConnectionLimits& limits = {},
          std::size_t in_hand_max = limits::in_hand_max)
       : service_(service),
         log_(std::move(log)),
@@ -30,7 +30,7 @@ class Server : public transport::SessionMaker {
                                            std::shared_ptr<transport::MemoryBudget> memory) override;
 
  private:
-  node::Service& service_;
+  service::Service& service_;
   std::string log_;
   transport::ConnectionLimits limits_;
   std::shared_ptr<Places> places_;

@@ -16,7 +16,7 @@
 namespace bellwether::syslog {
 namespace {
 
-using node::Service;
+using service::Service;
 using transport::as_result;
 using transport::Clock;
 using transport::Deadline;

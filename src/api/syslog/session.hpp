@@ -25,7 +25,7 @@ namespace bellwether::syslog {
 
 class Session : public transport::Session, public std::enable_shared_from_this<Session> {
  public:
-  Session(transport::Stream stream, const transport::Standing& standing, node::Service& service,
+  Session(transport::Stream stream, const transport::Standing& standing, service::Service& service,
           std::string log, std::shared_ptr<Places> places, std::shared_ptr<RefusalLog> refusals,
           const transport::ConnectionLimits& limits);
   void start() override;
@@ -44,8 +44,8 @@ class Session : public transport::Session, public std::enable_shared_from_this<S
 
   transport::Stream socket_;
   const std::string sender_;  // its address
-  const node::GrantPtr grant_;
-  node::Service& service_;
+  const service::GrantPtr grant_;
+  service::Service& service_;
   const std::string log_;
   std::shared_ptr<Places> places_;
   std::shared_ptr<RefusalLog> refusals_;

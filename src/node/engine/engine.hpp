@@ -90,7 +90,7 @@ class Engine {
   // Within a step the core may have decided entries that the cache and first_offset() do not know of yet.
   bool is_cache_current() const { return handed_on_ == replica_.decided(); }
   storage::LogStore& store() { return store_; }
-  WorkService& workers() { return workers_; }
+  service::WorkService& workers() { return workers_; }
 
  private:
   // A checkpoint whose store has not come as far as its tables yet (docs/internals/calm.md, CA10).

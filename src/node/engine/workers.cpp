@@ -31,7 +31,7 @@ bool Workers::takes_at_once(const Effort& effort) {
   return true;
 }
 
-void Workers::add(std::unique_ptr<Job> job, Customer customer) {
+void Workers::add(std::unique_ptr<Job> job, service::Customer customer) {
   const void* line = customer.connection != nullptr ? customer.connection : job.get();
   std::deque<Order>& orders = waiting_[line];
   if (orders.empty()) turns_.push_back(line);

@@ -16,7 +16,7 @@
 
 namespace bellwether::node {
 
-class Workers final : public WorkService {
+class Workers final : public service::WorkService {
  public:
   // Work up to this size takes about a millisecond.
   static constexpr Effort small{.records = 1'000, .bytes = 64 * 1024};
@@ -35,7 +35,7 @@ class Workers final : public WorkService {
  private:
   struct Order {
     std::unique_ptr<Job> job;
-    Customer customer;
+    service::Customer customer;
     StepName name;
 
     bool is_wanted() const { return !customer.is_gone || !customer.is_gone(); }
@@ -46,7 +46,7 @@ class Workers final : public WorkService {
     std::unique_ptr<storage::JobThread> thread;
   };
 
-  void add(std::unique_ptr<Job> job, Customer customer) override;
+  void add(std::unique_ptr<Job> job, service::Customer customer) override;
   Order take_next();
   void give_work(Thread& thread);
   void on_done(Thread& thread);

@@ -41,15 +41,16 @@ void Reception::hand_over_to(transport::PacketHandler& member) {
 
 void Reception::on_packet(const ConnectionPtr& connection, std::uint64_t slot, Packet&& packet) {
   const transport::Standing& standing = connection->standing();
-  if (auto why = refuse_packet(standing, packet)) return connection->answer(slot, Packet(*std::move(why)));
-  if (may_be_revoked(standing) && !is_for_every_token(packet)) {
+  if (auto why = service::refuse_packet(standing, packet))
+    return connection->answer(slot, Packet(*std::move(why)));
+  if (may_be_revoked(standing) && !service::is_for_every_token(packet)) {
     Packet why =
         refusal(ErrorCode::no_leader,
                 "this node has just started, and does not know yet whose tokens were revoked meanwhile",
                 "try again in a moment, or ask another member");
     return connection->answer(slot, why);
   }
-  name_client(standing, packet);
+  service::name_client(standing, packet);
   if (auto text = audited(connection->remote(), standing, packet); !text.empty()) log::info(text);
   if (member_ != nullptr) return member_->on_packet(connection, slot, std::move(packet));
   if (std::holds_alternative<Hello>(packet)) {

@@ -15,7 +15,7 @@ Packet not_yet() {
 
 }  // namespace
 
-void ServiceReception::hand_over_to(Service& member) {
+void ServiceReception::hand_over_to(service::Service& member) {
   member_ = &member;
   for (const auto& waiting : std::exchange(waiting_, {})) {
     if (const auto joined = waiting.lock()) (*joined)();
@@ -26,11 +26,11 @@ Packet ServiceReception::status() { return member_ != nullptr ? member_->status(
 Packet ServiceReception::members() { return member_ != nullptr ? member_->members() : not_yet(); }
 Packet ServiceReception::leader() { return member_ != nullptr ? member_->leader() : not_yet(); }
 
-std::vector<Service::Sighting> ServiceReception::elections() {
+std::vector<service::Service::Sighting> ServiceReception::elections() {
   return member_ != nullptr ? member_->elections() : std::vector<Sighting>();
 }
 
-std::vector<Service::Check> ServiceReception::readiness() {
+std::vector<service::Service::Check> ServiceReception::readiness() {
   if (member_ != nullptr) return member_->readiness();
   return {{"leader", false, "no-leader", "this node has not joined a cluster yet"}};
 }
@@ -51,13 +51,15 @@ void ServiceReception::register_producer(ClientName client, OnAnswered done) {
   member_->register_producer(std::move(client), std::move(done));
 }
 
-std::unique_ptr<Service::Reading> ServiceReception::read(const TailRequest& request, OnMore on_more) {
+std::unique_ptr<service::Service::Reading> ServiceReception::read(const TailRequest& request,
+                                                                  OnMore on_more) {
   if (member_ == nullptr) return std::make_unique<RefusedReading>(not_yet());
   return member_->read(request, std::move(on_more));
 }
 
-std::unique_ptr<Service::Reading> ServiceReception::begin_reading(const ReadRequest& request,
-                                                                  const GrantPtr& grant, OnMore on_more) {
+std::unique_ptr<service::Service::Reading> ServiceReception::begin_reading(const ReadRequest& request,
+                                                                           const service::GrantPtr& grant,
+                                                                           OnMore on_more) {
   if (member_ == nullptr) return std::make_unique<RefusedReading>(not_yet());
   return member_->begin_reading(request, grant, std::move(on_more));
 }

@@ -16,12 +16,12 @@
 
 namespace bellwether::node {
 
-class ServiceReception : public Service {
+class ServiceReception : public service::Service {
  public:
   ServiceReception(Metrics& metrics, std::vector<std::string> own_names)
       : metrics_(metrics), own_names_(std::move(own_names)) {}
 
-  void hand_over_to(Service& member);
+  void hand_over_to(service::Service& member);
 
   Packet status() override;
   Packet members() override;
@@ -33,7 +33,7 @@ class ServiceReception : public Service {
   std::vector<Check> readiness() override;
   bool is_known_as(std::string_view host) override;
   std::string metrics() override { return metrics_.text(); }
-  LogMetrics log_metrics(const GrantPtr& grant) override {
+  LogMetrics log_metrics(const service::GrantPtr& grant) override {
     return member_ == nullptr ? LogMetrics() : member_->log_metrics(grant);
   }
   void on_refused(Speaker speaker, ErrorCode reason) override {
@@ -50,20 +50,22 @@ class ServiceReception : public Service {
   void append(AppendRequest request, OnAnswered done) override;
   void register_producer(ClientName client, OnAnswered done) override;
   std::unique_ptr<Reading> read(const TailRequest& request, OnMore on_more) override;
-  std::unique_ptr<Reading> begin_reading(const ReadRequest& request, const GrantPtr& grant,
+  std::unique_ptr<Reading> begin_reading(const ReadRequest& request, const service::GrantPtr& grant,
                                          OnMore on_more) override;
   void learn_revoked(OnAnswered done) override;
   void move_leader(NodeId member, OnAnswered done) override;
-  WorkService& workers() override { return member_ == nullptr ? Service::workers() : member_->workers(); }
-  StoreService* store() override { return member_ == nullptr ? nullptr : member_->store(); }
-  LogService* logs() override { return member_ == nullptr ? nullptr : member_->logs(); }
-  PartService* parts() override { return member_ == nullptr ? nullptr : member_->parts(); }
+  service::WorkService& workers() override {
+    return member_ == nullptr ? service::Service::workers() : member_->workers();
+  }
+  service::StoreService* store() override { return member_ == nullptr ? nullptr : member_->store(); }
+  service::LogService* logs() override { return member_ == nullptr ? nullptr : member_->logs(); }
+  service::PartService* parts() override { return member_ == nullptr ? nullptr : member_->parts(); }
   std::shared_ptr<void> when_member(std::function<void()> joined) override;
 
  private:
   Metrics& metrics_;
   const std::vector<std::string> own_names_;
-  Service* member_ = nullptr;
+  service::Service* member_ = nullptr;
   // The callers of when_member().
   std::vector<std::weak_ptr<std::function<void()>>> waiting_;
 };

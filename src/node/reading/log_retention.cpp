@@ -17,7 +17,7 @@ constexpr std::size_t parts_per_look = 1'000;
 
 }  // namespace
 
-LogRetention::LogRetention(asio::io_context& io, LogService& logs, PartService& parts)
+LogRetention::LogRetention(asio::io_context& io, service::LogService& logs, service::PartService& parts)
     : logs_(logs), parts_(parts), timer_(io) {
   look_later();
 }
@@ -63,7 +63,7 @@ bool LogRetention::is_due(const state::NamedLog& log, std::uint64_t now_ms) cons
 void LogRetention::search(const state::NamedLog& log, std::uint64_t now_ms) {
   searched_ms_[log.id] = now_ms;
   const auto since = [parts = log.parts](std::uint64_t time_ms) {
-    std::vector<PartSince> all;
+    std::vector<service::PartSince> all;
     for (const PartId part : parts) all.push_back({part, time_ms});
     return all;
   };
@@ -82,25 +82,26 @@ void LogRetention::search(const state::NamedLog& log, std::uint64_t now_ms) {
       }
       trim(id, retain_ms, *young);
     };
-    parts_.find_times(since(young_ms), own_work, std::move(with_young));
+    parts_.find_times(since(young_ms), service::own_work, std::move(with_young));
   };
-  parts_.find_times(since(0), own_work, std::move(with_oldest));
+  parts_.find_times(since(0), service::own_work, std::move(with_oldest));
 }
 
 // A part whose oldest message here is young enough stays as it is: other members may have earlier ones, and this member cannot tell
 // their age. A trim that fails is made again after the next search.
-void LogRetention::trim(LogId id, std::uint64_t retain_ms, const std::vector<PartTime>& young) {
+void LogRetention::trim(LogId id, std::uint64_t retain_ms, const std::vector<service::PartTime>& young) {
   const state::NamedLog* const log = logs_.logs().find(id);
   if (log == nullptr || log->retain_ms != retain_ms || !logs_.leadership().is_here()) return;
   ChangeLogRequest request{.action = ChangeLogRequest::Action::trim, .log = log->name, .id = id};
   for (std::size_t number = 0; number < young.size(); ++number) {
-    const Offset first = parts_.span(log->parts[number], own_work).value_or(PartSpan{}).first;
-    const bool moves = young[number].fault == PartFault::none && young[number].offset > first;
+    const Offset first =
+        parts_.span(log->parts[number], service::own_work).value_or(service::PartSpan{}).first;
+    const bool moves = young[number].fault == service::PartFault::none && young[number].offset > first;
     request.firsts.push_back(moves ? young[number].offset : 0);
   }
   if (std::ranges::max(request.firsts) == 0) return;
   ++under_way_;
-  logs_.change(std::move(request), own_work, [this, alive = std::weak_ptr(alive_)](const Packet&) {
+  logs_.change(std::move(request), service::own_work, [this, alive = std::weak_ptr(alive_)](const Packet&) {
     if (!alive.expired()) --under_way_;
   });
 }

@@ -23,7 +23,7 @@ class LogRetention {
   static constexpr std::chrono::milliseconds looks_every{250};
   static constexpr std::size_t logs_per_look = 16;
 
-  LogRetention(asio::io_context& io, LogService& logs, PartService& parts);
+  LogRetention(asio::io_context& io, service::LogService& logs, service::PartService& parts);
 
   // The timer calls it with the wall clock.
   void look(std::uint64_t now_ms);
@@ -32,10 +32,10 @@ class LogRetention {
   void look_later();
   bool is_due(const state::NamedLog& log, std::uint64_t now_ms) const;
   void search(const state::NamedLog& log, std::uint64_t now_ms);
-  void trim(LogId id, std::uint64_t retain_ms, const std::vector<PartTime>& young);
+  void trim(LogId id, std::uint64_t retain_ms, const std::vector<service::PartTime>& young);
 
-  LogService& logs_;
-  PartService& parts_;
+  service::LogService& logs_;
+  service::PartService& parts_;
   asio::steady_timer timer_;
   // Each log was last searched at this time.
   std::unordered_map<LogId, std::uint64_t> searched_ms_;

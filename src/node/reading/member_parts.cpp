@@ -50,13 +50,14 @@ std::optional<std::string_view> MemberParts::log_of(PartId part) const {
   return logs().find(found->log)->name;
 }
 
-std::optional<PartSpan> MemberParts::span(PartId part) const {
+std::optional<service::PartSpan> MemberParts::span(PartId part) const {
   const state::Part* const found = logs().find(part);
   if (found == nullptr) return std::nullopt;
-  return PartSpan{.first = std::max(found->first, engine_.first_offset(part)), .next = found->next};
+  return service::PartSpan{.first = std::max(found->first, engine_.first_offset(part)), .next = found->next};
 }
 
-std::shared_ptr<void> MemberParts::wait(const std::vector<PartFrom>& parts, std::function<void()> woken) {
+std::shared_ptr<void> MemberParts::wait(const std::vector<service::PartFrom>& parts,
+                                        std::function<void()> woken) {
   auto waiter = waiters_->add(parts, std::move(woken));
   if (is_ending_) waiters_->wake_all();
   return waiter;
@@ -84,7 +85,7 @@ void MemberParts::search(std::vector<storage::PartWant> wants, const storage::Gr
   });
 }
 
-void MemberParts::read(std::vector<PartFrom> parts, const ReadLimits& limits, OnRead done) {
+void MemberParts::read(std::vector<service::PartFrom> parts, const service::ReadLimits& limits, OnRead done) {
   admit({.parts = std::move(parts), .limits = limits, .done = std::move(done)});
 }
 
@@ -101,18 +102,18 @@ void MemberParts::admit(Request request) {
     if (!is_follow_up && !plan.needs_disk) return read_little_or_wait(std::move(request), std::move(plan));
     if (!is_follow_up) return wait_for(budget, std::move(request));
   }
-  request.done(PartsRead{.groups = {}, .parts = std::move(plan.parts), .damage = {}});
+  request.done(service::PartsRead{.groups = {}, .parts = std::move(plan.parts), .damage = {}});
 }
 
-MemberParts::Plan MemberParts::plan_of(const std::vector<PartFrom>& parts) const {
+MemberParts::Plan MemberParts::plan_of(const std::vector<service::PartFrom>& parts) const {
   Plan plan;
   plan.parts.reserve(parts.size());
-  for (const PartFrom& from : parts) {
+  for (const service::PartFrom& from : parts) {
     const auto kept = span(from.part);
-    const PartFault fault = !kept                       ? PartFault::unknown
-                            : from.offset < kept->first ? PartFault::dropped
-                                                        : PartFault::none;
-    if (fault == PartFault::none && from.offset < kept->next) {
+    const service::PartFault fault = !kept                       ? service::PartFault::unknown
+                                     : from.offset < kept->first ? service::PartFault::dropped
+                                                                 : service::PartFault::none;
+    if (fault == service::PartFault::none && from.offset < kept->next) {
       plan.wants.push_back({.part = from.part,
                             .offset = from.offset,
                             .until = kept->next,
@@ -121,7 +122,7 @@ MemberParts::Plan MemberParts::plan_of(const std::vector<PartFrom>& parts) const
       plan.needs_disk =
           plan.needs_disk || from.offset < engine_.cache().first_offset(from.part).value_or(kept->next);
     }
-    plan.parts.push_back({.fault = fault, .span = kept.value_or(PartSpan{}), .next = from.offset});
+    plan.parts.push_back({.fault = fault, .span = kept.value_or(service::PartSpan{}), .next = from.offset});
   }
   return plan;
 }
@@ -131,7 +132,7 @@ void MemberParts::read_within(ReadBudget& budget, Request request, Plan plan) {
   search(std::move(plan.wants), {.bytes_max = lease->bytes(), .groups_max = request.limits.groups_max},
          [this, &budget, lease = lease, parts = std::move(plan.parts),
           done = std::move(request.done)](storage::GroupPicker& picker) mutable {
-           PartsRead read = finish_read(std::move(parts), picker);
+           service::PartsRead read = finish_read(std::move(parts), picker);
            lease->resize(bytes_of_groups(read.groups));
            read.lease = std::move(lease);
            budget.end_read();
@@ -146,7 +147,7 @@ void MemberParts::read_little_or_wait(Request request, Plan plan) {
   search(std::move(plan.wants), limits,
          [this, request = std::move(request),
           parts = std::move(plan.parts)](storage::GroupPicker& picker) mutable {
-           PartsRead read = finish_read(std::move(parts), picker);
+           service::PartsRead read = finish_read(std::move(parts), picker);
            if (bytes_of_groups(read.groups) <= little_bytes_) return request.done(std::move(read));
            wait_for(*cache_budget_, std::move(request));
          });
@@ -157,7 +158,8 @@ void MemberParts::wait_for(ReadBudget& budget, Request request) {
   const auto now = ReadBudget::Clock::now();
   const auto until = request.limits.wait_until;
   if (now >= until)
-    return request.done(PartsRead{.groups = {}, .parts = plan_of(request.parts).parts, .damage = {}});
+    return request.done(
+        service::PartsRead{.groups = {}, .parts = plan_of(request.parts).parts, .damage = {}});
   const auto since = request.limits.waits_since.value_or(now);
   request.limits.waits_since = since;
   request.has_waited = true;
@@ -170,17 +172,18 @@ void MemberParts::wait_for(ReadBudget& budget, Request request) {
 }
 
 // A part may have lost its front, or its log, while the disk was read. Then some of its groups may be missing, so it gets none.
-PartsRead MemberParts::finish_read(std::vector<PartRead> parts, storage::GroupPicker& picker) const {
+service::PartsRead MemberParts::finish_read(std::vector<service::PartRead> parts,
+                                            storage::GroupPicker& picker) const {
   std::vector<PartId> lost;
   for (const storage::PartWant& want : picker.wants()) {
-    PartRead& part = parts[want.request];
+    service::PartRead& part = parts[want.request];
     const auto kept = span(want.part);
-    part.span = kept.value_or(PartSpan{});
+    part.span = kept.value_or(service::PartSpan{});
     if (!kept || part.next < kept->first) {
-      part.fault = kept ? PartFault::dropped : PartFault::unknown;
+      part.fault = kept ? service::PartFault::dropped : service::PartFault::unknown;
       lost.push_back(want.part);
     } else {
-      part.fault = is_unreadable(want) ? PartFault::unreadable : PartFault::none;
+      part.fault = is_unreadable(want) ? service::PartFault::unreadable : service::PartFault::none;
       part.next = want.offset;
     }
   }
@@ -191,19 +194,19 @@ PartsRead MemberParts::finish_read(std::vector<PartRead> parts, storage::GroupPi
   return {.groups = std::move(picker.groups()), .parts = std::move(parts), .damage = picker.damage()};
 }
 
-void MemberParts::find_times(std::vector<PartSince> parts, OnTimes done) {
+void MemberParts::find_times(std::vector<service::PartSince> parts, OnTimes done) {
   if (is_ending_) return done(reads_no_more());
   if (!engine_.is_cache_current()) {
     return after_step([this, parts = std::move(parts), done = std::move(done)] { find_times(parts, done); });
   }
-  std::vector<PartTime> times;
+  std::vector<service::PartTime> times;
   times.reserve(parts.size());
   std::vector<storage::PartWant> wants;
   for (const auto& [part, time_ms] : parts) {
-    PartTime& time = times.emplace_back();
+    service::PartTime& time = times.emplace_back();
     const auto kept = span(part);
     if (!kept) {
-      time.fault = PartFault::unknown;
+      time.fault = service::PartFault::unknown;
       continue;
     }
     const auto oldest = oldest_.find(part);
@@ -227,10 +230,11 @@ void MemberParts::find_times(std::vector<PartSince> parts, OnTimes done) {
 }
 
 // Each part has one group at most, since its want has no bytes left.
-std::vector<PartTime> MemberParts::finish_times(std::vector<PartTime> times, storage::GroupPicker& picker) {
+std::vector<service::PartTime> MemberParts::finish_times(std::vector<service::PartTime> times,
+                                                         storage::GroupPicker& picker) {
   const std::vector<storage::PartWant>& wants = picker.wants();
   for (const storage::PartWant& want : wants) {
-    if (is_unreadable(want)) times[want.request].fault = PartFault::unreadable;
+    if (is_unreadable(want)) times[want.request].fault = service::PartFault::unreadable;
   }
   // Parts that were removed are forgotten here, in one go for many of them.
   if (oldest_.size() > 2 * limits::parts_max)
@@ -238,8 +242,8 @@ std::vector<PartTime> MemberParts::finish_times(std::vector<PartTime> times, sto
   for (const StoredGroup& group : picker.groups()) {
     const storage::PartWant& want =
         *std::ranges::lower_bound(wants, group.part, {}, &storage::PartWant::part);
-    const Offset first = span(group.part).value_or(PartSpan{}).first;
-    PartTime& time = times[want.request];
+    const Offset first = span(group.part).value_or(service::PartSpan{}).first;
+    service::PartTime& time = times[want.request];
     time.offset = std::max(group.offset, first);
     time.time_ms = group.time_ms;
     const bool is_oldest = first < group.next() && (want.since_ms == 0 || group.offset <= first);

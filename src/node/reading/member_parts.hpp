@@ -19,7 +19,7 @@
 
 namespace bellwether::node {
 
-class MemberParts : public PartService {
+class MemberParts : public service::PartService {
  public:
   MemberParts(asio::io_context& io, Engine& engine, const transport::ConnectionLimits& limits = {});
 
@@ -38,35 +38,37 @@ class MemberParts : public PartService {
 
   // A call of read() that has not begun yet.
   struct Request {
-    std::vector<PartFrom> parts;
-    ReadLimits limits;
+    std::vector<service::PartFrom> parts;
+    service::ReadLimits limits;
     OnRead done;
     bool has_waited = false;
   };
   // What a request finds when it looks at the spans of its partitions.
   struct Plan {
-    std::vector<PartRead> parts;
+    std::vector<service::PartRead> parts;
     std::vector<storage::PartWant> wants;
     bool needs_disk = false;
   };
 
   std::optional<std::string_view> log_of(PartId part) const override;
-  std::optional<PartSpan> span(PartId part) const override;
-  void read(std::vector<PartFrom> parts, const ReadLimits& limits, OnRead done) override;
-  void find_times(std::vector<PartSince> parts, OnTimes done) override;
-  std::shared_ptr<void> wait(const std::vector<PartFrom>& parts, std::function<void()> woken) override;
+  std::optional<service::PartSpan> span(PartId part) const override;
+  void read(std::vector<service::PartFrom> parts, const service::ReadLimits& limits, OnRead done) override;
+  void find_times(std::vector<service::PartSince> parts, OnTimes done) override;
+  std::shared_ptr<void> wait(const std::vector<service::PartFrom>& parts,
+                             std::function<void()> woken) override;
 
   const state::Logs& logs() const { return engine_.replica().decided_state().logs(); }
   void after_step(std::function<void()> again);
   void search(std::vector<storage::PartWant> wants, const storage::GroupPicker::Limits& limits,
               std::function<void(storage::GroupPicker&)> done);
   void admit(Request request);
-  Plan plan_of(const std::vector<PartFrom>& parts) const;
+  Plan plan_of(const std::vector<service::PartFrom>& parts) const;
   void read_within(ReadBudget& budget, Request request, Plan plan);
   void read_little_or_wait(Request request, Plan plan);
   void wait_for(ReadBudget& budget, Request request);
-  PartsRead finish_read(std::vector<PartRead> parts, storage::GroupPicker& picker) const;
-  std::vector<PartTime> finish_times(std::vector<PartTime> times, storage::GroupPicker& picker);
+  service::PartsRead finish_read(std::vector<service::PartRead> parts, storage::GroupPicker& picker) const;
+  std::vector<service::PartTime> finish_times(std::vector<service::PartTime> times,
+                                              storage::GroupPicker& picker);
 
   asio::io_context& io_;
   Engine& engine_;

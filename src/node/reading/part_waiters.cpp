@@ -42,13 +42,14 @@ struct PartWaiters::Waiter : std::enable_shared_from_this<Waiter> {
   bool is_due = false;
 };
 
-std::shared_ptr<void> PartWaiters::add(const std::vector<PartFrom>& parts, std::function<void()> woken) {
+std::shared_ptr<void> PartWaiters::add(const std::vector<service::PartFrom>& parts,
+                                       std::function<void()> woken) {
   const auto waiter = std::make_shared<Waiter>();
   waiter->owner = weak_from_this();
   waiter->woken = std::move(woken);
   waiter->links.reserve(parts.size());
   const state::Logs& logs = logs_();
-  for (const PartFrom& from : parts) {
+  for (const service::PartFrom& from : parts) {
     const state::Part* const part = logs.find(from.part);
     if (part == nullptr || part->next > from.offset) {
       queue(*waiter);

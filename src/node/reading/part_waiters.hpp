@@ -24,7 +24,7 @@ class PartWaiters : public std::enable_shared_from_this<PartWaiters> {
   PartWaiters(asio::io_context& io, DecidedLogs logs) : io_(io), logs_(std::move(logs)) {}
 
   // As PartService::wait().
-  std::shared_ptr<void> add(const std::vector<PartFrom>& parts, std::function<void()> woken);
+  std::shared_ptr<void> add(const std::vector<service::PartFrom>& parts, std::function<void()> woken);
   void on_decided(const Entry& entry);
   void wake_all();
 

@@ -23,8 +23,8 @@ constexpr std::size_t bytes_for_a_message = 16;
 
 }  // namespace
 
-ReadSession::ReadSession(Service& service, std::shared_ptr<TailReader> reader, ReadRequest request,
-                         GrantPtr grant, Events events)
+ReadSession::ReadSession(service::Service& service, std::shared_ptr<TailReader> reader, ReadRequest request,
+                         service::GrantPtr grant, Events events)
     : service_(service),
       reader_(std::move(reader)),
       request_(std::move(request)),
@@ -71,9 +71,10 @@ void ReadSession::ask_for_places() {
     if (!found) return fail(found.error());
     begin(*found ? &**found : nullptr);
   });
-  const auto freshness = request_.local ? StoreService::Freshness::present : StoreService::Freshness::latest;
-  service_.store()->ask(freshness, grant_, OfLog{access::Right::read, request_.log}, StoreService::glance,
-                        std::move(look), std::move(done));
+  const auto freshness =
+      request_.local ? service::StoreService::Freshness::present : service::StoreService::Freshness::latest;
+  service_.store()->ask(freshness, grant_, service::OfLog{access::Right::read, request_.log},
+                        service::StoreService::glance, std::move(look), std::move(done));
 }
 
 void ReadSession::begin(const state::Reader* places) {
@@ -133,7 +134,8 @@ std::optional<ErrorAnswer> ReadSession::refuse_log(const state::NamedLog* log) c
 void ReadSession::add_cursors(const state::NamedLog& log) {
   const std::size_t end = request_.part ? *request_.part + 1 : log.parts.size();
   for (std::size_t number = request_.part.value_or(0) + cursors_.size(); number < end; ++number) {
-    const PartSpan span = service_.parts()->span(log.parts[number], grant_).value_or(PartSpan{});
+    const service::PartSpan span =
+        service_.parts()->span(log.parts[number], grant_).value_or(service::PartSpan{});
     cursors_.push_back({log.parts[number], static_cast<std::uint32_t>(number), span.first, span.next});
   }
 }
@@ -149,7 +151,7 @@ void ReadSession::begin_with_last(std::uint64_t count) {
 
 void ReadSession::go_to_last(std::uint64_t count) {
   for (Cursor& cursor : cursors_) {
-    const Offset oldest = service_.parts()->span(cursor.part, grant_).value_or(PartSpan{}).first;
+    const Offset oldest = service_.parts()->span(cursor.part, grant_).value_or(service::PartSpan{}).first;
     cursor.next = std::max(oldest, cursor.end - std::min(count, cursor.end));
   }
 }
@@ -162,17 +164,17 @@ void ReadSession::begin_sending() {
 }
 
 void ReadSession::find_time() {
-  std::vector<PartSince> parts;
+  std::vector<service::PartSince> parts;
   for (const Cursor& cursor : cursors_) parts.push_back({cursor.part, request_.from->value});
   pause_ = Pause::for_answer;
   auto done = while_running([this](const auto& times) { times ? on_times(*times) : fail(times.error()); });
   service_.parts()->find_times(std::move(parts), grant_, std::move(done));
 }
 
-void ReadSession::on_times(const std::vector<PartTime>& times) {
+void ReadSession::on_times(const std::vector<service::PartTime>& times) {
   for (std::size_t at = 0; at < times.size(); ++at) {
-    if (times[at].fault == PartFault::unknown) return fail_removed();
-    if (times[at].fault == PartFault::unreadable) return wait_for_repair("an entry is damaged");
+    if (times[at].fault == service::PartFault::unknown) return fail_removed();
+    if (times[at].fault == service::PartFault::unreadable) return wait_for_repair("an entry is damaged");
     cursors_[at].next = times[at].offset;
   }
   repaired_by_.reset();
@@ -234,8 +236,8 @@ bool ReadSession::notice_changes() {
 }
 
 // A follower names all parts, because one that was at its end a moment ago may have a message that stands before those of the others.
-std::vector<PartFrom> ReadSession::parts_to_read() const {
-  std::vector<PartFrom> parts;
+std::vector<service::PartFrom> ReadSession::parts_to_read() const {
+  std::vector<service::PartFrom> parts;
   for (const Cursor& cursor : cursors_) {
     if (is_following() || cursor.next < cursor.end) parts.push_back({cursor.part, cursor.next});
   }
@@ -248,34 +250,35 @@ ReadSession::Cursor& ReadSession::cursor_of(PartId part) {
 
 void ReadSession::read() {
   pause_ = Pause::for_answer;
-  const std::vector<PartFrom> asked = parts_to_read();
-  const ReadLimits bounds{.bytes_max = std::min(limits::messages_answer_bytes_max, reader_->share()),
-                          .groups_max = limits::message_runs_max,
-                          .is_gone = [this, weak = weak_from_this()] { return weak.expired() || is_done(); }};
-  auto done = while_running([this, asked](tl::expected<PartsRead, ErrorAnswer> answer) {
+  const std::vector<service::PartFrom> asked = parts_to_read();
+  const service::ReadLimits bounds{
+      .bytes_max = std::min(limits::messages_answer_bytes_max, reader_->share()),
+      .groups_max = limits::message_runs_max,
+      .is_gone = [this, weak = weak_from_this()] { return weak.expired() || is_done(); }};
+  auto done = while_running([this, asked](tl::expected<service::PartsRead, ErrorAnswer> answer) {
     if (answer) return on_read(asked, *std::move(answer));
     answer.error().code == ErrorCode::leaving ? end("leaving") : fail(answer.error());
   });
   service_.parts()->read(asked, bounds, grant_, std::move(done));
 }
 
-void ReadSession::on_read(const std::vector<PartFrom>& asked, PartsRead read) {
+void ReadSession::on_read(const std::vector<service::PartFrom>& asked, service::PartsRead read) {
   // A new part may have messages that stand before these groups, so all are read again.
   if (notice_changes()) return;
   bool is_damaged = false;
   for (std::size_t at = 0; at < asked.size(); ++at) {
-    const PartRead& part = read.parts[at];
+    const service::PartRead& part = read.parts[at];
     Cursor& cursor = cursor_of(asked[at].part);
-    if (part.fault == PartFault::unknown) return fail_removed();
+    if (part.fault == service::PartFault::unknown) return fail_removed();
     if (is_following()) cursor.end = part.span.next;
-    if (part.fault == PartFault::dropped) {
+    if (part.fault == service::PartFault::dropped) {
       if (cursor.is_named || sent_count_ > 0) return fail_dropped(cursor, part.span.first);
       cursor.next = part.span.first;
       return go_on();
     }
-    is_damaged = is_damaged || part.fault == PartFault::unreadable;
+    is_damaged = is_damaged || part.fault == service::PartFault::unreadable;
     // Nothing but a gap stands behind the cursor (LG13).
-    if (read.groups.empty() && part.fault == PartFault::none)
+    if (read.groups.empty() && part.fault == service::PartFault::none)
       cursor.next = std::max(cursor.next, std::min(part.next, cursor.end));
   }
   // Groups of other parts may stand behind the damaged entry, and would overtake its messages.

@@ -34,8 +34,8 @@ namespace bellwether::node {
 class ReadSession : public LogSession, public std::enable_shared_from_this<ReadSession> {
  public:
   // The service is that of a member, and the grant may read the log.
-  ReadSession(Service& service, std::shared_ptr<TailReader> reader, ReadRequest request, GrantPtr grant,
-              Events events);
+  ReadSession(service::Service& service, std::shared_ptr<TailReader> reader, ReadRequest request,
+              service::GrantPtr grant, Events events);
 
   void start() override;
   std::uint64_t sent_bytes() const override { return sent_bytes_; }
@@ -74,7 +74,7 @@ class ReadSession : public LogSession, public std::enable_shared_from_this<ReadS
   void go_to_last(std::uint64_t count);
   void begin_sending();
   void find_time();
-  void on_times(const std::vector<PartTime>& times);
+  void on_times(const std::vector<service::PartTime>& times);
 
   bool send_piece() override;
   bool is_following() const { return request_.follow && phase_ == Phase::sending; }
@@ -82,10 +82,10 @@ class ReadSession : public LogSession, public std::enable_shared_from_this<ReadS
   void on_all_read();
   void wait_for_messages();
   bool notice_changes();
-  std::vector<PartFrom> parts_to_read() const;
+  std::vector<service::PartFrom> parts_to_read() const;
   Cursor& cursor_of(PartId part);
   void read();
-  void on_read(const std::vector<PartFrom>& asked, PartsRead read);
+  void on_read(const std::vector<service::PartFrom>& asked, service::PartsRead read);
   void take(StoredGroup group);
   void wait_for_repair(const std::string& damage);
   void go_on();
@@ -100,10 +100,10 @@ class ReadSession : public LogSession, public std::enable_shared_from_this<ReadS
   void fail(const ErrorAnswer& error);
   void answer_last(const Packet& packet);
 
-  Service& service_;
+  service::Service& service_;
   const std::shared_ptr<TailReader> reader_;
   const ReadRequest request_;
-  const GrantPtr grant_;
+  const service::GrantPtr grant_;
   const Events events_;
   Phase phase_ = Phase::asking;
   Pause pause_ = Pause::for_answer;

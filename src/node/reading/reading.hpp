@@ -10,11 +10,11 @@
 
 namespace bellwether::node {
 
-class TailReading : public Service::Reading {
+class TailReading : public service::Service::Reading {
  public:
-  TailReading(Tails& tails, const TailRequest& request, Service::OnMore on_more);
-  TailReading(Tails& tails, const ReadRequest& request, Service& service, GrantPtr grant,
-              Service::OnMore on_more);
+  TailReading(Tails& tails, const TailRequest& request, service::Service::OnMore on_more);
+  TailReading(Tails& tails, const ReadRequest& request, service::Service& service, service::GrantPtr grant,
+              service::Service::OnMore on_more);
   ~TailReading() override;
   TailReading(const TailReading&) = delete;
   TailReading& operator=(const TailReading&) = delete;

@@ -44,10 +44,10 @@ void Tails::add(const Asker& reader, const BackupRequest& request) {
   add_session<BackupSession>(reader, io_, engine_, std::make_shared<ConnectionReader>(reader), request);
 }
 
-void Tails::add(const Asker& reader, const ReadRequest& request, Service& service) {
+void Tails::add(const Asker& reader, const ReadRequest& request, service::Service& service) {
   const auto& grant = reader.connection->standing().grant;
   add_session<ReadSession>(reader, service, std::make_shared<ConnectionReader>(reader), request,
-                           grant ? std::make_shared<const access::Grant>(*grant) : GrantPtr());
+                           grant ? std::make_shared<const access::Grant>(*grant) : service::GrantPtr());
 }
 
 template <typename Session, typename... Arguments>
@@ -82,7 +82,7 @@ std::weak_ptr<LogSession> Tails::open(std::shared_ptr<TailReader> reader, const 
 }
 
 std::weak_ptr<LogSession> Tails::open(std::shared_ptr<TailReader> reader, const ReadRequest& request,
-                                      Service& service, GrantPtr grant) {
+                                      service::Service& service, service::GrantPtr grant) {
   return open_session<ReadSession>(service, std::move(reader), request, std::move(grant));
 }
 

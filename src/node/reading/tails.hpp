@@ -24,11 +24,11 @@ class Tails {
   void add(const Asker& reader, const TailRequest& request);
   void add(const Asker& reader, const BackupRequest& request);
   // The service is that of this member.
-  void add(const Asker& reader, const ReadRequest& request, Service& service);
+  void add(const Asker& reader, const ReadRequest& request, service::Service& service);
   // Started, and kept here until it is done or abandoned: then forget_done().
   std::weak_ptr<LogSession> open(std::shared_ptr<TailReader> reader, const TailRequest& request);
   std::weak_ptr<LogSession> open(std::shared_ptr<TailReader> reader, const ReadRequest& request,
-                                 Service& service, GrantPtr grant);
+                                 service::Service& service, service::GrantPtr grant);
   void forget_done();
   void advance();  // more is decided
   void queue_turn(const std::shared_ptr<LogSession>& session);

@@ -64,8 +64,8 @@ std::vector<std::string> DoorWatch::secrets() const {
   return marks;
 }
 
-std::vector<Service::TokenInUse> DoorWatch::tokens() const {
-  std::vector<Service::TokenInUse> tokens;
+std::vector<service::Service::TokenInUse> DoorWatch::tokens() const {
+  std::vector<service::Service::TokenInUse> tokens;
   for (const auto& guest : guests()) {
     if (guest.secret)
       tokens.push_back({guest.name, access::to_string(*guest.secret),

@@ -32,7 +32,7 @@ class DoorWatch {
   void start();                               // says it in the log, again each hour or day
   std::vector<std::string> in_words() const;  // for the status
   std::vector<std::string> secrets() const;   // their marks, the newest first; empty at an open node
-  std::vector<Service::TokenInUse> tokens() const;
+  std::vector<service::Service::TokenInUse> tokens() const;
   void tell_metrics(metrics::Exposition& exposition) const;
 
  private:

@@ -16,7 +16,7 @@ void ElectionHistory::on_step(const replication::Replica& replica) {
   see({wall_clock_ms(), leader_info(replica), ballot});
 }
 
-void ElectionHistory::see(Service::Sighting sighting) {
+void ElectionHistory::see(service::Service::Sighting sighting) {
   if (kept_.size() == kept_max) kept_.pop_front();
   kept_.push_back(std::move(sighting));
 }

@@ -19,13 +19,15 @@ class ElectionHistory {
       64;  // hours of a healthy cluster, a minute of one that finds no leader
 
   void on_step(const replication::Replica& replica);  // cheap where nothing has changed
-  void see(Service::Sighting sighting);
-  std::vector<Service::Sighting> all() const { return {kept_.begin(), kept_.end()}; }  // oldest first
+  void see(service::Service::Sighting sighting);
+  std::vector<service::Service::Sighting> all() const {
+    return {kept_.begin(), kept_.end()};
+  }  // oldest first
 
  private:
   std::optional<NodeId> leader_;
   Ballot ballot_;
-  std::deque<Service::Sighting> kept_;
+  std::deque<service::Service::Sighting> kept_;
 };
 
 }  // namespace bellwether::node

@@ -30,8 +30,8 @@ class Metrics {
   using Duration = std::chrono::steady_clock::duration;
   using Source = std::function<void(metrics::Exposition&)>;
   enum class Protocol { packets, http, syslog };
-  static Protocol protocol_of(Service::Speaker speaker) {
-    return speaker == Service::Speaker::http ? Protocol::http : Protocol::syslog;
+  static Protocol protocol_of(service::Service::Speaker speaker) {
+    return speaker == service::Service::Speaker::http ? Protocol::http : Protocol::syslog;
   }
 
   Metrics();

@@ -16,7 +16,7 @@
 
 namespace bellwether::node {
 
-class MemberStore : public StoreService {
+class MemberStore : public service::StoreService {
  public:
   MemberStore(asio::io_context& io, NodeId self, Engine& engine)
       : engine_(engine),
@@ -35,7 +35,7 @@ class MemberStore : public StoreService {
   void run(const command::Command& command, OnOutcome done, const TraceParent& trace) override {
     relay_.run(command, std::move(done), trace);
   }
-  WorkService& workers() override { return engine_.workers(); }
+  service::WorkService& workers() override { return engine_.workers(); }
   bool is_too_old(const state::Store& copy) const override;
   bool is_ending() const override { return is_ending_; }
   void read(Freshness freshness, OnStore done) override;

@@ -11,7 +11,7 @@ namespace bellwether::node {
 Renewals::Renewals(asio::io_context& io, NodeId self, Engine& engine, Kind kind)
     : kind_(kind), lines_(io, self, engine, lines_max, std::bind_front(&Renewals::carry_some, this)) {}
 
-void Renewals::add(const SessionId& session, StoreService::OnTimeLeft done) {
+void Renewals::add(const SessionId& session, service::StoreService::OnTimeLeft done) {
   lines_.add({session, std::move(done), LeaderLine::Clock::now()});
 }
 

@@ -27,13 +27,13 @@ class Renewals {
   Renewals(asio::io_context& io, NodeId self, Engine& engine, Kind kind);
 
   // `done` gets the time that is left, if this one asks for it, and nullopt if the session is gone.
-  void add(const SessionId& session, StoreService::OnTimeLeft done);
+  void add(const SessionId& session, service::StoreService::OnTimeLeft done);
   void on_step() { lines_.on_step(); }
 
  private:
   struct Call {
     SessionId session;
-    StoreService::OnTimeLeft done;
+    service::StoreService::OnTimeLeft done;
     LeaderLine::Clock::time_point began;
   };
 

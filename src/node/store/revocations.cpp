@@ -21,7 +21,7 @@ bool is_mark(std::string_view text) {
 
 }  // namespace
 
-void Revocations::revoke(const RevokeRequest& request, Service::OnAnswered done) {
+void Revocations::revoke(const RevokeRequest& request, service::Service::OnAnswered done) {
   if (!keyring_) {
     return done(refusal(ErrorCode::refused, "this cluster is open to everybody, so nobody needs a token",
                         "docs/security.md says how to close it"));
@@ -39,7 +39,7 @@ void Revocations::revoke(const RevokeRequest& request, Service::OnAnswered done)
   const auto repeated = std::ranges::unique(secrets);
   secrets.erase(repeated.begin(), repeated.end());
   command.secrets.assign(secrets.begin(), secrets.end());
-  store_.run(command, own_work, [this, done = std::move(done)](const auto& outcome) {
+  store_.run(command, service::own_work, [this, done = std::move(done)](const auto& outcome) {
     if (!outcome) return done(outcome.error());
     if (outcome->verdict == Outcome::Verdict::done) return learn(done);
     done(refusal(
@@ -49,11 +49,11 @@ void Revocations::revoke(const RevokeRequest& request, Service::OnAnswered done)
   });
 }
 
-void Revocations::learn(Service::OnAnswered done) {
+void Revocations::learn(service::Service::OnAnswered done) {
   if (!keyring_) return done(Done{});
   const auto copy = [](const state::Store& store) { return store; };
-  store_.ask(StoreService::Freshness::latest, own_work, access::Right::token, StoreService::glance, copy,
-             [this, done = std::move(done)](const auto& store) {
+  store_.ask(service::StoreService::Freshness::latest, service::own_work, access::Right::token,
+             service::StoreService::glance, copy, [this, done = std::move(done)](const auto& store) {
                if (!store) return done(store.error());
                follow(*store);
                done(Done{});

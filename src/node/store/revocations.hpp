@@ -16,20 +16,21 @@ namespace bellwether::node {
 class Revocations {
  public:
   // `keyring` is null at an open node, where nobody needs a token. `on_change` is called after the keyring has changed.
-  Revocations(std::shared_ptr<access::Keyring> keyring, StoreService& store, std::function<void()> on_change)
+  Revocations(std::shared_ptr<access::Keyring> keyring, service::StoreService& store,
+              std::function<void()> on_change)
       : keyring_(std::move(keyring)), store_(store), on_change_(std::move(on_change)) {}
 
   // Calls `done` with Done once this member refuses the name, or with an ErrorAnswer.
-  void revoke(const RevokeRequest& request, Service::OnAnswered done);
+  void revoke(const RevokeRequest& request, service::Service::OnAnswered done);
   // Calls `done` with Done once this node knows who was revoked while it was away, or with an ErrorAnswer.
-  void learn(Service::OnAnswered done);
+  void learn(service::Service::OnAnswered done);
   void on_step(const state::Store& decided, bool has_leader);
 
  private:
   void follow(const state::Store& store);
 
   std::shared_ptr<access::Keyring> keyring_;
-  StoreService& store_;
+  service::StoreService& store_;
   std::function<void()> on_change_;
   std::shared_ptr<const access::RevokedNames> known_;
   bool is_learning_ = false;

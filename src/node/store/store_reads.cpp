@@ -10,7 +10,7 @@
 
 namespace bellwether::node {
 
-void StoreReads::read(StoreService::OnStore done) {
+void StoreReads::read(service::StoreService::OnStore done) {
   const auto waiting = std::make_shared<Waiting>();
   waiting->until = Clock::now() + leader_within;
   waiting->done = std::move(done);
@@ -36,7 +36,7 @@ void StoreReads::answer(Waiting& waiting, const replication::Answer& answer) {
   }
 }
 
-void StoreReads::read_stale(Revision answered, StoreService::OnStore done) {
+void StoreReads::read_stale(Revision answered, service::StoreService::OnStore done) {
   const state::Store& store = engine_.replica().store();
   if (answered <= std::max(store.revision(), given_up_)) return done(store);
   stale_.push_back({answered, Clock::now() + decision_within, std::move(done)});

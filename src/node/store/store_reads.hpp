@@ -25,9 +25,9 @@ class StoreReads {
 
   StoreReads(asio::io_context& io, NodeId self, Engine& engine) : self_(self), engine_(engine), timer_(io) {}
 
-  void read(StoreService::OnStore done);
+  void read(service::StoreService::OnStore done);
   // `answered` is the greatest revision that this member has told a client.
-  void read_stale(Revision answered, StoreService::OnStore done);
+  void read_stale(Revision answered, service::StoreService::OnStore done);
   void on_step();
 
  private:
@@ -35,12 +35,12 @@ class StoreReads {
   struct Waiting {
     replication::RequestId request{};
     Clock::time_point until;
-    StoreService::OnStore done;  // empty: it was called
+    service::StoreService::OnStore done;  // empty: it was called
   };
   struct StaleRead {
     Revision revision = 0;
     Clock::time_point until;
-    StoreService::OnStore done;
+    service::StoreService::OnStore done;
   };
 
   void answer(Waiting& waiting, const replication::Answer& answer);
@@ -53,7 +53,7 @@ class StoreReads {
   std::deque<std::shared_ptr<Waiting>> waiting_;  // the oldest first, with some that are answered
   bool is_armed_ = false;
   // Each of these reads waits until the commands up to its entry have run.
-  std::multimap<Index, StoreService::OnStore> behind_commands_;
+  std::multimap<Index, service::StoreService::OnStore> behind_commands_;
   std::deque<StaleRead> stale_;
   // A stale read has waited in vain for this revision. Later ones do not, since they are to work without a leader.
   Revision given_up_ = 0;

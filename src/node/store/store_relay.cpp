@@ -14,7 +14,7 @@ namespace bellwether::node {
 StoreRelay::StoreRelay(asio::io_context& io, NodeId self, Engine& engine)
     : engine_(engine), lanes_(io, self, engine, lanes_max, std::bind_front(&StoreRelay::carry_next, this)) {}
 
-void StoreRelay::run(const command::Command& command, StoreService::OnOutcome done,
+void StoreRelay::run(const command::Command& command, service::StoreService::OnOutcome done,
                      const TraceParent& trace) {
   Call call;
   command::write(call.command, command);

@@ -31,7 +31,7 @@ class StoreRelay {
 
   StoreRelay(asio::io_context& io, NodeId self, Engine& engine);
 
-  void run(const command::Command& command, StoreService::OnOutcome done, const TraceParent& trace);
+  void run(const command::Command& command, service::StoreService::OnOutcome done, const TraceParent& trace);
   void on_step() { lanes_.on_step(); }
   // Returns the greatest revision that an outcome has told.
   Revision answered() const { return answered_; }
@@ -39,7 +39,7 @@ class StoreRelay {
  private:
   struct Call {
     std::string command;  // encoded
-    StoreService::OnOutcome done;
+    service::StoreService::OnOutcome done;
     TraceParent trace;
     // A leader of an older release refuses a whole group for one command that it does not know (KV11).
     bool goes_alone = false;

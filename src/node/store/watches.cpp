@@ -140,7 +140,7 @@ class Watches::Search {
   const Revision told_;
 };
 
-Watches::Watches(asio::io_context& io, WorkService& workers, Clock::duration turn)
+Watches::Watches(asio::io_context& io, service::WorkService& workers, Clock::duration turn)
     : io_(io), workers_(workers), turn_(turn), table_(std::make_shared<Table>()) {}
 
 std::shared_ptr<void> Watches::add(KeyRange range, Wake wake) {

@@ -35,7 +35,8 @@ class Watches {
   static constexpr std::size_t found_at_once_max = 5'000;
 
   // Watches are woken for the time of one `turn`, at least one of them. Then the node's other work comes first.
-  Watches(asio::io_context& io, WorkService& workers, Clock::duration turn = std::chrono::milliseconds(1));
+  Watches(asio::io_context& io, service::WorkService& workers,
+          Clock::duration turn = std::chrono::milliseconds(1));
   Watches(const Watches&) = delete;
   Watches& operator=(const Watches&) = delete;
 
@@ -66,7 +67,7 @@ class Watches {
   void wake(const Watched& watched);
 
   asio::io_context& io_;
-  WorkService& workers_;
+  service::WorkService& workers_;
   const Clock::duration turn_;
   const StepName name_{"watches"};
   const std::shared_ptr<Table> table_;

@@ -13,7 +13,7 @@
 #include "service/service.hpp"
 #include "service/store_service.hpp"
 
-namespace bellwether::node {
+namespace bellwether::service {
 
 class FakeStore : public StoreService {
  public:
@@ -135,4 +135,4 @@ class FakeNode : public Service {
   FakeStore keys;
 };
 
-}  // namespace bellwether::node
+}  // namespace bellwether::service

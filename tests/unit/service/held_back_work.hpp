@@ -8,7 +8,7 @@
 
 #include "service/work_service.hpp"
 
-namespace bellwether::node {
+namespace bellwether::service {
 
 class HeldBackWork : public WorkService {
  public:
@@ -41,4 +41,4 @@ class HeldBackWork : public WorkService {
   std::deque<std::pair<std::unique_ptr<Job>, Customer>> jobs_;
 };
 
-}  // namespace bellwether::node
+}  // namespace bellwether::service

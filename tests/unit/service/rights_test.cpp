@@ -10,7 +10,7 @@
 #include "fake_node.hpp"
 #include "protocol/program_write.hpp"
 
-namespace bellwether::node::rights_test {
+namespace bellwether::service::rights_test {
 namespace {
 
 using transport::Standing;
@@ -378,4 +378,4 @@ TEST(LogRights, AreJudgedByTheService) {
 }
 
 }  // namespace
-}  // namespace bellwether::node::rights_test
+}  // namespace bellwether::service::rights_test

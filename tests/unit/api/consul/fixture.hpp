@@ -21,7 +21,7 @@
 
 namespace bellwether::consul {
 
-using node::FakeNode;
+using service::FakeNode;
 
 class FrontEndTest : public testing::Test {
  protected:

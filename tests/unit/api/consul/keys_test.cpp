@@ -17,7 +17,7 @@ TEST_F(KeysTest, AnEntryHasTheFieldsAndHeadersOfConsul) {
   EXPECT_EQ(header(found, "X-Consul-Index"), "2");
   EXPECT_EQ(header(found, "X-Consul-KnownLeader"), "true");
   EXPECT_EQ(header(found, "X-Consul-LastContact"), "0");
-  EXPECT_EQ(node.keys.asked_for_client, node::StoreService::Freshness::latest);
+  EXPECT_EQ(node.keys.asked_for_client, service::StoreService::Freshness::latest);
 }
 
 TEST_F(KeysTest, AKeyThatIsNotThereStillHasAnIndex) {

@@ -85,7 +85,7 @@ TEST_F(TxnTest, OneThatOnlyReadsIsAReadAndTellsTheSameAsThroughTheLog) {
   const std::string write = R"(,{"KV":{"Verb":"delete","Key":"none"}}])";
   const std::string logged = whole(txn(reads + write));
   const auto read = txn(reads + "]");
-  EXPECT_EQ(node.keys.asked, node::StoreService::Freshness::latest);
+  EXPECT_EQ(node.keys.asked, service::StoreService::Freshness::latest);
   EXPECT_TRUE(read.pieces);
   EXPECT_EQ(whole(put("/v1/txn?pretty", reads + "]")), indented(logged));
   put("/v1/kv/k/later", "1");

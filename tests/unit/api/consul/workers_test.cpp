@@ -8,7 +8,7 @@ namespace bellwether::consul {
 namespace {
 
 // Keeps large jobs until the test lets them run.
-class HeldWork : public node::WorkService {
+class HeldWork : public service::WorkService {
  public:
   bool takes_at_once(const Effort& effort) override { return effort.is_within({1'000, 64 * 1024}); }
   std::size_t held() const { return jobs_.size(); }
@@ -27,11 +27,11 @@ class HeldWork : public node::WorkService {
   }
 
  private:
-  void add(std::unique_ptr<Job> job, node::Customer customer) override {
+  void add(std::unique_ptr<Job> job, service::Customer customer) override {
     jobs_.emplace_back(std::move(job), std::move(customer));
   }
 
-  std::deque<std::pair<std::unique_ptr<Job>, node::Customer>> jobs_;
+  std::deque<std::pair<std::unique_ptr<Job>, service::Customer>> jobs_;
 };
 
 class WorkersTest : public FrontEndTest {

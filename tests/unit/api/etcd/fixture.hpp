@@ -24,23 +24,23 @@
 namespace bellwether::etcd {
 
 // A call by gRPC, without a connection.
-class FakeCall : public http2::Call {
+class FakeCall : public grpc::Call {
  public:
-  FakeCall(http2::Service& service, std::string path, const http2::Metadata& metadata = {},
+  FakeCall(grpc::Service& service, std::string path, const grpc::Metadata& metadata = {},
            transport::Standing standing = {})
       : client_{"127.0.0.1", true, std::move(standing)}, request_{std::move(path), metadata, {}, client_} {
     handler = service.open(*this);
   }
 
-  const http2::Request& request() const override { return request_; }
+  const grpc::Request& request() const override { return request_; }
   void send(std::string message) override {
     if (!ended) sent.push_back(std::move(message));
   }
   bool has_room() override { return room > sent.size(); }
-  void finish(http2::Status status) override {
+  void finish(grpc::Status status) override {
     if (!ended) ended = std::move(status);
   }
-  void finish_at(http2::Request::Clock::time_point time, http2::Status) override { ends_at = time; }
+  void finish_at(grpc::Request::Clock::time_point time, grpc::Status) override { ends_at = time; }
   void pause() override {}
   void resume() override {}
   void introduce(transport::GuestBook::Guest guest) override { introduced = std::move(guest); }
@@ -60,16 +60,16 @@ class FakeCall : public http2::Call {
   }
 
  private:
-  http2::Client client_;
-  http2::Request request_;
+  grpc::Client client_;
+  grpc::Request request_;
 
  public:
   std::size_t room = 1'000;  // for so many messages
   std::vector<std::string> sent;
-  std::optional<http2::Status> ended;
-  std::optional<http2::Request::Clock::time_point> ends_at;
+  std::optional<grpc::Status> ended;
+  std::optional<grpc::Request::Clock::time_point> ends_at;
   std::optional<transport::GuestBook::Guest> introduced;
-  std::unique_ptr<http2::Handler> handler;
+  std::unique_ptr<grpc::Handler> handler;
 };
 
 class EtcdTest : public testing::Test {
@@ -106,7 +106,7 @@ class EtcdTest : public testing::Test {
   }
 
   asio::io_context io{1};
-  node::FakeNode node;
+  service::FakeNode node;
   std::shared_ptr<Service> service;
   JsonGateway gateway;
   std::shared_ptr<const access::Grant> grant;

@@ -88,7 +88,7 @@ TEST_F(Leases, RenewalsAreAnsweredInTheOrderOfTheRequests) {
   EXPECT_FALSE(call.ended);
   call.handler->on_end();
   ASSERT_TRUE(call.ended);
-  EXPECT_EQ(call.ended->code, http2::Code::ok);
+  EXPECT_EQ(call.ended->code, grpc::Code::ok);
 }
 
 }  // namespace

@@ -111,7 +111,7 @@ TEST_F(EtcdLocks, ARepetitionThatIsGivenUpLeavesTheLineOnlyWhileItWaits) {
 
 TEST_F(EtcdLocks, AHolderThatGoesWhileAWorkerLooksIsNotMissed) {
   lock(26);
-  node::HeldBackWork work;
+  service::HeldBackWork work;
   work.small.records = 2;
   node.keys.work = &work;
   const auto second = lock(2);

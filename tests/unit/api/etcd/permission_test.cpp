@@ -29,7 +29,7 @@ class EtcdPermission : public EtcdTest {
   // The code of the answer to a range request by gRPC, with this token.
   int code_with(const std::string& header, const std::string& value,
                 Standing::Kind kind = Standing::Kind::stranger) {
-    http2::Metadata metadata;
+    grpc::Metadata metadata;
     if (!header.empty()) metadata.add(header, value);
     FakeCall call(*service, "/etcdserverpb.KV/Range", metadata, {kind});
     etcdserverpb::RangeRequest request;

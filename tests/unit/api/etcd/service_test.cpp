@@ -24,22 +24,22 @@ TEST_F(EtcdService, NamesEachCallOnce) {
 TEST_F(EtcdService, SaysWhatDoesTheSameHere) {
   FakeCall call(*service, "/etcdserverpb.Cluster/MemberRemove");
   EXPECT_EQ(call.handler, nullptr);
-  EXPECT_EQ(call.ended->code, http2::Code::unimplemented);
+  EXPECT_EQ(call.ended->code, grpc::Code::unimplemented);
   EXPECT_EQ(call.ended->text, "etcdserver: not built: use bellwetherctl remove");
 }
 
 TEST_F(EtcdService, AnswersWhetherItWorks) {
   FakeCall call(*service, "/grpc.health.v1.Health/Check");
-  call.ask(grpc::health::v1::HealthCheckRequest());
-  const auto answers = call.take<grpc::health::v1::HealthCheckResponse>();
+  call.ask(::grpc::health::v1::HealthCheckRequest());
+  const auto answers = call.take<::grpc::health::v1::HealthCheckResponse>();
   ASSERT_EQ(answers.size(), 1U);
-  EXPECT_EQ(answers.front().status(), grpc::health::v1::HealthCheckResponse::SERVING);
+  EXPECT_EQ(answers.front().status(), ::grpc::health::v1::HealthCheckResponse::SERVING);
 }
 
 TEST_F(EtcdService, KnowsTheHealthOfItsOwnServicesAlone) {
-  using grpc::health::v1::HealthCheckResponse;
+  using ::grpc::health::v1::HealthCheckResponse;
   for (const bool is_own : {true, false}) {
-    grpc::health::v1::HealthCheckRequest request;
+    ::grpc::health::v1::HealthCheckRequest request;
     request.set_service(is_own ? "etcdserverpb.KV" : "etcdserverpb");
     FakeCall check(*service, "/grpc.health.v1.Health/Check");
     check.ask(request);
@@ -73,7 +73,7 @@ TEST_F(EtcdService, ReadsThatEtcdAnswersByItselfNeedNoLeader) {
 
 // Clients go on at another member then.
 TEST_F(EtcdService, ACallThatAsksForALeaderWaitsForNone) {
-  http2::Metadata metadata;
+  grpc::Metadata metadata;
   metadata.add("hasleader", "true");
   EXPECT_NE(FakeCall(*service, "/etcdserverpb.KV/Range", metadata).handler, nullptr);
   node.has_leader = false;
@@ -85,7 +85,7 @@ TEST_F(EtcdService, ACallThatAsksForALeaderWaitsForNone) {
 TEST_F(EtcdService, TakesNoMessageOfAnotherKind) {
   FakeCall call(*service, "/etcdserverpb.KV/Range");
   call.handler->on_message("\xff\xff");
-  EXPECT_EQ(call.ended->code, http2::Code::internal);
+  EXPECT_EQ(call.ended->code, grpc::Code::internal);
 }
 
 TEST_F(EtcdService, TellsItsStateAndThatTheStoreIsFull) {

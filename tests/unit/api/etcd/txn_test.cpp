@@ -88,7 +88,7 @@ TEST_F(EtcdTxn, WritesNothingIfItOnlyReads) {
   post("/kv/put", R"({"key": "YQ==", "value": "Mg=="})");
   node.keys.asked.reset();
   post("/kv/txn", R"({"success": [{"request_range": {"key": "YQ=="}}]})");
-  EXPECT_EQ(node.keys.asked, node::StoreService::Freshness::latest);
+  EXPECT_EQ(node.keys.asked, service::StoreService::Freshness::latest);
 }
 
 TEST_F(EtcdTxn, ReadsEarlierRevisions) {

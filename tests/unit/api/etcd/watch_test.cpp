@@ -71,10 +71,10 @@ TEST_F(EtcdWatch, TellsEventsAsEtcdDoes) {
 TEST_F(EtcdWatch, FromNowOnBeginsBehindWhatWasAnswered) {
   FakeCall call(*service, "/etcdserverpb.Watch/Watch");
   call.ask(create("a"));
-  EXPECT_EQ(node.keys.asked, node::StoreService::Freshness::latest);
+  EXPECT_EQ(node.keys.asked, service::StoreService::Freshness::latest);
   node.keys.error.emplace().code = ErrorCode::no_leader;
   call.ask(create("b"));
-  EXPECT_EQ(node.keys.asked, node::StoreService::Freshness::stale)
+  EXPECT_EQ(node.keys.asked, service::StoreService::Freshness::stale)
       << "without a leader it is what this member has";
 }
 
@@ -258,13 +258,13 @@ TEST_F(EtcdWatch, ASlowReaderLosesNothingToCompactions) {
 }
 
 TEST_F(EtcdWatch, ASlowReaderKeepsNoCopyThatIsTooOld) {
-  struct AgingStore : node::FakeStore {
+  struct AgingStore : service::FakeStore {
     bool is_too_old(const state::Store& copy) const override {
       return copy.revision() + 1 < store.revision();
     }
   };
-  struct AgingNode : node::FakeNode {
-    node::StoreService* store() override { return &aging; }
+  struct AgingNode : service::FakeNode {
+    service::StoreService* store() override { return &aging; }
     AgingStore aging;
   } member;
   Service calls(member, io.get_executor(), {});
@@ -301,7 +301,7 @@ TEST_F(EtcdWatch, EndsWithItsMember) {
   node.keys.ends = true;
   node.keys.wake_all();
   ASSERT_TRUE(call.ended);
-  EXPECT_EQ(call.ended->code, http2::Code::unavailable);
+  EXPECT_EQ(call.ended->code, grpc::Code::unavailable);
 }
 
 }  // namespace

@@ -70,7 +70,7 @@ class EtcdWorkers : public EtcdTest {
     return text;
   }
 
-  node::HeldBackWork work;
+  service::HeldBackWork work;
   int jobs = 0;
   int pieces = 0;
 };

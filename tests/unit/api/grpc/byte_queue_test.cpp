@@ -4,7 +4,7 @@
 
 #include <algorithm>
 
-namespace bellwether::http2::byte_queue_test {
+namespace bellwether::grpc::byte_queue_test {
 namespace {
 
 std::string taken(ByteQueue& queue, std::size_t at_once) {
@@ -54,4 +54,4 @@ TEST(ByteQueue, MovesPiecesToAnotherWithoutCopyingLargeOnes) {
 }
 
 }  // namespace
-}  // namespace bellwether::http2::byte_queue_test
+}  // namespace bellwether::grpc::byte_queue_test

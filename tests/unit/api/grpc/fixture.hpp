@@ -20,7 +20,7 @@
 #include "api/grpc/message_reader.hpp"
 #include "api/grpc/multiplexer.hpp"
 
-namespace bellwether::http2 {
+namespace bellwether::grpc {
 
 // /test/Echo answers each message with the same, /test/Hold with nothing until the test does, /test/Pour with messages of
 // 10,000 bytes for as long as there is room, and /test/Deny with an error.
@@ -234,4 +234,4 @@ class TestClient {
   std::map<std::int32_t, Body> bodies_;
 };
 
-}  // namespace bellwether::http2
+}  // namespace bellwether::grpc

@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-namespace bellwether::http2::grpc_text_test {
+namespace bellwether::grpc::grpc_text_test {
 namespace {
 
 using namespace std::chrono_literals;
@@ -40,4 +40,4 @@ TEST(GrpcText, NamesAndNumbersBelongTogether) {
 }
 
 }  // namespace
-}  // namespace bellwether::http2::grpc_text_test
+}  // namespace bellwether::grpc::grpc_text_test

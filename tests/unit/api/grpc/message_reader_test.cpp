@@ -8,7 +8,7 @@
 #include "api/grpc/limits.hpp"
 #include "fixture.hpp"
 
-namespace bellwether::http2::message_reader_test {
+namespace bellwether::grpc::message_reader_test {
 namespace {
 
 using testing::ElementsAre;
@@ -71,4 +71,4 @@ TEST(MessageReader, TakesMemoryForWhatHasComeAndNotForWhatWasPromised) {
 }
 
 }  // namespace
-}  // namespace bellwether::http2::message_reader_test
+}  // namespace bellwether::grpc::message_reader_test

@@ -9,7 +9,7 @@
 #include "api/grpc/limits.hpp"
 #include "fixture.hpp"
 
-namespace bellwether::http2::multiplexer_test {
+namespace bellwether::grpc::multiplexer_test {
 namespace {
 
 using namespace std::chrono_literals;
@@ -484,4 +484,4 @@ TEST_F(Http2Calls, NoisyFramesLeaveNothingBehind) {
 }
 
 }  // namespace
-}  // namespace bellwether::http2::multiplexer_test
+}  // namespace bellwether::grpc::multiplexer_test

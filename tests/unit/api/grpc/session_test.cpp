@@ -11,7 +11,7 @@
 #include "api/grpc/server.hpp"
 #include "fixture.hpp"
 
-namespace bellwether::http2::session_test {
+namespace bellwether::grpc::session_test {
 namespace {
 
 using namespace std::chrono_literals;
@@ -224,4 +224,4 @@ TEST_F(Http2Session, WhatItHoldsCountsAndTheStalestGivesWay) {
 }
 
 }  // namespace
-}  // namespace bellwether::http2::session_test
+}  // namespace bellwether::grpc::session_test

@@ -4,7 +4,7 @@
 #include "api/grpc/limits.hpp"
 #include "fixture.hpp"
 
-namespace bellwether::http2::strangers_test {
+namespace bellwether::grpc::strangers_test {
 namespace {
 
 class Http2Strangers : public testing::Test {
@@ -83,4 +83,4 @@ TEST_F(Http2Strangers, ALongNameOfAMethodIsNotRepeated) {
 }
 
 }  // namespace
-}  // namespace bellwether::http2::strangers_test
+}  // namespace bellwether::grpc::strangers_test

@@ -104,7 +104,7 @@ TEST(Response, OfAPageTellsTheBrowserToLetItHaveNothingFromElsewhere) {
 }
 
 TEST(Elections, AreToldWithNullWhereNobodyLed) {
-  std::vector<node::Service::Sighting> sightings;
+  std::vector<service::Service::Sighting> sightings;
   EXPECT_EQ(json_of(sightings), "{\"elections\":[]}\n");
   sightings.push_back({0, std::nullopt, Ballot{4, 0, NodeId{2}}});
   sightings.push_back({1'500, LeaderInfo{NodeId{2}, "127.0.0.1:8002"}, Ballot{4, 0, NodeId{2}}});

@@ -26,7 +26,7 @@ namespace bellwether::http {
 using asio::ip::tcp;
 using std::chrono::milliseconds;
 
-class FakeService : public node::Service {
+class FakeService : public service::Service {
  public:
   Packet status() override { return standing; }
   Packet members() override { return MembersAnswer{standing.members}; }
@@ -55,7 +55,7 @@ class FakeService : public node::Service {
     return std::make_unique<FakeReading>(*this);
   }
 
-  node::WorkService& workers() override { return work != nullptr ? *work : Service::workers(); }
+  service::WorkService& workers() override { return work != nullptr ? *work : Service::workers(); }
 
   class FakeReading : public Reading {
    public:
@@ -72,7 +72,7 @@ class FakeService : public node::Service {
     FakeService& service_;
   };
 
-  node::WorkService* work = nullptr;
+  service::WorkService* work = nullptr;
   bool is_member = true;
   std::function<void()> on_joined;
   StatusAnswer standing;

@@ -10,7 +10,7 @@ using testing::HasSubstr;
 using testing::StartsWith;
 
 // Keeps the jobs until the test lets them run.
-class HeldWorkers : public node::WorkService {
+class HeldWorkers : public service::WorkService {
  public:
   bool has_job() const { return !jobs_.empty(); }
   // Returns how many of the jobs were still wanted.
@@ -26,10 +26,10 @@ class HeldWorkers : public node::WorkService {
   }
 
  private:
-  void add(std::unique_ptr<Job> job, node::Customer customer) override {
+  void add(std::unique_ptr<Job> job, service::Customer customer) override {
     jobs_.emplace_back(std::move(job), std::move(customer));
   }
-  std::vector<std::pair<std::unique_ptr<Job>, node::Customer>> jobs_;
+  std::vector<std::pair<std::unique_ptr<Job>, service::Customer>> jobs_;
 };
 
 class SessionWorkers : public SessionTest {

@@ -24,12 +24,12 @@ class KafkaFetchTurns : public testing::Test {
   }
 
   // Reads as a member does: in the order of the log, until a batch does not fit.
-  node::PartsRead read(PlannedRead planned) {
-    node::PartsRead read;
-    for (const node::PartFrom& from : planned.parts)
+  service::PartsRead read(PlannedRead planned) {
+    service::PartsRead read;
+    for (const service::PartFrom& from : planned.parts)
       read.parts.push_back({{}, {0, ends_[from.part]}, from.offset});
     for (const StoredGroup& group : log_) {
-      const auto from = std::ranges::find(planned.parts, group.part, &node::PartFrom::part);
+      const auto from = std::ranges::find(planned.parts, group.part, &service::PartFrom::part);
       if (from == planned.parts.end()) continue;
       Offset& next = read.parts[static_cast<std::size_t>(from - planned.parts.begin())].next;
       if (group.offset != next || (next > from->offset && group.bytes.size() > from->bytes_max)) continue;
@@ -43,14 +43,14 @@ class KafkaFetchTurns : public testing::Test {
 
   // Returns how many batches each partition gets.
   std::map<std::uint32_t, int> fetch(const std::vector<std::uint32_t>& parts, std::size_t bytes_max) {
-    std::vector<node::PartFrom> all;
+    std::vector<service::PartFrom> all;
     std::vector<std::size_t> behind;
     for (const std::uint32_t part : parts) {
       if (offsets_[PartId{part}] < ends_[PartId{part}]) behind.push_back(all.size());
       all.push_back({PartId{part}, offsets_[PartId{part}]});
     }
     const auto first = turns_.first_read(all, behind, bytes_max);
-    node::PartsRead response = read(first.value_or(PlannedRead{all, bytes_max}));
+    service::PartsRead response = read(first.value_or(PlannedRead{all, bytes_max}));
     if (first) response = join_reads(all, response, read(second_read(all, response, bytes_max)), bytes_max);
     turns_.on_response(all, response);
     EXPECT_TRUE(response.groups.size() == 1 || bytes_read(response) <= bytes_max);

@@ -50,7 +50,7 @@ inline Bytes false_zstd_batch() {
 }
 
 // This node leads, and has the log `messages`. Confirmations and appends wait until the test answers them.
-struct FakeLogs : node::LogService {
+struct FakeLogs : service::LogService {
   const state::Logs& logs() const override { return table; }
   bool is_prepared() const override { return true; }
   Leadership leadership() const override { return {NodeId{1}, leader, epoch, cut_off_since}; }
@@ -88,33 +88,33 @@ struct FakeLogs : node::LogService {
   std::deque<OnAnswered> appends;
 };
 
-struct FakeParts : node::PartService {
+struct FakeParts : service::PartService {
   std::optional<std::string_view> log_of(PartId) const override { return messages_log_name; }
-  std::optional<node::PartSpan> span(PartId) const override { return node::PartSpan{0, next}; }
-  void read(std::vector<node::PartFrom> parts, const node::ReadLimits& limits, OnRead done) override {
+  std::optional<service::PartSpan> span(PartId) const override { return service::PartSpan{0, next}; }
+  void read(std::vector<service::PartFrom> parts, const service::ReadLimits& limits, OnRead done) override {
     last_limits = limits;
-    node::PartsRead read;
+    service::PartsRead read;
     read.groups = groups;
-    for (const node::PartFrom& part : parts) read.parts.push_back({fault, {0, next}, part.offset});
+    for (const service::PartFrom& part : parts) read.parts.push_back({fault, {0, next}, part.offset});
     done(std::move(read));
   }
-  void find_times(std::vector<node::PartSince>, OnTimes) override {}
-  std::shared_ptr<void> wait(const std::vector<node::PartFrom>&, std::function<void()>) override {
+  void find_times(std::vector<service::PartSince>, OnTimes) override {}
+  std::shared_ptr<void> wait(const std::vector<service::PartFrom>&, std::function<void()>) override {
     ++waits;
     return nullptr;
   }
 
   Offset next = 0;
-  node::PartFault fault = node::PartFault::none;
+  service::PartFault fault = service::PartFault::none;
   std::vector<StoredGroup> groups;
-  node::ReadLimits last_limits;
+  service::ReadLimits last_limits;
   int waits = 0;
 };
 
 // Large work waits until the test does it.
-struct FakeWorkers : node::WorkService {
+struct FakeWorkers : service::WorkService {
   bool takes_at_once(const Effort& effort) override { return effort.bytes < 64 * 1024; }
-  void add(std::unique_ptr<Job> job, node::Customer) override { jobs.push_back(std::move(job)); }
+  void add(std::unique_ptr<Job> job, service::Customer) override { jobs.push_back(std::move(job)); }
   void do_next() {
     const auto job = std::move(jobs.front());
     jobs.pop_front();
@@ -125,7 +125,7 @@ struct FakeWorkers : node::WorkService {
   std::deque<std::unique_ptr<Job>> jobs;
 };
 
-struct FakeNode : node::Service {
+struct FakeNode : service::Service {
   Packet status() override { return StatusAnswer{}; }
   Packet members() override { return MembersAnswer{}; }
   Packet leader() override { return LeaderAnswer{}; }
@@ -139,9 +139,9 @@ struct FakeNode : node::Service {
   void append(AppendRequest, OnAnswered) override {}
   void register_producer(ClientName, OnAnswered) override {}
   std::unique_ptr<Reading> read(const TailRequest&, OnMore) override { return nullptr; }
-  node::WorkService& workers() override { return work; }
-  node::LogService* logs() override { return is_member ? &log : nullptr; }
-  node::PartService* parts() override { return &part; }
+  service::WorkService& workers() override { return work; }
+  service::LogService* logs() override { return is_member ? &log : nullptr; }
+  service::PartService* parts() override { return &part; }
 
   bool is_member = true;
   int calls_answered = 0;
@@ -156,7 +156,7 @@ class KafkaFixture : public testing::Test {
   void connect(const transport::ConnectionLimits& limits = {}, const transport::Standing& standing = {}) {
     connect_to(node_, limits, standing);
   }
-  void connect_to(node::Service& node, const transport::ConnectionLimits& limits = {},
+  void connect_to(service::Service& node, const transport::ConnectionLimits& limits = {},
                   const transport::Standing& standing = {}) {
     server_ = std::make_unique<Server>(node, io_.get_executor(), Server::Options{nullptr, limits});
     memory_ = std::make_shared<transport::MemoryBudget>(limits);
@@ -234,7 +234,7 @@ class KafkaFixture : public testing::Test {
   }
 
   // Waits for somebody who asks, and gives the answer to the first.
-  void answer(std::deque<node::LogService::OnAnswered>& asking, const Packet& packet) {
+  void answer(std::deque<service::LogService::OnAnswered>& asking, const Packet& packet) {
     run_until([&] { return !asking.empty(); });
     const auto done = std::move(asking.front());
     asking.pop_front();

@@ -109,10 +109,10 @@ TEST_F(KafkaLogCalls, AnOffsetIsJudgedAgainBehindTheConfirmation) {
 
 TEST_F(KafkaLogCalls, WhatCannotBeReadAtTheMomentIsError56UntilItCanBe) {
   node_.part.next = 5;
-  node_.part.fault = node::PartFault::unreadable;
+  node_.part.fault = service::PartFault::unreadable;
   fetch(2, 10);
   EXPECT_EQ(error_of_fetch(), Code::kafka_storage_error);
-  node_.part.fault = node::PartFault::none;
+  node_.part.fault = service::PartFault::none;
   node_.part.groups = {{.offset = 2, .count = 1, .is_record_batch = true, .bytes = batch_of("repaired")}};
   fetch(2, 10);
   Wire io = receive();

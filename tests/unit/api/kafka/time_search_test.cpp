@@ -14,26 +14,26 @@ constexpr std::int64_t greatest = -3;
 
 // One partition, of which each read returns one group.
 struct OnePartition : FakeParts {
-  void read(std::vector<node::PartFrom> parts, const node::ReadLimits&, OnRead done) override {
+  void read(std::vector<service::PartFrom> parts, const service::ReadLimits&, OnRead done) override {
     ++reads;
-    node::PartsRead read{.groups = {}, .parts = {{fault, {0, next}, next}}, .damage = {}};
+    service::PartsRead read{.groups = {}, .parts = {{fault, {0, next}, next}}, .damage = {}};
     const auto group = std::ranges::upper_bound(groups, parts.at(0).offset, {}, &StoredGroup::next);
-    if (group != groups.end() && fault == node::PartFault::none) {
+    if (group != groups.end() && fault == service::PartFault::none) {
       read.groups = {*group};
       read.parts[0].next = group->next();
     }
     done(std::move(read));
   }
-  void find_times(std::vector<node::PartSince> parts, OnTimes done) override {
+  void find_times(std::vector<service::PartSince> parts, OnTimes done) override {
     const auto group = std::ranges::lower_bound(groups, parts.at(0).time_ms, {}, &StoredGroup::time_ms);
-    done(std::vector<node::PartTime>{{{}, group == groups.end() ? next : group->offset, std::nullopt}});
+    done(std::vector<service::PartTime>{{{}, group == groups.end() ? next : group->offset, std::nullopt}});
   }
 
   std::size_t reads = 0;
 };
 
 struct SearchedNode : FakeNode {
-  node::PartService* parts() override { return &partition; }
+  service::PartService* parts() override { return &partition; }
   OnePartition partition;
 };
 
@@ -118,7 +118,7 @@ TEST_F(KafkaTimeSearch, PassesOverGapsAndReportsDamage) {
   EXPECT_EQ(search(10), Found(-1, -1));
   store({7, 11});
   EXPECT_EQ(search(10), Found(1'000'003, 11));
-  partition_.fault = node::PartFault::unreadable;
+  partition_.fault = service::PartFault::unreadable;
   search(1, Code::kafka_storage_error);
 }
 

@@ -13,7 +13,7 @@
 
 namespace bellwether::syslog {
 
-class FakeService : public node::Service {
+class FakeService : public service::Service {
  public:
   Packet status() override { return StatusAnswer{}; }
   Packet members() override { return MembersAnswer{}; }

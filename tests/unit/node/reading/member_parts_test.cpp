@@ -48,7 +48,7 @@ class MemberPartsTest : public testing::Test {
     engine_.emplace(io_, options, stable, log_, events);
     member_.emplace(io_, *engine_, limits_);
   }
-  PartService& parts() { return *member_; }
+  service::PartService& parts() { return *member_; }
 
   void accept(Index decided) {
     const Index last = engine_->replica().last();
@@ -74,23 +74,25 @@ class MemberPartsTest : public testing::Test {
     } while (io_.poll() > 0 || !log_.reads.empty());
   }
 
-  void begin_read(std::vector<PartFrom> from, const ReadLimits& limits = {}) {
+  void begin_read(std::vector<service::PartFrom> from, const service::ReadLimits& limits = {}) {
     read_.reset();
-    parts().read(std::move(from), limits, own_work, [this](auto read) { read_ = std::move(read).value(); });
+    parts().read(std::move(from), limits, service::own_work,
+                 [this](auto read) { read_ = std::move(read).value(); });
   }
-  PartsRead read(std::vector<PartFrom> from, const ReadLimits& limits = {}) {
+  service::PartsRead read(std::vector<service::PartFrom> from, const service::ReadLimits& limits = {}) {
     begin_read(std::move(from), limits);
     settle();
     return read_.value();
   }
-  PartTime find_time(PartId part, std::uint64_t time_ms) {
-    std::optional<PartTime> found;
-    parts().find_times({{part, time_ms}}, own_work, [&](const auto& times) { found = times.value().at(0); });
+  service::PartTime find_time(PartId part, std::uint64_t time_ms) {
+    std::optional<service::PartTime> found;
+    parts().find_times({{part, time_ms}}, service::own_work,
+                       [&](const auto& times) { found = times.value().at(0); });
     settle();
     return found.value();
   }
-  std::shared_ptr<void> wait(const std::vector<PartFrom>& from, int& woken) {
-    return parts().wait(from, own_work, [&woken] { ++woken; });
+  std::shared_ptr<void> wait(const std::vector<service::PartFrom>& from, int& woken) {
+    return parts().wait(from, service::own_work, [&woken] { ++woken; });
   }
   LogId orders() const { return model_.logs().find("orders")->id; }
 
@@ -100,7 +102,7 @@ class MemberPartsTest : public testing::Test {
   transport::ConnectionLimits limits_;
   std::optional<Engine> engine_;
   std::optional<MemberParts> member_;
-  std::optional<PartsRead> read_;
+  std::optional<service::PartsRead> read_;
 };
 
 TEST_F(MemberPartsTest, ReadsTheDiskAndThenMemoryInTheOrderOfTheLog) {
@@ -109,12 +111,12 @@ TEST_F(MemberPartsTest, ReadsTheDiskAndThenMemoryInTheOrderOfTheLog) {
   start();
   decide({{.part = 2}, {.part = 0, .is_record_batch = true}, {.part = 1}});
   decide({{.part = 1}});
-  const PartsRead all = read({{two, 1}, {messages_part, 2}, {one, 1}});
+  const service::PartsRead all = read({{two, 1}, {messages_part, 2}, {one, 1}});
   EXPECT_EQ(texts_of(all.groups), texts_of(model_.groups_from({{two, 1}, {messages_part, 2}, {one, 1}})));
   EXPECT_EQ(all.parts[0].next, 2u);
   EXPECT_EQ(all.parts[1].next, 4u);
-  EXPECT_EQ(all.parts[2].span, (PartSpan{0, 6}));
-  const PartsRead first = read({{two, 1}, {one, 1}}, {.bytes_max = 1});
+  EXPECT_EQ(all.parts[2].span, (service::PartSpan{0, 6}));
+  const service::PartsRead first = read({{two, 1}, {one, 1}}, {.bytes_max = 1});
   EXPECT_EQ(texts_of(first.groups), texts_of({model_.groups().front()}));
   EXPECT_EQ(first.parts[0].next, 1u);
 }
@@ -125,7 +127,8 @@ TEST_F(MemberPartsTest, OnlyAFewReadsAreAtTheDiskAtOnce) {
   start();
   std::vector<int> finished;
   for (int reader = 0; reader < 7; ++reader)
-    parts().read({{one, 0}}, {}, own_work, [&finished, reader](const auto&) { finished.push_back(reader); });
+    parts().read({{one, 0}}, {}, service::own_work,
+                 [&finished, reader](const auto&) { finished.push_back(reader); });
   EXPECT_EQ(log_.reads.size(), ReadBudget::reads_at_once_max);
   settle();
   EXPECT_EQ(finished, (std::vector{0, 1, 2, 3, 4, 5, 6}));
@@ -199,7 +202,7 @@ TEST_F(MemberPartsTest, GoesOverTheGapOfARecoveryAlsoIfNothingFollowsIt) {
   model_.add(AddMember{NodeId{3}, "third", "127.0.0.1:3", 0, true});
   start();
   decide({{.part = 1}});
-  const PartsRead found = read({{one, 1}, {two, 1}});
+  const service::PartsRead found = read({{one, 1}, {two, 1}});
   EXPECT_EQ(texts_of(found.groups), texts_of({model_.groups().back()}));
   EXPECT_EQ(found.parts[1].next, state::offsets_passed_over + 1);
 }
@@ -207,20 +210,20 @@ TEST_F(MemberPartsTest, GoesOverTheGapOfARecoveryAlsoIfNothingFollowsIt) {
 TEST_F(MemberPartsTest, APartBeginsBehindTheBaseAndBehindItsTrim) {
   model_.add_groups({{.part = 1, .count = 3}, {.part = 0}});
   start(model_.last());
-  EXPECT_EQ(parts().span(one, own_work), (PartSpan{3, 3}));
-  EXPECT_EQ(parts().span(messages_part, own_work), (PartSpan{1, 1}));
+  EXPECT_EQ(parts().span(one, service::own_work), (service::PartSpan{3, 3}));
+  EXPECT_EQ(parts().span(messages_part, service::own_work), (service::PartSpan{1, 1}));
   decide({{.part = 1, .count = 2}, {.part = 2, .count = 2}});
   const Index base = model_.last();
   decide({{.part = 2, .count = 5}});
   model_.add(TrimLog{orders(), {4, 4}});
   decide();
-  EXPECT_EQ(parts().span(one, own_work), (PartSpan{4, 5}));
+  EXPECT_EQ(parts().span(one, service::own_work), (service::PartSpan{4, 5}));
   compact(base);
-  EXPECT_EQ(parts().span(one, own_work), (PartSpan{5, 5}));
-  EXPECT_EQ(parts().span(two, own_work), (PartSpan{4, 7}));
-  const PartsRead found = read({{one, 4}, {two, 4}, {PartId{9}, 0}});
-  EXPECT_EQ(found.parts[0].fault, PartFault::dropped);
-  EXPECT_EQ(found.parts[2].fault, PartFault::unknown);
+  EXPECT_EQ(parts().span(one, service::own_work), (service::PartSpan{5, 5}));
+  EXPECT_EQ(parts().span(two, service::own_work), (service::PartSpan{4, 7}));
+  const service::PartsRead found = read({{one, 4}, {two, 4}, {PartId{9}, 0}});
+  EXPECT_EQ(found.parts[0].fault, service::PartFault::dropped);
+  EXPECT_EQ(found.parts[2].fault, service::PartFault::unknown);
   EXPECT_EQ(texts_of(found.groups), texts_of({model_.groups().back()}));
   EXPECT_EQ(find_time(two, 0).offset, 4u);
 }
@@ -232,7 +235,7 @@ TEST_F(MemberPartsTest, WhatIsDroppedWhileTheDiskIsReadIsNoGap) {
   begin_read({{one, 0}, {two, 0}});
   compact(model_.last() - 1);
   settle();
-  EXPECT_EQ(read_.value().parts[0].fault, PartFault::dropped);
+  EXPECT_EQ(read_.value().parts[0].fault, service::PartFault::dropped);
   EXPECT_EQ(texts_of(read_->groups), texts_of({model_.groups().back()}));
 }
 
@@ -241,11 +244,11 @@ TEST_F(MemberPartsTest, APartThatCannotBeReadGetsNothingFromBehindTheDamage) {
   start();
   decide({{.part = 1}, {.part = 2}});
   log_.is_damaged = true;
-  const PartsRead found = read({{one, 0}, {two, 0}});
-  EXPECT_EQ(found.parts[0].fault, PartFault::unreadable);
+  const service::PartsRead found = read({{one, 0}, {two, 0}});
+  EXPECT_EQ(found.parts[0].fault, service::PartFault::unreadable);
   EXPECT_EQ(found.parts[0].next, 0u);
   EXPECT_EQ(texts_of(found.groups), texts_of({model_.groups().back()}));
-  EXPECT_EQ(find_time(one, 0).fault, PartFault::unreadable);
+  EXPECT_EQ(find_time(one, 0).fault, service::PartFault::unreadable);
 }
 
 TEST_F(MemberPartsTest, FindsTheFirstMessageOfATimeAlsoWhereClocksStepBack) {
@@ -272,8 +275,8 @@ TEST_F(MemberPartsTest, FindsTheFirstMessageOfATimeAlsoWhereClocksStepBack) {
 TEST_F(MemberPartsTest, AllPartsOfAClusterAreReadAndSearchedInOneRequest) {
   for (int log = 0; log < 39; ++log) model_.add(SetLog{"log" + std::to_string(log), 256});
   start();
-  std::vector<PartFrom> from;
-  std::vector<PartSince> since;
+  std::vector<service::PartFrom> from;
+  std::vector<service::PartSince> since;
   std::vector<LogOfParts::NewGroup> groups;
   for (auto part = static_cast<std::uint32_t>(model_.logs().named_parts()); part > 0; --part) {
     from.push_back({PartId{part}, 0});
@@ -283,16 +286,16 @@ TEST_F(MemberPartsTest, AllPartsOfAClusterAreReadAndSearchedInOneRequest) {
   }
   decide();
   std::vector<StoredGroup> all;
-  for (PartsRead found = read(from); !found.groups.empty(); found = read(from)) {
-    EXPECT_LE(found.groups.size(), ReadLimits{}.groups_max);
+  for (service::PartsRead found = read(from); !found.groups.empty(); found = read(from)) {
+    EXPECT_LE(found.groups.size(), service::ReadLimits{}.groups_max);
     all.insert(all.end(), found.groups.begin(), found.groups.end());
     for (std::size_t at = 0; at < from.size(); ++at) from[at].offset = found.parts[at].next;
   }
   EXPECT_EQ(texts_of(all), texts_of(model_.groups()));
-  std::vector<PartTime> times;
-  parts().find_times(since, own_work, [&](auto found) { times = std::move(found).value(); });
+  std::vector<service::PartTime> times;
+  parts().find_times(since, service::own_work, [&](auto found) { times = std::move(found).value(); });
   settle();
-  EXPECT_TRUE(std::ranges::equal(times, all, {}, &PartTime::time_ms, &StoredGroup::time_ms));
+  EXPECT_TRUE(std::ranges::equal(times, all, {}, &service::PartTime::time_ms, &StoredGroup::time_ms));
 }
 
 TEST_F(MemberPartsTest, AWaiterIsWokenOnceAndByItsOwnPartsAlone) {
@@ -363,7 +366,7 @@ TEST_F(MemberPartsTest, AGrantReadsOnlyThePartsOfItsLogs) {
 }
 
 // Notes the trims that are asked for, and carries none out.
-class TrimmedLogs : public LogService {
+class TrimmedLogs : public service::LogService {
  public:
   explicit TrimmedLogs(const LogOfParts& model) : model_(model) {}
 

@@ -10,7 +10,7 @@
 #include <string>
 #include <vector>
 
-#include "../fake_node.hpp"
+#include "../../service/fake_node.hpp"
 #include "protocol/entry_fields.hpp"
 #include "protocol/log_message.hpp"
 #include "records/builder.hpp"
@@ -30,7 +30,7 @@ Bytes plain(const std::vector<std::string>& messages) {
   return Bytes::of(out.take());
 }
 
-class FakeLogs : public LogService {
+class FakeLogs : public service::LogService {
  public:
   const state::Logs& logs() const override { return table; }
   bool is_prepared() const override { return true; }
@@ -47,44 +47,44 @@ class FakeLogs : public LogService {
 };
 
 // Gives two groups at a time, so that every test needs several reads.
-class FakeParts : public PartService {
+class FakeParts : public service::PartService {
  public:
   std::optional<std::string_view> log_of(PartId) const override { return "orders"; }
-  std::optional<PartSpan> span(PartId part) const override {
-    return spans.contains(part) ? spans.at(part) : PartSpan{};
+  std::optional<service::PartSpan> span(PartId part) const override {
+    return spans.contains(part) ? spans.at(part) : service::PartSpan{};
   }
-  void read(std::vector<PartFrom> parts, const ReadLimits&, OnRead done) override {
-    PartsRead answer;
+  void read(std::vector<service::PartFrom> parts, const service::ReadLimits&, OnRead done) override {
+    service::PartsRead answer;
     answer.lease = lease;
-    for (const PartFrom& from : parts) {
-      const PartSpan kept = *span(from.part);
-      const PartFault fault = from.offset < kept.first ? PartFault::dropped
-                              : from.part == damaged   ? PartFault::unreadable
-                                                       : PartFault::none;
+    for (const service::PartFrom& from : parts) {
+      const service::PartSpan kept = *span(from.part);
+      const service::PartFault fault = from.offset < kept.first ? service::PartFault::dropped
+                                       : from.part == damaged   ? service::PartFault::unreadable
+                                                                : service::PartFault::none;
       answer.parts.push_back({fault, kept, std::max(from.offset, kept.next)});
     }
     for (const StoredGroup& group : groups) {
-      const auto from = std::ranges::find(parts, group.part, &PartFrom::part);
+      const auto from = std::ranges::find(parts, group.part, &service::PartFrom::part);
       if (from == parts.end() || group.next() <= from->offset || answer.groups.size() == 2) continue;
-      PartRead& part = answer.parts[static_cast<std::size_t>(from - parts.begin())];
-      if (part.fault != PartFault::none) continue;
+      service::PartRead& part = answer.parts[static_cast<std::size_t>(from - parts.begin())];
+      if (part.fault != service::PartFault::none) continue;
       answer.groups.push_back(group);
       part.next = group.next();
     }
     done(std::move(answer));
   }
-  void find_times(std::vector<PartSince> parts, OnTimes done) override {
-    std::vector<PartTime> times;
-    for (const PartSince& since : parts) {
+  void find_times(std::vector<service::PartSince> parts, OnTimes done) override {
+    std::vector<service::PartTime> times;
+    for (const service::PartSince& since : parts) {
       const auto group = std::ranges::find_if(groups, [&](const StoredGroup& one) {
         return one.part == since.part && one.time_ms >= since.time_ms;
       });
-      times.push_back(
-          {PartFault::none, group == groups.end() ? span(since.part)->next : group->offset, std::nullopt});
+      times.push_back({service::PartFault::none,
+                       group == groups.end() ? span(since.part)->next : group->offset, std::nullopt});
     }
     done(std::move(times));
   }
-  std::shared_ptr<void> wait(const std::vector<PartFrom>&, std::function<void()> woken) override {
+  std::shared_ptr<void> wait(const std::vector<service::PartFrom>&, std::function<void()> woken) override {
     const auto kept = std::make_shared<std::function<void()>>(std::move(woken));
     waiter = kept;
     return kept;
@@ -94,19 +94,19 @@ class FakeParts : public PartService {
   }
 
   std::vector<StoredGroup> groups;
-  std::map<PartId, PartSpan> spans;
+  std::map<PartId, service::PartSpan> spans;
   std::optional<PartId> damaged;
   const std::shared_ptr<int> lease = std::make_shared<int>();
   std::weak_ptr<std::function<void()>> waiter;
 };
 
 // Keeps large work until the test lets it run.
-class HeldWork : public WorkService {
+class HeldWork : public service::WorkService {
  public:
   bool takes_at_once(const Effort& effort) override {
     return effort.is_within({.records = 100, .bytes = 4096});
   }
-  void add(std::unique_ptr<Job> job, Customer customer) override {
+  void add(std::unique_ptr<Job> job, service::Customer customer) override {
     jobs_.emplace_back(std::move(job), std::move(customer));
   }
   bool run_one() {
@@ -119,13 +119,13 @@ class HeldWork : public WorkService {
   }
 
  private:
-  std::deque<std::pair<std::unique_ptr<Job>, Customer>> jobs_;
+  std::deque<std::pair<std::unique_ptr<Job>, service::Customer>> jobs_;
 };
 
-struct Member : FakeNode {
-  LogService* logs() override { return &named; }
-  PartService* parts() override { return &stored; }
-  WorkService& workers() override { return held; }
+struct Member : service::FakeNode {
+  service::LogService* logs() override { return &named; }
+  service::PartService* parts() override { return &stored; }
+  service::WorkService& workers() override { return held; }
 
   FakeLogs named;
   FakeParts stored;
@@ -167,7 +167,7 @@ class ReadSessionTest : public testing::Test {
   }
 
   PartId part(std::size_t number) const { return member.named.table.find(orders)->parts.at(number); }
-  PartSpan& span(std::size_t number) { return member.stored.spans[part(number)]; }
+  service::PartSpan& span(std::size_t number) { return member.stored.spans[part(number)]; }
   // The time of a group is its number.
   void store(std::size_t number, std::uint32_t count, Bytes bytes, bool is_record_batch) {
     auto& groups = member.stored.groups;
@@ -258,7 +258,7 @@ TEST_F(ReadSessionTest, BeginsAtATimeInOnePartOrAtThePlacesOfAReader) {
   EXPECT_THAT(last_place().next, ElementsAre(3));
   member.keys.run(command::SetPlaces{"billing", {{part(1), 3}}}, [](const auto&) {});
   EXPECT_THAT(read({.log = "orders", .reader = "billing"}), ElementsAre("0/0 c", "0/1 e", "0/2 f"));
-  EXPECT_EQ(member.keys.asked, StoreService::Freshness::latest);
+  EXPECT_EQ(member.keys.asked, service::StoreService::Freshness::latest);
 }
 
 TEST_F(ReadSessionTest, EndsAtWhatWasDecidedWhenTheLeaderAnswered) {

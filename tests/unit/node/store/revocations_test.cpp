@@ -21,13 +21,13 @@ class RevocationsTest : public testing::Test {
   bool takes(const std::string& name) {
     return access::check_token(*keyring, *access::make_token(keyring->newest(), name + " all")).has_value();
   }
-  Service::OnAnswered note() {
+  service::Service::OnAnswered note() {
     return [this](const Packet& packet) { answer = packet; };
   }
 
   std::shared_ptr<access::Keyring> keyring =
       std::make_shared<access::Keyring>(*access::Keyring::read(line_of(access::new_secret())));
-  FakeStore store;
+  service::FakeStore store;
   int changes = 0;
   Revocations revocations{keyring, store, [this] { ++changes; }};
   std::optional<Packet> answer;

@@ -55,7 +55,7 @@ class WatchesTest : public testing::Test {
 
   store_samples::Writer writer_;
   asio::io_context io_;
-  HeldBackWork work_;
+  service::HeldBackWork work_;
   // Each turn wakes one watch.
   Watches watches_{io_, work_, Watches::Clock::duration::zero()};
   Names woken_;
