@@ -176,7 +176,7 @@ void Dispatcher::take(const Asker& asker, Message message) {
 // ---- requests that change something
 void Dispatcher::take(const Asker& asker, AppendRequest&& request) {
   if (request.is_record_batch) {
-    if (!engine_.workers().takes_at_once(records::effort_to_check(request.messages.span())))
+    if (!engine_.workers().takes_at_once(records::cost_to_check(request.messages.span())))
       return append_once_checked(asker, std::move(request));
     if (auto refused = refuse_record_batch(request.messages, request.count))
       return answer(asker, Packet(*std::move(refused)));

@@ -48,8 +48,8 @@ service::Service::LogMetrics MemberService::log_metrics(const service::GrantPtr&
     return parts()->span(part, service::own_work).value_or(service::PartSpan()).first;
   };
   LogCensus census(logs()->logs(), engine_.replica().store().readers(), view);
-  const Effort effort = census.effort();
-  return {effort, [census = std::move(census)] { return census.text(); }};
+  const Cost cost = census.cost();
+  return {cost, [census = std::move(census)] { return census.text(); }};
 }
 
 bool MemberService::is_known_as(std::string_view host) {

@@ -116,7 +116,7 @@ bool Program::listen() {
   metrics_.add([this](metrics::Exposition& exposition) { tell_connections(exposition); });
   metrics_.add([this](metrics::Exposition& exposition) { steps_.tell_metrics(exposition); });
   metrics_.add([this](metrics::Exposition& exposition) { traces_.tell_metrics(exposition); });
-  door_ = std::make_unique<DoorWatch>(io_, listener_->guests(), options_.keyring, options_.allow_open);
+  door_ = std::make_unique<DoorWatch>(io_, listener_->principals(), options_.keyring, options_.allow_open);
   if (options_.keyring) {
     close_door();
   }

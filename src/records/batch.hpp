@@ -17,7 +17,7 @@
 #include <cstdint>
 #include <span>
 
-#include "base/effort.hpp"
+#include "base/cost.hpp"
 #include "base/result.hpp"
 #include "protocol/ids.hpp"
 #include "protocol/limits.hpp"

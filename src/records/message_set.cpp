@@ -113,11 +113,11 @@ Result<Bytes> batch_of_message_set(std::span<const std::byte> set, std::int64_t 
   return SetConverter(now_ms, bytes_max).convert(text_of(set));
 }
 
-Effort effort_to_convert(std::span<const std::byte> set) {
+Cost cost_to_convert(std::span<const std::byte> set) {
   constexpr std::size_t looked_at_bytes_max = 64 * limits::kib;
   if (set.size() > looked_at_bytes_max)
     return {.records = set.size() / old_message_bytes_min, .bytes = set.size()};
-  Effort effort;
+  Cost cost;
   for (FieldReader messages(text_of(set)); !messages.rest().empty();) {
     messages.fixed<std::int64_t>();
     const std::string_view message = messages.bytes(messages.fixed<std::int32_t>());
@@ -126,9 +126,9 @@ Effort effort_to_convert(std::span<const std::byte> set) {
     if (message.size() <= attributes_at) break;
     const auto compression =
         static_cast<Compression>(static_cast<unsigned char>(message[attributes_at]) & compression_bits);
-    effort += {.records = 1, .bytes = message.size() * growth_max(compression)};
+    cost += {.records = 1, .bytes = message.size() * growth_max(compression)};
   }
-  return effort;
+  return cost;
 }
 
 std::size_t bytes_in_message_set(const Message& message, OldFormat format) {

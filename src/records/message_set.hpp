@@ -16,7 +16,7 @@
 #include <string>
 
 #include "base/bytes.hpp"
-#include "base/effort.hpp"
+#include "base/cost.hpp"
 #include "base/result.hpp"
 #include "records/message.hpp"
 
@@ -31,7 +31,7 @@ Result<Bytes> batch_of_message_set(std::span<const std::byte> set, std::int64_t 
                                    std::size_t bytes_max);
 
 // Returns the most that `batch_of_message_set` can cost. Cost: that of going through 64 KiB at most.
-Effort effort_to_convert(std::span<const std::byte> set);
+Cost cost_to_convert(std::span<const std::byte> set);
 
 enum class OldFormat : std::uint8_t { without_time = 0, with_time = 1 };
 

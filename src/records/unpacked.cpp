@@ -87,10 +87,10 @@ Result<std::size_t> check_messages(std::span<const std::byte> batch, const Batch
   return messages.size();
 }
 
-Effort effort_to_check(std::span<const std::byte> batch) {
+Cost cost_to_check(std::span<const std::byte> batch) {
   const auto header = read_header(batch);
   if (!header) return {};
-  if (header->compression != Compression::none) return effort_to_unpack(batch);
+  if (header->compression != Compression::none) return cost_to_unpack(batch);
   // The check builds nothing. So even a batch of nothing but empty headers takes a quarter of the time that a parser would.
   return {.bytes = batch.size() / 4};
 }
@@ -148,7 +148,7 @@ OptionalBytes Unpacked::value(std::uint32_t position) const {
   return read_front(messages).value;
 }
 
-Effort effort_to_unpack(std::span<const std::byte> batch) {
+Cost cost_to_unpack(std::span<const std::byte> batch) {
   const auto header = read_header(batch);
   if (!header) return {};
   return {.records = header->count,

@@ -16,7 +16,7 @@
 #include <vector>
 
 #include "base/bytes.hpp"
-#include "base/effort.hpp"
+#include "base/cost.hpp"
 #include "base/result.hpp"
 #include "records/batch.hpp"
 #include "records/message.hpp"
@@ -29,7 +29,7 @@ constexpr std::size_t headers_max = 65'536;
 class Unpacked {
  public:
   // Unpacks `batch`, whose group says that it has `count` messages. The CRC is not checked again. Never fails: what cannot be read
-  // becomes `count` unreadable messages, so that a reader can go on behind them. Ask `effort_to_unpack` first.
+  // becomes `count` unreadable messages, so that a reader can go on behind them. Ask `cost_to_unpack` first.
   Unpacked(const Bytes& batch, std::uint32_t count);
 
   std::uint32_t count() const { return count_; }
@@ -65,10 +65,10 @@ class Unpacked {
 Result<std::size_t> check_messages(std::span<const std::byte> batch, const BatchHeader& header);
 
 // Returns the most that `check_batch` and `check_messages` can cost together. Cost: constant.
-Effort effort_to_check(std::span<const std::byte> batch);
+Cost cost_to_check(std::span<const std::byte> batch);
 
 // Returns the most that it can cost to unpack `batch` and to go through its messages. Nobody knows beforehand what compressed bytes
 // become, so this is the most that their compression can make of so many. Cost: constant.
-Effort effort_to_unpack(std::span<const std::byte> batch);
+Cost cost_to_unpack(std::span<const std::byte> batch);
 
 }  // namespace bellwether::records

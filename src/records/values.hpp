@@ -1,5 +1,5 @@
 // records/values.hpp: the log `messages` as those see it who know neither other logs nor keys and headers: a row of byte strings (KA5).
-// Cost:    that of unpacking; a caller on the I/O thread asks `effort_to_unpack` first.
+// Cost:    that of unpacking; a caller on the I/O thread asks `cost_to_unpack` first.
 // Threads: any.
 #pragma once
 

@@ -10,18 +10,18 @@ namespace bellwether::replication {
 namespace {
 
 // A queued entry that has no commands is a forced recovery.
-std::optional<Effort> run_entry(state::Store& store, const std::optional<Effort>& limit, Index index,
-                                const Entry& entry, state::Store::Outcomes* outcomes) {
+std::optional<Cost> run_entry(state::Store& store, const std::optional<Cost>& limit, Index index,
+                              const Entry& entry, state::Store::Outcomes* outcomes) {
   if (const auto* commands = std::get_if<Commands>(&entry.content)) {
     const Bytes bytes = commands_of(entry);
     if (limit) return store.run_within(*limit, index, *commands, bytes.span(), outcomes);
     store.run(index, *commands, bytes.span(), outcomes);
-    return Effort{};
+    return Cost{};
   }
-  const Effort effort = store.history().effort_upto(store.revision());
-  if (limit && !effort.is_within(*limit)) return std::nullopt;
+  const Cost cost = store.history().cost_upto(store.revision());
+  if (limit && !cost.is_within(*limit)) return std::nullopt;
   store.pass_over_lost_revisions();
-  return effort;
+  return cost;
 }
 
 EntryOutcomes encoded(Index index, const Entry& entry, const state::Store::Outcomes& outcomes) {
@@ -74,13 +74,13 @@ std::optional<Index> CommandQueue::next() const {
   return decided_ == 0 ? std::nullopt : std::optional(entries_.front().index);
 }
 
-std::optional<CommandQueue::SmallRun> CommandQueue::run_small(const Effort& small, bool with_outcomes) {
+std::optional<CommandQueue::SmallRun> CommandQueue::run_small(const Cost& small, bool with_outcomes) {
   const Queued& queued = entries_.front();
   state::Store::Outcomes outcomes;
-  const auto effort =
+  const auto cost =
       run_entry(store_, small, queued.index, *queued.entry, with_outcomes ? &outcomes : nullptr);
-  if (!effort) return std::nullopt;
-  SmallRun run{.effort = *effort, .outcomes = encoded(queued.index, *queued.entry, outcomes)};
+  if (!cost) return std::nullopt;
+  SmallRun run{.cost = *cost, .outcomes = encoded(queued.index, *queued.entry, outcomes)};
   pop();
   return run;
 }
@@ -112,19 +112,19 @@ void CommandQueue::pop() {
 
 // ---- questions
 
-const state::Store* CommandQueue::tail_store(const Effort& small) {
+const state::Store* CommandQueue::tail_store(const Cost& small) {
   if (entries_.empty()) return &store_;
   if (!tail_) {
     tail_ = store_;
     in_tail_ = 0;
   }
-  for (Effort spent; in_tail_ < entries_.size(); ++in_tail_) {
+  for (Cost spent; in_tail_ < entries_.size(); ++in_tail_) {
     Queued& queued = entries_[in_tail_];
     if (queued.is_large || !spent.is_within(small)) return nullptr;
-    const auto effort = run_entry(*tail_, small, queued.index, *queued.entry, nullptr);
-    queued.is_large = !effort;
-    if (!effort) return nullptr;
-    spent += *effort;
+    const auto cost = run_entry(*tail_, small, queued.index, *queued.entry, nullptr);
+    queued.is_large = !cost;
+    if (!cost) return nullptr;
+    spent += *cost;
   }
   return &*tail_;
 }

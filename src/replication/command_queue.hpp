@@ -16,7 +16,7 @@
 #include <optional>
 #include <utility>
 
-#include "base/effort.hpp"
+#include "base/cost.hpp"
 #include "protocol/entry.hpp"
 #include "protocol/ids.hpp"
 #include "replication/large_run.hpp"
@@ -41,11 +41,11 @@ class CommandQueue {
   std::optional<Index> next() const;
   bool waits_for_large_run() const { return large_ != nullptr; }
   struct SmallRun {
-    Effort effort;
+    Cost cost;
     EntryOutcomes outcomes;
   };
   // Runs next(). Returns nullopt, and changes nothing, if that is more work than `small`.
-  std::optional<SmallRun> run_small(const Effort& small, bool with_outcomes);
+  std::optional<SmallRun> run_small(const Cost& small, bool with_outcomes);
   std::shared_ptr<LargeRun> begin_large_run(bool with_outcomes);
   // Returns nullopt if a snapshot came first.
   std::optional<EntryOutcomes> end_large_run(LargeRun& run);
@@ -54,7 +54,7 @@ class CommandQueue {
   const state::Store& store() const { return store_; }
   // Returns the store behind all entries, which is valid until something changes. Returns null if a large entry stands in the way, or
   // many small ones; the answer is there at the latest when they have run.
-  const state::Store* tail_store(const Effort& small);
+  const state::Store* tail_store(const Cost& small);
   // These return the sizes of all entries that have not run, and of those among them that are decided.
   std::uint64_t bytes() const { return bytes_; }
   std::uint64_t decided_bytes() const { return decided_bytes_; }

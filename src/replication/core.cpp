@@ -151,7 +151,7 @@ void Core::run_commands(Index upto) {
     const bool is_awaited = waiters.wait_at(*queue.next());
     if (const auto run = queue.run_small(options.small_entry, is_awaited)) {
       // An entry whose commands do nothing still costs some time.
-      commands_run += run->effort + Effort{.records = 1};
+      commands_run += run->cost + Cost{.records = 1};
       on_ran(run->outcomes);
     } else {
       output.large_runs.push_back(queue.begin_large_run(is_awaited || role == Role::leader));

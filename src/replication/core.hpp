@@ -58,7 +58,7 @@ struct Core {
   };
   std::optional<Decoding> decoding;
   // The work of the commands that have run in this step.
-  Effort commands_run;
+  Cost commands_run;
   // The runtime wants the store as it is behind this entry, which has not run yet.
   std::optional<Index> keeps_store_at;
   Output output;

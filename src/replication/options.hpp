@@ -6,7 +6,7 @@
 #include <cstdint>
 #include <set>
 
-#include "base/effort.hpp"
+#include "base/cost.hpp"
 #include "election/round_trips.hpp"
 #include "protocol/ids.hpp"
 #include "protocol/limits.hpp"
@@ -45,7 +45,7 @@ struct Options {
   std::uint64_t older_state_bytes_max = 336 * limits::mib;
   // An entry whose commands are more work than this runs outside of the steps. A step begins no further entry once it has done
   // half as much (docs/internals/calm.md, CA11).
-  Effort small_entry{.records = 2'500, .bytes = limits::mib};
+  Cost small_entry{.records = 2'500, .bytes = limits::mib};
   // The leader closes an entry at so many commands, so that the entries of many plain puts are small.
   std::size_t entry_commands_max = 192;
   // With so many bytes of commands that wait to run, a follower takes no entries and a leader no commands (CA14).

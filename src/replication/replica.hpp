@@ -85,7 +85,7 @@ class Replica {
   void remove(RequestId request, NodeId member);
   void move_leader(RequestId request, NodeId member);
   void update_member(NodeId member, const std::string& address,
-                     std::uint32_t priority);  // G10; leader only, best effort
+                     std::uint32_t priority);  // G10; leader only, best cost
   void resign();                               // a leader hands over to its most caught-up voter, if any
   // Gives up a read, a change of leader or an append that looks impossible, whose asker is gone. An answer to
   // anything else still comes: ignore it.

@@ -270,8 +270,7 @@ std::optional<ErrorAnswer> refuse_use(const Grant& grant, const state::Sessions&
 }
 
 // Nobody counts the keys of one session, so one without a name may have all that are held.
-Effort effort_of_use(const Grant& grant, const state::Sessions& sessions,
-                     const std::vector<SessionId>& used) {
+Cost cost_of_use(const Grant& grant, const state::Sessions& sessions, const std::vector<SessionId>& used) {
   constexpr std::size_t looked_up_max = 128;
   const auto has_no_name = [&](const SessionId& id) {
     const Session* session = sessions.find(id);

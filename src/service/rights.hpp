@@ -13,7 +13,7 @@
 #include <vector>
 
 #include "access/grant.hpp"
-#include "base/effort.hpp"
+#include "base/cost.hpp"
 #include "protocol/command.hpp"
 #include "protocol/packets.hpp"
 #include "state/readers.hpp"
@@ -54,8 +54,8 @@ std::vector<SessionId> sessions_used(const access::Grant& grant, const command::
 // One that is gone is no reason to refuse, since the command says so itself. This refusal has no hint.
 std::optional<ErrorAnswer> refuse_use(const access::Grant& grant, const state::Sessions& sessions,
                                       const std::vector<SessionId>& used);
-Effort effort_of_use(const access::Grant& grant, const state::Sessions& sessions,
-                     const std::vector<SessionId>& used);
+Cost cost_of_use(const access::Grant& grant, const state::Sessions& sessions,
+                 const std::vector<SessionId>& used);
 
 // Returns the name of the log that has the part, or nullopt if the part is gone.
 using LogOfPart = std::function<std::optional<std::string_view>(PartId)>;

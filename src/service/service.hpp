@@ -82,7 +82,7 @@ class Service {
   // it needs, and may run on a worker (CA1). It names only the logs that the grant may use (LG8), and is empty at a
   // node that is no member yet.
   struct LogMetrics {
-    Effort effort;
+    Cost cost;
     std::function<std::string()> text;
   };
   virtual LogMetrics log_metrics(const GrantPtr&) { return {}; }

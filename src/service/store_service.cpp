@@ -13,24 +13,25 @@ void StoreService::read_for(const GrantPtr& grant, const Need& need, Freshness f
 
 // The owner of a session never changes, so this member's own store will do unless it lacks one of them.
 void StoreService::judge_use(Freshness freshness, const GrantPtr& grant, const std::vector<SessionId>& used,
-                             const Customer& customer, OnJudged done) {
+                             const Requester& requester, OnJudged done) {
   struct Verdict {
     bool is_sure = false;
     std::optional<ErrorAnswer> refusal;
   };
   auto size = [grant, used](const state::Store& store) {
-    return effort_of_use(*grant, store.sessions(), used);
+    return cost_of_use(*grant, store.sessions(), used);
   };
   auto look = [grant, used, freshness](const state::Store& store) {
     const auto is_known = [&](const SessionId& id) { return store.sessions().find(id) != nullptr; };
     return Verdict{freshness == Freshness::latest || std::ranges::all_of(used, is_known),
                    refuse_use(*grant, store.sessions(), used)};
   };
-  auto tell = [this, grant, used, customer, done = std::move(done)](const auto& verdict) {
+  auto tell = [this, grant, used, requester, done = std::move(done)](const auto& verdict) {
     if (!verdict) return done(verdict.error());
-    verdict->is_sure ? done(verdict->refusal) : judge_use(Freshness::latest, grant, used, customer, done);
+    verdict->is_sure ? done(verdict->refusal) : judge_use(Freshness::latest, grant, used, requester, done);
   };
-  ask(freshness, own_work, access::Right::token, std::move(size), std::move(look), std::move(tell), customer);
+  ask(freshness, own_work, access::Right::token, std::move(size), std::move(look), std::move(tell),
+      requester);
 }
 
 void StoreService::remove_reader(std::string name, const GrantPtr& grant, OnOutcome done,
@@ -45,40 +46,40 @@ void StoreService::remove_reader(std::string name, const GrantPtr& grant, OnOutc
 }
 
 void StoreService::run(const command::Command& command, const GrantPtr& grant, OnOutcome done,
-                       const Customer& customer) {
-  if (!grant) return run(command, std::move(done), customer.trace);
+                       const Requester& requester) {
+  if (!grant) return run(command, std::move(done), requester.trace);
   if (auto refusal = refuse_command(grant, command)) return done(tl::unexpected(*std::move(refusal)));
   if (const auto* open = std::get_if<command::Open>(&command)) {
     command::Open owned{open->session, grant->bearer()};
     owned.session.owner = grant->name();
-    return run(owned, std::move(done), customer.trace);
+    return run(owned, std::move(done), requester.trace);
   }
   if (const auto* removal = std::get_if<command::RemoveReader>(&command))
-    return remove_reader(std::string(removal->reader), grant, std::move(done), customer.trace);
+    return remove_reader(std::string(removal->reader), grant, std::move(done), requester.trace);
   if (auto refusal =
           refuse_parts(grant, parts_named_by(command), std::bind_front(&StoreService::log_of, this)))
     return done(tl::unexpected(*std::move(refusal)));
   const std::vector<SessionId> used = sessions_used(*grant, command);
-  if (used.empty()) return run(command, std::move(done), customer.trace);
+  if (used.empty()) return run(command, std::move(done), requester.trace);
   // The command shows texts of the caller, which may be gone when the store has answered.
   const auto bytes = std::make_shared<std::string>();
   command::write(*bytes, command);
-  auto go_on = [this, bytes, trace = customer.trace,
+  auto go_on = [this, bytes, trace = requester.trace,
                 done = std::move(done)](const std::optional<ErrorAnswer>& refusal) {
     const auto kept = refusal ? std::nullopt : command::read(std::as_bytes(std::span(*bytes)), 1);
     kept ? run(kept->front(), done, trace) : done(tl::unexpected(refusal.value_or(ErrorAnswer())));
   };
   // Clients choose the ids of leases, so the id of one that has ended may be another name's by now.
   const Freshness freshness = std::ranges::any_of(used, is_lease) ? Freshness::latest : Freshness::present;
-  judge_use(freshness, grant, used, customer, std::move(go_on));
+  judge_use(freshness, grant, used, requester, std::move(go_on));
 }
 
 // The owner may keep a session or a lease alive with any token that sees it.
 void StoreService::renew(const SessionId& session, const GrantPtr& grant, OnRenewed done,
-                         const Customer& customer) {
+                         const Requester& requester) {
   if (!grant) return renew(session, std::move(done));
   if (auto refusal = refuse(grant, Deed::see_sessions)) return done(tl::unexpected(*std::move(refusal)));
-  judge_use(Freshness::present, grant, {session}, customer,
+  judge_use(Freshness::present, grant, {session}, requester,
             [this, session, done = std::move(done)](const std::optional<ErrorAnswer>& refusal) {
               refusal ? done(tl::unexpected(*refusal)) : renew(session, done);
             });

@@ -45,18 +45,18 @@ class StoreService {
   virtual ~StoreService() = default;
 
   // Carries the command out once, whoever leads. What it shows need not outlive the call. A session that it opens belongs to the
-  // name in the grant. If the customer goes while a worker judges the command, nothing is carried out and `done` is not called.
+  // name in the grant. If the requester goes while a worker judges the command, nothing is carried out and `done` is not called.
   void run(const command::Command& command, const GrantPtr& grant, OnOutcome done,
-           const Customer& customer = {});
+           const Requester& requester = {});
   // Reads the store without holding up the node (docs/internals/calm.md, CA3), if the grant has the `need` of what the client will be shown.
-  //   size(store)  returns the Effort of `look`, in logarithmic time, on the I/O thread
+  //   size(store)  returns the Cost of `look`, in logarithmic time, on the I/O thread
   //   look(store)  returns the result, here or on another thread. A copy of the store never changes, and may be kept
   //   done(result) gets a tl::expected of the result or an ErrorAnswer, on the I/O thread
   template <typename Size, typename Look, typename Done>
   void ask(Freshness freshness, const GrantPtr& grant, const Need& need, Size size, Look look, Done done,
-           Customer customer = {});
+           Requester requester = {});
   // The size of a look at single keys, sessions or numbers that copies no values.
-  static Effort glance(const state::Store&) { return {.records = 1}; }
+  static Cost glance(const state::Store&) { return {.records = 1}; }
   virtual WorkService& workers() = 0;
   // Returns true if the store has changed by more than its limit since the copy was taken. An answer that still keeps the copy is
   // broken off then, because the copy keeps all that was replaced (CA9).
@@ -64,7 +64,8 @@ class StoreService {
   // Whether this member stops in a moment, so that nothing is worth waiting for.
   virtual bool is_ending() const { return false; }
   // Gives the session or the lease its full time again (SE4).
-  void renew(const SessionId& session, const GrantPtr& grant, OnRenewed done, const Customer& customer = {});
+  void renew(const SessionId& session, const GrantPtr& grant, OnRenewed done,
+             const Requester& requester = {});
   // Tells how much of its TTL the session or the lease has left, or nullopt if it is gone. Only the leader knows.
   void ask_time_left(const SessionId& session, const GrantPtr& grant, OnTimeLeft done);
   // Calls `changed` whenever this member's store may have changed in the range, until what is returned is let go of. No key is
@@ -93,23 +94,23 @@ class StoreService {
   void remove_reader(std::string name, const GrantPtr& grant, OnOutcome done, const TraceParent& trace);
   void read_for(const GrantPtr& grant, const Need& need, Freshness freshness, OnStore done);
   void judge_use(Freshness freshness, const GrantPtr& grant, const std::vector<SessionId>& used,
-                 const Customer& customer, OnJudged done);
+                 const Requester& requester, OnJudged done);
 };
 
 template <typename Size, typename Look, typename Done>
 void StoreService::ask(Freshness freshness, const GrantPtr& grant, const Need& need, Size size, Look look,
-                       Done done, Customer customer) {
+                       Done done, Requester requester) {
   using Seen = std::invoke_result_t<Look&, const state::Store&>;
   using Told = tl::expected<Seen, ErrorAnswer>;
   auto use = [this, size = std::move(size), look = std::move(look), done = std::move(done),
-              customer = std::move(customer), name = StepName::current()](const auto& store) mutable {
+              requester = std::move(requester), name = StepName::current()](const auto& store) mutable {
     name.begin();
     if (!store) return done(Told(tl::unexpect, store.error()));
     if (workers().takes_at_once(size(*store))) return done(Told(tl::in_place, look(*store)));
     workers().put_aside(
         [look = std::move(look), copy = *store]() mutable { return look(std::as_const(copy)); },
         [done = std::move(done)](Seen seen) mutable { done(Told(tl::in_place, std::move(seen))); },
-        std::move(customer));
+        std::move(requester));
   };
   read_for(grant, need, freshness, std::move(use));
 }

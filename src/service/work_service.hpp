@@ -9,13 +9,13 @@
 #include <type_traits>
 #include <utility>
 
-#include "base/effort.hpp"
+#include "base/cost.hpp"
 #include "base/trace_parent.hpp"
 
 namespace bellwether::service {
 
 // For whom work is done.
-struct Customer {
+struct Requester {
   // Connections take turns (CA6). Null is for a connection that has one job at a time.
   const void* connection = nullptr;
   // If this returns true on the I/O thread, the job is dropped, and nobody is told its result (CA8).
@@ -31,16 +31,16 @@ class WorkService {
   // Calls `work`, and then `done` with what that returned, at once or later. `work` may run on any thread, so it takes along as
   // values all that it needs. `done` runs on the I/O thread, where both functions are destroyed, too.
   template <typename Work, typename Done>
-  void run(const Effort& effort, Work work, Done done, Customer customer = {}) {
-    if (takes_at_once(effort)) return done(work());
-    put_aside(std::move(work), std::move(done), std::move(customer));
+  void run(const Cost& cost, Work work, Done done, Requester requester = {}) {
+    if (takes_at_once(cost)) return done(work());
+    put_aside(std::move(work), std::move(done), std::move(requester));
   }
 
   // These are the two halves of run(). Work for which the first one returns true is counted against the allowance (CA2).
-  virtual bool takes_at_once(const Effort&) { return true; }
+  virtual bool takes_at_once(const Cost&) { return true; }
   template <typename Work, typename Done>
-  void put_aside(Work work, Done done, Customer customer = {}) {
-    add(std::make_unique<JobOf<Work, Done>>(std::move(work), std::move(done)), std::move(customer));
+  void put_aside(Work work, Done done, Requester requester = {}) {
+    add(std::make_unique<JobOf<Work, Done>>(std::move(work), std::move(done)), std::move(requester));
   }
 
  protected:
@@ -51,7 +51,7 @@ class WorkService {
     virtual void finish() = 0;
   };
 
-  virtual void add(std::unique_ptr<Job> job, Customer) {
+  virtual void add(std::unique_ptr<Job> job, Requester) {
     job->work();
     job->finish();
   }

@@ -82,7 +82,7 @@ void History::drop_upto(Revision revision) {
 }
 
 // To free bytes takes less time than to copy them.
-Effort History::effort_upto(Revision revision) const {
+Cost History::cost_upto(Revision revision) const {
   if (revision >= blocks_.summary().last)
     return {.records = events(), .bytes = blocks_.summary().kept_bytes / 4};
   const BlockOrder::Key end{revision + 1, 0};

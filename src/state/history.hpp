@@ -11,7 +11,7 @@
 #include <utility>
 #include <vector>
 
-#include "base/effort.hpp"
+#include "base/cost.hpp"
 #include "protocol/ids.hpp"
 #include "protocol/key_record.hpp"
 #include "state/key_tree.hpp"
@@ -46,7 +46,7 @@ class History {
   std::uint64_t events() const { return blocks_.summary().events; }
   std::uint64_t bytes() const { return blocks_.summary().bytes; }
   // Returns how much work it is to drop the events up to that revision. Those that share a block with one of them count, too.
-  Effort effort_upto(Revision revision) const;
+  Cost cost_upto(Revision revision) const;
   // Returns the sum of the values that were ever written or replaced here. Members differ in it, so it is not encoded.
   std::uint64_t changed_bytes() const { return changed_bytes_; }
   // Returns up to which revision the history should be compacted, or nullopt as long as it keeps the limits. What happened up to

@@ -7,7 +7,7 @@
 #include <variant>
 
 #include "base/assert.hpp"
-#include "state/command_effort.hpp"
+#include "state/command_cost.hpp"
 #include "state/transaction.hpp"
 
 namespace bellwether::state {
@@ -40,29 +40,29 @@ void Store::run(Index index, const Commands& commands, std::span<const std::byte
   run_groups(index, commands, groups, outcomes);
 }
 
-std::optional<Effort> Store::run_within(const Effort& limit, Index index, const Commands& commands,
-                                        std::span<const std::byte> bytes, Outcomes* outcomes) {
+std::optional<Cost> Store::run_within(const Cost& limit, Index index, const Commands& commands,
+                                      std::span<const std::byte> bytes, Outcomes* outcomes) {
   if (bytes.size() > limit.bytes) return std::nullopt;
-  CommandEffort effort(*this, limit);
+  CommandCost cost(*this, limit);
   Groups groups;
   for (const CommandGroup& group : commands.groups) {
     groups.push_back(commands_in(group, bytes));
     bytes = bytes.subspan(group.bytes);
-    estimate(group, groups.back(), effort);
-    if (!effort.is_within_limit()) return std::nullopt;
+    estimate(group, groups.back(), cost);
+    if (!cost.is_within_limit()) return std::nullopt;
   }
   run_groups(index, commands, groups, outcomes);
-  return effort.sum();
+  return cost.sum();
 }
 
 void Store::estimate(const CommandGroup& group, const std::vector<command::Command>& commands,
-                     CommandEffort& effort) const {
+                     CommandCost& cost) const {
   const Caller* known = callers_.find(group.caller);
   if (known == nullptr || group.sequence > known->sequence) {
-    for (const command::Command& command : commands) effort.add(command);
+    for (const command::Command& command : commands) cost.add(command);
   } else if (group.sequence == known->sequence && !known->outcomes.empty()) {
     for (const command::Command& command : commands)
-      effort.add_recall(command, known->outcomes.front().revision - 1);
+      cost.add_recall(command, known->outcomes.front().revision - 1);
   }
 }
 
@@ -87,11 +87,11 @@ std::vector<Outcome> Store::past_of(const CommandGroup& group, std::span<const s
   return group.sequence == known->sequence ? recall(*known, *commands) : forgotten(commands->size());
 }
 
-bool Store::is_past_within(const Effort& limit, const CommandGroup& group,
+bool Store::is_past_within(const Cost& limit, const CommandGroup& group,
                            std::span<const std::byte> bytes) const {
-  CommandEffort effort(*this, limit);
-  estimate(group, commands_in(group, bytes), effort);
-  return effort.is_within_limit();
+  CommandCost cost(*this, limit);
+  estimate(group, commands_in(group, bytes), cost);
+  return cost.is_within_limit();
 }
 
 std::vector<Outcome> Store::forgotten(std::size_t count) const {

@@ -10,7 +10,7 @@
 #include <string_view>
 #include <vector>
 
-#include "base/effort.hpp"
+#include "base/cost.hpp"
 #include "protocol/command.hpp"
 #include "protocol/entry.hpp"
 #include "protocol/key_range.hpp"
@@ -25,7 +25,7 @@
 
 namespace bellwether::state {
 
-class CommandEffort;
+class CommandCost;
 
 class Store {
  public:
@@ -36,8 +36,8 @@ class Store {
   void run(Index index, const Commands& commands, std::span<const std::byte> bytes,
            Outcomes* outcomes = nullptr);
   // Does the same, and returns how much work it was. Returns nullopt, and changes nothing, if it would be more than `limit`.
-  std::optional<Effort> run_within(const Effort& limit, Index index, const Commands& commands,
-                                   std::span<const std::byte> bytes, Outcomes* outcomes = nullptr);
+  std::optional<Cost> run_within(const Cost& limit, Index index, const Commands& commands,
+                                 std::span<const std::byte> bytes, Outcomes* outcomes = nullptr);
   // KV13: clients may have seen changes that a forced recovery has lost. No revision of theirs is used again.
   void pass_over_lost_revisions();
 
@@ -45,7 +45,7 @@ class Store {
   // Returns what became of a group that has run.
   std::vector<Outcome> past_of(const CommandGroup& group, std::span<const std::byte> bytes) const;
   // Returns true if past_of() is no more work than `limit`.
-  bool is_past_within(const Effort& limit, const CommandGroup& group, std::span<const std::byte> bytes) const;
+  bool is_past_within(const Cost& limit, const CommandGroup& group, std::span<const std::byte> bytes) const;
 
   Revision revision() const { return revision_; }
   // The oldest revision that can still be read. The history has the events behind it.
@@ -76,7 +76,7 @@ class Store {
 
   void run_groups(Index index, const Commands& commands, const Groups& groups, Outcomes* outcomes);
   void estimate(const CommandGroup& group, const std::vector<command::Command>& commands,
-                CommandEffort& effort) const;
+                CommandCost& cost) const;
   std::vector<Outcome> run_group(Index index, const CommandGroup& group,
                                  const std::vector<command::Command>& commands, std::vector<Event>& events);
   Outcome run_one(const command::Command& command, std::vector<Event>& events);

@@ -34,7 +34,7 @@ std::size_t refused_at_once_max(const ConnectionLimits& limits) {
 }
 constexpr std::size_t white_space_bytes_max = 64 * limits::kib;
 constexpr std::chrono::milliseconds first_words_within{500};  // beyond the limit; a member speaks at once
-constexpr std::size_t guests_of_one_connection_max = 64;      // by HTTP/2; beyond that it is closed
+constexpr std::size_t principals_of_one_connection_max = 64;  // by HTTP/2; beyond that it is closed
 constexpr std::chrono::years watched_ahead_max{100};          // a timer cannot wait for much longer
 constexpr std::string_view first_words_of_member = R"({"type":"hello")";
 
@@ -131,13 +131,13 @@ struct Listener::Impl : std::enable_shared_from_this<Impl> {
     std::function<void()> close;         // whatever takes it
     std::optional<access::Mark> secret;  // by which somebody has logged in there
     std::unique_ptr<Deadline> end;       // of a token; null: it has none
-    std::set<GuestBook::Guest> guests;
+    std::set<RecentLogins::Principal> principals;
   };
   std::shared_ptr<void> take_place(std::function<void()> close_it, const Standing& standing);
   bool make_room();
-  enum class Arrival { instead, beside };  // of the guest who was there before
-  void note(Place& place, GuestBook::Guest guest, Arrival arrival);
-  void forget_guests(Place& place);
+  enum class Arrival { instead, beside };  // of the principal who was there before
+  void note(Place& place, RecentLogins::Principal principal, Arrival arrival);
+  void forget_principals(Place& place);
   std::optional<Standing> standing_of_syslog(tcp::socket& socket) const;  // none: it needs a login
   bool is_of_member(Stream& stream) const {
     return doorkeeper_ && doorkeeper_->is_of_member(stream.socket());
@@ -156,7 +156,7 @@ struct Listener::Impl : std::enable_shared_from_this<Impl> {
   std::shared_ptr<SessionMaker> kafka_;
   std::unique_ptr<Doorkeeper> doorkeeper_;  // null: this node was started without a secret
   Door door_;
-  GuestBook guests_;
+  RecentLogins principals_;
   std::map<std::uint64_t, Place> places_;
   std::set<std::uint64_t> strangers_;  // of the places at a closed node: where nobody has logged in yet
   std::set<std::uint64_t> senders_;    // of syslog, who are let in without a login
@@ -210,17 +210,17 @@ std::optional<Standing> Listener::Impl::standing_of_syslog(tcp::socket& socket) 
   return standing;
 }
 
-// A connection over HTTP may bring another token with each request. By HTTP/2 the calls of several guests are under way at once.
-void Listener::Impl::note(Place& place, GuestBook::Guest guest, Arrival arrival) {
-  if (place.guests.contains(guest)) return;
-  guests_.came(guest, Clock::now());
-  if (arrival == Arrival::instead) forget_guests(place);
-  place.guests.insert(std::move(guest));
+// A connection over HTTP may bring another token with each request. By HTTP/2 the calls of several principals are under way at once.
+void Listener::Impl::note(Place& place, RecentLogins::Principal principal, Arrival arrival) {
+  if (place.principals.contains(principal)) return;
+  principals_.came(principal, Clock::now());
+  if (arrival == Arrival::instead) forget_principals(place);
+  place.principals.insert(std::move(principal));
 }
 
-void Listener::Impl::forget_guests(Place& place) {
-  for (const GuestBook::Guest& guest : place.guests) guests_.went(guest, Clock::now());
-  place.guests.clear();
+void Listener::Impl::forget_principals(Place& place) {
+  for (const RecentLogins::Principal& principal : place.principals) principals_.went(principal, Clock::now());
+  place.principals.clear();
 }
 
 // Strangers must not keep out those who log in: the one that came first gives way.
@@ -390,17 +390,17 @@ void Listener::Impl::become_session(Newcomer& newcomer, Standing standing, Sessi
     if (const auto still_there = weak.lock()) still_there->close();
   };
   const std::uint64_t number = next_place_;
-  // A load balancer may ask for nothing but the node's health, so the first request shows whether somebody is a guest.
+  // A load balancer may ask for nothing but the node's health, so the first request shows whether somebody is a principal.
   if (&maker == http_.get()) standing.plain_from.clear();
   session->place = take_place(std::move(close_it), standing);
   const Arrival arrival = &maker == http2_.get() ? Arrival::beside : Arrival::instead;
-  session->on_known = [weak = weak_from_this(), number, arrival](GuestBook::Guest guest) {
+  session->on_known = [weak = weak_from_this(), number, arrival](RecentLogins::Principal principal) {
     const auto self = weak.lock();
     if (!self || !self->places_.contains(number)) return;
     self->strangers_.erase(number);
     Place& place = self->places_.at(number);
-    self->note(place, std::move(guest), arrival);
-    if (place.guests.size() > guests_of_one_connection_max)
+    self->note(place, std::move(principal), arrival);
+    if (place.principals.size() > principals_of_one_connection_max)
       asio::post(self->acceptor_.get_executor(), place.close);
   };
   session->start();
@@ -429,7 +429,7 @@ std::shared_ptr<void> Listener::Impl::take_place(std::function<void()> close_it,
     const auto self = weak.lock();
     if (!self) return;
     const auto place_given_back = self->places_.find(number);
-    self->forget_guests(place_given_back->second);
+    self->forget_principals(place_given_back->second);
     self->places_.erase(place_given_back);
     self->strangers_.erase(number);
     self->senders_.erase(number);
@@ -484,17 +484,17 @@ void Listener::show_certificate(std::shared_ptr<const access::GivenCertificate> 
   impl_->doorkeeper_->show_certificate(std::move(certificate));
 }
 
-const GuestBook& Listener::guests() const { return impl_->guests_; }
+const RecentLogins& Listener::principals() const { return impl_->principals_; }
 
 void Listener::close_to_former(const access::Keyring& keyring) {
   std::vector<std::function<void()>> all;  // closing gives the place back
   for (const auto& [number, place] : impl_->places_) {
-    const auto is_out = [&keyring](const GuestBook::Guest& guest) {
-      return guest.secret &&
-             (keyring.find(*guest.secret) == nullptr || keyring.is_revoked(*guest.secret, guest.name));
+    const auto is_out = [&keyring](const RecentLogins::Principal& principal) {
+      return principal.secret && (keyring.find(*principal.secret) == nullptr ||
+                                  keyring.is_revoked(*principal.secret, principal.name));
     };
     const bool is_former = place.secret && keyring.find(*place.secret) == nullptr;
-    if (is_former || std::ranges::any_of(place.guests, is_out)) all.push_back(place.close);
+    if (is_former || std::ranges::any_of(place.principals, is_out)) all.push_back(place.close);
   }
   for (const auto& close_it : all) close_it();
 }

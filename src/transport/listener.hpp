@@ -17,8 +17,8 @@
 #include "access/keyring.hpp"
 #include "base/result.hpp"
 #include "transport/connection.hpp"
-#include "transport/guest_book.hpp"
 #include "transport/network.hpp"
+#include "transport/recent_logins.hpp"
 #include "transport/session.hpp"
 
 namespace bellwether::transport {
@@ -49,7 +49,7 @@ class Listener {
   // From now on clients see this certificate if it is for the name or address that they have dialled. Members and Bellwether's
   // programs never do.
   void show_certificate(std::shared_ptr<const access::GivenCertificate> certificate);
-  const GuestBook& guests() const;  // of a closed node
+  const RecentLogins& principals() const;  // of a closed node
   // The keyring has changed: whoever has logged in by a secret that it lacks, or under a name that was revoked, is not served
   // any more.
   void close_to_former(const access::Keyring& keyring);

@@ -6,8 +6,8 @@
 #include <functional>
 #include <memory>
 
-#include "transport/guest_book.hpp"
 #include "transport/memory_budget.hpp"
+#include "transport/recent_logins.hpp"
 #include "transport/standing.hpp"
 #include "transport/stream.hpp"
 
@@ -20,7 +20,7 @@ class Session {
   virtual void close() = 0;
   std::shared_ptr<void> place;  // released when it closes: how the listener counts
   // The session calls it when a request shows that somebody else is there than before.
-  std::function<void(GuestBook::Guest guest)> on_known;
+  std::function<void(RecentLogins::Principal principal)> on_known;
 };
 
 class SessionMaker {

@@ -38,8 +38,8 @@ Roll roll_of(const StatusAnswer& status, std::chrono::milliseconds led_for, cons
   return roll;
 }
 
-Effort size_of_chores(const state::Store& store) {
-  return size_of(store, range_of_all()) + Effort{.records = store.sessions().size()};
+Cost size_of_chores(const state::Store& store) {
+  return size_of(store, range_of_all()) + Cost{.records = store.sessions().size()};
 }
 
 Chores chores_in(const state::Store& store, const Roll& roll) {

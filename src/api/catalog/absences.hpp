@@ -48,7 +48,7 @@ struct Chores {
   }
 };
 
-Effort size_of_chores(const state::Store& store);
+Cost size_of_chores(const state::Store& store);
 Chores chores_in(const state::Store& store, const Roll& roll);
 
 }  // namespace bellwether::catalog

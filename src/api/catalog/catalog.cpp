@@ -154,7 +154,7 @@ KeyRange range_of(const Place& place) {
 }
 
 // The overhead that the store counts for a record is about as long as the names of an instance's fields in JSON.
-Effort size_of(const state::Store& store, const KeyRange& range) {
+Cost size_of(const state::Store& store, const KeyRange& range) {
   const auto summary = store.keys().summary_of_range(range);
   return {.records = summary.keys, .bytes = summary.bytes};
 }

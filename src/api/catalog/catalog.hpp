@@ -27,7 +27,7 @@
 #include <vector>
 
 #include "api/catalog/service.hpp"
-#include "base/effort.hpp"
+#include "base/cost.hpp"
 #include "protocol/command.hpp"
 #include "protocol/ids.hpp"
 #include "protocol/key_range.hpp"
@@ -88,7 +88,7 @@ KeyRange range_of(const Place& place);
 std::string key_of(const Place& place);
 
 // Returns the work of reading and telling the instances in one of these ranges.
-Effort size_of(const state::Store& store, const KeyRange& range);
+Cost size_of(const state::Store& store, const KeyRange& range);
 // Calls `visit` with the instances in such a range, by name, member and id. If `visit` returns false, this function takes the visited
 // instances off `rest` and returns true.
 bool take_instances(const state::Store& store, KeyRange& rest, const std::function<bool(Instance&)>& visit);

@@ -33,9 +33,9 @@ bool Duties::is_up_to_date(const state::Store& store, const Members& members) co
   return store.index_of(range_of_all()) == index_ && members == members_;
 }
 
-Effort Duties::size_of_update(const state::Store& store, const Members& members) const {
+Cost Duties::size_of_update(const state::Store& store, const Members& members) const {
   if (is_up_to_date(store, members)) return {};
-  return size_of(store, range_of_all()) + Effort{.records = known_.size()};
+  return size_of(store, range_of_all()) + Cost{.records = known_.size()};
 }
 
 Duties::News Duties::update(const state::Store& store, const Members& members) {

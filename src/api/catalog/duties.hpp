@@ -40,7 +40,7 @@ class Duties {
 
   explicit Duties(transport::Reach reach) : reach_(reach) {}
 
-  Effort size_of_update(const state::Store& store, const Members& members) const;
+  Cost size_of_update(const state::Store& store, const Members& members) const;
   News update(const state::Store& store, const Members& members);
 
  private:

@@ -79,10 +79,10 @@ std::vector<Place> chosen(const state::Store& store, std::vector<Place> places, 
   return places;
 }
 
-Effort size_at(const state::Store& store, const std::vector<Place>& places) {
-  Effort effort;
-  for (const Place& place : places) effort += size_of(store, range_of(place));
-  return effort;
+Cost size_at(const state::Store& store, const std::vector<Place>& places) {
+  Cost cost;
+  for (const Place& place : places) cost += size_of(store, range_of(place));
+  return cost;
 }
 
 std::vector<Instance> instances_at(const state::Store& store, const std::vector<Place>& places) {
@@ -221,7 +221,7 @@ Registry::Places Registry::just(Place place) {
   return [place = std::move(place)](const state::Store&) { return std::vector{place}; };
 }
 
-void Registry::add(Service service, std::vector<NewCheck> checks, bool replaces_checks, Effort size,
+void Registry::add(Service service, std::vector<NewCheck> checks, bool replaces_checks, Cost size,
                    const GrantPtr& grant, Done done) {
   for (const NewCheck& check : checks | std::views::take(checks_max))
     done = after_first_report(check, std::move(done));
@@ -241,7 +241,7 @@ void Registry::remove_at(const Place& place, Done done) {
   change({own_work, just(place), plan_to_remove}, std::move(done));
 }
 
-void Registry::add_check(std::string service_id, NewCheck check, Effort size, const GrantPtr& grant,
+void Registry::add_check(std::string service_id, NewCheck check, Cost size, const GrantPtr& grant,
                          Done done) {
   done = after_first_report(check, std::move(done));
   const bool is_of_member = service_id.empty();

@@ -43,14 +43,14 @@ class Registry {
   // Adds the service with these checks, or replaces the one with this id. A check that it had already keeps its health, and one
   // that is not named again stays, unless `replaces_checks`. A service that was registered at an absent member with the same
   // address and port moves here. `size` is that of the service with these checks.
-  void add(Service service, std::vector<NewCheck> checks, bool replaces_checks, Effort size,
+  void add(Service service, std::vector<NewCheck> checks, bool replaces_checks, Cost size,
            const service::GrantPtr& grant, Done done);
   // This and the next calls mean the instance at this member, or else the only one in the cluster. But a member that had such an
   // instance itself leaves that of another one alone, unless `is_forced`.
   void remove(std::string service_id, bool is_forced, const service::GrantPtr& grant, Done done);
   void remove_at(const Place& place, Done done);
   // Adds a check to a service, or to this member if the id is empty.
-  void add_check(std::string service_id, NewCheck check, Effort size, const service::GrantPtr& grant,
+  void add_check(std::string service_id, NewCheck check, Cost size, const service::GrantPtr& grant,
                  Done done);
   void remove_check(const std::string& check_id, const service::GrantPtr& grant, Done done);
   // A client says how a TTL check goes. That renews the check's session, and writes only what is news.
@@ -70,7 +70,7 @@ class Registry {
     // Gets the instances that are at these places.
     std::function<Planned(const state::Store&, std::vector<Instance> found)> plan;
     // The size of what the plan adds to them.
-    Effort brought = {};
+    Cost brought = {};
   };
   using OnSession = std::function<void(const tl::expected<SessionId, ErrorAnswer>&)>;
 

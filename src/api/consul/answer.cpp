@@ -112,12 +112,12 @@ Reply reply_to(service::Service& service, bool is_pretty, http::FrontEnd::OnResp
     const bool indents = is_pretty && answer.response.type == json_type;
     if (answer.rest) answer.response.pieces = std::make_shared<WorkedPieces>(service, answer, indents);
     if (answer.response.pieces || !indents) return done(std::move(answer.response));
-    const Effort effort{.bytes = answer.response.body.size()};
+    const Cost cost{.bytes = answer.response.body.size()};
     auto indent = [response = std::move(answer.response)]() mutable {
       response.body = Indenter().indented(response.body);
       return std::move(response);
     };
-    service.workers().run(effort, std::move(indent), done);
+    service.workers().run(cost, std::move(indent), done);
   };
 }
 

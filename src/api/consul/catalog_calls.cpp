@@ -35,13 +35,13 @@ class CatalogQuestion : public Question {
     nodes_.emplace(service);
     unwritten_ = present_outputs_;
   }
-  Effort size(const state::Store& store) const override {
+  Cost size(const state::Store& store) const override {
     // A filter reads each item back from its JSON, which takes several times as long as to write it.
     constexpr std::uint64_t filter_factor = 16;
-    Effort effort = catalog::size_of(store, catalog::range_of_members());
-    for (const KeyRange& range : listed(store)) effort += catalog::size_of(store, range);
-    effort.bytes *= (filter_.keeps_all() ? 1 : filter_factor) + view_.wanted_tags;
-    return effort;
+    Cost cost = catalog::size_of(store, catalog::range_of_members());
+    for (const KeyRange& range : listed(store)) cost += catalog::size_of(store, range);
+    cost.bytes *= (filter_.keeps_all() ? 1 : filter_factor) + view_.wanted_tags;
+    return cost;
   }
   Answer answer(const state::Store& store) const override {
     return view_.tell({store, *nodes_, MemberHealth(store, *nodes_, with_output_), filter_, with_output_,

@@ -65,9 +65,9 @@ void run_txn(service::StoreService& service, const std::shared_ptr<const Txn>& t
   }
   auto tell = [&service, txn, grant, done](auto outcome) {
     if (!outcome) return done(answer_error(outcome.error(), grant));
-    const Effort effort = txn->size_of_answer(*outcome);
+    const Cost cost = txn->size_of_answer(*outcome);
     auto make = [txn, outcome = *std::move(outcome)]() mutable { return txn->answer(std::move(outcome)); };
-    service.workers().run(effort, std::move(make), done);
+    service.workers().run(cost, std::move(make), done);
   };
   // This member's own copy is good enough to judge what a write costs. The tree sums up each range without visiting its keys, in at
   // most half a millisecond for all operations. Writes should not stand behind long reads for that.

@@ -45,7 +45,7 @@ class KeyQuestion : public Question {
   std::vector<KeyRange> ranges(const state::Store&) const override { return {range_}; }
   service::Need need() const override { return &range_; }
   Revision index(const state::Store& store) const override { return store.index_of(range_); }
-  Effort size(const state::Store& store) const override {
+  Cost size(const state::Store& store) const override {
     const KeyRecord* record = query_.raw ? nullptr : store.keys().present(query_.key);
     return {.records = 1, .bytes = record == nullptr ? 0 : record->value.size()};
   }
@@ -66,7 +66,7 @@ class PrefixQuestion : public Question {
 
   std::vector<KeyRange> ranges(const state::Store&) const override { return {range_}; }
   service::Need need() const override { return &range_; }
-  Effort size(const state::Store& store) const override { return size_of(store.keys(), range_); }
+  Cost size(const state::Store& store) const override { return size_of(store.keys(), range_); }
   Answer answer(const state::Store& store) const override {
     const bool may_be_empty = query_.key.empty() && (query_.keys || query_.lines);
     if (store.keys().summary_of_range(range_).keys == 0 && !may_be_empty) return no_such_key();
@@ -92,7 +92,7 @@ std::shared_ptr<Question> question_of(KvQuery query) {
   return std::make_shared<KeyQuestion>(std::move(query));
 }
 
-Effort size_of(const state::KeyTree& keys, const KeyRange& range) {
+Cost size_of(const state::KeyTree& keys, const KeyRange& range) {
   const auto summary = keys.summary_of_range(range);
   return {.records = summary.keys, .bytes = summary.bytes - summary.keys * key_record_overhead_bytes};
 }

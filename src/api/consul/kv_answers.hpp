@@ -19,7 +19,7 @@ namespace bellwether::consul {
 std::shared_ptr<Question> question_of(KvQuery query);
 
 // Returns the work of telling the keys of the range with their values.
-Effort size_of(const state::KeyTree& keys, const KeyRange& range);
+Cost size_of(const state::KeyTree& keys, const KeyRange& range);
 
 // Calls `add` with the first records of `rest` until the piece is full, and takes them off `rest`. Returns false if none is left.
 bool fill_from(const state::KeyTree& keys, KeyRange& rest, const Piece& piece,

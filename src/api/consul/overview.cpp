@@ -105,7 +105,7 @@ void answer_overview(service::Service& service, const http::Target& target, cons
   // Nobody counts the locks, but there are no more of them than keys.
   const auto size = [is_of_services](const state::Store& store) {
     return catalog::size_of(store, is_of_services ? catalog::range_of_all() : keys_with_prefix("")) +
-           Effort{.records = store.sessions().size()};
+           Cost{.records = store.sessions().size()};
   };
   auto look = [is_of_services, limit = limit_in(target.query), nodes = Nodes(service),
                grant](const state::Store& store) {

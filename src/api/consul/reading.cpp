@@ -119,15 +119,15 @@ void Reading::answer(Freshness freshness) {
       answer.response.headers.push_back(std::move(header));
     done(std::move(answer));
   };
-  service::Customer customer;
-  if (waits()) customer.is_gone = [weak = weak_from_this()] { return weak.expired(); };
+  service::Requester requester;
+  if (waits()) requester.is_gone = [weak = weak_from_this()] { return weak.expired(); };
   // The question takes its values along when the store is there, so that they are as fresh as the store.
   const auto size = [&service = service_, question = question_](const state::Store& store) {
     question->take_along(service);
     return question->size(store);
   };
   service_.store()->ask(freshness, grant_, question_->need(), size, std::move(make), std::move(send),
-                        std::move(customer));
+                        std::move(requester));
 }
 
 }  // namespace

@@ -9,7 +9,7 @@
 
 #include "api/consul/answer.hpp"
 #include "api/consul/kv_query.hpp"
-#include "base/effort.hpp"
+#include "base/cost.hpp"
 #include "protocol/key_range.hpp"
 #include "service/service.hpp"
 #include "state/store.hpp"
@@ -28,7 +28,7 @@ class Question {
   virtual Revision index(const state::Store& store) const;
   // Copies what the answer needs beside the store. This is called once, right before size() and answer().
   virtual void take_along(service::Service&) {}
-  virtual Effort size(const state::Store& store) const = 0;
+  virtual Cost size(const state::Store& store) const = 0;
   // Returns the answer without the headers that tell the index.
   virtual Answer answer(const state::Store& store) const = 0;
 };

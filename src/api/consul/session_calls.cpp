@@ -102,7 +102,7 @@ class SessionQuestion : public Question {
   service::Need need() const override { return service::Deed::see_sessions; }
   std::vector<KeyRange> ranges(const state::Store&) const override { return {one_key("")}; }
   Revision index(const state::Store& store) const override { return store.sessions_index(); }
-  Effort size(const state::Store& store) const override {
+  Cost size(const state::Store& store) const override {
     const std::size_t count = call_.starts_with(info) ? 1 : store.sessions().size();
     return {.records = count, .bytes = count * session_overhead_bytes};
   }

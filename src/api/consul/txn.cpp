@@ -173,13 +173,13 @@ bool Txn::only_reads() const {
   });
 }
 
-Effort Txn::size_in(const state::Store& store) const {
-  Effort effort{.records = verbs_.size(), .bytes = key_bytes_};
+Cost Txn::size_in(const state::Store& store) const {
+  Cost cost{.records = verbs_.size(), .bytes = key_bytes_};
   for (const command::Operation& operation : command_.operations) {
     if (const auto* reading = std::get_if<command::Read>(&operation))
-      effort += size_of(store.keys(), reading->keys);
+      cost += size_of(store.keys(), reading->keys);
   }
-  return effort;
+  return cost;
 }
 
 // `get-tree` cannot fail. So the transaction runs with empty ranges, and the trees are read while the answer is sent.
@@ -212,14 +212,14 @@ std::optional<http::Response> Txn::check_cost(const state::KeyTree& keys) const 
                          " bytes; nothing was changed. Read in a transaction of its own");
 }
 
-Effort Txn::size_of_answer(const Outcome& outcome) const {
-  Effort effort{.records = outcome.records.size() + outcome.failures.size(), .bytes = key_bytes_};
+Cost Txn::size_of_answer(const Outcome& outcome) const {
+  Cost cost{.records = outcome.records.size() + outcome.failures.size(), .bytes = key_bytes_};
   // The sum stops at a full piece, which is large work already, so that it takes no time itself.
   for (const ToldRecord& told : outcome.records) {
-    effort.bytes += told.has_value ? counted_bytes(*told.record) : 0;
-    if (effort.bytes >= Piece::full_bytes) break;
+    cost.bytes += told.has_value ? counted_bytes(*told.record) : 0;
+    if (cost.bytes >= Piece::full_bytes) break;
   }
-  return effort;
+  return cost;
 }
 
 Answer Txn::answer(Outcome outcome) const {

@@ -14,7 +14,7 @@
 
 #include "api/consul/answer.hpp"
 #include "api/http/response.hpp"
-#include "base/effort.hpp"
+#include "base/cost.hpp"
 #include "protocol/command.hpp"
 #include "protocol/outcome.hpp"
 #include "state/store.hpp"
@@ -34,13 +34,13 @@ class Txn {
   const command::Transaction& command() const { return command_; }
   // A transaction that only reads needs no entry in the log: answer_from() tells it from a member's own store.
   bool only_reads() const;
-  Effort size_in(const state::Store& store) const;
+  Cost size_in(const state::Store& store) const;
   Answer answer_from(const state::Store& store) const;
   // Returns a refusal if the transaction would read too much of these keys. Once it is in the log, it cannot be taken back.
   std::optional<http::Response> check_cost(const state::KeyTree& keys) const;
   // With 409 if an operation has failed.
   Answer answer(Outcome outcome) const;
-  Effort size_of_answer(const Outcome& outcome) const;
+  Cost size_of_answer(const Outcome& outcome) const;
 
  private:
   // Returns the records with an empty one for each `get-or-empty` that has found no key.

@@ -7,7 +7,7 @@
 #include <string>
 #include <utility>
 
-#include "api/etcd/efforts.hpp"
+#include "api/etcd/costs.hpp"
 #include "api/etcd/errors.hpp"
 #include "api/etcd/headers.hpp"
 #include "api/etcd/reply.hpp"
@@ -36,7 +36,7 @@ void ask_for(const Asker& asker, service::StoreService& store, Freshness freshne
     seen ? use(asker, *std::move(seen)) : asker.fail(status_of(seen.error()));
   };
   store.ask(freshness, asker.grant, need, std::move(size), std::move(look), std::move(done),
-            asker.reply->customer());
+            asker.reply->requester());
 }
 
 class Answers {
@@ -60,10 +60,10 @@ class Answers {
         [](const Asker& waiting, Answer answer) { waiting.finish(std::move(answer)); });
   }
 
-  // Runs the command. If it succeeds, `show(outcome, stamp)` returns the Answer, and `more` is its effort beside the outcome's
+  // Runs the command. If it succeeds, `show(outcome, stamp)` returns the Answer, and `more` is its cost beside the outcome's
   // records.
   template <typename Show>
-  void from_command(const Asker& asker, const command::Command& command, Show show, Effort more = {}) const {
+  void from_command(const Asker& asker, const command::Command& command, Show show, Cost more = {}) const {
     auto done = [this, asker, show = std::move(show), more,
                  needs_room = command::may_grow(command)](auto outcome) mutable {
       if (!outcome) {
@@ -72,15 +72,15 @@ class Answers {
       }
       if (needs_room) alarm_.end();
       if (outcome->verdict != Outcome::Verdict::done) return asker.fail(status_of(*outcome));
-      const Effort effort = effort_of_showing(*outcome) + more;
+      const Cost cost = cost_of_showing(*outcome) + more;
       // The records are let go of where they are shown, since that is work for each of them, too.
       auto work = [show = std::move(show), told = *std::move(outcome), stamp = headers_.stamp()]() mutable {
         return Answer(show(std::exchange(told, {}), stamp));
       };
       auto finish = [waiting = asker](Answer answer) { waiting.finish(std::move(answer)); };
-      service_.workers().run(effort, std::move(work), std::move(finish), asker.reply->customer());
+      service_.workers().run(cost, std::move(work), std::move(finish), asker.reply->requester());
     };
-    service_.store()->run(command, asker.grant, std::move(done), asker.reply->customer());
+    service_.store()->run(command, asker.grant, std::move(done), asker.reply->requester());
   }
 
  private:

@@ -69,7 +69,7 @@ void Candidate::begin(std::optional<std::string_view> value) {
   auto done = [self = shared_from_this()](const auto& outcome) {
     outcome ? self->on_put(*outcome) : self->asker_.fail(status_of(outcome.error()));
   };
-  store_.run(transaction, asker_.grant, std::move(done), asker_.reply->customer());
+  store_.run(transaction, asker_.grant, std::move(done), asker_.reply->requester());
 }
 
 void Candidate::on_put(const Outcome& outcome) {
@@ -86,7 +86,7 @@ void Candidate::look() {
   own_watch_.reset();
   before_watch_.reset();
   auto size = [all = all_](const state::Store& store) {
-    return Effort{.records = 1 + store.keys().summary_of_range(all).keys};
+    return Cost{.records = 1 + store.keys().summary_of_range(all).keys};
   };
   auto find = [all = all_, own = own_](const state::Store& store) {
     const KeyRecord* before = nullptr;

@@ -33,10 +33,9 @@ std::uint32_t hash_at(const state::Store& store, Revision revision) {
   return static_cast<std::uint32_t>(checksum.value());
 }
 
-Effort effort_of_hash(const state::Store& store, Revision revision) {
+Cost cost_of_hash(const state::Store& store, Revision revision) {
   const auto all = store.keys().summary();
-  return Effort{.records = all.keys} + copying(all.bytes) +
-         effort_of_past(store, revision, keys_with_prefix({}));
+  return Cost{.records = all.keys} + copying(all.bytes) + cost_of_past(store, revision, keys_with_prefix({}));
 }
 
 }  // namespace
@@ -129,7 +128,7 @@ void ClusterCalls::defragment(const Ptr<etcdserverpb::DefragmentRequest>&, const
 }
 
 void ClusterCalls::hash(const Ptr<etcdserverpb::HashRequest>&, const Asker& asker) {
-  const auto size = [](const state::Store& store) { return effort_of_hash(store, store.revision()); };
+  const auto size = [](const state::Store& store) { return cost_of_hash(store, store.revision()); };
   answers_.from_store(asker, Freshness::stale, service::Deed::hash_keys, size,
                       [](const state::Store& store, const Stamp& stamp) {
                         etcdserverpb::HashResponse response;
@@ -141,7 +140,7 @@ void ClusterCalls::hash(const Ptr<etcdserverpb::HashRequest>&, const Asker& aske
 
 void ClusterCalls::hash_kv(const Ptr<etcdserverpb::HashKVRequest>& request, const Asker& asker) {
   const auto size = [asked = request->revision()](const state::Store& store) {
-    return effort_of_hash(store, revision_or_present(asked, store));
+    return cost_of_hash(store, revision_or_present(asked, store));
   };
   const auto look = [asked = request->revision()](const state::Store& store, const Stamp& stamp) -> Answer {
     if (auto refused = check_revision(asked, store)) return refusal(*std::move(refused));

@@ -132,7 +132,7 @@ tl::expected<std::vector<std::string>, Status> messages_of(std::string_view body
 }
 
 // The parser needs about a microsecond for each value, however short. A long body is large work without a count.
-Effort effort_of_reading_json(std::string_view body) {
+Cost cost_of_reading_json(std::string_view body) {
   constexpr std::size_t counted_bytes_max = 64 * 1024;
   const auto begins_value = [](char letter) { return letter == ',' || letter == '{' || letter == '['; };
   const auto values = std::ranges::count_if(body.substr(0, counted_bytes_max), begins_value);

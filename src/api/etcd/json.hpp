@@ -12,7 +12,7 @@
 #include <vector>
 
 #include "api/etcd/errors.hpp"
-#include "base/effort.hpp"
+#include "base/cost.hpp"
 
 namespace bellwether::etcd {
 
@@ -42,7 +42,7 @@ class LongJson {
 // with more values than any request within etcd's limits has.
 tl::expected<std::vector<std::string>, Status> messages_of(std::string_view body, std::string_view type,
                                                            bool is_stream);
-Effort effort_of_reading_json(std::string_view body);
+Cost cost_of_reading_json(std::string_view body);
 
 // The body of a request can have several messages, one behind another. Returns the text of each; the last one may be no JSON.
 std::vector<std::string_view> split(std::string_view body);

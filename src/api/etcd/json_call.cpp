@@ -67,7 +67,7 @@ JsonCall::JsonCall(const Service::Method& method, const http::Request& request, 
       request_{std::string(method.path), {}, {}, client_, request.trace},
       done_(std::move(done)) {}
 
-service::Customer JsonCall::customer() {
+service::Requester JsonCall::requester() {
   return {&client_, [weak = weak_from_this()] { return weak.expired(); }};
 }
 
@@ -77,12 +77,12 @@ void JsonCall::begin(grpc::Service& service, const http::Request& request) {
   if (end_) return;  // it may not do this, whatever the body says
   const std::string_view body = request.body();
   const auto read = [&method = method_, body] { return messages_of(body, method.request, method.is_stream); };
-  if (workers_.takes_at_once(effort_of_reading_json(body))) return on_read(read());
+  if (workers_.takes_at_once(cost_of_reading_json(body))) return on_read(read());
   workers_.put_aside([read, keeps_body = request.message] { return read(); },
                      [this, weak = weak_from_this()](auto messages) {
                        if (const auto self = weak.lock()) on_read(std::move(messages));
                      },
-                     customer());
+                     requester());
 }
 
 void JsonCall::on_read(tl::expected<std::vector<std::string>, Status> messages) {
@@ -160,7 +160,7 @@ void JsonCall::write_aside() {
   auto done = [this, weak = weak_from_this()](std::vector<std::string> chunks) {
     if (const auto self = weak.lock()) on_written(std::move(chunks));
   };
-  workers_.put_aside(std::move(work), std::move(done), customer());
+  workers_.put_aside(std::move(work), std::move(done), requester());
 }
 
 void JsonCall::on_written(std::vector<std::string> chunks) {

@@ -41,14 +41,14 @@ class JsonCall : public grpc::Call, public http::Pieces, public std::enable_shar
   void finish_at(grpc::Request::Clock::time_point, Status) override {}  // the connection ends with its token
   void pause() override { is_paused_ = true; }
   void resume() override;
-  void introduce(transport::GuestBook::Guest) override {}  // http::Permission has done so
+  void introduce(transport::RecentLogins::Principal) override {}  // http::Permission has done so
 
   void start(std::function<void()> on_more) override { on_more_ = std::move(on_more); }
   Piece take() override;
   std::size_t kept_bytes() const override { return unwritten_bytes_ + text_bytes_; }
 
  private:
-  service::Customer customer();
+  service::Requester requester();
   void on_read(tl::expected<std::vector<std::string>, Status> messages);
   void deliver();
   void write();

@@ -38,7 +38,7 @@ struct KeepAlive::Renewals : std::enable_shared_from_this<Renewals> {
       : call(&its_call), pauses(its_call), grant(std::move(its_grant)), service(node), headers(its_headers) {}
 
   // The job has to keep this object alive.
-  service::Customer customer() const {
+  service::Requester requester() const {
     return {&call->request().client, [this] { return call == nullptr; }};
   }
 
@@ -53,7 +53,7 @@ struct KeepAlive::Renewals : std::enable_shared_from_this<Renewals> {
       known ? use(*known) : self->fail(status_of(known.error()));
     };
     service.store()->ask(freshness, grant, service::Deed::see_sessions, service::StoreService::glance,
-                         std::move(look), std::move(done), customer());
+                         std::move(look), std::move(done), requester());
   }
 
   // The revision is that of before the renewal.
@@ -79,7 +79,7 @@ struct KeepAlive::Renewals : std::enable_shared_from_this<Renewals> {
       self->look_up(id, Freshness::latest,
                     [self, renewal](const KnownLease& known) { self->answer(renewal, known.ttl_ms); });
     };
-    service.store()->renew(session_of(id), grant, std::move(done), customer());
+    service.store()->renew(session_of(id), grant, std::move(done), requester());
   }
 
   void answer(const RenewalPtr& renewal, std::uint64_t ttl_ms) {
@@ -126,7 +126,7 @@ void KeepAlive::on_message(std::string_view message) {
   };
   parse_in_order<etcdserverpb::LeaseKeepAliveRequest>(renewals_->service.workers(), message,
                                                       renewals_->pauses, std::move(take),
-                                                      [this] { return renewals_->customer(); });
+                                                      [this] { return renewals_->requester(); });
 }
 
 void KeepAlive::on_end() {

@@ -47,7 +47,7 @@ struct Forecast {
   std::optional<Status> refused;
   // A transaction that reads earlier revisions keeps the store, and reads them when it has run.
   std::optional<state::Store> before;
-  Effort effort;
+  Cost cost;
 };
 
 }  // namespace
@@ -57,7 +57,7 @@ void KvCalls::range(const Ptr<etcdserverpb::RangeRequest>& request, const Asker&
   const KeyRange keys = range_of(request->key(), request->range_end());
   answers_.from_store(
       asker, request->serializable() ? Freshness::stale : Freshness::latest, &keys,
-      [request](const state::Store& store) { return effort_of(*request, store); },
+      [request](const state::Store& store) { return cost_of(*request, store); },
       [request](const state::Store& store, const Stamp& stamp) { return answer(*request, store, stamp); });
 }
 
@@ -99,7 +99,7 @@ void KvCalls::txn(const Ptr<etcdserverpb::TxnRequest>& request, const Asker& ask
     only_reads(*request) ? read_txn(request, **command, asker) : write_txn(request, *command, asker);
   };
   service_.workers().run({.records = operations_in(*request)}, std::move(make), std::move(go_on),
-                         asker.reply->customer());
+                         asker.reply->requester());
 }
 
 void KvCalls::read_txn(const Ptr<etcdserverpb::TxnRequest>& request, const command::Command& command,
@@ -108,7 +108,7 @@ void KvCalls::read_txn(const Ptr<etcdserverpb::TxnRequest>& request, const comma
   if (!has_ranges(*request)) freshness = latest_if_led(service_);
   answers_.from_store(
       asker, freshness, &std::get<command::Transaction>(command),
-      [request](const state::Store& store) { return effort_of_reading(*request, store); },
+      [request](const state::Store& store) { return cost_of_reading(*request, store); },
       [request](const state::Store& store, const Stamp& stamp) { return answer(*request, store, stamp); });
 }
 
@@ -117,14 +117,14 @@ void KvCalls::write_txn(const Ptr<etcdserverpb::TxnRequest>& request, const Ptr<
   const bool needs_past = reads_past(*request);
   // An operation may need the summary of a range, which takes as long as to look at two records.
   const auto size = [operations = operations_in(*request)](const state::Store&) {
-    return Effort{.records = 2 * operations};
+    return Cost{.records = 2 * operations};
   };
   auto look = [request, needs_past](const state::Store& store) {
     Forecast forecast{check_revisions(*request, store), std::nullopt, {.records = operations_in(*request)}};
     if (!forecast.refused) forecast.refused = check_cost(*request, store.keys());
     if (forecast.refused || !needs_past) return forecast;
     forecast.before = store;
-    forecast.effort = effort_of_reading(*request, store);
+    forecast.cost = cost_of_reading(*request, store);
     return forecast;
   };
   auto go_on = [this, request, command](const Asker& waiting, Forecast forecast) {
@@ -132,7 +132,7 @@ void KvCalls::write_txn(const Ptr<etcdserverpb::TxnRequest>& request, const Ptr<
     auto show = [request, before = std::move(forecast.before)](const Outcome& outcome, const Stamp& stamp) {
       return answer(*request, outcome, before ? &*before : nullptr, stamp);
     };
-    answers_.from_command(waiting, *command, std::move(show), forecast.effort);
+    answers_.from_command(waiting, *command, std::move(show), forecast.cost);
   };
   ask_for(asker, *service_.store(), needs_past ? Freshness::latest : Freshness::present,
           &std::get<command::Transaction>(*command), size, std::move(look), std::move(go_on));

@@ -100,7 +100,7 @@ void LeaseCalls::time_to_live(const Ptr<etcdserverpb::LeaseTimeToLiveRequest>& r
     // Nobody counts the keys of a lease, so it may have all.
     const auto size = [lists_keys = left_ms && request->keys()](const state::Store& store) {
       const auto all = lists_keys ? store.keys().summary() : state::KeyTree::Summary{};
-      return Effort{.records = 1 + all.keys} + copying(std::min(all.bytes, all.keys * key_bytes_max));
+      return Cost{.records = 1 + all.keys} + copying(std::min(all.bytes, all.keys * key_bytes_max));
     };
     auto look = [request, grant = asker.grant, left_ms](const state::Store& store, const Stamp& stamp) {
       return time_to_live_answer(*request, grant, left_ms, store, stamp);
@@ -114,7 +114,7 @@ void LeaseCalls::time_to_live(const Ptr<etcdserverpb::LeaseTimeToLiveRequest>& r
 }
 
 void LeaseCalls::leases(const Ptr<etcdserverpb::LeaseLeasesRequest>&, const Asker& asker) {
-  const auto size = [](const state::Store& store) { return Effort{.records = store.sessions().size()}; };
+  const auto size = [](const state::Store& store) { return Cost{.records = store.sessions().size()}; };
   answers_.from_store(asker, latest_if_led(service_), service::Deed::see_sessions, size, leases_answer);
 }
 

@@ -43,7 +43,7 @@ void LockCalls::admit(const std::string& name, std::int64_t lease, const Asker& 
     outcome->verdict == Outcome::Verdict::done ? begin(id) : asker.fail(status_of(*outcome));
   };
   service_.store()->run(opening_of_lease(id, unnamed_lease_ttl_ms), asker.grant, std::move(go_on),
-                        {.trace = asker.reply->customer().trace});
+                        {.trace = asker.reply->requester().trace});
 }
 
 void LockCalls::lock(const Ptr<v3lockpb::LockRequest>& request, const Asker& asker) {
@@ -102,8 +102,7 @@ void LockCalls::proclaim(const Ptr<v3electionpb::ProclaimRequest>& request, cons
 void LockCalls::leader(const Ptr<v3electionpb::LeaderRequest>& request, const Asker& asker) {
   const KeyRange all = keys_of_candidates(request->name());
   answers_.from_store(
-      asker, Freshness::latest, &all,
-      [all](const state::Store& store) { return effort_of_leader(store, all); },
+      asker, Freshness::latest, &all, [all](const state::Store& store) { return cost_of_leader(store, all); },
       [all](const state::Store& store, const Stamp& stamp) -> Answer {
         const KeyRecordPtr leader = leader_in(store, all);
         return leader ? leader_answer(*leader, store.revision(), stamp) : refusal(errors::nobody_elected);

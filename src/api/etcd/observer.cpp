@@ -22,9 +22,9 @@ KeyRecordPtr leader_in(const state::Store& store, const KeyRange& candidates) {
   return oldest == nullptr ? nullptr : *oldest;
 }
 
-Effort effort_of_leader(const state::Store& store, const KeyRange& candidates) {
+Cost cost_of_leader(const state::Store& store, const KeyRange& candidates) {
   const auto all = store.keys().summary_of_range(candidates);
-  return Effort{.records = 1 + all.keys} + copying(std::min<std::uint64_t>(all.bytes, request_bytes_max));
+  return Cost{.records = 1 + all.keys} + copying(std::min<std::uint64_t>(all.bytes, request_bytes_max));
 }
 
 std::string leader_answer(const KeyRecord& leader, Revision revision, const Stamp& stamp) {
@@ -70,7 +70,7 @@ Observer::News Observer::news_in(const state::Store& store, const KeyRange& cand
   return news;
 }
 
-service::Customer Observer::customer() const {
+service::Requester Observer::requester() const {
   return {&call_.request().client, [life = std::weak_ptr(life_)] { return life.expired(); }};
 }
 
@@ -81,7 +81,7 @@ void Observer::on_message(std::string_view message) {
     request ? begin((*request)->name()) : call_.finish(request.error());
   };
   parse_in_order<v3electionpb::LeaderRequest>(service_.workers(), message, pauses_, take,
-                                              [this] { return customer(); });
+                                              [this] { return requester(); });
 }
 
 void Observer::on_end() {
@@ -109,9 +109,9 @@ void Observer::go_on() {
   const auto stamp = std::make_shared<Stamp>();
   auto size = [&headers = headers_, stamp, all = candidates_, known = known_](const state::Store& store) {
     *stamp = headers.stamp();
-    const Effort of_values =
-        known.leader ? effort_of_past(store, known.revision, one_key(known.leader->key)) : Effort{};
-    return effort_of_leader(store, all) + of_values;
+    const Cost of_values =
+        known.leader ? cost_of_past(store, known.revision, one_key(known.leader->key)) : Cost{};
+    return cost_of_leader(store, all) + of_values;
   };
   auto look = [stamp, all = candidates_, known = known_](const state::Store& store) {
     return news_in(store, all, known, *stamp);
@@ -121,7 +121,7 @@ void Observer::go_on() {
     news ? tell(*std::move(news)) : call_.finish(status_of(news.error()));
   };
   service_.store()->ask(known_.revision == 0 ? Freshness::latest : Freshness::present, grant_, &candidates_,
-                        std::move(size), std::move(look), std::move(done), customer());
+                        std::move(size), std::move(look), std::move(done), requester());
 }
 
 void Observer::tell(News news) {

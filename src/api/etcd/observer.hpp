@@ -20,7 +20,7 @@ namespace bellwether::etcd {
 
 // Returns the oldest key of the range, or null if it has none.
 KeyRecordPtr leader_in(const state::Store& store, const KeyRange& candidates);
-Effort effort_of_leader(const state::Store& store, const KeyRange& candidates);
+Cost cost_of_leader(const state::Store& store, const KeyRange& candidates);
 // Returns the bytes of a LeaderResponse.
 std::string leader_answer(const KeyRecord& leader, Revision revision, const Stamp& stamp);
 
@@ -43,7 +43,7 @@ class Observer : public grpc::Handler {
   static News news_in(const state::Store& store, const KeyRange& candidates, const Known& known,
                       const Stamp& stamp);
 
-  service::Customer customer() const;
+  service::Requester requester() const;
   void begin(std::string_view name);
   void go_on();
   void tell(News news);

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <string_view>
 
-#include "api/etcd/efforts.hpp"
+#include "api/etcd/costs.hpp"
 
 namespace bellwether::etcd {
 namespace {
@@ -29,20 +29,20 @@ void visit_first_changes(const state::Store& store, Revision revision, Revision 
 
 }  // namespace
 
-Effort effort_of_past(const state::Store& store, Revision revision, const KeyRange& range) {
+Cost cost_of_past(const state::Store& store, Revision revision, const KeyRange& range) {
   // To take a change back makes up to a dozen new nodes of the tree.
-  constexpr Effort of_change{.records = 8};
-  Effort effort;
+  constexpr Cost of_change{.records = 8};
+  Cost cost;
   const Revision last = last_change(store, revision, range);
-  if (last == revision) return effort;
+  if (last == revision) return cost;
   store.history().visit_after(revision, [&](const state::Event& event) {
     if (event.revision() > last) return false;
-    ++effort.records;
+    ++cost.records;
     if (range.has(event.after->key))
-      effort += of_change + (event.before ? effort_of_showing(*event.before) : Effort{});
-    return !is_counted_out(effort);
+      cost += of_change + (event.before ? cost_of_showing(*event.before) : Cost{});
+    return !is_counted_out(cost);
   });
-  return effort;
+  return cost;
 }
 
 void take_back(const state::Store& store, Revision revision, Revision later, const KeyRange& range,

@@ -7,15 +7,15 @@
 #include <cstdint>
 #include <vector>
 
-#include "base/effort.hpp"
+#include "base/cost.hpp"
 #include "protocol/ids.hpp"
 #include "protocol/key_range.hpp"
 #include "state/store.hpp"
 
 namespace bellwether::etcd {
 
-// Returns the effort of each function below, with that of showing the records which it brings back.
-Effort effort_of_past(const state::Store& store, Revision revision, const KeyRange& range);
+// Returns the cost of each function below, with that of showing the records which it brings back.
+Cost cost_of_past(const state::Store& store, Revision revision, const KeyRange& range);
 
 // Makes the keys of `revision` of those of the revision `later`, within the range.
 void take_back(const state::Store& store, Revision revision, Revision later, const KeyRange& range,

@@ -9,7 +9,7 @@
 #include <string_view>
 #include <utility>
 
-#include "api/etcd/efforts.hpp"
+#include "api/etcd/costs.hpp"
 #include "api/etcd/keys.hpp"
 #include "api/etcd/past.hpp"
 
@@ -169,23 +169,23 @@ std::optional<Status> answer(const RangeRequest& request, const state::KeyTree& 
 }
 
 // The values at the front of a range may be much larger than its average one, so the few of a small answer are counted.
-Effort effort_of(const RangeRequest& request, const state::Store& store) {
+Cost cost_of(const RangeRequest& request, const state::Store& store) {
   if (request.range_end().empty() && request.revision() <= 0) {
     const KeyRecord* record = store.keys().present(request.key());
-    return Effort{.records = 1} + copying(record == nullptr ? 0 : shown_bytes(request, *record));
+    return Cost{.records = 1} + copying(record == nullptr ? 0 : shown_bytes(request, *record));
   }
   if (check_revision(request.revision(), store)) return {};
   const KeyRange range = range_of(request.key(), request.range_end());
-  Effort effort = effort_of_past(store, revision_or_present(request.revision(), store), range);
+  Cost cost = cost_of_past(store, revision_or_present(request.revision(), store), range);
   std::uint64_t left = looked_at(request, store.keys());
-  effort.records += left + 1;
-  if (left == 0 || is_counted_out(effort)) return effort;
+  cost.records += left + 1;
+  if (left == 0 || is_counted_out(cost)) return cost;
   store.keys().visit_present(range, [&](const KeyRecordPtr& record) {
     const bool compares_value = request.sort_target() == RangeRequest::VALUE;
-    effort += copying(shown_bytes(request, *record) + (compares_value ? record->value.size() : 0));
+    cost += copying(shown_bytes(request, *record) + (compares_value ? record->value.size() : 0));
     return --left > 0;
   });
-  return effort;
+  return cost;
 }
 
 // Fields of a message that stand one behind the other are the message, however many writers they had.

@@ -10,7 +10,7 @@
 
 #include "api/etcd/errors.hpp"
 #include "api/etcd/reply.hpp"
-#include "base/effort.hpp"
+#include "base/cost.hpp"
 #include "protocol/key_record.hpp"
 #include "state/store.hpp"
 
@@ -28,8 +28,8 @@ std::optional<Status> check_revision(std::int64_t revision, const state::Store& 
 // Returns that revision. The store can tell it.
 Revision revision_or_present(std::int64_t revision, const state::Store& store);
 
-// Returns the effort of the answer to a request that has passed check().
-Effort effort_of(const etcdserverpb::RangeRequest& request, const state::Store& store);
+// Returns the cost of the answer to a request that has passed check().
+Cost cost_of(const etcdserverpb::RangeRequest& request, const state::Store& store);
 Answer answer(const etcdserverpb::RangeRequest& request, const state::Store& store, const Stamp& stamp);
 
 // ---- ranges within a transaction

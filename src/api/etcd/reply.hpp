@@ -38,7 +38,7 @@ class Reply {
   void drop();  // the call is over
   bool is_open() const { return call_ != nullptr; }
   // The job has to keep this Reply alive, as a function does that holds the Asker.
-  service::Customer customer() const {
+  service::Requester requester() const {
     return {connection_, [this] { return !is_open(); }, trace_};
   }
 

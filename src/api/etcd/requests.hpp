@@ -9,7 +9,7 @@
 #include <tl/expected.hpp>
 #include <utility>
 
-#include "api/etcd/efforts.hpp"
+#include "api/etcd/costs.hpp"
 #include "api/etcd/errors.hpp"
 #include "api/etcd/reply.hpp"
 #include "api/grpc/call.hpp"
@@ -48,18 +48,18 @@ class Pauses {
 };
 
 // Calls `take` with the next request of a stream. The stream pauses while a worker parses, so that its requests keep their order.
-// `make_customer` returns the Customer, which has to be gone when `pauses` is.
-template <typename Request, typename Take, typename MakeCustomer>
+// `make_requester` returns the Requester, which has to be gone when `pauses` is.
+template <typename Request, typename Take, typename MakeRequester>
 void parse_in_order(service::WorkService& workers, std::string_view message, Pauses& pauses, Take take,
-                    const MakeCustomer& make_customer) {
-  if (workers.takes_at_once(effort_of_parsing(message, false))) return take(parse<Request>(message));
+                    const MakeRequester& make_requester) {
+  if (workers.takes_at_once(cost_of_parsing(message, false))) return take(parse<Request>(message));
   pauses.begin();
   auto done = [&pauses, take = std::move(take)](const Parsed<Request>& request) {
     take(request);
     pauses.end();
   };
   workers.put_aside([copy = std::string(message)] { return parse<Request>(copy); }, std::move(done),
-                    make_customer());
+                    make_requester());
 }
 
 }  // namespace bellwether::etcd

@@ -51,11 +51,10 @@ class Unary : public grpc::Handler {
     name_.begin();
     if (message.size() > request_bytes_max) return asker_.fail(errors::too_large);
     constexpr bool is_flat = std::is_same_v<Request, etcdserverpb::PutRequest>;
-    if (workers_.takes_at_once(effort_of_parsing(message, is_flat)))
-      return take(parse_unary<Request>(message));
+    if (workers_.takes_at_once(cost_of_parsing(message, is_flat))) return take(parse_unary<Request>(message));
     workers_.put_aside([copy = std::string(message)] { return parse_unary<Request>(copy); },
                        [this, reply = asker_.reply](const Parsed<Request>& request) { take(request); },
-                       asker_.reply->customer());
+                       asker_.reply->requester());
   }
   void on_end() override {
     if (!has_asked_) asker_.fail({Code::internal, "the call has no request"});

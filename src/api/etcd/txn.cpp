@@ -215,9 +215,9 @@ bool any_range(const TxnRequest& request,
 // ---- what a transaction costs
 
 // Adds up what its operations look at and show. Both branches count: nobody knows yet which one runs.
-class Cost {
+class TxnSize {
  public:
-  Cost(const state::KeyTree& keys, bool only_reads) : keys_(keys), only_reads_(only_reads) {}
+  TxnSize(const state::KeyTree& keys, bool only_reads) : keys_(keys), only_reads_(only_reads) {}
 
   void add(const TxnRequest& request) {
     for (const Compare& compare : request.compare()) {
@@ -390,10 +390,10 @@ std::vector<Revision> revisions_in(const TxnRequest& request) {
 }
 
 std::optional<Status> check_cost(const TxnRequest& request, const state::KeyTree& keys) {
-  Cost cost(keys, only_reads(request));
-  cost.add(request);
-  if (cost.compared() > compared_max) return errors::too_many_compared;
-  return cost.bytes() > answer_bytes_max ? std::optional<Status>(errors::answer_too_large) : std::nullopt;
+  TxnSize size(keys, only_reads(request));
+  size.add(request);
+  if (size.compared() > compared_max) return errors::too_many_compared;
+  return size.bytes() > answer_bytes_max ? std::optional<Status>(errors::answer_too_large) : std::nullopt;
 }
 
 // etcd's clients know no flags, and count every put as a change.

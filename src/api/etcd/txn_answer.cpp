@@ -9,7 +9,7 @@
 #include <utility>
 #include <vector>
 
-#include "api/etcd/efforts.hpp"
+#include "api/etcd/costs.hpp"
 #include "api/etcd/keys.hpp"
 #include "api/etcd/past.hpp"
 #include "api/etcd/range.hpp"
@@ -122,31 +122,31 @@ Answer whole_answer(const TxnRequest& request, const Outcome& outcome, const Txn
   return response.SerializeAsString();
 }
 
-void add_reading(const TxnRequest& request, const state::Store& store, Effort& effort) {
+void add_reading(const TxnRequest& request, const state::Store& store, Cost& cost) {
   for (const auto& compare : request.compare()) {
     const bool is_one_key = compare.range_end().empty();
     const std::uint64_t keys =
         is_one_key ? 1 : store.keys().summary_of_range(range_of(compare.key(), compare.range_end())).keys + 1;
-    effort += Effort{.records = keys} + copying(keys * compare.value().size());
+    cost += Cost{.records = keys} + copying(keys * compare.value().size());
   }
   for (const auto* branch : {&request.success(), &request.failure()}) {
     for (const RequestOp& operation : *branch) {
-      if (is_counted_out(effort)) return;
-      if (operation.has_request_txn()) add_reading(operation.request_txn(), store, effort);
-      if (operation.has_request_range()) effort += effort_of(operation.request_range(), store);
+      if (is_counted_out(cost)) return;
+      if (operation.has_request_txn()) add_reading(operation.request_txn(), store, cost);
+      if (operation.has_request_range()) cost += cost_of(operation.request_range(), store);
     }
   }
 }
 
 }  // namespace
 
-Effort effort_of_reading(const TxnRequest& request, const state::Store& store) {
-  Effort effort{.records = operations_in(request)};
-  if (is_counted_out(effort)) return effort;
-  add_reading(request, store, effort);
+Cost cost_of_reading(const TxnRequest& request, const state::Store& store) {
+  Cost cost{.records = operations_in(request)};
+  if (is_counted_out(cost)) return cost;
+  add_reading(request, store, cost);
   if (const auto revisions = revisions_in(request); !revisions.empty())
-    effort += effort_of_past(store, revisions.front(), keys_with_prefix({}));
-  return effort;
+    cost += cost_of_past(store, revisions.front(), keys_with_prefix({}));
+  return cost;
 }
 
 // The transaction runs on a copy of the keys, which costs nothing, to see which branches it takes.

@@ -3,7 +3,7 @@
 #pragma once
 
 #include "api/etcd/reply.hpp"
-#include "base/effort.hpp"
+#include "base/cost.hpp"
 #include "protocol/outcome.hpp"
 #include "state/store.hpp"
 
@@ -13,8 +13,8 @@ class TxnRequest;
 
 namespace bellwether::etcd {
 
-// Returns the effort of all compares and ranges. Both branches count, because nobody knows yet which one runs.
-Effort effort_of_reading(const etcdserverpb::TxnRequest& request, const state::Store& store);
+// Returns the cost of all compares and ranges. Both branches count, because nobody knows yet which one runs.
+Cost cost_of_reading(const etcdserverpb::TxnRequest& request, const state::Store& store);
 // Runs a transaction that only reads.
 Answer answer(const etcdserverpb::TxnRequest& request, const state::Store& store, const Stamp& stamp);
 // Tells what became of a transaction that has gone through the log. Ranges at earlier revisions are read from `before`, which is null

@@ -62,7 +62,7 @@ void WatchStream::set(Timer& timer, asio::steady_timer::duration time, void (Wat
   });
 }
 
-service::Customer WatchStream::customer() const {
+service::Requester WatchStream::requester() const {
   return {&call_.request().client, [life = std::weak_ptr(life_)] { return life.expired(); }};
 }
 
@@ -88,7 +88,7 @@ void WatchStream::on_message(std::string_view message) {
     request ? add_request(*request) : call_.finish(request.error());
   };
   parse_in_order<WatchRequest>(shared_.service.workers(), message, pauses_, take,
-                               [this] { return customer(); });
+                               [this] { return requester(); });
 }
 
 // A watch from now on must not tell what its client was answered before, also if this member has not heard of that yet. All
@@ -225,7 +225,7 @@ void WatchStream::serve(std::int64_t id, Watcher& watcher) {
   }
   const Stamp stamp = shared_.headers.stamp();
   service::WorkService& workers = shared_.service.workers();
-  if (workers.takes_at_once(watcher.selection->effort_of_taking(store, watcher.next())))
+  if (workers.takes_at_once(watcher.selection->cost_of_taking(store, watcher.next())))
     return send_batch(id, watcher, watcher.selection->take(store, watcher.next(), stamp));
   is_working_ = true;
   auto work = [selection = watcher.selection, copy = store, next = watcher.next(), stamp] {
@@ -239,7 +239,7 @@ void WatchStream::serve(std::int64_t id, Watcher& watcher) {
       send_batch(id, found->second, std::move(batch));
     go_on();
   };
-  workers.put_aside(std::move(work), std::move(done), customer());
+  workers.put_aside(std::move(work), std::move(done), requester());
 }
 
 void WatchStream::send_batch(std::int64_t id, Watcher& watcher, Selection::Batch batch) {

@@ -7,7 +7,7 @@
 #include <string_view>
 #include <utility>
 
-#include "api/etcd/efforts.hpp"
+#include "api/etcd/costs.hpp"
 #include "api/etcd/keys.hpp"
 #include "api/etcd/past.hpp"
 
@@ -65,17 +65,17 @@ Revision Selection::visit_batch(const state::Store& store, Revision next, const 
   return upto;
 }
 
-Effort Selection::effort_of_taking(const state::Store& store, Revision next) const {
+Cost Selection::cost_of_taking(const state::Store& store, Revision next) const {
   if (next == store.compacted()) {
     const auto range = store.keys().summary_of_range(keys_);
-    return Effort{.records = range.keys} + copying(range.bytes) + effort_of_past(store, next, keys_);
+    return Cost{.records = range.keys} + copying(range.bytes) + cost_of_past(store, next, keys_);
   }
-  Effort effort;
+  Cost cost;
   visit_batch(store, next, [&](const state::Event& event, bool is_wanted) {
-    effort += Effort{.records = 1} + copying(is_wanted ? bytes_of(event) : 0);
-    return !is_counted_out(effort);
+    cost += Cost{.records = 1} + copying(is_wanted ? bytes_of(event) : 0);
+    return !is_counted_out(cost);
   });
-  return effort;
+  return cost;
 }
 
 // A watch may begin at the compacted revision, as in etcd: what was put there is still among the records. Patroni reads all its keys

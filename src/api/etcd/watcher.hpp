@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "api/etcd/headers.hpp"
-#include "base/effort.hpp"
+#include "base/cost.hpp"
 #include "protocol/ids.hpp"
 #include "protocol/key_range.hpp"
 #include "state/store.hpp"
@@ -34,7 +34,7 @@ class Selection {
   };
   // Returns the next events from the revision `next` on, which lies between the store's compacted revision and its present one.
   Batch take(const state::Store& store, Revision next, const Stamp& stamp) const;
-  Effort effort_of_taking(const state::Store& store, Revision next) const;
+  Cost cost_of_taking(const state::Store& store, Revision next) const;
 
   const KeyRange& keys() const { return keys_; }
 

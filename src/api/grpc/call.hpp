@@ -22,7 +22,7 @@
 #include <vector>
 
 #include "base/trace_parent.hpp"
-#include "transport/guest_book.hpp"
+#include "transport/recent_logins.hpp"
 #include "transport/standing.hpp"
 
 namespace bellwether::grpc {
@@ -118,7 +118,7 @@ class Call {
 
   // The call has shown a valid token. From now on its connection is no stranger's, and it is closed if the token's secret is
   // dropped.
-  virtual void introduce(transport::GuestBook::Guest guest) = 0;
+  virtual void introduce(transport::RecentLogins::Principal principal) = 0;
   // Gives the call a span if its metadata has a `traceparent`. A service says this within open(), once it knows that the method
   // exists and that the client is no stranger.
   virtual void begin_span() {}

@@ -304,12 +304,12 @@ void Multiplexer::on_finished(StreamCall& call) {
   if (wrong_logins_ == limits::wrong_logins_max) go_away();
 }
 
-void Multiplexer::on_known(transport::GuestBook::Guest guest) {
+void Multiplexer::on_known(transport::RecentLogins::Principal principal) {
   if (!std::exchange(knows_client_, true)) {
     constexpr nghttp2_settings_entry streams = {NGHTTP2_SETTINGS_MAX_CONCURRENT_STREAMS, limits::streams_max};
     nghttp2_submit_settings(session_.get(), NGHTTP2_FLAG_NONE, &streams, 1);
   }
-  events_.on_known(std::move(guest));
+  events_.on_known(std::move(principal));
 }
 
 void Multiplexer::on_closed(StreamCall& call) {

@@ -31,8 +31,8 @@ class Multiplexer {
 
   struct Events {
     std::function<void()> on_output;  // there is something for flush(), said outside of receive() and flush()
-    std::function<void(transport::GuestBook::Guest guest)> on_known;  // see Call::introduce()
-    std::function<void(Clock::time_point)> on_end_set;                // a call is limited in time
+    std::function<void(transport::RecentLogins::Principal principal)> on_known;  // see Call::introduce()
+    std::function<void(Clock::time_point)> on_end_set;                           // a call is limited in time
     // `method` is "etcdserverpb.KV/Put", or "unknown".
     std::function<void(std::string_view method, Code code)> on_finished;
   };
@@ -72,7 +72,7 @@ class Multiplexer {
   void on_consumed(StreamCall& call, std::size_t bytes);
   void on_output(StreamCall& call);
   void on_finished(StreamCall& call);
-  void on_known(transport::GuestBook::Guest guest);
+  void on_known(transport::RecentLogins::Principal principal);
   void move_end(StreamCall& call, Clock::time_point to);
   void wait(StreamCall& call);  // for go_on()
   void ask_for_flush();

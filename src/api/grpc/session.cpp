@@ -53,8 +53,8 @@ Multiplexer::Events Session::events(const OnFinished& on_finished) {
   events.on_end_set = [this](Clock::time_point end) {
     if (end < watched_until_) watch_timer_.cancel();
   };
-  events.on_known = [this](transport::GuestBook::Guest guest) {
-    if (on_known) on_known(std::move(guest));
+  events.on_known = [this](transport::RecentLogins::Principal principal) {
+    if (on_known) on_known(std::move(principal));
   };
   events.on_finished = [on_finished](std::string_view method, Code code) {
     if (on_finished) on_finished(method, name_of(code));

@@ -237,7 +237,9 @@ void StreamCall::drop_handler() {
   count_input();
 }
 
-void StreamCall::introduce(transport::GuestBook::Guest guest) { connection_.on_known(std::move(guest)); }
+void StreamCall::introduce(transport::RecentLogins::Principal principal) {
+  connection_.on_known(std::move(principal));
+}
 
 // ---- its span, as OpenTelemetry's "Semantic conventions for gRPC" have it
 

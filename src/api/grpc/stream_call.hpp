@@ -38,7 +38,7 @@ class StreamCall final : public Call {
   void finish_at(Clock::time_point time, Status status) override;
   void pause() override { is_paused_ = true; }
   void resume() override;
-  void introduce(transport::GuestBook::Guest guest) override;
+  void introduce(transport::RecentLogins::Principal principal) override;
   void begin_span() override;
 
   // ---- what the client sends

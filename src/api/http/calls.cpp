@@ -45,11 +45,10 @@ asio::awaitable<Response> scrape(Request, Manner&, Exchange& exchange) {
   auto write = [front = std::move(response.body), text = std::move(of_logs.text)] { return front + text(); };
   const auto whole = std::make_shared<std::string>();
   Exchange::Question question = [&](Service::OnAnswered done) {
-    service.workers().run(of_logs.effort, std::move(write),
-                          [whole, done = std::move(done)](std::string text) {
-                            *whole = std::move(text);
-                            done(Done{});
-                          });
+    service.workers().run(of_logs.cost, std::move(write), [whole, done = std::move(done)](std::string text) {
+      *whole = std::move(text);
+      done(Done{});
+    });
   };
   co_await exchange.ask(std::move(question));
   response.body = std::move(*whole);

@@ -42,8 +42,8 @@ void LogCall::confirm(Step next) {
 
 void LogCall::answer(std::string json) { finish({200, "application/json", std::move(json), {}}); }
 
-void LogCall::answer(const Effort& effort, std::function<std::string()> make_json) {
-  service_.workers().run(effort, std::move(make_json),
+void LogCall::answer(const Cost& cost, std::function<std::string()> make_json) {
+  service_.workers().run(cost, std::move(make_json),
                          [self = shared_from_this()](std::string json) { self->answer(std::move(json)); });
 }
 

@@ -12,7 +12,7 @@
 #include "api/http/exchange.hpp"
 #include "api/http/request.hpp"
 #include "api/http/response.hpp"
-#include "base/effort.hpp"
+#include "base/cost.hpp"
 #include "base/step_name.hpp"
 #include "service/log_service.hpp"
 #include "service/part_service.hpp"
@@ -46,7 +46,7 @@ class LogCall : public std::enable_shared_from_this<LogCall> {
 
   // These functions answer the call.
   void answer(std::string json);
-  void answer(const Effort& effort, std::function<std::string()> make_json);
+  void answer(const Cost& cost, std::function<std::string()> make_json);
   void refuse(const Refusal& refusal) { finish(response_of(refusal)); }
   void refuse(const ErrorAnswer& error);
   // Returns the log, or answers that there is none and returns null.

@@ -109,13 +109,13 @@ std::optional<Refusal> Permission::judge(std::string_view token, std::uint64_t n
   }
   wrong_tokens_ = 0;
   if (std::exchange(grant_, *grant) != *grant)
-    guest_ = {*access::mark_in(token), grant_->name(), grant_->ends_ms(), grant_->rights()};
+    principal_ = {*access::mark_in(token), grant_->name(), grant_->ends_ms(), grant_->rights()};
   return std::nullopt;
 }
 
 // Such a request may do everything, with a token or without one.
 void Permission::look_at_plain(std::string_view token) {
-  if (!std::exchange(is_noted_, true)) guest_ = {{}, plain_from_, {}};
+  if (!std::exchange(is_noted_, true)) principal_ = {{}, plain_from_, {}};
   if (token.empty() || token == plain_token_) return;
   plain_token_ = token;
   has_exposed_token_ = has_exposed_token_ || access::check_token(*keyring_, token);

@@ -13,7 +13,7 @@
 
 #include "access/known_tokens.hpp"
 #include "api/http/request.hpp"
-#include "transport/guest_book.hpp"
+#include "transport/recent_logins.hpp"
 #include "transport/standing.hpp"
 
 namespace bellwether::http {
@@ -34,7 +34,9 @@ class Permission {
   // Whether the client has shown that it may do something.
   bool knows_client() const { return !keyring_ || is_logged_in_ || grant_; }
   // Returns whoever the last request has shown to be there, once for each token.
-  std::optional<transport::GuestBook::Guest> take_guest() { return std::exchange(guest_, std::nullopt); }
+  std::optional<transport::RecentLogins::Principal> take_principal() {
+    return std::exchange(principal_, std::nullopt);
+  }
   // Returns true once for a connection that has sent a token without TLS: anybody on the way may have read it.
   bool take_exposed_token();
 
@@ -52,7 +54,7 @@ class Permission {
   access::KnownTokens known_{1};
   std::string plain_token_;  // the last one without TLS
   std::shared_ptr<const access::Grant> grant_;
-  std::optional<transport::GuestBook::Guest> guest_;
+  std::optional<transport::RecentLogins::Principal> principal_;
   int wrong_tokens_ = 0;  // in a row
   bool has_exposed_token_ = false;
   bool is_noted_ = false;  // that somebody speaks without TLS

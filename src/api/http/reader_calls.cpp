@@ -43,8 +43,8 @@ void begin_to_list_readers(const LogCall::Ptr& call) {
   with_readers(call, [call](const state::Readers& readers, ReadersText text) {
     constexpr std::uint64_t bytes_of_a_line = 128;
     const std::uint64_t lines = readers.size() + readers.place_count();
-    const Effort effort{.records = lines + text.parts(), .bytes = lines * bytes_of_a_line};
-    call->answer(effort, [readers, text = std::move(text)] { return text.of_all(readers); });
+    const Cost cost{.records = lines + text.parts(), .bytes = lines * bytes_of_a_line};
+    call->answer(cost, [readers, text = std::move(text)] { return text.of_all(readers); });
   });
 }
 
@@ -54,9 +54,9 @@ void begin_to_show_reader(const LogCall::Ptr& call) {
   with_readers(call, [call, name = *name](const state::Readers& readers, ReadersText text) {
     const state::Reader* reader = readers.find(name);
     if (reader == nullptr) return call->refuse(no_such_reader(name));
-    const Effort effort{.records = reader->place_count() + text.parts()};
+    const Cost cost{.records = reader->place_count() + text.parts()};
     auto write = [reader = *reader, text = std::move(text)] { return text.of_one(reader); };
-    call->service().workers().run(effort, std::move(write), [call, name](std::optional<std::string> json) {
+    call->service().workers().run(cost, std::move(write), [call, name](std::optional<std::string> json) {
       json ? call->answer(*std::move(json)) : call->refuse(no_such_reader(name));
     });
   });

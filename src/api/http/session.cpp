@@ -189,7 +189,7 @@ std::optional<Refusal> Session::refuse_stranger(const Request& request) {
   const auto right = is_of_front_end ? std::optional(front_end_->right_for(path)) : std::nullopt;
   auto refusal = permission_.refuse(request, right, wall_clock_ms());
   if (refusal && refusal->status == 401 && is_of_front_end) front_end_->reword(request, *refusal);
-  if (auto guest = permission_.take_guest(); guest && on_known) on_known(*std::move(guest));
+  if (auto principal = permission_.take_principal(); principal && on_known) on_known(*std::move(principal));
   if (permission_.take_exposed_token()) {
     service_.warn(
         "a token came from " + client() +

@@ -119,7 +119,7 @@ std::int64_t estimate_kept_bytes(const state::Part& part, const service::PartSpa
 void describe_log_dirs(const CallPtr& call, const DescribeLogDirsRequest& request) {
   const state::Logs& logs = call->service().logs()->logs();
   DescribeLogDirsAnswer answer;
-  Effort effort;
+  Cost cost;
   for (const auto& [name, log] : logs.all()) {
     const auto* asked = request.topics ? request.find(name) : nullptr;
     if ((request.topics && asked == nullptr) || !service::may_use_log(call->grant(), name)) continue;
@@ -131,10 +131,10 @@ void describe_log_dirs(const CallPtr& call, const DescribeLogDirsRequest& reques
       if (const auto span = call->service().parts()->span(id, service::own_work))
         topic.parts.push_back({number, estimate_kept_bytes(part, *span)});
     }
-    effort += {.records = topic.parts.size(), .bytes = name.size()};
+    cost += {.records = topic.parts.size(), .bytes = name.size()};
     answer.folders.front().topics.push_back(std::move(topic));
   }
-  call->answer(std::move(answer), effort);
+  call->answer(std::move(answer), cost);
 }
 
 }  // namespace

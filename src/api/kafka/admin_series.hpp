@@ -55,8 +55,8 @@ void add_series(Calls& calls, const asio::any_io_executor& executor, const Row& 
     };
     series.finish = [call, answer] {
       // The result for one log may have a dozen settings.
-      const Effort effort{.records = 12 * answer->results.size(), .bytes = call->request_bytes()};
-      call->answer(std::move(*answer), effort);
+      const Cost cost{.records = 12 * answer->results.size(), .bytes = call->request_bytes()};
+      call->answer(std::move(*answer), cost);
     };
     run_series(executor, call, std::move(series));
   });

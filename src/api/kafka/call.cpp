@@ -25,7 +25,7 @@ std::size_t Call::output_share() const {
   return line ? line->output_share() : 0;
 }
 
-service::Customer Call::customer() const {
+service::Requester Call::requester() const {
   auto is_gone = [weak = line_] {
     const auto line = weak.lock();
     return !line || !line->is_open();

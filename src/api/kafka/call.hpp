@@ -15,7 +15,7 @@
 #include "api/kafka/refused_batches.hpp"
 #include "api/kafka/wire.hpp"
 #include "base/bytes.hpp"
-#include "base/effort.hpp"
+#include "base/cost.hpp"
 #include "service/service.hpp"
 #include "transport/standing.hpp"
 
@@ -108,7 +108,7 @@ class Call : public std::enable_shared_from_this<Call> {
   std::size_t output_share() const;
   bool is_answered() const { return is_answered_; }
   // For WorkService and StoreService: the connection takes its turns, and its jobs are dropped when it is gone.
-  service::Customer customer() const;
+  service::Requester requester() const;
 
   // The first of these four counts, and later ones do nothing.
   template <typename Answer>
@@ -117,10 +117,10 @@ class Call : public std::enable_shared_from_this<Call> {
   }
   // An answer that may be large is encoded by a worker (CA1). Its views must point into the request or into what never changes.
   template <typename Answer>
-  void answer(Answer fields, const Effort& effort) {
+  void answer(Answer fields, const Cost& cost) {
     service_.workers().run(
-        effort, [fields = std::move(fields), in = version()]() mutable { return encode(fields, in); },
-        [self = shared_from_this()](Encoded encoded) { self->send(std::move(encoded)); }, customer());
+        cost, [fields = std::move(fields), in = version()]() mutable { return encode(fields, in); },
+        [self = shared_from_this()](Encoded encoded) { self->send(std::move(encoded)); }, requester());
   }
   // Sends what encode() has made, behind the length and the header.
   void send(Encoded answer);

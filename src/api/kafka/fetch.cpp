@@ -212,7 +212,7 @@ class Fetch : public std::enable_shared_from_this<Fetch> {
                                      .wait_until = std::max(until_, began_ + limits::fetch_memory_within),
                                      .waits_since = waits_since(),
                                      .is_follow_up = is_follow_up,
-                                     .is_gone = call_->customer().is_gone};
+                                     .is_gone = call_->requester().is_gone};
     auto done = [self = shared_from_this(), then = std::move(then)](auto read) mutable {
       self->step_.begin();
       if (read)
@@ -294,7 +294,7 @@ class Fetch : public std::enable_shared_from_this<Fetch> {
       part.error = Code::none;
       packing.add(std::move(group), part, waiting_.plain_batches);
     }
-    const Effort effort = packing.effort() + Effort{.records = request_.logs.size() + parts_named_};
+    const Cost cost = packing.cost() + Cost{.records = request_.logs.size() + parts_named_};
     // The parts stay where they are when their vectors are moved.
     auto pack = [packing = std::move(packing), version, lease = std::move(read.lease),
                  fields = FetchAnswer{Code::none, std::move(request_.logs)}]() mutable {
@@ -304,8 +304,8 @@ class Fetch : public std::enable_shared_from_this<Fetch> {
       return encoded;
     };
     call_->service().workers().run(
-        effort, std::move(pack), [call = call_](Encoded encoded) { call->send(std::move(encoded)); },
-        call_->customer());
+        cost, std::move(pack), [call = call_](Encoded encoded) { call->send(std::move(encoded)); },
+        call_->requester());
   }
 
   const CallPtr call_;

@@ -38,16 +38,16 @@ Code group_code_of(const ErrorAnswer& error);
 
 // Calls `look(logs)`, which encodes the answer, and sends that. A worker gets a copy of the table of logs (CA1).
 template <typename Look>
-void answer_from_logs(const CallPtr& call, const state::Logs& logs, const Effort& effort, Look look) {
+void answer_from_logs(const CallPtr& call, const state::Logs& logs, const Cost& cost, Look look) {
   service::WorkService& workers = call->service().workers();
-  if (workers.takes_at_once(effort)) return call->send(look(logs));
+  if (workers.takes_at_once(cost)) return call->send(look(logs));
   // The worker frees the table and the request, too: with 10,000 parts that takes as long as to copy them.
   auto work = [look = std::move(look), copy = logs]() mutable {
     const state::Logs own = std::move(copy);
     return Look(std::move(look))(own);
   };
   workers.put_aside(
-      std::move(work), [call](Encoded answer) { call->send(std::move(answer)); }, call->customer());
+      std::move(work), [call](Encoded answer) { call->send(std::move(answer)); }, call->requester());
 }
 
 }  // namespace bellwether::kafka

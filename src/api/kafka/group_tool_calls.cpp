@@ -124,9 +124,9 @@ void list_groups(const CoordinationPtr& coordination, const CallPtr& call, ListG
       if (group.has_members() && group.state() != GroupState::stable)
         rebalancing.push_back({name, group.kind(), group.state()});
     });
-    const Effort effort{.records = readers.size() + rebalancing.size() + request.states.size() +
-                                   request.types.size() + (call->grant() ? readers.place_count() : 0)};
-    answer_from_logs(call, logs.logs(), effort,
+    const Cost cost{.records = readers.size() + rebalancing.size() + request.states.size() +
+                               request.types.size() + (call->grant() ? readers.place_count() : 0)};
+    answer_from_logs(call, logs.logs(), cost,
                      [request = std::move(request), rebalancing = std::move(rebalancing), readers,
                       grant = call->grant(), version = call->version()](const state::Logs& table) {
                        ListGroupsAnswer answer = listed_groups(request, rebalancing, readers, table, grant);
@@ -221,12 +221,12 @@ struct Describing {
   std::vector<std::string_view> names;
   std::int32_t allowed = operations::not_told;
   DescribeGroupsAnswer answer = {};
-  Effort effort = {};
+  Cost cost = {};
 };
 
 void describe_next(const CoordinationPtr& coordination, const std::shared_ptr<Describing>& job,
                    Coordinator* coordinator, const state::Readers& readers) {
-  auto& [call, names, allowed, answer, effort] = *job;
+  auto& [call, names, allowed, answer, cost] = *job;
   if (call->is_gone()) return;
   if (answer.groups.size() < names.size()) {
     const std::string_view name = names[answer.groups.size()];
@@ -234,9 +234,9 @@ void describe_next(const CoordinationPtr& coordination, const std::shared_ptr<De
     answer.groups.push_back(code == Code::none ? described_group(name, *coordinator, readers)
                                                : DescribeGroupsAnswer::Group{code, name});
     if (code == Code::none) answer.groups.back().authorized_operations = allowed;
-    effort += {.records = 1, .bytes = name.size()};
+    cost += {.records = 1, .bytes = name.size()};
     for (const auto& member : answer.groups.back().members)
-      effort += {.records = 1, .bytes = member.subscription.size() + member.assignment.size()};
+      cost += {.records = 1, .bytes = member.subscription.size() + member.assignment.size()};
   }
   if (answer.groups.size() < names.size())
     return coordination->later(std::bind_front(&describe_next, coordination, job));
@@ -246,8 +246,8 @@ void describe_next(const CoordinationPtr& coordination, const std::shared_ptr<De
     return encode(taken, version);
   };
   call->service().workers().run(
-      effort, std::move(encoding), [job](Encoded encoded) { job->call->send(std::move(encoded)); },
-      call->customer());
+      cost, std::move(encoding), [job](Encoded encoded) { job->call->send(std::move(encoded)); },
+      call->requester());
 }
 
 void describe_groups(const CoordinationPtr& coordination, const CallPtr& call,

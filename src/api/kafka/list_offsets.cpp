@@ -107,7 +107,7 @@ class ListOffsets : public std::enable_shared_from_this<ListOffsets> {
       const state::NamedLog* named = logs_.logs().find(log.name);
       const bool may_use = service::may_use_log(call_->grant(), log.name);
       const bool may_read = !service::refuse(call_->grant(), service::OfLog{access::Right::read, log.name});
-      effort_.records += 1 + log.parts.size();
+      cost_.records += 1 + log.parts.size();
       for (ListedPart& part : log.parts) {
         if (part.is_search() ? !may_read : !may_use) {
           part.error = Code::topic_authorization_failed;
@@ -123,7 +123,7 @@ class ListOffsets : public std::enable_shared_from_this<ListOffsets> {
   // Each step of a search goes through all of its partitions, so those of a large request are searched in several parts (CA1).
   void search_from(std::size_t first) {
     constexpr std::size_t searched_together_max = 2'000;
-    if (first == queries_.size()) return call_->answer(std::move(listed_), effort_);
+    if (first == queries_.size()) return call_->answer(std::move(listed_), cost_);
     index_->set_epoch(logs_.leadership().epoch);
     const auto some =
         std::span(queries_).subspan(first, std::min(searched_together_max, queries_.size() - first));
@@ -172,7 +172,7 @@ class ListOffsets : public std::enable_shared_from_this<ListOffsets> {
   service::LogService& logs_;
   service::PartService& parts_;
   const StepName step_ = StepName::current();
-  Effort effort_;
+  Cost cost_;
   std::unordered_set<PartId> searched_ids_;
   // These two have the same order.
   std::vector<TimeQuery> queries_;

@@ -166,9 +166,9 @@ class Metadata : public std::enable_shared_from_this<Metadata> {
       for (const auto& [name, log] : logs_.logs().all())
         if (service::may_use_log(call_->grant(), name)) answer.logs.push_back(describe(log));
     }
-    Effort effort;
-    for (const MetadataAnswer::Log& log : answer.logs) effort.records += 1 + log.parts;
-    call_->answer(std::move(answer), effort);
+    Cost cost;
+    for (const MetadataAnswer::Log& log : answer.logs) cost.records += 1 + log.parts;
+    call_->answer(std::move(answer), cost);
   }
 
   MetadataAnswer::Log describe(const state::NamedLog& log) const {

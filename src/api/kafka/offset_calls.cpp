@@ -102,8 +102,8 @@ void answer_commit(const CallPtr& call, CodesOfParts logs, Code code) {
   for (auto& log : logs) {
     for (CodeOfPart& part : log.parts) part.code = part.code == Code::none ? code : part.code;
   }
-  const Effort effort{.records = logs.size() + count_parts(logs), .bytes = call->request_bytes()};
-  call->answer(OffsetCommitAnswer{std::move(logs)}, effort);
+  const Cost cost{.records = logs.size() + count_parts(logs), .bytes = call->request_bytes()};
+  call->answer(OffsetCommitAnswer{std::move(logs)}, cost);
 }
 
 void refuse_commit(const CallPtr& call, const CommitPtr& request, Code code) {
@@ -117,7 +117,7 @@ void refuse_commit(const CallPtr& call, const CommitPtr& request, Code code) {
   };
   call->service().workers().run(
       {.records = request->logs.size() + count_parts(request->logs), .bytes = call->request_bytes()},
-      std::move(refusal), [call](Encoded answer) { call->send(std::move(answer)); }, call->customer());
+      std::move(refusal), [call](Encoded answer) { call->send(std::move(answer)); }, call->requester());
 }
 
 Code code_of_commit(const tl::expected<Outcome, ErrorAnswer>& outcome) {
@@ -231,8 +231,8 @@ void remove_places(const CallPtr& call, const OffsetDeleteRequest& request, cons
           return call->answer(
               OffsetDeleteAnswer{is_absent ? Code::group_id_not_found : Code::not_coordinator});
         }
-        const Effort effort{.records = codes.size() + count_parts(codes), .bytes = call->request_bytes()};
-        call->answer(OffsetDeleteAnswer{.logs = std::move(codes)}, effort);
+        const Cost cost{.records = codes.size() + count_parts(codes), .bytes = call->request_bytes()};
+        call->answer(OffsetDeleteAnswer{.logs = std::move(codes)}, cost);
       });
 }
 
@@ -252,7 +252,7 @@ void delete_at_coordinator(const CallPtr& call, const DeletionPtr& request, Coor
       [call, request, terms](const LogNames& subscribed) {
         remove_places(call, *request, terms, subscribed, false);
       },
-      call->customer());
+      call->requester());
 }
 
 void delete_offsets(const CoordinationPtr& coordination, const CallPtr& call, OffsetDeleteRequest asked) {
@@ -309,23 +309,23 @@ FetchedPlaces named_places_of(const OffsetFetchRequest::Group& group, Code code,
   return places;
 }
 
-Effort effort_to_fetch(const OffsetFetchRequest& request, const state::Readers& readers) {
+Cost cost_to_fetch(const OffsetFetchRequest& request, const state::Readers& readers) {
   constexpr std::size_t looked_up_max = 100;
   if (request.groups.size() > looked_up_max)
     return {.records = limits::request_elements_max, .bytes = readers.bytes()};
-  Effort effort;
+  Cost cost;
   for (const auto& [name, logs] : request.groups) {
     const state::Reader* reader = readers.find(name);
     const std::size_t places = reader == nullptr ? 0 : reader->place_count();
-    effort += {.records = 1 + (logs ? logs->size() + count_parts(*logs) : places),
-               .bytes = reader == nullptr ? 0 : reader->bytes()};
+    cost += {.records = 1 + (logs ? logs->size() + count_parts(*logs) : places),
+             .bytes = reader == nullptr ? 0 : reader->bytes()};
   }
-  return effort;
+  return cost;
 }
 
 // `readers` is what a majority has confirmed (KA11). If `code` says that there was none, it is empty.
 void tell_offsets(const CallPtr& call, OffsetFetchRequest request, Code code, state::Readers readers) {
-  const Effort effort = effort_to_fetch(request, readers) + Effort{.bytes = call->request_bytes()};
+  const Cost cost = cost_to_fetch(request, readers) + Cost{.bytes = call->request_bytes()};
   auto look = [request = std::move(request), code, readers = std::move(readers), grant = call->grant(),
                version = call->version()](const state::Logs& logs) {
     OffsetFetchAnswer answer;
@@ -342,7 +342,7 @@ void tell_offsets(const CallPtr& call, OffsetFetchRequest request, Code code, st
     }
     return encode(answer, version);
   };
-  answer_from_logs(call, call->service().logs()->logs(), effort, std::move(look));
+  answer_from_logs(call, call->service().logs()->logs(), cost, std::move(look));
 }
 
 // Every member can read the latest store, so this call needs no coordinator.
@@ -354,7 +354,7 @@ void fetch_offsets(const CallPtr& call, OffsetFetchRequest request) {
         tell_offsets(call, std::move(request), readers ? Code::none : group_code_of(readers.error()),
                      readers.value_or(state::Readers()));
       },
-      call->customer());
+      call->requester());
 }
 
 }  // namespace

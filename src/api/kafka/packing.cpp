@@ -82,11 +82,11 @@ void Packing::add(StoredGroup group, FetchedPart& part, PlainBatches& shared) {
   const std::size_t bytes = group.bytes.size();
   const bool has_batches = version_ >= first_version_with_batches;
   if (!group.is_record_batch) {
-    effort_ += {1, bytes + group.count * growth_in_batch_bytes};
+    cost_ += {1, bytes + group.count * growth_in_batch_bytes};
   } else if (has_batches) {
-    effort_ += {1, bytes < shared_group_bytes_min ? bytes : 0};
+    cost_ += {1, bytes < shared_group_bytes_min ? bytes : 0};
   } else {
-    effort_ += records::effort_to_unpack(group.bytes.span());
+    cost_ += records::cost_to_unpack(group.bytes.span());
   }
   const std::size_t most = records::batch_header_bytes + bytes + group.count * growth_in_batch_bytes;
   const bool is_shared = has_batches && !group.is_record_batch && bytes >= shared_group_bytes_min &&
@@ -109,7 +109,7 @@ void Packing::pack() const {
     if (filled.is_full) continue;
     // A small batch may unpack to 64 MiB and give only a sentence, so the size of the answer does not bound the work.
     if (version_ < first_version_with_batches && item.group.is_record_batch) {
-      unpacked += records::effort_to_unpack(item.group.bytes.span()).bytes;
+      unpacked += records::cost_to_unpack(item.group.bytes.span()).bytes;
       if (total > 0 && unpacked > unpacked_for_one_answer_bytes_max) return;
     }
     const std::size_t part_max = size_of_limit(item.part->bytes_max);

@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "api/kafka/fetch_fields.hpp"
-#include "base/effort.hpp"
+#include "base/cost.hpp"
 #include "protocol/stored_group.hpp"
 
 namespace bellwether::kafka {
@@ -41,7 +41,7 @@ class Packing {
 
   // The groups of a part have to come in their order. `part` must stay where it is until pack() has returned.
   void add(StoredGroup group, FetchedPart& part, PlainBatches& shared);
-  const Effort& effort() const { return effort_; }
+  const Cost& cost() const { return cost_; }
   // Fills FetchedPart::batches.
   void pack() const;
 
@@ -61,7 +61,7 @@ class Packing {
   std::int16_t version_;
   std::size_t bytes_max_;
   std::vector<Item> items_;
-  Effort effort_;
+  Cost cost_;
 };
 
 }  // namespace bellwether::kafka

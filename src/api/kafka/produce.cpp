@@ -23,7 +23,7 @@ namespace bellwether::kafka {
 namespace {
 
 // When so many batches or bytes of one request were appended in a step, the rest waits for the next one (CA2).
-constexpr Effort appended_at_once{.records = 255, .bytes = 2 * 1024 * 1024};
+constexpr Cost appended_at_once{.records = 255, .bytes = 2 * 1024 * 1024};
 constexpr std::string_view no_transactions =
     "this cluster has no transactions: leave transactional.id out, and use enable.idempotence=true";
 
@@ -113,7 +113,7 @@ struct ProduceRequest {
   std::int16_t acks = -1;
   std::vector<ProducedLog> logs;
   // It costs so much to convert the parts that have an older format, and to check those that are compressed.
-  std::optional<Effort> unpacking;
+  std::optional<Cost> unpacking;
 
   void fields(Wire& io) {
     if (io.from(3)) io.field(transaction);
@@ -132,7 +132,7 @@ struct ProduceRequest {
         } else if (!transaction.empty()) {
           part.refuse(Code::transactional_id_authorization_failed, no_transactions);
         } else if (records::is_message_set(part.batch.span())) {
-          unpacking = unpacking.value_or(Effort()) + records::effort_to_convert(part.batch.span());
+          unpacking = unpacking.value_or(Cost()) + records::cost_to_convert(part.batch.span());
         } else {
           check(part);
         }
@@ -147,7 +147,7 @@ struct ProduceRequest {
     if (part.header.compression == records::Compression::none) {
       part.check_messages();
     } else {
-      unpacking = unpacking.value_or(Effort()) + records::effort_to_check(part.batch.span());
+      unpacking = unpacking.value_or(Cost()) + records::cost_to_check(part.batch.span());
     }
   }
 
@@ -243,7 +243,7 @@ class Produce : public std::enable_shared_from_this<Produce> {
     is_unchecked_ = request_.unpacking && !logs_.leadership().is_here();
     if (!request_.unpacking || is_unchecked_) return append_some();
     hold_ = call_->hold_back_next();
-    const Effort effort = *request_.unpacking;
+    const Cost cost = *request_.unpacking;
     auto unpack = [request = std::move(request_), grant = call_->grant(),
                    now_ms = wall_clock_ms()]() mutable {
       request.refuse_without_right(grant);
@@ -255,7 +255,7 @@ class Produce : public std::enable_shared_from_this<Produce> {
       self->request_ = std::move(unpacked);
       self->append_some();
     };
-    call_->service().workers().run(effort, std::move(unpack), std::move(go_on), call_->customer());
+    call_->service().workers().run(cost, std::move(unpack), std::move(go_on), call_->requester());
   }
 
  private:
@@ -265,7 +265,7 @@ class Produce : public std::enable_shared_from_this<Produce> {
   };
 
   void append_some() {
-    for (Effort done; next_log_ < request_.logs.size(); ++next_log_, next_part_ = 0) {
+    for (Cost done; next_log_ < request_.logs.size(); ++next_log_, next_part_ = 0) {
       ProducedLog& log = request_.logs[next_log_];
       for (; next_part_ < log.parts.size(); ++next_part_) {
         ProducedPart& part = log.parts[next_part_];
@@ -293,7 +293,7 @@ class Produce : public std::enable_shared_from_this<Produce> {
   void append_rest_later() { asio::post(executor_, pause()); }
 
   void wait_for_capacity(std::size_t bytes) {
-    logs_.wait_for_capacity(bytes, pause(), call_->customer().is_gone);
+    logs_.wait_for_capacity(bytes, pause(), call_->requester().is_gone);
   }
 
   // The log would keep the whole request in memory for as long as it has a slice of it, and count only the slice.
@@ -308,7 +308,7 @@ class Produce : public std::enable_shared_from_this<Produce> {
       go_on();
     };
     call_->service().workers().put_aside([slice = part.batch] { return Bytes::copy_of(slice.text()); },
-                                         std::move(on_copied), call_->customer());
+                                         std::move(on_copied), call_->requester());
   }
 
   // Returns true if the batch is refused without asking the leader's core.
@@ -409,14 +409,14 @@ class Produce : public std::enable_shared_from_this<Produce> {
 
   void on_one_less() {
     if (--awaited_ > 0) return;
-    Effort effort;
+    Cost cost;
     Code failure = Code::none;
     for (const ProducedLog& log : request_.logs) {
-      effort.records += 1 + log.parts.size();
+      cost.records += 1 + log.parts.size();
       for (const ProducedPart& part : log.parts)
         if (failure == Code::none) failure = part.error;
     }
-    if (request_.acks != 0) return call_->answer(ProduceAnswer{std::move(request_.logs)}, effort);
+    if (request_.acks != 0) return call_->answer(ProduceAnswer{std::move(request_.logs)}, cost);
     // A closed connection is the only way to tell a client that wants no answer (KA3).
     call_->answer_nothing(failure);
     if (failure != Code::none) call_->hang_up();

@@ -316,7 +316,7 @@ void Session::read_request(const Calls::Entry& entry, const CallPtr& call, Bytes
     Calls::Begin begin;
     std::string_view problem;
   };
-  const Effort effort{.records = 1, .bytes = body.size()};
+  const Cost cost{.records = 1, .bytes = body.size()};
   // Nothing is known about the fields of a newer ApiVersions, so none is read.
   const Version version = call->version().number > entry.row.last ? Version() : call->version();
   auto read = [shared = shared_, &entry, body = std::move(body), version] {
@@ -332,11 +332,11 @@ void Session::read_request(const Calls::Entry& entry, const CallPtr& call, Bytes
                                         std::string(call->name()) + ", and " + std::string(request.problem));
   };
   service::WorkService& workers = shared_->service.workers();
-  if (workers.takes_at_once(effort)) return hand_on(read());
+  if (workers.takes_at_once(cost)) return hand_on(read());
   auto on_read = [hand_on = std::move(hand_on), hold = hold_back_calls()](Read request) {
     hand_on(std::move(request));
   };
-  workers.put_aside(std::move(read), std::move(on_read), call->customer());
+  workers.put_aside(std::move(read), std::move(on_read), call->requester());
 }
 
 std::shared_ptr<void> Session::hold_back_calls() {

@@ -182,7 +182,7 @@ class TimeSearch : public std::enable_shared_from_this<TimeSearch> {
     std::vector<service::PartFrom> parts;
     for (const TimeCursor& cursor : cursors_) parts.push_back({cursor.part, cursor.offset, cursor.bytes_max});
     const service::ReadLimits bounds{.bytes_max = searched_at_once_bytes,
-                                     .is_gone = call_->customer().is_gone};
+                                     .is_gone = call_->requester().is_gone};
     call_->service().parts()->read(std::move(parts), bounds, call_->grant(),
                                    [self = shared_from_this()](auto read) {
                                      self->step_.begin();
@@ -191,9 +191,9 @@ class TimeSearch : public std::enable_shared_from_this<TimeSearch> {
   }
 
   void search(service::PartsRead read) {
-    Effort effort{.records = cursors_.size() + read.groups.size()};
+    Cost cost{.records = cursors_.size() + read.groups.size()};
     for (const StoredGroup& group : read.groups) {
-      if (group.is_record_batch) effort += records::effort_to_unpack(group.bytes.span());
+      if (group.is_record_batch) cost += records::cost_to_unpack(group.bytes.span());
     }
     auto work = [read = std::move(read), cursors = std::exchange(cursors_, {})]() mutable {
       search_read(read, cursors);
@@ -203,7 +203,7 @@ class TimeSearch : public std::enable_shared_from_this<TimeSearch> {
       self->cursors_ = std::move(cursors);
       self->in_next_step(&TimeSearch::advance);
     };
-    call_->service().workers().run(effort, std::move(work), std::move(done), call_->customer());
+    call_->service().workers().run(cost, std::move(work), std::move(done), call_->requester());
   }
 
   // A long search goes on at the first entry that is young enough to have the record, unless its producer's clock was far ahead.

@@ -16,10 +16,10 @@ std::size_t Workers::usual_count() {
   return static_cast<std::size_t>(std::clamp(CPU_COUNT(&cores), 1, workers_max));
 }
 
-bool Workers::takes_at_once(const Effort& effort) {
-  if (effort.is_within(tiny)) return true;
-  if (!effort.is_within(small) || !(spent_ + effort).is_within(allowance)) return false;
-  spent_ += effort;
+bool Workers::takes_at_once(const Cost& cost) {
+  if (cost.is_within(tiny)) return true;
+  if (!cost.is_within(small) || !(spent_ + cost).is_within(allowance)) return false;
+  spent_ += cost;
   // What is posted now runs behind Asio's next look at the sockets.
   if (!std::exchange(renews_allowance_, true)) {
     asio::post(io_, [this, alive = std::weak_ptr(alive_)] {
@@ -31,11 +31,11 @@ bool Workers::takes_at_once(const Effort& effort) {
   return true;
 }
 
-void Workers::add(std::unique_ptr<Job> job, service::Customer customer) {
-  const void* line = customer.connection != nullptr ? customer.connection : job.get();
+void Workers::add(std::unique_ptr<Job> job, service::Requester requester) {
+  const void* line = requester.connection != nullptr ? requester.connection : job.get();
   std::deque<Order>& orders = waiting_[line];
   if (orders.empty()) turns_.push_back(line);
-  orders.push_back({std::move(job), std::move(customer), StepName::current()});
+  orders.push_back({std::move(job), std::move(requester), StepName::current()});
   for (Thread& thread : threads_) give_work(thread);
 }
 

@@ -19,26 +19,26 @@ namespace bellwether::node {
 class Workers final : public service::WorkService {
  public:
   // Work up to this size takes about a millisecond.
-  static constexpr Effort small{.records = 1'000, .bytes = 64 * 1024};
+  static constexpr Cost small{.records = 1'000, .bytes = 64 * 1024};
   // The I/O thread does so much small work between two looks at its sockets.
-  static constexpr Effort allowance{.records = 2 * small.records, .bytes = 4 * small.bytes};
+  static constexpr Cost allowance{.records = 2 * small.records, .bytes = 4 * small.bytes};
   // The way to a worker and back would take longer than work of this size, so it never goes there.
-  static constexpr Effort tiny{.records = 8, .bytes = 4 * 1024};
+  static constexpr Cost tiny{.records = 8, .bytes = 4 * 1024};
 
   // Returns the number of cores that this process may use, and at most four.
   static std::size_t usual_count();
 
   Workers(asio::io_context& io, std::size_t count) : io_(io), threads_(count) {}
 
-  bool takes_at_once(const Effort& effort) override;
+  bool takes_at_once(const Cost& cost) override;
 
  private:
   struct Order {
     std::unique_ptr<Job> job;
-    service::Customer customer;
+    service::Requester requester;
     StepName name;
 
-    bool is_wanted() const { return !customer.is_gone || !customer.is_gone(); }
+    bool is_wanted() const { return !requester.is_gone || !requester.is_gone(); }
   };
   struct Thread {
     Order running;
@@ -46,7 +46,7 @@ class Workers final : public service::WorkService {
     std::unique_ptr<storage::JobThread> thread;
   };
 
-  void add(std::unique_ptr<Job> job, service::Customer customer) override;
+  void add(std::unique_ptr<Job> job, service::Requester requester) override;
   Order take_next();
   void give_work(Thread& thread);
   void on_done(Thread& thread);
@@ -55,7 +55,7 @@ class Workers final : public service::WorkService {
   // The connections that have jobs, in the order of their turns.
   std::deque<const void*> turns_;
   std::unordered_map<const void*, std::deque<Order>> waiting_;
-  Effort spent_;
+  Cost spent_;
   bool renews_allowance_ = false;
   const std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
   std::vector<Thread> threads_;

@@ -69,22 +69,22 @@ void GroupQueue::add(StoredGroup group, std::uint32_t part, Offset first) {
   items_.push_back({std::move(group), part, next});
 }
 
-Effort GroupQueue::effort(const Room& room) const {
-  Effort effort;
+Cost GroupQueue::cost(const Room& room) const {
+  Cost cost;
   std::uint64_t count = 0;
   for (std::size_t at = 0; at < std::min(items_.size(), limits::message_runs_max) && count < room.count;
        ++at) {
     const auto& [group, part, next] = items_[at];
     count += group.count - next;
     if (!group.is_record_batch) {
-      effort.records += (next - (at == 0 ? walked_ : 0)) / passed_for_a_record;
+      cost.records += (next - (at == 0 ? walked_ : 0)) / passed_for_a_record;
     } else if (at == 0 && unpacked_) {
-      effort += {.records = std::min(group.count - next, room.count), .bytes = unpacked_->bytes()};
+      cost += {.records = std::min(group.count - next, room.count), .bytes = unpacked_->bytes()};
     } else {
-      effort += records::effort_to_unpack(group.bytes.span());
+      cost += records::cost_to_unpack(group.bytes.span());
     }
   }
-  return effort;
+  return cost;
 }
 
 LogMessages GroupQueue::take(const Room& room) {

@@ -8,7 +8,7 @@
 #include <deque>
 #include <optional>
 
-#include "base/effort.hpp"
+#include "base/cost.hpp"
 #include "protocol/packets.hpp"
 #include "protocol/stored_group.hpp"
 #include "records/unpacked.hpp"
@@ -29,7 +29,7 @@ class GroupQueue {
   std::size_t held_bytes() const { return bytes_ + (unpacked_ ? unpacked_->bytes() : 0); }
 
   // Returns what take() would cost at most. Plain messages cost nothing unless many have to be passed over.
-  Effort effort(const Room& room) const;
+  Cost cost(const Room& room) const;
   // Returns at least one message, if the queue has one and `room.count` is not 0.
   LogMessages take(const Room& room);
 

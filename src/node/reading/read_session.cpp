@@ -338,7 +338,7 @@ GroupQueue::Room ReadSession::room() const {
 
 void ReadSession::make_piece() {
   const GroupQueue::Room room = this->room();
-  if (service_.workers().takes_at_once(groups_.effort(room))) return send(groups_.take(room));
+  if (service_.workers().takes_at_once(groups_.cost(room))) return send(groups_.take(room));
   pause_ = Pause::for_answer;
   auto work = [groups = std::exchange(groups_, {}), room]() mutable {
     LogMessages messages = groups.take(room);

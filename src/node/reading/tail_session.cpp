@@ -201,7 +201,7 @@ void TailSession::keep_fetched(storage::EntriesFrom entries) {
 // Returns true if unpacked_ has the message `from`, which it does not if that would be large work (CA1).
 bool TailSession::unpack_at_once(const Entry& entry, Offset entry_offset, Offset from) {
   if (unpacked_.has(from)) return true;
-  if (!engine_.workers().takes_at_once(UnpackedStretch::effort_for(entry))) return false;
+  if (!engine_.workers().takes_at_once(UnpackedStretch::cost_for(entry))) return false;
   unpacked_ = UnpackedStretch(entry, entry_offset, from, wants_details());
   return true;
 }

@@ -74,16 +74,16 @@ void UnpackedStretch::add_chunk(Offset first, const std::string& messages) {
   bytes_ += sizeof(Chunk) + (is_repeated ? 0 : messages.size());
 }
 
-Effort UnpackedStretch::effort_for(const Entry& entry) {
-  Effort effort{.bytes = entry.encoded_bytes};
+Cost UnpackedStretch::cost_for(const Entry& entry) {
+  Cost cost{.bytes = entry.encoded_bytes};
   // To look into the batches may take a copy of the entry, which a large entry is not worth.
-  if (entry.encoded_bytes > 64 * limits::kib) return effort;
+  if (entry.encoded_bytes > 64 * limits::kib) return cost;
   records::for_each_group_of_messages(entry, [&](const Group& group, const Bytes& bytes) {
-    effort += {.records = group.count,
-               .bytes = group.is_record_batch ? records::effort_to_unpack(bytes.span()).bytes : 0};
+    cost += {.records = group.count,
+             .bytes = group.is_record_batch ? records::cost_to_unpack(bytes.span()).bytes : 0};
     return true;
   });
-  return effort;
+  return cost;
 }
 
 MessageSlice UnpackedStretch::slice(Offset from, std::uint32_t count_max, std::size_t bytes_max) const {

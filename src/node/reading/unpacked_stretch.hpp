@@ -9,7 +9,7 @@
 #include <string>
 #include <vector>
 
-#include "base/effort.hpp"
+#include "base/cost.hpp"
 #include "node/reading/message_slices.hpp"
 #include "protocol/entry.hpp"
 
@@ -26,7 +26,7 @@ class UnpackedStretch {
   UnpackedStretch(const Entry& entry, Offset entry_offset, Offset from, bool is_detailed = false);
 
   // Returns the most that it can cost to make a stretch of this entry.
-  static Effort effort_for(const Entry& entry);
+  static Cost cost_for(const Entry& entry);
 
   bool has(Offset offset) const {
     return !chunks_.empty() && offset >= chunks_.front().first && offset < next_;

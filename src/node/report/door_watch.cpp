@@ -66,25 +66,27 @@ std::vector<std::string> DoorWatch::secrets() const {
 
 std::vector<service::Service::TokenInUse> DoorWatch::tokens() const {
   std::vector<service::Service::TokenInUse> tokens;
-  for (const auto& guest : guests()) {
-    if (guest.secret)
-      tokens.push_back({guest.name, access::to_string(*guest.secret),
-                        guest.ends_ms ? day_of(*guest.ends_ms) : "", guest.rights});
+  for (const auto& principal : principals()) {
+    if (principal.secret)
+      tokens.push_back({principal.name, access::to_string(*principal.secret),
+                        principal.ends_ms ? day_of(*principal.ends_ms) : "", principal.rights});
   }
   return tokens;
 }
 
-std::vector<transport::GuestBook::Guest> DoorWatch::guests() const {
-  auto guests = guests_.all(Clock::now());
-  std::erase_if(guests, [this](const auto& guest) { return guest.secret && !keyring_->find(*guest.secret); });
-  return guests;
+std::vector<transport::RecentLogins::Principal> DoorWatch::principals() const {
+  auto principals = principals_.all(Clock::now());
+  std::erase_if(principals, [this](const auto& principal) {
+    return principal.secret && !keyring_->find(*principal.secret);
+  });
+  return principals;
 }
 
 std::string DoorWatch::open_door() const {
   if (!allows_plain_) return {};
   std::set<std::string> addresses;
-  for (const auto& guest : guests())
-    if (!guest.secret) addresses.insert(guest.name);
+  for (const auto& principal : principals())
+    if (!principal.secret) addresses.insert(principal.name);
   return "this node also serves whoever speaks without TLS, and lets him do everything (--allow-open); "
          "within "
          "the last hour " +
@@ -93,8 +95,8 @@ std::string DoorWatch::open_door() const {
 
 std::string DoorWatch::former_secrets() const {
   std::set<std::string> names;
-  for (const auto& guest : guests())
-    if (guest.secret && *guest.secret != keyring_->newest().mark()) names.insert(guest.name);
+  for (const auto& principal : principals())
+    if (principal.secret && *principal.secret != keyring_->newest().mark()) names.insert(principal.name);
   return names.empty() ? "" : "tokens of an older secret are in use, which end with it: " + listed(names);
 }
 
@@ -102,9 +104,9 @@ std::string DoorWatch::ends() const {
   const std::uint64_t now_ms = wall_clock_ms();
   const auto ahead = static_cast<std::uint64_t>(std::chrono::milliseconds(announced_ahead).count());
   std::set<std::string> names;
-  for (const auto& guest : guests())
-    if (guest.ends_ms && *guest.ends_ms > now_ms && *guest.ends_ms - now_ms < ahead)
-      names.insert(guest.name + " " + day_of(*guest.ends_ms));
+  for (const auto& principal : principals())
+    if (principal.ends_ms && *principal.ends_ms > now_ms && *principal.ends_ms - now_ms < ahead)
+      names.insert(principal.name + " " + day_of(*principal.ends_ms));
   return names.empty() ? "" : "tokens in use end soon; their last days, UTC: " + listed(names);
 }
 
@@ -120,9 +122,9 @@ std::string DoorWatch::end_of_certificate() const {
 void DoorWatch::tell_metrics(metrics::Exposition& exposition) const {
   const std::uint64_t now_ms = wall_clock_ms();
   std::optional<std::uint64_t> next_ms = certificate_ends_ms_;
-  for (const auto& guest : guests())
-    if (guest.ends_ms && *guest.ends_ms > now_ms)
-      next_ms = std::min(*guest.ends_ms, next_ms.value_or(*guest.ends_ms));
+  for (const auto& principal : principals())
+    if (principal.ends_ms && *principal.ends_ms > now_ms)
+      next_ms = std::min(*principal.ends_ms, next_ms.value_or(*principal.ends_ms));
   std::vector<metrics::Exposition::Sample> samples;
   if (next_ms) samples.push_back({{}, static_cast<double>(*next_ms) / 1000});
   exposition.gauges(
@@ -130,8 +132,8 @@ void DoorWatch::tell_metrics(metrics::Exposition& exposition) const {
       "When the certificate of --certificate ends, or the next token that was in use within the last hour.",
       samples);
   std::set<std::string> programs;
-  for (const auto& guest : guests())
-    if (guest.secret) programs.insert(guest.name);
+  for (const auto& principal : principals())
+    if (principal.secret) programs.insert(principal.name);
   std::vector<metrics::Exposition::Sample> in_use;
   for (const std::string& program : programs) in_use.push_back({{{"program", program}}, 1});
   exposition.gauges("bellwether_program_in_use",

@@ -16,7 +16,7 @@
 #include "access/keyring.hpp"
 #include "metrics/exposition.hpp"
 #include "service/service.hpp"
-#include "transport/guest_book.hpp"
+#include "transport/recent_logins.hpp"
 
 namespace bellwether::node {
 
@@ -24,9 +24,9 @@ class DoorWatch {
  public:
   static constexpr std::chrono::days announced_ahead{30};
 
-  DoorWatch(asio::io_context& io, const transport::GuestBook& guests,
+  DoorWatch(asio::io_context& io, const transport::RecentLogins& principals,
             std::shared_ptr<const access::Keyring> keyring, bool allows_plain)
-      : guests_(guests), keyring_(std::move(keyring)), allows_plain_(allows_plain), timer_(io) {}
+      : principals_(principals), keyring_(std::move(keyring)), allows_plain_(allows_plain), timer_(io) {}
 
   void certificate_ends(std::uint64_t ms) { certificate_ends_ms_ = ms; }  // that of --certificate
   void start();                               // says it in the log, again each hour or day
@@ -36,16 +36,17 @@ class DoorWatch {
   void tell_metrics(metrics::Exposition& exposition) const;
 
  private:
-  using Clock = transport::GuestBook::Clock;
+  using Clock = transport::RecentLogins::Clock;
 
-  std::vector<transport::GuestBook::Guest> guests() const;  // but for those of a secret that is gone
-  std::string open_door() const;                            // each is empty if there is nothing to say
+  std::vector<transport::RecentLogins::Principal> principals()
+      const;                      // but for those of a secret that is gone
+  std::string open_door() const;  // each is empty if there is nothing to say
   std::string former_secrets() const;
   std::string ends() const;
   std::string end_of_certificate() const;
   void look();
 
-  const transport::GuestBook& guests_;
+  const transport::RecentLogins& principals_;
   std::shared_ptr<const access::Keyring> keyring_;
   const bool allows_plain_;
   asio::steady_timer timer_;

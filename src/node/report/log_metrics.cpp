@@ -34,7 +34,7 @@ LogCensus::LogCensus(const state::Logs& logs, state::Readers readers, const View
     : view_(logs, view), readers_(std::move(readers)) {}
 
 // A series takes as long to write as ten records take to look at.
-Effort LogCensus::effort() const {
+Cost LogCensus::cost() const {
   constexpr std::uint64_t series_of_log = 4, series_of_place = 2, records_of_series = 10;
   const std::uint64_t series = series_of_log * view_.logs().size() + series_of_place * readers_.place_count();
   return {.records = view_.part_count() + readers_.size() + records_of_series * series};

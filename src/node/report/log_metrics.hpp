@@ -9,7 +9,7 @@
 #include <string_view>
 #include <vector>
 
-#include "base/effort.hpp"
+#include "base/cost.hpp"
 #include "state/log_view.hpp"
 #include "state/readers.hpp"
 
@@ -26,7 +26,7 @@ class LogCensus {
   // Looks once at each part, and at no reader.
   LogCensus(const state::Logs& logs, state::Readers readers, const View& view);
 
-  Effort effort() const;
+  Cost cost() const;
   std::string text() const;
 
  private:

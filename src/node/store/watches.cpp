@@ -63,7 +63,7 @@ class Watches::Search {
   Search(const state::Tree<Order>& watches, const state::Store& store, Revision told)
       : watches_(watches), store_(store), told_(told) {}
 
-  Effort effort() const {
+  Cost cost() const {
     constexpr std::uint64_t counted_max = 1'000;
     const std::uint64_t events = count_events(counted_max + 1);
     return {.records = is_by_events(events) ? events : records_per_watch * watches_.size()};
@@ -215,7 +215,7 @@ bool Watches::go_on(Clock::time_point end) {
 // A watch that is added from now on is not missed: its owner begins with the present store.
 void Watches::search() {
   const Search here(table_->tree, rounds_.front(), told_);
-  if (workers_.takes_at_once(here.effort())) found_ = here.run(found_at_once_max);
+  if (workers_.takes_at_once(here.cost())) found_ = here.run(found_at_once_max);
   if (found_) return;
   auto work = [watches = table_->tree, store = rounds_.front(), told = told_] {
     return Search(watches, store, told).run(watches.size());

@@ -261,9 +261,9 @@ TEST(Inside, WhatWouldStopAConsumerOrMakeItSkipIsRefusedWithEveryCompression) {
 
 TEST(Inside, OnlyASmallBatchWithoutCompressionIsSmallWork) {
   const Message large{.value = std::string_view(long_value)};
-  EXPECT_LT(effort_to_check(span_of(sample_batch())).bytes, 4 * limits::kib);
-  EXPECT_GT(effort_to_check(make_batch(std::vector(200, large)).span()).bytes, 64 * limits::kib);
-  EXPECT_GT(effort_to_check(span_of(compressed(sample_batch(), Compression::zstd))).bytes, limits::mib);
+  EXPECT_LT(cost_to_check(span_of(sample_batch())).bytes, 4 * limits::kib);
+  EXPECT_GT(cost_to_check(make_batch(std::vector(200, large)).span()).bytes, 64 * limits::kib);
+  EXPECT_GT(cost_to_check(span_of(compressed(sample_batch(), Compression::zstd))).bytes, limits::mib);
 }
 
 TEST(Unpacking, AStoredBatchWithWrongOffsetsIsReadByPosition) {
@@ -301,7 +301,7 @@ TEST(Unpacking, ABatchWithOneTimeGivesItToAllMessages) {
       3000);
 }
 
-TEST(Unpacking, TheBoundIsExactAndTheEffortCoversTheGrowth) {
+TEST(Unpacking, TheBoundIsExactAndTheCostCoversTheGrowth) {
   const std::string plain(300'000, '\0');
   for (const Compression compression : compressions) {
     const std::string packed = compress(compression, plain);
@@ -309,7 +309,7 @@ TEST(Unpacking, TheBoundIsExactAndTheEffortCoversTheGrowth) {
     EXPECT_EQ(decompress(compression, packed, plain.size() - 1).error().code, std::errc::message_size);
     EXPECT_EQ(decompress(compression, packed.substr(0, packed.size() - 1), plain.size()).error().code,
               std::errc::bad_message);
-    EXPECT_GE(effort_to_unpack(span_of(with_body(sample_batch(), compression, packed))).bytes, plain.size());
+    EXPECT_GE(cost_to_unpack(span_of(with_body(sample_batch(), compression, packed))).bytes, plain.size());
   }
   EXPECT_EQ(decompress(Compression::snappy, java_snappy(plain, 1000), plain.size() - 1).error().code,
             std::errc::message_size);
@@ -405,7 +405,7 @@ TEST(MessageSet, BecomesABatchWithOrWithoutAWrapper) {
       const std::string wrapper = wrapper_of(compress(compression, set), compression, format);
       EXPECT_EQ(all_of(Unpacked(batch_of_message_set(span_of(wrapper), 99, limits::mib).value(), 4)),
                 expected);
-      EXPECT_GE(effort_to_convert(span_of(wrapper)).bytes, set.size());
+      EXPECT_GE(cost_to_convert(span_of(wrapper)).bytes, set.size());
     }
   }
   EXPECT_FALSE(is_message_set(span_of(sample_batch())));
@@ -482,7 +482,7 @@ TEST(Fuzz, AChangedSetIsRefusedOrBecomesAReadableBatch) {
     const std::string changed =
         round % 2 == 0 ? mutated(set, random)
                        : wrapper_of(mutated(compress(compression, set), random), compression, format);
-    EXPECT_LE(effort_to_convert(span_of(changed)).records, changed.size());
+    EXPECT_LE(cost_to_convert(span_of(changed)).records, changed.size());
     const auto batch = batch_of_message_set(span_of(changed), 0, limits::mib);
     if (!batch) continue;
     ASSERT_TRUE(Unpacked(*batch, check_batch(batch->span()).value().count).is_readable()) << round;

@@ -22,8 +22,8 @@ EntryPtr put(Index index, const std::string& key) {
                     {Bytes::copy_of(bytes)});
 }
 
-constexpr Effort small{.records = 100, .bytes = 1'000};
-constexpr Effort nothing{};
+constexpr Cost small{.records = 100, .bytes = 1'000};
+constexpr Cost nothing{};
 
 class CommandQueueTest : public testing::Test {
  protected:

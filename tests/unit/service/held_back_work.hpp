@@ -12,14 +12,14 @@ namespace bellwether::service {
 
 class HeldBackWork : public WorkService {
  public:
-  bool takes_at_once(const Effort& effort) override { return effort.is_within(small); }
+  bool takes_at_once(const Cost& cost) override { return cost.is_within(small); }
 
   std::size_t waiting() const { return jobs_.size(); }
   // Returns false if nobody wanted the job any more.
   bool run_one() {
-    const auto [job, customer] = std::move(jobs_.front());
+    const auto [job, requester] = std::move(jobs_.front());
     jobs_.pop_front();
-    if (customer.is_gone && customer.is_gone()) return false;
+    if (requester.is_gone && requester.is_gone()) return false;
     job->work();
     job->finish();
     return true;
@@ -31,14 +31,14 @@ class HeldBackWork : public WorkService {
     return count;
   }
 
-  Effort small{.records = 1'000, .bytes = 64 * 1024};
+  Cost small{.records = 1'000, .bytes = 64 * 1024};
 
  private:
-  void add(std::unique_ptr<Job> job, Customer customer) override {
-    jobs_.emplace_back(std::move(job), std::move(customer));
+  void add(std::unique_ptr<Job> job, Requester requester) override {
+    jobs_.emplace_back(std::move(job), std::move(requester));
   }
 
-  std::deque<std::pair<std::unique_ptr<Job>, Customer>> jobs_;
+  std::deque<std::pair<std::unique_ptr<Job>, Requester>> jobs_;
 };
 
 }  // namespace bellwether::service

@@ -322,7 +322,7 @@ TEST_F(StoreRights, OneWithoutANameIsForWhoeverMayWriteAllItsKeys) {
     EXPECT_FALSE(renews(id, reader));
     ASSERT_TRUE(runs(binding("app/a", id), own_work));
     EXPECT_TRUE(renews(id, writer));
-    EXPECT_EQ(effort_of_use(*writer, fake.store.sessions(), {id}).records, 2);
+    EXPECT_EQ(cost_of_use(*writer, fake.store.sessions(), {id}).records, 2);
     ASSERT_TRUE(runs(binding("b", id), own_work));
     EXPECT_FALSE(renews(id, writer));
     EXPECT_TRUE(runs(command::End{id}, other));

@@ -6,7 +6,7 @@
 #include <string>
 
 #include "protocol/entry_fields.hpp"
-#include "state/command_effort.hpp"
+#include "state/command_cost.hpp"
 #include "store_samples.hpp"
 
 namespace bellwether::readers_test {
@@ -158,9 +158,9 @@ TEST(Readers, TakeNoByteUntilThereIsOneAndComeBackAsTheyWere) {
 TEST(Readers, ACommandIsLargeIfItMayMakeReadersGo) {
   Writer writer;
   const auto is_small = [&](const Command& command) {
-    state::CommandEffort effort(writer.store, {.records = 2'500, .bytes = 1024 * 1024});
-    effort.add(command);
-    return effort.is_within_limit();
+    state::CommandCost cost(writer.store, {.records = 2'500, .bytes = 1024 * 1024});
+    cost.add(command);
+    return cost.is_within_limit();
   };
   for (std::uint64_t i = 0; i < state::ReaderLimits().readers_max; ++i)
     writer.run(SetPlaces{std::to_string(i), {{one, 1}}});

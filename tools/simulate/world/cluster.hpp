@@ -60,7 +60,7 @@ struct Shape {
   std::uint64_t store_bytes_max = std::uint64_t{64} << 20;
   std::uint64_t older_store_bytes_max = replication::Options{}.older_store_bytes_max;
   std::uint64_t older_state_bytes_max = replication::Options{}.older_state_bytes_max;
-  Effort small_entry = replication::Options{}.small_entry;
+  Cost small_entry = replication::Options{}.small_entry;
   std::uint64_t waiting_commands_bytes_max = replication::Options{}.waiting_commands_bytes_max;
   std::uint64_t segment_bytes = 0;  // of logs in the real format (ByteDisk); 0: disks without bytes
 };

@@ -10,15 +10,15 @@ namespace {
 // Keeps large jobs until the test lets them run.
 class HeldWork : public service::WorkService {
  public:
-  bool takes_at_once(const Effort& effort) override { return effort.is_within({1'000, 64 * 1024}); }
+  bool takes_at_once(const Cost& cost) override { return cost.is_within({1'000, 64 * 1024}); }
   std::size_t held() const { return jobs_.size(); }
   // Returns how many jobs have run.
   std::size_t run_all() {
     std::size_t count = 0;
     while (!jobs_.empty()) {
-      const auto [job, customer] = std::move(jobs_.front());
+      const auto [job, requester] = std::move(jobs_.front());
       jobs_.pop_front();
-      if (customer.is_gone && customer.is_gone()) continue;
+      if (requester.is_gone && requester.is_gone()) continue;
       job->work();
       job->finish();
       ++count;
@@ -27,11 +27,11 @@ class HeldWork : public service::WorkService {
   }
 
  private:
-  void add(std::unique_ptr<Job> job, service::Customer customer) override {
-    jobs_.emplace_back(std::move(job), std::move(customer));
+  void add(std::unique_ptr<Job> job, service::Requester requester) override {
+    jobs_.emplace_back(std::move(job), std::move(requester));
   }
 
-  std::deque<std::pair<std::unique_ptr<Job>, service::Customer>> jobs_;
+  std::deque<std::pair<std::unique_ptr<Job>, service::Requester>> jobs_;
 };
 
 class WorkersTest : public FrontEndTest {

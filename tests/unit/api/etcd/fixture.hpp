@@ -43,7 +43,7 @@ class FakeCall : public grpc::Call {
   void finish_at(grpc::Request::Clock::time_point time, grpc::Status) override { ends_at = time; }
   void pause() override {}
   void resume() override {}
-  void introduce(transport::GuestBook::Guest guest) override { introduced = std::move(guest); }
+  void introduce(transport::RecentLogins::Principal principal) override { introduced = std::move(principal); }
 
   template <typename Message>
   void ask(const Message& message) {
@@ -68,7 +68,7 @@ class FakeCall : public grpc::Call {
   std::vector<std::string> sent;
   std::optional<grpc::Status> ended;
   std::optional<grpc::Request::Clock::time_point> ends_at;
-  std::optional<transport::GuestBook::Guest> introduced;
+  std::optional<transport::RecentLogins::Principal> introduced;
   std::unique_ptr<grpc::Handler> handler;
 };
 

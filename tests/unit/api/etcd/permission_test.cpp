@@ -42,7 +42,7 @@ class EtcdPermission : public EtcdTest {
 
   std::shared_ptr<const access::Keyring> keyring;
   std::string text;
-  std::optional<transport::GuestBook::Guest> introduced;
+  std::optional<transport::RecentLogins::Principal> introduced;
 };
 
 TEST_F(EtcdPermission, ATokenComesAsMetadata) {

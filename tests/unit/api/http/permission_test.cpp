@@ -134,9 +134,9 @@ TEST_F(PermissionTest, IsEverybodysWhileThoseWithoutTlsAreServed) {
   standing.plain_from = "10.0.0.7";
   Permission one(keyring, standing);
   EXPECT_EQ(status(one, request_to(Method::get, "/healthz")), 200);
-  EXPECT_FALSE(one.take_guest());
+  EXPECT_FALSE(one.take_principal());
   EXPECT_EQ(status(one, request_to(Method::post, "/v1/messages")), 200);
-  EXPECT_EQ(one.take_guest()->name, "10.0.0.7");
+  EXPECT_EQ(one.take_principal()->name, "10.0.0.7");
   EXPECT_FALSE(one.take_exposed_token());
   const Request exposed =
       request_to(Method::post, "/v1/messages", "authorization", "Bearer " + token("app all"));
@@ -144,7 +144,7 @@ TEST_F(PermissionTest, IsEverybodysWhileThoseWithoutTlsAreServed) {
   EXPECT_TRUE(one.take_exposed_token());
   EXPECT_EQ(status(one, exposed), 200);
   EXPECT_FALSE(one.take_exposed_token());
-  EXPECT_FALSE(one.take_guest());
+  EXPECT_FALSE(one.take_principal());
   EXPECT_EQ(one.grant(), nullptr);
 }
 

@@ -16,8 +16,8 @@ class HeldWorkers : public service::WorkService {
   // Returns how many of the jobs were still wanted.
   int run_jobs() {
     int wanted = 0;
-    for (auto& [job, customer] : std::exchange(jobs_, {})) {
-      if (customer.is_gone && customer.is_gone()) continue;
+    for (auto& [job, requester] : std::exchange(jobs_, {})) {
+      if (requester.is_gone && requester.is_gone()) continue;
       job->work();
       job->finish();
       ++wanted;
@@ -26,10 +26,10 @@ class HeldWorkers : public service::WorkService {
   }
 
  private:
-  void add(std::unique_ptr<Job> job, service::Customer customer) override {
-    jobs_.emplace_back(std::move(job), std::move(customer));
+  void add(std::unique_ptr<Job> job, service::Requester requester) override {
+    jobs_.emplace_back(std::move(job), std::move(requester));
   }
-  std::vector<std::pair<std::unique_ptr<Job>, service::Customer>> jobs_;
+  std::vector<std::pair<std::unique_ptr<Job>, service::Requester>> jobs_;
 };
 
 class SessionWorkers : public SessionTest {

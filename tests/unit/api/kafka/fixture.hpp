@@ -113,8 +113,8 @@ struct FakeParts : service::PartService {
 
 // Large work waits until the test does it.
 struct FakeWorkers : service::WorkService {
-  bool takes_at_once(const Effort& effort) override { return effort.bytes < 64 * 1024; }
-  void add(std::unique_ptr<Job> job, service::Customer) override { jobs.push_back(std::move(job)); }
+  bool takes_at_once(const Cost& cost) override { return cost.bytes < 64 * 1024; }
+  void add(std::unique_ptr<Job> job, service::Requester) override { jobs.push_back(std::move(job)); }
   void do_next() {
     const auto job = std::move(jobs.front());
     jobs.pop_front();

@@ -103,23 +103,21 @@ class FakeParts : public service::PartService {
 // Keeps large work until the test lets it run.
 class HeldWork : public service::WorkService {
  public:
-  bool takes_at_once(const Effort& effort) override {
-    return effort.is_within({.records = 100, .bytes = 4096});
-  }
-  void add(std::unique_ptr<Job> job, service::Customer customer) override {
-    jobs_.emplace_back(std::move(job), std::move(customer));
+  bool takes_at_once(const Cost& cost) override { return cost.is_within({.records = 100, .bytes = 4096}); }
+  void add(std::unique_ptr<Job> job, service::Requester requester) override {
+    jobs_.emplace_back(std::move(job), std::move(requester));
   }
   bool run_one() {
     if (jobs_.empty()) return false;
-    const auto [job, customer] = std::move(jobs_.front());
+    const auto [job, requester] = std::move(jobs_.front());
     jobs_.pop_front();
     job->work();
-    if (!customer.is_gone()) job->finish();
+    if (!requester.is_gone()) job->finish();
     return true;
   }
 
  private:
-  std::deque<std::pair<std::unique_ptr<Job>, service::Customer>> jobs_;
+  std::deque<std::pair<std::unique_ptr<Job>, service::Requester>> jobs_;
 };
 
 struct Member : service::FakeNode {

@@ -194,7 +194,7 @@ TEST_F(TailsWithLogs, LargeBatchesComeFromAWorkerInTheirOrder) {
 TEST(UnpackedStretch, EndsBehindAGroupAndKeepsOneCopyOfWhatRepeats) {
   const auto entry =
       test::mixed(1, {test::batch_group(Bytes::of("no batch"), 100'000), test::plain_group({"next"})});
-  EXPECT_GE(UnpackedStretch::effort_for(*entry).records, 100'000u);
+  EXPECT_GE(UnpackedStretch::cost_for(*entry).records, 100'000u);
   const UnpackedStretch stretch(*entry, 10, 11);
   EXPECT_FALSE(stretch.has(10));
   EXPECT_TRUE(stretch.has(100'009));

@@ -10,22 +10,22 @@ namespace {
 
 using testing::ElementsAre;
 using testing::HasSubstr;
-using transport::GuestBook;
+using transport::RecentLogins;
 
 constexpr std::uint64_t day_ms = 24ull * 60 * 60 * 1000;
 
 class DoorWatchTest : public testing::Test {
  protected:
   void come(std::optional<access::Mark> secret, std::string name, std::optional<std::uint64_t> ends_ms = {}) {
-    guests.came({secret, std::move(name), ends_ms}, GuestBook::Clock::now());
+    principals.came({secret, std::move(name), ends_ms}, RecentLogins::Clock::now());
   }
 
-  GuestBook guests;
+  RecentLogins principals;
   std::shared_ptr<access::Keyring> keyring = std::make_shared<access::Keyring>(
       *access::Keyring::read(line_of(access::new_secret()) + "\n" + line_of(access::new_secret())));
   const access::Mark newest = keyring->all()[0].mark(), former = keyring->all()[1].mark();
   asio::io_context io;
-  DoorWatch door{io, guests, keyring, false};
+  DoorWatch door{io, principals, keyring, false};
 };
 
 TEST_F(DoorWatchTest, SaysNothingAsLongAsNobodyHasToDoAnything) {
@@ -41,7 +41,7 @@ TEST_F(DoorWatchTest, NamesWhoUsesAnOlderSecretAndWhoseTokenEndsSoon) {
 }
 
 TEST_F(DoorWatchTest, NamesWhoSpeaksWithoutTlsWhileThatIsAllowed) {
-  const DoorWatch open(io, guests, keyring, true);
+  const DoorWatch open(io, principals, keyring, true);
   EXPECT_THAT(open.in_words(), ElementsAre(HasSubstr("nobody did")));
   come({}, "10.0.0.7");
   EXPECT_THAT(open.in_words(), ElementsAre(HasSubstr("this came from 10.0.0.7")));

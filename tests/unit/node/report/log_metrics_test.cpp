@@ -76,7 +76,7 @@ TEST_F(LogMetrics, NameTheBusiestLogsAndTheReadersThatAreFurthestBehind) {
   EXPECT_EQ(series_in(text, "bellwether_reader_behind_messages"), series_by_name_max);
   EXPECT_THAT(text, Not(HasSubstr("quick")));
   EXPECT_THAT(text, HasSubstr("\nbellwether_logs 1001\n"));
-  EXPECT_GT(census().effort().records, 1000U) << "a worker makes so long a text (CA1)";
+  EXPECT_GT(census().cost().records, 1000U) << "a worker makes so long a text (CA1)";
 }
 
 TEST_F(LogMetrics, ATokenSeesNoNamesOfOtherLogsButTheirGreatestLag) {

@@ -6,15 +6,15 @@
 #include <vector>
 
 #include "base/leftovers.hpp"
-#include "state/command_effort.hpp"
+#include "state/command_cost.hpp"
 #include "store_samples.hpp"
 
-namespace bellwether::effort_test {
+namespace bellwether::cost_test {
 namespace {
 
 using namespace store_samples;
 
-constexpr Effort small{.records = 1'000, .bytes = 100'000};
+constexpr Cost small{.records = 1'000, .bytes = 100'000};
 
 Writer with_keys(int count) {
   Writer writer;
@@ -23,24 +23,24 @@ Writer with_keys(int count) {
 }
 
 bool are_small(const state::Store& store, const std::vector<command::Command>& commands) {
-  state::CommandEffort effort(store, small);
-  for (const command::Command& command : commands) effort.add(command);
-  return effort.is_within_limit();
+  state::CommandCost cost(store, small);
+  for (const command::Command& command : commands) cost.add(command);
+  return cost.is_within_limit();
 }
 
-TEST(CommandEffort, ADeletionIsAsLargeAsItsRange) {
+TEST(CommandCost, ADeletionIsAsLargeAsItsRange) {
   const Writer writer = with_keys(2'000);
   EXPECT_TRUE(are_small(writer.store, {remove(keys_with_prefix("k/19"))}));
   EXPECT_FALSE(are_small(writer.store, {remove(keys_with_prefix("k/"))}));
 }
 
-TEST(CommandEffort, ACompactionIsAsLargeAsWhatItDrops) {
+TEST(CommandCost, ACompactionIsAsLargeAsWhatItDrops) {
   const Writer writer = with_keys(2'000);
   EXPECT_TRUE(are_small(writer.store, {command::Compact{500}}));
   EXPECT_FALSE(are_small(writer.store, {command::Compact{1'500}}));
 }
 
-TEST(CommandEffort, TheEndOfALeaseIsAsLargeAsItsKeys) {
+TEST(CommandCost, TheEndOfALeaseIsAsLargeAsItsKeys) {
   Writer writer;
   const SessionId lease = session_of(7);
   writer.run(command::Open{{.id = lease, .ttl_ms = 1'000}});
@@ -52,13 +52,13 @@ TEST(CommandEffort, TheEndOfALeaseIsAsLargeAsItsKeys) {
   EXPECT_FALSE(are_small(writer.store, {command::End{lease}}));
 }
 
-TEST(CommandEffort, ALockIsMoreWorkThanAPut) {
+TEST(CommandCost, ALockIsMoreWorkThanAPut) {
   const command::Transaction lock{{command::Acquire{"k", "v", 0, SessionId{1, 2}}}};
   EXPECT_TRUE(are_small({}, std::vector<command::Command>(100, put("k", "v"))));
   EXPECT_FALSE(are_small({}, std::vector<command::Command>(100, lock)));
 }
 
-TEST(CommandEffort, ReadsCountWhatEarlierCommandsOfTheEntryWrite) {
+TEST(CommandCost, ReadsCountWhatEarlierCommandsOfTheEntryWrite) {
   const std::string value(30'000, 'x');
   const command::Transaction read{{command::Read{keys_with_prefix("")}}, true};
   EXPECT_TRUE(are_small({}, {put("a", value), read}));
@@ -99,4 +99,4 @@ TEST(History, ARevisionOfManyBlocksKeepsItsOrderThroughACompaction) {
 }
 
 }  // namespace
-}  // namespace bellwether::effort_test
+}  // namespace bellwether::cost_test

@@ -1,4 +1,4 @@
-#include "api/etcd/efforts.hpp"
+#include "api/etcd/costs.hpp"
 
 #include <google/protobuf/io/coded_stream.h>
 #include <google/protobuf/wire_format_lite.h>
@@ -21,17 +21,17 @@ bool has_few_fields(std::string_view message) {
 
 }  // namespace
 
-Effort effort_of_showing(const Outcome& outcome) {
-  Effort effort;
+Cost cost_of_showing(const Outcome& outcome) {
+  Cost cost;
   for (const ToldRecord& told : outcome.records) {
-    effort += effort_of_showing(*told.record);
-    if (is_counted_out(effort)) break;
+    cost += cost_of_showing(*told.record);
+    if (is_counted_out(cost)) break;
   }
-  return effort;
+  return cost;
 }
 
 // The parser only copies the large value of a put.
-Effort effort_of_parsing(std::string_view message, bool is_flat) {
+Cost cost_of_parsing(std::string_view message, bool is_flat) {
   constexpr std::size_t short_bytes_max = 1024;
   if (is_flat && message.size() > short_bytes_max && has_few_fields(message)) return copying(message.size());
   return {.bytes = message.size()};

@@ -1,4 +1,4 @@
-// state/command_effort.hpp: how much work the commands of one entry will be, before any of them runs (docs/internals/calm.md, CA1). Both
+// state/command_cost.hpp: how much work the commands of one entry will be, before any of them runs (docs/internals/calm.md, CA1). Both
 // branches of a transaction count, so the estimate errs on the large side.
 // Cost:    logarithmic for each operation. The keys of a session that ends are counted until the limit is passed.
 // Threads: none, no lock.
@@ -7,7 +7,7 @@
 #include <cstdint>
 #include <string_view>
 
-#include "base/effort.hpp"
+#include "base/cost.hpp"
 #include "protocol/command.hpp"
 #include "state/store.hpp"
 
@@ -16,15 +16,15 @@ namespace bellwether::state {
 // To change a key takes as long as to look at so many.
 constexpr std::uint64_t records_per_change = 4;
 
-class CommandEffort {
+class CommandCost {
  public:
-  CommandEffort(const Store& store, const Effort& limit) : store_(store), limit_(limit) {}
+  CommandCost(const Store& store, const Cost& limit) : store_(store), limit_(limit) {}
 
   void add(const command::Command& command);
   // A command that has run already is run again on the keys of an earlier revision, if its outcome tells records (KV5).
   void add_recall(const command::Command& command, Revision earlier);
 
-  const Effort& sum() const { return sum_; }
+  const Cost& sum() const { return sum_; }
   bool is_within_limit() const { return sum_.is_within(limit_); }
 
  private:
@@ -53,18 +53,18 @@ class CommandEffort {
   void count_locking(std::string_view value);
   void count_for_reader(std::uint64_t places, std::uint64_t bytes);
   void count_all_readers();
-  Effort content_of(const KeyRange& range) const;
-  Effort content_of_key(std::string_view key) const;
+  Cost content_of(const KeyRange& range) const;
+  Cost content_of_key(std::string_view key) const;
 
   const Store& store_;
-  const Effort limit_;
-  Effort sum_;
+  const Cost limit_;
+  Cost sum_;
   // The commands so far write this much, which a later one may find in its range.
-  Effort written_;
+  Cost written_;
   std::uint64_t longest_value_ = 0;
   // The commands so far may add so many readers, and so many places and bytes to them.
   std::uint64_t new_readers_ = 0;
-  Effort new_places_;
+  Cost new_places_;
 };
 
 }  // namespace bellwether::state

@@ -1,4 +1,4 @@
-#include "state/command_effort.hpp"
+#include "state/command_cost.hpp"
 
 #include <algorithm>
 #include <variant>
@@ -7,22 +7,22 @@
 
 namespace bellwether::state {
 
-void CommandEffort::add(const command::Command& command) {
+void CommandCost::add(const command::Command& command) {
   if (is_within_limit()) std::visit([this](const auto& one) { count(one); }, command);
 }
 
-void CommandEffort::add_recall(const command::Command& command, Revision earlier) {
+void CommandCost::add_recall(const command::Command& command, Revision earlier) {
   const auto* transaction = std::get_if<command::Transaction>(&command);
   if (transaction == nullptr || !tells_records(*transaction)) return;
   const History& history = store_.history();
-  const Effort then = history.effort_upto(earlier);
-  const Effort all = history.effort_upto(store_.revision());
+  const Cost then = history.cost_upto(earlier);
+  const Cost all = history.cost_upto(store_.revision());
   // The events that were changed in one entry with `earlier` are not counted. They are few, or a block of the history at most.
   sum_ += {.records = records_per_change * (all.records - then.records), .bytes = all.bytes - then.bytes};
   add(command);
 }
 
-void CommandEffort::count(const command::Transaction& transaction) {
+void CommandCost::count(const command::Transaction& transaction) {
   for (const command::Compare& compare : transaction.compares) {
     if (!is_within_limit()) return;
     sum_.records += compare.keys.is_one_key() ? 1 : content_of(compare.keys).records;
@@ -35,7 +35,7 @@ void CommandEffort::count(const command::Transaction& transaction) {
 }
 
 // A key that is let go of gets a new record with the same value, and perhaps a lock delay.
-void CommandEffort::count(const command::End& end) {
+void CommandCost::count(const command::End& end) {
   sum_.records += records_per_change;
   store_.sessions().visit_held_while(end.session, [&](const std::string& key) {
     sum_.records += 2 * records_per_change;
@@ -44,81 +44,81 @@ void CommandEffort::count(const command::End& end) {
   });
 }
 
-void CommandEffort::count(const command::Compact& compaction) {
-  sum_ += store_.history().effort_upto(compaction.revision);
+void CommandCost::count(const command::Compact& compaction) {
+  sum_ += store_.history().cost_upto(compaction.revision);
 }
 
 // Which sessions the name has is found out by looking at all of them.
-void CommandEffort::count(const command::Revoke&) {
+void CommandCost::count(const command::Revoke&) {
   sum_.records += records_per_change * (1 + store_.sessions().size() + 2 * store_.sessions().held());
 }
 
-void CommandEffort::count(const command::SetPlaces& setting) {
+void CommandCost::count(const command::SetPlaces& setting) {
   const Reader* reader = store_.readers().find(setting.reader);
   if (reader == nullptr) ++new_readers_;
   sum_.records += records_per_change * setting.places.size();
   if (!is_within_limit()) return;
-  Effort added{.bytes = setting.reader.size()};
+  Cost added{.bytes = setting.reader.size()};
   for (const command::Place& place : setting.places)
     added +=
         {.records = reader == nullptr || reader->find(place.part) == nullptr, .bytes = place.text.size()};
   count_for_reader(added.records, added.bytes);
 }
 
-void CommandEffort::count(const command::RemovePlaces& removal) {
+void CommandCost::count(const command::RemovePlaces& removal) {
   sum_.records += records_per_change * (1 + removal.parts.size());
 }
 
-void CommandEffort::count(const command::SetAgreement& setting) {
+void CommandCost::count(const command::SetAgreement& setting) {
   if (store_.readers().find(setting.reader) == nullptr) ++new_readers_;
   count_for_reader(0, setting.reader.size() + setting.kind.size() + setting.bytes.size());
 }
 
 // Nobody knows beforehand how many readers have to go to make room (LG11).
-void CommandEffort::count_for_reader(std::uint64_t places, std::uint64_t bytes) {
+void CommandCost::count_for_reader(std::uint64_t places, std::uint64_t bytes) {
   sum_ += {.records = records_per_change, .bytes = bytes};
   new_places_ += {.records = places, .bytes = bytes};
   if (!store_.readers().has_room_for(new_readers_, new_places_.records, new_places_.bytes))
     count_all_readers();
 }
 
-void CommandEffort::count_all_readers() {
+void CommandCost::count_all_readers() {
   const Readers& readers = store_.readers();
   sum_.records +=
       records_per_change * (1 + readers.size() + new_readers_ + readers.place_count() + new_places_.records);
 }
 
-void CommandEffort::count(const command::Put& put) {
+void CommandCost::count(const command::Put& put) {
   if (put.with_previous || put.keeps_value) sum_ += content_of_key(put.key);
   count_write(put.value);
 }
 
-void CommandEffort::count(const command::Delete& removal) {
+void CommandCost::count(const command::Delete& removal) {
   const bool is_plain = removal.keys.is_one_key() && !removal.with_previous;
-  const Effort content = is_plain ? Effort{.records = 1} : content_of(removal.keys);
+  const Cost content = is_plain ? Cost{.records = 1} : content_of(removal.keys);
   sum_ +=
       {.records = records_per_change * content.records, .bytes = removal.with_previous ? content.bytes : 0};
 }
 
-void CommandEffort::count_write(std::string_view value) {
+void CommandCost::count_write(std::string_view value) {
   sum_ += {.records = records_per_change, .bytes = value.size()};
   written_ += {.records = 1, .bytes = value.size()};
   longest_value_ = std::max<std::uint64_t>(longest_value_, value.size());
 }
 
 // Beside the key, a lock looks up its session and changes the list of what that session holds.
-void CommandEffort::count_locking(std::string_view value) {
+void CommandCost::count_locking(std::string_view value) {
   count_write(value);
   sum_.records += 2 * records_per_change;
 }
 
-Effort CommandEffort::content_of(const KeyRange& range) const {
+Cost CommandCost::content_of(const KeyRange& range) const {
   if (range.is_one_key()) return content_of_key(range.first);
   const KeyOrder::Summary summary = store_.keys().summary_of_range(range);
-  return Effort{.records = 1 + summary.keys, .bytes = summary.bytes} + written_;
+  return Cost{.records = 1 + summary.keys, .bytes = summary.bytes} + written_;
 }
 
-Effort CommandEffort::content_of_key(std::string_view key) const {
+Cost CommandCost::content_of_key(std::string_view key) const {
   const KeyRecord* present = store_.keys().present(key);
   return {.records = 1,
           .bytes = std::max<std::uint64_t>(longest_value_, present ? present->value.size() : 0)};

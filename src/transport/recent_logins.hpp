@@ -1,5 +1,5 @@
-// transport/guest_book.hpp: who has come to a closed node of late, so that somebody who changes its secret, or closes it, sees who
-// is left behind: programs by the secret of their token, and addresses that speak without TLS.
+// transport/recent_logins.hpp: the principals that have connected to a secured node recently: programs by the secret of their token,
+// and addresses that connect without TLS. An operator who rotates the secret or turns on authentication sees who would be locked out.
 // Threads: the I/O thread.
 #pragma once
 
@@ -16,24 +16,24 @@
 
 namespace bellwether::transport {
 
-class GuestBook {
+class RecentLogins {
  public:
   using Clock = std::chrono::steady_clock;
-  // A guest is remembered for that long after its last connection has ended.
+  // A principal is remembered for that long after its last connection has ended.
   static constexpr std::chrono::hours kept{1};
-  static constexpr std::size_t guests_max = 1'000;
+  static constexpr std::size_t principals_max = 1'000;
 
-  struct Guest {
+  struct Principal {
     std::optional<access::Mark> secret;    // none: it speaks without TLS
     std::string name;                      // of the program, or an address
     std::optional<std::uint64_t> ends_ms;  // when its token does
     std::string rights = {};               // as Grant::rights()
-    auto operator<=>(const Guest&) const = default;
+    auto operator<=>(const Principal&) const = default;
   };
 
-  void came(const Guest& guest, Clock::time_point now);
-  void went(const Guest& guest, Clock::time_point now);
-  std::vector<Guest> all(Clock::time_point now) const;
+  void came(const Principal& principal, Clock::time_point now);
+  void went(const Principal& principal, Clock::time_point now);
+  std::vector<Principal> all(Clock::time_point now) const;
 
  private:
   struct Stay {
@@ -41,7 +41,7 @@ class GuestBook {
     Clock::time_point last;  // that one of them began or ended
     bool is_over(Clock::time_point now) const { return connections == 0 && now - last > kept; }
   };
-  std::map<Guest, Stay> guests_;
+  std::map<Principal, Stay> principals_;
 };
 
 }  // namespace bellwether::transport

@@ -1,0 +1,40 @@
+#include "transport/recent_logins.hpp"
+
+#include <gtest/gtest.h>
+
+namespace bellwether::transport::recent_logins_test {
+namespace {
+
+using std::chrono::minutes;
+
+const RecentLogins::Principal web{.secret = {}, .name = "10.0.0.7", .ends_ms = {}};
+
+TEST(RecentLoginsTest, KnowsWhoIsThereAndForAWhileWhoWas) {
+  RecentLogins book;
+  const RecentLogins::Clock::time_point begin{};
+  book.came(web, begin);
+  book.came(web, begin);
+  book.went(web, begin + minutes(1));
+  EXPECT_EQ(book.all(begin + minutes(500)).size(), 1u);
+  book.went(web, begin + minutes(500));
+  EXPECT_EQ(book.all(begin + minutes(559)).size(), 1u);
+  EXPECT_TRUE(book.all(begin + minutes(561)).empty());
+}
+
+TEST(RecentLoginsTest, HasRoomForNewOnesWhenOldOnesAreLongGone) {
+  RecentLogins book;
+  const RecentLogins::Clock::time_point begin{};
+  for (std::size_t i = 0; i < RecentLogins::principals_max; ++i) {
+    const RecentLogins::Principal principal{.secret = {}, .name = std::to_string(i), .ends_ms = {}};
+    book.came(principal, begin);
+    book.went(principal, begin);
+  }
+  book.came(web, begin);
+  book.went(web, begin);
+  EXPECT_EQ(book.all(begin).size(), RecentLogins::principals_max);
+  book.came(web, begin + minutes(61));
+  EXPECT_EQ(book.all(begin + minutes(61)), std::vector{web});
+}
+
+}  // namespace
+}  // namespace bellwether::transport::recent_logins_test
