@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "../unit/service/fake_node.hpp"
-#include "api/kafka/calls.hpp"
+#include "api/kafka/api_table.hpp"
 #include "api/kafka/frames.hpp"
 #include "api/kafka/server.hpp"
 #include "base/assert.hpp"
@@ -16,31 +16,31 @@
 namespace bellwether::kafka {
 namespace {
 
-std::vector<std::string> frames_in(std::string_view stream, std::size_t piece_bytes_max) {
+std::vector<std::string> frames_in(std::string_view stream, std::size_t chunk_bytes_max) {
   Frames frames(limits::request_bytes_max);
   std::vector<std::string> found;
   while (!stream.empty() && !frames.refused_length()) {
     const auto space = frames.space();
-    const std::size_t size = std::min({piece_bytes_max, stream.size(), space.size()});
+    const std::size_t size = std::min({chunk_bytes_max, stream.size(), space.size()});
     std::memcpy(space.data(), stream.data(), size);
     stream.remove_prefix(size);
-    frames.grew(size);
-    while (!frames.whole().empty()) found.emplace_back(frames.take().text());
+    frames.on_read(size);
+    while (!frames.complete().empty()) found.emplace_back(frames.take().text());
   }
   return found;
 }
 
 // Returns how many bytes the request has, or nullopt if it is refused.
-std::optional<std::size_t> read_request(const Calls::Entry& entry, Version version, const Bytes& body) {
+std::optional<std::size_t> read_request(const ApiTable::Entry& entry, Version version, const Bytes& body) {
   Wire io = Wire::reading(body, version);
-  entry.read(io);
-  if (!io.problem().empty()) return std::nullopt;
+  entry.decode(io);
+  if (!io.error().empty()) return std::nullopt;
   return body.size() - io.rest().size();
 }
 
-void read_in_every_version(const Calls::Entry& entry, const Bytes& body) {
-  for (std::int16_t number = entry.row.first; number <= entry.row.last; ++number) {
-    const Version version{number, number >= entry.row.flexible_from};
+void read_in_every_version(const ApiTable::Entry& entry, const Bytes& body) {
+  for (std::int16_t number = entry.api.min_version; number <= entry.api.max_version; ++number) {
+    const Version version{number, number >= entry.api.flexible_from};
     const auto size = read_request(entry, version, body);
     if (!size || *size == 0) continue;
     BELLWETHER_ASSERT(read_request(entry, version, body.slice(0, *size)) == size);
@@ -57,9 +57,9 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   static service::FakeNode node;
   static const kafka::Server server(node, io.get_executor(), {});
   fuzz::Input input(data, size);
-  const std::size_t piece_bytes_max = std::size_t{1} << (input.byte() % 12);
+  const std::size_t chunk_bytes_max = std::size_t{1} << (input.byte() % 12);
   const Bytes bytes = fuzz::copy_of(input.piece(size));
-  BELLWETHER_ASSERT(kafka::frames_in(bytes.text(), piece_bytes_max) == kafka::frames_in(bytes.text(), size));
-  for (const auto& [key, entry] : server.calls().all()) kafka::read_in_every_version(entry, bytes);
+  BELLWETHER_ASSERT(kafka::frames_in(bytes.text(), chunk_bytes_max) == kafka::frames_in(bytes.text(), size));
+  for (const auto& [key, entry] : server.apis().all()) kafka::read_in_every_version(entry, bytes);
   return 0;
 }

@@ -1,9 +1,9 @@
 bellwether_layer(kafka
   SOURCES
-    call.cpp calls.cpp code.cpp frames.cpp intake.cpp server.cpp session.cpp wire.cpp
-    cluster_view.cpp fetch.cpp list_offsets.cpp metadata.cpp packing.cpp produce.cpp refused_batches.cpp
-    fetch_turns.cpp time_index.cpp time_search.cpp
-    admin_cluster.cpp admin_configs.cpp admin_series.cpp admin_settings.cpp admin_topics.cpp sasl_calls.cpp
-    agreed_terms.cpp consumer_group.cpp coordination.cpp coordinator.cpp group_calls.cpp group_messages.cpp group_tool_calls.cpp
-    attendance.cpp member_ids.cpp offset_calls.cpp partition_coverage.cpp special_offsets.cpp
+    api_table.cpp error_codes.cpp frames.cpp request_context.cpp sasl.cpp server.cpp session.cpp wire.cpp
+    cluster_view.cpp metadata.cpp produce.cpp produce_admission.cpp refused_batches.cpp
+    fetch.cpp fetch_fairness.cpp fetch_records.cpp list_offsets.cpp time_index.cpp time_search.cpp
+    admin_cluster.cpp admin_configs.cpp admin_runner.cpp admin_topics.cpp config_entries.cpp
+    consumer_group.cpp coordinator.cpp coordinator_runtime.cpp group_admin.cpp group_apis.cpp group_metadata.cpp
+    member_ids.cpp member_liveness.cpp negative_offsets.cpp offset_apis.cpp partition_coverage.cpp
   DEPENDS service base access protocol state records transport)

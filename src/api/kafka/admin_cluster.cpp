@@ -1,9 +1,10 @@
-// DescribeCluster and DescribeLogDirs (api/kafka/admin_calls.hpp).
+// Handles DescribeCluster and DescribeLogDirs.
 #include <algorithm>
 
-#include "api/kafka/admin_calls.hpp"
+#include "api/kafka/authorized_operations.hpp"
 #include "api/kafka/cluster_view.hpp"
-#include "api/kafka/operations.hpp"
+#include "api/kafka/handlers.hpp"
+#include "api/kafka/shared_messages.hpp"
 #include "service/log_service.hpp"
 #include "service/part_service.hpp"
 
@@ -11,55 +12,48 @@ namespace bellwether::kafka {
 namespace {
 
 struct DescribeClusterRequest {
-  bool with_operations = false;
-  void fields(Wire& io) { io.field(with_operations); }
+  bool include_cluster_authorized_operations = false;
+  void fields(Wire& io) { io.field(include_cluster_authorized_operations); }
 };
 
-struct DescribeClusterAnswer {
+struct DescribeClusterResponse {
   ClusterView view;
-  std::int32_t allowed = operations::not_told;
+  std::int32_t cluster_authorized_operations = operations::omitted;
 
   void fields(Wire& io) {
-    io.constant(std::int32_t{0});  // throttle time
-    io.constant(Code::none);
-    io.constant(std::optional<std::string_view>());
-    io.field(view.id);
-    io.field(view.leader.id);
+    io.constant(std::int32_t{0});                    // throttle_time_ms
+    io.constant(Code::none);                         // error_code
+    io.constant(std::optional<std::string_view>());  // error_message
+    io.field(view.cluster_id);
+    io.field(view.leader.node_id);  // controller_id
     write_brokers(io, view, true);
-    io.field(allowed);
+    io.field(cluster_authorized_operations);
   }
 };
 
-// An unconfirmed member closes the connection without a response, since its list of members may be old.
-void describe_cluster(const CallPtr& call, DescribeClusterRequest request,
-                      const asio::any_io_executor& executor) {
-  with_leader(call, executor, [call, request](bool is_confirmed) {
-    if (!is_confirmed || call->is_gone()) return call->hang_up();
-    call->answer(DescribeClusterAnswer{view_of(*call), request.with_operations
-                                                           ? operations::on_cluster(call->grant())
-                                                           : operations::not_told});
+// A node without a confirmed leader disconnects instead of responding: its list of brokers may be stale.
+void describe_cluster(const ContextPtr& context, DescribeClusterRequest request) {
+  with_leader(context, [context, request](bool is_confirmed) {
+    if (!is_confirmed || context->is_gone()) return context->disconnect();
+    DescribeClusterResponse response{view_of(*context)};
+    if (request.include_cluster_authorized_operations)
+      response.cluster_authorized_operations = operations::on_cluster(context->grant());
+    context->respond(std::move(response));
   });
 }
 
 struct DescribeLogDirsRequest {
-  struct Topic {
-    std::string_view name;
-    std::vector<std::int32_t> parts;
-    void fields(Wire& io) {
-      io.field(name);
-      io.field(parts);
-    }
-  };
-  // Null stands for all parts of all logs.
+  using Topic = TopicPartitions<std::int32_t>;  // {topic, partitions}
+  // Null requests all partitions of all topics.
   std::optional<std::vector<Topic>> topics;
 
   void fields(Wire& io) { io.field(topics); }
 
-  // The answer goes through the logs that there are, so its cost does not depend on what a request repeats.
+  // The handler iterates over the existing topics, so duplicates in a request do not add to its cost.
   void prepare(std::int16_t) {
     if (!topics) return;
     std::ranges::stable_sort(*topics, {}, &Topic::name);
-    for (Topic& topic : *topics) std::ranges::sort(topic.parts);
+    for (Topic& topic : *topics) std::ranges::sort(topic.partitions);
   }
   const Topic* find(std::string_view name) const {
     const auto found = std::ranges::lower_bound(*topics, name, {}, &Topic::name);
@@ -67,85 +61,76 @@ struct DescribeLogDirsRequest {
   }
 };
 
-// A member has one folder. Its path is nothing that every token should see.
-struct LogFolder {
-  struct Part {
-    std::int32_t number = 0;
-    std::int64_t bytes = 0;
+// A node has one data directory. The real path is hidden, because not every token should see it.
+struct DescribeLogDirsResult {
+  struct Partition {
+    std::int32_t partition_index = 0;
+    std::int64_t partition_size = 0;
     void fields(Wire& io) {
-      io.field(number);
-      io.field(bytes);
-      io.constant(std::int64_t{0});  // lag
-      io.constant(false);            // is being moved here
+      io.field(partition_index);
+      io.field(partition_size);
+      io.constant(std::int64_t{0});  // offset_lag
+      io.constant(false);            // is_future_key
     }
   };
-  struct Topic {
-    std::string name;
-    std::vector<Part> parts = {};
-    void fields(Wire& io) {
-      io.field(name);
-      io.field(parts);
-    }
-  };
+  using Topic = TopicPartitions<Partition, std::string>;
   std::vector<Topic> topics;
 
   void fields(Wire& io) {
-    io.constant(Code::none);
-    io.constant(std::string_view("/data"));
+    io.constant(Code::none);                 // error_code
+    io.constant(std::string_view("/data"));  // log_dir
     io.field(topics);
-    if (io.upto(3)) return;
-    // The size of the disk and its free room are not told.
-    io.constant(std::int64_t{-1});
-    io.constant(std::int64_t{-1});
+    if (io.from(4)) io.constant(std::int64_t{-1});  // total_bytes
+    if (io.from(4)) io.constant(std::int64_t{-1});  // usable_bytes
   }
 };
 
-struct DescribeLogDirsAnswer {
-  std::vector<LogFolder> folders = std::vector<LogFolder>(1);
+struct DescribeLogDirsResponse {
+  std::vector<DescribeLogDirsResult> results = std::vector<DescribeLogDirsResult>(1);
   void fields(Wire& io) {
-    io.constant(std::int32_t{0});  // throttle time
-    if (io.from(3)) io.constant(Code::none);
-    io.field(folders);
+    io.constant(std::int32_t{0});             // throttle_time_ms
+    if (io.from(3)) io.constant(Code::none);  // error_code
+    io.field(results);
   }
 };
 
-// All parts share the segments, so a part's size is an estimate: the share of all its bytes that its kept messages stand for.
-std::int64_t estimate_kept_bytes(const state::Part& part, const service::PartSpan& span) {
+// All partitions share the segment files, so a partition's size is estimated from the bytes ever appended to
+// it and the fraction of its records that is still retained.
+std::int64_t estimate_kept_bytes(const state::Part& partition, const service::PartSpan& span) {
   if (span.next == 0) return 0;
   const double share = static_cast<double>(span.next - span.first) / static_cast<double>(span.next);
-  return static_cast<std::int64_t>(share * static_cast<double>(part.bytes));
+  return static_cast<std::int64_t>(share * static_cast<double>(partition.bytes));
 }
 
-void describe_log_dirs(const CallPtr& call, const DescribeLogDirsRequest& request) {
-  const state::Logs& logs = call->service().logs()->logs();
-  DescribeLogDirsAnswer answer;
+void describe_log_dirs(const ContextPtr& context, const DescribeLogDirsRequest& request) {
+  const state::Logs& logs = context->service().logs()->logs();
+  DescribeLogDirsResponse response;
   Cost cost;
-  for (const auto& [name, log] : logs.all()) {
-    const auto* asked = request.topics ? request.find(name) : nullptr;
-    if ((request.topics && asked == nullptr) || !service::may_use_log(call->grant(), name)) continue;
-    LogFolder::Topic topic{name};
-    for (const PartId id : log.parts) {
-      const state::Part& part = *logs.find(id);
-      const auto number = static_cast<std::int32_t>(part.number);
-      if (asked != nullptr && !std::ranges::binary_search(asked->parts, number)) continue;
-      if (const auto span = call->service().parts()->span(id, service::own_work))
-        topic.parts.push_back({number, estimate_kept_bytes(part, *span)});
+  for (const auto& [name, stored_topic] : logs.all()) {
+    const auto* requested = request.topics ? request.find(name) : nullptr;
+    if ((request.topics && requested == nullptr) || !service::may_use_log(context->grant(), name)) continue;
+    DescribeLogDirsResult::Topic topic{name};
+    for (const PartId id : stored_topic.parts) {
+      const state::Part& partition = *logs.find(id);
+      const auto partition_index = static_cast<std::int32_t>(partition.number);
+      if (requested != nullptr && !std::ranges::binary_search(requested->partitions, partition_index))
+        continue;
+      if (const auto span = context->service().parts()->span(id, service::own_work))
+        topic.partitions.push_back({partition_index, estimate_kept_bytes(partition, *span)});
     }
-    cost += {.records = topic.parts.size(), .bytes = name.size()};
-    answer.folders.front().topics.push_back(std::move(topic));
+    cost += {.records = topic.partitions.size(), .bytes = name.size()};
+    response.results.front().topics.push_back(std::move(topic));
   }
-  call->answer(std::move(answer), cost);
+  context->respond(std::move(response), cost);
 }
 
 }  // namespace
 
-void add_cluster_calls(Calls& calls, const asio::any_io_executor& executor) {
-  calls.add<DescribeClusterRequest>({.key = 60, .name = "DescribeCluster", .flexible_from = 0},
-                                    [executor](const CallPtr& call, DescribeClusterRequest request) {
-                                      describe_cluster(call, request, executor);
-                                    });
-  calls.add<DescribeLogDirsRequest>({.key = 35, .name = "DescribeLogDirs", .last = 4, .flexible_from = 2},
-                                    describe_log_dirs);
+void add_cluster_apis(ApiTable& apis) {
+  apis.add<DescribeClusterRequest>({.api_key = 60, .name = "DescribeCluster", .flexible_from = 0},
+                                   describe_cluster);
+  apis.add<DescribeLogDirsRequest>(
+      {.api_key = 35, .name = "DescribeLogDirs", .max_version = 4, .flexible_from = 2}, describe_log_dirs);
 }
 
 }  // namespace bellwether::kafka

@@ -1,185 +1,185 @@
-// DescribeConfigs, AlterConfigs and IncrementalAlterConfigs (api/kafka/admin_calls.hpp).
+// Handles DescribeConfigs, AlterConfigs and IncrementalAlterConfigs.
 #include <algorithm>
 
-#include "api/kafka/admin_calls.hpp"
-#include "api/kafka/admin_settings.hpp"
+#include "api/kafka/config_entries.hpp"
+#include "api/kafka/handlers.hpp"
 #include "service/log_service.hpp"
 
 namespace bellwether::kafka {
 namespace {
 
-// These are Kafka's numbers for what has settings.
+// These are Kafka's values of resource_type.
 constexpr std::int8_t topic_resource = 2;
 constexpr std::int8_t broker_resource = 4;
 
-Verdict unknown_resource() { return {Code::invalid_request, "only topics and brokers have settings here"}; }
+ApiError unknown_resource() { return {Code::invalid_request, "only topics and brokers have settings here"}; }
 
 struct Resource {
-  std::int8_t type = 0;
-  std::string_view name;
+  std::int8_t resource_type = 0;
+  std::string_view resource_name;
 };
 
 struct ResourceResult {
-  Verdict verdict;
+  ApiError error;
   Resource resource;
   void fields(Wire& io) {
-    io.field(verdict.code);
-    io.field(verdict.why);
-    io.field(resource.type);
-    io.field(resource.name);
-  }
-};
-
-template <typename Result>
-struct ConfigsAnswer {
-  std::vector<Result> results;
-  void fields(Wire& io) {
-    io.constant(std::int32_t{0});  // throttle time
-    io.field(results);
+    io.field(error.error_code);
+    io.field(error.error_message);
+    io.field(resource.resource_type);
+    io.field(resource.resource_name);
   }
 };
 
 // ---- DescribeConfigs
 
-struct DescribedSetting {
-  ShownSetting setting;
-  bool is_read_only = false;
+struct DescribeConfigsResourceResult {
+  ConfigEntry config;
+  bool read_only = false;
   void fields(Wire& io) {
-    io.field(setting.name);
-    io.field(setting.value);
-    io.field(is_read_only);
-    if (io.upto(0)) io.field(setting.is_default);
-    if (io.from(1)) io.constant(setting.source());
-    io.constant(false);                // is sensitive
+    io.field(config.name);
+    io.field(config.value);
+    io.field(read_only);
+    if (io.upto(0)) io.field(config.is_default);
+    if (io.from(1)) io.constant(config.config_source());
+    io.constant(false);                // is_sensitive
     if (io.from(1)) io.empty_array();  // synonyms
     if (io.upto(2)) return;
-    io.constant(static_cast<std::int8_t>(setting.type));
+    io.constant(static_cast<std::int8_t>(config.config_type));
     io.constant(std::optional<std::string_view>());  // documentation
   }
 };
 
-struct DescribedResource {
+struct DescribeConfigsResult {
   ResourceResult head;
-  std::vector<DescribedSetting> settings = {};
+  std::vector<DescribeConfigsResourceResult> configs = {};
   void fields(Wire& io) {
     head.fields(io);
-    io.field(settings);
+    io.field(configs);
   }
 };
 
-struct ResourceToDescribe {
+struct DescribeConfigsResource {
   Resource resource;
-  // No names stand for all settings.
-  std::vector<std::string_view> names;
-  std::vector<ShownSetting> found;
+  // An empty list requests all configs.
+  std::vector<std::string_view> configuration_keys;
+  std::vector<ConfigEntry> found;
 
   void fields(Wire& io) {
-    io.field(resource.type);
-    io.field(resource.name);
-    io.field(names);
+    io.field(resource.resource_type);
+    io.field(resource.resource_name);
+    io.field(configuration_keys);
   }
 
-  Plan plan(const Call& call) {
-    if (resource.type == broker_resource) {
-      // The empty name asks what was set for all brokers while they ran.
-      if (!resource.name.empty())
-        found = settings_of_member(size_of_cluster(call.service()), call.service().logs()->default_parts());
-      return Verdict();
+  Plan plan(const RequestContext& context) {
+    if (resource.resource_type == broker_resource) {
+      // An empty name requests the dynamic cluster-wide defaults, of which there are none.
+      if (!resource.resource_name.empty())
+        found = broker_configs(size_of_cluster(context.service()), context.service().logs()->default_parts());
+      return ApiError();
     }
-    if (resource.type != topic_resource) return unknown_resource();
-    if (!is_log_name(resource.name))
-      return Verdict{Code::invalid_topic_exception, std::string(log_name_rule)};
-    if (!service::may_use_log(call.grant(), resource.name))
-      return verdict_of(*service::refuse(call.grant(), service::OfLog{access::Right::read, resource.name}));
-    const service::LogService& logs = *call.service().logs();
-    const state::NamedLog* log = logs.logs().find(resource.name);
-    if (log == nullptr) return verdict_of(logs.no_such_log(resource.name, call.grant()));
-    found = settings_of_log(log->retain_ms, size_of_cluster(call.service()));
-    return Verdict();
+    if (resource.resource_type != topic_resource) return unknown_resource();
+    if (!is_log_name(resource.resource_name)) return invalid_topic_name();
+    if (!service::may_use_log(context.grant(), resource.resource_name))
+      return api_error_of(
+          *service::refuse(context.grant(), service::OfLog{access::Right::read, resource.resource_name}));
+    const service::LogService& logs = *context.service().logs();
+    const state::NamedLog* topic = logs.logs().find(resource.resource_name);
+    if (topic == nullptr) return api_error_of(logs.no_such_log(resource.resource_name, context.grant()));
+    found = topic_configs(topic->retain_ms, size_of_cluster(context.service()));
+    return ApiError();
   }
 
-  DescribedResource result(const Call&, Verdict verdict) {
-    DescribedResource described{{std::move(verdict), resource}};
-    for (ShownSetting& setting : std::exchange(found, {})) {
-      if (names.empty() || std::ranges::find(names, setting.name) != names.end())
-        described.settings.push_back({std::move(setting), resource.type == broker_resource});
+  DescribeConfigsResult result(const RequestContext&, ApiError error) {
+    DescribeConfigsResult described{{std::move(error), resource}};
+    for (ConfigEntry& config : std::exchange(found, {})) {
+      if (configuration_keys.empty() ||
+          std::ranges::find(configuration_keys, config.name) != configuration_keys.end())
+        described.configs.push_back({std::move(config), resource.resource_type == broker_resource});
     }
     return described;
   }
 };
 
 struct DescribeConfigsRequest {
-  static constexpr bool only_validates = true;
-  std::vector<ResourceToDescribe> items;
+  static constexpr bool validate_only = true;
+  std::vector<DescribeConfigsResource> resources;
   void fields(Wire& io) {
-    io.field(items);
-    io.limit_logs(items.size());
-    if (io.from(1)) io.constant(false);  // with synonyms
-    if (io.from(3)) io.constant(false);  // with documentation
+    io.field(resources);
+    io.limit_topics(resources.size());
+    if (io.from(1)) io.constant(false);  // include_synonyms
+    if (io.from(3)) io.constant(false);  // include_documentation
   }
 };
+using DescribeConfigsResponse = ResultsResponse<DescribeConfigsResult>;
 
 // ---- AlterConfigs and IncrementalAlterConfigs
 
-struct SettingOperation : WantedSetting {
+struct IncrementalAlterableConfig : AlterableConfig {
   void fields(Wire& io) {
     io.field(name);
-    io.field(operation);
+    io.field(config_operation);
     io.field(value);
   }
 };
 
-template <typename Setting>
-struct ResourceToAlter {
+template <typename Config>
+struct AlterConfigsResource {
   Resource resource;
-  std::vector<Setting> settings;
+  std::vector<Config> configs;
 
   void fields(Wire& io) {
-    io.field(resource.type);
-    io.field(resource.name);
-    io.field(settings);
+    io.field(resource.resource_type);
+    io.field(resource.resource_name);
+    io.field(configs);
   }
 
-  Plan plan(const Call& call) const {
-    if (resource.type == broker_resource)
-      return Verdict{Code::invalid_config, "a member takes its settings from its flags, when it starts"};
-    if (resource.type != topic_resource) return unknown_resource();
-    const auto found = log_to_change(call, resource.name);
+  Plan plan(const RequestContext& context) const {
+    if (resource.resource_type == broker_resource)
+      return ApiError{Code::invalid_config, "a member takes its settings from its flags, when it starts"};
+    if (resource.resource_type != topic_resource) return unknown_resource();
+    const auto found = topic_to_change(context, resource.resource_name);
     if (!found) return found.error();
-    const state::NamedLog& log = **found;
-    // AlterConfigs sets back whatever it does not name.
-    const auto retain_ms =
-        retention_after_all(settings, std::is_same_v<Setting, SettingOperation> ? log.retain_ms : 0);
+    const state::NamedLog& topic = **found;
+    // AlterConfigs resets every config that the request does not name.
+    const auto retain_ms = retention_after_all(
+        configs, std::is_same_v<Config, IncrementalAlterableConfig> ? topic.retain_ms : 0);
     if (!retain_ms) return retain_ms.error();
-    if (*retain_ms == log.retain_ms) return Verdict();
-    if (log.id == messages_log) return messages_is_fixed();
+    if (*retain_ms == topic.retain_ms) return ApiError();
+    if (topic.id == messages_log) return default_topic_is_fixed();
     return ChangeLogRequest{
-        .action = ChangeLogRequest::Action::set, .log = log.name, .id = log.id, .retain_ms = *retain_ms};
+        .action = ChangeLogRequest::Action::set, .log = topic.name, .id = topic.id, .retain_ms = *retain_ms};
   }
 
-  ResourceResult result(const Call&, Verdict verdict) const { return {std::move(verdict), resource}; }
+  ResourceResult result(const RequestContext&, ApiError error) const { return {std::move(error), resource}; }
 };
 
-template <typename Setting>
+template <typename Config>
 struct AlterRequest {
-  std::vector<ResourceToAlter<Setting>> items;
-  bool only_validates = false;
+  std::vector<AlterConfigsResource<Config>> resources;
+  bool validate_only = false;
   void fields(Wire& io) {
-    io.field(items);
-    io.limit_logs(items.size());
-    io.field(only_validates);
+    io.field(resources);
+    io.limit_topics(resources.size());
+    io.field(validate_only);
   }
 };
+using AlterConfigsRequest = AlterRequest<AlterableConfig>;
+using IncrementalAlterConfigsRequest = AlterRequest<IncrementalAlterableConfig>;
+// IncrementalAlterConfigsResponse has the same fields.
+using AlterConfigsResponse = ResultsResponse<ResourceResult>;
 
 }  // namespace
 
-void add_config_calls(Calls& calls, const asio::any_io_executor& executor) {
-  add_series<DescribeConfigsRequest, ConfigsAnswer<DescribedResource>>(
-      calls, executor, {.key = 32, .name = "DescribeConfigs", .last = 4, .flexible_from = 4});
-  add_series<AlterRequest<WantedSetting>, ConfigsAnswer<ResourceResult>>(
-      calls, executor, {.key = 33, .name = "AlterConfigs", .last = 2, .flexible_from = 2});
-  add_series<AlterRequest<SettingOperation>, ConfigsAnswer<ResourceResult>>(
-      calls, executor, {.key = 44, .name = "IncrementalAlterConfigs", .last = 1, .flexible_from = 1});
+void add_config_apis(ApiTable& apis) {
+  add_admin_api<AlterConfigsResponse>(
+      apis, &AlterConfigsRequest::resources,
+      {.api_key = 33, .name = "AlterConfigs", .max_version = 2, .flexible_from = 2});
+  add_admin_api<AlterConfigsResponse>(
+      apis, &IncrementalAlterConfigsRequest::resources,
+      {.api_key = 44, .name = "IncrementalAlterConfigs", .max_version = 1, .flexible_from = 1});
+  add_admin_api<DescribeConfigsResponse>(
+      apis, &DescribeConfigsRequest::resources,
+      {.api_key = 32, .name = "DescribeConfigs", .max_version = 4, .flexible_from = 4});
 }
 
 }  // namespace bellwether::kafka

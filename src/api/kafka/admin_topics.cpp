@@ -1,11 +1,10 @@
-// CreateTopics, DeleteTopics, CreatePartitions and DeleteRecords (api/kafka/admin_calls.hpp). Every member has every part, so a replication
-// factor and the members that a request chooses for a part are taken, and have no effect.
+// Handles CreateTopics, DeleteTopics, CreatePartitions and DeleteRecords. Every node stores every partition,
+// so replication factors and replica assignments are accepted and ignored.
 #include <algorithm>
-#include <map>
 
-#include "api/kafka/admin_calls.hpp"
-#include "api/kafka/admin_settings.hpp"
 #include "api/kafka/cluster_view.hpp"
+#include "api/kafka/config_entries.hpp"
+#include "api/kafka/handlers.hpp"
 #include "service/log_service.hpp"
 #include "service/part_service.hpp"
 
@@ -14,382 +13,358 @@ namespace {
 
 using LogAction = ChangeLogRequest::Action;
 
-template <typename Result, int throttle_from>
-struct TopicsAnswer {
-  std::vector<Result> results;
-  void fields(Wire& io) {
-    if (io.from(throttle_from)) io.constant(std::int32_t{0});
-    io.field(results);
+// The leader enforces the same limits. This check provides Kafka's error codes and serves `validate_only`.
+std::optional<ApiError> check_partition_count(const state::Logs& logs, std::size_t before,
+                                              std::int64_t count) {
+  using bellwether::limits::log_parts_max, bellwether::limits::logs_max, bellwether::limits::parts_max;
+  if (count < 1 || static_cast<std::size_t>(count) > log_parts_max)
+    return ApiError{Code::invalid_partitions, "a log has 1 to " + std::to_string(log_parts_max) + " parts"};
+  if (static_cast<std::size_t>(count) <= before) {
+    return ApiError{Code::invalid_partitions,
+                    "the log has " + std::to_string(before) + " parts already, and can only get more"};
   }
-};
-
-// The leader checks the limits again. They are checked here for Kafka's code, and for a request that only validates.
-std::optional<Verdict> refuse_parts(const state::Logs& logs, std::size_t parts_before, std::int64_t parts) {
-  namespace of_logs = bellwether::limits;
-  if (parts < 1 || static_cast<std::size_t>(parts) > of_logs::log_parts_max)
-    return Verdict{Code::invalid_partitions,
-                   "a log has 1 to " + std::to_string(of_logs::log_parts_max) + " parts"};
-  if (static_cast<std::size_t>(parts) <= parts_before) {
-    return Verdict{Code::invalid_partitions,
-                   "the log has " + std::to_string(parts_before) + " parts already, and can only get more"};
-  }
-  if (logs.has_room_for(parts_before == 0 ? 1 : 0, static_cast<std::size_t>(parts) - parts_before))
-    return std::nullopt;
-  return Verdict{Code::policy_violation, "a cluster has at most " + std::to_string(of_logs::logs_max) +
-                                             " logs and " + std::to_string(of_logs::parts_max) +
-                                             " parts; remove some logs"};
+  if (logs.has_room_for(before == 0 ? 1 : 0, static_cast<std::size_t>(count) - before)) return std::nullopt;
+  return ApiError{Code::policy_violation, "a cluster has at most " + std::to_string(logs_max) + " logs and " +
+                                              std::to_string(parts_max) + " parts; remove some logs"};
 }
 
-// Keeps only the first entry of each topic, and marks it if there were more. As with Kafka, such a topic gets one result and is not
-// changed, because the entries may contradict each other.
-template <typename Topic>
-void merge_duplicates(std::vector<Topic>& topics) {
-  std::map<decltype(topics.front().identity()), std::size_t> places;
-  std::vector<Topic> distinct;
-  for (Topic& topic : topics) {
-    const auto [place, is_new] = places.try_emplace(topic.identity(), distinct.size());
-    if (is_new) distinct.push_back(std::move(topic));
-    distinct[place->second].is_duplicate = !is_new;
-  }
-  topics = std::move(distinct);
+// As in Kafka, a topic that is named twice gets one error and is not changed: the entries may conflict.
+template <typename Topic, typename KeyOf>
+void mark_duplicates(Wire& io, std::vector<Topic>& topics, KeyOf key_of) {
+  io.limit_topics(topics.size());
+  if (!io.error().empty()) return;
+  merge_topics(topics, key_of, [](Topic& first, const Topic&) { first.is_duplicate = true; });
 }
 
-Verdict named_twice() { return {Code::invalid_request, "the request names this topic more than once"}; }
+ApiError duplicate_topic() { return {Code::invalid_request, "the request names this topic more than once"}; }
 
 // ---- CreateTopics
 
-struct CreatedSetting {
-  ShownSetting setting;
+struct CreatableTopicConfigs {
+  ConfigEntry config;
   void fields(Wire& io) {
-    io.field(setting.name);
-    io.field(setting.value);
-    io.constant(false);  // is read-only
-    io.constant(setting.source());
-    io.constant(false);  // is sensitive
+    io.field(config.name);
+    io.field(config.value);
+    io.constant(false);  // read_only
+    io.constant(config.config_source());
+    io.constant(false);  // is_sensitive
   }
 };
 
-struct CreatedTopic {
+struct CreatableTopicResult {
   std::string_view name;
-  Verdict verdict;
-  Uuid id = {};
-  std::int32_t parts = -1;
-  std::int16_t copies = -1;
-  std::vector<CreatedSetting> settings = {};
+  ApiError error;
+  Uuid topic_id = {};
+  std::int32_t num_partitions = -1;
+  std::int16_t replication_factor = -1;
+  std::vector<CreatableTopicConfigs> configs = {};
 
   void fields(Wire& io) {
     io.field(name);
-    if (io.from(7)) io.field(id);
-    io.field(verdict.code);
-    if (io.from(1)) io.field(verdict.why);
+    if (io.from(7)) io.field(topic_id);
+    io.field(error.error_code);
+    if (io.from(1)) io.field(error.error_message);
     if (io.upto(4)) return;
-    io.field(parts);
-    io.field(copies);
-    io.field(settings);
+    io.field(num_partitions);
+    io.field(replication_factor);
+    io.field(configs);
   }
 };
 
-struct TopicToCreate {
-  struct Placement {
-    std::vector<std::int32_t> members;
+struct CreatableTopic {
+  struct Assignment {
+    std::vector<std::int32_t> broker_ids;
     void fields(Wire& io) {
-      io.constant(std::int32_t{0});  // the part
-      io.field(members);
+      io.constant(std::int32_t{0});  // partition_index
+      io.field(broker_ids);
     }
   };
   std::string_view name;
-  // -1 leaves the number to the placements, or to the default.
-  std::int32_t parts = -1;
-  std::vector<Placement> placements;
-  std::vector<WantedSetting> settings;
+  // With -1 the assignments or the broker's default determine the count.
+  std::int32_t num_partitions = -1;
+  std::vector<Assignment> assignments;
+  std::vector<AlterableConfig> configs;
   std::uint64_t retain_ms = 0;
   bool is_duplicate = false;
 
-  std::string_view identity() const { return name; }
-
   void fields(Wire& io) {
     io.field(name);
-    io.field(parts);
-    io.constant(std::int16_t{0});  // replication factor
-    io.field(placements);
-    io.field(settings);
+    io.field(num_partitions);
+    io.constant(std::int16_t{0});  // replication_factor
+    io.field(assignments);
+    io.field(configs);
   }
 
-  Plan plan(const Call& call) {
-    if (is_duplicate) return named_twice();
-    if (!is_log_name(name)) return Verdict{Code::invalid_topic_exception, std::string(log_name_rule)};
+  Plan plan(const RequestContext& context) {
+    if (is_duplicate) return duplicate_topic();
+    if (!is_log_name(name)) return invalid_topic_name();
     ChangeLogRequest change{.action = LogAction::make, .log = std::string(name)};
-    if (const auto refusal = service::refuse_change(call.grant(), change)) return verdict_of(*refusal);
-    const state::Logs& logs = call.service().logs()->logs();
+    if (const auto refusal = service::refuse_change(context.grant(), change)) return api_error_of(*refusal);
+    const state::Logs& logs = context.service().logs()->logs();
     if (logs.find(name) != nullptr)
-      return Verdict{Code::topic_already_exists, "the log " + change.log + " exists already"};
-    if (parts == -1)
-      parts = static_cast<std::int32_t>(placements.empty() ? call.service().logs()->default_parts()
-                                                           : placements.size());
-    if (auto refusal = refuse_parts(logs, 0, parts)) return *std::move(refusal);
-    const auto retention = retention_after_all(settings, 0);
+      return ApiError{Code::topic_already_exists, "the log " + change.log + " exists already"};
+    if (num_partitions == -1)
+      num_partitions = static_cast<std::int32_t>(
+          assignments.empty() ? context.service().logs()->default_parts() : assignments.size());
+    if (auto refusal = check_partition_count(logs, 0, num_partitions)) return *std::move(refusal);
+    const auto retention = retention_after_all(configs, 0);
     if (!retention) return retention.error();
     retain_ms = *retention;
-    change.parts = static_cast<std::uint32_t>(parts);
+    change.parts = static_cast<std::uint32_t>(num_partitions);
     change.retain_ms = retain_ms;
     return change;
   }
 
-  CreatedTopic result(const Call& call, Verdict verdict) const {
-    CreatedTopic created{name, std::move(verdict)};
-    if (created.verdict.code != Code::none) return created;
-    if (const state::NamedLog* log = call.service().logs()->logs().find(name)) created.id = uuid_of(log->id);
-    const ClusterSize size = size_of_cluster(call.service());
-    created.parts = parts;
-    created.copies = static_cast<std::int16_t>(size.members);
-    for (ShownSetting& setting : settings_of_log(retain_ms, size))
-      created.settings.push_back({std::move(setting)});
+  CreatableTopicResult result(const RequestContext& context, ApiError error) const {
+    CreatableTopicResult created{name, std::move(error)};
+    if (created.error.error_code != Code::none) return created;
+    if (const state::NamedLog* topic = context.service().logs()->logs().find(name))
+      created.topic_id = uuid_of(topic->id);
+    const ClusterSize size = size_of_cluster(context.service());
+    created.num_partitions = num_partitions;
+    created.replication_factor = static_cast<std::int16_t>(size.brokers);
+    for (ConfigEntry& config : topic_configs(retain_ms, size)) created.configs.push_back({std::move(config)});
     return created;
   }
 };
 
 struct CreateTopicsRequest {
-  std::vector<TopicToCreate> items;
-  bool only_validates = false;
+  std::vector<CreatableTopic> topics;
+  bool validate_only = false;
   void fields(Wire& io) {
-    io.field(items);
-    io.limit_logs(items.size());
-    if (io.problem().empty()) merge_duplicates(items);
-    io.constant(std::int32_t{0});  // timeout
-    if (io.from(1)) io.field(only_validates);
+    io.field(topics);
+    mark_duplicates(io, topics, &CreatableTopic::name);
+    io.constant(std::int32_t{0});  // timeout_ms
+    if (io.from(1)) io.field(validate_only);
   }
 };
+using CreateTopicsResponse = ResultsResponse<CreatableTopicResult, 2>;
 
 // ---- DeleteTopics
 
-struct DeletedTopic {
+struct DeletableTopicResult {
   std::optional<std::string> name;
-  Uuid id = {};
-  Verdict verdict;
+  Uuid topic_id = {};
+  ApiError error;
   void fields(Wire& io) {
     io.field(name);
-    if (io.from(6)) io.field(id);
-    io.field(verdict.code);
-    if (io.from(5)) io.field(verdict.why);
+    if (io.from(6)) io.field(topic_id);
+    io.field(error.error_code);
+    if (io.from(5)) io.field(error.error_message);
   }
 };
 
-struct TopicToDelete {
-  // A topic without a name is meant by its id.
+struct DeleteTopicState {
+  // If the name is null, topic_id identifies the topic.
   std::optional<std::string> name;
-  Uuid id = {};
+  Uuid topic_id = {};
   bool is_duplicate = false;
 
-  std::pair<std::optional<std::string>, Uuid> identity() const { return {name, name ? Uuid() : id}; }
+  std::pair<std::optional<std::string>, Uuid> identity() const { return {name, name ? Uuid() : topic_id}; }
 
   void fields(Wire& io) {
     io.field(name);
-    io.field(id);
+    io.field(topic_id);
   }
 
-  Plan plan(const Call& call) {
-    if (is_duplicate) return named_twice();
-    if (name && id != Uuid())
-      return Verdict{Code::invalid_request, "name a topic either by its name or by its id"};
-    if (const auto refusal = service::refuse(call.grant(), access::Right::operate))
-      return verdict_of(*refusal);
+  Plan plan(const RequestContext& context) {
+    if (is_duplicate) return duplicate_topic();
+    if (name && topic_id != Uuid())
+      return ApiError{Code::invalid_request, "name a topic either by its name or by its id"};
+    if (const auto refusal = service::refuse(context.grant(), access::Right::operate))
+      return api_error_of(*refusal);
     if (!name) {
-      const state::NamedLog* log = call.service().logs()->logs().find(log_id_of(id));
-      if (log == nullptr) return Verdict{Code::unknown_topic_id, "no log has this id"};
-      name = log->name;
+      const state::NamedLog* topic = context.service().logs()->logs().find(log_id_of(topic_id));
+      if (topic == nullptr) return ApiError{Code::unknown_topic_id, "no log has this id"};
+      name = topic->name;
     }
-    const auto log = log_to_change(call, *name);
-    if (!log) return log.error();
-    if ((*log)->id == messages_log) return messages_is_fixed();
-    id = uuid_of((*log)->id);
-    return ChangeLogRequest{.action = LogAction::remove, .log = *name, .id = (*log)->id};
+    const auto topic = topic_to_change(context, *name);
+    if (!topic) return topic.error();
+    if ((*topic)->id == messages_log) return default_topic_is_fixed();
+    topic_id = uuid_of((*topic)->id);
+    return ChangeLogRequest{.action = LogAction::remove, .log = *name, .id = (*topic)->id};
   }
 
-  DeletedTopic result(const Call&, Verdict verdict) { return {std::move(name), id, std::move(verdict)}; }
+  DeletableTopicResult result(const RequestContext&, ApiError error) {
+    return {std::move(name), topic_id, std::move(error)};
+  }
 };
 
 struct DeleteTopicsRequest {
-  static constexpr bool only_validates = false;
-  std::vector<TopicToDelete> items;
+  static constexpr bool validate_only = false;
+  std::vector<DeleteTopicState> topics;
   void fields(Wire& io) {
     if (io.from(6)) {
-      io.field(items);
+      io.field(topics);
     } else {
-      std::vector<std::string> names;
-      io.field(names);
-      for (std::string& name : names) items.push_back({std::move(name)});
+      std::vector<std::string> topic_names;
+      io.field(topic_names);
+      for (std::string& name : topic_names) topics.push_back({std::move(name)});
     }
-    io.limit_logs(items.size());
-    if (io.problem().empty()) merge_duplicates(items);
-    io.constant(std::int32_t{0});  // timeout
+    mark_duplicates(io, topics, &DeleteTopicState::identity);
+    io.constant(std::int32_t{0});  // timeout_ms
   }
 };
+using DeleteTopicsResponse = ResultsResponse<DeletableTopicResult, 1>;
 
 // ---- CreatePartitions
 
-struct WidenedTopic {
+struct CreatePartitionsTopicResult {
   std::string_view name;
-  Verdict verdict;
+  ApiError error;
   void fields(Wire& io) {
     io.field(name);
-    io.field(verdict.code);
-    io.field(verdict.why);
+    io.field(error.error_code);
+    io.field(error.error_message);
   }
 };
 
-struct TopicToWiden {
-  struct Placement {
-    std::vector<std::int32_t> members;
-    void fields(Wire& io) { io.field(members); }
+struct CreatePartitionsTopic {
+  struct Assignment {
+    std::vector<std::int32_t> broker_ids;
+    void fields(Wire& io) { io.field(broker_ids); }
   };
   std::string_view name;
-  std::int32_t parts = 0;
+  std::int32_t count = 0;
   bool is_duplicate = false;
-
-  std::string_view identity() const { return name; }
 
   void fields(Wire& io) {
     io.field(name);
-    io.field(parts);
-    io.constant(std::vector<Placement>());
+    io.field(count);
+    io.constant(std::vector<Assignment>());  // assignments
   }
 
-  Plan plan(const Call& call) const {
-    if (is_duplicate) return named_twice();
-    const auto found = log_to_change(call, name);
+  Plan plan(const RequestContext& context) const {
+    if (is_duplicate) return duplicate_topic();
+    const auto found = topic_to_change(context, name);
     if (!found) return found.error();
-    const state::NamedLog& log = **found;
-    if (log.id == messages_log) return messages_is_fixed();
-    if (auto refusal = refuse_parts(call.service().logs()->logs(), log.parts.size(), parts))
+    const state::NamedLog& topic = **found;
+    if (topic.id == messages_log) return default_topic_is_fixed();
+    if (auto refusal = check_partition_count(context.service().logs()->logs(), topic.parts.size(), count))
       return *std::move(refusal);
-    return ChangeLogRequest{
-        .action = LogAction::set, .log = log.name, .id = log.id, .parts = static_cast<std::uint32_t>(parts)};
+    return ChangeLogRequest{.action = LogAction::set,
+                            .log = topic.name,
+                            .id = topic.id,
+                            .parts = static_cast<std::uint32_t>(count)};
   }
 
-  WidenedTopic result(const Call&, Verdict verdict) const { return {name, std::move(verdict)}; }
+  CreatePartitionsTopicResult result(const RequestContext&, ApiError error) const {
+    return {name, std::move(error)};
+  }
 };
 
 struct CreatePartitionsRequest {
-  std::vector<TopicToWiden> items;
-  bool only_validates = false;
+  std::vector<CreatePartitionsTopic> topics;
+  bool validate_only = false;
   void fields(Wire& io) {
-    io.field(items);
-    io.limit_logs(items.size());
-    if (io.problem().empty()) merge_duplicates(items);
-    io.constant(std::int32_t{0});  // timeout
-    io.field(only_validates);
+    io.field(topics);
+    mark_duplicates(io, topics, &CreatePartitionsTopic::name);
+    io.constant(std::int32_t{0});  // timeout_ms
+    io.field(validate_only);
   }
 };
+using CreatePartitionsResponse = ResultsResponse<CreatePartitionsTopicResult>;
 
 // ---- DeleteRecords
 
-struct TrimmedPart {
-  std::int32_t number = 0;
-  std::int64_t first = -1;
-  Code error = Code::none;
+struct DeleteRecordsPartitionResult {
+  std::int32_t partition_index = 0;
+  std::int64_t low_watermark = -1;
+  Code error_code = Code::none;
   void fields(Wire& io) {
-    io.field(number);
-    io.field(first);
-    io.field(error);
+    io.field(partition_index);
+    io.field(low_watermark);
+    io.field(error_code);
+  }
+};
+using DeleteRecordsTopicResult = TopicPartitions<DeleteRecordsPartitionResult>;
+
+struct DeleteRecordsPartition {
+  std::int32_t partition_index = 0;
+  // The records before this offset are deleted. -1 means the high watermark.
+  std::int64_t offset = 0;
+  Code error_code = Code::none;
+  PartId id{};
+  void fields(Wire& io) {
+    io.field(partition_index);
+    io.field(offset);
   }
 };
 
-struct TrimmedTopic {
-  std::string_view name;
-  std::vector<TrimmedPart> parts = {};
-  void fields(Wire& io) {
-    io.field(name);
-    io.field(parts);
-  }
-};
-
-struct TopicToTrim {
-  struct Part {
-    std::int32_t number = 0;
-    // -1 stands for the end of the part.
-    std::int64_t before = 0;
-    Code error = Code::none;
-    PartId id{};
-    void fields(Wire& io) {
-      io.field(number);
-      io.field(before);
-    }
-  };
-  std::string_view name;
-  std::vector<Part> parts;
-
-  void fields(Wire& io) {
-    io.field(name);
-    io.field(parts);
-  }
-
-  Plan plan(const Call& call) {
-    const auto found = log_to_change(call, name);
+struct DeleteRecordsTopic : TopicPartitions<DeleteRecordsPartition> {
+  Plan plan(const RequestContext& context) {
+    const auto found = topic_to_change(context, name);
     if (!found) return found.error();
-    const state::NamedLog& log = **found;
-    if (log.id == messages_log) return messages_is_fixed();
-    if (parts.size() > bellwether::limits::log_parts_max) return Verdict{Code::invalid_request};
-    ChangeLogRequest change{.action = LogAction::trim, .log = log.name, .id = log.id};
-    change.firsts.resize(log.parts.size());
+    const state::NamedLog& topic = **found;
+    if (topic.id == messages_log) return default_topic_is_fixed();
+    if (partitions.size() > bellwether::limits::log_parts_max) return ApiError{Code::invalid_request};
+    ChangeLogRequest change{.action = LogAction::trim, .log = topic.name, .id = topic.id};
+    change.firsts.resize(topic.parts.size());
     bool moves_any = false;
-    for (Part& part : parts) {
-      const auto number = static_cast<std::size_t>(part.number);
-      if (number >= log.parts.size()) {
-        part.error = Code::unknown_topic_or_partition;
+    for (DeleteRecordsPartition& partition : partitions) {
+      const auto index = static_cast<std::size_t>(partition.partition_index);
+      if (index >= topic.parts.size()) {
+        partition.error_code = Code::unknown_topic_or_partition;
         continue;
       }
-      part.id = log.parts[number];
-      const state::Part& stored = *call.service().logs()->logs().find(part.id);
-      const Offset first = part.before == -1 ? stored.next : static_cast<Offset>(part.before);
+      partition.id = topic.parts[index];
+      const state::Part& stored = *context.service().logs()->logs().find(partition.id);
+      const Offset first = partition.offset == -1 ? stored.next : static_cast<Offset>(partition.offset);
       if (first > stored.next) {
-        part.error = Code::offset_out_of_range;
+        partition.error_code = Code::offset_out_of_range;
       } else if (first > stored.first) {
-        change.firsts[number] = std::max(change.firsts[number], first);
+        change.firsts[index] = std::max(change.firsts[index], first);
         moves_any = true;
       }
     }
-    return moves_any ? Plan(std::move(change)) : Verdict();
+    return moves_any ? Plan(std::move(change)) : ApiError();
   }
 
-  TrimmedTopic result(const Call& call, const Verdict& verdict) const {
-    // Clients send this call to the leader of a part, and not to the controller.
-    const Code of_log = verdict.code == Code::not_controller ? Code::not_leader_or_follower : verdict.code;
-    TrimmedTopic trimmed{name};
-    trimmed.parts.reserve(parts.size());
-    for (const Part& part : parts) {
-      TrimmedPart& told = trimmed.parts.emplace_back();
-      told.number = part.number;
-      told.error = part.error == Code::none ? of_log : part.error;
-      if (told.error != Code::none) continue;
-      const auto span = call.service().parts()->span(part.id, call.grant());
-      if (span) told.first = static_cast<std::int64_t>(span->first);
-      if (!span) told.error = Code::unknown_topic_or_partition;
+  DeleteRecordsTopicResult result(const RequestContext& context, const ApiError& error) const {
+    // Clients send DeleteRecords to the partition's leader, not to the controller.
+    const Code topic_error =
+        error.error_code == Code::not_controller ? Code::not_leader_or_follower : error.error_code;
+    DeleteRecordsTopicResult topic{name};
+    topic.partitions.reserve(partitions.size());
+    for (const DeleteRecordsPartition& partition : partitions) {
+      DeleteRecordsPartitionResult& deleted = topic.partitions.emplace_back();
+      deleted.partition_index = partition.partition_index;
+      deleted.error_code = partition.error_code == Code::none ? topic_error : partition.error_code;
+      if (deleted.error_code != Code::none) continue;
+      const auto span = context.service().parts()->span(partition.id, context.grant());
+      if (span) deleted.low_watermark = static_cast<std::int64_t>(span->first);
+      if (!span) deleted.error_code = Code::unknown_topic_or_partition;
     }
-    return trimmed;
+    return topic;
   }
 };
 
 struct DeleteRecordsRequest {
-  static constexpr bool only_validates = false;
-  std::vector<TopicToTrim> items;
+  static constexpr bool validate_only = false;
+  std::vector<DeleteRecordsTopic> topics;
   void fields(Wire& io) {
-    io.field(items);
-    io.limit_logs(items.size());
-    io.constant(std::int32_t{0});  // timeout
+    io.field(topics);
+    io.limit_topics(topics.size());
+    io.constant(std::int32_t{0});  // timeout_ms
   }
 };
+using DeleteRecordsResponse = ResultsResponse<DeleteRecordsTopicResult>;
 
 }  // namespace
 
-void add_topic_calls(Calls& calls, const asio::any_io_executor& executor) {
-  add_series<CreateTopicsRequest, TopicsAnswer<CreatedTopic, 2>>(
-      calls, executor, {.key = 19, .name = "CreateTopics", .last = 7, .flexible_from = 5});
-  add_series<DeleteTopicsRequest, TopicsAnswer<DeletedTopic, 1>>(
-      calls, executor, {.key = 20, .name = "DeleteTopics", .last = 6, .flexible_from = 4});
-  add_series<CreatePartitionsRequest, TopicsAnswer<WidenedTopic, 0>>(
-      calls, executor, {.key = 37, .name = "CreatePartitions", .last = 3, .flexible_from = 2});
-  add_series<DeleteRecordsRequest, TopicsAnswer<TrimmedTopic, 0>>(
-      calls, executor, {.key = 21, .name = "DeleteRecords", .last = 2, .flexible_from = 2});
+void add_topic_apis(ApiTable& apis) {
+  add_admin_api<CreateTopicsResponse>(
+      apis, &CreateTopicsRequest::topics,
+      {.api_key = 19, .name = "CreateTopics", .max_version = 7, .flexible_from = 5});
+  add_admin_api<DeleteTopicsResponse>(
+      apis, &DeleteTopicsRequest::topics,
+      {.api_key = 20, .name = "DeleteTopics", .max_version = 6, .flexible_from = 4});
+  add_admin_api<CreatePartitionsResponse>(
+      apis, &CreatePartitionsRequest::topics,
+      {.api_key = 37, .name = "CreatePartitions", .max_version = 3, .flexible_from = 2});
+  add_admin_api<DeleteRecordsResponse>(
+      apis, &DeleteRecordsRequest::topics,
+      {.api_key = 21, .name = "DeleteRecords", .max_version = 2, .flexible_from = 2});
 }
 
 }  // namespace bellwether::kafka

@@ -14,13 +14,13 @@ namespace bellwether::kafka {
 namespace {
 
 // Kafka reserves the ids whose first half is 0.
-constexpr std::string_view uuid_front = "bellweth";
+constexpr std::string_view uuid_prefix = "bellweth";
 
 // The timer's handler owns the wait.
 class LeaderWait : public std::enable_shared_from_this<LeaderWait> {
  public:
   LeaderWait(service::LogService& logs, const asio::any_io_executor& executor, std::function<void(bool)> then)
-      : logs_(logs), timer_(executor, limits::leader_within), then_(std::move(then)) {}
+      : logs_(logs), timer_(executor, limits::leader_timeout), then_(std::move(then)) {}
 
   void start() {
     timer_.async_wait([self = shared_from_this()](std::error_code) { self->finish(false); });
@@ -36,11 +36,11 @@ class LeaderWait : public std::enable_shared_from_this<LeaderWait> {
   void confirm() {
     if (logs_.leadership().cut_off_since) return finish(false);
     if (!then_ || !knows_leader() || std::exchange(is_confirming_, true)) return;
-    logs_.confirm([weak = weak_from_this()](const Packet& answer) {
+    logs_.confirm([weak = weak_from_this()](const Packet& response) {
       const auto self = weak.lock();
       if (!self) return;
       self->is_confirming_ = false;
-      if (self->knows_leader()) self->finish(std::holds_alternative<Done>(answer));
+      if (self->knows_leader()) self->finish(std::holds_alternative<Done>(response));
     });
   }
 
@@ -60,10 +60,10 @@ struct ListedBroker {
   Broker broker;
   bool with_rack = false;
   void fields(Wire& io) {
-    io.field(broker.id);
+    io.field(broker.node_id);  // broker_id in DescribeCluster
     io.field(broker.host);
     io.field(broker.port);
-    if (with_rack) io.constant(std::optional<std::string_view>());
+    if (with_rack) io.constant(std::optional<std::string_view>());  // rack
   }
 };
 
@@ -77,21 +77,21 @@ bool is_broker(const MemberStatus& member, const service::LogService::MemberStat
 }  // namespace
 
 void write_brokers(Wire& io, const ClusterView& view, bool with_racks) {
-  std::vector<ListedBroker> listed;
-  for (const Broker& broker : view.brokers) listed.push_back({broker, with_racks});
-  io.field(listed);
+  std::vector<ListedBroker> brokers;
+  for (const Broker& broker : view.brokers) brokers.push_back({broker, with_racks});
+  io.field(brokers);
 }
 
-ClusterView view_of(const Call& call) {
-  const service::LogService& logs = *call.service().logs();
+ClusterView view_of(const RequestContext& context) {
+  const service::LogService& logs = *context.service().logs();
   const auto leadership = logs.leadership();
-  const StatusAnswer status = std::get<StatusAnswer>(call.service().status());
+  const StatusAnswer status = std::get<StatusAnswer>(context.service().status());
   ClusterView view;
-  view.id = status.cluster;
-  view.epoch = leadership.epoch;
+  view.cluster_id = status.cluster;
+  view.leader_epoch = leadership.epoch;
   for (const MemberStatus& member : status.members) {
     const auto state = logs.state_of(member.id);
-    const bool is_outside = !call.client().is_inside && !state.outside_address.empty();
+    const bool is_outside = !context.client().is_inside && !state.outside_address.empty();
     const auto address = transport::parse_address(is_outside ? state.outside_address : member.address);
     if (!address || logs.is_of_older_release(member.id)) continue;
     const Broker broker{static_cast<std::int32_t>(number(member.id)), address->host, address->port};
@@ -100,42 +100,42 @@ ClusterView view_of(const Call& call) {
     if (leads || is_broker(member, state, leadership) || status.members.size() == 1)
       view.brokers.push_back(broker);
     if (!member.vote && !leads) continue;
-    view.replicas.insert(leads ? view.replicas.begin() : view.replicas.end(), broker.id);
+    view.replica_nodes.insert(leads ? view.replica_nodes.begin() : view.replica_nodes.end(), broker.node_id);
     if (!leads && (!member.reachable || state.has_stopped)) {
-      view.offline.push_back(broker.id);
+      view.offline_replicas.push_back(broker.node_id);
     } else if (leads || state.is_in_sync) {
-      view.in_sync.push_back(broker.id);
+      view.isr_nodes.push_back(broker.node_id);
     }
   }
   return view;
 }
 
-void with_leader(const CallPtr& call, const asio::any_io_executor& executor, std::function<void(bool)> then) {
-  auto go_on = [call, then = std::move(then)](bool is_confirmed) {
-    if (!is_confirmed) call->close_after_answers();
+void with_leader(const ContextPtr& context, std::function<void(bool)> then) {
+  auto done = [context, then = std::move(then)](bool is_confirmed) {
+    if (!is_confirmed) context->close_after_responses();
     then(is_confirmed);
   };
-  std::make_shared<LeaderWait>(*call->service().logs(), executor, std::move(go_on))->start();
+  std::make_shared<LeaderWait>(*context->service().logs(), context->executor(), std::move(done))->start();
 }
 
-Uuid uuid_of(LogId log) {
+Uuid uuid_of(LogId topic) {
   Uuid uuid{};
-  std::ranges::copy(uuid_front, uuid.begin());
-  for (std::size_t at = uuid_front.size(); at < uuid.size(); ++at)
-    uuid[at] = static_cast<std::uint8_t>(number(log) >> 8 * (uuid.size() - 1 - at));
+  std::ranges::copy(uuid_prefix, uuid.begin());
+  for (std::size_t at = uuid_prefix.size(); at < uuid.size(); ++at)
+    uuid[at] = static_cast<std::uint8_t>(number(topic) >> 8 * (uuid.size() - 1 - at));
   return uuid;
 }
 
 LogId log_id_of(const Uuid& uuid) {
   std::uint64_t id = 0;
-  for (std::size_t at = uuid_front.size(); at < uuid.size(); ++at) id = id << 8 | uuid[at];
+  for (std::size_t at = uuid_prefix.size(); at < uuid.size(); ++at) id = id << 8 | uuid[at];
   return uuid_of(LogId{id}) == uuid ? LogId{id} : no_log_id;
 }
 
-std::optional<PartId> part_of(const state::NamedLog* log, std::int32_t number) {
-  if (log == nullptr || number < 0 || static_cast<std::size_t>(number) >= log->parts.size())
-    return std::nullopt;
-  return log->parts[static_cast<std::size_t>(number)];
+std::optional<PartId> find_partition(const state::NamedLog* topic, std::int32_t partition_index) {
+  const auto index = static_cast<std::size_t>(partition_index);
+  if (topic == nullptr || partition_index < 0 || index >= topic->parts.size()) return std::nullopt;
+  return topic->parts[index];
 }
 
 }  // namespace bellwether::kafka

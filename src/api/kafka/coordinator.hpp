@@ -1,8 +1,8 @@
-// api/kafka/coordinator.hpp: all groups during one leadership, as a state machine without a clock or a socket (KA7). It holds the groups
-// that have members, and takes any other one from the store when somebody names it. Whatever goes wrong with a group, the cure is the
-// same as after a change of the leader: the group is dropped here, and goes on from what is stored.
-// Bounds:  api/kafka/group_limits.hpp.
-// Cost:    a call costs as much as in ConsumerGroup. work() does a bounded share of what is due.
+// api/kafka/coordinator.hpp: all consumer groups of one leadership, as a state machine without I/O (KA7). It
+// keeps the groups with members in memory, and loads any other group on demand. After any failure a group is
+// dropped and resumes from the store, just as after a leader change.
+// Bounds:  api/kafka/limits.hpp.
+// Cost:    a request costs the same as in ConsumerGroup. work() does a bounded amount of what is due.
 // Threads: none, no lock.
 #pragma once
 
@@ -24,82 +24,82 @@
 
 namespace bellwether::kafka {
 
-// Each `readers` has to show all that was decided before this leadership, and every Write that on_written() was told of.
+// Each `group_store` must include all commits before this leadership, and each Write passed to on_written().
 class Coordinator {
  public:
-  // The command shows the texts of its Write.
+  // The result of command() has views into its Write.
   struct Write {
-    std::string group;
+    std::string group_id;
     command::ReaderTerms terms;
     state::Agreement agreement;
 
     command::SetAgreement command() const;
   };
 
-  // GroupSurroundings explains the last three arguments.
+  // GroupEnvironment documents the last three arguments.
   Coordinator(std::uint32_t epoch, std::function<std::string()> make_id,
               std::uint64_t initial_rebalance_delay_ms = 0, CountPartitions count_partitions = {});
   Coordinator(const Coordinator&) = delete;
   Coordinator& operator=(const Coordinator&) = delete;
 
-  void join(const state::Readers& readers, const JoinGroupRequest& request, Waiting<JoinGroupAnswer> waiting);
-  void sync(const state::Readers& readers, const SyncGroupRequest& request, Waiting<SyncGroupAnswer> waiting);
-  Code heartbeat(const state::Readers& readers, const HeartbeatRequest& request);
-  void leave(const state::Readers& readers, const LeaveGroupRequest& request,
-             std::function<void(LeaveGroupAnswer)> tell);
-  // Returns the terms under which the sender may change places, or why it may not. A negative generation is that of a tool.
-  tl::expected<command::ReaderTerms, Code> admit_commit(const state::Readers& readers, std::string_view group,
-                                                        std::int32_t generation, const MemberName& member);
-  // Returns null if the group has no members. The pointer is good until the next call.
-  const ConsumerGroup* find_with_members(const state::Readers& readers, std::string_view group);
-  // Calls `visit` with the name and the ConsumerGroup of each group that is held here.
+  void join(const state::Readers& group_store, const JoinGroupRequest& request, PendingJoin pending);
+  void sync(const state::Readers& group_store, const SyncGroupRequest& request, PendingSync pending);
+  Code heartbeat(const state::Readers& group_store, const HeartbeatRequest& request);
+  void leave(const state::Readers& group_store, const LeaveGroupRequest& request,
+             std::function<void(LeaveGroupResponse)> respond);
+  // Returns the conditions under which the sender may commit offsets. Admin tools send a negative generation.
+  tl::expected<command::ReaderTerms, Code> admit_commit(const state::Readers& group_store,
+                                                        std::string_view group_id, std::int32_t generation_id,
+                                                        const MemberIdentity& member);
+  // Returns null if the group has no members. The pointer is valid until the next call.
+  const ConsumerGroup* find_with_members(const state::Readers& group_store, std::string_view group_id);
+  // Calls `visit` with the id and the ConsumerGroup of each loaded group.
   template <typename Visit>
   void visit(const Visit& visit) const {
-    for (const auto& [name, held] : groups_) visit(name, held.group);
+    for (const auto& [group_id, loaded] : groups_) visit(group_id, loaded.group);
   }
 
   std::uint32_t epoch() const { return epoch_; }
   bool has_groups() const { return !groups_.empty(); }
 
-  // The caller tells only time for which a majority has confirmed this leader. A long pause counts as one step (SE2).
+  // The caller passes only time for which a majority has confirmed this leader. A long pause counts as a
+  // single step (SE2).
   void advance(std::uint64_t elapsed_ms);
-  // Takes up some of the stored groups with members, so that their members are thrown out even if none of them ever calls. It goes
-  // round and round, because the command of a deposed coordinator may give a group members at any time. Returns true at the end of a round.
-  bool look_for_groups(const state::Readers& readers);
-  // Answers everybody with NOT_COORDINATOR, by and by. Only the following three functions may be called afterwards.
+  // Loads some stored groups with members, so that members expire even if none sends a request. The scan
+  // repeats forever, because a deposed coordinator's write may arrive at any time. Returns true after a pass.
+  bool load_groups(const state::Readers& group_store);
+  // Makes work() fail all pending requests with NOT_COORDINATOR. Only the next three functions stay usable.
   void resign() { has_resigned_ = true; }
 
-  // Does one piece of what is due: it gives one answer, or looks at the timeouts of one group. Returns false if there was none.
+  // Delivers one response or checks the timeouts of one group. Returns false if nothing was due.
   bool work();
   std::optional<Write> take_write();
-  void on_written(std::string_view group, bool is_stored);
+  void on_written(std::string_view group_id, bool is_stored);
 
  private:
-  struct Held {
-    Held(GroupSurroundings& around, const state::Agreement* stored) : group(around, stored) {}
+  struct LoadedGroup {
+    LoadedGroup(GroupEnvironment& environment, const state::Agreement* stored) : group(environment, stored) {}
     ConsumerGroup group;
     std::uint64_t due = 0;
     std::size_t bytes = 0;
   };
-  using Groups = std::map<std::string, Held, std::less<>>;
+  using Groups = std::map<std::string, LoadedGroup, std::less<>>;
 
-  Groups::iterator find(const state::Readers& readers, std::string_view name);
-  Groups::iterator take_up(const state::Readers& readers, std::string_view name);
-  void settle(Groups::iterator held);
-  void settle_if_heard_again(Groups::iterator held);
-  void drop(Groups::iterator held);
-  template <typename Tell, typename Answer>
-  void answer(Tell tell, Answer fields);
+  Groups::iterator find(const state::Readers& group_store, std::string_view group_id);
+  Groups::iterator load(const state::Readers& group_store, std::string_view group_id);
+  void refresh(Groups::iterator loaded);
+  void refresh_if_heard_again(Groups::iterator loaded);
+  void drop(Groups::iterator loaded);
 
   const std::uint32_t epoch_;
-  GroupSurroundings around_;
+  GroupEnvironment environment_;
   Groups groups_;
-  // The names are the keys of groups_.
+  // The views point to the keys of groups_.
   std::set<std::pair<std::uint64_t, std::string_view>> timers_;
   std::size_t bytes_ = 0;
-  // These groups may have an agreement to store.
+  // These groups may have metadata to store.
   std::deque<std::string> writers_;
-  std::string next_to_look_at_;
+  std::string next_to_load_;
   bool has_resigned_ = false;
 };
 

@@ -1,10 +1,11 @@
-// Fetch: reads parts at the leader, and waits for messages if there are too few (KA9).
+// Handles Fetch: reads partitions at the leader, and long-polls if there are too few bytes (KA9).
 //
-//   look ──a part is missing, or an offset out of range──▶ confirm (KA11) ──▶ look
-//   look ──▶ read ──enough bytes, an error, or the time is over──▶ pack and answer
-//            read ──otherwise──▶ wait ──▶ look
+//   validate ──unknown partition or offset out of range──▶ confirm (KA11) ──▶ validate
+//   validate ──▶ read ──min_bytes reached, an error, or max_wait_ms over──▶ respond
+//                read ──otherwise──▶ wait ──▶ validate
 //
-// A read waits while other reads hold all the memory (LG14). It is two reads when some partitions have their turn first (KA12).
+// A read waits while other reads hold all the memory (LG14). It is split in two if some partitions have
+// priority (KA12).
 #include <algorithm>
 #include <asio/post.hpp>
 #include <asio/steady_timer.hpp>
@@ -20,10 +21,10 @@
 #include <vector>
 
 #include "api/kafka/cluster_view.hpp"
-#include "api/kafka/fetch_fields.hpp"
-#include "api/kafka/fetch_turns.hpp"
-#include "api/kafka/log_calls.hpp"
-#include "api/kafka/packing.hpp"
+#include "api/kafka/fetch_fairness.hpp"
+#include "api/kafka/fetch_messages.hpp"
+#include "api/kafka/fetch_records.hpp"
+#include "api/kafka/handlers.hpp"
 #include "service/log_service.hpp"
 #include "service/part_service.hpp"
 
@@ -32,16 +33,16 @@ namespace {
 
 using FetchClock = std::chrono::steady_clock;
 
-// Fetches with so many parts together go on in one step, each of which counts for `fetch_cost` more (CA17).
-constexpr std::size_t woken_parts_at_once = 1024;
+// One step wakes fetches with this many partitions in total. Each fetch adds `fetch_cost` to that (CA17).
+constexpr std::size_t partitions_per_step = 1024;
 constexpr std::size_t fetch_cost = 16;
 
-// Keeps the lease of a read alive until the socket has taken the response. The connection copies small pieces, so the last large one
-// gets it.
-void keep_until_sent(Pieces& response, std::shared_ptr<void> lease) {
-  constexpr std::size_t large_piece_bytes = 2048;
+// Keeps the read's memory lease until the socket has taken the response. The lease is attached to the last
+// large chunk, because the connection copies small ones.
+void keep_until_sent(Chunks& response, std::shared_ptr<void> lease) {
+  constexpr std::size_t large_chunk_bytes = 2048;
   const auto last = std::find_if(response.all.rbegin(), response.all.rend(),
-                                 [](const Bytes& piece) { return piece.size() >= large_piece_bytes; });
+                                 [](const Bytes& chunk) { return chunk.size() >= large_chunk_bytes; });
   if (last == response.all.rend()) return;
   *last =
       Bytes(std::make_shared<std::pair<Bytes, std::shared_ptr<void>>>(*last, std::move(lease)), last->span());
@@ -49,144 +50,150 @@ void keep_until_sent(Pieces& response, std::shared_ptr<void> lease) {
 
 class Fetch;
 
-// Owns the fetches that wait, and has one timer for all of them.
-class WaitingFetches : public std::enable_shared_from_this<WaitingFetches> {
+// Owns the long-polling fetches, which share one timer.
+class DelayedFetches : public std::enable_shared_from_this<DelayedFetches> {
  public:
   using Queue = std::multimap<FetchClock::time_point, std::shared_ptr<Fetch>>;
 
-  explicit WaitingFetches(const asio::any_io_executor& executor) : timer_(executor) {}
+  explicit DelayedFetches(const asio::any_io_executor& executor) : timer_(executor) {}
 
-  Queue::iterator add(FetchClock::time_point until, std::shared_ptr<Fetch> fetch, service::LogService& logs);
-  void remove(Queue::iterator place) { queue_.erase(place); }
-
-  asio::any_io_executor executor() { return timer_.get_executor(); }
+  Queue::iterator add(FetchClock::time_point deadline, std::shared_ptr<Fetch> fetch,
+                      service::LogService& logs);
+  void remove(Queue::iterator position) { queue_.erase(position); }
 
   PlainBatches plain_batches;
 
  private:
-  void ring_at(FetchClock::time_point time);
+  void arm_timer(FetchClock::time_point time);
   void on_timer();
 
   Queue queue_;
   asio::steady_timer timer_;
-  FetchClock::time_point rings_at_ = FetchClock::time_point::max();
+  FetchClock::time_point timer_expiry_ = FetchClock::time_point::max();
   service::LogService* logs_ = nullptr;
   std::shared_ptr<void> leadership_watch_;
 };
 
 class Fetch : public std::enable_shared_from_this<Fetch> {
  public:
-  Fetch(CallPtr call, FetchRequest request, WaitingFetches& waiting)
-      : call_(std::move(call)),
+  Fetch(ContextPtr context, FetchRequest request, DelayedFetches& delayed)
+      : context_(std::move(context)),
         request_(std::move(request)),
-        logs_(*call_->service().logs()),
-        parts_(*call_->service().parts()),
-        waiting_(waiting),
-        until_(began_ + std::chrono::milliseconds(request_.wait_ms)) {}
+        logs_(*context_->service().logs()),
+        parts_(*context_->service().parts()),
+        delayed_(delayed),
+        deadline_(started_at_ + std::chrono::milliseconds(request_.max_wait_ms)) {}
 
   void start() {
-    if (request_.continues_session()) return call_->answer(FetchAnswer{Code::fetch_session_id_not_found});
-    call_->on_hurry([weak = weak_from_this()] {
+    if (request_.continues_session())
+      return context_->respond(FetchResponse{Code::fetch_session_id_not_found});
+    context_->on_interrupt([weak = weak_from_this()] {
       if (const auto self = weak.lock()) self->wake();
     });
-    look();
+    validate();
   }
 
-  // The caller keeps the fetch alive.
+  // The caller must keep the fetch alive.
   void wake() {
-    if (!place_) return;
+    if (!position_) return;
     step_.begin();
-    waiting_.remove(*std::exchange(place_, std::nullopt));
+    delayed_.remove(*std::exchange(position_, std::nullopt));
     wait_.reset();
-    look();
+    validate();
   }
 
-  std::size_t cost() const { return fetch_cost + parts_named_; }
+  std::size_t cost() const { return fetch_cost + partition_count_; }
 
  private:
-  enum class Confirmation { none, given, failed };
+  enum class Confirmation { none, confirmed, failed };
 
-  // Finds the parts, and the errors that need no reading.
-  void look() {
-    if (call_->is_gone()) return;
+  // Looks up the partitions, and sets the errors that are known without reading.
+  void validate() {
+    if (context_->is_gone()) return;
     from_.clear();
-    behind_.clear();
+    with_unread_.clear();
     readable_.clear();
-    parts_named_ = 0;
+    partition_count_ = 0;
     has_error_ = false;
     const bool leads = logs_.leadership().is_here() && confirmation_ != Confirmation::failed;
-    const bool is_by_id = call_->version().number >= 13;
-    bool has_doubt = false;
-    for (FetchedLog& log : request_.logs) {
-      const state::NamedLog* named =
-          is_by_id ? logs_.logs().find(log_id_of(log.id)) : logs_.logs().find(log.name);
+    const bool is_by_id = context_->version().number >= 13;
+    bool needs_confirmation = false;
+    for (FetchTopic& topic : request_.topics) {
+      const state::NamedLog* stored_topic =
+          is_by_id ? logs_.logs().find(log_id_of(topic.topic_id)) : logs_.logs().find(topic.topic);
       const service::OfLog need{access::Right::read,
-                                named == nullptr ? log.name : std::string_view(named->name)};
+                                stored_topic == nullptr ? topic.topic : std::string_view(stored_topic->name)};
       Code error = leads ? Code::none : Code::not_leader_or_follower;
-      if (is_by_id && named == nullptr) {
+      if (is_by_id && stored_topic == nullptr) {
         if (leads) error = Code::unknown_topic_id;
-      } else if (service::refuse(call_->grant(), need)) {
+      } else if (service::refuse(context_->grant(), need)) {
         error = Code::topic_authorization_failed;
       }
-      parts_named_ += log.parts.size();
-      for (FetchedPart& part : log.parts) {
-        part.error = error == Code::none ? look_at(part, part_of(named, part.number)) : error;
-        has_error_ = has_error_ || part.error != Code::none;
-        has_doubt = has_doubt || part.error == Code::offset_out_of_range ||
-                    part.error == Code::unknown_topic_id || part.error == Code::unknown_topic_or_partition;
+      partition_count_ += topic.partitions.size();
+      for (FetchPartition& partition : topic.partitions) {
+        partition.error_code = error == Code::none ? validate_partition(stored_topic, partition) : error;
+        has_error_ = has_error_ || partition.error_code != Code::none;
+        needs_confirmation = needs_confirmation || partition.error_code == Code::offset_out_of_range ||
+                             partition.error_code == Code::unknown_topic_id ||
+                             partition.error_code == Code::unknown_topic_or_partition;
       }
     }
-    if (has_doubt && confirmation_ == Confirmation::none) return confirm();
-    in_turn([this] { read(); });
+    if (needs_confirmation && confirmation_ == Confirmation::none) return confirm();
+    run_step([this] { read(); });
   }
 
-  // To find thousands of parts, to read them and to wait for them takes a millisecond each, so these are steps of their own (CA1).
+  // Validating, reading and watching thousands of partitions take 1 ms each, so each gets its own step (CA1).
   template <typename Work>
-  void in_turn(Work work) {
-    if (parts_named_ <= woken_parts_at_once) return work();
-    asio::post(waiting_.executor(), [self = shared_from_this(), work = std::move(work)]() mutable {
+  void run_step(Work work) {
+    if (partition_count_ <= partitions_per_step) return work();
+    asio::post(context_->executor(), [self = shared_from_this(), work = std::move(work)]() mutable {
       self->step_.begin();
       work();
     });
   }
 
-  Code look_at(FetchedPart& part, std::optional<PartId> id) {
-    const auto span = id ? parts_.span(*id, call_->grant()) : std::nullopt;
+  Code validate_partition(const state::NamedLog* topic, FetchPartition& partition) {
+    const auto id = find_partition(topic, partition.partition_index);
+    const auto span = id ? parts_.span(*id, context_->grant()) : std::nullopt;
     if (!span) return Code::unknown_topic_or_partition;
-    tell(part, *span);
-    if (part.offset < part.first_offset || part.offset > part.next_offset) return Code::offset_out_of_range;
-    // A part that is named again gets no messages there.
-    if (!readable_.emplace(*id, &part).second) return Code::none;
+    set_offsets(partition, *span);
+    if (partition.fetch_offset < partition.log_start_offset ||
+        partition.fetch_offset > partition.high_watermark)
+      return Code::offset_out_of_range;
+    // If a partition is listed twice, only its first entry gets records.
+    if (!readable_.emplace(*id, &partition).second) return Code::none;
     const auto counted = counted_upto_.find(*id);
-    from_.push_back({*id, counted == counted_upto_.end() ? static_cast<Offset>(part.offset) : counted->second,
-                     static_cast<std::size_t>(std::max(part.bytes_max, 0))});
-    if (from_.back().offset < span->next) behind_.push_back(from_.size() - 1);
+    from_.push_back(
+        {*id, counted == counted_upto_.end() ? static_cast<Offset>(partition.fetch_offset) : counted->second,
+         static_cast<std::size_t>(std::max(partition.partition_max_bytes, 0))});
+    if (from_.back().offset < span->next) with_unread_.push_back(from_.size() - 1);
     return Code::none;
   }
 
-  static void tell(FetchedPart& part, const service::PartSpan& span) {
-    part.first_offset = static_cast<std::int64_t>(span.first);
-    part.next_offset = static_cast<std::int64_t>(span.next);
+  static void set_offsets(FetchPartition& partition, const service::PartSpan& span) {
+    partition.log_start_offset = static_cast<std::int64_t>(span.first);
+    partition.high_watermark = static_cast<std::int64_t>(span.next);
   }
 
   void confirm() {
-    logs_.confirm([self = shared_from_this()](const Packet& answer) {
+    logs_.confirm([self = shared_from_this()](const Packet& response) {
       self->step_.begin();
-      self->confirmation_ = std::holds_alternative<Done>(answer) ? Confirmation::given : Confirmation::failed;
-      self->look();
+      self->confirmation_ =
+          std::holds_alternative<Done>(response) ? Confirmation::confirmed : Confirmation::failed;
+      self->validate();
     });
   }
 
-  // A connection's share is what may still wait for its socket when its next call begins. A response may have twice as much.
+  // The output share is what may still be unsent when the next request starts. A response may be twice that.
   std::size_t bytes_max(std::size_t share_bytes_min = 0) const {
-    return std::min({static_cast<std::size_t>(std::max(request_.bytes_max, 1)), limits::fetch_bytes_max,
-                     2 * std::max(call_->output_share(), share_bytes_min)});
+    return std::min({static_cast<std::size_t>(std::max(request_.max_bytes, 1)), limits::fetch_bytes_max,
+                     2 * std::max(context_->output_share(), share_bytes_min)});
   }
 
   void read() {
     if (from_.empty()) return on_read({});
     const std::size_t bytes = bytes_max();
-    auto first = call_->client().fetch_turns.first_read(from_, behind_, bytes);
+    auto first = context_->client().fetch_fairness.first_read(from_, with_unread_, bytes);
     if (!first)
       return read_then({from_, bytes}, false, [this](service::PartsRead all) { on_read(std::move(all)); });
     read_then(*std::move(first), false,
@@ -204,150 +211,151 @@ class Fetch : public std::enable_shared_from_this<Fetch> {
   }
 
   FetchClock::time_point waits_since() const {
-    return call_->client().fetch_turns.waits_since.value_or(began_);
+    return context_->client().fetch_fairness.waits_since.value_or(started_at_);
   }
 
   void read_then(PlannedRead planned, bool is_follow_up, std::function<void(service::PartsRead)> then) {
-    const service::ReadLimits bounds{.bytes_max = planned.bytes_max,
-                                     .wait_until = std::max(until_, began_ + limits::fetch_memory_within),
-                                     .waits_since = waits_since(),
-                                     .is_follow_up = is_follow_up,
-                                     .is_gone = call_->requester().is_gone};
+    const service::ReadLimits bounds{
+        .bytes_max = planned.bytes_max,
+        .wait_until = std::max(deadline_, started_at_ + limits::fetch_memory_timeout),
+        .waits_since = waits_since(),
+        .is_follow_up = is_follow_up,
+        .is_gone = context_->requester().is_gone};
     auto done = [self = shared_from_this(), then = std::move(then)](auto read) mutable {
       self->step_.begin();
       if (read)
-        return self->in_turn(
-            [then = std::move(then), parts = *std::move(read)]() mutable { then(std::move(parts)); });
-      // The grant was judged before, so this member is stopping.
+        return self->run_step([then = std::move(then), partitions = *std::move(read)]() mutable {
+          then(std::move(partitions));
+        });
+      // The permissions were checked before, so a failed read means that this node is stopping.
       self->confirmation_ = Confirmation::failed;
-      self->look();
+      self->validate();
     };
-    parts_.read(std::move(planned.parts), bounds, call_->grant(), std::move(done));
+    parts_.read(std::move(planned.partitions), bounds, context_->grant(), std::move(done));
   }
 
   void on_read(service::PartsRead read) {
-    if (call_->is_gone()) return;
+    if (context_->is_gone()) return;
     const std::size_t bytes = counted_bytes_ + bytes_read(read);
     bool has_more = false;
     std::vector<service::PartFrom> awaited;
     for (std::size_t at = 0; at < from_.size(); ++at) {
-      const service::PartRead& part = read.parts[at];
-      // A part that was removed or trimmed meanwhile gets its error from the client's next request.
-      has_more =
-          has_more || part.fault == service::PartFault::unknown || part.fault == service::PartFault::dropped;
-      if (part.fault != service::PartFault::none) continue;
-      has_more = has_more || part.next < part.span.next;
-      awaited.push_back({from_[at].part, part.next});
+      const service::PartRead& partition = read.parts[at];
+      // If a partition was deleted or truncated meanwhile, the client's next request gets the error.
+      has_more = has_more || partition.fault == service::PartFault::unknown ||
+                 partition.fault == service::PartFault::dropped;
+      if (partition.fault != service::PartFault::none) continue;
+      has_more = has_more || partition.next < partition.span.next;
+      awaited.push_back({from_[at].part, partition.next});
     }
-    const bool has_enough = bytes >= static_cast<std::size_t>(std::max(request_.bytes_min, 0));
+    const bool has_enough = bytes >= static_cast<std::size_t>(std::max(request_.min_bytes, 0));
     is_due_ = is_due_ || has_enough || has_more || has_error_ || !logs_.leadership().is_here() ||
-              call_->is_hurried() || FetchClock::now() >= until_;
+              context_->is_interrupted() || FetchClock::now() >= deadline_;
     if (!is_due_) return wait(awaited, bytes);
-    if (counted_bytes_ == 0) return answer(std::move(read));
+    if (counted_bytes_ == 0) return respond(std::move(read));
     counted_bytes_ = 0;
     counted_upto_.clear();
-    look();
+    validate();
   }
 
-  // A fetch that waits holds no messages. It only counts them, and reads all of them again when there are enough.
+  // A waiting fetch holds no records. It only counts their bytes, and reads them again once there are enough.
   void wait(const std::vector<service::PartFrom>& awaited, std::size_t bytes) {
     counted_bytes_ = bytes;
     if (bytes > 0)
-      for (const service::PartFrom& part : awaited) counted_upto_[part.part] = part.offset;
-    place_ = waiting_.add(until_, shared_from_this(), logs_);
-    wait_ = parts_.wait(awaited, call_->grant(), [weak = weak_from_this()] {
+      for (const service::PartFrom& from : awaited) counted_upto_[from.part] = from.offset;
+    position_ = delayed_.add(deadline_, shared_from_this(), logs_);
+    wait_ = parts_.wait(awaited, context_->grant(), [weak = weak_from_this()] {
       if (const auto self = weak.lock()) self->wake();
     });
   }
 
-  // A part may end with a gap (LG13). Without a batch that leads over it, a consumer would never see that it is at the end.
-  void pass_over_gaps(const service::PartsRead& read) {
-    std::unordered_set<PartId> with_groups;
-    for (const StoredGroup& group : read.groups) with_groups.insert(group.part);
+  // A partition may end in a gap (LG13). Only an empty batch across the gap lets a consumer reach the end.
+  void skip_gaps(const service::PartsRead& read) {
+    std::unordered_set<PartId> with_batches;
+    for (const StoredGroup& batch : read.groups) with_batches.insert(batch.part);
     for (std::size_t at = 0; at < from_.size(); ++at) {
       const service::PartFrom& from = from_[at];
-      const service::PartRead& part = read.parts[at];
-      if (part.fault == service::PartFault::none && part.next > from.offset &&
-          !with_groups.contains(from.part))
-        readable_.at(from.part)->batches.all = {empty_batch(from.offset, part.next)};
+      const service::PartRead& partition = read.parts[at];
+      if (partition.fault == service::PartFault::none && partition.next > from.offset &&
+          !with_batches.contains(from.part))
+        readable_.at(from.part)->records.all = {empty_batch(from.offset, partition.next)};
     }
   }
 
-  void answer(service::PartsRead read) {
-    const Version version = call_->version();
+  void respond(service::PartsRead read) {
+    const Version version = context_->version();
     for (std::size_t at = 0; at < from_.size(); ++at) {
-      FetchedPart& part = *readable_.at(from_[at].part);
-      if (read.parts[at].fault == service::PartFault::none) tell(part, read.parts[at].span);
-      // The consumer asks again until the damage is repaired (S6). Clients know error 56 from version 6 on.
+      FetchPartition& partition = *readable_.at(from_[at].part);
+      if (read.parts[at].fault == service::PartFault::none) set_offsets(partition, read.parts[at].span);
+      // The consumer retries until the damage is repaired (S6). Clients know error 56 from version 6 on.
       if (read.parts[at].fault == service::PartFault::unreadable)
-        part.error = version.number >= 6 ? Code::kafka_storage_error : Code::not_leader_or_follower;
+        partition.error_code = version.number >= 6 ? Code::kafka_storage_error : Code::not_leader_or_follower;
     }
-    FetchTurns& turns = call_->client().fetch_turns;
-    turns.on_response(from_, read);
-    turns.waits_since = read.groups.empty() && !behind_.empty() ? std::optional(waits_since()) : std::nullopt;
-    if (version.number >= first_version_with_empty_batches) pass_over_gaps(read);
+    FetchFairness& fairness = context_->client().fetch_fairness;
+    fairness.on_response(from_, read);
+    fairness.waits_since =
+        read.groups.empty() && !with_unread_.empty() ? std::optional(waits_since()) : std::nullopt;
+    if (version.number >= first_version_with_empty_batches) skip_gaps(read);
     // What was read is sent even if the share has shrunk since. Plain messages grow when they become batches.
-    Packing packing(version.number, bytes_max(bytes_read(read)));
-    for (StoredGroup& group : read.groups) {
-      FetchedPart& part = *readable_.at(group.part);
-      // The messages before a damaged entry come first.
-      part.error = Code::none;
-      packing.add(std::move(group), part, waiting_.plain_batches);
+    RecordsBuilder builder(version.number, bytes_max(bytes_read(read)));
+    for (StoredGroup& batch : read.groups) {
+      FetchPartition& partition = *readable_.at(batch.part);
+      // The records before a damaged entry are delivered first.
+      partition.error_code = Code::none;
+      builder.add(std::move(batch), partition, delayed_.plain_batches);
     }
-    const Cost cost = packing.cost() + Cost{.records = request_.logs.size() + parts_named_};
-    // The parts stay where they are when their vectors are moved.
-    auto pack = [packing = std::move(packing), version, lease = std::move(read.lease),
-                 fields = FetchAnswer{Code::none, std::move(request_.logs)}]() mutable {
-      packing.pack();
-      Encoded encoded = encode(fields, version);
+    const Cost cost = builder.cost() + Cost{.records = request_.topics.size() + partition_count_};
+    // Moving the vector of topics does not move the partitions, so the builder's pointers stay valid.
+    auto build = [builder = std::move(builder), version, lease = std::move(read.lease),
+                  response = FetchResponse{Code::none, std::move(request_.topics)}]() mutable {
+      builder.build();
+      Encoded encoded = encode(response, version);
       keep_until_sent(encoded.body, std::move(lease));
       return encoded;
     };
-    call_->service().workers().run(
-        cost, std::move(pack), [call = call_](Encoded encoded) { call->send(std::move(encoded)); },
-        call_->requester());
+    context_->respond_from_worker(cost, std::move(build));
   }
 
-  const CallPtr call_;
+  const ContextPtr context_;
   FetchRequest request_;
   service::LogService& logs_;
   service::PartService& parts_;
-  WaitingFetches& waiting_;
-  const FetchClock::time_point began_ = FetchClock::now();
-  const FetchClock::time_point until_;
+  DelayedFetches& delayed_;
+  const FetchClock::time_point started_at_ = FetchClock::now();
+  const FetchClock::time_point deadline_;
   const StepName step_ = StepName::current();
   Confirmation confirmation_ = Confirmation::none;
 
-  // These five are what look() has found.
+  // validate() sets these five members.
   std::vector<service::PartFrom> from_;
-  // The positions in `from_` of the partitions that have something to read.
-  std::vector<std::size_t> behind_;
-  std::unordered_map<PartId, FetchedPart*> readable_;
-  std::size_t parts_named_ = 0;
+  // The indexes into `from_` of the partitions with unread records.
+  std::vector<std::size_t> with_unread_;
+  std::unordered_map<PartId, FetchPartition*> readable_;
+  std::size_t partition_count_ = 0;
   bool has_error_ = false;
 
   std::size_t counted_bytes_ = 0;
   std::unordered_map<PartId, Offset> counted_upto_;
   bool is_due_ = false;
   // These two are set while the fetch waits.
-  std::optional<WaitingFetches::Queue::iterator> place_;
+  std::optional<DelayedFetches::Queue::iterator> position_;
   std::shared_ptr<void> wait_;
 };
 
-WaitingFetches::Queue::iterator WaitingFetches::add(FetchClock::time_point until,
+DelayedFetches::Queue::iterator DelayedFetches::add(FetchClock::time_point deadline,
                                                     std::shared_ptr<Fetch> fetch, service::LogService& logs) {
   if (std::exchange(logs_, &logs) == nullptr) {
     leadership_watch_ = logs.watch_leadership([weak = weak_from_this()] {
-      if (const auto self = weak.lock()) self->ring_at(FetchClock::now());
+      if (const auto self = weak.lock()) self->arm_timer(FetchClock::now());
     });
   }
-  ring_at(until);
-  return queue_.emplace(until, std::move(fetch));
+  arm_timer(deadline);
+  return queue_.emplace(deadline, std::move(fetch));
 }
 
-void WaitingFetches::ring_at(FetchClock::time_point time) {
-  if (time >= rings_at_) return;
-  rings_at_ = time;
+void DelayedFetches::arm_timer(FetchClock::time_point time) {
+  if (time >= timer_expiry_) return;
+  timer_expiry_ = time;
   timer_.expires_at(time);
   timer_.async_wait([weak = weak_from_this()](std::error_code error) {
     const auto self = weak.lock();
@@ -355,15 +363,15 @@ void WaitingFetches::ring_at(FetchClock::time_point time) {
   });
 }
 
-// When this member leads no more, all fetches are answered, so that their consumers go to the new leader.
-void WaitingFetches::on_timer() {
-  rings_at_ = FetchClock::time_point::max();
+// When this node loses the leadership, all fetches complete, so that their consumers move to the new leader.
+void DelayedFetches::on_timer() {
+  timer_expiry_ = FetchClock::time_point::max();
   const auto now = FetchClock::now();
   const bool leads = logs_->leadership().is_here();
   for (std::size_t cost = 0; !queue_.empty();) {
-    const auto [until, fetch] = *queue_.begin();
-    if (leads && until > now) return ring_at(until);
-    if (cost >= woken_parts_at_once) return ring_at(now);
+    const auto [deadline, fetch] = *queue_.begin();
+    if (leads && deadline > now) return arm_timer(deadline);
+    if (cost >= partitions_per_step) return arm_timer(now);
     cost += fetch->cost();
     fetch->wake();
   }
@@ -371,12 +379,12 @@ void WaitingFetches::on_timer() {
 
 }  // namespace
 
-void add_fetch(Calls& calls, const asio::any_io_executor& executor) {
-  calls.add<FetchRequest>(
-      {.key = 1, .name = "Fetch", .last = 13, .flexible_from = 12},
-      [waiting = std::make_shared<WaitingFetches>(executor)](const CallPtr& call, FetchRequest request) {
-        std::make_shared<Fetch>(call, std::move(request), *waiting)->start();
-      });
+void add_fetch(ApiTable& apis, const asio::any_io_executor& executor) {
+  const auto delayed = std::make_shared<DelayedFetches>(executor);
+  apis.add<FetchRequest>({.api_key = 1, .name = "Fetch", .max_version = 13, .flexible_from = 12},
+                         [delayed](const ContextPtr& context, FetchRequest request) {
+                           std::make_shared<Fetch>(context, std::move(request), *delayed)->start();
+                         });
 }
 
 }  // namespace bellwether::kafka

@@ -11,7 +11,7 @@ namespace {
 constexpr std::size_t frame_length_bytes = 4;
 // Short frames share a buffer of this size.
 constexpr std::size_t frames_chunk_bytes = 16 * 1024;
-// Producers send up to 1 MiB at once unless they are told otherwise. Up to here a frame gets its memory at once.
+// Producers send up to 1 MiB per request by default. A frame up to this size is allocated in full at once.
 constexpr std::size_t trusted_frame_bytes = 1088 * 1024;
 
 }  // namespace
@@ -39,37 +39,37 @@ std::span<std::byte> Frames::space() {
   return {buffer_.get() + filled_, capacity_ - filled_};
 }
 
-void Frames::grew(std::size_t bytes) {
+void Frames::on_read(std::size_t bytes) {
   filled_ += bytes;
   while (const auto next = next_bytes()) {
     const std::size_t length = *next - frame_length_bytes;
     if (length > frame_bytes_max_) refused_length_ = static_cast<std::uint32_t>(length);
     if (refused_length_ || *next > filled_ - begin_) return;
-    whole_.emplace_back(buffer_, std::span(buffer_.get() + begin_ + frame_length_bytes, length));
-    whole_bytes_ += *next;
+    complete_.emplace_back(buffer_, std::span(buffer_.get() + begin_ + frame_length_bytes, length));
+    complete_bytes_ += *next;
     begin_ += *next;
   }
 }
 
 Bytes Frames::take() {
-  Bytes frame = std::move(whole_.front());
-  whole_.pop_front();
-  whole_bytes_ -= frame_length_bytes + frame.size();
+  Bytes frame = std::move(complete_.front());
+  complete_.pop_front();
+  complete_bytes_ -= frame_length_bytes + frame.size();
   return frame;
 }
 
-std::optional<Frames::Unfinished> Frames::unfinished() const {
+std::optional<Frames::Partial> Frames::partial() const {
   const auto bytes = next_bytes();
   if (!bytes || refused_length_ || filled_ - begin_ < frame_length_bytes + sizeof(std::int16_t))
     return std::nullopt;
   const std::byte* key = buffer_.get() + begin_ + frame_length_bytes;
-  return Unfinished{*bytes - frame_length_bytes, static_cast<std::int16_t>(std::to_integer<int>(key[0]) << 8 |
-                                                                           std::to_integer<int>(key[1]))};
+  return Partial{*bytes - frame_length_bytes,
+                 static_cast<std::int16_t>(std::to_integer<int>(key[0]) << 8 | std::to_integer<int>(key[1]))};
 }
 
 std::size_t Frames::held_bytes() const {
   const bool has_all_its_memory = capacity_ > frames_chunk_bytes && capacity_ <= trusted_frame_bytes;
-  return whole_bytes_ + (has_all_its_memory ? capacity_ : filled_) - begin_;
+  return complete_bytes_ + (has_all_its_memory ? capacity_ : filled_) - begin_;
 }
 
 }  // namespace bellwether::kafka

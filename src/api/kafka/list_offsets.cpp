@@ -1,5 +1,5 @@
-// ListOffsets: where parts begin and end, and where a timestamp stands in them. Only a leader that a majority has confirmed since the
-// question came says so, because a consumer goes to the offset that it is told (KA11).
+// Handles ListOffsets: finds the start, the end or a timestamp in partitions. A majority must confirm the
+// leader after the request has arrived, because a consumer seeks to the offset that it receives (KA11).
 #include <algorithm>
 #include <memory>
 #include <optional>
@@ -10,8 +10,8 @@
 #include <vector>
 
 #include "api/kafka/cluster_view.hpp"
-#include "api/kafka/log_calls.hpp"
-#include "api/kafka/merged_topics.hpp"
+#include "api/kafka/handlers.hpp"
+#include "api/kafka/shared_messages.hpp"
 #include "api/kafka/time_search.hpp"
 #include "service/log_service.hpp"
 #include "service/part_service.hpp"
@@ -19,64 +19,55 @@
 namespace bellwether::kafka {
 namespace {
 
-// These values of a time ask for something else.
-constexpr std::int64_t asks_for_next = -1;
-constexpr std::int64_t asks_for_first = -2;
-constexpr std::int64_t asks_for_greatest_time = -3;
+// These values of `timestamp` have a special meaning.
+constexpr std::int64_t latest_timestamp = -1;
+constexpr std::int64_t earliest_timestamp = -2;
+constexpr std::int64_t max_timestamp = -3;
 // There is no tiered storage, so all records are local (KIP-405, KIP-1005).
-constexpr std::int64_t asks_for_first_local = -4;
-constexpr std::int64_t asks_for_last_tiered = -5;
+constexpr std::int64_t earliest_local_timestamp = -4;
+constexpr std::int64_t latest_tiered_timestamp = -5;
 
-// The answer has the shape of the request, so one struct holds both.
-struct ListedPart {
-  std::int32_t number = 0;
-  std::int64_t asked = asks_for_next;
+// The response has the shape of the request, so one struct serves both.
+struct ListOffsetsPartition {
+  std::int32_t partition_index = 0;
+  std::int64_t target_timestamp = latest_timestamp;
 
-  Code error = Code::none;
-  std::int64_t time_ms = -1;
+  Code error_code = Code::none;
+  std::int64_t timestamp = -1;
   std::int64_t offset = -1;
 
   void fields(Wire& io) {
-    io.field(number);
+    io.field(partition_index);
     if (io.reads()) {
-      if (io.from(4)) io.constant(std::int32_t{0});  // leader's epoch
-      io.field(asked);
-      if (io.upto(0)) io.constant(std::int32_t{0});  // how many offsets the client takes
+      if (io.from(4)) io.constant(std::int32_t{0});  // current_leader_epoch
+      io.field(target_timestamp);                    // timestamp
+      if (io.upto(0)) io.constant(std::int32_t{0});  // max_num_offsets
       return;
     }
-    io.field(error);
-    if (io.upto(0)) return io.constant(offset < 0 ? std::vector<std::int64_t>() : std::vector{offset});
-    io.field(time_ms);
+    io.field(error_code);
+    if (io.upto(0))
+      return io.constant(std::vector<std::int64_t>(offset < 0 ? 0 : 1, offset));  // old_style_offsets
+    io.field(timestamp);
     io.field(offset);
-    if (io.from(4)) io.constant(std::int32_t{-1});  // the offset's epoch (KA2)
+    if (io.from(4)) io.constant(std::int32_t{-1});  // leader_epoch (KA2)
   }
 
-  bool is_search() const { return asked >= 0 || asked == asks_for_greatest_time; }
+  bool is_search() const { return target_timestamp >= 0 || target_timestamp == max_timestamp; }
 };
 
-struct ListedLogs {
-  struct Log {
-    std::string_view name;
-    std::vector<ListedPart> parts;
-    void fields(Wire& io) {
-      io.field(name);
-      io.field(parts);
-    }
-  };
-  std::vector<Log> logs;
+using ListOffsetsTopic = TopicPartitions<ListOffsetsPartition>;
 
+struct ListOffsetsRequest {
+  std::vector<ListOffsetsTopic> topics;
   void fields(Wire& io) {
-    if (io.reads()) {
-      io.constant(std::int32_t{0});                 // the replica that asks
-      if (io.from(2)) io.constant(std::int8_t{0});  // isolation level
-    } else if (io.from(2)) {
-      io.constant(std::int32_t{0});  // throttle time
-    }
-    io.field(logs);
-    if (io.reads()) merge_topics(logs, [](const Log& log) { return log.name; });
-    io.limit_logs(logs.size());
+    io.constant(std::int32_t{0});                 // replica_id
+    if (io.from(2)) io.constant(std::int8_t{0});  // isolation_level
+    io.field(topics);
+    merge_topics(topics, &ListOffsetsTopic::name);
+    io.limit_topics(topics.size());
   }
 };
+using ListOffsetsResponse = ResultsResponse<ListOffsetsTopic, 2>;
 
 Code code_of_search(service::PartFault fault) {
   return fault == service::PartFault::unreadable ? Code::kafka_storage_error : Code::not_leader_or_follower;
@@ -84,108 +75,109 @@ Code code_of_search(service::PartFault fault) {
 
 class ListOffsets : public std::enable_shared_from_this<ListOffsets> {
  public:
-  ListOffsets(CallPtr call, ListedLogs request, asio::any_io_executor executor,
-              std::shared_ptr<TimeIndex> index)
-      : call_(std::move(call)),
-        executor_(std::move(executor)),
+  ListOffsets(ContextPtr context, ListOffsetsRequest request, std::shared_ptr<TimeIndex> index)
+      : context_(std::move(context)),
         index_(std::move(index)),
-        listed_(std::move(request)),
-        logs_(*call_->service().logs()),
-        parts_(*call_->service().parts()) {}
+        request_(std::move(request)),
+        logs_(*context_->service().logs()),
+        parts_(*context_->service().parts()) {}
 
   void start() {
-    if (!logs_.leadership().is_here()) return look(false);
-    logs_.confirm([self = shared_from_this()](const Packet& answer) {
+    if (!logs_.leadership().is_here()) return resolve(false);
+    logs_.confirm([self = shared_from_this()](const Packet& response) {
       self->step_.begin();
-      self->look(std::holds_alternative<Done>(answer) && self->logs_.leadership().is_here());
+      self->resolve(std::holds_alternative<Done>(response) && self->logs_.leadership().is_here());
     });
   }
 
  private:
-  void look(bool is_confirmed) {
-    for (ListedLogs::Log& log : listed_.logs) {
-      const state::NamedLog* named = logs_.logs().find(log.name);
-      const bool may_use = service::may_use_log(call_->grant(), log.name);
-      const bool may_read = !service::refuse(call_->grant(), service::OfLog{access::Right::read, log.name});
-      cost_.records += 1 + log.parts.size();
-      for (ListedPart& part : log.parts) {
-        if (part.is_search() ? !may_read : !may_use) {
-          part.error = Code::topic_authorization_failed;
+  void resolve(bool is_confirmed) {
+    for (ListOffsetsTopic& topic : request_.topics) {
+      const state::NamedLog* stored_topic = logs_.logs().find(topic.name);
+      const bool may_use = service::may_use_log(context_->grant(), topic.name);
+      const bool may_read =
+          !service::refuse(context_->grant(), service::OfLog{access::Right::read, topic.name});
+      cost_.records += 1 + topic.partitions.size();
+      for (ListOffsetsPartition& partition : topic.partitions) {
+        if (partition.is_search() ? !may_read : !may_use) {
+          partition.error_code = Code::topic_authorization_failed;
         } else {
-          part.error =
-              is_confirmed ? look_at(part, part_of(named, part.number)) : Code::not_leader_or_follower;
+          partition.error_code =
+              is_confirmed ? resolve_partition(stored_topic, partition) : Code::not_leader_or_follower;
         }
       }
     }
     search_from(0);
   }
 
-  // Each step of a search goes through all of its partitions, so those of a large request are searched in several parts (CA1).
+  // Each step of a search visits all of its partitions, so a large request is searched in chunks (CA1).
   void search_from(std::size_t first) {
     constexpr std::size_t searched_together_max = 2'000;
-    if (first == queries_.size()) return call_->answer(std::move(listed_), cost_);
+    if (first == queries_.size())
+      return context_->respond(ListOffsetsResponse{std::move(request_.topics)}, cost_);
     index_->set_epoch(logs_.leadership().epoch);
-    const auto some =
+    const auto chunk =
         std::span(queries_).subspan(first, std::min(searched_together_max, queries_.size() - first));
-    search_times(call_, executor_, index_, some,
+    search_times(context_, index_, chunk,
                  [self = shared_from_this(), first](const std::vector<TimeResult>& results) {
                    self->on_results(first, results);
                  });
   }
 
-  Code look_at(ListedPart& part, std::optional<PartId> id) {
-    const auto span = id ? parts_.span(*id, call_->grant()) : std::nullopt;
+  Code resolve_partition(const state::NamedLog* topic, ListOffsetsPartition& partition) {
+    const auto id = find_partition(topic, partition.partition_index);
+    const auto span = id ? parts_.span(*id, context_->grant()) : std::nullopt;
     if (!span) return Code::unknown_topic_or_partition;
-    if (part.asked < asks_for_last_tiered) return Code::invalid_request;
-    if (part.is_search()) {
+    const std::int64_t target = partition.target_timestamp;
+    if (target < latest_tiered_timestamp) return Code::invalid_request;
+    if (partition.is_search()) {
       if (!searched_ids_.insert(*id).second) return Code::invalid_request;
-      queries_.push_back({*id, *span, part.asked >= 0 ? std::optional(part.asked) : std::nullopt});
-      searched_.push_back(&part);
-    } else if (part.asked == asks_for_next) {
-      part.offset = static_cast<std::int64_t>(span->next);
-    } else if (part.asked == asks_for_first || part.asked == asks_for_first_local) {
-      part.offset = static_cast<std::int64_t>(span->first);
+      queries_.push_back({*id, *span, target >= 0 ? std::optional(target) : std::nullopt});
+      searched_.push_back(&partition);
+    } else if (target == latest_timestamp) {
+      partition.offset = static_cast<std::int64_t>(span->next);
+    } else if (target == earliest_timestamp || target == earliest_local_timestamp) {
+      partition.offset = static_cast<std::int64_t>(span->first);
     }
     return Code::none;
   }
 
-  // If no record is that young, version 0 gets the end, and later versions get no offset.
+  // If no record is recent enough, version 0 returns the high watermark, and later versions return no offset.
   void on_results(std::size_t first, const std::vector<TimeResult>& results) {
     for (std::size_t at = 0; at < results.size(); ++at) {
-      ListedPart& part = *searched_[first + at];
+      ListOffsetsPartition& partition = *searched_[first + at];
       if (results[at].fault != service::PartFault::none) {
-        part.error = code_of_search(results[at].fault);
+        partition.error_code = code_of_search(results[at].fault);
         continue;
       }
-      part.offset = results[at].offset;
-      part.time_ms = results[at].time_ms;
-      if (part.offset < 0 && part.asked >= 0 && call_->version().number == 0)
-        part.offset = static_cast<std::int64_t>(queries_[first + at].span.next);
+      partition.offset = results[at].offset;
+      partition.timestamp = results[at].time_ms;
+      if (partition.offset < 0 && partition.target_timestamp >= 0 && context_->version().number == 0)
+        partition.offset = static_cast<std::int64_t>(queries_[first + at].span.next);
     }
     search_from(first + results.size());
   }
 
-  const CallPtr call_;
-  const asio::any_io_executor executor_;
+  const ContextPtr context_;
   const std::shared_ptr<TimeIndex> index_;
-  ListedLogs listed_;
+  ListOffsetsRequest request_;
   service::LogService& logs_;
   service::PartService& parts_;
   const StepName step_ = StepName::current();
   Cost cost_;
   std::unordered_set<PartId> searched_ids_;
-  // These two have the same order.
+  // These two vectors are parallel.
   std::vector<TimeQuery> queries_;
-  std::vector<ListedPart*> searched_;
+  std::vector<ListOffsetsPartition*> searched_;
 };
 
 }  // namespace
 
-void add_list_offsets(Calls& calls, const asio::any_io_executor& executor) {
-  calls.add<ListedLogs>(
-      {.key = 2, .name = "ListOffsets", .last = 9, .flexible_from = 6},
-      [executor, index = std::make_shared<TimeIndex>()](const CallPtr& call, ListedLogs request) {
-        std::make_shared<ListOffsets>(call, std::move(request), executor, index)->start();
+void add_list_offsets(ApiTable& apis) {
+  apis.add<ListOffsetsRequest>(
+      {.api_key = 2, .name = "ListOffsets", .max_version = 9, .flexible_from = 6},
+      [index = std::make_shared<TimeIndex>()](const ContextPtr& context, ListOffsetsRequest request) {
+        std::make_shared<ListOffsets>(context, std::move(request), index)->start();
       });
 }
 

@@ -15,7 +15,7 @@ std::string id_digits_of(std::uint64_t number, std::size_t count) {
   return digits;
 }
 
-// Returns the epoch and the serial number, which sort as text, or an empty text if the id has none.
+// Returns the epoch and the serial number, which sort as text, or an empty string if the id has neither.
 std::string_view issue_stamp_of(std::string_view id) {
   constexpr std::size_t stamp_bytes = id_epoch_digits + 1 + id_serial_digits + 1;
   if (id.size() < stamp_bytes + id_random_digits) return {};

@@ -1,4 +1,4 @@
-// Metadata: the members, who leads, and the parts of logs (KA2). It makes the logs that a client asks for and permits to be made (LG5).
+// Handles Metadata: brokers, leader and partitions (KA2). It auto-creates topics if the client allows (LG5).
 #include <algorithm>
 #include <chrono>
 #include <map>
@@ -9,215 +9,220 @@
 #include <variant>
 #include <vector>
 
+#include "api/kafka/authorized_operations.hpp"
 #include "api/kafka/cluster_view.hpp"
-#include "api/kafka/log_calls.hpp"
-#include "api/kafka/operations.hpp"
+#include "api/kafka/handlers.hpp"
 #include "service/log_service.hpp"
 
 namespace bellwether::kafka {
 namespace {
 
-// One request makes at most so many logs. Its client is told to ask again for the others.
-constexpr std::size_t logs_made_at_once = 64;
+// One request creates at most this many topics. The client gets a retriable error for the others.
+constexpr std::size_t auto_created_topics_max = 64;
 
 struct MetadataRequest {
-  struct Log {
-    Uuid id{};
+  struct Topic {
+    Uuid topic_id{};
     std::optional<std::string_view> name;
 
     void fields(Wire& io) {
-      if (io.from(10)) io.field(id);
+      if (io.from(10)) io.field(topic_id);
       io.field(name);
     }
-    bool is_by_id() const { return name.value_or("").empty() && id != Uuid{}; }
-    friend auto operator<=>(const Log&, const Log&) = default;
+    bool is_by_id() const { return name.value_or("").empty() && topic_id != Uuid{}; }
+    friend auto operator<=>(const Topic&, const Topic&) = default;
   };
-  // Nullopt asks for all logs.
-  std::optional<std::vector<Log>> logs;
-  bool may_make = true;
-  bool with_cluster_operations = false;
-  bool with_topic_operations = false;
+  // Null requests all topics.
+  std::optional<std::vector<Topic>> topics;
+  bool allow_auto_topic_creation = true;
+  bool include_cluster_authorized_operations = false;
+  bool include_topic_authorized_operations = false;
 
   void fields(Wire& io) {
-    io.field(logs);
-    if (logs) io.limit_logs(logs->size());
-    if (io.from(4)) io.field(may_make);
-    if (io.between(8, 10)) io.field(with_cluster_operations);
-    if (io.from(8)) io.field(with_topic_operations);
+    io.field(topics);
+    if (topics) io.limit_topics(topics->size());
+    if (io.from(4)) io.field(allow_auto_topic_creation);
+    if (io.between(8, 10)) io.field(include_cluster_authorized_operations);
+    if (io.from(8)) io.field(include_topic_authorized_operations);
   }
 
   void prepare(std::int16_t version) {
-    if (version == 0 && logs && logs->empty()) logs.reset();
-    if (!logs) return;
-    // Otherwise a short request that names one log again and again would have a very long answer.
-    for (Log& log : *logs)
-      if (!log.is_by_id()) log.id = {};
-    std::sort(logs->begin(), logs->end());
-    logs->erase(std::unique(logs->begin(), logs->end()), logs->end());
+    if (version == 0 && topics && topics->empty()) topics.reset();
+    if (!topics) return;
+    // Duplicates are removed, or a short request that repeats one topic could have a very long response.
+    for (Topic& topic : *topics)
+      if (!topic.is_by_id()) topic.topic_id = {};
+    std::sort(topics->begin(), topics->end());
+    topics->erase(std::unique(topics->begin(), topics->end()), topics->end());
   }
 };
 
-struct MetadataAnswer {
-  struct Part {
-    std::int32_t number = 0;
+struct MetadataResponse {
+  struct Partition {
+    std::int32_t partition_index = 0;
     ClusterView* view = nullptr;
     void fields(Wire& io) {
-      io.constant(view->leader.id == no_broker ? Code::leader_not_available : Code::none);
-      io.field(number);
-      io.field(view->leader.id);
-      if (io.from(7)) io.field(view->epoch);
-      io.field(view->replicas);
-      io.field(view->in_sync);
-      if (io.from(5)) io.field(view->offline);
+      io.constant(view->leader.node_id == no_broker ? Code::leader_not_available : Code::none);  // error_code
+      io.field(partition_index);
+      io.field(view->leader.node_id);  // leader_id
+      if (io.from(7)) io.field(view->leader_epoch);
+      io.field(view->replica_nodes);
+      io.field(view->isr_nodes);
+      if (io.from(5)) io.field(view->offline_replicas);
     }
   };
-  struct Log {
-    Code error = Code::none;
+  struct Topic {
+    Code error_code = Code::none;
     std::optional<std::string> name;
-    Uuid id{};
-    std::size_t parts = 0;
-    std::int32_t allowed = operations::not_told;
+    Uuid topic_id{};
+    std::size_t partition_count = 0;
+    std::int32_t topic_authorized_operations = operations::omitted;
     ClusterView* view = nullptr;
     void fields(Wire& io) {
-      io.field(error);
+      io.field(error_code);
       if (!name && !io.from(12)) name = "";
       io.field(name);
-      if (io.from(10)) io.field(id);
-      if (io.from(1)) io.constant(false);  // is internal
-      std::vector<Part> all;
-      while (all.size() < parts) all.push_back({static_cast<std::int32_t>(all.size()), view});
-      io.field(all);
-      if (io.from(8)) io.field(allowed);
+      if (io.from(10)) io.field(topic_id);
+      if (io.from(1)) io.constant(false);  // is_internal
+      std::vector<Partition> partitions;
+      while (partitions.size() < partition_count)
+        partitions.push_back({static_cast<std::int32_t>(partitions.size()), view});
+      io.field(partitions);
+      if (io.from(8)) io.field(topic_authorized_operations);
     }
   };
   ClusterView view;
-  std::vector<Log> logs;
-  std::int32_t allowed = operations::not_told;
+  std::vector<Topic> topics;
+  std::int32_t cluster_authorized_operations = operations::omitted;
 
   void fields(Wire& io) {
-    if (io.from(3)) io.constant(std::int32_t{0});  // throttle time
+    if (io.from(3)) io.constant(std::int32_t{0});  // throttle_time_ms
     write_brokers(io, view, io.from(1));
-    if (io.from(2)) io.field(view.id);
-    if (io.from(1)) io.field(view.leader.id);
-    for (Log& log : logs) log.view = &view;
-    io.field(logs);
-    if (io.between(8, 10)) io.field(allowed);
+    if (io.from(2)) io.field(view.cluster_id);
+    if (io.from(1)) io.field(view.leader.node_id);  // controller_id
+    for (Topic& topic : topics) topic.view = &view;
+    io.field(topics);
+    if (io.between(8, 10)) io.field(cluster_authorized_operations);
   }
 };
 
 class Metadata : public std::enable_shared_from_this<Metadata> {
  public:
-  Metadata(CallPtr call, MetadataRequest request)
-      : call_(std::move(call)), request_(std::move(request)), logs_(*call_->service().logs()) {}
+  Metadata(ContextPtr context, MetadataRequest request)
+      : context_(std::move(context)), request_(std::move(request)), logs_(*context_->service().logs()) {}
 
-  void go_on(bool is_confirmed) {
+  void on_leader(bool is_confirmed) {
     step_.begin();
     is_confirmed_ = is_confirmed;
-    if (!is_confirmed && !needs_directions()) return call_->hang_up();
-    if (is_confirmed && request_.may_make && request_.logs && !call_->is_gone()) make_missing_logs();
-    on_one_less();
+    if (!is_confirmed && !needs_broker_list()) return context_->disconnect();
+    if (is_confirmed && request_.allow_auto_topic_creation && request_.topics && !context_->is_gone())
+      create_missing_topics();
+    count_down();
   }
 
  private:
-  // A member that may be behind tells nothing of the topics (KA2). An error for a topic makes a running consumer rebalance, so the
-  // member responds only to a client that may know no other address. Running clients dial a member that was cut off for as long
-  // as the others list it. A list of all topics has no place for an error.
-  bool needs_directions() const {
+  // A node that may be stale reports nothing about topics (KA2). A topic error makes a running consumer
+  // rebalance, so the node responds only to a client that may know no other address. Running clients keep
+  // dialing an isolated node while the others list it. A request for all topics cannot carry an error.
+  bool needs_broker_list() const {
     const auto since = logs_.leadership().cut_off_since;
     const bool is_still_listed = since && std::chrono::steady_clock::now() - *since <
                                               std::chrono::milliseconds(limits::silent_broker_ms);
-    return request_.logs && (request_.logs->empty() || (!call_->client().knows_brokers && !is_still_listed));
+    return request_.topics &&
+           (request_.topics->empty() || (!context_->client().knows_brokers && !is_still_listed));
   }
 
-  void make_missing_logs() {
-    for (const MetadataRequest::Log& log : *request_.logs) {
-      const std::string_view name = log.name.value_or("");
+  void create_missing_topics() {
+    for (const MetadataRequest::Topic& topic : *request_.topics) {
+      const std::string_view name = topic.name.value_or("");
       if (!is_log_name(name) || logs_.logs().find(name) != nullptr) continue;
-      if (service::refuse(call_->grant(), service::OfLog{access::Right::append, name})) continue;
+      if (service::refuse(context_->grant(), service::OfLog{access::Right::append, name})) continue;
       outcomes_.emplace(name, Code::leader_not_available);
-      if (outcomes_.size() > logs_made_at_once) continue;
+      if (outcomes_.size() > auto_created_topics_max) continue;
       ++awaited_;
       ChangeLogRequest change{.action = ChangeLogRequest::Action::ensure, .log = std::string(name)};
-      logs_.change(std::move(change), call_->grant(),
-                   [self = shared_from_this(), name](const Packet& answer) { self->on_made(name, answer); });
+      logs_.change(
+          std::move(change), context_->grant(),
+          [self = shared_from_this(), name](const Packet& response) { self->on_created(name, response); });
     }
   }
 
-  void on_made(std::string_view name, const Packet& answer) {
+  void on_created(std::string_view name, const Packet& response) {
     step_.begin();
-    if (const auto* error = std::get_if<ErrorAnswer>(&answer)) {
-      makes_no_logs_ = makes_no_logs_ || error->code == ErrorCode::no_log;
+    if (const auto* error = std::get_if<ErrorAnswer>(&response)) {
+      is_auto_creation_off_ = is_auto_creation_off_ || error->code == ErrorCode::no_log;
       if (error->code == ErrorCode::log_limit) outcomes_[name] = Code::policy_violation;
-      // This answer has no room for words.
+      // The response has no error_message, so the reason is logged.
       if (error->code == ErrorCode::log_limit || error->code == ErrorCode::version)
-        call_->complain("cannot have the log " + std::string(name) + " made: " + error->message);
+        context_->warn("cannot have the log " + std::string(name) + " made: " + error->message);
     }
-    on_one_less();
+    count_down();
   }
 
-  void on_one_less() {
+  void count_down() {
     if (--awaited_ > 0) return;
-    MetadataAnswer answer{view_of(*call_), {}};
-    call_->client().knows_brokers = true;
-    if (request_.with_cluster_operations) answer.allowed = operations::on_cluster(call_->grant());
-    if (request_.logs) {
-      for (const MetadataRequest::Log& asked : *request_.logs) answer.logs.push_back(describe(asked));
+    MetadataResponse response{view_of(*context_), {}};
+    context_->client().knows_brokers = true;
+    if (request_.include_cluster_authorized_operations)
+      response.cluster_authorized_operations = operations::on_cluster(context_->grant());
+    if (request_.topics) {
+      for (const MetadataRequest::Topic& requested : *request_.topics)
+        response.topics.push_back(describe(requested));
     } else {
-      for (const auto& [name, log] : logs_.logs().all())
-        if (service::may_use_log(call_->grant(), name)) answer.logs.push_back(describe(log));
+      for (const auto& [name, topic] : logs_.logs().all())
+        if (service::may_use_log(context_->grant(), name)) response.topics.push_back(describe(topic));
     }
     Cost cost;
-    for (const MetadataAnswer::Log& log : answer.logs) cost.records += 1 + log.parts;
-    call_->answer(std::move(answer), cost);
+    for (const MetadataResponse::Topic& topic : response.topics) cost.records += 1 + topic.partition_count;
+    context_->respond(std::move(response), cost);
   }
 
-  MetadataAnswer::Log describe(const state::NamedLog& log) const {
-    return {Code::none, log.name, uuid_of(log.id), log.parts.size(),
-            request_.with_topic_operations ? operations::on_topic(call_->grant(), log.name)
-                                           : operations::not_told};
+  MetadataResponse::Topic describe(const state::NamedLog& topic) const {
+    return {Code::none, topic.name, uuid_of(topic.id), topic.parts.size(),
+            request_.include_topic_authorized_operations ? operations::on_topic(context_->grant(), topic.name)
+                                                         : operations::omitted};
   }
 
-  MetadataAnswer::Log describe(const MetadataRequest::Log& asked) const {
-    if (asked.is_by_id()) {
-      if (!is_confirmed_) return {Code::leader_not_available, std::nullopt, asked.id};
-      const state::NamedLog* log = logs_.logs().find(log_id_of(asked.id));
-      if (log != nullptr && service::may_use_log(call_->grant(), log->name)) return describe(*log);
-      return {log == nullptr ? Code::unknown_topic_id : Code::topic_authorization_failed, std::nullopt,
-              asked.id};
+  MetadataResponse::Topic describe(const MetadataRequest::Topic& requested) const {
+    if (requested.is_by_id()) {
+      if (!is_confirmed_) return {Code::leader_not_available, std::nullopt, requested.topic_id};
+      const state::NamedLog* topic = logs_.logs().find(log_id_of(requested.topic_id));
+      if (topic != nullptr && service::may_use_log(context_->grant(), topic->name)) return describe(*topic);
+      return {topic == nullptr ? Code::unknown_topic_id : Code::topic_authorization_failed, std::nullopt,
+              requested.topic_id};
     }
-    const std::string name(asked.name.value_or(""));
-    if (!service::may_use_log(call_->grant(), name)) return {Code::topic_authorization_failed, name};
-    if (const state::NamedLog* log = logs_.logs().find(name); log != nullptr && is_confirmed_)
-      return describe(*log);
+    const std::string name(requested.name.value_or(""));
+    if (!service::may_use_log(context_->grant(), name)) return {Code::topic_authorization_failed, name};
+    if (const state::NamedLog* topic = logs_.logs().find(name); topic != nullptr && is_confirmed_)
+      return describe(*topic);
     if (!is_log_name(name)) return {Code::invalid_topic_exception, name};
     if (!is_confirmed_) return {Code::leader_not_available, name};
     const auto outcome = outcomes_.find(name);
-    if (outcome == outcomes_.end() || makes_no_logs_) return {Code::unknown_topic_or_partition, name};
+    if (outcome == outcomes_.end() || is_auto_creation_off_) return {Code::unknown_topic_or_partition, name};
     return {outcome->second, name};
   }
 
-  const CallPtr call_;
+  const ContextPtr context_;
   const MetadataRequest request_;
   service::LogService& logs_;
   const StepName step_ = StepName::current();
   bool is_confirmed_ = false;
-  // The leader has `--no-new-logs`.
-  bool makes_no_logs_ = false;
-  // The confirmation, and each log that is being made.
+  // The leader runs with `--no-new-logs`.
+  bool is_auto_creation_off_ = false;
+  // Counts the leader confirmation and each topic creation in flight.
   std::size_t awaited_ = 1;
-  // What the client is told about a log that was to be made, if it is not there at the end.
+  // The error code for each topic that was to be created, in case it is still missing at the end.
   std::map<std::string_view, Code> outcomes_;
 };
 
 }  // namespace
 
-void add_metadata(Calls& calls, const asio::any_io_executor& executor) {
-  calls.add<MetadataRequest>({.key = 3, .name = "Metadata", .last = 12, .flexible_from = 9},
-                             [executor](const CallPtr& call, MetadataRequest request) {
-                               const auto metadata = std::make_shared<Metadata>(call, std::move(request));
-                               with_leader(call, executor,
-                                           [metadata](bool is_confirmed) { metadata->go_on(is_confirmed); });
-                             });
+void add_metadata(ApiTable& apis) {
+  apis.add<MetadataRequest>({.api_key = 3, .name = "Metadata", .max_version = 12, .flexible_from = 9},
+                            [](const ContextPtr& context, MetadataRequest request) {
+                              const auto metadata = std::make_shared<Metadata>(context, std::move(request));
+                              with_leader(context, std::bind_front(&Metadata::on_leader, metadata));
+                            });
 }
 
 }  // namespace bellwether::kafka

@@ -1,6 +1,6 @@
-// api/kafka/offset_messages.hpp: the requests that store, read and remove the places of a group, and the answers.
+// api/kafka/offset_messages.hpp: the requests and responses that commit, fetch and delete a group's offsets.
 // Source:  the definitions of OffsetCommit, OffsetFetch and OffsetDelete in Apache Kafka.
-// Threads: values. The views of a request point into its call.
+// Threads: values. The views of a request point into its frame.
 #pragma once
 
 #include <cstdint>
@@ -9,147 +9,128 @@
 #include <vector>
 
 #include "api/kafka/group_messages.hpp"
-#include "api/kafka/wire.hpp"
+#include "api/kafka/shared_messages.hpp"
 
 namespace bellwether::kafka {
 
-// A log as all these calls name it, with what they say about each of its parts.
-template <typename Part>
-struct PartsOfLog {
-  std::string_view name;
-  std::vector<Part> parts = {};
-
-  void fields(Wire& io) {
-    io.field(name);
-    io.field(parts);
-  }
-};
-
 struct OffsetCommitRequest {
-  struct Part {
-    std::int32_t index = 0;
-    std::int64_t offset = 0;
-    std::string_view text;
+  struct Partition {
+    std::int32_t partition_index = 0;
+    std::int64_t committed_offset = 0;
+    std::string_view committed_metadata;
 
     void fields(Wire& io) {
-      io.field(index);
-      io.field(offset);
-      if (io.from(6)) io.constant(std::int32_t{-1});  // leader's epoch
-      if (io.upto(1)) io.constant(std::int64_t{-1});  // time
-      io.field(text);
+      io.field(partition_index);
+      io.field(committed_offset);
+      if (io.from(6)) io.constant(std::int32_t{-1});  // committed_leader_epoch
+      if (io.upto(1)) io.constant(std::int64_t{-1});  // commit_timestamp
+      io.field(committed_metadata);
     }
   };
-  std::string_view group;
-  std::int32_t generation = -1;
-  MemberName member;
-  std::vector<PartsOfLog<Part>> logs;
+  std::string_view group_id;
+  std::int32_t generation_id = -1;
+  MemberIdentity member;
+  std::vector<TopicPartitions<Partition>> topics;
 
   void fields(Wire& io) {
-    io.field(group);
-    io.field(generation);
-    io.field(member.id);
-    if (io.from(7)) io.field(member.instance);
-    // No clock forgets a place (LG11), whatever retention the client asks for.
-    if (io.between(2, 4)) io.constant(std::int64_t{-1});
-    io.field(logs);
+    io.field(group_id);
+    io.field(generation_id);  // generation_id_or_member_epoch
+    io.field(member.member_id);
+    if (io.from(7)) io.field(member.group_instance_id);
+    // Committed offsets never expire (LG11), whatever retention the client requests.
+    if (io.between(2, 4)) io.constant(std::int64_t{-1});  // retention_time_ms
+    io.field(topics);
   }
 };
 
 struct OffsetDeleteRequest {
-  struct Part {
-    std::int32_t index = 0;
-    void fields(Wire& io) { io.field(index); }
+  struct Partition {
+    std::int32_t partition_index = 0;
+    void fields(Wire& io) { io.field(partition_index); }
   };
-  std::string_view group;
-  std::vector<PartsOfLog<Part>> logs;
+  std::string_view group_id;
+  std::vector<TopicPartitions<Partition>> topics;
 
   void fields(Wire& io) {
-    io.field(group);
-    io.field(logs);
+    io.field(group_id);
+    io.field(topics);
   }
 };
 
-struct CodeOfPart {
-  std::int32_t index = 0;
-  Code code = Code::none;
+struct PartitionError {
+  std::int32_t partition_index = 0;
+  Code error_code = Code::none;
 
   void fields(Wire& io) {
-    io.field(index);
-    io.field(code);
+    io.field(partition_index);
+    io.field(error_code);
   }
 };
-using CodesOfParts = std::vector<PartsOfLog<CodeOfPart>>;
+using TopicErrors = std::vector<TopicPartitions<PartitionError>>;
 
-struct OffsetCommitAnswer {
-  CodesOfParts logs;
+using OffsetCommitResponse = ResultsResponse<TopicPartitions<PartitionError>, 3>;
 
-  void fields(Wire& io) {
-    if (io.from(3)) io.constant(std::int32_t{0});  // throttle time
-    io.field(logs);
-  }
-};
-
-struct OffsetDeleteAnswer {
-  Code code = Code::none;
-  CodesOfParts logs = {};
+struct OffsetDeleteResponse {
+  Code error_code = Code::none;
+  TopicErrors topics = {};
 
   void fields(Wire& io) {
-    io.field(code);
-    io.constant(std::int32_t{0});  // throttle time
-    io.field(logs);
+    io.field(error_code);
+    io.constant(std::int32_t{0});  // throttle_time_ms
+    io.field(topics);
   }
 };
 
-// Up to version 7 a request and its answer have the fields of exactly one group.
+// Up to version 7, the request and the response have the fields of exactly one group at the top level.
 struct OffsetFetchRequest {
   struct Group {
-    std::string_view name;
-    // Null asks for all places of the group.
-    std::optional<std::vector<PartsOfLog<std::int32_t>>> logs;
+    std::string_view group_id;
+    // Null requests all committed offsets of the group. Kafka calls the inner array `partition_indexes`.
+    std::optional<std::vector<TopicPartitions<std::int32_t>>> topics;
 
     void fields(Wire& io) {
-      io.field(name);
-      io.field(logs);
+      io.field(group_id);
+      io.field(topics);
     }
   };
   std::vector<Group> groups;
 
   void fields(Wire& io) {
     io.upto(7) ? groups.emplace_back().fields(io) : io.field(groups);
-    if (io.from(7)) io.constant(false);  // whether to wait for transactions
+    if (io.from(7)) io.constant(false);  // require_stable
   }
 };
 
-struct OffsetFetchAnswer {
-  struct Part {
-    std::int32_t index = 0;
-    std::int64_t offset = -1;
-    std::string_view text = {};
-    Code code = Code::none;
+struct OffsetFetchResponse {
+  struct Partition {
+    std::int32_t partition_index = 0;
+    std::int64_t committed_offset = -1;
+    std::string_view metadata = {};
+    Code error_code = Code::none;
 
     void fields(Wire& io) {
-      io.field(index);
-      io.field(offset);
-      if (io.from(5)) io.constant(std::int32_t{-1});  // leader's epoch
-      io.field(text);
-      io.field(code);
+      io.field(partition_index);
+      io.field(committed_offset);
+      if (io.from(5)) io.constant(std::int32_t{-1});  // committed_leader_epoch
+      io.field(metadata);
+      io.field(error_code);
     }
   };
   struct Group {
-    std::string_view name;
-    std::vector<PartsOfLog<Part>> logs = {};
-    Code code = Code::none;
+    std::string_view group_id;
+    std::vector<TopicPartitions<Partition>> topics = {};
+    Code error_code = Code::none;
 
     void fields(Wire& io) {
-      if (io.from(8)) io.field(name);
-      io.field(logs);
-      if (io.from(2)) io.field(code);
+      if (io.from(8)) io.field(group_id);
+      io.field(topics);
+      if (io.from(2)) io.field(error_code);
     }
   };
   std::vector<Group> groups;
 
   void fields(Wire& io) {
-    if (io.from(3)) io.constant(std::int32_t{0});  // throttle time
+    if (io.from(3)) io.constant(std::int32_t{0});  // throttle_time_ms
     io.upto(7) ? groups.front().fields(io) : io.field(groups);
   }
 };

@@ -5,23 +5,15 @@
 #include <unordered_map>
 #include <vector>
 
+#include "api/kafka/shared_messages.hpp"
+
 namespace bellwether::kafka {
 namespace {
 
-// The check runs on the I/O thread, which looks up so many names and partitions in about 2 ms (CA1).
+// The check runs on the I/O thread, which looks up this many names and partitions in about 2 ms (CA1).
 constexpr std::size_t coverage_steps_max = 40'000;
 
-struct AssignedTopic {
-  std::string_view name;
-  std::vector<std::int32_t> partitions;
-
-  void fields(Wire& io) {
-    io.field(name);
-    io.field(partitions);
-  }
-};
-
-// Every version of a subscription and of an assignment begins with its number and the list of topics, and none is flexible.
+// Every version of a subscription or assignment starts with its number and the topics, and none is flexible.
 class Coverage {
  public:
   explicit Coverage(const CountPartitions& count_partitions) : count_partitions_(count_partitions) {}
@@ -30,29 +22,29 @@ class Coverage {
     Wire io = Wire::reading(subscription, {});
     io.constant(std::int16_t{0});
     const std::string_view rest = io.rest().text();
-    // As a rule all members name the same topics.
+    // Usually all members subscribe to the same topics.
     if (!last_list_.empty() && rest.starts_with(last_list_)) return;
     std::vector<std::string_view> names;
     io.field(names);
-    if (!io.problem().empty()) return;
+    if (!io.error().empty()) return;
     last_list_ = rest.substr(0, rest.size() - io.rest().size());
     steps_ += names.size();
     for (const std::string_view name : names) {
       const auto [topic, is_new] = is_owned_.try_emplace(name);
       if (is_new) topic->second.resize(count_partitions_(name));
-      // A new topic costs an allocation and a search in the table of topics.
+      // A new topic costs an allocation and a lookup in the topic table.
       if (is_new) steps_ += 2;
     }
   }
 
-  // Returns false if the bytes are no assignment. A member that was assigned nothing may have no bytes at all.
+  // Returns false if the assignment is malformed. A member without partitions may have an empty one.
   bool assign(const Bytes& assignment) {
     if (assignment.empty()) return true;
     Wire io = Wire::reading(assignment, {});
-    std::vector<AssignedTopic> topics;
+    std::vector<TopicPartitions<std::int32_t>> assigned_partitions;
     io.constant(std::int16_t{0});
-    io.field(topics);
-    for (const auto& [name, partitions] : topics) {
+    io.field(assigned_partitions);
+    for (const auto& [name, partitions] : assigned_partitions) {
       steps_ += 1 + partitions.size();
       const auto topic = is_owned_.find(name);
       if (topic == is_owned_.end()) continue;
@@ -61,7 +53,7 @@ class Coverage {
         if (index < topic->second.size()) topic->second[index] = true;
       }
     }
-    return io.problem().empty();
+    return io.error().empty();
   }
 
   bool is_too_large() const { return steps_ > coverage_steps_max; }
@@ -80,13 +72,13 @@ class Coverage {
 
 }  // namespace
 
-bool may_leave_partitions_unowned(const AgreedTerms& terms, const CountPartitions& count_partitions) {
+bool may_leave_partitions_unowned(const GroupMetadata& metadata, const CountPartitions& count_partitions) {
   Coverage coverage(count_partitions);
-  for (const AgreedMember& member : terms.members) {
+  for (const MemberMetadata& member : metadata.members) {
     coverage.subscribe(member.subscription);
     if (coverage.is_too_large()) return true;
   }
-  for (const AgreedMember& member : terms.members) {
+  for (const MemberMetadata& member : metadata.members) {
     if (!coverage.assign(member.assignment)) return false;
     if (coverage.is_too_large()) return true;
   }

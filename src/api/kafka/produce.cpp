@@ -1,4 +1,4 @@
-// Produce, which hands record batches to the leader in the order in which they came (KA3, KA4, KA6), and InitProducerId.
+// Handles Produce, which appends record batches in order of arrival (KA3, KA4, KA6), and InitProducerId.
 #include <asio/post.hpp>
 #include <functional>
 #include <memory>
@@ -9,7 +9,8 @@
 #include <vector>
 
 #include "api/kafka/cluster_view.hpp"
-#include "api/kafka/log_calls.hpp"
+#include "api/kafka/handlers.hpp"
+#include "api/kafka/shared_messages.hpp"
 #include "base/random_name.hpp"
 #include "base/wall_clock.hpp"
 #include "protocol/limits.hpp"
@@ -22,45 +23,45 @@
 namespace bellwether::kafka {
 namespace {
 
-// When so many batches or bytes of one request were appended in a step, the rest waits for the next one (CA2).
-constexpr Cost appended_at_once{.records = 255, .bytes = 2 * 1024 * 1024};
+// One step appends at most this many batches or bytes of a request. The rest waits for the next step (CA2).
+constexpr Cost appended_per_step{.records = 255, .bytes = 2 * 1024 * 1024};
 constexpr std::string_view no_transactions =
     "this cluster has no transactions: leave transactional.id out, and use enable.idempotence=true";
 
-// The answer has the shape of the request, so one struct holds both.
-struct ProducedPart {
-  std::int32_t number = 0;
-  Bytes batch;
+// The response has the shape of the request, so one struct serves both.
+struct ProducePartition {
+  std::int32_t index = 0;
+  Bytes records;
   records::BatchHeader header;
   bool is_copy = false;
 
-  Code error = Code::none;
-  std::optional<std::string> message;
-  std::int64_t offset = -1;
-  std::int64_t first_offset = -1;
+  Code error_code = Code::none;
+  std::optional<std::string> error_message;
+  std::int64_t base_offset = -1;
+  std::int64_t log_start_offset = -1;
 
   void fields(Wire& io) {
-    io.field(number);
-    if (io.reads()) return io.field(batch);
-    io.field(error);
-    io.field(offset);
-    // The append has no time to tell, since messages keep their own.
-    if (io.from(2)) io.constant(std::int64_t{-1});
-    if (io.from(5)) io.field(first_offset);
-    if (io.from(8)) io.empty_array();  // errors of single messages
-    if (io.from(8)) io.field(message);
+    io.field(index);
+    if (io.reads()) return io.field(records);
+    io.field(error_code);
+    io.field(base_offset);
+    // Records keep the timestamps of their producers, so there is no append time.
+    if (io.from(2)) io.constant(std::int64_t{-1});  // log_append_time_ms
+    if (io.from(5)) io.field(log_start_offset);
+    if (io.from(8)) io.empty_array();  // record_errors
+    if (io.from(8)) io.field(error_message);
   }
 
-  void refuse(Code code, std::string_view why) {
-    error = code;
-    message = why;
+  void refuse(Code code, std::string_view message) {
+    error_code = code;
+    error_message = message;
   }
 
   void check_header() {
-    const auto checked = records::check_batch(batch.span());
+    const auto checked = records::check_batch(records.span());
     if (!checked) return refuse(Code::corrupt_message, checked.error().what);
     header = *checked;
-    if (batch.size() > limits::batch_bytes_max ||
+    if (records.size() > limits::batch_bytes_max ||
         header.count > bellwether::limits::record_batch_messages_max)
       return refuse(Code::message_too_large, "a batch may have 8 MiB, and 8,388,608 messages");
     if (header.is_transactional) return refuse(Code::transactional_id_authorization_failed, no_transactions);
@@ -69,25 +70,25 @@ struct ProducedPart {
     if (header.is_control) refuse(Code::invalid_record, "a client may not send the marker of a transaction");
   }
 
-  // Returns how many bytes were unpacked. What is refused may have been unpacked as far as the limit lets it.
-  std::size_t check_messages() {
-    const auto bytes = records::check_messages(batch.span(), header);
+  // Returns the decompressed size. A refused batch counts as the limit, which it may have reached.
+  std::size_t check_records() {
+    const auto bytes = records::check_messages(records.span(), header);
     if (bytes) return *bytes;
-    // Clients send a batch again after CORRUPT_MESSAGE, which does not help if its producer has made it so.
+    // Clients retry after CORRUPT_MESSAGE, which is useless if the producer itself built the batch wrongly.
     const bool is_too_large = bytes.error().code == std::errc::message_size;
     refuse(is_too_large ? Code::message_too_large : Code::invalid_record,
            "the batch is refused because " + bytes.error().what);
     return records::unpacked_bytes_max;
   }
 
-  // Turns the older formats 0 and 1 into a batch (KA5).
+  // Converts a message set of format 0 or 1 into a record batch (KA5).
   void convert(std::int64_t now_ms) {
-    const auto made = records::batch_of_message_set(batch.span(), now_ms, limits::batch_bytes_max);
-    if (!made) {
-      const bool is_too_large = made.error().code == std::errc::message_size;
-      return refuse(is_too_large ? Code::message_too_large : Code::corrupt_message, made.error().what);
+    const auto batch = records::batch_of_message_set(records.span(), now_ms, limits::batch_bytes_max);
+    if (!batch) {
+      const bool is_too_large = batch.error().code == std::errc::message_size;
+      return refuse(is_too_large ? Code::message_too_large : Code::corrupt_message, batch.error().what);
     }
-    batch = *made;
+    records = *batch;
     check_header();
   }
 
@@ -99,107 +100,106 @@ struct ProducedPart {
   }
 };
 
-struct ProducedLog {
-  std::string_view name;
-  std::vector<ProducedPart> parts;
-  void fields(Wire& io) {
-    io.field(name);
-    io.field(parts);
-  }
-};
+// Kafka calls the partitions `partition_data` in the request and `partition_responses` in the response.
+using ProduceTopic = TopicPartitions<ProducePartition>;
 
 struct ProduceRequest {
-  std::string_view transaction;
+  std::string_view transactional_id;
   std::int16_t acks = -1;
-  std::vector<ProducedLog> logs;
-  // It costs so much to convert the parts that have an older format, and to check those that are compressed.
-  std::optional<Cost> unpacking;
+  std::vector<ProduceTopic> topic_data;
+  // The cost of converting the message sets and checking the compressed batches, if there are any.
+  std::optional<Cost> decompression_cost;
 
   void fields(Wire& io) {
-    if (io.from(3)) io.field(transaction);
+    if (io.from(3)) io.field(transactional_id);
     io.field(acks);
-    // The timeout is of no use, since a leader that loses its majority answers by itself.
-    io.constant(std::int32_t{0});
-    io.field(logs);
-    io.limit_logs(logs.size());
+    // The timeout is not needed, because a leader that loses its majority responds on its own.
+    io.constant(std::int32_t{0});  // timeout_ms
+    io.field(topic_data);
+    io.limit_topics(topic_data.size());
   }
 
   void prepare(std::int16_t) {
-    for (ProducedLog& log : logs) {
-      for (ProducedPart& part : log.parts) {
+    for (ProduceTopic& topic : topic_data) {
+      for (ProducePartition& partition : topic.partitions) {
         if (acks < -1 || acks > 1) {
-          part.refuse(Code::invalid_required_acks, "acks has to be 0, 1 or all");
-        } else if (!transaction.empty()) {
-          part.refuse(Code::transactional_id_authorization_failed, no_transactions);
-        } else if (records::is_message_set(part.batch.span())) {
-          unpacking = unpacking.value_or(Cost()) + records::cost_to_convert(part.batch.span());
+          partition.refuse(Code::invalid_required_acks, "acks has to be 0, 1 or all");
+        } else if (!transactional_id.empty()) {
+          partition.refuse(Code::transactional_id_authorization_failed, no_transactions);
+        } else if (records::is_message_set(partition.records.span())) {
+          decompression_cost =
+              decompression_cost.value_or(Cost()) + records::cost_to_convert(partition.records.span());
         } else {
-          check(part);
+          check(partition);
         }
       }
     }
   }
 
-  // The size of the request has decided which thread this is. It says nothing about what compressed bytes become, so these wait.
-  void check(ProducedPart& part) {
-    part.check_header();
-    if (part.error != Code::none) return;
-    if (part.header.compression == records::Compression::none) {
-      part.check_messages();
+  // The request's size has chosen this thread. It does not bound the decompressed size, so that work waits.
+  void check(ProducePartition& partition) {
+    partition.check_header();
+    if (partition.error_code != Code::none) return;
+    if (partition.header.compression == records::Compression::none) {
+      partition.check_records();
     } else {
-      unpacking = unpacking.value_or(Cost()) + records::cost_to_check(part.batch.span());
+      decompression_cost =
+          decompression_cost.value_or(Cost()) + records::cost_to_check(partition.records.span());
     }
   }
 
-  // A few bytes can keep a worker unpacking for long, and a client that may not append must not cause that.
-  void refuse_without_right(const service::GrantPtr& grant) {
-    for (ProducedLog& log : logs) {
-      if (!service::refuse(grant, service::OfLog{access::Right::append, log.name})) continue;
-      for (ProducedPart& part : log.parts) part.error = Code::topic_authorization_failed;
+  // A few compressed bytes can keep a worker busy for long, which an unauthorized client must not cause.
+  void refuse_unauthorized(const service::GrantPtr& grant) {
+    for (ProduceTopic& topic : topic_data) {
+      if (!service::refuse(grant, service::OfLog{access::Right::append, topic.name})) continue;
+      for (ProducePartition& partition : topic.partitions)
+        partition.error_code = Code::topic_authorization_failed;
     }
   }
 
   void check_compressed() {
     std::size_t bytes = 0;
-    for (ProducedLog& log : logs) {
-      for (ProducedPart& part : log.parts) {
-        if (part.error != Code::none || part.header.compression == records::Compression::none) continue;
-        if (bytes >= limits::request_unpacked_bytes_max) {
-          part.refuse(Code::message_too_large, "the batches of one request may unpack to 256 MiB");
+    for (ProduceTopic& topic : topic_data) {
+      for (ProducePartition& partition : topic.partitions) {
+        if (partition.error_code != Code::none || partition.header.compression == records::Compression::none)
+          continue;
+        if (bytes >= limits::request_decompressed_bytes_max) {
+          partition.refuse(Code::message_too_large, "the batches of one request may unpack to 256 MiB");
         } else {
-          bytes += part.check_messages();
+          bytes += partition.check_records();
         }
       }
     }
   }
 
-  // A few compressed bytes may become 8 MiB, so all batches together may have only as much as a request.
+  // A few compressed bytes may expand to 8 MiB, so all converted batches together get the limit of a request.
   void convert(std::int64_t now_ms) {
     std::size_t bytes = 0;
-    for (ProducedLog& log : logs) {
-      for (ProducedPart& part : log.parts) {
-        if (part.error != Code::none || !records::is_message_set(part.batch.span())) continue;
+    for (ProduceTopic& topic : topic_data) {
+      for (ProducePartition& partition : topic.partitions) {
+        if (partition.error_code != Code::none || !records::is_message_set(partition.records.span()))
+          continue;
         if (bytes > limits::request_bytes_max) {
-          part.refuse(Code::message_too_large, "the messages of one request may unpack to 16 MiB");
+          partition.refuse(Code::message_too_large, "the messages of one request may unpack to 16 MiB");
           continue;
         }
-        part.convert(now_ms);
-        // What is refused may have been unpacked as far as the limit lets it.
-        bytes += part.error != Code::none ? limits::batch_bytes_max : part.batch.size();
+        partition.convert(now_ms);
+        // A refused message set counts as the limit, which it may have reached.
+        bytes += partition.error_code != Code::none ? limits::batch_bytes_max : partition.records.size();
       }
     }
   }
 };
 
-struct ProduceAnswer {
-  std::vector<ProducedLog> logs;
+struct ProduceResponse {
+  std::vector<ProduceTopic> responses;
   void fields(Wire& io) {
-    io.field(logs);
-    if (io.from(1)) io.constant(std::int32_t{0});  // throttle time
+    io.field(responses);
+    if (io.from(1)) io.constant(std::int32_t{0});  // throttle_time_ms
   }
 };
 
-// Clients send a batch again after 6, 19 and 56 and take it for not stored, so a code that leaves its fate open becomes 7 (KA3).
+// Clients take errors 6, 19 and 56 to mean "not stored" and retry, so an unknown outcome becomes 7 (KA3).
 Code code_of_append(ErrorCode code, Version version) {
   switch (code) {
     case ErrorCode::not_leader:
@@ -233,258 +233,261 @@ Code code_of_append(ErrorCode code, Version version) {
 
 class Produce : public std::enable_shared_from_this<Produce> {
  public:
-  Produce(CallPtr call, ProduceRequest request, asio::any_io_executor executor)
-      : call_(std::move(call)),
-        request_(std::move(request)),
-        logs_(*call_->service().logs()),
-        executor_(std::move(executor)) {}
+  Produce(ContextPtr context, ProduceRequest request)
+      : context_(std::move(context)), request_(std::move(request)), logs_(*context_->service().logs()) {}
 
   void start() {
-    is_unchecked_ = request_.unpacking && !logs_.leadership().is_here();
-    if (!request_.unpacking || is_unchecked_) return append_some();
-    hold_ = call_->hold_back_next();
-    const Cost cost = *request_.unpacking;
-    auto unpack = [request = std::move(request_), grant = call_->grant(),
-                   now_ms = wall_clock_ms()]() mutable {
-      request.refuse_without_right(grant);
+    is_unchecked_ = request_.decompression_cost && !logs_.leadership().is_here();
+    if (!request_.decompression_cost || is_unchecked_) return append_some();
+    pause_ = context_->pause_requests();
+    const Cost cost = *request_.decompression_cost;
+    auto decompress = [request = std::move(request_), grant = context_->grant(),
+                       now_ms = wall_clock_ms()]() mutable {
+      request.refuse_unauthorized(grant);
       request.check_compressed();
       request.convert(static_cast<std::int64_t>(now_ms));
       return std::move(request);
     };
-    auto go_on = [self = shared_from_this()](ProduceRequest unpacked) {
-      self->request_ = std::move(unpacked);
+    auto resume = [self = shared_from_this()](ProduceRequest checked) {
+      self->request_ = std::move(checked);
       self->append_some();
     };
-    call_->service().workers().run(cost, std::move(unpack), std::move(go_on), call_->requester());
+    context_->service().workers().run(cost, std::move(decompress), std::move(resume), context_->requester());
   }
 
  private:
-  struct Place {
-    std::string_view log;
-    ProducedPart* part = nullptr;
+  struct Target {
+    std::string_view topic;
+    ProducePartition* partition = nullptr;
   };
 
   void append_some() {
-    for (Cost done; next_log_ < request_.logs.size(); ++next_log_, next_part_ = 0) {
-      ProducedLog& log = request_.logs[next_log_];
-      for (; next_part_ < log.parts.size(); ++next_part_) {
-        ProducedPart& part = log.parts[next_part_];
-        if (!done.is_within(appended_at_once)) return append_rest_later();
-        if (needs_copy(part) && part.batch.size() > appended_at_once.bytes) return copy_aside(part);
-        if (!logs_.has_capacity_for(part.batch.size())) return wait_for_capacity(part.batch.size());
-        done += {1, part.batch.size()};
-        append({log.name, &part});
+    for (Cost done; next_topic_ < request_.topic_data.size(); ++next_topic_, next_partition_ = 0) {
+      ProduceTopic& topic = request_.topic_data[next_topic_];
+      for (; next_partition_ < topic.partitions.size(); ++next_partition_) {
+        ProducePartition& partition = topic.partitions[next_partition_];
+        if (!done.is_within(appended_per_step)) return append_rest_later();
+        if (needs_copy(partition) && partition.records.size() > appended_per_step.bytes)
+          return copy_on_worker(partition);
+        if (!logs_.has_capacity_for(partition.records.size()))
+          return wait_for_capacity(partition.records.size());
+        done += {1, partition.records.size()};
+        append({topic.name, &partition});
       }
     }
-    hold_.reset();
-    if (missing_.empty()) return on_one_less();
-    logs_.confirm([self = shared_from_this()](const Packet& answer) { self->on_confirmed(answer); });
+    pause_.reset();
+    if (missing_.empty()) return count_down();
+    logs_.confirm([self = shared_from_this()](const Packet& response) { self->on_confirmed(response); });
   }
 
-  // Holds the connection's next request back, and returns the function that goes on with this one.
+  // Pauses the connection's later requests, and returns the function that resumes this one.
   std::function<void()> pause() {
-    if (!hold_) hold_ = call_->hold_back_next();
+    if (!pause_) pause_ = context_->pause_requests();
     return [self = shared_from_this()] {
       self->step_.begin();
-      if (!self->call_->is_gone()) self->append_some();
+      if (!self->context_->is_gone()) self->append_some();
     };
   }
 
-  void append_rest_later() { asio::post(executor_, pause()); }
+  void append_rest_later() { asio::post(context_->executor(), pause()); }
 
   void wait_for_capacity(std::size_t bytes) {
-    logs_.wait_for_capacity(bytes, pause(), call_->requester().is_gone);
+    logs_.wait_for_capacity(bytes, pause(), context_->requester().is_gone);
   }
 
-  // The log would keep the whole request in memory for as long as it has a slice of it, and count only the slice.
-  bool needs_copy(const ProducedPart& part) const {
-    return part.error == Code::none && !part.is_copy && part.batch.size() < call_->request_bytes() / 4;
+  // A slice in the log would keep the whole request in memory, while only the slice would be counted.
+  bool needs_copy(const ProducePartition& partition) const {
+    return partition.error_code == Code::none && !partition.is_copy &&
+           partition.records.size() < context_->request_bytes() / 4;
   }
 
-  void copy_aside(ProducedPart& part) {
-    auto on_copied = [&part, go_on = pause()](Bytes copy) {
-      part.batch = std::move(copy);
-      part.is_copy = true;
-      go_on();
+  void copy_on_worker(ProducePartition& partition) {
+    auto on_copied = [&partition, resume = pause()](Bytes copy) {
+      partition.records = std::move(copy);
+      partition.is_copy = true;
+      resume();
     };
-    call_->service().workers().put_aside([slice = part.batch] { return Bytes::copy_of(slice.text()); },
-                                         std::move(on_copied), call_->requester());
+    context_->service().workers().put_aside(
+        [slice = partition.records] { return Bytes::copy_of(slice.text()); }, std::move(on_copied),
+        context_->requester());
   }
 
-  // Returns true if the batch is refused without asking the leader's core.
-  bool refuse_here(const Place& place) {
-    ProducedPart& part = *place.part;
-    const Client& client = call_->client();
-    const auto earlier = call_->client().refused_batches.judge(numbered(place));
+  // Returns true if the batch is refused without being submitted to the leader's core.
+  bool refuse_locally(const Target& target) {
+    ProducePartition& partition = *target.partition;
+    const Client& client = context_->client();
+    const auto earlier = context_->client().refused_batches.earlier_error(batch_of(target));
     const auto leadership = logs_.leadership();
-    // A batch of an earlier leadership may have been lost, and its client does not know that yet.
+    // A batch from an earlier leader epoch may have been lost, and the client does not know that yet.
     const bool may_overtake = client.batches_in_flight > 0 && client.epoch_in_flight >= 0 &&
                               client.epoch_in_flight != leadership.epoch;
-    if (part.error == Code::corrupt_message) {
-      // Java's client retries a corrupt batch.
-      note(place, Code::not_leader_or_follower);
-    } else if (part.error != Code::none) {
-      // The client gives such a batch up or splits it, so those after it follow a gap.
-      note(place, Code::out_of_order_sequence_number);
+    if (partition.error_code == Code::corrupt_message) {
+      // The Java client retries a corrupt batch.
+      remember(target, Code::not_leader_or_follower);
+    } else if (partition.error_code != Code::none) {
+      // The client drops or splits such a batch, so the later batches follow a sequence gap.
+      remember(target, Code::out_of_order_sequence_number);
     } else if (is_unchecked_ || !leadership.is_here() || may_overtake) {
-      refuse(place, Code::not_leader_or_follower, "this member does not lead");
-    } else if (const bool is_there = find_part(place).has_value(); !is_there || earlier) {
-      // The cause of the earlier refusal is over, and only a new connection shows where the client's retries begin (KA14).
-      if (is_there && !numbered(place).is_numbered() && !logs_.is_out_of_space())
-        call_->close_after_answers();
-      if (is_there && earlier != Code::unknown_topic_or_partition) {
-        refuse(place, *earlier, "an earlier batch of this producer was refused");
+      refuse(target, Code::not_leader_or_follower, "this member does not lead");
+    } else if (const bool exists = find_target(target).has_value(); !exists || earlier) {
+      // The earlier refusal's cause is over, but only a new connection shows where the retries begin (KA14).
+      if (exists && !batch_of(target).is_idempotent() && !logs_.is_out_of_space())
+        context_->close_after_responses();
+      if (exists && earlier != Code::unknown_topic_or_partition) {
+        refuse(target, *earlier, "an earlier batch of this producer was refused");
       } else {
-        missing_.push_back(place);
-        note(place, Code::unknown_topic_or_partition);
+        missing_.push_back(target);
+        remember(target, Code::unknown_topic_or_partition);
       }
     } else {
-      call_->client().epoch_in_flight = leadership.epoch;
+      context_->client().epoch_in_flight = leadership.epoch;
       return false;
     }
     return true;
   }
 
-  void append(const Place& place) {
-    ProducedPart& part = *place.part;
+  void append(const Target& target) {
+    ProducePartition& partition = *target.partition;
     if (const auto refusal =
-            service::refuse(call_->grant(), service::OfLog{access::Right::append, place.log}))
-      return part.refuse(Code::topic_authorization_failed, refusal->message);
-    if (refuse_here(place)) return;
-    if (needs_copy(part)) part.batch = Bytes::copy_of(part.batch.text());
+            service::refuse(context_->grant(), service::OfLog{access::Right::append, target.topic}))
+      return partition.refuse(Code::topic_authorization_failed, refusal->message);
+    if (refuse_locally(target)) return;
+    if (needs_copy(partition)) partition.records = Bytes::copy_of(partition.records.text());
     ++awaited_;
-    ++call_->client().batches_in_flight;
-    service::LogService::RecordBatch batch{std::string(place.log), static_cast<std::uint32_t>(part.number),
-                                           part.header.count, std::move(part.batch), part.batch_number()};
-    logs_.append(std::move(batch), call_->grant(), [self = shared_from_this(), place](const Packet& answer) {
-      self->on_appended(place, answer);
-    });
+    ++context_->client().batches_in_flight;
+    service::LogService::RecordBatch batch{
+        std::string(target.topic), static_cast<std::uint32_t>(partition.index), partition.header.count,
+        std::move(partition.records), partition.batch_number()};
+    logs_.append(
+        std::move(batch), context_->grant(),
+        [self = shared_from_this(), target](const Packet& response) { self->on_appended(target, response); });
   }
 
-  void on_appended(const Place& place, const Packet& answer) {
-    ProducedPart& part = *place.part;
-    --call_->client().batches_in_flight;
-    if (const auto* error = std::get_if<ErrorAnswer>(&answer)) {
-      if (error->code == ErrorCode::version) call_->complain("cannot write yet: " + error->message);
-      refuse(place, code_of_append(error->code, call_->version()), error->message);
-    } else if (const auto offset = std::get<Appended>(answer).offset) {
-      part.offset = static_cast<std::int64_t>(*offset);
-      const auto id = find_part(place);
-      const auto span = id ? call_->service().parts()->span(*id, call_->grant()) : std::nullopt;
-      if (span) part.first_offset = static_cast<std::int64_t>(span->first);
+  void on_appended(const Target& target, const Packet& response) {
+    ProducePartition& partition = *target.partition;
+    --context_->client().batches_in_flight;
+    if (const auto* error = std::get_if<ErrorAnswer>(&response)) {
+      if (error->code == ErrorCode::version) context_->warn("cannot write yet: " + error->message);
+      refuse(target, code_of_append(error->code, context_->version()), error->message);
+    } else if (const auto offset = std::get<Appended>(response).offset) {
+      partition.base_offset = static_cast<std::int64_t>(*offset);
+      const auto id = find_target(target);
+      const auto span = id ? context_->service().parts()->span(*id, context_->grant()) : std::nullopt;
+      if (span) partition.log_start_offset = static_cast<std::int64_t>(span->first);
     } else {
-      part.error = Code::duplicate_sequence_number;
+      partition.error_code = Code::duplicate_sequence_number;
     }
-    on_one_less();
+    count_down();
   }
 
-  // That a log is not there is said only after a confirmation (KA11). If it has come meanwhile, the client sends the batch again.
-  void on_confirmed(const Packet& answer) {
+  // A topic is reported as unknown only after a confirmation (KA11). If it has been created meanwhile, the
+  // client is told to retry.
+  void on_confirmed(const Packet& response) {
     step_.begin();
-    const bool is_confirmed = std::holds_alternative<Done>(answer);
-    for (const Place& place : missing_) {
-      const bool is_missing = is_confirmed && !find_part(place);
-      place.part->error = is_missing ? Code::unknown_topic_or_partition : Code::not_leader_or_follower;
+    const bool is_confirmed = std::holds_alternative<Done>(response);
+    for (const Target& target : missing_) {
+      const bool is_missing = is_confirmed && !find_target(target);
+      target.partition->error_code =
+          is_missing ? Code::unknown_topic_or_partition : Code::not_leader_or_follower;
     }
-    on_one_less();
+    count_down();
   }
 
-  std::optional<PartId> find_part(const Place& place) const {
-    return part_of(logs_.logs().find(place.log), place.part->number);
+  std::optional<PartId> find_target(const Target& target) const {
+    return find_partition(logs_.logs().find(target.topic), target.partition->index);
   }
 
-  static RefusedBatches::Batch numbered(const Place& place) {
-    return {place.log, place.part->number, place.part->batch_number(), place.part->header.count};
+  static RefusedBatches::Batch batch_of(const Target& target) {
+    return {target.topic, target.partition->index, target.partition->batch_number(),
+            target.partition->header.count};
   }
 
-  void refuse(const Place& place, Code code, std::string_view why) {
-    place.part->refuse(code, why);
-    note(place, code);
+  void refuse(const Target& target, Code code, std::string_view message) {
+    target.partition->refuse(code, message);
+    remember(target, code);
   }
 
-  void note(const Place& place, Code for_those_behind) {
-    if (!call_->client().refused_batches.note(numbered(place), for_those_behind))
-      call_->close_after_answers();
+  void remember(const Target& target, Code error_for_later) {
+    if (!context_->client().refused_batches.remember(batch_of(target), error_for_later))
+      context_->close_after_responses();
   }
 
-  void on_one_less() {
+  void count_down() {
     if (--awaited_ > 0) return;
     Cost cost;
     Code failure = Code::none;
-    for (const ProducedLog& log : request_.logs) {
-      cost.records += 1 + log.parts.size();
-      for (const ProducedPart& part : log.parts)
-        if (failure == Code::none) failure = part.error;
+    for (const ProduceTopic& topic : request_.topic_data) {
+      cost.records += 1 + topic.partitions.size();
+      for (const ProducePartition& partition : topic.partitions)
+        if (failure == Code::none) failure = partition.error_code;
     }
-    if (request_.acks != 0) return call_->answer(ProduceAnswer{std::move(request_.logs)}, cost);
-    // A closed connection is the only way to tell a client that wants no answer (KA3).
-    call_->answer_nothing(failure);
-    if (failure != Code::none) call_->hang_up();
+    if (request_.acks != 0) return context_->respond(ProduceResponse{std::move(request_.topic_data)}, cost);
+    // With acks=0, closing the connection is the only way to report an error (KA3).
+    context_->skip_response(failure);
+    if (failure != Code::none) context_->disconnect();
   }
 
-  const CallPtr call_;
+  const ContextPtr context_;
   ProduceRequest request_;
   service::LogService& logs_;
-  const asio::any_io_executor executor_;
   const StepName step_ = StepName::current();
-  // The connection's next request must not overtake batches that are not appended yet.
-  std::shared_ptr<void> hold_;
-  // A member that does not lead unpacks nothing. So it must store nothing of the request, even if it leads a moment later.
+  // The connection's next request must not overtake batches that have not been appended yet.
+  std::shared_ptr<void> pause_;
+  // A follower decompresses nothing, so it must store nothing of the request even if it then becomes leader.
   bool is_unchecked_ = false;
-  std::size_t next_log_ = 0;
-  std::size_t next_part_ = 0;
-  // The batches for parts that this member does not know.
-  std::vector<Place> missing_;
-  // The request as a whole, and each batch that the leader has.
+  std::size_t next_topic_ = 0;
+  std::size_t next_partition_ = 0;
+  // The batches for partitions that this node does not know.
+  std::vector<Target> missing_;
+  // Counts the request itself and each batch in flight.
   std::size_t awaited_ = 1;
 };
 
 struct InitProducerIdRequest {
-  std::string_view transaction;
+  std::string_view transactional_id;
   void fields(Wire& io) {
-    io.field(transaction);
-    io.constant(std::int32_t{0});  // the transaction's timeout
-    if (!io.from(3)) return;
-    // The producer's former id and epoch. It gets a new id, as from Kafka.
-    io.constant(std::int64_t{0});
-    io.constant(std::int16_t{0});
+    io.field(transactional_id);
+    io.constant(std::int32_t{0});  // transaction_timeout_ms
+    // As in Kafka, a producer that sends its former id and epoch gets a new id.
+    if (io.from(3)) io.constant(std::int64_t{0});  // producer_id
+    if (io.from(3)) io.constant(std::int16_t{0});  // producer_epoch
   }
 };
 
-struct InitProducerIdAnswer {
-  Code error = Code::none;
-  std::int64_t producer = -1;
-  std::int16_t epoch = -1;
+struct InitProducerIdResponse {
+  Code error_code = Code::none;
+  std::int64_t producer_id = -1;
+  std::int16_t producer_epoch = -1;
   void fields(Wire& io) {
-    io.constant(std::int32_t{0});  // throttle time
-    io.field(error);
-    io.field(producer);
-    io.field(epoch);
+    io.constant(std::int32_t{0});  // throttle_time_ms
+    io.field(error_code);
+    io.field(producer_id);
+    io.field(producer_epoch);
   }
 };
 
-// The id is random, so any member gives one and nothing is stored (KA6).
-InitProducerIdAnswer new_producer_id(const Call& call, const InitProducerIdRequest& request) {
-  // After most other errors librdkafka would ask again for ever.
-  if (!request.transaction.empty()) return {Code::transactional_id_authorization_failed};
-  if (service::refuse(call.grant(), access::Right::append)) return {Code::cluster_authorization_failed};
+// The producer id is random, so any node can issue one and nothing is stored (KA6).
+InitProducerIdResponse new_producer_id(const RequestContext& context, const InitProducerIdRequest& request) {
+  // librdkafka would retry forever after most other error codes.
+  if (!request.transactional_id.empty()) return {Code::transactional_id_authorization_failed};
+  if (service::refuse(context.grant(), access::Right::append)) return {Code::cluster_authorization_failed};
   return {Code::none, static_cast<std::int64_t>(random_number() >> 1), 0};
 }
 
 }  // namespace
 
-void add_produce(Calls& calls, const asio::any_io_executor& executor) {
-  calls.add<ProduceRequest>(
-      {.key = produce_key, .name = "Produce", .last = 9, .flexible_from = 9, .overlaps = true},
-      [executor](const CallPtr& call, ProduceRequest request) {
-        std::make_shared<Produce>(call, std::move(request), executor)->start();
+void add_produce(ApiTable& apis) {
+  apis.add<ProduceRequest>(
+      {.api_key = produce_key, .name = "Produce", .max_version = 9, .flexible_from = 9, .is_pipelined = true},
+      [](const ContextPtr& context, ProduceRequest request) {
+        std::make_shared<Produce>(context, std::move(request))->start();
       });
-  calls.add<InitProducerIdRequest>(
-      {.key = 22, .name = "InitProducerId", .last = 4, .flexible_from = 2},
-      [](const CallPtr& call, InitProducerIdRequest request) {
-        if (!request.transaction.empty())
-          call->complain("wants a transaction, but " + std::string(no_transactions));
-        call->answer(new_producer_id(*call, request));
+  apis.add<InitProducerIdRequest>(
+      {.api_key = 22, .name = "InitProducerId", .max_version = 4, .flexible_from = 2},
+      [](const ContextPtr& context, InitProducerIdRequest request) {
+        if (!request.transactional_id.empty())
+          context->warn("wants a transaction, but " + std::string(no_transactions));
+        context->respond(new_producer_id(*context, request));
       });
 }
 

@@ -1,12 +1,12 @@
-// api/kafka/refused_batches.hpp: what one connection remembers of its refused batches, so that those behind them are refused alike (KA6).
-// A producer has up to five batches under way. If this member begins to lead after it has refused the first, the second would be taken
-// for the producer's beginning, or for a gap.
+// api/kafka/refused_batches.hpp: remembers a connection's refused batches, so that the batches after them get
+// the same error (KA6). A producer has up to five batches in flight. If this node became the leader after
+// refusing the first, it would take the second for the producer's first batch, or for a sequence gap.
 //
-// A batch is behind a refused one if its numbers go on where those end. Any other batch ends the memory: the producer has begun again
-// with the oldest one that it still owes.
+// A batch follows a refused one if it continues its sequence numbers. Any other batch clears the entry: the
+// producer has started over with its oldest unacknowledged batch.
 //
-// Without idempotence a batch has no numbers, and a retry cannot be told from a batch that was in flight after the refused one. So if
-// the client pipelines its requests, the refusal holds for the partition until the connection is closed or has been idle (KA14).
+// Without idempotence there are no sequence numbers, so a retry looks like a batch that was already in
+// flight. If the client pipelines, the partition is refused until the connection closes or goes idle (KA14).
 // Threads: one.
 #pragma once
 
@@ -17,7 +17,7 @@
 #include <string_view>
 #include <utility>
 
-#include "api/kafka/code.hpp"
+#include "api/kafka/error_codes.hpp"
 #include "protocol/entry.hpp"
 
 namespace bellwether::kafka {
@@ -25,32 +25,32 @@ namespace bellwether::kafka {
 class RefusedBatches {
  public:
   struct Batch {
-    std::string_view log;
-    std::int32_t part = 0;
+    std::string_view topic;
+    std::int32_t partition = 0;
     BatchNumber number;
     std::uint32_t count = 0;
 
-    bool is_numbered() const { return number.producer != 0; }
+    bool is_idempotent() const { return number.producer != 0; }
   };
 
-  // Returns the error of the refused batch that this one stands behind, or nullopt.
-  std::optional<Code> judge(const Batch& batch);
-  // Returns false if there is no room for another part. Then the connection has to be closed.
-  bool note(const Batch& batch, Code error);
-  // The client has sent a request without waiting for the response to the one before.
+  // Returns the error of the refused batch that `batch` follows, or nullopt.
+  std::optional<Code> earlier_error(const Batch& batch);
+  // Returns false if the table is full. The caller must then close the connection.
+  bool remember(const Batch& batch, Code error);
+  // The client has sent a request without waiting for the previous response.
   void on_pipelining() { pipelines_ = true; }
-  void forget_unnumbered();
+  void forget_non_idempotent();
 
  private:
-  // A hash of the log's name stands for the name, so that the memory is small. Logs with equal hashes differ by their numbers.
-  using Part = std::pair<std::size_t, std::int32_t>;
+  // A hash of the topic name keeps the key small. Colliding topics are told apart by their sequence numbers.
+  using Key = std::pair<std::size_t, std::int32_t>;
   struct Refusal {
     BatchNumber next;
     Code error = Code::none;
   };
-  static Part part_of(const Batch& batch);
+  static Key key_of(const Batch& batch);
 
-  std::map<Part, Refusal> refusals_;
+  std::map<Key, Refusal> refusals_;
   bool pipelines_ = false;
 };
 

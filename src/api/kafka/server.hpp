@@ -1,4 +1,4 @@
-// api/kafka/server.hpp: makes the sessions of the connections that speak Kafka's protocol, and owns the table of their calls.
+// api/kafka/server.hpp: creates the sessions of Kafka connections, and owns the API table.
 // Threads: the I/O thread.
 #pragma once
 
@@ -15,14 +15,14 @@
 
 namespace bellwether::kafka {
 
-class Calls;
-class Coordination;
-struct Shared;
+class ApiTable;
+class CoordinatorRuntime;
+struct SharedState;
 
 class Server : public transport::SessionMaker {
  public:
   struct Options {
-    // Null at an open node.
+    // The keyring is null if the cluster is not secured.
     std::shared_ptr<const access::Keyring> keyring;
     transport::ConnectionLimits limits = {};
     std::vector<transport::Network> inside = {};
@@ -35,13 +35,13 @@ class Server : public transport::SessionMaker {
 
   std::shared_ptr<transport::Session> make(transport::Stream stream, transport::Standing standing,
                                            std::shared_ptr<transport::MemoryBudget> memory) override;
-  // Calls that wait of their own will are answered at once.
+  // Completes all long-polling requests at once.
   void stop() override;
-  const Calls& calls() const;
+  const ApiTable& apis() const;
 
  private:
-  std::shared_ptr<Shared> shared_;
-  std::shared_ptr<Coordination> coordination_;
+  std::shared_ptr<SharedState> shared_;
+  std::shared_ptr<CoordinatorRuntime> runtime_;
   std::shared_ptr<void> membership_;
   std::shared_ptr<void> leadership_;
 };

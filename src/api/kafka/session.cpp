@@ -19,33 +19,32 @@ namespace {
 using std::chrono::milliseconds;
 using transport::as_result;
 
-// So many calls of one connection begin in a row, and then others have their turn (CA2).
-constexpr int calls_at_once = 32;
-// Reading goes on behind requests that have to wait, up to this size, so that the end of a connection is noticed.
+// A connection starts at most this many requests in a row, and then yields to the others (CA2).
+constexpr int requests_per_step = 32;
+// Reading continues past waiting requests up to this size, so that a disconnect is noticed.
 constexpr std::size_t waiting_frames_bytes_max = 64 * 1024;
-// A producer's further requests wait while so much of it is on its way to the disks.
-constexpr std::size_t in_hand_bytes_max = 16 * 1024 * 1024;
-// A smaller Produce is read without asking the intake, since it fits the buffer that each connection has.
+// Backpressure: further requests wait while this many bytes of the connection are in flight.
+constexpr std::size_t in_flight_bytes_max = 16 * 1024 * 1024;
+// A smaller Produce needs no admission, because it fits into the buffer that every connection has.
 constexpr std::size_t admitted_from_bytes = 16 * 1024;
-// After so long a silence the client has read all responses, and none of its earlier requests is still on the way.
+// After this much silence the client has read all responses, and no earlier request is still in transit.
 constexpr std::chrono::seconds refusals_known_after{5};
-// About what a call costs beside the bytes of its request.
-constexpr std::size_t call_bytes = 512;
+constexpr std::size_t request_overhead_bytes = 512;
 constexpr std::size_t shown_client_id_bytes = 64;
-// The node's log gets so many lines about clients within one pause.
+// At most this many lines about clients are logged per interval.
 constexpr std::size_t warnings_max = 32;
-constexpr std::chrono::minutes warning_pause{1};
-// A timer cannot wait for much longer.
+constexpr std::chrono::minutes warning_interval{1};
+// A timer overflows if it waits much longer.
 constexpr std::chrono::years token_watched_max{100};
 
-std::int16_t key_in(const Bytes& frame) {
-  std::int16_t key = 0;
-  Wire::reading(frame, {}).field(key);
-  return key;
+std::int16_t api_key_of(const Bytes& frame) {
+  std::int16_t api_key = 0;
+  Wire::reading(frame, {}).field(api_key);
+  return api_key;
 }
 
 std::shared_ptr<Client> client_at(transport::Stream& stream, transport::Standing standing,
-                                  const Shared& shared) {
+                                  const SharedState& shared) {
   auto client = std::make_shared<Client>();
   std::error_code unknown;
   const auto address = transport::plain(stream.socket().remote_endpoint(unknown).address());
@@ -59,43 +58,43 @@ std::shared_ptr<Client> client_at(transport::Stream& stream, transport::Standing
 
 }  // namespace
 
-void Shared::warn(const std::string& line) {
+void SharedState::warn(const std::string& line) {
   const auto now = transport::Clock::now();
-  std::erase_if(warned, [now](const auto& said) { return now - said.second >= warning_pause; });
+  std::erase_if(warned, [now](const auto& entry) { return now - entry.second >= warning_interval; });
   if (warned.size() < warnings_max && warned.emplace(line, now).second) service.warn(line);
 }
 
-void Shared::stop() {
+void SharedState::stop() {
   is_stopping = true;
   std::vector<std::shared_ptr<Session>> all;
   for (Session* session : sessions) all.push_back(session->shared_from_this());
-  for (const auto& session : all) session->hurry();
+  for (const auto& session : all) session->interrupt();
 }
 
-void Shared::follow_leadership() {
+void SharedState::follow_leadership() {
   const bool was_cut_off = std::exchange(is_cut_off, service.logs()->leadership().cut_off_since.has_value());
   if (!is_cut_off || was_cut_off) return;
   for (Session* session : sessions) session->close_soon();
 }
 
 Session::Session(transport::Stream stream, transport::Standing standing,
-                 std::shared_ptr<transport::MemoryBudget> memory, std::shared_ptr<Shared> shared)
+                 std::shared_ptr<transport::MemoryBudget> memory, std::shared_ptr<SharedState> shared)
     : socket_(std::move(stream)),
       shared_(std::move(shared)),
       client_(client_at(socket_, std::move(standing), *shared_)),
       input_(client_->standing.is_known() ? limits::produce_bytes_max
-                                          : limits::request_bytes_before_login_max),
+                                          : limits::unauthenticated_request_bytes_max),
       turn_(socket_.get_executor()),
       reader_(socket_.get_executor()),
       writer_(socket_.get_executor()),
       watch_timer_(socket_.get_executor()),
       memory_(std::move(memory), [this] { close(); }),
-      intake_(shared_->intake, [this] { reader_.notify(); }) {}
+      admission_(shared_->admission, [this] { reader_.notify(); }) {}
 
-// A call that waits may own itself by its function.
+// A waiting request may own itself through its callback, so the callback is cleared.
 Session::~Session() {
   shared_->sessions.erase(this);
-  if (const CallPtr call = last_call_.lock()) call->on_hurry(nullptr);
+  if (const ContextPtr context = last_context_.lock()) context->on_interrupt(nullptr);
 }
 
 void Session::start() {
@@ -119,32 +118,32 @@ void Session::close() {
   writer_.notify();
   watch_timer_.cancel();
   memory_.hold(0);
-  intake_.update(0, true);
+  admission_.update(0, true);
   place.reset();
-  // Whoever closes the session may be in the middle of answering its call.
-  asio::post(socket_.get_executor(), [self = shared_from_this()] { self->hurry(); });
+  // The caller may be in the middle of responding to the last request, so the interrupt is posted.
+  asio::post(socket_.get_executor(), [self = shared_from_this()] { self->interrupt(); });
 }
 
-// hang_up() would wait for a batch in flight if a later one has its response, and that batch has none for 10 s.
+// disconnect() could wait 10 s for a batch in flight, if a later request already has its response.
 void Session::close_soon() {
   asio::post(socket_.get_executor(), [self = shared_from_this()] { self->close(); });
 }
 
-void Session::hurry() {
-  if (const CallPtr call = last_call_.lock()) call->hurry();
+void Session::interrupt() {
+  if (const ContextPtr context = last_context_.lock()) context->interrupt();
 }
 
-void Session::log_in(transport::Standing standing) {
+void Session::authenticate(transport::Standing standing) {
   if (!is_open_) return;
   const access::Grant& grant = standing.grant.value();
   client_->grant = std::make_shared<const access::Grant>(grant);
-  input_.allow(limits::produce_bytes_max);
+  input_.set_limit(limits::produce_bytes_max);
   if (socket_.tls() != nullptr) socket_.tls()->trust();
   if (on_known) on_known({standing.secret, grant.name(), grant.ends_ms(), grant.rights()});
-  end_of_token_.reset();
+  token_expiry_.reset();
   if (const auto ends_ms = grant.ends_ms()) {
     const milliseconds left(*ends_ms - std::min(*ends_ms, wall_clock_ms()));
-    end_of_token_ = std::make_unique<transport::Deadline>(
+    token_expiry_ = std::make_unique<transport::Deadline>(
         socket_.get_executor(), std::min<milliseconds>(left, token_watched_max), [this] { close(); });
   }
   client_->standing = std::move(standing);
@@ -153,10 +152,10 @@ void Session::log_in(transport::Standing standing) {
 // ---- input
 
 asio::awaitable<void> Session::read_loop() {
-  while (is_open_ && !is_hung_up_ && !is_input_over_) {
+  while (is_open_ && !is_disconnecting_ && !is_input_over_) {
     if (!wants_input()) {
       co_await reader_.wait();
-      frame_began_ = Clock::now();  // the pause was ours
+      frame_started_at_ = Clock::now();  // the node paused, not the client
       continue;
     }
     if (!turn_.take()) co_await turn_.wait();
@@ -169,7 +168,7 @@ asio::awaitable<void> Session::read_loop() {
     shared_->step.begin();
     is_input_over_ = static_cast<bool>(error);
     on_input(size);
-    begin_calls();
+    start_requests();
   }
   while (is_open_ && !is_flushed_) co_await reader_.wait();
   if (is_open_ && !is_input_over_)
@@ -178,222 +177,226 @@ asio::awaitable<void> Session::read_loop() {
 }
 
 void Session::on_input(std::size_t bytes) {
-  const bool was_in_frame = input_.is_in_frame();
-  const std::size_t whole_before = input_.whole().size();
+  const bool was_in_frame = input_.has_partial_frame();
+  const std::size_t complete_before = input_.complete().size();
   const auto now = Clock::now();
-  const bool was_idle = !was_in_frame && whole_before == 0 && slots_.is_empty() && output_.is_empty();
+  const bool was_idle = !was_in_frame && complete_before == 0 && slots_.is_empty() && output_.is_empty();
   if (was_idle && now - std::max(last_input_, last_output_) > refusals_known_after)
-    client_->refused_batches.forget_unnumbered();
+    client_->refused_batches.forget_non_idempotent();
   last_input_ = now;
-  input_.grew(bytes);
-  const bool has_new_frame = input_.whole().size() > whole_before;
-  if (!was_in_frame || has_new_frame) frame_began_ = now;
-  if (has_new_frame) intake_.update(bytes_for_intake() + input_.whole().back().size(), true);
+  input_.on_read(bytes);
+  const bool has_new_frame = input_.complete().size() > complete_before;
+  if (!was_in_frame || has_new_frame) frame_started_at_ = now;
+  if (has_new_frame) admission_.update(bytes_for_admission() + input_.complete().back().size(), true);
   memory_.moved();
 }
 
 bool Session::wants_input() const {
-  return !input_.refused_length() && input_.whole_bytes() < waiting_frames_bytes_max &&
-         (intake_.is_admitted() || !bytes_to_be_admitted());
+  return !input_.refused_length() && input_.complete_bytes() < waiting_frames_bytes_max &&
+         (admission_.is_admitted() || !bytes_to_be_admitted());
 }
 
-// Returns the length of the request that is arriving, if it is a large Produce.
+// Returns the length of the request that is being received, if it is a large Produce.
 std::optional<std::size_t> Session::bytes_to_be_admitted() const {
-  const auto frame = input_.unfinished();
-  if (!frame || frame->key != produce_key || frame->length < admitted_from_bytes) return std::nullopt;
+  const auto frame = input_.partial();
+  if (!frame || frame->api_key != produce_key || frame->length < admitted_from_bytes) return std::nullopt;
   return frame->length;
 }
 
-// Requests count only while they wait for the node. Otherwise a client that reads no responses could hold up all producers.
-std::size_t Session::bytes_for_intake() const {
-  if (last_row_ == nullptr || last_row_->key != produce_key) return 0;
-  return in_hand_bytes_ + (holds_ > 0 ? input_.whole_bytes() : 0);
+// Requests count only while they wait for the node, or a client that reads nothing could block all producers.
+std::size_t Session::bytes_for_admission() const {
+  if (last_api_ == nullptr || last_api_->api_key != produce_key) return 0;
+  return in_flight_bytes_ + (pauses_ > 0 ? input_.complete_bytes() : 0);
 }
 
-// ---- calls
+// ---- requests
 
-void Session::begin_calls() {
-  const auto& frames = input_.whole();
-  for (int begun = 0; is_open_ && !is_hung_up_ && !frames.empty() && may_begin(frames.front()); ++begun) {
-    if (begun == calls_at_once) {
-      begin_calls_soon();
+void Session::start_requests() {
+  const auto& frames = input_.complete();
+  for (int started = 0; is_open_ && !is_disconnecting_ && !frames.empty() && may_start(frames.front());
+       ++started) {
+    if (started == requests_per_step) {
+      start_requests_soon();
       break;
     }
-    begin(input_.take());
+    start_request(input_.take());
   }
-  if (!is_open_ || is_hung_up_) return;
-  if (closes_after_answers_ && slots_.is_empty()) hang_up();
-  const auto is_of_other_kind = [this](const Bytes& frame) {
-    return last_row_ == nullptr || key_in(frame) != last_row_->key;
+  if (!is_open_ || is_disconnecting_) return;
+  if (closes_after_responses_ && slots_.is_empty()) disconnect();
+  const auto is_of_other_api = [this](const Bytes& frame) {
+    return last_api_ == nullptr || api_key_of(frame) != last_api_->api_key;
   };
   if (!frames.empty()) {
-    if (is_input_over_ || is_of_other_kind(frames.front()) || is_of_other_kind(frames.back())) hurry();
-  } else if (holds_ > 0) {
-    // What follows is looked at when the last hold is gone.
+    if (is_input_over_ || is_of_other_api(frames.front()) || is_of_other_api(frames.back())) interrupt();
+  } else if (pauses_ > 0) {
+    // The remaining input is examined when the last pause ends.
   } else if (const auto length = input_.refused_length(); length && slots_.is_empty()) {
     refuse({}, "sends a request of " + std::to_string(*length) + " bytes, which is more than a node takes" +
                    (client_->standing.is_known() ? "" : " before a login"));
-  } else if (is_input_over_ && (slots_.is_empty() || last_row_ == nullptr || !last_row_->overlaps)) {
-    hang_up();
+  } else if (is_input_over_ && (slots_.is_empty() || last_api_ == nullptr || !last_api_->is_pipelined)) {
+    disconnect();
   }
-  on_change();
+  update_state();
 }
 
-void Session::begin_calls_soon() {
-  if (std::exchange(begins_calls_soon_, true)) return;
+void Session::start_requests_soon() {
+  if (std::exchange(is_start_scheduled_, true)) return;
   asio::post(socket_.get_executor(), [self = shared_from_this()] {
-    self->begins_calls_soon_ = false;
-    self->begin_calls();
+    self->is_start_scheduled_ = false;
+    self->start_requests();
   });
 }
 
-bool Session::may_begin(const Bytes& frame) const {
-  if (holds_ > 0 || closes_after_answers_ || output_.bytes() + slots_.held_bytes() > memory_.output_share())
+bool Session::may_start(const Bytes& frame) const {
+  if (pauses_ > 0 || closes_after_responses_ ||
+      output_.bytes() + slots_.held_bytes() > memory_.output_share())
     return false;
   if (slots_.is_empty()) return true;
-  return last_row_ != nullptr && last_row_->overlaps && key_in(frame) == last_row_->key &&
-         in_hand_bytes_ < in_hand_bytes_max && slots_.size() < shared_->limits.requests_outstanding_max;
+  return last_api_ != nullptr && last_api_->is_pipelined && api_key_of(frame) == last_api_->api_key &&
+         in_flight_bytes_ < in_flight_bytes_max && slots_.size() < shared_->limits.requests_outstanding_max;
 }
 
-void Session::begin(const Bytes& frame) {
-  Call::Header header;
-  if (const auto on_bare_frame = std::exchange(client_->on_bare_frame, nullptr)) {
-    last_row_ = nullptr;
+void Session::start_request(const Bytes& frame) {
+  RequestContext::Header header;
+  if (const auto on_raw_frame = std::exchange(client_->on_raw_frame, nullptr)) {
+    last_api_ = nullptr;
     header.name = "SaslAuthenticate";
-    header.answer = Call::AnswerHeader::none;
-    return on_bare_frame(open_call(frame, header), frame);
+    header.response_header = RequestContext::ResponseHeader::none;
+    return on_raw_frame(make_context(frame, header), frame);
   }
   Wire io = Wire::reading(frame, {});
-  std::int16_t key = 0;
-  io.field(key);
+  std::int16_t api_key = 0;
+  io.field(api_key);
   io.field(header.version.number);
-  io.field(header.correlation);
+  io.field(header.correlation_id);
   io.field(header.client_id);
-  if (!io.problem().empty()) return refuse({}, "sends a request without a whole header");
+  if (!io.error().empty()) return refuse({}, "sends a request without a whole header");
 
   const std::int16_t version = header.version.number;
-  const Calls::Entry* entry = shared_->calls.find(key);
-  const bool is_too_new = entry != nullptr && version > entry->row.last;
-  if (entry == nullptr || version < entry->row.first || (is_too_new && key != api_versions_key)) {
+  const ApiTable::Entry* entry = shared_->apis.find(api_key);
+  const bool is_too_new = entry != nullptr && version > entry->api.max_version;
+  if (entry == nullptr || version < entry->api.min_version || (is_too_new && api_key != api_versions_key)) {
     shared_->service.on_kafka_call("unknown", name_of(Code::unsupported_version));
-    const std::string name = entry ? std::string(entry->row.name) : "call " + std::to_string(key);
+    const std::string name = entry ? std::string(entry->api.name) : "call " + std::to_string(api_key);
     return refuse(header.client_id, "asks for version " + std::to_string(version) + " of " + name +
                                         ", which a node does not answer (docs/kafka.md has the list)");
   }
-  const Row& row = entry->row;
-  if (!row.is_for_strangers && !client_->standing.is_known())
-    return refuse(header.client_id, "asks for " + std::string(row.name) +
+  const Api& api = entry->api;
+  if (!api.allows_unauthenticated && !client_->standing.is_known())
+    return refuse(header.client_id, "asks for " + std::string(api.name) +
                                         " without a login: give it security.protocol=SASL_SSL, "
                                         "sasl.mechanism=PLAIN and a token as its password");
-  if (key != produce_key && frame.size() > limits::request_bytes_max)
+  if (api_key != produce_key && frame.size() > limits::request_bytes_max)
     return refuse(header.client_id, "sends " + std::to_string(frame.size()) + " bytes for " +
-                                        std::string(row.name) + ", which is more than a node takes");
-  // A client whose connection is closed asks another member, or this one again.
-  if (!row.is_for_strangers && shared_->service.logs() == nullptr) return hang_up();
-  if (!row.is_for_strangers && shared_->is_cut_off) close_after_answers();
+                                        std::string(api.name) + ", which is more than a node takes");
+  // After a disconnect the client tries another broker, or this one again.
+  if (!api.allows_unauthenticated && shared_->service.logs() == nullptr) return disconnect();
+  if (!api.allows_unauthenticated && shared_->is_cut_off) close_after_responses();
 
   entry->step.begin();
-  last_row_ = &row;
-  header.name = row.name;
-  header.version.is_flexible = version >= row.flexible_from;
-  // A client reads the answer to ApiVersions before it knows which headers the node has (KIP-511).
-  if (header.version.is_flexible && key != api_versions_key) header.answer = Call::AnswerHeader::flexible;
-  read_request(*entry, open_call(frame, header), io.rest());
+  last_api_ = &api;
+  header.name = api.name;
+  header.version.is_flexible = version >= api.flexible_from;
+  // A client reads the ApiVersions response before it knows which headers the broker supports (KIP-511).
+  if (header.version.is_flexible && api_key != api_versions_key)
+    header.response_header = RequestContext::ResponseHeader::flexible;
+  decode_request(*entry, make_context(frame, header), io.rest());
 }
 
-CallPtr Session::open_call(const Bytes& frame, const Call::Header& header) {
-  auto call =
-      std::make_shared<Call>(shared_->service, weak_from_this(), client_, slots_.open({}), frame, header);
-  in_hand_bytes_ += frame.size() + call_bytes;
-  last_call_ = call;
-  if (shared_->is_stopping) call->hurry();
-  return call;
+ContextPtr Session::make_context(const Bytes& frame, const RequestContext::Header& header) {
+  auto context = std::make_shared<RequestContext>(shared_->service, socket_.get_executor(), weak_from_this(),
+                                                  client_, slots_.open({}), frame, header);
+  in_flight_bytes_ += frame.size() + request_overhead_bytes;
+  last_context_ = context;
+  if (shared_->is_stopping) context->interrupt();
+  return context;
 }
 
-// `body` begins with the tagged fields of the header.
-void Session::read_request(const Calls::Entry& entry, const CallPtr& call, Bytes body) {
-  struct Read {
-    Calls::Begin begin;
-    std::string_view problem;
+// `body` starts with the tagged fields of the request header.
+void Session::decode_request(const ApiTable::Entry& entry, const ContextPtr& context, Bytes body) {
+  struct Decoded {
+    ApiTable::Dispatch dispatch;
+    std::string_view error;
   };
   const Cost cost{.records = 1, .bytes = body.size()};
-  // Nothing is known about the fields of a newer ApiVersions, so none is read.
-  const Version version = call->version().number > entry.row.last ? Version() : call->version();
-  auto read = [shared = shared_, &entry, body = std::move(body), version] {
+  // The fields of a newer ApiVersions request are unknown, so none is decoded.
+  const Version version = context->version().number > entry.api.max_version ? Version() : context->version();
+  auto decode = [shared = shared_, &entry, body = std::move(body), version] {
     Wire io = Wire::reading(body, version);
     io.tagged_fields();
-    Calls::Begin begin = entry.read(io);
-    return Read{std::move(begin), io.problem()};
+    ApiTable::Dispatch dispatch = entry.decode(io);
+    return Decoded{std::move(dispatch), io.error()};
   };
-  auto hand_on = [self = shared_from_this(), call](Read request) {
-    if (!self->is_open_ || self->is_hung_up_) return;
-    if (request.problem.empty()) return request.begin(call);
-    self->refuse(call->client_id(), "sends version " + std::to_string(call->version().number) + " of " +
-                                        std::string(call->name()) + ", and " + std::string(request.problem));
+  auto handle = [self = shared_from_this(), context](Decoded request) {
+    if (!self->is_open_ || self->is_disconnecting_) return;
+    if (request.error.empty()) return request.dispatch(context);
+    self->refuse(context->client_id(), "sends version " + std::to_string(context->version().number) + " of " +
+                                           std::string(context->name()) + ", and " +
+                                           std::string(request.error));
   };
   service::WorkService& workers = shared_->service.workers();
-  if (workers.takes_at_once(cost)) return hand_on(read());
-  auto on_read = [hand_on = std::move(hand_on), hold = hold_back_calls()](Read request) {
-    hand_on(std::move(request));
+  if (workers.takes_at_once(cost)) return handle(decode());
+  auto on_decoded = [handle = std::move(handle), pause = pause_requests()](Decoded request) {
+    handle(std::move(request));
   };
-  workers.put_aside(std::move(read), std::move(on_read), call->requester());
+  workers.put_aside(std::move(decode), std::move(on_decoded), context->requester());
 }
 
-std::shared_ptr<void> Session::hold_back_calls() {
-  ++holds_;
+std::shared_ptr<void> Session::pause_requests() {
+  ++pauses_;
   return {nullptr, [weak = weak_from_this()](void*) {
             const auto self = weak.lock();
-            if (self && --self->holds_ == 0) self->begin_calls_soon();
+            if (self && --self->pauses_ == 0) self->start_requests_soon();
           }};
 }
 
-void Session::complain(std::string_view client_id, const std::string& what) {
+void Session::warn(std::string_view client_id, const std::string& what) {
   const std::string name =
       client_id.empty() ? "" : " \"" + printable(client_id.substr(0, shown_client_id_bytes)) + "\"";
   shared_->warn("the Kafka client" + name + " at " + client_->host + " " + what);
 }
 
 void Session::refuse(std::string_view client_id, const std::string& what) {
-  complain(client_id, what + "; its connection is closed");
-  hang_up();
+  warn(client_id, what + "; its connection is closed");
+  disconnect();
 }
 
-void Session::hang_up() {
-  if (!is_open_ || std::exchange(is_hung_up_, true)) return;
+void Session::disconnect() {
+  if (!is_open_ || std::exchange(is_disconnecting_, true)) return;
   slots_.abandon_unanswered();
   writer_.notify();
 }
 
-void Session::close_after_answers() {
-  closes_after_answers_ = true;
-  begin_calls_soon();
+void Session::close_after_responses() {
+  closes_after_responses_ = true;
+  start_requests_soon();
 }
 
 // ---- output
 
-void Session::fill(const Call& call, Pieces frame, Code outcome) {
+void Session::complete(const RequestContext& context, Chunks frame, Code outcome) {
   if (!is_open_) return;
-  shared_->service.on_kafka_call(call.name(), name_of(outcome));
-  in_hand_bytes_ -= call.request_bytes() + call_bytes;
+  shared_->service.on_kafka_call(context.name(), name_of(outcome));
+  in_flight_bytes_ -= context.request_bytes() + request_overhead_bytes;
   if (has_sent_more(outcome)) client_->refused_batches.on_pipelining();
-  if (call.request_bytes() > limits::request_bytes_max) release_aside(call.frame());
+  if (context.request_bytes() > limits::request_bytes_max) release_on_worker(context.frame());
   if (output_.is_empty()) last_output_ = Clock::now();
-  if (!frame.all.empty()) slots_.add_encoded(call.slot(), {{}, std::move(frame.all)});
-  slots_.complete(call.slot());
-  if (!input_.whole().empty() || is_input_over_ || input_.refused_length() || closes_after_answers_)
-    begin_calls_soon();
-  on_change();
+  if (!frame.all.empty()) slots_.add_encoded(context.slot(), {{}, std::move(frame.all)});
+  slots_.complete(context.slot());
+  if (!input_.complete().empty() || is_input_over_ || input_.refused_length() || closes_after_responses_)
+    start_requests_soon();
+  update_state();
 }
 
-// Returns true if the client has not waited for the response that is being given. Only an error is worth a system call.
+// Returns true if the client has not waited for the current response. Only an error is worth a system call.
 bool Session::has_sent_more(Code outcome) {
-  if (slots_.size() > 1 || !input_.whole().empty() || input_.is_in_frame()) return true;
+  if (slots_.size() > 1 || !input_.complete().empty() || input_.has_partial_frame()) return true;
   std::error_code unknown;
   return outcome != Code::none && socket_.socket().available(unknown) > 0;
 }
 
-// To unmap 100 MiB takes longer than a step may (CA1). The call is gone by the time that the worker gets the frame.
-void Session::release_aside(Bytes frame) {
+// Unmapping 100 MiB takes longer than a step may (CA1). The context is gone when the worker gets the frame.
+void Session::release_on_worker(Bytes frame) {
   asio::post(socket_.get_executor(), [shared = shared_, frame = std::move(frame)]() mutable {
     shared->service.workers().put_aside(
         [last = std::move(frame)]() mutable { return std::exchange(last, {}).size(); }, [](std::size_t) {});
@@ -401,7 +404,7 @@ void Session::release_aside(Bytes frame) {
 }
 
 asio::awaitable<void> Session::write_loop() {
-  while (is_open_ && !(is_hung_up_ && slots_.is_empty() && output_.is_empty())) {
+  while (is_open_ && !(is_disconnecting_ && slots_.is_empty() && output_.is_empty())) {
     if (output_.is_empty()) {
       co_await writer_.wait();
       continue;
@@ -413,8 +416,8 @@ asio::awaitable<void> Session::write_loop() {
     output_.written(size);
     last_output_ = Clock::now();
     memory_.moved();
-    if (!input_.whole().empty()) begin_calls_soon();
-    on_change();
+    if (!input_.complete().empty()) start_requests_soon();
+    update_state();
   }
   if (is_open_) co_await socket_.end_output();
   is_flushed_ = true;
@@ -423,17 +426,18 @@ asio::awaitable<void> Session::write_loop() {
   watch_timer_.cancel();
 }
 
-// This is the last word of its caller, because this session may be the one that gives way.
-void Session::on_change() {
+// Callers must call this last, because the memory budget may close this very session.
+void Session::update_state() {
   if (!is_open_) return;
-  if (!output_.is_empty() || is_hung_up_) writer_.notify();
-  intake_.update(bytes_for_intake(), false);
-  if (const auto bytes = bytes_to_be_admitted(); bytes && input_.whole().empty()) intake_.ask(*bytes);
+  if (!output_.is_empty() || is_disconnecting_) writer_.notify();
+  admission_.update(bytes_for_admission(), false);
+  if (const auto bytes = bytes_to_be_admitted(); bytes && input_.complete().empty())
+    admission_.request(*bytes);
   if (wants_input()) reader_.notify();
-  memory_.hold(input_.held_bytes() + in_hand_bytes_ + output_.bytes() + slots_.held_bytes());
+  memory_.hold(input_.held_bytes() + in_flight_bytes_ + output_.bytes() + slots_.held_bytes());
 }
 
-// ---- time
+// ---- timeouts
 
 asio::awaitable<void> Session::watch_loop() {
   const transport::ConnectionLimits& limits = shared_->limits;
@@ -447,13 +451,13 @@ asio::awaitable<void> Session::watch_loop() {
 }
 
 bool Session::is_overdue() const {
-  const transport::ConnectionLimits& of_all = shared_->limits;
+  const transport::ConnectionLimits& timeouts = shared_->limits;
   const auto now = Clock::now();
-  if (is_flushed_) return now - last_output_ >= of_all.linger_within;
-  if (!output_.is_empty() && now - last_output_ > of_all.write_within) return true;
-  if (!client_->standing.is_known() && now - began_ > of_all.first_byte_within) return true;
-  if (input_.is_in_frame() && wants_input()) return now - frame_began_ > of_all.packet_within;
-  return slots_.is_empty() && now - std::max(last_input_, last_output_) > limits::idle_within;
+  if (is_flushed_) return now - last_output_ >= timeouts.linger_within;
+  if (!output_.is_empty() && now - last_output_ > timeouts.write_within) return true;
+  if (!client_->standing.is_known() && now - connected_at_ > timeouts.first_byte_within) return true;
+  if (input_.has_partial_frame() && wants_input()) return now - frame_started_at_ > timeouts.packet_within;
+  return slots_.is_empty() && now - std::max(last_input_, last_output_) > limits::idle_timeout;
 }
 
 }  // namespace bellwether::kafka

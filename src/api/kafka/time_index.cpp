@@ -9,7 +9,7 @@
 namespace bellwether::kafka {
 namespace {
 
-// Joins the two shortest ranges that touch, or drops the oldest range if none do.
+// Merges the shortest pair of adjacent ranges, or drops the oldest range if none are adjacent.
 void remove_one_range(std::vector<TimeIndex::Range>& ranges) {
   const auto joined_length = [](auto range) { return std::next(range)->next - range->first; };
   auto best = ranges.end();
@@ -28,11 +28,11 @@ void remove_one_range(std::vector<TimeIndex::Range>& ranges) {
 
 }  // namespace
 
-void TimeIndex::add(PartId part, Range range) {
+void TimeIndex::add(PartId partition, Range range) {
   if (range.first >= range.next) return;
-  // This is how removed partitions are forgotten.
-  if (parts_.size() > 2 * bellwether::limits::parts_max) parts_.clear();
-  std::vector<Range>& ranges = parts_[part];
+  // Clearing the whole index is the only way in which deleted partitions leave it.
+  if (partitions_.size() > 2 * bellwether::limits::parts_max) partitions_.clear();
+  std::vector<Range>& ranges = partitions_[partition];
   auto later = std::ranges::upper_bound(ranges, range.first, {}, &Range::next);
   for (; later != ranges.end() && later->first <= range.first; ++later) range.first = later->next;
   if (later != ranges.end()) range.next = std::min(range.next, later->first);
@@ -41,9 +41,9 @@ void TimeIndex::add(PartId part, Range range) {
   if (ranges.size() > ranges_max) remove_one_range(ranges);
 }
 
-Offset TimeIndex::skip_older(PartId part, Offset offset, std::int64_t time_ms) const {
-  const auto found = parts_.find(part);
-  if (found == parts_.end()) return offset;
+Offset TimeIndex::skip_older(PartId partition, Offset offset, std::int64_t time_ms) const {
+  const auto found = partitions_.find(partition);
+  if (found == partitions_.end()) return offset;
   const std::vector<Range>& ranges = found->second;
   auto range = std::ranges::upper_bound(ranges, offset, {}, &Range::next);
   for (; range != ranges.end() && range->first <= offset && range->time_ms_max < time_ms; ++range)
@@ -51,15 +51,15 @@ Offset TimeIndex::skip_older(PartId part, Offset offset, std::int64_t time_ms) c
   return offset;
 }
 
-void TimeIndex::forget_before(PartId part, Offset first) {
-  const auto found = parts_.find(part);
-  if (found == parts_.end()) return;
+void TimeIndex::forget_before(PartId partition, Offset first) {
+  const auto found = partitions_.find(partition);
+  if (found == partitions_.end()) return;
   std::vector<Range>& ranges = found->second;
   ranges.erase(ranges.begin(), std::ranges::upper_bound(ranges, first, {}, &Range::next));
 }
 
 void TimeIndex::set_epoch(std::int64_t epoch) {
-  if (std::exchange(epoch_, epoch) != epoch) parts_.clear();
+  if (std::exchange(epoch_, epoch) != epoch) partitions_.clear();
 }
 
 }  // namespace bellwether::kafka

@@ -1,5 +1,5 @@
-// api/kafka/time_index.hpp: remembers the greatest timestamp in the ranges of offsets that searches have read, so that later searches
-// skip those ranges (KA13). Nothing of it is stored.
+// api/kafka/time_index.hpp: caches the maximum timestamp of the offset ranges that searches have read, so
+// that later searches can skip them (KA13). The index is kept only in memory.
 // Bounds:  `ranges_max` ranges of 24 bytes for each partition that was searched.
 // Threads: the I/O thread.
 #pragma once
@@ -24,16 +24,16 @@ class TimeIndex {
     std::int64_t time_ms_max = -1;
   };
 
-  void add(PartId part, Range range);
-  // Returns the first offset from `offset` on whose record may have a timestamp of at least `time_ms`.
-  Offset skip_older(PartId part, Offset offset, std::int64_t time_ms) const;
-  void forget_before(PartId part, Offset first);
-  // Forgets everything when the epoch changes, because a forced recovery may have given the id of a lost partition to another one.
+  void add(PartId partition, Range range);
+  // Returns the first offset at or after `offset` whose record may have a timestamp of at least `time_ms`.
+  Offset skip_older(PartId partition, Offset offset, std::int64_t time_ms) const;
+  void forget_before(PartId partition, Offset first);
+  // Clears the index when the epoch changes, because a forced recovery may reuse the id of a lost partition.
   void set_epoch(std::int64_t epoch);
 
  private:
-  // The ranges of a partition ascend and do not overlap.
-  std::unordered_map<PartId, std::vector<Range>> parts_;
+  // A partition's ranges are sorted and do not overlap.
+  std::unordered_map<PartId, std::vector<Range>> partitions_;
   std::int64_t epoch_ = -1;
 };
 

@@ -15,20 +15,20 @@ namespace bellwether::kafka {
 namespace {
 
 constexpr std::size_t searched_at_once_bytes = 4 * 1024 * 1024;
-// Many searches end in the first batch. So a partition's first read is small, and each further one is four times as large.
+// Many searches end in the first batch, so the first read is small, and each further one four times larger.
 constexpr std::size_t first_searched_bytes = 16 * 1024;
 
-// The search in one partition.
+// The state of the search in one partition.
 struct TimeCursor {
   enum class Goal {
     first_match,
-    // The last record's timestamp is a lower bound for the greatest one, and rules out most of a usual partition.
+    // The last record's timestamp is a lower bound for the maximum, and usually rules out most records.
     last_record,
     greatest,
     done,
   };
 
-  PartId part{};
+  PartId partition{};
   service::PartSpan span;
   std::size_t query = 0;
   Goal goal = Goal::first_match;
@@ -36,7 +36,7 @@ struct TimeCursor {
   std::int64_t wanted_ms = 0;
   std::size_t bytes_max = first_searched_bytes;
   TimeResult result = {};
-  // What the current read has shown.
+  // The range that the current read has covered.
   TimeIndex::Range seen = {};
 
   void finish(service::PartFault fault) {
@@ -44,7 +44,7 @@ struct TimeCursor {
     goal = Goal::done;
   }
 
-  // The records from `offset` up to `next` have this timestamp, or a smaller one if it is less than the wanted one.
+  // `time_ms` is the timestamp of the records in [offset, next), or an upper bound if it is below wanted_ms.
   void visit(Offset next, std::int64_t time_ms) {
     if (time_ms >= wanted_ms) {
       result = {service::PartFault::none, static_cast<std::int64_t>(offset), time_ms};
@@ -58,57 +58,57 @@ struct TimeCursor {
   }
 };
 
-// Returns the greatest timestamp of a group if that rules out or stands for all of its records.
-std::optional<std::int64_t> time_of_whole(const StoredGroup& group, std::int64_t wanted_ms) {
-  if (!group.is_record_batch) return static_cast<std::int64_t>(group.time_ms);
-  const auto header = records::read_header(group.bytes.span());
+// Returns a batch's maximum timestamp if it rules out, or applies to, all of the batch's records.
+std::optional<std::int64_t> time_of_batch(const StoredGroup& stored, std::int64_t wanted_ms) {
+  if (!stored.is_record_batch) return static_cast<std::int64_t>(stored.time_ms);
+  const auto header = records::read_header(stored.bytes.span());
   if (!header) return records::no_time;
   if (header->has_one_time) return header->max_time_ms;
-  // Some clients leave the greatest timestamp out of the header. It is believed only where that saves decompressing the batch.
-  const bool is_believed =
+  // Some clients do not set the header's max timestamp, so it is trusted only where that saves decompression.
+  const bool is_trusted =
       header->compression != records::Compression::none && header->max_time_ms >= header->base_time_ms;
-  return is_believed && header->max_time_ms < wanted_ms ? std::optional(header->max_time_ms) : std::nullopt;
+  return is_trusted && header->max_time_ms < wanted_ms ? std::optional(header->max_time_ms) : std::nullopt;
 }
 
-// Returns how many bytes were unpacked.
-std::size_t search_group(const StoredGroup& group, TimeCursor& cursor) {
-  cursor.offset = std::max(cursor.offset, group.offset);
-  if (const auto time_ms = time_of_whole(group, cursor.wanted_ms)) {
-    cursor.visit(group.next(), *time_ms);
+// Returns the number of bytes that were decompressed.
+std::size_t search_batch(const StoredGroup& stored, TimeCursor& cursor) {
+  cursor.offset = std::max(cursor.offset, stored.offset);
+  if (const auto time_ms = time_of_batch(stored, cursor.wanted_ms)) {
+    cursor.visit(stored.next(), *time_ms);
     return 0;
   }
-  const records::Unpacked batch(group.bytes, group.count);
-  while (cursor.goal != TimeCursor::Goal::done && cursor.offset < group.next())
+  const records::Unpacked batch(stored.bytes, stored.count);
+  while (cursor.goal != TimeCursor::Goal::done && cursor.offset < stored.next())
     cursor.visit(cursor.offset + 1,
-                 batch.message(static_cast<std::uint32_t>(cursor.offset - group.offset)).time_ms);
-  // A batch that cannot be read may have been unpacked up to the limit.
+                 batch.message(static_cast<std::uint32_t>(cursor.offset - stored.offset)).time_ms);
+  // An unreadable batch may have been decompressed up to the limit.
   return batch.is_readable() ? batch.bytes() : records::unpacked_bytes_max;
 }
 
 // `read` has one partition for each cursor.
 void search_read(const service::PartsRead& read, std::vector<TimeCursor>& cursors) {
-  std::unordered_map<PartId, TimeCursor*> by_part;
+  std::unordered_map<PartId, TimeCursor*> by_partition;
   for (TimeCursor& cursor : cursors) {
     cursor.seen = {cursor.offset, cursor.offset};
-    by_part.emplace(cursor.part, &cursor);
+    by_partition.emplace(cursor.partition, &cursor);
   }
-  std::size_t unpacked_bytes = 0;
-  for (const StoredGroup& group : read.groups) {
-    // Small batches may unpack to very much. The rest is read again, so that other connections get the worker meanwhile.
-    if (unpacked_bytes >= records::unpacked_bytes_max) return;
-    TimeCursor& cursor = *by_part.at(group.part);
-    if (cursor.goal != TimeCursor::Goal::done) unpacked_bytes += search_group(group, cursor);
+  std::size_t decompressed_bytes = 0;
+  for (const StoredGroup& stored : read.groups) {
+    // Small batches may expand enormously. The rest is read again later, so other connections get the worker.
+    if (decompressed_bytes >= records::unpacked_bytes_max) return;
+    TimeCursor& cursor = *by_partition.at(stored.part);
+    if (cursor.goal != TimeCursor::Goal::done) decompressed_bytes += search_batch(stored, cursor);
   }
   for (std::size_t at = 0; at < cursors.size(); ++at) {
     TimeCursor& cursor = cursors[at];
-    const service::PartRead& part = read.parts[at];
+    const service::PartRead& partition = read.parts[at];
     if (cursor.goal == TimeCursor::Goal::done) continue;
-    if (part.fault == service::PartFault::dropped) {
-      cursor.offset = part.span.first;
-    } else if (part.fault != service::PartFault::none) {
-      cursor.finish(part.fault);
+    if (partition.fault == service::PartFault::dropped) {
+      cursor.offset = partition.span.first;
+    } else if (partition.fault != service::PartFault::none) {
+      cursor.finish(partition.fault);
     } else {
-      cursor.offset = cursor.seen.next = std::max(cursor.offset, part.next);
+      cursor.offset = cursor.seen.next = std::max(cursor.offset, partition.next);
     }
   }
 }
@@ -117,19 +117,16 @@ class TimeSearch : public std::enable_shared_from_this<TimeSearch> {
  public:
   using Done = std::function<void(std::vector<TimeResult>)>;
 
-  TimeSearch(CallPtr call, asio::any_io_executor executor, std::shared_ptr<TimeIndex> index, Done done)
-      : call_(std::move(call)),
-        executor_(std::move(executor)),
-        index_(std::move(index)),
-        done_(std::move(done)) {}
+  TimeSearch(ContextPtr context, std::shared_ptr<TimeIndex> index, Done done)
+      : context_(std::move(context)), index_(std::move(index)), done_(std::move(done)) {}
 
   void start(std::span<const TimeQuery> queries) {
     results_.resize(queries.size());
     for (const TimeQuery& query : queries) {
       const bool begins_at_end = !query.time_ms && query.span.first < query.span.next;
-      index_->forget_before(query.part, query.span.first);
+      index_->forget_before(query.partition, query.span.first);
       cursors_.push_back(
-          {.part = query.part,
+          {.partition = query.partition,
            .span = query.span,
            .query = cursors_.size(),
            .goal = begins_at_end ? TimeCursor::Goal::last_record : TimeCursor::Goal::first_match,
@@ -140,11 +137,11 @@ class TimeSearch : public std::enable_shared_from_this<TimeSearch> {
   }
 
  private:
-  // Each step may go through thousands of partitions (CA1).
+  // Each step may visit thousands of partitions, so it is posted separately (CA1).
   void in_next_step(void (TimeSearch::*step)()) {
-    asio::post(executor_, [self = shared_from_this(), step] {
+    asio::post(context_->executor(), [self = shared_from_this(), step] {
       self->step_.begin();
-      if (!self->call_->is_gone()) (self.get()->*step)();
+      if (!self->context_->is_gone()) (self.get()->*step)();
     });
   }
 
@@ -164,14 +161,14 @@ class TimeSearch : public std::enable_shared_from_this<TimeSearch> {
     const TimeIndex::Range seen = std::exchange(cursor.seen, {});
     if (seen.first < seen.next) cursor.bytes_max = std::min(4 * cursor.bytes_max, searched_at_once_bytes);
     if (cursor.goal != TimeCursor::Goal::last_record) {
-      index_->add(cursor.part, seen);
+      index_->add(cursor.partition, seen);
     } else if (cursor.offset >= cursor.span.next) {
       cursor.goal = TimeCursor::Goal::greatest;
       cursor.offset = cursor.span.first;
       cursor.wanted_ms = std::max<std::int64_t>(cursor.result.time_ms, 0);
     }
     if (cursor.goal == TimeCursor::Goal::first_match || cursor.goal == TimeCursor::Goal::greatest) {
-      cursor.offset = index_->skip_older(cursor.part, cursor.offset, cursor.wanted_ms);
+      cursor.offset = index_->skip_older(cursor.partition, cursor.offset, cursor.wanted_ms);
       if (cursor.offset >= cursor.span.next) cursor.goal = TimeCursor::Goal::done;
     }
     results_[cursor.query] = cursor.result;
@@ -179,21 +176,22 @@ class TimeSearch : public std::enable_shared_from_this<TimeSearch> {
 
   void read() {
     ++reads_;
-    std::vector<service::PartFrom> parts;
-    for (const TimeCursor& cursor : cursors_) parts.push_back({cursor.part, cursor.offset, cursor.bytes_max});
+    std::vector<service::PartFrom> partitions;
+    for (const TimeCursor& cursor : cursors_)
+      partitions.push_back({cursor.partition, cursor.offset, cursor.bytes_max});
     const service::ReadLimits bounds{.bytes_max = searched_at_once_bytes,
-                                     .is_gone = call_->requester().is_gone};
-    call_->service().parts()->read(std::move(parts), bounds, call_->grant(),
-                                   [self = shared_from_this()](auto read) {
-                                     self->step_.begin();
-                                     read ? self->search(*std::move(read)) : self->give_up();
-                                   });
+                                     .is_gone = context_->requester().is_gone};
+    auto done = [self = shared_from_this()](auto read) {
+      self->step_.begin();
+      read ? self->search(*std::move(read)) : self->fail();
+    };
+    context_->service().parts()->read(std::move(partitions), bounds, context_->grant(), std::move(done));
   }
 
   void search(service::PartsRead read) {
     Cost cost{.records = cursors_.size() + read.groups.size()};
-    for (const StoredGroup& group : read.groups) {
-      if (group.is_record_batch) cost += records::cost_to_unpack(group.bytes.span());
+    for (const StoredGroup& stored : read.groups) {
+      if (stored.is_record_batch) cost += records::cost_to_unpack(stored.bytes.span());
     }
     auto work = [read = std::move(read), cursors = std::exchange(cursors_, {})]() mutable {
       search_read(read, cursors);
@@ -203,26 +201,27 @@ class TimeSearch : public std::enable_shared_from_this<TimeSearch> {
       self->cursors_ = std::move(cursors);
       self->in_next_step(&TimeSearch::advance);
     };
-    call_->service().workers().run(cost, std::move(work), std::move(done), call_->requester());
+    context_->service().workers().run(cost, std::move(work), std::move(done), context_->requester());
   }
 
-  // A long search goes on at the first entry that is young enough to have the record, unless its producer's clock was far ahead.
+  // A long search jumps to the first entry recent enough to hold the record. It misses the record only if the
+  // producer's clock was far ahead.
   void skip_old_entries() {
     has_skipped_ = true;
-    std::vector<service::PartSince> parts;
+    std::vector<service::PartSince> partitions;
     for (const TimeCursor& cursor : cursors_) {
       const std::int64_t since_ms =
           std::max<std::int64_t>(cursor.wanted_ms - limits::timestamp_ahead_ms_max, 0);
-      parts.push_back({cursor.part, static_cast<std::uint64_t>(since_ms)});
+      partitions.push_back({cursor.partition, static_cast<std::uint64_t>(since_ms)});
     }
-    call_->service().parts()->find_times(std::move(parts), call_->grant(),
-                                         [self = shared_from_this()](const auto& times) {
-                                           self->step_.begin();
-                                           times ? self->on_entry_times(*times) : self->give_up();
-                                         });
+    context_->service().parts()->find_times(std::move(partitions), context_->grant(),
+                                            [self = shared_from_this()](const auto& times) {
+                                              self->step_.begin();
+                                              times ? self->on_entry_times(*times) : self->fail();
+                                            });
   }
 
-  // The next read reports a fault again.
+  // A fault is ignored here, because the next read reports it again.
   void on_entry_times(const std::vector<service::PartTime>& times) {
     for (std::size_t at = 0; at < cursors_.size(); ++at) {
       if (times[at].fault == service::PartFault::none)
@@ -231,18 +230,17 @@ class TimeSearch : public std::enable_shared_from_this<TimeSearch> {
     in_next_step(&TimeSearch::advance);
   }
 
-  // The grant was judged before, so this member is stopping.
-  void give_up() {
+  // The permissions were checked before, so a failure means that this node is stopping.
+  void fail() {
     for (TimeCursor& cursor : cursors_) cursor.finish(service::PartFault::unknown);
     advance();
   }
 
-  const CallPtr call_;
-  const asio::any_io_executor executor_;
+  const ContextPtr context_;
   const std::shared_ptr<TimeIndex> index_;
   const Done done_;
   const StepName step_ = StepName::current();
-  // The partitions whose search is not over.
+  // The partitions that are still being searched.
   std::vector<TimeCursor> cursors_;
   std::vector<TimeResult> results_;
   std::size_t reads_ = 0;
@@ -251,10 +249,9 @@ class TimeSearch : public std::enable_shared_from_this<TimeSearch> {
 
 }  // namespace
 
-void search_times(CallPtr call, asio::any_io_executor executor, std::shared_ptr<TimeIndex> index,
-                  std::span<const TimeQuery> queries, std::function<void(std::vector<TimeResult>)> done) {
-  std::make_shared<TimeSearch>(std::move(call), std::move(executor), std::move(index), std::move(done))
-      ->start(queries);
+void search_times(ContextPtr context, std::shared_ptr<TimeIndex> index, std::span<const TimeQuery> queries,
+                  std::function<void(std::vector<TimeResult>)> done) {
+  std::make_shared<TimeSearch>(std::move(context), std::move(index), std::move(done))->start(queries);
 }
 
 }  // namespace bellwether::kafka

@@ -8,15 +8,15 @@
 namespace bellwether::kafka {
 namespace {
 
-// Shorter bytes cost less to copy than to gather.
+// Shorter byte strings are cheaper to copy than to send as a separate chunk.
 constexpr std::size_t copied_field_bytes_max = 2048;
 constexpr std::size_t text_bytes_max = std::numeric_limits<std::int16_t>::max();
 
 }  // namespace
 
-std::size_t Pieces::size() const {
+std::size_t Chunks::size() const {
   std::size_t bytes = 0;
-  for (const Bytes& piece : all) bytes += piece.size();
+  for (const Bytes& chunk : all) bytes += chunk.size();
   return bytes;
 }
 
@@ -34,8 +34,8 @@ Wire Wire::writing(Version version) {
   return wire;
 }
 
-void Wire::fail(std::string_view problem) {
-  if (problem_.empty()) problem_ = problem;
+void Wire::fail(std::string_view message) {
+  if (error_.empty()) error_ = message;
   at_ = input_.size();
 }
 
@@ -159,26 +159,19 @@ void Wire::field(std::optional<std::string>& text) {
   if (reads_) text = view;
 }
 
-void Wire::field(std::optional<Bytes>& bytes) {
-  if (bytes && !reads_) return field(*bytes);
-  const Length size = length<std::int32_t>(std::nullopt);
-  if (!size) return bytes.reset();
-  bytes = input_.slice(std::exchange(at_, at_ + *size), *size);
-}
-
 void Wire::field(Bytes& bytes) {
   const std::size_t size = length<std::int32_t>(bytes.size()).value_or(0);
   if (!reads_) return write_bytes(bytes);
   bytes = input_.slice(std::exchange(at_, at_ + size), size);
 }
 
-void Wire::field(Pieces& pieces) {
+void Wire::field(Chunks& chunks) {
   if (reads_) {
-    pieces.all.assign(1, Bytes());
-    return field(pieces.all.front());
+    chunks.all.assign(1, Bytes());
+    return field(chunks.all.front());
   }
-  length<std::int32_t>(pieces.size());
-  for (const Bytes& piece : pieces.all) write_bytes(piece);
+  length<std::int32_t>(chunks.size());
+  for (const Bytes& chunk : chunks.all) write_bytes(chunk);
 }
 
 void Wire::write_bytes(const Bytes& bytes) {
@@ -186,28 +179,28 @@ void Wire::write_bytes(const Bytes& bytes) {
     written_ += bytes.text();
     return;
   }
-  end_piece();
+  end_chunk();
   output_.all.push_back(bytes);
 }
 
 void Wire::tagged_fields() {
   if (!version_.is_flexible) return;
-  for (std::uint32_t fields = varint(0); fields > 0 && problem_.empty(); --fields) {
+  for (std::uint32_t fields = varint(0); fields > 0 && error_.empty(); --fields) {
     varint(0);  // the tag
     take(varint(0));
   }
 }
 
-void Wire::limit_logs(std::size_t count) {
-  if (reads_ && count > limits::request_logs_max) fail("it names more logs than a request may");
+void Wire::limit_topics(std::size_t count) {
+  if (reads_ && count > limits::request_topics_max) fail("it names more logs than a request may");
 }
 
-void Wire::end_piece() {
+void Wire::end_chunk() {
   if (!written_.empty()) output_.all.push_back(Bytes::of(std::exchange(written_, {})));
 }
 
-Pieces Wire::take_output() {
-  end_piece();
+Chunks Wire::take_output() {
+  end_chunk();
   return std::exchange(output_, {});
 }
 

@@ -1,21 +1,22 @@
-// api/kafka/wire.hpp: the fields of Kafka's requests and answers as bytes, and back. A struct names each field once, in the order of the
-// wire, and that one function reads and writes every version:
+// api/kafka/wire.hpp: encodes and decodes Kafka's messages. A struct lists each field once, in wire order and
+// under its name in Kafka's specification, and that one function reads and writes every version:
 //
-//   struct Part {
-//     std::int32_t index = 0;
-//     std::int32_t epoch = -1;
+//   struct Partition {
+//     std::int32_t partition_index = 0;
+//     std::int32_t leader_epoch = -1;
 //     void fields(Wire& io) {
-//       io.field(index);
-//       if (io.from(7)) io.field(epoch);
+//       io.field(partition_index);
+//       if (io.from(7)) io.field(leader_epoch);
 //     }
 //   };
 //
-// A field that a version lacks keeps its default. In a call's flexible versions (KIP-482) lengths are varints, and every struct ends
-// with tagged fields; the wire skips those when it reads, and writes none. One class does both ways, so a description is compiled once.
+// A field that a version lacks keeps its default. In flexible versions (KIP-482) lengths are varints, and
+// every struct ends with tagged fields, which Wire skips when reading and never writes. One class handles
+// both directions, so each description is compiled once.
 // Source:  Apache Kafka's protocol guide, "Protocol Primitive Types".
-// Bounds:  each length and count is checked against the bytes that are left, and all arrays of a request together have at most
-//          limits::request_elements_max elements.
-// Errors:  after the first mistake nothing more is read, and problem() names it.
+// Bounds:  each length and count is checked against the remaining bytes, and all arrays of a request together
+//          have at most limits::request_elements_max elements.
+// Errors:  nothing is read after the first error, which error() describes.
 // Threads: any; no shared state.
 #pragma once
 
@@ -27,7 +28,7 @@
 #include <string_view>
 #include <vector>
 
-#include "api/kafka/code.hpp"
+#include "api/kafka/error_codes.hpp"
 #include "api/kafka/limits.hpp"
 #include "base/bytes.hpp"
 
@@ -40,15 +41,15 @@ struct Version {
   bool is_flexible = false;
 };
 
-// Bytes that lie in several places, and are one field on the wire.
-struct Pieces {
+// Scattered bytes that form one field on the wire.
+struct Chunks {
   std::vector<Bytes> all;
   std::size_t size() const;
 };
 
 class Wire {
  public:
-  // Views and Bytes that are read point into `input`.
+  // Decoded views and Bytes point into `input`.
   static Wire reading(Bytes input, Version version);
   static Wire writing(Version version);
 
@@ -65,16 +66,15 @@ class Wire {
   void field(std::int64_t& value);
   void field(Code& value);
   void field(Uuid& value);
-  // An optional is a field that may be null. Where a null comes for a text, bytes or an array that is no optional, it is read as
-  // empty. A text is cut at 32,767 bytes when it is written.
+  // An optional is a nullable field. A null string, byte string or array is decoded as empty if the field is
+  // not optional. Strings are truncated to 32,767 bytes when written.
   void field(std::string_view& text);
   void field(std::string& text);
   void field(std::optional<std::string_view>& text);
   void field(std::optional<std::string>& text);
-  // Long Bytes are shared with the output, and not copied.
+  // Long Bytes are shared with the output instead of being copied.
   void field(Bytes& bytes);
-  void field(std::optional<Bytes>& bytes);
-  void field(Pieces& pieces);
+  void field(Chunks& chunks);
 
   template <typename Element>
   void field(std::vector<Element>& array) {
@@ -95,53 +95,50 @@ class Wire {
     tagged_fields();
   }
 
-  // Writes this value, or skips a field of its type: `io.constant(std::int32_t{0})` is a throttle time.
+  // Writes this value, or skips a field of its type. Callers give the field's name in a comment.
   template <typename Value>
   void constant(Value value) {
     field(value);
   }
-  // Writes an array without elements.
   void empty_array() { count(0); }
   void tagged_fields();
-  // A log costs more work than another element, so a request that names more than limits::request_logs_max is a mistake.
-  void limit_logs(std::size_t count);
-  // The header of a request is read before its version is known.
-  void set_version(Version version) { version_ = version; }
+  // A topic costs more work than other elements, so more than limits::request_topics_max is an error.
+  void limit_topics(std::size_t count);
 
-  // Returns an empty text if all could be read so far.
-  std::string_view problem() const { return problem_; }
+  // Returns an empty string if everything so far could be decoded.
+  std::string_view error() const { return error_; }
   Bytes rest() const { return input_.slice(at_, left()); }
-  Pieces take_output();
-  // Returns the first Code that was no `none`.
+  Chunks take_output();
+  // Returns the first Code other than `none` that was read or written.
   Code first_error() const { return first_error_; }
 
  private:
-  // Nullopt stands for null.
+  // Nullopt means null.
   using Length = std::optional<std::size_t>;
 
   Wire() = default;
   std::size_t left() const { return input_.size() - at_; }
-  void fail(std::string_view problem);
+  void fail(std::string_view error);
   std::string_view take(std::size_t bytes);
   template <typename Number>
   void number(Number& value);
   std::uint32_t varint(std::uint32_t value);
-  // These two write the length that they are given, or return the one that they read.
+  // These two write the given length, or return the length that they read.
   template <typename Fixed>
   Length length(Length size);
   Length count(Length size);
   void write_bytes(const Bytes& bytes);
-  void end_piece();
+  void end_chunk();
 
   bool reads_ = false;
   Version version_;
   Bytes input_;
   std::size_t at_ = 0;
   std::size_t elements_left_ = limits::request_elements_max;
-  std::string_view problem_;
+  std::string_view error_;
   Code first_error_ = Code::none;
-  Pieces output_;
-  // What was written since the last piece of the output.
+  Chunks output_;
+  // The bytes written since the last chunk of the output.
   std::string written_;
 };
 

@@ -1,7 +1,7 @@
 // A busy leader once refused a batch and stored the next one of the same connection, which reordered the partition (KA14).
 #include <gtest/gtest.h>
 
-#include "api/kafka/intake.hpp"
+#include "api/kafka/produce_admission.hpp"
 #include "fixture.hpp"
 
 namespace bellwether::kafka::backpressure_test {
@@ -40,7 +40,7 @@ TEST_F(KafkaBackpressure, ABatchWaitsForCapacityAndTheNextOneWaitsForIt) {
   EXPECT_EQ(node_.log.batches[0].bytes.text(), batch_of("a").text());
 }
 
-TEST_F(KafkaBackpressure, ABatchWithoutNumbersDoesNotOvertakeARefusedOne) {
+TEST_F(KafkaBackpressure, ANonIdempotentBatchDoesNotOvertakeARefusedOne) {
   refuse_two_in_flight(ErrorCode::retry);
   send(produce_key, 4, produce(batch_of("c")));
   EXPECT_EQ(receive_error(), Code::not_leader_or_follower);
@@ -74,20 +74,20 @@ TEST_F(KafkaBackpressure, ABatchDoesNotOvertakeOneThatAnEarlierLeadershipMayHave
   EXPECT_EQ(node_.log.batches.size(), 1U);
 }
 
-class KafkaIntake : public testing::Test {
+class KafkaProduceAdmission : public testing::Test {
  protected:
   asio::io_context io_;
-  Intake intake_{io_.get_executor(), 100};
+  ProduceAdmission admission_{io_.get_executor(), 100};
   std::string admitted_;
-  Intake::Share a_{intake_, [this] { admitted_ += 'a'; }};
-  Intake::Share b_{intake_, [this] { admitted_ += 'b'; }};
-  Intake::Share c_{intake_, [this] { admitted_ += 'c'; }};
+  ProduceAdmission::Share a_{admission_, [this] { admitted_ += 'a'; }};
+  ProduceAdmission::Share b_{admission_, [this] { admitted_ += 'b'; }};
+  ProduceAdmission::Share c_{admission_, [this] { admitted_ += 'c'; }};
 };
 
-TEST_F(KafkaIntake, AdmitsInTheOrderOfAskingOnceEarlierRequestsAreAnswered) {
-  a_.ask(1000);
-  c_.ask(100);
-  b_.ask(1);
+TEST_F(KafkaProduceAdmission, AdmitsInTheOrderOfAskingOnceEarlierRequestsAreAnswered) {
+  a_.request(1000);
+  c_.request(100);
+  b_.request(1);
   a_.update(1000, true);
   EXPECT_EQ(admitted_, "a");
   a_.update(0, false);
@@ -96,9 +96,9 @@ TEST_F(KafkaIntake, AdmitsInTheOrderOfAskingOnceEarlierRequestsAreAnswered) {
   EXPECT_EQ(admitted_, "acb");
 }
 
-TEST_F(KafkaIntake, AClientThatStopsInMidRequestHoldsNobodyUpForLong) {
-  a_.ask(100);
-  b_.ask(1);
+TEST_F(KafkaProduceAdmission, AClientThatStopsInMidRequestHoldsNobodyUpForLong) {
+  a_.request(100);
+  b_.request(1);
   io_.run();
   EXPECT_EQ(admitted_, "ab");
   EXPECT_TRUE(a_.is_admitted());

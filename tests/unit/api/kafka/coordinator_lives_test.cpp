@@ -36,7 +36,7 @@ Bytes topic_list(std::optional<Partitions> partitions = {}) {
   io.constant(std::string_view("orders"));
   if (partitions) io.field(*partitions);
   std::string bytes;
-  for (const Bytes& piece : io.take_output().all) bytes += piece.text();
+  for (const Bytes& chunk : io.take_output().all) bytes += chunk.text();
   return Bytes::of(std::move(bytes));
 }
 
@@ -58,13 +58,13 @@ struct Process {
   bool is_paused = false;
   std::string id = {};
   std::int32_t generation = -1;
-  std::vector<JoinGroupAnswer::Member> to_assign = {};
+  std::vector<JoinGroupResponse::Member> to_assign = {};
   Partitions owned = {};
   // A consumer joins again when the topic has more partitions than it had at the last join.
   std::size_t partitions_seen = 0;
   std::uint64_t heartbeat_due = 0;
 
-  MemberName name() const { return {id, instance}; }
+  MemberIdentity name() const { return {id, instance}; }
   void on_error(Code code) {
     EXPECT_NE(code, Code::fenced_instance_id) << id;
     if (code == Code::unknown_member_id) id.clear();
@@ -93,7 +93,7 @@ class Life {
     if (event < 978) return leave(process);
     if (event < 990 && process) process->is_paused = !process->is_paused;
     if (event == 990 || event == 991) ++partitions_;
-    if (event >= 992 && event < 997) backup_ = readers_;
+    if (event >= 992 && event < 997) backup_ = group_store_;
     if (event >= 997 && restores_) restore();
   }
 
@@ -129,8 +129,8 @@ class Life {
   }
 
   state::Agreement stored() const {
-    const state::Reader* reader = readers_.find("g");
-    return reader != nullptr && reader->agreement() ? *reader->agreement() : state::Agreement();
+    const state::Reader* group = group_store_.find("g");
+    return group != nullptr && group->agreement() ? *group->agreement() : state::Agreement();
   }
   int commits() const { return commits_; }
 
@@ -146,25 +146,25 @@ class Life {
   }
   void tick() {
     now_ += tick_ms;
-    coordinator_->look_for_groups(readers_);
+    coordinator_->load_groups(group_store_);
     coordinator_->advance(tick_ms);
     work();
   }
   void store_one() {
     if (writes_.empty()) return;
-    coordinator_->on_written("g", !readers_.run(writes_.front().command()));
+    coordinator_->on_written("g", !group_store_.run(writes_.front().command()));
     writes_.pop_front();
     work();
   }
   void deliver_late_write() {
     if (late_writes_.empty()) return;
-    readers_.run(late_writes_.front().command());
+    group_store_.run(late_writes_.front().command());
     late_writes_.pop_front();
   }
   void change_leader() {
     for (Coordinator::Write& write : std::exchange(writes_, {})) {
       const std::size_t fate = pick(3);
-      if (fate == 0) readers_.run(write.command());
+      if (fate == 0) group_store_.run(write.command());
       if (fate == 1) late_writes_.push_back(std::move(write));
     }
     if (coordinator_) coordinator_->resign();
@@ -176,7 +176,7 @@ class Life {
   void restore() {
     change_leader();
     late_writes_.clear();
-    readers_ = backup_;
+    group_store_ = backup_;
   }
 
   // ---- the consumers
@@ -189,7 +189,7 @@ class Life {
   }
   void leave(ProcessPtr& process) {
     if (!process || process->id.empty()) return;
-    coordinator_->leave(readers_, {"g", {{process->name()}}}, [](const LeaveGroupAnswer&) {});
+    coordinator_->leave(group_store_, {"g", {{process->name()}}}, [](const LeaveGroupResponse&) {});
     work();
     process.reset();
   }
@@ -205,37 +205,37 @@ class Life {
     work();
   }
 
-  template <typename Answer, typename Take>
-  static Waiting<Answer> wait(const ProcessPtr& process, Take take) {
+  template <typename Response, typename Take>
+  static PendingResponse<Response> wait(const ProcessPtr& process, Take take) {
     process->next = Process::Next::wait;
     const std::weak_ptr<Process> weak = process;
-    const auto tell = [weak, take](const Answer& answer) {
+    const auto respond = [weak, take](const Response& response) {
       const ProcessPtr alive = weak.lock();
       if (!alive) return;
       EXPECT_EQ(alive->next, Process::Next::wait) << "a request has one response";
-      take(*alive, answer);
+      take(*alive, response);
     };
-    return {tell, [weak] { return weak.expired(); }};
+    return {respond, [weak] { return weak.expired(); }};
   }
 
   void join(const ProcessPtr& process) {
     JoinGroupRequest request;
-    request.group = "g";
+    request.group_id = "g";
     request.session_timeout_ms = session_ms;
     request.rebalance_timeout_ms = 6 * session_ms;
     request.member = process->name();
-    request.kind = "consumer";
+    request.protocol_type = "consumer";
     request.protocols = {{"range", topic_list()}};
     request.version = process->version;
     process->partitions_seen = partitions_;
-    coordinator_->join(readers_, request,
-                       wait<JoinGroupAnswer>(process, [](Process& own, const auto& joined) {
-                         if (joined.code == Code::none || joined.code == Code::member_id_required)
-                           own.id = joined.member;
-                         if (joined.code != Code::none) return own.on_error(joined.code);
-                         own.generation = joined.generation;
+    coordinator_->join(group_store_, request,
+                       wait<JoinGroupResponse>(process, [](Process& own, const auto& joined) {
+                         if (joined.error_code == Code::none || joined.error_code == Code::member_id_required)
+                           own.id = joined.member_id;
+                         if (joined.error_code != Code::none) return own.on_error(joined.error_code);
+                         own.generation = joined.generation_id;
                          own.to_assign = joined.members;
-                         if (joined.skips_assignment) own.to_assign.clear();
+                         if (joined.skip_assignment) own.to_assign.clear();
                          own.next = Process::Next::sync;
                        }));
   }
@@ -246,30 +246,30 @@ class Life {
     for (std::size_t i = 0; !shares.empty() && i < partitions_; ++i)
       shares[(i + shift) % shares.size()].push_back(static_cast<std::int32_t>(i));
     for (std::size_t i = 0; i < shares.size(); ++i)
-      request.assignments.push_back({process->to_assign[i].id, topic_list(shares[i])});
-    coordinator_->sync(readers_, request,
-                       wait<SyncGroupAnswer>(process, [](Process& own, const auto& synced) {
-                         if (synced.code != Code::none) return own.on_error(synced.code);
+      request.assignments.push_back({process->to_assign[i].member_id, topic_list(shares[i])});
+    coordinator_->sync(group_store_, request,
+                       wait<SyncGroupResponse>(process, [](Process& own, const auto& synced) {
+                         if (synced.error_code != Code::none) return own.on_error(synced.error_code);
                          own.owned = partitions_in(synced.assignment);
                          own.next = Process::Next::heartbeat;
                        }));
   }
   void heartbeat(Process& process) {
     process.heartbeat_due = now_ + heartbeat_ms;
-    const Code code = coordinator_->heartbeat(readers_, {"g", process.generation, process.name()});
+    const Code code = coordinator_->heartbeat(group_store_, {"g", process.generation, process.name()});
     if (code != Code::none) process.on_error(code);
     if (process.partitions_seen != partitions_) process.next = Process::Next::join;
   }
   void commit(const Process& process) {
-    const auto terms = coordinator_->admit_commit(readers_, "g", process.generation, process.name());
+    const auto terms = coordinator_->admit_commit(group_store_, "g", process.generation, process.name());
     // librdkafka also commits between the loss of its id and its next join.
-    const auto without_id = coordinator_->admit_commit(readers_, "g", -1, {"", process.instance});
+    const auto without_id = coordinator_->admit_commit(group_store_, "g", -1, {"", process.instance});
     EXPECT_TRUE(without_id || without_id.error() == Code::unknown_member_id);
-    if (!terms || readers_.run(command::SetPlaces{"g", {{PartId{1}, 5}}, true, *terms})) return;
+    if (!terms || group_store_.run(command::SetPlaces{"g", {{PartId{1}, 5}}, true, *terms})) return;
     ++commits_;
-    const std::vector<AgreedMember> members = read_terms(stored().terms).value().members;
-    const auto own = std::ranges::find_if(members, [&](const AgreedMember& member) {
-      return process.instance ? member.instance == process.instance : member.id == process.id;
+    const std::vector<MemberMetadata> members = decode_group_metadata(stored().terms).value().members;
+    const auto own = std::ranges::find_if(members, [&](const MemberMetadata& member) {
+      return process.instance ? member.group_instance_id == process.instance : member.member_id == process.id;
     });
     ASSERT_NE(own, members.end()) << process.id;
     EXPECT_EQ(partitions_in(own->assignment), process.owned) << process.id;
@@ -280,7 +280,7 @@ class Life {
   const std::uint64_t delay_ms_;
   std::uint64_t now_ = 0;
   std::size_t partitions_ = 3;
-  state::Readers readers_;
+  state::Readers group_store_;
   state::Readers backup_;
   std::uint32_t epoch_ = 0;
   std::uint64_t ids_ = 0;

@@ -9,7 +9,7 @@
 #include <string>
 #include <vector>
 
-#include "api/kafka/group_limits.hpp"
+#include "api/kafka/limits.hpp"
 #include "api/kafka/member_ids.hpp"
 
 namespace bellwether::kafka::coordinator_test {
@@ -17,14 +17,14 @@ namespace {
 
 constexpr std::int32_t session_ms = 10'000;
 constexpr std::int32_t rebalance_ms = 60'000;
-constexpr std::uint64_t step_ms = GroupSurroundings::step_ms_max;
+constexpr std::uint64_t step_ms = GroupEnvironment::step_ms_max;
 
-Bytes subscription_to(std::vector<std::string_view> logs) {
+Bytes subscription_to(std::vector<std::string_view> topics) {
   Wire io = Wire::writing({});
   io.constant(std::int16_t{0});
-  io.field(logs);
+  io.field(topics);
   std::string bytes;
-  for (const Bytes& piece : io.take_output().all) bytes += piece.text();
+  for (const Bytes& chunk : io.take_output().all) bytes += chunk.text();
   return Bytes::of(std::move(bytes));
 }
 
@@ -35,7 +35,7 @@ Bytes assignment_of(std::string_view topic, std::vector<std::int32_t> partitions
                    std::string(io.take_output().all.at(0).text()));
 }
 
-// A client, with the last answers that it has got.
+// A client, with the last responses that it has received.
 struct Consumer {
   std::string group = "g";
   std::optional<std::string> instance = {};
@@ -46,11 +46,11 @@ struct Consumer {
 
   std::string id = {};
   std::int32_t generation = -1;
-  std::optional<JoinGroupAnswer> joined = {};
-  std::optional<SyncGroupAnswer> synced = {};
-  std::optional<LeaveGroupAnswer> left = {};
+  std::optional<JoinGroupResponse> joined = {};
+  std::optional<SyncGroupResponse> synced = {};
+  std::optional<LeaveGroupResponse> left = {};
 
-  MemberName name() const { return {id, instance}; }
+  MemberIdentity name() const { return {id, instance}; }
 };
 
 class Coordinating : public testing::Test {
@@ -69,7 +69,7 @@ class Coordinating : public testing::Test {
     for (bool has_more = true; has_more;) {
       has_more = coordinator->work();
       if (const auto write = stores ? coordinator->take_write() : std::nullopt) {
-        coordinator->on_written(write->group, !readers.run(write->command()));
+        coordinator->on_written(write->group_id, !group_store.run(write->command()));
         ++writes;
         has_more = true;
       }
@@ -78,7 +78,7 @@ class Coordinating : public testing::Test {
   // The members in `alive` send their heartbeats meanwhile.
   void pass(std::uint64_t ms, const std::vector<Consumer*>& alive = {}) {
     for (std::uint64_t passed = 0; passed < ms; passed += step_ms) {
-      coordinator->look_for_groups(readers);
+      coordinator->load_groups(group_store);
       coordinator->advance(step_ms);
       for (const Consumer* consumer : alive) heartbeat(*consumer);
       settle();
@@ -87,54 +87,55 @@ class Coordinating : public testing::Test {
 
   void send_join(Consumer& consumer) {
     JoinGroupRequest request;
-    request.group = consumer.group;
+    request.group_id = consumer.group;
     request.session_timeout_ms = session_ms;
     request.rebalance_timeout_ms = rebalance_ms;
     request.member = consumer.name();
-    request.kind = "consumer";
+    request.protocol_type = "consumer";
     for (const std::string_view name : consumer.protocols)
       request.protocols.push_back({name, consumer.subscription});
     request.version = consumer.version;
     request.client_id = "client";
     consumer.joined.reset();
-    const auto tell = [&consumer](JoinGroupAnswer answer) {
-      if (answer.code == Code::none || answer.code == Code::member_id_required) consumer.id = answer.member;
-      if (answer.code == Code::none) consumer.generation = answer.generation;
-      consumer.joined = std::move(answer);
+    const auto respond = [&consumer](JoinGroupResponse response) {
+      if (response.error_code == Code::none || response.error_code == Code::member_id_required)
+        consumer.id = response.member_id;
+      if (response.error_code == Code::none) consumer.generation = response.generation_id;
+      consumer.joined = std::move(response);
     };
-    coordinator->join(readers, request, {tell, [&consumer] { return consumer.is_gone; }});
+    coordinator->join(group_store, request, {respond, [&consumer] { return consumer.is_gone; }});
     settle();
   }
   void join(Consumer& consumer) {
     send_join(consumer);
-    if (consumer.joined && consumer.joined->code == Code::member_id_required) send_join(consumer);
+    if (consumer.joined && consumer.joined->error_code == Code::member_id_required) send_join(consumer);
   }
   // The group's leader gives each member its own id to read, unless `assignments` says otherwise.
   void sync(Consumer& consumer) {
     SyncGroupRequest request{consumer.group, consumer.generation, consumer.name()};
     for (const auto& member : consumer.joined->members)
-      request.assignments.push_back({member.id, Bytes::copy_of(member.id)});
+      request.assignments.push_back({member.member_id, Bytes::copy_of(member.member_id)});
     for (std::size_t i = 0; i < std::min(assignments.size(), request.assignments.size()); ++i)
-      request.assignments[i].bytes = assignments[i];
+      request.assignments[i].assignment = assignments[i];
     consumer.synced.reset();
-    coordinator->sync(readers, request,
-                      {[&consumer](SyncGroupAnswer answer) { consumer.synced = std::move(answer); },
+    coordinator->sync(group_store, request,
+                      {[&consumer](SyncGroupResponse response) { consumer.synced = std::move(response); },
                        [&consumer] { return consumer.is_gone; }});
     settle();
   }
   Code heartbeat(const Consumer& consumer) {
-    return coordinator->heartbeat(readers, {consumer.group, consumer.generation, consumer.name()});
+    return coordinator->heartbeat(group_store, {consumer.group, consumer.generation, consumer.name()});
   }
   void leave(Consumer& consumer) {
-    coordinator->leave(readers, {consumer.group, {{consumer.name()}}},
-                       [&consumer](LeaveGroupAnswer answer) { consumer.left = std::move(answer); });
+    coordinator->leave(group_store, {consumer.group, {{consumer.name()}}},
+                       [&consumer](LeaveGroupResponse response) { consumer.left = std::move(response); });
     settle();
   }
   Code commit(const Consumer& consumer) {
     const auto terms =
-        coordinator->admit_commit(readers, consumer.group, consumer.generation, consumer.name());
+        coordinator->admit_commit(group_store, consumer.group, consumer.generation, consumer.name());
     if (!terms) return terms.error();
-    return readers.run(command::SetPlaces{consumer.group, {{PartId{1}, 5}}, true, *terms})
+    return group_store.run(command::SetPlaces{consumer.group, {{PartId{1}, 5}}, true, *terms})
                ? Code::unknown_server_error
                : Code::none;
   }
@@ -148,14 +149,14 @@ class Coordinating : public testing::Test {
     ASSERT_EQ(b.synced.value().assignment.text(), b.id);
   }
 
-  state::Readers readers;
+  state::Readers group_store;
   std::uint32_t epoch = 0;
   std::uint64_t ids = 0;
   std::uint64_t initial_delay_ms = 0;
   std::size_t partitions = 2;
   std::vector<Bytes> assignments;
   int writes = 0;
-  // While this is false, agreements wait on their way to the store.
+  // While this is false, writes of group metadata are held back.
   bool stores = true;
   Consumer a, b, c;
   std::unique_ptr<Coordinator> coordinator;
@@ -164,17 +165,17 @@ class Coordinating : public testing::Test {
 TEST_F(Coordinating, WhoJoinsWithoutAnIdGetsOneFirstFromVersionFourOn) {
   a.version = 4;
   send_join(a);
-  EXPECT_EQ(a.joined.value().code, Code::member_id_required);
+  EXPECT_EQ(a.joined.value().error_code, Code::member_id_required);
   b.version = 3;
   send_join(b);
   EXPECT_EQ(b.joined.value().members.size(), 1u) << "nobody waits for a client that may have lost the answer";
   sync(b);
   pass(session_ms + step_ms, {&b});
   send_join(a);
-  EXPECT_EQ(a.joined.value().code, Code::unknown_member_id);
+  EXPECT_EQ(a.joined.value().error_code, Code::unknown_member_id);
 }
 
-TEST_F(Coordinating, NobodyHearsItsPartsBeforeTheAgreementIsStored) {
+TEST_F(Coordinating, NoMemberGetsItsAssignmentBeforeTheMetadataIsStored) {
   stores = false;
   join(a);
   join(b);
@@ -190,7 +191,7 @@ TEST_F(Coordinating, NobodyHearsItsPartsBeforeTheAgreementIsStored) {
   settle();
   EXPECT_EQ(a.synced.value().assignment.text(), a.id);
   EXPECT_EQ(b.synced.value().assignment.text(), b.id);
-  EXPECT_EQ(readers.find("g")->members(), 2u);
+  EXPECT_EQ(group_store.find("g")->members(), 2u);
 }
 
 TEST_F(Coordinating, AfterAChangeOfTheLeaderNobodyJoinsAnewAndAllHaveTheirFullTime) {
@@ -208,7 +209,7 @@ TEST_F(Coordinating, ANewLeaderThrowsOutMembersThatNeverCall) {
   form_group();
   change_leader();
   pass(session_ms + step_ms);
-  EXPECT_EQ(readers.find("g")->members(), 0u);
+  EXPECT_EQ(group_store.find("g")->members(), 0u);
   EXPECT_FALSE(coordinator->has_groups());
 }
 
@@ -259,13 +260,13 @@ TEST_F(Coordinating, HeartbeatsCostNoWrites) {
   EXPECT_EQ(writes, 0);
 }
 
-TEST(AgreedTerms, SilenceStandsAfterAllThatEarlierReleasesRead) {
-  AgreedTerms terms{"range", "a", std::vector<AgreedMember>(2)};
-  const std::string plain = write_terms(terms);
+TEST(GroupMetadata, SilenceStandsAfterAllThatEarlierReleasesRead) {
+  GroupMetadata terms{"range", "a", std::vector<MemberMetadata>(2)};
+  const std::string plain = encode_group_metadata(terms);
   terms.members[1].silent_ms = 4'000;
-  EXPECT_TRUE(write_terms(terms).starts_with(plain));
-  EXPECT_EQ(read_terms(write_terms(terms)).value().members.at(1).silent_ms, 4'000);
-  EXPECT_EQ(read_terms(plain).value().members.at(1).silent_ms, 0);
+  EXPECT_TRUE(encode_group_metadata(terms).starts_with(plain));
+  EXPECT_EQ(decode_group_metadata(encode_group_metadata(terms)).value().members.at(1).silent_ms, 4'000);
+  EXPECT_EQ(decode_group_metadata(plain).value().members.at(1).silent_ms, 0);
 }
 
 TEST_F(Coordinating, OnlyAFirstRebalanceWaitsForMoreMembersAndEachOneExtendsTheWait) {
@@ -278,10 +279,10 @@ TEST_F(Coordinating, OnlyAFirstRebalanceWaitsForMoreMembersAndEachOneExtendsTheW
   EXPECT_FALSE(a.joined || b.joined);
   pass(500);
   EXPECT_EQ(a.joined.value().members.size(), 2u);
-  EXPECT_EQ(b.joined.value().generation, 1);
+  EXPECT_EQ(b.joined.value().generation_id, 1);
   sync(a);
   for (Consumer* consumer : {&c, &a, &b}) join(*consumer);
-  EXPECT_EQ(c.joined.value().generation, 2);
+  EXPECT_EQ(c.joined.value().generation_id, 2);
 }
 
 TEST_F(Coordinating, AFirstRebalanceWaitsNoLongerThanTheRebalanceTimeout) {
@@ -289,14 +290,14 @@ TEST_F(Coordinating, AFirstRebalanceWaitsNoLongerThanTheRebalanceTimeout) {
   change_leader();
   join(a);
   pass(rebalance_ms + step_ms);
-  EXPECT_EQ(a.joined.value().code, Code::none);
+  EXPECT_EQ(a.joined.value().error_code, Code::none);
 }
 
 TEST_F(Coordinating, WhoWaitsHearsThatTheCoordinatorHasResigned) {
   form_group();
   join(c);
   change_leader();
-  EXPECT_EQ(c.joined.value().code, Code::not_coordinator);
+  EXPECT_EQ(c.joined.value().error_code, Code::not_coordinator);
 }
 
 TEST_F(Coordinating, ALongPauseCountsAsOneStep) {
@@ -325,12 +326,12 @@ TEST_F(Coordinating, AMemberThatIsAliveHasTheRebalanceTimeoutToJoinAndToAssign) 
   EXPECT_EQ(heartbeat(b), Code::unknown_member_id);
   sync(c);
   pass(rebalance_ms + step_ms, {&a});
-  EXPECT_EQ(c.synced.value().code, Code::rebalance_in_progress);
+  EXPECT_EQ(c.synced.value().error_code, Code::rebalance_in_progress);
   join(c);
   EXPECT_EQ(c.joined.value().leader, c.id);
 }
 
-TEST_F(Coordinating, ANewMemberWhoseConnectionIsClosedGetsNoParts) {
+TEST_F(Coordinating, ANewMemberWhoseConnectionIsClosedGetsNoPartitions) {
   form_group();
   join(c);
   c.is_gone = true;
@@ -348,13 +349,13 @@ TEST_F(Coordinating, ASyncWhoseConnectionIsClosedWaitsNoLonger) {
   ASSERT_FALSE(b.synced);
   b.is_gone = true;
   pass(2'000, {&a});
-  EXPECT_EQ(b.synced.value().code, Code::rebalance_in_progress);
+  EXPECT_EQ(b.synced.value().error_code, Code::rebalance_in_progress);
 }
 
 TEST_F(Coordinating, OnlyTheGroupsLeaderOrANewSubscriptionBeginsARebalanceByJoiningAgain) {
   form_group();
   join(b);
-  EXPECT_EQ(b.joined.value().generation, 2);
+  EXPECT_EQ(b.joined.value().generation_id, 2);
   EXPECT_EQ(heartbeat(a), Code::none);
   b.subscription = subscription_to({"orders", "returns"});
   join(b);
@@ -372,10 +373,10 @@ TEST_F(Coordinating, MembersVoteAmongTheProtocolsThatAllSpeak) {
   join(b);
   join(c);
   join(a);
-  EXPECT_EQ(a.joined.value().protocol, "sticky");
+  EXPECT_EQ(a.joined.value().protocol_name, "sticky");
   Consumer stranger{.protocols = {"own"}};
   join(stranger);
-  EXPECT_EQ(stranger.joined.value().code, Code::inconsistent_group_protocol);
+  EXPECT_EQ(stranger.joined.value().error_code, Code::inconsistent_group_protocol);
 }
 
 TEST_F(Coordinating, ACommitCountsInItsGenerationAndWithoutOneOnlyIfThereAreNoMembers) {
@@ -395,23 +396,23 @@ TEST_F(Coordinating, ACommitCountsInItsGenerationAndWithoutOneOnlyIfThereAreNoMe
   EXPECT_FALSE(a.left);
   stores = true;
   settle();
-  EXPECT_EQ(a.left.value().members.at(0).code, Code::none);
+  EXPECT_EQ(a.left.value().members.at(0).error_code, Code::none);
   EXPECT_EQ(commit(tool), Code::none);
 }
 
-TEST_F(Coordinating, AStaticMemberThatStartsAgainKeepsItsPartsAndFencesItsFormerSelf) {
+TEST_F(Coordinating, ARestartedStaticMemberKeepsItsPartitionsAndFencesItsFormerId) {
   a.instance = "first";
   form_group();
-  const std::string parts = a.id;
+  const std::string assignment = a.id;
   for (const int version : {9, 5}) {
     const Consumer former = a;
     a = Consumer{.instance = "first", .version = static_cast<std::int16_t>(version)};
     join(a);
-    EXPECT_EQ(a.joined.value().skips_assignment, version == 9);
+    EXPECT_EQ(a.joined.value().skip_assignment, version == 9);
     EXPECT_EQ(a.joined->leader, version == 9 ? a.id : former.id);
     change_leader();
     sync(a);
-    EXPECT_EQ(a.synced.value().assignment.text(), parts);
+    EXPECT_EQ(a.synced.value().assignment.text(), assignment);
     EXPECT_EQ(heartbeat(former), Code::fenced_instance_id);
     EXPECT_EQ(heartbeat(b), Code::none);
   }
@@ -424,7 +425,7 @@ TEST_F(Coordinating, AStaticMemberThatStartsAgainKeepsItsPartsAndFencesItsFormer
 TEST_F(Coordinating, AStaticMemberWithoutASuccessorIsNeverFenced) {
   a.instance = "first";
   form_group();
-  const state::Readers backup = readers;
+  const state::Readers backup = group_store;
   EXPECT_EQ(commit({.instance = "first"}), Code::unknown_member_id) << "it has given up its id";
 
   a = Consumer{.instance = "first", .subscription = subscription_to({"returns"})};
@@ -432,17 +433,17 @@ TEST_F(Coordinating, AStaticMemberWithoutASuccessorIsNeverFenced) {
   join(b);
   change_leader();
   sync(a);
-  EXPECT_EQ(a.synced.value().code, Code::unknown_member_id) << "its rebalance was lost with the leader";
+  EXPECT_EQ(a.synced.value().error_code, Code::unknown_member_id) << "its rebalance was lost with the leader";
 
   a = Consumer{.instance = "first"};
   join(a);
   change_leader();
-  readers = backup;
+  group_store = backup;
   EXPECT_EQ(heartbeat(a), Code::unknown_member_id) << "it has started after the backup";
   join(a);
-  EXPECT_EQ(a.joined.value().code, Code::unknown_member_id);
+  EXPECT_EQ(a.joined.value().error_code, Code::unknown_member_id);
   leave(a);
-  EXPECT_EQ(a.left.value().members.at(0).code, Code::unknown_member_id);
+  EXPECT_EQ(a.left.value().members.at(0).error_code, Code::unknown_member_id);
 }
 
 TEST(MemberIds, AreOrderedByEpochAndSerialAndThoseOfEarlierReleasesAreTheOldest) {
@@ -478,8 +479,8 @@ TEST_F(Coordinating, AMemberThatReturnsBeginsARebalanceOnlyIfAPartitionHasNoOwne
 
 TEST(PartitionCoverage, CountsTheTopicsOfAllMembersAndOneListOnlyOnce) {
   const CountPartitions count = [](std::string_view topic) { return topic == "returns" ? 1u : 0u; };
-  AgreedTerms terms{"range", "a", std::vector<AgreedMember>(limits::group_members_max)};
-  for (AgreedMember& member : terms.members)
+  GroupMetadata terms{"range", "a", std::vector<MemberMetadata>(limits::group_members_max)};
+  for (MemberMetadata& member : terms.members)
     member.subscription = subscription_to(std::vector<std::string_view>(100, "absent"));
   EXPECT_FALSE(may_leave_partitions_unowned(terms, count));
   terms.members.back().subscription = subscription_to({"absent", "returns"});
@@ -507,29 +508,29 @@ TEST_F(Coordinating, AGroupGoesOnFromTheStoreIfThatHasRefusedOrSaysSomethingElse
   join(a);
   join(b);
   sync(a);
-  coordinator->on_written(coordinator->take_write().value().group, false);
+  coordinator->on_written(coordinator->take_write().value().group_id, false);
   stores = true;
   settle();
-  EXPECT_EQ(a.synced.value().code, Code::not_coordinator);
+  EXPECT_EQ(a.synced.value().error_code, Code::not_coordinator);
   EXPECT_EQ(heartbeat(a), Code::illegal_generation);
   a.generation = 2;
   EXPECT_EQ(heartbeat(a), Code::none);
   ASSERT_FALSE(
-      readers.run(command::SetAgreement{"g", {.generation = 2}, 3, 1, "consumer", "of a later release"}));
+      group_store.run(command::SetAgreement{"g", {.generation = 2}, 3, 1, "consumer", "of a later release"}));
   EXPECT_EQ(heartbeat(a), Code::unknown_member_id);
   settle();
-  EXPECT_EQ(readers.find("g")->members(), 0u);
+  EXPECT_EQ(group_store.find("g")->members(), 0u);
 }
 
 TEST_F(Coordinating, AGroupIsBoundedInMembersAndBytes) {
   a.subscription = Bytes::of(std::string(limits::group_bytes_max, 'x'));
   join(a);
-  EXPECT_EQ(a.joined.value().code, Code::group_max_size_reached);
+  EXPECT_EQ(a.joined.value().error_code, Code::group_max_size_reached);
   std::vector<Consumer> many(limits::group_members_max + 1);
   for (Consumer& consumer : many) send_join(consumer);
-  EXPECT_EQ(many.back().joined.value().code, Code::group_max_size_reached);
+  EXPECT_EQ(many.back().joined.value().error_code, Code::group_max_size_reached);
   send_join(many.front());
-  EXPECT_EQ(many.front().joined.value().code, Code::none) << "who has an id has its room";
+  EXPECT_EQ(many.front().joined.value().error_code, Code::none) << "who has an id has its room";
 }
 
 // A group on 600 topics once was full at 18 members, since each had sent its list for two assignors.
@@ -541,7 +542,7 @@ TEST_F(Coordinating, ASubscriptionCountsOnceHoweverManyAssignorsAMemberOffers) {
   for (Consumer& consumer : many) join(consumer);
   join(many.front());
   EXPECT_EQ(many.front().joined.value().members.size(), 39u);
-  EXPECT_EQ(many.back().joined.value().code, Code::group_max_size_reached);
+  EXPECT_EQ(many.back().joined.value().error_code, Code::group_max_size_reached);
 }
 
 TEST_F(Coordinating, TenThousandGroupsAreTakenUpByAndByAndOneMoreWaits) {
@@ -552,17 +553,17 @@ TEST_F(Coordinating, TenThousandGroupsAreTakenUpByAndByAndOneMoreWaits) {
     sync(many[i]);
   }
   join(a);
-  EXPECT_EQ(a.joined.value().code, Code::coordinator_not_available);
+  EXPECT_EQ(a.joined.value().error_code, Code::coordinator_not_available);
   change_leader();
-  coordinator->look_for_groups(readers);
+  coordinator->load_groups(group_store);
   std::size_t held = 0;
   coordinator->visit([&](const auto&, const auto&) { ++held; });
   EXPECT_LT(held, 500u);
   pass(4 * session_ms);
-  EXPECT_TRUE(readers.visit_with_members({}, [](const auto&) { return false; }));
+  EXPECT_TRUE(group_store.visit_with_members({}, [](const auto&) { return false; }));
   join(a);
   sync(a);
-  EXPECT_EQ(a.synced.value().code, Code::none);
+  EXPECT_EQ(a.synced.value().error_code, Code::none);
 }
 
 }  // namespace

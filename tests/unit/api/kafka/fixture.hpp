@@ -11,7 +11,7 @@
 #include <string>
 #include <vector>
 
-#include "api/kafka/calls.hpp"
+#include "api/kafka/api_table.hpp"
 #include "api/kafka/server.hpp"
 #include "records/builder.hpp"
 #include "records/fields.hpp"
@@ -20,9 +20,9 @@
 
 namespace bellwether::kafka {
 
-inline std::string joined(const Pieces& pieces) {
+inline std::string joined(const Chunks& chunks) {
   std::string text;
-  for (const Bytes& piece : pieces.all) text += piece.text();
+  for (const Bytes& chunk : chunks.all) text += chunk.text();
   return text;
 }
 
@@ -212,13 +212,13 @@ class KafkaFixture : public testing::Test {
       if (is_closed() && input_.empty()) throw std::runtime_error("the connection is closed");
       Wire io = Wire::reading(Bytes::of(input_), {});
       io.field(frame);
-      return io.problem().empty();
+      return io.error().empty();
     });
     input_.erase(0, 4 + frame.size());
     Wire io = Wire::reading(frame, {});
-    std::int32_t correlation = 0;
-    io.field(correlation);
-    EXPECT_EQ(correlation, ++answers_);
+    std::int32_t correlation_id = 0;
+    io.field(correlation_id);
+    EXPECT_EQ(correlation_id, ++answers_);
     return io;
   }
 

@@ -15,7 +15,7 @@ void feed(Frames& frames, std::string_view stream, std::size_t step) {
     const auto space = frames.space();
     const std::size_t size = std::min({step, space.size(), stream.size()});
     std::memcpy(space.data(), stream.data(), size);
-    frames.grew(size);
+    frames.on_read(size);
     stream.remove_prefix(size);
   }
 }
@@ -28,9 +28,9 @@ TEST(KafkaFrames, AreTheSameHoweverTheStreamIsCut) {
   for (const std::size_t step : {7U, 4096U, 1U << 20}) {
     Frames frames(limits::request_bytes_max);
     feed(frames, stream, step);
-    ASSERT_EQ(frames.whole().size(), sent.size());
+    ASSERT_EQ(frames.complete().size(), sent.size());
     for (const std::string& frame : sent) EXPECT_TRUE(frames.take().text() == frame);
-    EXPECT_FALSE(frames.is_in_frame());
+    EXPECT_FALSE(frames.has_partial_frame());
     EXPECT_EQ(frames.held_bytes(), 0U);
   }
 }
@@ -45,7 +45,7 @@ TEST(KafkaFrames, ALongOneHoldsOnlyWhatHasArrived) {
 TEST(KafkaFrames, EndAtALengthOverTheLimit) {
   Frames frames(3);
   feed(frames, framed("abc") + framed("abcd") + framed("a"), 100);
-  EXPECT_EQ(frames.whole().size(), 1U);
+  EXPECT_EQ(frames.complete().size(), 1U);
   EXPECT_EQ(frames.refused_length(), 4U);
 }
 

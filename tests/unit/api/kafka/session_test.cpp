@@ -1,7 +1,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "api/kafka/calls.hpp"
+#include "api/kafka/api_table.hpp"
 #include "fixture.hpp"
 
 namespace bellwether::kafka::session_test {
@@ -74,7 +74,7 @@ TEST_F(KafkaSession, ARequestDoesNotOvertakeOneThatIsAppendedInTurns) {
   connect();
   std::string many =
       on_wire(std::optional<std::string>(), std::int16_t{-1}, 0, 1, std::string("messages"), 600);
-  for (int part = 0; part < 600; ++part) many += on_wire(0, batch_of("a"));
+  for (int partition = 0; partition < 600; ++partition) many += on_wire(0, batch_of("a"));
   std::string both = request(produce_key, 3, many);
   both += request(produce_key, 3, produce(batch_of("last")));
   send_bytes(both);
@@ -136,12 +136,12 @@ TEST_F(KafkaSession, ClosesWhenAStrangerDoesNotLogIn) {
 }
 
 TEST_F(KafkaSession, AQuietConnectionOutlastsThoseOfOtherSpeeches) {
-  static_assert(limits::idle_within > 9min);
+  static_assert(limits::idle_timeout > 9min);
   connect({.first_byte_within = 20ms, .idle_within = 20ms});
   const auto end = std::chrono::steady_clock::now() + 100ms;
   run_until([&] { return std::chrono::steady_clock::now() > end; });
   send(api_versions_key, 0, "");
-  EXPECT_EQ(receive().problem(), "");
+  EXPECT_EQ(receive().error(), "");
 }
 
 }  // namespace

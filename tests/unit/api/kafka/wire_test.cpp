@@ -30,7 +30,7 @@ struct Sample {
 std::string_view problem_of(const std::string& bytes, Version version) {
   Wire io = Wire::reading(Bytes::of(bytes), version);
   io.constant(Sample());
-  return io.problem();
+  return io.error();
 }
 
 TEST(KafkaWire, WritesEachVersionFromOneDescription) {
@@ -46,7 +46,7 @@ TEST(KafkaWire, KeepsTheDefaultOfAFieldThatAVersionLacks) {
   Wire io = Wire::reading(Bytes::of("\xff\xfe\0\2ab\xff\xff\xff\xff"s), {0, false});
   Sample sample;
   io.field(sample);
-  EXPECT_EQ(io.problem(), "");
+  EXPECT_EQ(io.error(), "");
   EXPECT_EQ(std::tuple(sample.number, sample.text, sample.list.size(), sample.newer),
             std::tuple(-2, "ab", 0U, 7));
 }
@@ -54,17 +54,17 @@ TEST(KafkaWire, KeepsTheDefaultOfAFieldThatAVersionLacks) {
 TEST(KafkaWire, SkipsTaggedFields) {
   Wire io = Wire::reading(Bytes::of("\0\1\0\1\3"s + "\2" + "\5\2xy" + "\x80\1\0"s + "rest"), flexible);
   io.constant(Sample());
-  EXPECT_EQ(io.problem(), "");
+  EXPECT_EQ(io.error(), "");
   EXPECT_EQ(io.rest().text(), "rest");
 }
 
 TEST(KafkaWire, RefusesEveryCutOfARequest) {
   for (const Version version : {Version{1, false}, flexible}) {
     Sample sample{1, "text", {1, 2}};
-    const std::string whole = joined(encode(sample, version).body);
-    EXPECT_EQ(problem_of(whole, version), "");
-    for (std::size_t size = 0; size < whole.size(); ++size)
-      EXPECT_NE(problem_of(whole.substr(0, size), version), "") << size;
+    const std::string complete = joined(encode(sample, version).body);
+    EXPECT_EQ(problem_of(complete, version), "");
+    for (std::size_t size = 0; size < complete.size(); ++size)
+      EXPECT_NE(problem_of(complete.substr(0, size), version), "") << size;
   }
 }
 
@@ -81,10 +81,10 @@ TEST(KafkaWire, SharesLongBytesBothWays) {
   Bytes bytes = Bytes::of(std::string(100'000, 'x'));
   Wire out = Wire::writing(flexible);
   out.field(bytes);
-  const Pieces pieces = out.take_output();
-  EXPECT_EQ(pieces.all.back().data(), bytes.data());
+  const Chunks chunks = out.take_output();
+  EXPECT_EQ(chunks.all.back().data(), bytes.data());
 
-  const Bytes input = Bytes::of(joined(pieces));
+  const Bytes input = Bytes::of(joined(chunks));
   Wire::reading(input, flexible).field(bytes);
   EXPECT_EQ(bytes.size(), 100'000U);
   EXPECT_EQ(bytes.data(), input.data() + 3);

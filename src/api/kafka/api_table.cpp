@@ -1,0 +1,66 @@
+#include "api/kafka/api_table.hpp"
+
+#include <string>
+#include <vector>
+
+#include "base/assert.hpp"
+
+namespace bellwether::kafka {
+namespace {
+
+struct ApiVersionsRequest {
+  void fields(Wire& io) {
+    if (io.from(3)) io.constant(std::string_view());  // client_software_name
+    if (io.from(3)) io.constant(std::string_view());  // client_software_version
+  }
+};
+
+struct ApiVersionsResponse {
+  struct ApiVersion {
+    Api api;
+    void fields(Wire& io) {
+      io.field(api.api_key);
+      io.field(api.min_version);
+      io.field(api.max_version);
+    }
+  };
+  Code error_code = Code::none;
+  std::vector<ApiVersion> api_keys;
+
+  void fields(Wire& io) {
+    io.field(error_code);
+    io.field(api_keys);
+    if (io.from(1)) io.constant(std::int32_t{0});  // throttle_time_ms
+  }
+};
+
+}  // namespace
+
+void ApiTable::add_entry(const Api& api, std::function<Dispatch(Wire&)> decode) {
+  const StepName step("Kafka/" + std::string(api.name));
+  const bool is_new = entries_.emplace(api.api_key, Entry{api, step, std::move(decode)}).second;
+  BELLWETHER_ASSERT(is_new);
+}
+
+const ApiTable::Entry* ApiTable::find(std::int16_t api_key) const {
+  const auto found = entries_.find(api_key);
+  return found == entries_.end() ? nullptr : &found->second;
+}
+
+void add_api_versions(ApiTable& apis) {
+  static constexpr Api api{.api_key = api_versions_key,
+                           .name = "ApiVersions",
+                           .max_version = 4,
+                           .flexible_from = 3,
+                           .allows_unauthenticated = true};
+  apis.add<ApiVersionsRequest>(api, [&apis](const ContextPtr& context, ApiVersionsRequest) {
+    ApiVersionsResponse response;
+    for (const auto& [api_key, entry] : apis.all()) response.api_keys.push_back({entry.api});
+    if (context->version().number <= api.max_version) return context->respond(std::move(response));
+    // A newer client gets a version 0 response, which tells it the version to retry with (KIP-511).
+    response.error_code = Code::unsupported_version;
+    context->send(encode(response, Version()));
+  });
+}
+
+}  // namespace bellwether::kafka

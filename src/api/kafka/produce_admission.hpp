@@ -1,0 +1,67 @@
+// api/kafka/produce_admission.hpp: bounds the memory held by the Produce requests of all connections (KA14).
+// A connection needs admission before it reads a large request. Otherwise a few hundred producers at full
+// speed would exceed the clients' memory budget, and some would be disconnected.
+// Threads: the I/O thread.
+#pragma once
+
+#include <asio/any_io_executor.hpp>
+#include <cstddef>
+#include <functional>
+#include <list>
+#include <optional>
+#include <utility>
+
+#include "transport/coroutine.hpp"
+
+namespace bellwether::kafka {
+
+class ProduceAdmission {
+ public:
+  ProduceAdmission(asio::any_io_executor executor, std::size_t bytes_max)
+      : executor_(std::move(executor)), bytes_max_(bytes_max) {}
+
+  // The state of one connection.
+  class Share {
+   public:
+    Share(ProduceAdmission& admission, std::function<void()> on_admitted)
+        : admission_(admission), on_admitted_(std::move(on_admitted)) {}
+    ~Share() { update(0, true); }
+    Share(const Share&) = delete;
+    Share& operator=(const Share&) = delete;
+
+    // Requests admission for this many bytes, unless it was requested already. `on_admitted` may run at once.
+    void request(std::size_t bytes);
+    bool is_admitted() const { return state_ == State::reading || state_ == State::overdue; }
+    // Sets the bytes of the requests that wait for the node. `is_read` ends the admission or the wait for it.
+    void update(std::size_t held_bytes, bool is_read);
+
+   private:
+    friend class ProduceAdmission;
+    // idle -> waiting -> reading -> overdue, and from any state back to idle. An overdue request is still
+    // read but no longer counted, so that a client that stalls in mid-request does not block the others.
+    enum class State { idle, waiting, reading, overdue };
+
+    void enter(State state);
+
+    ProduceAdmission& admission_;
+    const std::function<void()> on_admitted_;
+    State state_ = State::idle;
+    std::size_t held_bytes_ = 0;
+    std::size_t requested_bytes_ = 0;
+    transport::Clock::time_point overdue_at_;
+    std::list<Share*>::iterator position_;
+  };
+
+ private:
+  void admit();
+
+  const asio::any_io_executor executor_;
+  const std::size_t bytes_max_;
+  std::size_t counted_bytes_ = 0;
+  // Both lists are ordered oldest first.
+  std::list<Share*> waiting_;
+  std::list<Share*> reading_;
+  std::optional<transport::Deadline> next_check_;
+};
+
+}  // namespace bellwether::kafka

@@ -1,0 +1,58 @@
+// api/kafka/shared_messages.hpp: the structures that occur in the messages of several APIs.
+// Threads: values.
+#pragma once
+
+#include <cstddef>
+#include <functional>
+#include <map>
+#include <type_traits>
+#include <utility>
+#include <vector>
+
+#include "api/kafka/wire.hpp"
+
+namespace bellwether::kafka {
+
+template <typename Partition, typename Name = std::string_view>
+struct TopicPartitions {
+  Name name;
+  std::vector<Partition> partitions = {};
+  void fields(Wire& io) {
+    io.field(name);
+    io.field(partitions);
+  }
+};
+
+// A response that consists of one array, which Kafka calls `results`, `responses` or `topics`.
+template <typename Result, int first_version_with_throttle = 0>
+struct ResultsResponse {
+  std::vector<Result> results;
+  void fields(Wire& io) {
+    if (io.from(first_version_with_throttle)) io.constant(std::int32_t{0});  // throttle_time_ms
+    io.field(results);
+  }
+};
+
+// Keeps only the first topic with each key, and calls `merge(first, duplicate)` for the others in order.
+template <typename Topic, typename KeyOf, typename Merge>
+void merge_topics(std::vector<Topic>& topics, KeyOf key_of, Merge merge) {
+  if (topics.size() < 2) return;
+  std::map<std::decay_t<std::invoke_result_t<KeyOf, const Topic&>>, std::size_t> positions;
+  std::vector<Topic> merged;
+  for (Topic& topic : topics) {
+    const auto [position, is_new] = positions.try_emplace(std::invoke(key_of, topic), merged.size());
+    is_new ? merged.push_back(std::move(topic)) : merge(merged[position->second], topic);
+  }
+  topics = std::move(merged);
+}
+
+// The Java consumer repeats a topic whenever its partitions interleave with another topic's. Joining them
+// means that each topic is looked up, authorized and counted once, and appears once in the response.
+template <typename Topic, typename KeyOf>
+void merge_topics(std::vector<Topic>& topics, KeyOf key_of) {
+  merge_topics(topics, key_of, [](Topic& first, const Topic& duplicate) {
+    first.partitions.insert(first.partitions.end(), duplicate.partitions.begin(), duplicate.partitions.end());
+  });
+}
+
+}  // namespace bellwether::kafka
