@@ -18,10 +18,10 @@ bellwether_layer(node
     engine/leader_line.cpp engine/leader_spans.cpp engine/repairs.cpp engine/requests.cpp engine/small_writes.cpp engine/snapshot_decoder.cpp
     engine/state_attacher.cpp engine/workers.cpp
     store/member_store.cpp store/renewals.cpp store/revocations.cpp store/store_reads.cpp store/store_relay.cpp store/watches.cpp
-    reading/backup_session.cpp reading/decided_question.cpp reading/message_slices.cpp reading/printer.cpp reading/reading.cpp
-    reading/tail_session.cpp reading/tails.cpp reading/unpacked_stretch.cpp
+    reading/backup_session.cpp reading/read_index.cpp reading/printer.cpp reading/reading.cpp
+    reading/tail_adapter.cpp reading/tails.cpp
     reading/log_retention.cpp reading/member_parts.cpp reading/part_search.cpp reading/part_waiters.cpp
-    reading/detailed_form.cpp reading/group_queue.cpp reading/read_budget.cpp reading/read_session.cpp
+    reading/message_forms.cpp reading/group_queue.cpp reading/read_budget.cpp reading/read_session.cpp
     joining/bootstrap.cpp joining/data_places.cpp joining/inquiry.cpp joining/introduction.cpp joining/join_plan.cpp
     joining/joiner.cpp joining/kept_copies.cpp joining/member_search.cpp joining/other_clusters.cpp
     joining/other_machines.cpp joining/own_data.cpp

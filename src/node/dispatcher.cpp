@@ -203,28 +203,16 @@ void Dispatcher::append_once_checked(const Asker& asker, AppendRequest request) 
 void Dispatcher::append_in_turn(const Asker& asker, AppendRequest&& request) {
   constexpr std::chrono::milliseconds append_wait_ms_max{1'000};
   const std::size_t bytes = request.messages.size();
-  if (engine_.append_queue().may_append(bytes)) return append(asker, std::move(request));
+  if (engine_.append_queue().may_append(bytes)) return void(engine_.append(asker, request));
   asker.connection->pause_input(std::max<std::size_t>(bytes, 1));
-  auto go_on = [this, asker, request = std::move(request)]() mutable {
+  auto go_on = [this, asker, request = std::move(request)] {
     asker.connection->resume_input();
-    if (asker.connection->is_open()) append(asker, std::move(request));
+    if (asker.connection->is_open()) engine_.append(asker, request);
   };
   auto gives_up = [until = engine_.step_began() + append_wait_ms_max] {
     return std::chrono::steady_clock::now() >= until;
   };
   engine_.append_queue().wait({bytes, std::move(go_on), gives_up});
-}
-
-void Dispatcher::append(const Asker& asker, AppendRequest&& request) {
-  const auto step = engine_.step();
-  if (!engine_.takes_append_of(request.messages.size())) {
-    return answer(asker, Packet(explain({ErrorCode::busy, nobody, {}, {}}, engine_.replica())));
-  }
-  const Group group = group_of(request);
-  const replication::AppendTerms terms = terms_of(request);
-  Asker timed{asker.connection, asker.slot, {}, engine_.step_began()};
-  if (request.trace) engine_.spans().follow(timed, request);
-  step->append(engine_.requests().add(std::move(timed)), group, std::move(request.messages), terms);
 }
 
 // Each new caller makes the store forget an old one. Without a bound, one token could have every other caller forgotten between its
@@ -242,12 +230,9 @@ void Dispatcher::take(const Asker& asker, const RunRequest& request) {
   const auto step = engine_.step();
   const bool is_new_of_token =
       request.sequence == 1 && asker.connection && asker.connection->standing().grant;
-  if (!engine_.takes_append_of(request.commands.size()) || (is_new_of_token && !may_begin_caller())) {
+  if (is_new_of_token && !may_begin_caller())
     return answer(asker, Packet(explain({ErrorCode::busy, nobody, {}, {}}, engine_.replica())));
-  }
-  Asker own = asker;
-  if (!request.traces.empty()) engine_.spans().follow(own, request);
-  step->run(engine_.requests().add(std::move(own)), group_of(request), request.commands);
+  engine_.run(asker, request);
 }
 
 void Dispatcher::take(const Asker& asker, const ChangeLogRequest& request) {
@@ -287,7 +272,7 @@ void Dispatcher::take(const Asker& asker, const RevokeRequest& request) {
 
 // ---- questions
 void Dispatcher::take(const Asker& asker, const TailRequest& request) { tails_.add(asker, request); }
-void Dispatcher::take(const Asker& asker, const ReadRequest& request) { events_.on_read(asker, request); }
+void Dispatcher::take(const Asker& asker, const ReadRequest& request) { tails_.add(asker, request); }
 void Dispatcher::take(const Asker& asker, const BackupRequest& request) { tails_.add(asker, request); }
 
 // Answered when it is on the disk, on this thread.

@@ -26,7 +26,6 @@ class Dispatcher : public transport::PacketHandler {
     std::function<void(const Accept&)> on_accept;
     std::function<void(NodeId, const HeartbeatRequest&)> on_heartbeat;
     std::function<void(const RevokeRequest&, service::Service::OnAnswered)> on_revoke;
-    std::function<void(const Asker&, const ReadRequest&)> on_read;
   };
 
   Dispatcher(asio::io_context& io, OwnName own, StatusSource status, Engine& engine, Tails& tails,
@@ -64,7 +63,6 @@ class Dispatcher : public transport::PacketHandler {
 
   void append_once_checked(const Asker& asker, AppendRequest request);
   void append_in_turn(const Asker& asker, AppendRequest&& request);
-  void append(const Asker& asker, AppendRequest&& request);
   bool may_begin_caller();
   Joined joined_as(NodeId id) const;
 

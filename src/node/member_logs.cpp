@@ -5,14 +5,15 @@
 #include <utility>
 #include <variant>
 
+#include "node/reading/reading.hpp"
 #include "node/report/refusals.hpp"
 #include "protocol/limits.hpp"
 
 namespace bellwether::node {
 namespace {
 
-// The leader's answer to the request was lost, and now there is such a log. If it is as the request wanted it, it counts as the
-// request's own. Otherwise somebody else was first (LG5).
+// The leader's response was lost, and now the topic exists. If it has the requested settings, it counts as
+// the result of this request. Otherwise another client was first (LG5).
 Packet outcome_of_making(const ChangeLogRequest& request, const state::NamedLog& log,
                          std::uint32_t default_parts) {
   if (log.parts.size() == request.parts.value_or(default_parts) &&
@@ -35,7 +36,7 @@ service::LogService::Leadership MemberLogs::leadership() const {
 }
 
 std::shared_ptr<void> MemberLogs::watch_leadership(std::function<void()> changed) {
-  // Watchers that are gone are swept out only when the list would grow, so that a thousand of them cost no more than a look each.
+  // Expired watchers are removed only when the list would grow, so each costs constant time on average.
   if (watchers_.size() == watchers_.capacity())
     std::erase_if(watchers_, [](const auto& watcher) { return watcher.expired(); });
   auto watcher = std::make_shared<std::function<void()>>(std::move(changed));
@@ -44,6 +45,7 @@ std::shared_ptr<void> MemberLogs::watch_leadership(std::function<void()> changed
 }
 
 void MemberLogs::on_step() {
+  relay_.on_step();
   if (const Leadership now = leadership(); std::exchange(told_, now) != now) tell_watchers();
 }
 
@@ -55,12 +57,12 @@ void MemberLogs::tell_watchers() {
 }
 
 void MemberLogs::confirm(OnAnswered done) {
-  const auto question = std::make_shared<DecidedQuestion>(io_, engine_, "try again soon");
-  const auto place = questions_.insert(questions_.end(), question);
-  question->ask([this, place, done = std::move(done)](const tl::expected<Index, ErrorAnswer>& decided) {
-    // The question is still at work while it calls this function.
-    asio::post(io_, [this, place, alive = std::weak_ptr(alive_)] {
-      if (!alive.expired()) questions_.erase(place);
+  const auto read_index = std::make_shared<ReadIndex>(io_, engine_, "try again soon");
+  const auto kept = confirmations_.insert(confirmations_.end(), read_index);
+  read_index->ask([this, kept, done = std::move(done)](const tl::expected<Index, ErrorAnswer>& decided) {
+    // The ReadIndex is still running while it calls this function.
+    asio::post(io_, [this, kept, alive = std::weak_ptr(alive_)] {
+      if (!alive.expired()) confirmations_.erase(kept);
     });
     done(decided ? Packet(Done{}) : Packet(decided.error()));
   });
@@ -92,11 +94,7 @@ void MemberLogs::append(RecordBatch batch, OnAnswered done) {
   if (batch.count == 0 || batch.number.first >= state::batch_numbers_end)
     return done(refusal(ErrorCode::bad_packet, "the batch has no messages, or a negative number"));
   if (!is_log_name(batch.log)) return done(refusal(ErrorCode::no_log, std::string(log_name_rule)));
-  const auto step = engine_.step();
-  if (!engine_.takes_append_of(batch.bytes.size()))
-    return done(explain({ErrorCode::busy, nobody, {}, {}}, engine_.replica()));
   Asker asker;
-  asker.asked_at = engine_.step_began();
   asker.callback = [this, done = std::move(done)](const replication::Answer& answer) {
     done(packet_for(answer, engine_.replica()));
   };
@@ -105,8 +103,13 @@ void MemberLogs::append(RecordBatch batch, OnAnswered done) {
                     .is_record_batch = true,
                     .number = batch.number};
   const Destination to{.log = std::move(batch.log), .part = batch.part};
-  step->append(engine_.requests().add(std::move(asker)), group, std::move(batch.bytes),
-               {.to = &to, .may_make_log = false});
+  engine_.append(std::move(asker), group, std::move(batch.bytes), {.to = &to, .may_make_log = false});
+}
+
+std::unique_ptr<service::MessageStream> MemberLogs::begin_stream(const service::StreamRequest& request,
+                                                                 const service::GrantPtr& grant,
+                                                                 std::function<void()> on_more) {
+  return std::make_unique<TailReading>(tails_, request, grant, std::move(on_more));
 }
 
 }  // namespace bellwether::node

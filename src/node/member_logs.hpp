@@ -11,7 +11,9 @@
 
 #include "node/engine/engine.hpp"
 #include "node/member_states.hpp"
-#include "node/reading/decided_question.hpp"
+#include "node/reading/member_parts.hpp"
+#include "node/reading/read_index.hpp"
+#include "node/reading/tails.hpp"
 #include "node/relay.hpp"
 #include "service/log_service.hpp"
 
@@ -19,10 +21,19 @@ namespace bellwether::node {
 
 class MemberLogs : public service::LogService {
  public:
-  MemberLogs(asio::io_context& io, NodeId self, Engine& engine, Relay& relay, const MemberStates& members)
-      : io_(io), self_(self), engine_(engine), relay_(relay), members_(members) {}
+  MemberLogs(asio::io_context& io, NodeId self, Engine& engine, const MemberStates& members, Tails& tails)
+      : io_(io),
+        self_(self),
+        engine_(engine),
+        members_(members),
+        tails_(tails),
+        relay_(io, self, engine),
+        parts_(io, engine) {}
 
   void on_step();
+  void on_decided(const Entry& entry) { parts_.on_decided(entry); }
+  void on_installed() { parts_.on_installed(); }
+  void end() { parts_.end(); }
 
   const state::Logs& logs() const override { return engine_.replica().decided_state().logs(); }
   bool is_prepared() const override { return engine_.replica().decided_state().has_logs(); }
@@ -44,17 +55,39 @@ class MemberLogs : public service::LogService {
 
  private:
   void change(ChangeLogRequest request, OnAnswered done) override;
+  void append(AppendRequest request, OnAnswered done) override {
+    relay_.append(std::move(request), std::move(done));
+  }
+  void register_producer(ClientName client, OnAnswered done) override {
+    relay_.register_producer(std::move(client), std::move(done));
+  }
   void append(RecordBatch batch, OnAnswered done) override;
+  std::optional<service::PartSpan> span(PartId part) const override { return parts_.span(part); }
+  void read(std::vector<service::PartFrom> parts, const service::ReadLimits& limits, OnRead done) override {
+    parts_.read(std::move(parts), limits, std::move(done));
+  }
+  void find_times(std::vector<service::PartSince> parts, OnTimes done) override {
+    parts_.find_times(std::move(parts), std::move(done));
+  }
+  std::shared_ptr<void> wait(const std::vector<service::PartFrom>& parts,
+                             std::function<void()> woken) override {
+    return parts_.wait(parts, std::move(woken));
+  }
+  std::unique_ptr<service::MessageStream> begin_stream(const service::StreamRequest& request,
+                                                       const service::GrantPtr& grant,
+                                                       std::function<void()> on_more) override;
   void tell_watchers();
 
   asio::io_context& io_;
   const NodeId self_;
   Engine& engine_;
-  Relay& relay_;
   const MemberStates& members_;
+  Tails& tails_;
+  Relay relay_;
+  MemberParts parts_;
   Leadership told_;
   std::vector<std::weak_ptr<std::function<void()>>> watchers_;
-  std::list<std::shared_ptr<DecidedQuestion>> questions_;
+  std::list<std::shared_ptr<ReadIndex>> confirmations_;
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
 };
 

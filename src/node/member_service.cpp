@@ -5,31 +5,11 @@
 #include <utility>
 
 #include "node/options/host_names.hpp"
-#include "node/reading/reading.hpp"
 #include "node/report/log_metrics.hpp"
 #include "node/report/story.hpp"
 #include "protocol/limits.hpp"
-#include "service/part_service.hpp"
 
 namespace bellwether::node {
-
-void MemberService::append(AppendRequest request, OnAnswered done) {
-  relay_.append(std::move(request), std::move(done));
-}
-
-void MemberService::register_producer(ClientName client, OnAnswered done) {
-  relay_.register_producer(std::move(client), std::move(done));
-}
-
-std::unique_ptr<service::Service::Reading> MemberService::read(const TailRequest& request, OnMore on_more) {
-  return std::make_unique<TailReading>(tails_, request, std::move(on_more));
-}
-
-std::unique_ptr<service::Service::Reading> MemberService::begin_reading(const ReadRequest& request,
-                                                                        const service::GrantPtr& grant,
-                                                                        OnMore on_more) {
-  return std::make_unique<TailReading>(tails_, request, *this, grant, std::move(on_more));
-}
 
 void MemberService::move_leader(NodeId member, OnAnswered done) {
   Asker asker;
@@ -45,7 +25,7 @@ service::Service::LogMetrics MemberService::log_metrics(const service::GrantPtr&
   LogCensus::View view;
   view.may_name = [&grant](std::string_view log) { return service::may_use_log(grant, log); };
   view.first_kept = [this](PartId part) {
-    return parts()->span(part, service::own_work).value_or(service::PartSpan()).first;
+    return logs()->span(part, service::own_work).value_or(service::PartSpan()).first;
   };
   LogCensus census(logs()->logs(), engine_.replica().store().readers(), view);
   const Cost cost = census.cost();

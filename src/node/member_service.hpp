@@ -11,9 +11,7 @@
 #include "node/engine/engine.hpp"
 #include "node/member_logs.hpp"
 #include "node/reading/log_retention.hpp"
-#include "node/reading/member_parts.hpp"
 #include "node/reading/tails.hpp"
-#include "node/relay.hpp"
 #include "node/report/election_history.hpp"
 #include "node/report/metrics.hpp"
 #include "node/report/status.hpp"
@@ -27,29 +25,26 @@ class MemberService : public service::Service {
  public:
   // For `keyring` and `on_revoked` see Revocations.
   MemberService(asio::io_context& io, StatusSource status, Engine& engine, const MemberStates& members,
-                Tails& tails, Metrics& metrics, std::shared_ptr<access::Keyring> keyring,
-                std::function<void()> on_revoked)
+                Metrics& metrics, std::shared_ptr<access::Keyring> keyring, std::function<void()> on_revoked)
       : status_(status),
         engine_(engine),
         members_(members),
-        tails_(tails),
         metrics_(metrics),
-        relay_(io, status.self, engine),
-        logs_(io, status.self, engine, relay_, members),
-        parts_(io, engine),
-        retention_(io, logs_, parts_),
+        tails_(io, engine, *this),
+        logs_(io, status.self, engine, members, tails_),
+        retention_(io, logs_),
         store_(io, status.self, engine),
         revocations_(std::move(keyring), store_, std::move(on_revoked)) {}
 
+  Tails& tails() { return tails_; }
   void leave() { is_leaving_ = true; }
   void end() {
     store_.end();
-    parts_.end();
+    logs_.end();
   }
-  void on_decided(const Entry& entry) { parts_.on_decided(entry); }
-  void on_installed() { parts_.on_installed(); }
+  void on_decided(const Entry& entry) { logs_.on_decided(entry); }
+  void on_installed() { logs_.on_installed(); }
   void on_step() {
-    relay_.on_step();
     store_.on_step();
     logs_.on_step();
     revocations_.on_step(engine_.replica().store(), engine_.replica().leader().has_value());
@@ -71,11 +66,6 @@ class MemberService : public service::Service {
   void on_refused(Speaker speaker, ErrorCode reason) override {
     metrics_.on_refused(Metrics::protocol_of(speaker), reason);
   }
-  void append(AppendRequest request, OnAnswered done) override;
-  void register_producer(ClientName client, OnAnswered done) override;
-  std::unique_ptr<Reading> read(const TailRequest& request, OnMore on_more) override;
-  std::unique_ptr<Reading> begin_reading(const ReadRequest& request, const service::GrantPtr& grant,
-                                         OnMore on_more) override;
   void learn_revoked(OnAnswered done) override { revocations_.learn(std::move(done)); }
   void revoke(const RevokeRequest& request, OnAnswered done) {
     revocations_.revoke(request, std::move(done));
@@ -84,7 +74,6 @@ class MemberService : public service::Service {
   service::WorkService& workers() override { return engine_.workers(); }
   service::StoreService* store() override { return &store_; }
   service::LogService* logs() override { return &logs_; }
-  service::PartService* parts() override { return &parts_; }
   std::size_t store_watches() const { return store_.watches(); }
 
  private:
@@ -96,11 +85,9 @@ class MemberService : public service::Service {
   StatusSource status_;
   Engine& engine_;
   const MemberStates& members_;
-  Tails& tails_;
   Metrics& metrics_;
-  Relay relay_;
+  Tails tails_;
   MemberLogs logs_;
-  MemberParts parts_;
   LogRetention retention_;
   MemberStore store_;
   Revocations revocations_;

@@ -94,15 +94,14 @@ Node::Node(asio::io_context& io, const Options& options, storage::DataDirectory&
       peers_(io, own_, directory.path(), peer_events()),
       inbound_(own_, alive_within(options)),
       engine_(io, core_options(options, identity_), stable, store, engine_events()),
-      tails_(io, engine_),
       repairs_(io, engine_, [this] { on_readable(); }),
       compactor_(io, engine_),
       catch_up_(identity_.id),
       member_states_(own_.id, own_.outside_address, options.heartbeat),
-      dispatcher_(io, own_, status_source(options, door), engine_, tails_, inbound_, metrics,
-                  dispatcher_events()),
-      service_(io, status_source(options, door), engine_, member_states_, tails_, metrics, options.keyring,
+      service_(io, status_source(options, door), engine_, member_states_, metrics, options.keyring,
                events_.on_revoked),
+      dispatcher_(io, own_, status_source(options, door), engine_, service_.tails(), inbound_, metrics,
+                  dispatcher_events()),
       recovered_elsewhere_(options.seeds_are_given ? seed_addresses(options) : std::vector<std::string>()),
       rejoins_(options.rejoin),
       search_(io, seed_addresses(options),
@@ -176,21 +175,16 @@ Dispatcher::Events Node::dispatcher_events() {
   events.on_revoke = [this](const RevokeRequest& request, service::Service::OnAnswered done) {
     service_.revoke(request, std::move(done));
   };
-  events.on_read = [this](const Asker& asker, const ReadRequest& request) {
-    tails_.add(asker, request, service_);
-  };
   return events;
 }
 
 void Node::on_installed(const replication::Snapshot& snapshot) {
-  has_new_decided_ = true;
   service_.on_installed();
   log::info("a snapshot took the place of the log up to message " + std::to_string(snapshot.next_offset()) +
             ": the messages before it are not kept here" + (printer_ ? ", nor printed" : ""));
 }
 
 void Node::on_decided(const replication::DecidedEntry& decided) {
-  has_new_decided_ = true;
   service_.on_decided(*decided.entry);
   metrics_.on_decided(*decided.entry);
   if (printer_ && engine_.replica().role() == replication::Role::leader)
@@ -208,13 +202,12 @@ void Node::on_damage(const storage::Damage& damage) {
 
 void Node::on_readable() {
   const auto step = engine_.step();
-  tails_.on_readable();
+  service_.tails().on_readable();
 }
 
 void Node::on_step() {
   follow_configuration();
   names_.correct(*engine_.step());
-  if (std::exchange(has_new_decided_, false)) tails_.advance();
   member_states_.on_step(engine_.replica(), engine_.step_began());
   service_.on_step();
   notices_.on_step(engine_.replica());
@@ -299,7 +292,7 @@ void Node::depart(Departure::Way way) {
   // hold up the leave itself.
   if (way == Departure::Way::leave && !engine_.replica().disk_stalled())
     write_membership(storage::Membership::leaving);
-  departure_ = std::make_shared<Departure>(io_, identity_.id, engine_, tails_,
+  departure_ = std::make_shared<Departure>(io_, identity_.id, engine_, service_.tails(),
                                            [this](Departure::Result result) { on_departed(result); });
   departure_->begin(way);
 }
@@ -339,7 +332,7 @@ void Node::on_removed() {
       "this node was removed from the cluster and stops; it joins again, as a new member, only if it is "
       "started with --rejoin");
   mark(storage::Membership::removed);
-  tails_.end_all("removed");
+  service_.tails().end_all("removed");
   events_.on_exit(exit_status::removed);
 }
 
@@ -360,7 +353,7 @@ void Node::on_other_history() {
       (rejoins_ ? "--rejoin: this node joins anew, and what it has is kept aside"
                 : "Started with --rejoin it joins anew, and what it has is kept aside"));
   gives_up_its_log_ = rejoins_;
-  tails_.end_all("leaving");
+  service_.tails().end_all("leaving");
   events_.on_exit(exit_status::other_history);
 }
 
@@ -370,7 +363,7 @@ void Node::on_left_behind() {
   log::warn(why_in_doubt(engine_.replica()) +
             ". A majority goes on. --rejoin: this node joins anew, and what it has is kept aside");
   gives_up_its_log_ = true;
-  tails_.end_all("leaving");
+  service_.tails().end_all("leaving");
   events_.on_exit(exit_status::failed);
 }
 
@@ -379,7 +372,7 @@ void Node::on_given_up(const std::vector<Successor>& successors) {
   if (successors.size() == 1) successor_ = successors.front();
   const bool joins_anew = rejoins_ && successor_;
   (joins_anew ? log::info : log::fatal)(given_up(identity_.cluster, successors, joins_anew));
-  tails_.end_all("leaving");
+  service_.tails().end_all("leaving");
   events_.on_exit(exit_status::failed);
 }
 
@@ -392,7 +385,7 @@ void Node::on_stolen_id(NodeId peer) {
       " says, and this one stops: " + directory_.path().string() +
       " is a copy, or the copied one. Two nodes must not run on copies of one data directory; the copy has "
       "to be deleted");
-  tails_.end_all("leaving");
+  service_.tails().end_all("leaving");
   engine_.stop();
   events_.on_exit(exit_status::failed);
 }

@@ -102,13 +102,12 @@ class Node {
   Peers peers_;
   Inbound inbound_;
   Engine engine_;
-  Tails tails_;
   Repairs repairs_;
   Compactor compactor_;
   CatchUp catch_up_;
   MemberStates member_states_;
-  Dispatcher dispatcher_;
   MemberService service_;
+  Dispatcher dispatcher_;
   std::shared_ptr<Departure> departure_;
   std::map<NodeId, std::string> refusals_;     // the last one of each peer, so that it is said once
   std::map<NodeId, std::string> people_call_;  // each member that was heard, by its own word
@@ -121,7 +120,6 @@ class Node {
   IdConflict id_conflict_;
   MemberNames names_;
   ClockWatch clocks_;
-  bool has_new_decided_ = false;
   bool removed_ = false;
   bool gives_up_its_log_ = false;
   bool is_outvoted_ = false;  // by members of another history

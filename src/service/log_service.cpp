@@ -10,16 +10,27 @@
 namespace bellwether::service {
 namespace {
 
-// To compare two names takes the product of their lengths, so a suggestion looks at no more pairs of letters than this (CA1).
+// Comparing two names costs the product of their lengths, so a suggestion compares at most this many pairs of
+// letters (CA1).
 constexpr std::size_t letters_compared_max = 400'000;
 
-// Nobody can use up the numbers of another name's producer, not even with an id that was made to collide (P9).
+// Binds a producer id to a token's name, so that no client can use up the sequence numbers of another name's
+// producer, not even with an id that was chosen to collide (P9).
 std::uint64_t producer_of_name(std::uint64_t producer, const std::string& name) {
   const std::string text = name + '\0' + std::to_string(producer);
   const auto bytes =
       access::fingerprint_of({reinterpret_cast<const unsigned char*>(text.data()), text.size()});
   return load_little_endian<std::uint64_t>(reinterpret_cast<const std::byte*>(bytes.data())) | 1;
 }
+
+class RefusedStream : public MessageStream {
+ public:
+  explicit RefusedStream(ErrorAnswer error) : error_(std::move(error)) {}
+  std::optional<Packet> take() override { return error_; }
+
+ private:
+  const Packet error_;
+};
 
 }  // namespace
 
@@ -37,6 +48,17 @@ void LogService::change(ChangeLogRequest request, const GrantPtr& grant, OnAnswe
     return done(std::move(error));
   }
   change(std::move(request), std::move(done));
+}
+
+void LogService::append(AppendRequest request, const GrantPtr& grant, OnAnswered done) {
+  if (auto refusal = refuse_append(grant, request)) return done(*std::move(refusal));
+  if (grant) request.client = grant->name();
+  append(std::move(request), std::move(done));
+}
+
+void LogService::new_producer(const GrantPtr& grant, OnAnswered done) {
+  if (auto refusal = refuse(grant, access::Right::append)) return done(*std::move(refusal));
+  register_producer(grant ? ClientName(grant->name()) : std::nullopt, std::move(done));
 }
 
 void LogService::append(RecordBatch batch, const GrantPtr& grant, OnAnswered done) {
@@ -64,6 +86,58 @@ ErrorAnswer LogService::no_such_log(std::string_view name, const GrantPtr& grant
                    ? "a log is made by its first message; bellwetherctl logs shows those that are there"
                    : "did you mean " + meant + "?";
   return error;
+}
+
+const state::NamedLog* LogService::log_of(PartId part) const {
+  const state::Part* const found = logs().find(part);
+  return found == nullptr ? nullptr : logs().find(found->log);
+}
+
+// The partitions of one topic usually follow one another, and then the topic is checked only once.
+template <typename Parts>
+std::optional<ErrorAnswer> LogService::refuse_read(const GrantPtr& grant, const Parts& parts) const {
+  if (!grant) return std::nullopt;
+  const state::NamedLog* allowed = nullptr;
+  for (const auto& named : parts) {
+    const state::NamedLog* const log = log_of(named.part);
+    if (log == nullptr || log == allowed) continue;
+    if (auto refusal = refuse(grant, OfLog{access::Right::read, log->name})) return refusal;
+    allowed = log;
+  }
+  return std::nullopt;
+}
+
+std::optional<PartSpan> LogService::span(PartId part, const GrantPtr& grant) const {
+  if (grant) {
+    const state::NamedLog* const log = log_of(part);
+    if (log == nullptr || !may_use_log(grant, log->name)) return std::nullopt;
+  }
+  return span(part);
+}
+
+void LogService::read(std::vector<PartFrom> parts, const ReadLimits& limits, const GrantPtr& grant,
+                      OnRead done) {
+  if (auto refusal = refuse_read(grant, parts)) return done(tl::unexpected(*std::move(refusal)));
+  read(std::move(parts), limits, std::move(done));
+}
+
+void LogService::find_times(std::vector<PartSince> parts, const GrantPtr& grant, OnTimes done) {
+  if (auto refusal = refuse_read(grant, parts)) return done(tl::unexpected(*std::move(refusal)));
+  find_times(std::move(parts), std::move(done));
+}
+
+std::shared_ptr<void> LogService::wait(const std::vector<PartFrom>& parts, const GrantPtr& grant,
+                                       std::function<void()> woken) {
+  return refuse_read(grant, parts) ? nullptr : wait(parts, std::move(woken));
+}
+
+std::unique_ptr<MessageStream> LogService::open_stream(const StreamRequest& request, const GrantPtr& grant,
+                                                       std::function<void()> on_more) {
+  const auto* named = std::get_if<ReadRequest>(&request);
+  const std::string_view log = named != nullptr ? std::string_view(named->log) : messages_log_name;
+  if (auto refusal = refuse(grant, OfLog{access::Right::read, log}))
+    return std::make_unique<RefusedStream>(*std::move(refusal));
+  return begin_stream(request, grant, std::move(on_more));
 }
 
 }  // namespace bellwether::service

@@ -1,7 +1,12 @@
-// service/log_service.hpp: the table of logs for those who speak the protocols of clients, and the ways to change it. Appends from any
-// member go by Service::append(), and parts are read by PartService.
-// Errors:  an ErrorAnswer. With `unknown` the request may have been carried out; with any other code it was not.
-// Threads: the I/O thread. Callbacks are called once, maybe at once.
+// service/log_service.hpp: the one way in which front ends list, change, append to and read topics, `messages`
+// included. Every result shows what this member has committed. A caller that needs the cluster's latest
+// state calls confirm() first (KA11).
+// Errors:  an ErrorAnswer. With the code `unknown` the request may have been carried out; with any other code
+//          it was not. A read fails as a whole only with `refused` or `leaving`, and reports everything else
+//          as the PartFault of one partition.
+// Cost:    a read is linear in the partitions that it names. The reader thread does the rest.
+// Threads: the I/O thread. A callback is called once, possibly before the call returns. It may also be called
+//          after the caller is gone, so it holds the caller by a weak pointer.
 #pragma once
 
 #include <chrono>
@@ -11,26 +16,47 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <tl/expected.hpp>
+#include <variant>
 #include <vector>
 
 #include "base/bytes.hpp"
 #include "protocol/entry.hpp"
 #include "protocol/log_change.hpp"
 #include "protocol/packets.hpp"
+#include "service/part_reads.hpp"
 #include "service/rights.hpp"
 #include "state/logs.hpp"
 
 namespace bellwether::service {
 
+using StreamRequest = std::variant<TailRequest, ReadRequest>;
+
+// The response to a StreamRequest, which a front end takes packet by packet, as fast as its client reads.
+// Destroying the stream cancels the request. That is allowed even after the node is gone.
+class MessageStream {
+ public:
+  virtual ~MessageStream() = default;
+  // Returns the next packet of the response (docs/protocol.md, "Reading"), or nullopt if it is not there yet.
+  virtual std::optional<Packet> take() = 0;
+  // Limits the size of each packet's body. A single message may still be larger.
+  virtual void limit_pieces(std::size_t) {}
+  // Returns how much memory the node holds for this stream alone.
+  virtual std::size_t held_bytes() const { return 0; }
+};
+
 class LogService {
  public:
   using OnAnswered = std::function<void(const Packet&)>;
+  using OnRead = std::function<void(tl::expected<PartsRead, ErrorAnswer>)>;
+  using OnTimes = std::function<void(tl::expected<std::vector<PartTime>, ErrorAnswer>)>;
 
   struct Leadership {
     NodeId self = nobody;
-    // A leader is named only once its first entry is decided at this member, so that one epoch never has two leaders (KA2).
+    // A leader is named only once this member has committed its first entry, so that one epoch never has
+    // two leaders (KA2).
     NodeId leader = nobody;
-    // Grows with each leader. It is -1 while the cluster is not prepared.
+    // The epoch grows with each leader. It is -1 while the cluster is not prepared.
     std::int32_t epoch = -1;
     // This time is set while the member knows no leader and has heard no majority for more than a moment.
     std::optional<std::chrono::steady_clock::time_point> cut_off_since = {};
@@ -41,64 +67,113 @@ class LogService {
 
   struct MemberState {
     bool is_in_sync = true;
-    // The member has stopped in order, and has not been started since.
+    // The member has shut down cleanly, and has not been started since.
     bool has_stopped = false;
-    // The address is empty if the member has no --advertise-outside, or was not heard since this node started.
+    // The address is empty if the member has no --advertise-outside, or has not connected to this node yet.
     std::string outside_address = {};
   };
 
-  // One record batch of Kafka's, which the caller has checked (KA4).
+  // One Kafka record batch, which the caller has validated (KA4).
   struct RecordBatch {
     std::string log;
     std::uint32_t part = 0;
     std::uint32_t count = 0;
     Bytes bytes;
-    // Here `producer` is the id that the client has sent, plus one, or 0 for none. The node binds it to the name in the grant.
+    // Here `producer` is the client's producer id plus one, or 0 for none. The node binds it to the name in
+    // the grant.
     BatchNumber number = {};
   };
 
   virtual ~LogService() = default;
 
-  // Returns what is decided at this member, which may lag. The caller shows only the logs that may_use_log() allows.
-  virtual const state::Logs& logs() const = 0;
-  // Returns true if level 3 is decided here, so that the log may have named logs, record batches and readers.
+  // ---- the cluster
+
+  // Returns true if level 3 is committed here, which allows topics, record batches and consumer groups.
   virtual bool is_prepared() const = 0;
-  // Returns true if the member has said that it runs a release without named logs, which does not speak Kafka's protocol either.
+  // Responds with Done once is_prepared() holds. The error `version` names the members of older releases.
+  void prepare(OnAnswered done);
+  // Returns true if the member runs a release without topics, which does not speak Kafka's protocol either.
   virtual bool is_of_older_release(NodeId) const { return false; }
   virtual MemberState state_of(NodeId) const { return {}; }
-  virtual std::uint32_t default_parts() const { return 1; }
   virtual Leadership leadership() const = 0;
-  // Calls `changed` whenever leadership() has changed, until what is returned is let go of.
+  // Calls `changed` whenever leadership() has changed, until the returned handle is destroyed.
   [[nodiscard]] virtual std::shared_ptr<void> watch_leadership(std::function<void()> changed) = 0;
-  // Answers Done once this member has all entries that were decided before the call (Q2). Without a leader it fails after 5 s.
+  // Responds with Done once this member has all entries that were committed before the call (Q2). Without a
+  // leader it fails after 5 s.
   virtual void confirm(OnAnswered done) = 0;
 
-  // Returns false if a batch of this size has to wait for its turn, because the disks do not keep up (KA14).
+  // ---- topics
+
+  // Returns all topics. The caller shows only those that may_use_log() allows.
+  virtual const state::Logs& logs() const = 0;
+  virtual std::uint32_t default_parts() const { return 1; }
+  // Has the leader change a topic, and responds with Done once logs() shows the change. `remove` and `trim`
+  // need the id from logs(). Beside the errors of an append there are `no_log`, `log_exists`, `log_limit`
+  // (too many topics or partitions, or fewer partitions than the topic has), `bad_packet` (the name, or a
+  // change of `messages`) and `version`.
+  void change(ChangeLogRequest request, const GrantPtr& grant, OnAnswered done);
+  // Returns the error for a topic that is not in logs(), with the nearest name that the grant may use (LG5).
+  ErrorAnswer no_such_log(std::string_view name, const GrantPtr& grant) const;
+
+  // ---- appending
+
+  // Stores the batch whole and exactly once, through whichever member leads, and responds with Appended. A
+  // retry with the same producer and sequence, or with the same key, is not stored again. Producers and keys
+  // belong to the name in the grant.
+  void append(AppendRequest request, const GrantPtr& grant, OnAnswered done);
+  // Responds with Registered.
+  void new_producer(const GrantPtr& grant, OnAnswered done);
+  // Gives the batch to this node's core, in the order of the calls, and responds with Appended. It neither
+  // creates a topic nor forwards to the leader. An Appended without an offset means that the batch was stored
+  // long ago (KA6). The additional errors are `no_log` (topic or partition), `sequence_gap`, `stale_epoch`
+  // and `version`. The first two come only after a confirmation, during which later batches may be accepted.
+  void append(RecordBatch batch, const GrantPtr& grant, OnAnswered done);
+  // Returns false if a batch of this size has to wait, because the disks do not keep up (KA14).
   virtual bool has_capacity_for(std::size_t) const { return true; }
-  // Calls `go_on` once, later: when it is the caller's turn, or soon after `is_gone` has begun to return true.
+  // Calls `go_on` once, later: when it is the caller's turn, or soon after `is_gone` begins to return true.
   virtual void wait_for_capacity(std::size_t bytes, std::function<void()> go_on,
                                  std::function<bool()> is_gone) = 0;
   // Returns true while the leader refuses all messages for lack of free disk space.
   virtual bool is_out_of_space() const { return false; }
 
-  // Answers Done once is_prepared() holds. The code `version` names the members of older releases.
-  void prepare(OnAnswered done);
-  // Has the leader change a log, and answers Done once logs() shows the change. `remove` and `trim` need the id from logs().
-  // The codes are `no_log`, `log_exists`, `log_limit` (too many logs or parts, or fewer parts than the log has), `bad_packet` (the
-  // name, or a change of `messages`), `refused` (rights), `version`, and those of any append.
-  void change(ChangeLogRequest request, const GrantPtr& grant, OnAnswered done);
-  // Gives the batch to this node's core, in the order of the calls, and answers Appended. It makes no log and passes nothing on.
-  // An Appended without an offset says that the batch was stored long ago (KA6). The codes beside those of any append are `no_log`
-  // (log or part), `sequence_gap`, `stale_epoch` and `version`. `no_log` and `sequence_gap` come only after a confirmation, while
-  // later batches are judged at once.
-  void append(RecordBatch batch, const GrantPtr& grant, OnAnswered done);
-  // Returns the refusal for a log that is not in logs(), with the nearest name that the grant may use (LG5).
-  ErrorAnswer no_such_log(std::string_view name, const GrantPtr& grant) const;
+  // ---- reading
+
+  // Returns nullopt if there is no such partition, or if the grant may not use its topic.
+  std::optional<PartSpan> span(PartId part, const GrantPtr& grant) const;
+  // Reads stored batches, and never waits for new ones: a partition whose offset is at its end, or beyond,
+  // has no batches and no fault. A partition that is named twice is read at only one of its offsets.
+  void read(std::vector<PartFrom> parts, const ReadLimits& limits, const GrantPtr& grant, OnRead done);
+  // Searches the messages that are kept. Each partition may be named once, and the results are in the order
+  // of the request.
+  void find_times(std::vector<PartSince> parts, const GrantPtr& grant, OnTimes done);
+  // Calls `woken` once, never from within this call: when a partition has grown beyond the given offset or is
+  // unknown, when its topic changes, after a snapshot, or when this member stops (KA9). The caller passes
+  // PartRead::next, and cancels by destroying the handle. Returns null if the grant may not read.
+  [[nodiscard]] std::shared_ptr<void> wait(const std::vector<PartFrom>& parts, const GrantPtr& grant,
+                                           std::function<void()> woken);
+  // Streams single messages, by the three functions above. `on_more` is called whenever take() has a packet.
+  std::unique_ptr<MessageStream> open_stream(const StreamRequest& request, const GrantPtr& grant,
+                                             std::function<void()> on_more);
 
  protected:
-  // These functions do what was allowed. Front ends cannot call them, so none forgets a right.
+  // These functions run after the permission check. Front ends cannot call them, so none can skip the check.
   virtual void change(ChangeLogRequest request, OnAnswered done) = 0;
+  virtual void append(AppendRequest request, OnAnswered done) = 0;
+  virtual void register_producer(ClientName client, OnAnswered done) = 0;
   virtual void append(RecordBatch batch, OnAnswered done) = 0;
+  virtual std::optional<PartSpan> span(PartId part) const = 0;
+  virtual void read(std::vector<PartFrom> parts, const ReadLimits& limits, OnRead done) = 0;
+  virtual void find_times(std::vector<PartSince> parts, OnTimes done) = 0;
+  virtual std::shared_ptr<void> wait(const std::vector<PartFrom>& parts, std::function<void()> woken) = 0;
+  // The grant decides which other topic an error may suggest.
+  virtual std::unique_ptr<MessageStream> begin_stream(const StreamRequest& request, const GrantPtr& grant,
+                                                      std::function<void()> on_more) = 0;
+
+ private:
+  // Returns null if there is no such partition.
+  const state::NamedLog* log_of(PartId part) const;
+  template <typename Parts>
+  std::optional<ErrorAnswer> refuse_read(const GrantPtr& grant, const Parts& parts) const;
 };
 
 }  // namespace bellwether::service

@@ -24,7 +24,8 @@ ErrorAnswer denial(std::string message, std::string hint = {}) {
   return error;
 }
 
-// Each of these functions returns the missing right as `bellwetherctl token` takes it, or nullopt if the grant has it.
+// Each of these functions returns the missing permission, spelled as for `bellwetherctl token`, or nullopt if
+// the grant has it.
 struct Missing {
   using Text = std::optional<std::string>;
   const Grant& grant;
@@ -94,7 +95,7 @@ struct Missing {
   Text operator()(const command::Lift&) const { return (*this)(Right::member); }
   Text operator()(const command::Compact&) const { return (*this)(Right::operate); }
   Text operator()(const command::Revoke&) const { return (*this)(Right::operate); }
-  // The logs that these three touch are left to refuse_parts().
+  // refuse_parts() checks the topics that these three commands touch.
   Text operator()(const command::SetPlaces&) const { return (*this)(Right::read); }
   Text operator()(const command::RemovePlaces&) const { return (*this)(Right::read); }
   Text operator()(const command::RemoveReader&) const { return (*this)(Right::read); }
@@ -110,7 +111,7 @@ std::optional<ErrorAnswer> refuse_for(const Grant* grant, const Variant& wanted)
                 "make a token with that right, under another name");
 }
 
-// The answer to an append that depends on a lock reveals who holds the key.
+// The response to an append that depends on a lock reveals who holds the key.
 std::optional<ErrorAnswer> refuse_lock(const Grant* grant, const AppendRequest& append) {
   if (grant == nullptr || !append.lock || grant->may_get(append.lock->key)) return std::nullopt;
   return denial("the token of " + grant->name() + " may not read the key of the lock",
@@ -125,8 +126,9 @@ std::optional<ErrorAnswer> refuse_append_for(const Grant* grant, const AppendReq
   return refusal ? refusal : refuse_lock(grant, append);
 }
 
-// Who may append to a log may make it (LG8). The level for logs shuts older releases out for good, so only a token that could raise it
-// by using a log or a reader may ask for it.
+// A token that may append to a topic may create it (LG8). Raising the level for topics shuts out older
+// releases for good, so only a token that could raise it by using a topic or a consumer group may request
+// that.
 std::optional<ErrorAnswer> refuse_change_for(const Grant* grant, const ChangeLogRequest& change) {
   using enum ChangeLogRequest::Action;
   if (grant == nullptr || grant->has(Right::operate)) return std::nullopt;
@@ -136,8 +138,8 @@ std::optional<ErrorAnswer> refuse_change_for(const Grant* grant, const ChangeLog
   return refuse_for(grant, makes ? Need(OfLog{Right::append, change.log}) : Need(Right::operate));
 }
 
-// The front ends check sizes and sessions before they make a command. A packet has passed none of them, so a token may send only the
-// few commands that need no such check (KV15).
+// The front ends check sizes and sessions before they build a command. A packet has not passed them, so a
+// token may send only the few commands that need no such check (KV15).
 std::optional<ErrorAnswer> refuse_run_for(const Grant* grant, const RunRequest& run) {
   constexpr std::size_t bytes_max = 2 * command::program_value_bytes_max;
   const bool is_small = run.count == 1 && run.traces.size() <= 1 && run.commands.size() <= bytes_max;
@@ -147,8 +149,8 @@ std::optional<ErrorAnswer> refuse_run_for(const Grant* grant, const RunRequest& 
                 "change the store by HTTP or gRPC");
 }
 
-// Under the number of another caller, a token could take the place of that caller's next group. Nobody finds a number whose
-// fingerprint is a given one (KV15).
+// With another caller's number, a token could replace that caller's next batch of commands. So the number is
+// a fingerprint, which nobody can choose (KV15).
 CallerId caller_of(const Grant& grant, CallerId named) {
   const std::string text = grant.name() + " " + std::to_string(number(named));
   const auto fingerprint =
@@ -191,11 +193,12 @@ constexpr Right right_of_kind() {
   if (is_one_of<Kind, RemoveRequest, MoveLeaderRequest, RevokeRequest, SnapshotRequest>)
     return Right::operate;
   if (is_one_of<Kind, LeaderRequest, StatusRequest, MembersRequest, ArticlePacket>) return Right::token;
-  // These packets are no requests, and their senders are told so.
+  // These packets are not requests, and their senders get an error that says so.
   if (is_one_of<Kind, Login, Joined, LeaderAnswer, Registered, Appended, Ran, Renewed, Messages, TextMessage,
                 End, Done, BackupAnswer, StatusAnswer, MembersAnswer, ErrorAnswer, LogMessages, ReadPlace>)
     return Right::token;
-  // Hello, Join, Message and RenewRequest are for members alone, and so is a new packet that was forgotten here.
+  // Hello, Join, Message and RenewRequest are only for members, and so is any new packet that this function
+  // does not list.
   return Right::member;
 }
 
@@ -203,7 +206,8 @@ Right right_of(const Packet& packet) {
   return std::visit([]<typename Kind>(const Kind&) { return right_of_kind<Kind>(); }, packet);
 }
 
-// A member may speak only for the link that it has proved. A request that it passes on for a client needs no link.
+// A member may send only on the link for which it has authenticated. A request that it forwards for a client
+// needs no link.
 bool is_of_proved_link(const transport::Standing& standing, const Packet& packet) {
   const auto* hello = std::get_if<Hello>(&packet);
   return hello == nullptr ||
@@ -226,10 +230,6 @@ std::optional<ErrorAnswer> refuse_append(const GrantPtr& grant, const AppendRequ
 
 std::optional<ErrorAnswer> refuse_change(const GrantPtr& grant, const ChangeLogRequest& change) {
   return refuse_change_for(grant.get(), change);
-}
-
-std::optional<ErrorAnswer> refuse_tail(const GrantPtr& grant, const TailRequest& tail) {
-  return refuse(grant, need_of(tail));
 }
 
 std::optional<ErrorAnswer> refuse_packet(const transport::Standing& standing, const Packet& packet) {
@@ -269,7 +269,7 @@ std::optional<ErrorAnswer> refuse_use(const Grant& grant, const state::Sessions&
   return denial("the session is not that of " + grant.name());
 }
 
-// Nobody counts the keys of one session, so one without a name may have all that are held.
+// The store does not count the keys of each session, so a session without an owner may hold all locked keys.
 Cost cost_of_use(const Grant& grant, const state::Sessions& sessions, const std::vector<SessionId>& used) {
   constexpr std::size_t looked_up_max = 128;
   const auto has_no_name = [&](const SessionId& id) {
@@ -312,7 +312,7 @@ std::vector<PartId> parts_read_by(const state::Reader* reader) {
 
 bool may_see_key(const GrantPtr& grant, std::string_view key) { return !grant || grant->may_get(key); }
 
-// What a check has said can be a page that only a member can fetch.
+// A health check's output can be a page that only a member can fetch.
 bool may_see_outputs(const GrantPtr& grant) { return !grant || grant->has(Right::services); }
 
 bool may_use_log(const GrantPtr& grant, std::string_view name) {
@@ -320,8 +320,9 @@ bool may_use_log(const GrantPtr& grant, std::string_view name) {
          grant->has(Right::operate);
 }
 
-// The keys share what both limits have in common. They share more if the range ends with a prefix: [app/b, app0) lies in app/.
-// Behind the byte 0xff no other one can come, so the keys also share those that `first` goes on with.
+// The keys share the common prefix of both limits. They share more if the range ends with a prefix: [app/b,
+// app0) lies in app/. No byte is greater than 0xff, so the keys also share the 0xff bytes with which `first`
+// continues.
 std::string_view front_of(const KeyRange& keys) {
   const std::string_view first = keys.first;
   if (keys.is_one_key()) return first;

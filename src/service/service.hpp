@@ -1,5 +1,5 @@
-// service/service.hpp: what the node does for http, syslog, consul and etcd. They see this interface alone, and the node knows none of
-// them. A function that takes the grant of a client is judged by service/rights.hpp.
+// service/service.hpp: what the node offers to the front ends in api/. They see only this interface and those that it
+// returns, and the node knows none of them. A function that takes a client's grant checks it by service/rights.hpp.
 // Errors:  an ErrorAnswer, where a Packet is the answer.
 // Threads: the I/O thread.
 #pragma once
@@ -11,7 +11,6 @@
 #include <optional>
 #include <string>
 #include <string_view>
-#include <utility>
 #include <vector>
 
 #include "protocol/error_code.hpp"
@@ -19,15 +18,13 @@
 #include "service/rights.hpp"
 #include "service/work_service.hpp"
 
-namespace bellwether::node {
-class ServiceReception;
-}
-
 namespace bellwether::service {
 
 class LogService;
-class PartService;
 class StoreService;
+
+// Returns the error for a request that needs a member, at a node that is still joining.
+ErrorAnswer not_joined_yet();
 
 class Service {
  public:
@@ -53,17 +50,6 @@ class Service {
     std::string rights;    // as Grant::rights()
   };
 
-  // Messages being read, taken piece by piece, as fast as their reader wants them; destroyed: given up.
-  class Reading {
-   public:
-    virtual ~Reading() = default;
-    // The next piece: Messages (empty: there is nothing new, and it goes on), at the end one End or ErrorAnswer. None:
-    // not there yet.
-    virtual std::optional<Packet> take() = 0;
-    virtual void limit_pieces(std::size_t bytes) { static_cast<void>(bytes); }  // unless a message is larger
-    virtual std::size_t held_bytes() const { return 0; }  // in memory for its reader alone
-  };
-  using OnMore = std::function<void()>;                   // take() has something
   using OnAnswered = std::function<void(const Packet&)>;  // what was asked for, or an ErrorAnswer
 
   virtual ~Service() = default;
@@ -102,27 +88,15 @@ class Service {
   virtual void on_kafka_connection(bool has_begun) { static_cast<void>(has_begun); }
   // Writes a line for the operator into the node's log.
   virtual void warn(const std::string& text) { static_cast<void>(text); }
-  // One group, stored whole or not at all, once, whoever leads; under the producer and sequence or the key that it names,
-  // so that a repetition is stored once as well. `done` is called once, maybe at once.
-  // Producers and keys belong to the name in the grant.
-  void append(AppendRequest request, const GrantPtr& grant, OnAnswered done);  // Appended
-  void new_producer(const GrantPtr& grant, OnAnswered done);                   // Registered
-  // `on_more` may be called at once, before this returns. The node may be gone when a Reading is destroyed, not when it
-  // is asked.
-  std::unique_ptr<Reading> read(const TailRequest& request, const GrantPtr& grant, OnMore on_more);
-  // Does the same for a log with a name. The pieces are a ReadPlace, then LogMessages and more places, and at last a place with an
-  // `end`, or an ErrorAnswer.
-  std::unique_ptr<Reading> read_log(const ReadRequest& request, const GrantPtr& grant, OnMore on_more);
   // Calls `done` with Done once this node knows whose tokens were revoked while it was away, or with an ErrorAnswer.
   virtual void learn_revoked(OnAnswered done) { done(Done{}); }
   // Hands the leadership from this member to another one.
   void move_leader(NodeId member, const GrantPtr& grant, OnAnswered done);  // Done
   // A node that is no member yet has no heartbeats to answer, and does all work at once.
   virtual WorkService& workers() { return at_once_; }
-  virtual StoreService* store() { return nullptr; }  // null: this node is no member yet
-  // These two are null as well while this node is no member.
+  // These two return null while this node is no member.
+  virtual StoreService* store() { return nullptr; }
   virtual LogService* logs() { return nullptr; }
-  virtual PartService* parts() { return nullptr; }
   // Calls `joined` when this node is a member, at once if it is one. Letting go of what is returned takes it back.
   [[nodiscard]] virtual std::shared_ptr<void> when_member(std::function<void()> joined) {
     joined();
@@ -130,25 +104,10 @@ class Service {
   }
 
  protected:
-  struct RefusedReading : Reading {
-    explicit RefusedReading(Packet error) : why(std::move(error)) {}
-    std::optional<Packet> take() override { return why; }
-    const Packet why;
-  };
-
-  // These functions do what was allowed. Front ends cannot call them, so none forgets a right.
-  virtual void append(AppendRequest request, OnAnswered done) = 0;
-  virtual void register_producer(ClientName client, OnAnswered done) = 0;
-  virtual std::unique_ptr<Reading> read(const TailRequest& request, OnMore on_more) = 0;
-  // The grant decides which other log an error may suggest.
-  virtual std::unique_ptr<Reading> begin_reading(const ReadRequest&, const GrantPtr&, OnMore) {
-    return std::make_unique<RefusedReading>(ErrorAnswer{});
-  }
+  // This function runs after the permission check. Front ends cannot call it, so none can skip the check.
   virtual void move_leader(NodeId, OnAnswered done) { done(ErrorAnswer{}); }
 
  private:
-  friend class node::ServiceReception;  // passes on what it has judged
-
   WorkService at_once_;
 };
 

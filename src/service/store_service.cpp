@@ -11,10 +11,12 @@ void StoreService::read_for(const GrantPtr& grant, const Need& need, Freshness f
   read(freshness, std::move(done));
 }
 
-// The owner of a session never changes, so this member's own store will do unless it lacks one of them.
-void StoreService::judge_use(Freshness freshness, const GrantPtr& grant, const std::vector<SessionId>& used,
-                             const Requester& requester, OnJudged done) {
-  struct Verdict {
+// The owner of a session never changes, so this member's own store is enough unless it lacks one of the
+// sessions.
+void StoreService::check_ownership(Freshness freshness, const GrantPtr& grant,
+                                   const std::vector<SessionId>& used, const Requester& requester,
+                                   OnChecked done) {
+  struct Ownership {
     bool is_sure = false;
     std::optional<ErrorAnswer> refusal;
   };
@@ -23,12 +25,13 @@ void StoreService::judge_use(Freshness freshness, const GrantPtr& grant, const s
   };
   auto look = [grant, used, freshness](const state::Store& store) {
     const auto is_known = [&](const SessionId& id) { return store.sessions().find(id) != nullptr; };
-    return Verdict{freshness == Freshness::latest || std::ranges::all_of(used, is_known),
-                   refuse_use(*grant, store.sessions(), used)};
+    return Ownership{freshness == Freshness::latest || std::ranges::all_of(used, is_known),
+                     refuse_use(*grant, store.sessions(), used)};
   };
-  auto tell = [this, grant, used, requester, done = std::move(done)](const auto& verdict) {
-    if (!verdict) return done(verdict.error());
-    verdict->is_sure ? done(verdict->refusal) : judge_use(Freshness::latest, grant, used, requester, done);
+  auto tell = [this, grant, used, requester, done = std::move(done)](const auto& ownership) {
+    if (!ownership) return done(ownership.error());
+    ownership->is_sure ? done(ownership->refusal)
+                       : check_ownership(Freshness::latest, grant, used, requester, done);
   };
   ask(freshness, own_work, access::Right::token, std::move(size), std::move(look), std::move(tell),
       requester);
@@ -61,7 +64,7 @@ void StoreService::run(const command::Command& command, const GrantPtr& grant, O
     return done(tl::unexpected(*std::move(refusal)));
   const std::vector<SessionId> used = sessions_used(*grant, command);
   if (used.empty()) return run(command, std::move(done), requester.trace);
-  // The command shows texts of the caller, which may be gone when the store has answered.
+  // The command views the caller's strings, which may be gone when the store responds.
   const auto bytes = std::make_shared<std::string>();
   command::write(*bytes, command);
   auto go_on = [this, bytes, trace = requester.trace,
@@ -69,20 +72,20 @@ void StoreService::run(const command::Command& command, const GrantPtr& grant, O
     const auto kept = refusal ? std::nullopt : command::read(std::as_bytes(std::span(*bytes)), 1);
     kept ? run(kept->front(), done, trace) : done(tl::unexpected(refusal.value_or(ErrorAnswer())));
   };
-  // Clients choose the ids of leases, so the id of one that has ended may be another name's by now.
+  // Clients choose the ids of leases, so the id of an expired lease may belong to another name by now.
   const Freshness freshness = std::ranges::any_of(used, is_lease) ? Freshness::latest : Freshness::present;
-  judge_use(freshness, grant, used, requester, std::move(go_on));
+  check_ownership(freshness, grant, used, requester, std::move(go_on));
 }
 
-// The owner may keep a session or a lease alive with any token that sees it.
+// The owner may renew a session or lease with any token that can see it.
 void StoreService::renew(const SessionId& session, const GrantPtr& grant, OnRenewed done,
                          const Requester& requester) {
   if (!grant) return renew(session, std::move(done));
   if (auto refusal = refuse(grant, Deed::see_sessions)) return done(tl::unexpected(*std::move(refusal)));
-  judge_use(Freshness::present, grant, {session}, requester,
-            [this, session, done = std::move(done)](const std::optional<ErrorAnswer>& refusal) {
-              refusal ? done(tl::unexpected(*refusal)) : renew(session, done);
-            });
+  check_ownership(Freshness::present, grant, {session}, requester,
+                  [this, session, done = std::move(done)](const std::optional<ErrorAnswer>& refusal) {
+                    refusal ? done(tl::unexpected(*refusal)) : renew(session, done);
+                  });
 }
 
 void StoreService::ask_time_left(const SessionId& session, const GrantPtr& grant, OnTimeLeft done) {
@@ -90,7 +93,7 @@ void StoreService::ask_time_left(const SessionId& session, const GrantPtr& grant
   ask_time_left(session, std::move(done));
 }
 
-// Every token may wait for the catalogue and the sessions, because a watch by itself shows nothing of them.
+// Every token may watch the catalog and the sessions, because a watch by itself reveals nothing of them.
 std::shared_ptr<void> StoreService::watch(KeyRange range, const GrantPtr& grant,
                                           std::function<void()> changed) {
   const bool is_of_cluster = range.first < "\1" && !range.has("\1");

@@ -1,5 +1,6 @@
-// service/work_service.hpp: does small work at once, and large work on another thread, so that no client holds up the I/O thread
-// (docs/internals/calm.md, CA1). This class by itself does everything at once, as tests need it.
+// service/work_service.hpp: runs cheap work at once and expensive work on another thread, so that no client
+// blocks the I/O thread (docs/internals/calm.md, CA1). This base class runs everything at once, which suits
+// tests.
 // Threads: the I/O thread.
 #pragma once
 
@@ -14,13 +15,14 @@
 
 namespace bellwether::service {
 
-// For whom work is done.
+// A requester is the client that waits for a job.
 struct Requester {
-  // Connections take turns (CA6). Null is for a connection that has one job at a time.
+  // Connections take turns (CA6). A connection that has one job at a time passes null.
   const void* connection = nullptr;
-  // If this returns true on the I/O thread, the job is dropped, and nobody is told its result (CA8).
+  // If this function returns true on the I/O thread, the job is dropped without a callback (CA8).
   std::function<bool()> is_gone = {};
-  // The span of the call at this member, if the client traces it. The leader's span of a command becomes its child.
+  // This is the span of the request at this member, if the client traces it. The leader's span of a command
+  // becomes its child.
   TraceParent trace = {};
 };
 
@@ -28,15 +30,15 @@ class WorkService {
  public:
   virtual ~WorkService() = default;
 
-  // Calls `work`, and then `done` with what that returned, at once or later. `work` may run on any thread, so it takes along as
-  // values all that it needs. `done` runs on the I/O thread, where both functions are destroyed, too.
+  // Calls `work`, and then `done` with its result, at once or later. `work` may run on any thread, so it
+  // captures everything by value. `done` runs on the I/O thread, where both functions are destroyed, too.
   template <typename Work, typename Done>
   void run(const Cost& cost, Work work, Done done, Requester requester = {}) {
     if (takes_at_once(cost)) return done(work());
     put_aside(std::move(work), std::move(done), std::move(requester));
   }
 
-  // These are the two halves of run(). Work for which the first one returns true is counted against the allowance (CA2).
+  // These are the two halves of run(). Work that the first one accepts counts against the allowance (CA2).
   virtual bool takes_at_once(const Cost&) { return true; }
   template <typename Work, typename Done>
   void put_aside(Work work, Done done, Requester requester = {}) {

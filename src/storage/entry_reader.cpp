@@ -47,14 +47,6 @@ Result<Offset> EntryReader::offset_before(Index index) {
   return run_holding(index).map([](const Run& run) { return run.point.offset; });
 }
 
-void EntryReader::find_time(std::uint64_t time_ms, Index end, LogStore::TimeDone done) {
-  run_soon([this, time_ms, end, done = std::move(done)] {
-    const auto from = before_time(time_ms);
-    if (!from) return done(tl::unexpected(explained(from.error(), false)));
-    go_on({.time_ms = time_ms, .from = *from, .end = end, .done = done});
-  });
-}
-
 Result<Index> EntryReader::before_time(std::uint64_t time_ms) {
   const auto [place, from] = map_.before_time(time_ms);
   if (from || !place.is_live()) return from.value_or(place.live_end);
@@ -62,33 +54,6 @@ Result<Index> EntryReader::before_time(std::uint64_t time_ms) {
   if (!segment) return tl::unexpected(segment.error());
   // Of the entries from live_end on, later segments hold others, which may be younger.
   return std::min((*segment)->before_time(time_ms).value_or(place.first.index), place.live_end);
-}
-
-// One run at a time, so that other reads have their turn in between. As a rule the first or the second one has it.
-void EntryReader::go_on(TimeSearch search) {
-  search.from = std::max(search.from, map_.base().index + 1);
-  if (search.from >= search.end) return search.done(std::nullopt);
-  auto found = look_in_run(search);
-  const bool is_dropped = !found && search.from <= map_.base().index;  // while it was being read
-  if (!found && !is_dropped) return search.done(tl::unexpected(explained(std::move(found.error()), false)));
-  if (found && *found) return search.done(*found);
-  run_soon([this, search = std::move(search)] { go_on(search); });
-}
-
-Result<std::optional<Offset>> EntryReader::look_in_run(TimeSearch& search) {
-  auto run = run_holding(search.from);
-  if (!run) return tl::unexpected(run.error());
-  run->end = std::min(run->end, search.end);
-  std::optional<Offset> found;
-  const auto done = visit(*run, run->point.index, [&](const Place& place, const EntryPtr& entry) {
-    const bool is_it =
-        place.index >= search.from && entry->message_count() > 0 && entry->time_ms >= search.time_ms;
-    if (is_it) found = place.offset;
-    return !is_it;
-  });
-  if (!done) return tl::unexpected(done.error());
-  search.from = run->end;
-  return found;
 }
 
 // It may go while it is being read: whatever went wrong with it then, that is why.

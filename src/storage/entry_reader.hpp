@@ -38,7 +38,6 @@ class EntryReader {
 
   void read(Index from, Index end, std::size_t bytes_max, LogStore::ReadDone done);
   void read_messages(Offset from, Index end, std::size_t bytes_max, LogStore::MessagesDone done);
-  void find_time(std::uint64_t time_ms, Index end, LogStore::TimeDone done);
   void forget_before(std::uint64_t segment);    // their files are going
   void forget_repairs() { repairs_.forget(); }  // on its thread: there is a new one
   // Something else that is to be read, in its turn.
@@ -73,15 +72,6 @@ class EntryReader {
 
   Result<std::vector<EntryPtr>> collect(Index from, Index end, std::size_t bytes_max);
   Result<Place> find(Offset offset, Index end);
-  // Entries before `from` are older than what is looked for.
-  struct TimeSearch {
-    std::uint64_t time_ms = 0;
-    Index from = 0;
-    Index end = 0;
-    LogStore::TimeDone done;
-  };
-  void go_on(TimeSearch search);
-  Result<std::optional<Offset>> look_in_run(TimeSearch& search);
   Error explained(Error error, bool is_dropped);
   Result<Run> run_holding(Index index);
   Result<Run> run_bringing(Offset offset);

@@ -144,12 +144,6 @@ class LogStore {
   // The same from the entry on that brings this message; it must be decided, so that nobody drops it.
   virtual void read_messages(Offset from, Index end, std::size_t bytes_max, MessagesDone done) = 0;
 
-  // Where the first message stands that a leader took at `time_ms` or later, among the entries before `end`, which must be
-  // durable and decided; nullopt: there is none. What is dropped does not count. It reads a part of the log that does not grow
-  // with the log, unless a leader's clock was ahead and later ones were not.
-  using TimeDone = std::function<void(Result<std::optional<Offset>>)>;
-  virtual void find_time(std::uint64_t time_ms, Index end, TimeDone done) = 0;
-
   // Gives the picker those entries before `end` that have what it wants; they must be durable and decided. A want for which nothing is
   // left there is moved on to its `until`. What is dropped meanwhile is passed over without a word, so the caller looks at the base
   // afterwards. The reader thread has the picker until it calls `done`.

@@ -33,9 +33,6 @@ class SegmentedLog final : public LogStore {
   bool fits(std::uint64_t more) const override { return files_.gauge().fits(more); }
   void read(Index from, Index end, std::size_t bytes_max, ReadDone done) override;
   void read_messages(Offset from, Index end, std::size_t bytes_max, MessagesDone done) override;
-  void find_time(std::uint64_t time_ms, Index end, TimeDone done) override {
-    reader_.find_time(time_ms, end, std::move(done));
-  }
   void read_parts(std::shared_ptr<GroupPicker> picker, Index end, std::function<void()> done) override {
     part_reader_.read(std::move(picker), end, std::move(done));
   }

@@ -4,6 +4,7 @@
 #include <optional>
 #include <vector>
 
+#include "../unit/service/idle_service.hpp"
 #include "api/http/append_call.hpp"
 #include "api/http/calls.hpp"
 #include "api/http/content_coding.hpp"
@@ -14,7 +15,6 @@
 #include "api/http/response.hpp"
 #include "base/assert.hpp"
 #include "input.hpp"
-#include "service/service.hpp"
 
 namespace bellwether::http {
 namespace {
@@ -22,21 +22,11 @@ namespace {
 // To write more messages as text would slow the fuzzer down.
 constexpr std::size_t written_bytes_max = 4 * 1024 * 1024;
 
-class Node : public service::Service {
+class Node : public service::IdleService {
  public:
-  Packet status() override { return StatusAnswer{}; }
-  Packet members() override { return MembersAnswer{}; }
-  Packet leader() override { return LeaderAnswer{}; }
   std::vector<Sighting> elections() override { return {{}}; }
   std::vector<Check> readiness() override { return {{"leader", false, "no-leader", "nobody leads"}}; }
-  bool is_known_as(std::string_view /*host*/) override { return false; }
   std::string metrics() override { return "# nothing\n"; }
-  void on_refused(Speaker /*speaker*/, ErrorCode /*reason*/) override {}
-  void append(AppendRequest /*request*/, OnAnswered /*done*/) override {}
-  void register_producer(ClientName /*client*/, OnAnswered /*done*/) override {}
-  std::unique_ptr<Reading> read(const TailRequest& /*request*/, OnMore /*on_more*/) override {
-    return nullptr;
-  }
 };
 
 // What a client sees has to be an answer whose end it finds.

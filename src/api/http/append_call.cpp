@@ -23,6 +23,7 @@
 #include "protocol/limits.hpp"
 #include "records/builder.hpp"
 #include "records/key_hash.hpp"
+#include "service/log_service.hpp"
 #include "service/rights.hpp"
 
 namespace bellwether::http {
@@ -189,7 +190,9 @@ asio::awaitable<Response> append_as(AppendCall call, Request request, Exchange& 
   }
   if (const auto* refusal = std::get_if<Refusal>(&*read)) co_return response_of(*refusal);
   Exchange::Question question = [&exchange, &read](service::Service::OnAnswered done) {
-    exchange.service().append(std::move(std::get<AppendRequest>(*read)), exchange.grant(), std::move(done));
+    service::LogService* logs = exchange.service().logs();
+    if (logs == nullptr) return done(service::not_joined_yet());
+    logs->append(std::move(std::get<AppendRequest>(*read)), exchange.grant(), std::move(done));
   };
   const Packet answer = co_await exchange.ask(std::move(question));
   const auto* appended = call == AppendCall::named_log ? std::get_if<Appended>(&answer) : nullptr;
@@ -260,7 +263,9 @@ asio::awaitable<Response> append_log_line(Request request, Manner& /*manner*/, E
 
 asio::awaitable<Response> register_producer(Request /*request*/, Manner& /*manner*/, Exchange& exchange) {
   Exchange::Question question = [&exchange](service::Service::OnAnswered done) {
-    exchange.service().new_producer(exchange.grant(), std::move(done));
+    service::LogService* logs = exchange.service().logs();
+    if (logs == nullptr) return done(service::not_joined_yet());
+    logs->new_producer(exchange.grant(), std::move(done));
   };
   const Packet answer = co_await exchange.ask(std::move(question));
   co_return response_of(answer);

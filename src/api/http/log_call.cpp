@@ -9,10 +9,7 @@ namespace bellwether::http {
 
 asio::awaitable<Response> LogCall::serve(Request request, Exchange& exchange, Step first) {
   service::Service& service = exchange.service();
-  if (service.logs() == nullptr) {
-    co_return response_of(
-        http::refuse(503, ErrorCode::no_leader, "this node has not joined a cluster yet", "try again soon"));
-  }
+  if (service.logs() == nullptr) co_return response_of(Refusal{503, service::not_joined_yet()});
   const auto call = std::make_shared<LogCall>(std::move(request), service);
   Exchange::Question question = [&call, &first](service::Service::OnAnswered done) {
     call->on_finished_ = std::move(done);

@@ -15,7 +15,6 @@
 #include "base/cost.hpp"
 #include "base/step_name.hpp"
 #include "service/log_service.hpp"
-#include "service/part_service.hpp"
 #include "service/service.hpp"
 
 namespace bellwether::http {

@@ -63,7 +63,7 @@ void find_oldest(const LogCall::Ptr& call, const std::shared_ptr<OldestSearch>& 
     call->service().workers().put_aside([] { return true; },
                                         [call, search](bool) { find_oldest(call, search); });
   };
-  call->service().parts()->find_times(std::move(asked), service::own_work, std::move(found));
+  call->service().logs()->find_times(std::move(asked), service::own_work, std::move(found));
 }
 
 // The caller has chosen the logs by the token's rights. A token that only appends to a log is told these facts, too.
@@ -74,7 +74,7 @@ void gather_facts(const LogCall::Ptr& call, const std::vector<const state::Named
   for (const state::NamedLog* log : logs) {
     LogFacts facts{log->name, log->id, log->retain_ms};
     for (const PartId part : log->parts) {
-      const auto span = call->service().parts()->span(part, service::own_work).value_or(service::PartSpan{});
+      const auto span = call->service().logs()->span(part, service::own_work).value_or(service::PartSpan{});
       facts.spans.push_back(span);
       if (span.first >= span.next) continue;
       facts.bytes += kept_bytes(*call->logs().find(part), span);

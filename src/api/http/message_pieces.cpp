@@ -15,6 +15,7 @@
 #include "base/step_name.hpp"
 #include "base/wall_clock.hpp"
 #include "protocol/plain_json.hpp"
+#include "service/log_service.hpp"
 
 namespace bellwether::http {
 namespace {
@@ -97,21 +98,25 @@ class MessagePieces final : public Pieces, public std::enable_shared_from_this<M
         return last_piece(packet);
       }
     }
-    if (!is_ordered_) held_bytes_ = made_.empty() ? 0 : reading_->held_bytes();
+    if (!is_ordered_) held_bytes_ = made_.empty() ? 0 : stream_->held_bytes();
     return {.text = std::exchange(made_, {})};
   }
 
  private:
   // Returns whether the node's next packet is there.
   bool fetch() {
-    if (!reading_) {
-      const auto wake = [this] { exchange_.wake(); };
-      service::Service& service = exchange_.service();
-      reading_ = query_.of_log ? service.read_log(*query_.of_log, exchange_.grant(), wake)
-                               : service.read(query_.tail, exchange_.grant(), wake);
+    if (next_) return true;
+    if (!stream_) {
+      service::LogService* logs = exchange_.service().logs();
+      if (logs == nullptr) {
+        next_ = service::not_joined_yet();
+        return true;
+      }
+      const auto request = query_.of_log ? service::StreamRequest(*query_.of_log) : query_.tail;
+      stream_ = logs->open_stream(request, exchange_.grant(), [this] { exchange_.wake(); });
     }
-    reading_->limit_pieces(exchange_.output_share());
-    if (!next_) next_ = reading_->take();
+    stream_->limit_pieces(exchange_.output_share());
+    next_ = stream_->take();
     return next_.has_value();
   }
 
@@ -172,7 +177,7 @@ class MessagePieces final : public Pieces, public std::enable_shared_from_this<M
   std::size_t held_bytes_ = 0;
   // These two call back, so they are destroyed first.
   std::shared_ptr<void> joining_;
-  std::unique_ptr<service::Service::Reading> reading_;
+  std::unique_ptr<service::MessageStream> stream_;
 };
 
 using AskedMessages = std::variant<MessageQuery, Refusal>;

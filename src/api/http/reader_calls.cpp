@@ -31,7 +31,7 @@ void with_readers(const LogCall::Ptr& call, std::function<void(const state::Read
   auto look = [](const state::Store& store) { return store.readers(); };
   auto found = [call, done = std::move(done)](const tl::expected<state::Readers, ErrorAnswer>& readers) {
     if (!readers) return call->refuse(readers.error());
-    done(*readers, ReadersText(call->logs(), *call->service().parts(), call->grant()));
+    done(*readers, ReadersText(call->logs(), *call->service().logs(), call->grant()));
   };
   const auto freshness =
       call->is_local() ? StoreService::Freshness::present : StoreService::Freshness::latest;
@@ -138,7 +138,7 @@ void find_places_by_time(const LogCall::Ptr& call, Moving moving) {
     }
     set_places(call, moving);
   };
-  call->service().parts()->find_times(std::move(parts), call->grant(), std::move(found));
+  call->service().logs()->find_times(std::move(parts), call->grant(), std::move(found));
 }
 
 std::optional<Refusal> refuse_move(const ReaderMove& move, const state::NamedLog& log) {
@@ -171,7 +171,7 @@ void find_places(const LogCall::Ptr& call, Moving moving) {
   for (std::size_t at = 0; at < (move.part ? 1 : log->parts.size()); ++at) {
     const PartId part = log->parts[moving.part_number(at)];
     const service::PartSpan span =
-        call->service().parts()->span(part, call->grant()).value_or(service::PartSpan{});
+        call->service().logs()->span(part, call->grant()).value_or(service::PartSpan{});
     const Offset next = move.to == ReaderMove::To::offsets ? move.offsets[at]
                         : move.to == ReaderMove::To::start ? span.first
                                                            : span.next;

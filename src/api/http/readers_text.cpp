@@ -49,7 +49,7 @@ class ReadersText::Writer {
   const state::LogView::Lags lags_;
 };
 
-ReadersText::ReadersText(const state::Logs& logs, const service::PartService& parts,
+ReadersText::ReadersText(const state::Logs& logs, const service::LogService& parts,
                          const service::GrantPtr& grant)
     : view_(logs, {.may_name = [&grant](std::string_view log) { return service::may_use_log(grant, log); },
                    .first_kept =

@@ -6,7 +6,6 @@
 #include "api/kafka/handlers.hpp"
 #include "api/kafka/shared_messages.hpp"
 #include "service/log_service.hpp"
-#include "service/part_service.hpp"
 
 namespace bellwether::kafka {
 namespace {
@@ -115,7 +114,7 @@ void describe_log_dirs(const ContextPtr& context, const DescribeLogDirsRequest& 
       const auto partition_index = static_cast<std::int32_t>(partition.number);
       if (requested != nullptr && !std::ranges::binary_search(requested->partitions, partition_index))
         continue;
-      if (const auto span = context->service().parts()->span(id, service::own_work))
+      if (const auto span = context->service().logs()->span(id, service::own_work))
         topic.partitions.push_back({partition_index, estimate_kept_bytes(partition, *span)});
     }
     cost += {.records = topic.partitions.size(), .bytes = name.size()};

@@ -6,7 +6,6 @@
 #include "api/kafka/config_entries.hpp"
 #include "api/kafka/handlers.hpp"
 #include "service/log_service.hpp"
-#include "service/part_service.hpp"
 
 namespace bellwether::kafka {
 namespace {
@@ -331,7 +330,7 @@ struct DeleteRecordsTopic : TopicPartitions<DeleteRecordsPartition> {
       deleted.partition_index = partition.partition_index;
       deleted.error_code = partition.error_code == Code::none ? topic_error : partition.error_code;
       if (deleted.error_code != Code::none) continue;
-      const auto span = context.service().parts()->span(partition.id, context.grant());
+      const auto span = context.service().logs()->span(partition.id, context.grant());
       if (span) deleted.low_watermark = static_cast<std::int64_t>(span->first);
       if (!span) deleted.error_code = Code::unknown_topic_or_partition;
     }

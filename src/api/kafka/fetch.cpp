@@ -26,7 +26,6 @@
 #include "api/kafka/fetch_records.hpp"
 #include "api/kafka/handlers.hpp"
 #include "service/log_service.hpp"
-#include "service/part_service.hpp"
 
 namespace bellwether::kafka {
 namespace {
@@ -80,7 +79,6 @@ class Fetch : public std::enable_shared_from_this<Fetch> {
       : context_(std::move(context)),
         request_(std::move(request)),
         logs_(*context_->service().logs()),
-        parts_(*context_->service().parts()),
         delayed_(delayed),
         deadline_(started_at_ + std::chrono::milliseconds(request_.max_wait_ms)) {}
 
@@ -154,7 +152,7 @@ class Fetch : public std::enable_shared_from_this<Fetch> {
 
   Code validate_partition(const state::NamedLog* topic, FetchPartition& partition) {
     const auto id = find_partition(topic, partition.partition_index);
-    const auto span = id ? parts_.span(*id, context_->grant()) : std::nullopt;
+    const auto span = id ? logs_.span(*id, context_->grant()) : std::nullopt;
     if (!span) return Code::unknown_topic_or_partition;
     set_offsets(partition, *span);
     if (partition.fetch_offset < partition.log_start_offset ||
@@ -231,7 +229,7 @@ class Fetch : public std::enable_shared_from_this<Fetch> {
       self->confirmation_ = Confirmation::failed;
       self->validate();
     };
-    parts_.read(std::move(planned.partitions), bounds, context_->grant(), std::move(done));
+    logs_.read(std::move(planned.partitions), bounds, context_->grant(), std::move(done));
   }
 
   void on_read(service::PartsRead read) {
@@ -264,7 +262,7 @@ class Fetch : public std::enable_shared_from_this<Fetch> {
     if (bytes > 0)
       for (const service::PartFrom& from : awaited) counted_upto_[from.part] = from.offset;
     position_ = delayed_.add(deadline_, shared_from_this(), logs_);
-    wait_ = parts_.wait(awaited, context_->grant(), [weak = weak_from_this()] {
+    wait_ = logs_.wait(awaited, context_->grant(), [weak = weak_from_this()] {
       if (const auto self = weak.lock()) self->wake();
     });
   }
@@ -319,7 +317,6 @@ class Fetch : public std::enable_shared_from_this<Fetch> {
   const ContextPtr context_;
   FetchRequest request_;
   service::LogService& logs_;
-  service::PartService& parts_;
   DelayedFetches& delayed_;
   const FetchClock::time_point started_at_ = FetchClock::now();
   const FetchClock::time_point deadline_;

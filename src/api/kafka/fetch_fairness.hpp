@@ -13,7 +13,7 @@
 #include <span>
 #include <vector>
 
-#include "service/part_service.hpp"
+#include "service/part_reads.hpp"
 
 namespace bellwether::kafka {
 

@@ -14,7 +14,6 @@
 #include "api/kafka/shared_messages.hpp"
 #include "api/kafka/time_search.hpp"
 #include "service/log_service.hpp"
-#include "service/part_service.hpp"
 
 namespace bellwether::kafka {
 namespace {
@@ -79,8 +78,7 @@ class ListOffsets : public std::enable_shared_from_this<ListOffsets> {
       : context_(std::move(context)),
         index_(std::move(index)),
         request_(std::move(request)),
-        logs_(*context_->service().logs()),
-        parts_(*context_->service().parts()) {}
+        logs_(*context_->service().logs()) {}
 
   void start() {
     if (!logs_.leadership().is_here()) return resolve(false);
@@ -126,7 +124,7 @@ class ListOffsets : public std::enable_shared_from_this<ListOffsets> {
 
   Code resolve_partition(const state::NamedLog* topic, ListOffsetsPartition& partition) {
     const auto id = find_partition(topic, partition.partition_index);
-    const auto span = id ? parts_.span(*id, context_->grant()) : std::nullopt;
+    const auto span = id ? logs_.span(*id, context_->grant()) : std::nullopt;
     if (!span) return Code::unknown_topic_or_partition;
     const std::int64_t target = partition.target_timestamp;
     if (target < latest_tiered_timestamp) return Code::invalid_request;
@@ -162,7 +160,6 @@ class ListOffsets : public std::enable_shared_from_this<ListOffsets> {
   const std::shared_ptr<TimeIndex> index_;
   ListOffsetsRequest request_;
   service::LogService& logs_;
-  service::PartService& parts_;
   const StepName step_ = StepName::current();
   Cost cost_;
   std::unordered_set<PartId> searched_ids_;

@@ -14,7 +14,6 @@
 #include "api/kafka/offset_messages.hpp"
 #include "protocol/limits.hpp"
 #include "service/log_service.hpp"
-#include "service/part_service.hpp"
 #include "service/store_service.hpp"
 
 namespace bellwether::kafka {
@@ -142,8 +141,8 @@ Code code_of_commit(const tl::expected<Outcome, ErrorAnswer>& outcome) {
 
 // HTTP consumers do not know negative offsets. They resume at the oldest record, as if nothing was committed.
 Offset oldest_offset_in(const RequestContext& context, PartId partition) {
-  const service::PartService* parts = context.service().parts();
-  return parts == nullptr ? 0 : parts->span(partition, context.grant()).value_or(service::PartSpan()).first;
+  const service::LogService* logs = context.service().logs();
+  return logs == nullptr ? 0 : logs->span(partition, context.grant()).value_or(service::PartSpan()).first;
 }
 
 // Kafka lets a commit move backward. It returns -1 for "no committed offset", so a plain -1 is a deletion.

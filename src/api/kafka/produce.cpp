@@ -18,7 +18,6 @@
 #include "records/message_set.hpp"
 #include "records/unpacked.hpp"
 #include "service/log_service.hpp"
-#include "service/part_service.hpp"
 
 namespace bellwether::kafka {
 namespace {
@@ -372,7 +371,7 @@ class Produce : public std::enable_shared_from_this<Produce> {
     } else if (const auto offset = std::get<Appended>(response).offset) {
       partition.base_offset = static_cast<std::int64_t>(*offset);
       const auto id = find_target(target);
-      const auto span = id ? context_->service().parts()->span(*id, context_->grant()) : std::nullopt;
+      const auto span = id ? logs_.span(*id, context_->grant()) : std::nullopt;
       if (span) partition.log_start_offset = static_cast<std::int64_t>(span->first);
     } else {
       partition.error_code = Code::duplicate_sequence_number;

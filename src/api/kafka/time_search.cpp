@@ -185,7 +185,7 @@ class TimeSearch : public std::enable_shared_from_this<TimeSearch> {
       self->step_.begin();
       read ? self->search(*std::move(read)) : self->fail();
     };
-    context_->service().parts()->read(std::move(partitions), bounds, context_->grant(), std::move(done));
+    context_->service().logs()->read(std::move(partitions), bounds, context_->grant(), std::move(done));
   }
 
   void search(service::PartsRead read) {
@@ -214,11 +214,11 @@ class TimeSearch : public std::enable_shared_from_this<TimeSearch> {
           std::max<std::int64_t>(cursor.wanted_ms - limits::timestamp_ahead_ms_max, 0);
       partitions.push_back({cursor.partition, static_cast<std::uint64_t>(since_ms)});
     }
-    context_->service().parts()->find_times(std::move(partitions), context_->grant(),
-                                            [self = shared_from_this()](const auto& times) {
-                                              self->step_.begin();
-                                              times ? self->on_entry_times(*times) : self->fail();
-                                            });
+    context_->service().logs()->find_times(std::move(partitions), context_->grant(),
+                                           [self = shared_from_this()](const auto& times) {
+                                             self->step_.begin();
+                                             times ? self->on_entry_times(*times) : self->fail();
+                                           });
   }
 
   // A fault is ignored here, because the next read reports it again.

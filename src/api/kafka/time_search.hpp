@@ -12,7 +12,7 @@
 
 #include "api/kafka/request_context.hpp"
 #include "api/kafka/time_index.hpp"
-#include "service/part_service.hpp"
+#include "service/part_reads.hpp"
 
 namespace bellwether::kafka {
 

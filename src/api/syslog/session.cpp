@@ -11,6 +11,7 @@
 
 #include "api/syslog/limits.hpp"
 #include "base/step_name.hpp"
+#include "service/log_service.hpp"
 #include "transport/socket_options.hpp"
 
 namespace bellwether::syslog {
@@ -161,12 +162,13 @@ asio::awaitable<void> Session::store(Records records) {
 }
 
 asio::awaitable<Packet> Session::append(AppendRequest request) {
+  if (service_.logs() == nullptr) co_return Packet(service::not_joined_yet());
   const auto answered = std::make_shared<std::optional<Packet>>();
   auto done = [self = shared_from_this(), answered](const Packet& answer) {
     *answered = answer;
     self->wakeup_.notify();
   };
-  service_.append(std::move(request), grant_, std::move(done));
+  service_.logs()->append(std::move(request), grant_, std::move(done));
   while (!*answered && is_open_) co_await wakeup_.wait();
   if (!*answered) co_return Packet(ErrorAnswer{});  // nobody hears it any more
   co_return std::move(**answered);

@@ -89,9 +89,38 @@ std::uint64_t Engine::in_flight_bytes() const {
   return std::max<std::uint64_t>(store_.unsynced_bytes(), replica_.undecided_bytes());
 }
 
-bool Engine::takes_append_of(std::uint64_t bytes) const {
-  if (in_flight_bytes() >= replication::Options{}.unsynced_bytes_max) return false;
-  return !replica_.is_established() || can_take(bytes);
+// The leader holds in memory whatever its own disk or a majority's has not synced yet, so that amount is bounded.
+bool Engine::admit(const Asker& asker, std::uint64_t bytes) {
+  const bool fits = in_flight_bytes() < replication::Options{}.unsynced_bytes_max &&
+                    (!replica_.is_established() || can_take(bytes));
+  if (!fits) events_.on_answer(asker, replication::Refused{ErrorCode::busy, nobody, {}, {}});
+  return fits;
+}
+
+std::optional<replication::RequestId> Engine::append(Asker asker, const Group& group, Bytes messages,
+                                                     const replication::AppendTerms& terms,
+                                                     const AppendRequest* traced) {
+  const auto core = step();
+  if (!admit(asker, group.bytes)) return std::nullopt;
+  asker.asked_at = step_began_;
+  if (traced != nullptr) spans_.follow(asker, *traced);
+  const auto id = requests_.add(std::move(asker));
+  core->append(id, group, std::move(messages), terms);
+  return id;
+}
+
+std::optional<replication::RequestId> Engine::append(Asker asker, const AppendRequest& request) {
+  return append(std::move(asker), group_of(request), request.messages, terms_of(request),
+                request.trace ? &request : nullptr);
+}
+
+std::optional<replication::RequestId> Engine::run(Asker asker, const RunRequest& request) {
+  const auto core = step();
+  if (!admit(asker, request.commands.size())) return std::nullopt;
+  if (!request.traces.empty()) spans_.follow(asker, request);
+  const auto id = requests_.add(std::move(asker));
+  core->run(id, group_of(request), request.commands);
+  return id;
 }
 
 // A member that does not lead lets every append pass, since its client should hear the refusal at once. The bound is above one half,

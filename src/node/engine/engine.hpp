@@ -60,7 +60,6 @@ class Engine {
 
   // Whom the core answers: `engine.step()->join(engine.requests().add(asker), join)`.
   Requests& requests() { return requests_; }
-  LeaderSpans& spans() { return spans_; }
   void forget(replication::RequestId request);                  // nobody waits for its answer any more
   void forget_all_of(const transport::Connection& connection);  // the same for all that it asked
 
@@ -68,10 +67,14 @@ class Engine {
   // for moments only, while the log makes itself room: they have to wait then.
   bool can_take(std::uint64_t bytes) const;
 
-  // The same for an append of so many bytes; and whether the disks, its own and a majority's, keep up with what a leader
-  // holds in memory for them. Within a step.
-  bool takes_append_of(std::uint64_t bytes) const;
-  // Producers wait in this queue well before takes_append_of() fails, which leaves headroom for commands and for HTTP.
+  // These functions submit a client's batch, or its commands, to the core. If the disks are too far behind, they tell the
+  // asker `busy` at once instead, and return nullopt.
+  std::optional<replication::RequestId> append(Asker asker, const Group& group, Bytes messages,
+                                               const replication::AppendTerms& terms,
+                                               const AppendRequest* traced = nullptr);
+  std::optional<replication::RequestId> append(Asker asker, const AppendRequest& request);
+  std::optional<replication::RequestId> run(Asker asker, const RunRequest& request);
+  // Producers wait in this queue well before append() fails, which leaves headroom for commands and for HTTP.
   AppendQueue& append_queue() { return append_queue_; }
 
   void on_durable(RecordNumber upto);  // from the disk, on this thread
@@ -106,6 +109,7 @@ class Engine {
   void finish();
   void tick();
   std::uint64_t in_flight_bytes() const;
+  bool admit(const Asker& asker, std::uint64_t bytes);
   bool has_capacity_for(std::uint64_t bytes) const;
   void write_checkpoint(storage::LogStore::CheckpointDone done);
   void write_checkpoint_that_was_asked_for();

@@ -176,10 +176,6 @@ asio::awaitable<LeaderLine::Attempt> LeaderLine::ask_here(Packet request, std::c
   const auto until = Clock::now() + within;
   const auto id = submit(std::move(asker), request);
   Attempt attempted;
-  if (!id) {
-    attempted.answer = Packet(explain({ErrorCode::busy, nobody, {}, {}}, engine_.replica()));
-    co_return attempted;
-  }
   const transport::Deadline deadline(io_.get_executor(), within,
                                      [self = shared_from_this()] { self->wakeup_.notify(); });
   while (!*answer && Clock::now() < until) co_await wakeup_.wait();
@@ -193,35 +189,18 @@ asio::awaitable<LeaderLine::Attempt> LeaderLine::ask_here(Packet request, std::c
 }
 
 std::optional<replication::RequestId> LeaderLine::submit(Asker asker, const Packet& request) {
+  if (const auto* append = std::get_if<AppendRequest>(&request))
+    return engine_.append(std::move(asker), *append);
+  if (const auto* run = std::get_if<RunRequest>(&request)) return engine_.run(std::move(asker), *run);
   const auto step = engine_.step();
-  std::optional<replication::RequestId> id;
+  const auto id = engine_.requests().add(std::move(asker));
   if (const auto* registration = std::get_if<RegisterRequest>(&request)) {
-    id = engine_.requests().add(std::move(asker));
-    step->register_producer(*id, registration->client.value_or(""));
-    return id;
+    step->register_producer(id, registration->client.value_or(""));
+  } else if (const auto* renew = std::get_if<RenewRequest>(&request)) {
+    step->renew(id, renew->sessions, renew->only_asks);
+  } else {
+    step->change_log(id, std::get<ChangeLogRequest>(request));
   }
-  if (const auto* renew = std::get_if<RenewRequest>(&request)) {
-    id = engine_.requests().add(std::move(asker));
-    step->renew(*id, renew->sessions, renew->only_asks);
-    return id;
-  }
-  if (const auto* change = std::get_if<ChangeLogRequest>(&request)) {
-    id = engine_.requests().add(std::move(asker));
-    step->change_log(*id, *change);
-    return id;
-  }
-  if (!engine_.takes_append_of(body_bytes(request))) return id;
-  if (const auto* run = std::get_if<RunRequest>(&request)) {
-    if (!run->traces.empty()) engine_.spans().follow(asker, *run);
-    id = engine_.requests().add(std::move(asker));
-    step->run(*id, group_of(*run), run->commands);
-    return id;
-  }
-  const auto& append = std::get<AppendRequest>(request);
-  asker.asked_at = engine_.step_began();
-  if (append.trace) engine_.spans().follow(asker, append);
-  id = engine_.requests().add(std::move(asker));
-  step->append(*id, group_of(append), append.messages, terms_of(append));
   return id;
 }
 

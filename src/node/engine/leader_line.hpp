@@ -46,7 +46,8 @@ class LeaderLine : public std::enable_shared_from_this<LeaderLine> {
   asio::awaitable<void> pause();
   asio::awaitable<Attempt> ask_here(Packet request, std::chrono::milliseconds within);
   asio::awaitable<Attempt> ask_at(std::string address, Packet request, std::chrono::milliseconds within);
-  std::optional<replication::RequestId> submit(Asker asker, const Packet& request);  // nullopt: no room now
+  // Returns nullopt if the asker was refused at once.
+  std::optional<replication::RequestId> submit(Asker asker, const Packet& request);
 
   asio::io_context& io_;
   NodeId self_;

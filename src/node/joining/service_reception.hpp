@@ -47,11 +47,6 @@ class ServiceReception : public service::Service {
   }
   void on_kafka_connection(bool has_begun) override { metrics_.on_kafka_connection(has_begun); }
   void warn(const std::string& text) override { log::warn(text); }
-  void append(AppendRequest request, OnAnswered done) override;
-  void register_producer(ClientName client, OnAnswered done) override;
-  std::unique_ptr<Reading> read(const TailRequest& request, OnMore on_more) override;
-  std::unique_ptr<Reading> begin_reading(const ReadRequest& request, const service::GrantPtr& grant,
-                                         OnMore on_more) override;
   void learn_revoked(OnAnswered done) override;
   void move_leader(NodeId member, OnAnswered done) override;
   service::WorkService& workers() override {
@@ -59,7 +54,6 @@ class ServiceReception : public service::Service {
   }
   service::StoreService* store() override { return member_ == nullptr ? nullptr : member_->store(); }
   service::LogService* logs() override { return member_ == nullptr ? nullptr : member_->logs(); }
-  service::PartService* parts() override { return member_ == nullptr ? nullptr : member_->parts(); }
   std::shared_ptr<void> when_member(std::function<void()> joined) override;
 
  private:

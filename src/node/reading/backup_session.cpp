@@ -11,7 +11,7 @@
 namespace bellwether::node {
 namespace {
 
-// A log may consist of very small entries, and each is a piece of its own for the socket.
+// A log may consist of very small entries, and each is a separate buffer for the socket.
 constexpr Index entries_per_packet_max = 1024;
 
 const StepName backup_step("backup");
@@ -19,18 +19,17 @@ const StepName backup_step("backup");
 }  // namespace
 
 BackupSession::BackupSession(asio::io_context& io, Engine& engine, std::shared_ptr<TailReader> reader,
-                             const BackupRequest& request, Events events)
+                             const BackupRequest& request)
     : io_(io),
       engine_(engine),
       reader_(std::move(reader)),
-      events_(std::move(events)),
-      question_(std::make_shared<DecidedQuestion>(io, engine, "try again when the cluster has a leader")),
+      read_index_(std::make_shared<ReadIndex>(io, engine, "try again when the cluster has a leader")),
       last_sent_(request.after),
       last_ballot_(request.ballot),
       client_level_(request.level) {}
 
 void BackupSession::start() {
-  question_->ask([this, weak = weak_from_this()](const tl::expected<Index, ErrorAnswer>& decided) {
+  read_index_->ask([this, weak = weak_from_this()](const tl::expected<Index, ErrorAnswer>& decided) {
     const auto self = weak.lock();
     if (!self || is_done_) return;
     if (!decided) return fail(decided.error());
@@ -60,7 +59,7 @@ void BackupSession::begin(Index upto) {
   reader_->add(Packet(BackupAnswer{upto}));
   is_started_ = true;
   if (last_sent_ < base) return read_base();
-  events_.on_ready();
+  events.on_ready();
 }
 
 // ---- reading
@@ -87,7 +86,7 @@ void BackupSession::read_base() {
 
 void BackupSession::on_base(replication::SnapshotPtr base) {
   base_ = replication::name_of(*base);
-  events_.on_ready();
+  events.on_ready();
 }
 
 void BackupSession::on_state(Bytes bytes) {
@@ -104,7 +103,7 @@ void BackupSession::on_entries(std::vector<EntryPtr> entries) {
 
 void BackupSession::wait_for_turn(std::size_t bytes_held) {
   reader_->hold(bytes_held);
-  events_.on_ready();
+  events.on_ready();
 }
 
 // ---- sending
@@ -188,7 +187,7 @@ void BackupSession::end(const std::string& reason) {
 void BackupSession::answer_last(const Packet& packet) {
   abandon();
   reader_->end(packet);
-  events_.on_done();
+  events.on_done();
 }
 
 void BackupSession::abandon() {
@@ -196,7 +195,7 @@ void BackupSession::abandon() {
   entries_.clear();
   state_ = {};
   reader_->hold(0);
-  question_->drop();
+  read_index_->cancel();
 }
 
 }  // namespace bellwether::node

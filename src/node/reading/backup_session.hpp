@@ -1,8 +1,9 @@
-// node/reading/backup_session.hpp: one `backup` request being answered: streams the entries of the log, as they are, behind the last
-// one that the copy has, as fast as its reader takes them (docs/protocol.md, "backup"). The answer ends with the entries that the
-// leader has decided when it is asked, so it has everything that was acknowledged before the request came.
+// node/reading/backup_session.hpp: streams to a backup the entries that follow its last one, unchanged, as
+// fast as the client reads (docs/protocol.md, "backup"). The response ends at the leader's commit index, so
+// it has everything that was acknowledged before the request.
 //
-// An empty copy that would begin with entries which this member has dropped gets the member's base in front of what is left.
+// If this member has dropped its first entries, an empty backup gets the member's base before the remaining
+// ones.
 // Threads: the I/O thread.
 #pragma once
 
@@ -15,8 +16,8 @@
 #include <vector>
 
 #include "node/engine/engine.hpp"
-#include "node/reading/decided_question.hpp"
 #include "node/reading/log_session.hpp"
+#include "node/reading/read_index.hpp"
 #include "node/reading/tail_reader.hpp"
 #include "protocol/packets.hpp"
 
@@ -25,11 +26,12 @@ namespace bellwether::node {
 class BackupSession : public LogSession, public std::enable_shared_from_this<BackupSession> {
  public:
   BackupSession(asio::io_context& io, Engine& engine, std::shared_ptr<TailReader> reader,
-                const BackupRequest& request, Events events);
+                const BackupRequest& request);
 
   void start() override;
   std::uint64_t sent_bytes() const override { return sent_bytes_; }
-  void on_readable() override {}  // the read that had failed has ended the answer
+  // A failed read has already ended the response.
+  void on_readable() override {}
   void keep_alive() override {}
   void end(const std::string& reason) override;
   void abandon() override;
@@ -40,7 +42,8 @@ class BackupSession : public LogSession, public std::enable_shared_from_this<Bac
   void begin(Index upto);
   bool send_entries(std::vector<EntryPtr> entries);
   bool send_state();
-  // Runs `on_read` on this thread with what a thread of the store has read, unless this session is over by then.
+  // Returns a callback for the storage thread, which runs `on_read` on the I/O thread unless the session has
+  // ended.
   template <typename Read>
   std::function<void(Result<Read>)> here(void (BackupSession::*on_read)(Read));
   void read_base();
@@ -56,17 +59,19 @@ class BackupSession : public LogSession, public std::enable_shared_from_this<Bac
   asio::io_context& io_;
   Engine& engine_;
   std::shared_ptr<TailReader> reader_;
-  Events events_;
-  std::shared_ptr<DecidedQuestion> question_;
+  std::shared_ptr<ReadIndex> read_index_;
 
-  Index last_sent_;     // or what the copy had
-  Ballot last_ballot_;  // of that entry
+  // These two name the last entry that the backup has or was sent.
+  Index last_sent_;
+  Ballot last_ballot_;
   const std::uint32_t client_level_;
   Index upto_ = 0;
-  std::optional<SnapshotName> base_;  // that is being sent
-  std::uint64_t base_sent_ = 0;       // bytes of it
-  Bytes state_;                       // the piece of the base that was read last
-  std::vector<EntryPtr> entries_;     // that were read last
+  // The base is set while it is being sent, and `base_sent_` counts its bytes.
+  std::optional<SnapshotName> base_;
+  std::uint64_t base_sent_ = 0;
+  // These two hold the result of the last read until it is sent.
+  Bytes state_;
+  std::vector<EntryPtr> entries_;
   std::uint64_t sent_bytes_ = 0;
   bool is_started_ = false;
   bool is_reading_ = false;

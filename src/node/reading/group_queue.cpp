@@ -5,19 +5,18 @@
 #include <utility>
 
 #include "base/little_endian.hpp"
-#include "node/reading/detailed_form.hpp"
-#include "protocol/limits.hpp"
 
 namespace bellwether::node {
 namespace {
 
-// A slice keeps its whole entry in memory, and is an element of the gathered write. So small ones are copied together.
+// A slice keeps its whole entry in memory, and is one more buffer of the socket's write. So small slices are
+// copied into one buffer.
 constexpr std::size_t gathered_slice_bytes_max = 16 * limits::kib;
-// To pass over so many plain messages takes as long as to look at one record of the store.
-constexpr std::uint32_t passed_for_a_record = 128;
+// Skipping this many plain messages takes as long as visiting one record of the key-value store.
+constexpr std::uint32_t skipped_per_record = 128;
 
-// The lengths in a plain group were checked when it came.
-std::size_t behind_message(const Bytes& group, std::size_t position) {
+// The lengths in a plain batch were validated when it was appended.
+std::size_t end_of_message(const Bytes& group, std::size_t position) {
   return position + sizeof(std::uint32_t) + load_little_endian<std::uint32_t>(group.data() + position);
 }
 
@@ -27,8 +26,12 @@ class GroupQueue::Piece {
  public:
   explicit Piece(const Room& room) : room_(room) {}
 
-  bool is_full() const { return count_ == room_.count || messages_.runs.size() == limits::message_runs_max; }
-  // Counts the messages if there is room for them, and returns whether there is.
+  bool is_full() const { return count_ == room_.count || messages_.runs.size() == groups_max(room_.forms); }
+  bool takes_form(bool is_detailed) const {
+    return room_.forms == MessageForms::mixed || messages_.runs.empty() ||
+           messages_.runs.back().is_detailed == is_detailed;
+  }
+  // Returns true, and counts the messages, if they fit into the packet.
   bool admit(std::uint32_t count, std::size_t bytes) {
     const bool is_first = count_ == 0 && count == 1;
     if (count > room_.count - count_ || (!is_first && bytes_ + bytes > room_.bytes)) return false;
@@ -72,12 +75,11 @@ void GroupQueue::add(StoredGroup group, std::uint32_t part, Offset first) {
 Cost GroupQueue::cost(const Room& room) const {
   Cost cost;
   std::uint64_t count = 0;
-  for (std::size_t at = 0; at < std::min(items_.size(), limits::message_runs_max) && count < room.count;
-       ++at) {
+  for (std::size_t at = 0; at < std::min(items_.size(), groups_max(room.forms)) && count < room.count; ++at) {
     const auto& [group, part, next] = items_[at];
     count += group.count - next;
     if (!group.is_record_batch) {
-      cost.records += (next - (at == 0 ? walked_ : 0)) / passed_for_a_record;
+      cost.records += (next - (at == 0 ? walked_ : 0)) / skipped_per_record;
     } else if (at == 0 && unpacked_) {
       cost += {.records = std::min(group.count - next, room.count), .bytes = unpacked_->bytes()};
     } else {
@@ -92,12 +94,13 @@ LogMessages GroupQueue::take(const Room& room) {
   while (!items_.empty() && !piece.is_full()) {
     Item& item = items_.front();
     const StoredGroup& group = item.group;
-    const std::uint32_t count = group.is_record_batch ? add_unpacked(piece) : add_plain(piece);
-    if (count > 0)
-      piece.add({item.part, group.offset + item.next, count, group.time_ms, group.is_record_batch});
+    const bool is_detailed = group.is_record_batch && room.forms != MessageForms::values;
+    if (!piece.takes_form(is_detailed)) break;
+    const std::uint32_t count = group.is_record_batch ? add_unpacked(piece, room.forms) : add_plain(piece);
+    if (count > 0) piece.add({item.part, group.offset + item.next, count, group.time_ms, is_detailed});
     item.next += count;
     if (item.next < group.count) break;
-    // To find out that a batch is unreadable may take as long as to unpack 64 MiB, and fills no piece.
+    // Finding that a batch is unreadable may take as long as decompressing 64 MiB, yet it fills no packet.
     const bool was_in_vain = unpacked_ && !unpacked_->is_readable();
     pop();
     if (was_in_vain) break;
@@ -108,14 +111,14 @@ LogMessages GroupQueue::take(const Room& room) {
 std::uint32_t GroupQueue::add_plain(Piece& piece) {
   const Item& item = items_.front();
   const Bytes& bytes = item.group.bytes;
-  for (; walked_ < item.next; ++walked_) position_ = behind_message(bytes, position_);
+  for (; walked_ < item.next; ++walked_) position_ = end_of_message(bytes, position_);
   const std::size_t begin = position_;
   if (piece.admit(item.group.count - walked_, bytes.size() - position_)) {
     walked_ = item.group.count;
     position_ = bytes.size();
   }
   for (; walked_ < item.group.count; ++walked_) {
-    const std::size_t end = behind_message(bytes, position_);
+    const std::size_t end = end_of_message(bytes, position_);
     if (!piece.admit(1, end - position_)) break;
     position_ = end;
   }
@@ -123,13 +126,14 @@ std::uint32_t GroupQueue::add_plain(Piece& piece) {
   return walked_ - item.next;
 }
 
-std::uint32_t GroupQueue::add_unpacked(Piece& piece) {
+std::uint32_t GroupQueue::add_unpacked(Piece& piece, MessageForms forms) {
+  const auto append = forms == MessageForms::values ? append_message_value : append_detailed_message;
   const Item& item = items_.front();
   if (!unpacked_) unpacked_.emplace(item.group.bytes, item.group.count);
   std::uint32_t number = item.next;
   for (; number < item.group.count; ++number) {
     const std::size_t before = piece.gathered.size();
-    append_detailed_message(piece.gathered, *unpacked_, number);
+    append(piece.gathered, *unpacked_, number);
     if (piece.admit(1, piece.gathered.size() - before)) continue;
     piece.gathered.resize(before);
     piece.gathered.shrink_to_fit();

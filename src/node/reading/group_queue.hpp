@@ -1,6 +1,6 @@
-// node/reading/group_queue.hpp: the groups that were read for one reader, and the pieces that it gets of them. Large runs of plain
-// messages are not copied. Record batches are unpacked, and their messages get the detailed form (KA5).
-// Threads: one at a time. The queue moves to a worker for a piece that is large work.
+// node/reading/group_queue.hpp: holds the batches that were read for one client, and cuts them into packets.
+// Long runs of plain messages are not copied. Record batches are decompressed (KA5).
+// Threads: one at a time. The queue moves to a worker if the next packet is expensive.
 #pragma once
 
 #include <cstddef>
@@ -9,6 +9,8 @@
 #include <optional>
 
 #include "base/cost.hpp"
+#include "node/reading/message_forms.hpp"
+#include "protocol/limits.hpp"
 #include "protocol/packets.hpp"
 #include "protocol/stored_group.hpp"
 #include "records/unpacked.hpp"
@@ -17,18 +19,26 @@ namespace bellwether::node {
 
 class GroupQueue {
  public:
-  // The first message of a piece comes whatever its size.
+  // The limits of one packet. Its first message is taken whatever its size.
   struct Room {
     std::uint32_t count = 0;
     std::size_t bytes = 0;
+    MessageForms forms = MessageForms::mixed;
   };
 
-  // The reader gets the messages of the group from `first` on, which is one of its offsets. It knows the part as `part`.
+  // Returns how many batches one packet can take. The header of a `log-messages` lists each batch as a run.
+  static std::size_t groups_max(MessageForms forms) {
+    return forms == MessageForms::mixed ? limits::message_runs_max : limits::messages_answer_count_max;
+  }
+
+  // Queues the messages of the batch from the offset `first` on. `part` is the partition's number in its topic.
   void add(StoredGroup group, std::uint32_t part, Offset first);
   bool empty() const { return items_.empty(); }
-  std::size_t held_bytes() const { return bytes_ + (unpacked_ ? unpacked_->bytes() : 0); }
+  std::size_t held_bytes() const {
+    return bytes_ + items_.size() * sizeof(Item) + (unpacked_ ? unpacked_->bytes() : 0);
+  }
 
-  // Returns what take() would cost at most. Plain messages cost nothing unless many have to be passed over.
+  // Returns what take() would cost at most. Plain messages are free unless many must be skipped.
   Cost cost(const Room& room) const;
   // Returns at least one message, if the queue has one and `room.count` is not 0.
   LogMessages take(const Room& room);
@@ -38,18 +48,18 @@ class GroupQueue {
   struct Item {
     StoredGroup group;
     std::uint32_t part = 0;
-    // The number within the group of the message that comes next.
+    // The next message has this position within the batch.
     std::uint32_t next = 0;
   };
 
   // These functions return how many messages of the first item they have added.
   std::uint32_t add_plain(Piece& piece);
-  std::uint32_t add_unpacked(Piece& piece);
+  std::uint32_t add_unpacked(Piece& piece, MessageForms forms);
   void pop();
 
   std::deque<Item> items_;
   std::size_t bytes_ = 0;
-  // The rest belongs to the first item. So many of its plain messages end at this position.
+  // These members belong to the first item, whose first `walked_` plain messages end at byte `position_`.
   std::uint32_t walked_ = 0;
   std::size_t position_ = 0;
   std::optional<records::Unpacked> unpacked_;

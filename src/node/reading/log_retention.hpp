@@ -1,6 +1,7 @@
-// node/reading/log_retention.hpp: at the leader, moves the first offsets of the logs that have a retention of their own behind the messages
-// that are older than that (docs/internals/logs.md, LG6).
-// Bounds:  logs_per_look logs are searched or trimmed at a time, so a thousand of them add at most 64 entries a second.
+// node/reading/log_retention.hpp: enforces the retention of single topics. The leader moves their first
+// offsets past the messages that have expired (docs/internals/logs.md, LG6).
+// Bounds:  at most logs_per_look topics are searched or trimmed at a time, so a thousand topics add at most
+//          64 entries a second.
 // Threads: the I/O thread.
 #pragma once
 
@@ -14,7 +15,6 @@
 #include <vector>
 
 #include "service/log_service.hpp"
-#include "service/part_service.hpp"
 
 namespace bellwether::node {
 
@@ -23,9 +23,9 @@ class LogRetention {
   static constexpr std::chrono::milliseconds looks_every{250};
   static constexpr std::size_t logs_per_look = 16;
 
-  LogRetention(asio::io_context& io, service::LogService& logs, service::PartService& parts);
+  LogRetention(asio::io_context& io, service::LogService& logs);
 
-  // The timer calls it with the wall clock.
+  // The timer calls this function with the wall clock.
   void look(std::uint64_t now_ms);
 
  private:
@@ -35,13 +35,12 @@ class LogRetention {
   void trim(LogId id, std::uint64_t retain_ms, const std::vector<service::PartTime>& young);
 
   service::LogService& logs_;
-  service::PartService& parts_;
   asio::steady_timer timer_;
-  // Each log was last searched at this time.
+  // Each topic was last searched at this time.
   std::unordered_map<LogId, std::uint64_t> searched_ms_;
-  // The next look begins behind this log.
+  // The next pass begins after this topic.
   std::string last_name_;
-  std::size_t under_way_ = 0;
+  std::size_t in_flight_ = 0;
   const std::shared_ptr<bool> alive_ = std::make_shared<bool>();
 };
 

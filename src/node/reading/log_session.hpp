@@ -1,5 +1,5 @@
-// node/reading/log_session.hpp: a request for a part of the log that is being answered piece by piece, each time that it has its
-// turn (tails.hpp).
+// node/reading/log_session.hpp: a request whose response streams a stretch of the log, one packet at a time.
+// Sessions take turns (tails.hpp), so that no number of them blocks the I/O thread.
 // Threads: the I/O thread.
 #pragma once
 
@@ -17,32 +17,41 @@ namespace bellwether::node {
 class LogSession {
  public:
   static constexpr std::chrono::seconds keep_alive_every{5};
-  static constexpr std::chrono::seconds repaired_within{5};  // what the log cannot give back (S6)
-  // To write messages as text takes time in which this thread does nothing else.
+  // A session waits this long for a damaged entry to be fetched from another member (S6).
+  static constexpr std::chrono::seconds repaired_within{5};
+  // Escaping messages as text blocks the I/O thread, so packets for text are small.
   static constexpr std::size_t text_piece_bytes_max = 64 * limits::kib;
 
   struct Events {
-    std::function<void()> on_ready;  // there may be something to send: it wants to take a turn
-    std::function<void()> on_done;   // the last answer was given; not called by abandon()
+    // The session may have something to send, and asks for a turn.
+    std::function<void()> on_ready;
+    // The session has sent its last packet. abandon() does not call this function.
+    std::function<void()> on_done;
   };
 
   virtual ~LogSession() = default;
 
   virtual void start() = 0;
-  bool begins_to_wait() { return !std::exchange(waits_for_turn_, true); }  // false: it waits already
-  // Its turn: sends a piece, if there is one and its reader has room. True: it wants another turn.
+  // Returns false if the session is already waiting for its turn.
+  bool begins_to_wait() { return !std::exchange(waits_for_turn_, true); }
+  // Sends a packet if there is one and the client can take it. Returns true to ask for another turn.
   bool take_turn() {
     waits_for_turn_ = false;
     return send_piece();
   }
-  virtual std::uint64_t sent_bytes() const = 0;     // since it began
-  virtual void on_readable() = 0;                   // what could not be read may be there again
-  virtual void keep_alive() = 0;                    // called twice a second
-  virtual void end(const std::string& reason) = 0;  // the node leaves, or was removed
-  virtual void abandon() = 0;                       // the reader is gone
+  virtual std::uint64_t sent_bytes() const = 0;
+  // Is called when damaged entries have been repaired.
+  virtual void on_readable() = 0;
+  // Is called twice a second.
+  virtual void keep_alive() = 0;
+  // Ends the response, because the node stops or was removed.
+  virtual void end(const std::string& reason) = 0;
+  // Stops without a last packet, because the client is gone.
+  virtual void abandon() = 0;
   virtual bool is_done() const = 0;
-  // Returns true if the session asks for a turn by itself when it has new messages. Others get one whenever anything is decided.
-  virtual bool is_woken_by_own_parts() const { return false; }
+
+  // The owner sets these before start().
+  Events events;
 
  private:
   virtual bool send_piece() = 0;

@@ -28,7 +28,8 @@ std::size_t bytes_of_groups(const std::vector<StoredGroup>& groups) {
 
 }  // namespace
 
-// The two budgets leave three eighths of the clients' memory to requests, and to reads whose first batch exceeds their lease.
+// The two budgets leave three eighths of the clients' memory to requests, and to reads whose first batch
+// exceeds their lease.
 MemberParts::MemberParts(asio::io_context& io, Engine& engine, const transport::ConnectionLimits& limits)
     : io_(io),
       engine_(engine),
@@ -44,12 +45,6 @@ void MemberParts::end() {
   cache_budget_->wake_all();
 }
 
-std::optional<std::string_view> MemberParts::log_of(PartId part) const {
-  const state::Part* const found = logs().find(part);
-  if (found == nullptr) return std::nullopt;
-  return logs().find(found->log)->name;
-}
-
 std::optional<service::PartSpan> MemberParts::span(PartId part) const {
   const state::Part* const found = logs().find(part);
   if (found == nullptr) return std::nullopt;
@@ -63,8 +58,8 @@ std::shared_ptr<void> MemberParts::wait(const std::vector<service::PartFrom>& pa
   return waiter;
 }
 
-// A search would take decided messages that are neither in the cache nor on the disk for a gap. So it waits for the end of the step.
-// Only an engine that has stopped does not catch up there.
+// Within a step, committed messages may be neither in the cache nor on the disk, and a search would take them
+// for a gap. So it waits for the end of the step. Only a stopped engine does not catch up by then.
 void MemberParts::after_step(std::function<void()> again) {
   asio::post(io_,
              [this, alive = std::weak_ptr(waiters_), again = std::move(again), name = StepName::current()] {
@@ -140,7 +135,8 @@ void MemberParts::read_within(ReadBudget& budget, Request request, Plan plan) {
          });
 }
 
-// A read from the cache costs little, so it is tried. Then slow clients do not hold up a consumer that only needs the newest messages.
+// A read from the cache is cheap, so it is tried even if the budget is full. Then slow clients do not delay a
+// consumer that only needs the newest messages.
 void MemberParts::read_little_or_wait(Request request, Plan plan) {
   const storage::GroupPicker::Limits limits{.bytes_max = std::min(request.limits.bytes_max, little_bytes_),
                                             .groups_max = request.limits.groups_max};
@@ -171,7 +167,8 @@ void MemberParts::wait_for(ReadBudget& budget, Request request) {
   budget.wait({std::move(on_turn), std::move(is_gone), until}, since);
 }
 
-// A part may have lost its front, or its log, while the disk was read. Then some of its groups may be missing, so it gets none.
+// A partition may have been trimmed or removed during the disk read. Then some of its batches may be missing,
+// so none of them is returned.
 service::PartsRead MemberParts::finish_read(std::vector<service::PartRead> parts,
                                             storage::GroupPicker& picker) const {
   std::vector<PartId> lost;
@@ -229,14 +226,14 @@ void MemberParts::find_times(std::vector<service::PartSince> parts, OnTimes done
          });
 }
 
-// Each part has one group at most, since its want has no bytes left.
+// Each partition has at most one batch, because its want has no bytes left.
 std::vector<service::PartTime> MemberParts::finish_times(std::vector<service::PartTime> times,
                                                          storage::GroupPicker& picker) {
   const std::vector<storage::PartWant>& wants = picker.wants();
   for (const storage::PartWant& want : wants) {
     if (is_unreadable(want)) times[want.request].fault = service::PartFault::unreadable;
   }
-  // Parts that were removed are forgotten here, in one go for many of them.
+  // Removed partitions are erased here, many at a time.
   if (oldest_.size() > 2 * limits::parts_max)
     std::erase_if(oldest_, [this](const auto& known) { return logs().find(known.first) == nullptr; });
   for (const StoredGroup& group : picker.groups()) {

@@ -1,4 +1,5 @@
-// node/reading/member_parts.hpp: the PartService of a member.
+// node/reading/member_parts.hpp: a member's reads of partitions, from the entry cache and the disk.
+// service/log_service.hpp has the contract of each function.
 // Threads: the I/O thread.
 #pragma once
 
@@ -14,48 +15,49 @@
 #include "node/reading/part_search.hpp"
 #include "node/reading/part_waiters.hpp"
 #include "node/reading/read_budget.hpp"
-#include "service/part_service.hpp"
+#include "service/log_service.hpp"
 #include "transport/limits.hpp"
 
 namespace bellwether::node {
 
-class MemberParts : public service::PartService {
+class MemberParts {
  public:
+  using OnRead = service::LogService::OnRead;
+  using OnTimes = service::LogService::OnTimes;
+
   MemberParts(asio::io_context& io, Engine& engine, const transport::ConnectionLimits& limits = {});
+
+  std::optional<service::PartSpan> span(PartId part) const;
+  void read(std::vector<service::PartFrom> parts, const service::ReadLimits& limits, OnRead done);
+  void find_times(std::vector<service::PartSince> parts, OnTimes done);
+  std::shared_ptr<void> wait(const std::vector<service::PartFrom>& parts, std::function<void()> woken);
 
   void on_decided(const Entry& entry) { waiters_->on_decided(entry); }
   void on_installed() { waiters_->wake_all(); }
-  // The member stops: all waiters are woken, and reads fail from now on.
+  // Wakes all waiters and makes later reads fail, because the member stops.
   void end();
 
  private:
-  // The oldest message of a part, as long as the part begins at `first`.
+  // This is the oldest message of a partition, as long as the partition begins at `first`.
   struct Oldest {
     Offset first = 0;
     Offset offset = 0;
     std::uint64_t time_ms = 0;
   };
 
-  // A call of read() that has not begun yet.
+  // This is a call of read() that has not begun yet.
   struct Request {
     std::vector<service::PartFrom> parts;
     service::ReadLimits limits;
     OnRead done;
     bool has_waited = false;
   };
-  // What a request finds when it looks at the spans of its partitions.
+  // A plan says which of a request's partitions have batches to read, and whether that needs the disk.
   struct Plan {
     std::vector<service::PartRead> parts;
     std::vector<storage::PartWant> wants;
     bool needs_disk = false;
   };
-
-  std::optional<std::string_view> log_of(PartId part) const override;
-  std::optional<service::PartSpan> span(PartId part) const override;
-  void read(std::vector<service::PartFrom> parts, const service::ReadLimits& limits, OnRead done) override;
-  void find_times(std::vector<service::PartSince> parts, OnTimes done) override;
-  std::shared_ptr<void> wait(const std::vector<service::PartFrom>& parts,
-                             std::function<void()> woken) override;
 
   const state::Logs& logs() const { return engine_.replica().decided_state().logs(); }
   void after_step(std::function<void()> again);
@@ -73,10 +75,11 @@ class MemberParts : public service::PartService {
   asio::io_context& io_;
   Engine& engine_;
   const std::shared_ptr<PartWaiters> waiters_;
-  // Reads from the entry cache have a budget of their own, so that consumers which keep up do not wait for those that catch up.
+  // Reads from the entry cache have their own budget, so that consumers that keep up do not wait for those
+  // that catch up.
   const std::shared_ptr<ReadBudget> disk_budget_;
   const std::shared_ptr<ReadBudget> cache_budget_;
-  // A read of so few bytes from the cache never waits.
+  // A read of at most this many bytes from the cache never waits.
   const std::size_t little_bytes_;
   std::list<std::shared_ptr<PartSearch>> searches_;
   std::unordered_map<PartId, Oldest> oldest_;

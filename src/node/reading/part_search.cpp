@@ -8,10 +8,10 @@
 namespace bellwether::node {
 namespace {
 
-// In the units of GroupPicker::work(). A turn takes about a millisecond.
+// The unit is that of GroupPicker::work(). A turn takes about a millisecond.
 constexpr std::uint64_t picking_work_per_turn = 100'000;
 constexpr std::uint64_t work_of_aiming = 16;
-// A caller that names more parts than these has used up its own turn.
+// A caller that names more partitions than this has used up its own turn.
 constexpr std::size_t parts_searched_at_once_max = 2'000;
 
 }  // namespace
@@ -29,7 +29,7 @@ void PartSearch::start(std::function<void(storage::GroupPicker&)> done) {
   go_on();
 }
 
-// What it returns may be called on any thread.
+// The returned function may be called on any thread.
 std::function<void()> PartSearch::continuation() {
   return [&io = io_, weak = weak_from_this()] {
     asio::post(io, [weak] {
@@ -41,7 +41,8 @@ std::function<void()> PartSearch::continuation() {
   };
 }
 
-// The cache lets entries go while the disk is read, so the disk may be needed once more. A read that has groups ends there.
+// The cache may evict entries during a disk read, so the disk may be needed again. A read that already has
+// batches ends instead.
 void PartSearch::go_on() {
   if (!picker_->is_full() && aim_at_disk()) {
     picker_->end_early();
@@ -52,7 +53,7 @@ void PartSearch::go_on() {
   done_(*picker_);
 }
 
-// Returns true if a part wants messages that stand before those in the cache.
+// Returns true if a partition wants messages that precede those in the cache.
 bool PartSearch::aim_at_disk() {
   bool needs_disk = false;
   auto end = ends_.begin();
@@ -65,7 +66,7 @@ bool PartSearch::aim_at_disk() {
   return needs_disk;
 }
 
-// Returns false if that takes another turn.
+// Returns false if the search needs another turn.
 bool PartSearch::read_memory() {
   using Aim = std::pair<Index, storage::PartWant*>;
   const EntryCache& cache = engine_.cache();

@@ -1,5 +1,6 @@
-// node/reading/part_search.hpp: fills a GroupPicker in the log's order: first from the disk, for the parts whose offsets lie before what
-// the entry cache has, and then from that cache. A reader at the end of its parts never touches the disk.
+// node/reading/part_search.hpp: fills a GroupPicker in the order of the log: first from the disk, for
+// partitions whose offsets precede the entry cache, and then from that cache. A consumer that keeps up never
+// touches the disk.
 // Threads: the I/O thread.
 #pragma once
 
@@ -16,11 +17,12 @@ namespace bellwether::node {
 
 class PartSearch : public std::enable_shared_from_this<PartSearch> {
  public:
-  // Each want ends at its `until`, which the engine's cache has heard of. The search stops where its last owner lets go of it.
+  // Each want ends at its `until`, which the engine's cache must have reached. Destroying the search cancels
+  // it.
   PartSearch(asio::io_context& io, Engine& engine, std::vector<storage::PartWant> wants,
              const storage::GroupPicker::Limits& limits);
 
-  // Calls `done` once, maybe at once. Messages that were dropped meanwhile may have been passed over.
+  // Calls `done` once, possibly at once. Messages that were dropped in the meantime may have been skipped.
   void start(std::function<void(storage::GroupPicker&)> done);
 
  private:
@@ -32,7 +34,8 @@ class PartSearch : public std::enable_shared_from_this<PartSearch> {
   asio::io_context& io_;
   Engine& engine_;
   const std::shared_ptr<storage::GroupPicker> picker_;
-  std::vector<Offset> ends_;  // of the picker's wants
+  // These are the original ends of the picker's wants.
+  std::vector<Offset> ends_;
   const StepName name_ = StepName::current();
   std::function<void(storage::GroupPicker&)> done_;
 };

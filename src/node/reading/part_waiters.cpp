@@ -16,21 +16,21 @@ constexpr std::chrono::milliseconds waking_turn{1};
 
 struct PartWaiters::Link {
   Waiter* waiter = nullptr;
-  Line* line = nullptr;
-  std::size_t place = 0;  // in the line
+  WaitList* list = nullptr;
+  std::size_t position = 0;
   Offset offset = 0;
 };
 
 struct PartWaiters::Waiter : std::enable_shared_from_this<Waiter> {
-  ~Waiter() { leave_lines(); }
+  ~Waiter() { leave_lists(); }
 
-  void leave_lines() {
+  void leave_lists() {
     if (owner.expired()) return;
     for (const Link& link : links) {
-      std::vector<Link*>& line = link.line->links;
-      line[link.place] = line.back();
-      line[link.place]->place = link.place;
-      line.pop_back();
+      std::vector<Link*>& list = link.list->links;
+      list[link.position] = list.back();
+      list[link.position]->position = link.position;
+      list.pop_back();
     }
     links.clear();
   }
@@ -38,7 +38,8 @@ struct PartWaiters::Waiter : std::enable_shared_from_this<Waiter> {
   std::weak_ptr<PartWaiters> owner;
   std::function<void()> woken;
   StepName name = StepName::current();
-  std::vector<Link> links;  // never grows beyond what was reserved, since the lines point into it
+  // This vector never grows beyond its reserved size, because the lists point into it.
+  std::vector<Link> links;
   bool is_due = false;
 };
 
@@ -55,15 +56,15 @@ std::shared_ptr<void> PartWaiters::add(const std::vector<service::PartFrom>& par
       queue(*waiter);
       break;
     }
-    Line& line = lines_[from.part];
-    waiter->links.push_back({waiter.get(), &line, line.links.size(), from.offset});
-    line.links.push_back(&waiter->links.back());
+    WaitList& list = lists_[from.part];
+    waiter->links.push_back({waiter.get(), &list, list.links.size(), from.offset});
+    list.links.push_back(&waiter->links.back());
   }
   return waiter;
 }
 
 void PartWaiters::on_decided(const Entry& entry) {
-  if (lines_.empty()) return;
+  if (lists_.empty()) return;
   if (const auto* batch = std::get_if<Batch>(&entry.content)) {
     for (const Group& group : batch->groups) note(group.part, false);
   } else if (const auto* change = std::get_if<SetLog>(&entry.content)) {
@@ -77,17 +78,17 @@ void PartWaiters::on_decided(const Entry& entry) {
 }
 
 void PartWaiters::wake_all() {
-  for (const auto& [part, line] : lines_) note(part, true);
+  for (const auto& [part, list] : lists_) note(part, true);
   has_removal_ = true;
   take_turn_soon();
 }
 
 void PartWaiters::note(PartId part, bool wakes_all) {
-  const auto found = lines_.find(part);
-  if (found == lines_.end() || found->second.links.empty()) return;
-  Line& line = found->second;
-  line.wakes_all = line.wakes_all || wakes_all;
-  if (!std::exchange(line.is_noted, true)) noted_.push_back(part);
+  const auto found = lists_.find(part);
+  if (found == lists_.end() || found->second.links.empty()) return;
+  WaitList& list = found->second;
+  list.wakes_all = list.wakes_all || wakes_all;
+  if (!std::exchange(list.is_noted, true)) noted_.push_back(part);
   take_turn_soon();
 }
 
@@ -103,7 +104,7 @@ void PartWaiters::take_turn_soon() {
   });
 }
 
-// Waiters that are due go first, because they leave the lines of their other parts.
+// Waiters that are due go first, because they leave the lists of their other partitions.
 void PartWaiters::take_turn() {
   const auto until = std::chrono::steady_clock::now() + waking_turn;
   if (std::exchange(has_removal_, false)) note_removed();
@@ -116,7 +117,7 @@ void PartWaiters::take_turn() {
       due_.pop_front();
       if (!waiter) continue;
       waiter->name.begin();
-      waiter->leave_lines();
+      waiter->leave_lists();
       std::exchange(waiter->woken, {})();
     }
     if (std::chrono::steady_clock::now() >= until) break;
@@ -125,23 +126,23 @@ void PartWaiters::take_turn() {
   if (!due_.empty() || !noted_.empty() || has_removal_) take_turn_soon();
 }
 
-// The line of a removed part goes when it is empty, at the next removal at the latest.
+// The list of a removed partition is erased once it is empty, at the next removal at the latest.
 void PartWaiters::note_removed() {
   const state::Logs& logs = logs_();
-  for (auto line = lines_.begin(); line != lines_.end();) {
-    const bool is_removed = logs.find(line->first) == nullptr;
-    if (is_removed) note(line->first, true);
-    line = is_removed && line->second.links.empty() && !line->second.is_noted ? lines_.erase(line)
-                                                                              : std::next(line);
+  for (auto list = lists_.begin(); list != lists_.end();) {
+    const bool is_removed = logs.find(list->first) == nullptr;
+    if (is_removed) note(list->first, true);
+    list = is_removed && list->second.links.empty() && !list->second.is_noted ? lists_.erase(list)
+                                                                              : std::next(list);
   }
 }
 
 void PartWaiters::look_at(PartId part) {
-  Line& line = lines_.at(part);
-  line.is_noted = false;
+  WaitList& list = lists_.at(part);
+  list.is_noted = false;
   const state::Part* const decided = logs_().find(part);
-  const bool wakes_all = std::exchange(line.wakes_all, false) || decided == nullptr;
-  for (const Link* link : line.links) {
+  const bool wakes_all = std::exchange(list.wakes_all, false) || decided == nullptr;
+  for (const Link* link : list.links) {
     if (wakes_all || decided->next > link->offset) queue(*link->waiter);
   }
 }

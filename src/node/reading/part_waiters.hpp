@@ -1,7 +1,8 @@
-// node/reading/part_waiters.hpp: those who wait for more in some parts (docs/internals/kafka.md, KA9). A decided entry only notes which of
-// its parts have waiters. These are looked at and woken in turns of 1 ms, so a thousand of them hold up no append.
-// Cost:    a waiter has no timer, and 40 bytes for each of its parts.
-// Threads: the I/O thread. A waiter may be let go of after this object is gone.
+// node/reading/part_waiters.hpp: the consumers that wait for new messages in their partitions
+// (docs/internals/kafka.md, KA9). A committed entry only marks its partitions. Their waiters are woken later,
+// in turns of 1 ms, so a thousand waiters do not delay an append.
+// Cost:    a waiter has no timer, and takes 40 bytes for each of its partitions.
+// Threads: the I/O thread. A waiter's handle may outlive this object.
 #pragma once
 
 #include <asio/io_context.hpp>
@@ -12,7 +13,7 @@
 #include <vector>
 
 #include "protocol/entry.hpp"
-#include "service/part_service.hpp"
+#include "service/part_reads.hpp"
 #include "state/logs.hpp"
 
 namespace bellwether::node {
@@ -23,7 +24,7 @@ class PartWaiters : public std::enable_shared_from_this<PartWaiters> {
 
   PartWaiters(asio::io_context& io, DecidedLogs logs) : io_(io), logs_(std::move(logs)) {}
 
-  // As PartService::wait().
+  // LogService::wait() has the contract.
   std::shared_ptr<void> add(const std::vector<service::PartFrom>& parts, std::function<void()> woken);
   void on_decided(const Entry& entry);
   void wake_all();
@@ -31,10 +32,11 @@ class PartWaiters : public std::enable_shared_from_this<PartWaiters> {
  private:
   struct Waiter;
   struct Link;
-  struct Line {
+  struct WaitList {
     std::vector<Link*> links;
     bool is_noted = false;
-    bool wakes_all = false;  // also those for whom the part has nothing new
+    // The topic has changed, so even waiters without a new message are woken.
+    bool wakes_all = false;
   };
 
   void note(PartId part, bool wakes_all);
@@ -46,8 +48,8 @@ class PartWaiters : public std::enable_shared_from_this<PartWaiters> {
 
   asio::io_context& io_;
   const DecidedLogs logs_;
-  // A line stays as long as its part does, because a consumer comes back at once.
-  std::unordered_map<PartId, Line> lines_;
+  // A list lives as long as its partition, because a consumer comes back at once.
+  std::unordered_map<PartId, WaitList> lists_;
   std::deque<PartId> noted_;
   std::deque<std::weak_ptr<Waiter>> due_;
   bool has_removal_ = false;

@@ -7,9 +7,10 @@
 namespace bellwether::node {
 namespace {
 
-// A read gets this fraction of the free bytes, and less if others wait. So clients that read again and again end up with equal shares.
+// A read gets this fraction of the free bytes, and less if others wait. So clients that read repeatedly end
+// up with equal shares.
 constexpr std::size_t shares_of_free_bytes = 8;
-// Leases end on any thread and tell nobody, so a full budget with waiters looks again after this time.
+// Leases end on any thread without a notification, so a full budget with waiters polls at this interval.
 constexpr std::chrono::milliseconds full_budget_pause{2};
 constexpr std::chrono::milliseconds sweep_interval{250};
 
@@ -87,7 +88,8 @@ void ReadBudget::admit_next() {
   admit_soon();
 }
 
-// Removes the waiters that are gone or whose time is over. Their turns are chained, so that the sockets are served between them.
+// Removes the waiters that are gone or have timed out. Their turns are chained, so that sockets are served
+// between them.
 void ReadBudget::sweep() {
   const auto now = now_();
   if (now - swept_at_ < sweep_interval) return;

@@ -1,8 +1,10 @@
-// node/reading/read_budget.hpp: bounds the memory that reads of partitions take, from before a read begins until its client has the
-// messages (LG14). The more is in use, the smaller reads get. When nothing is left they wait, first come first served.
+// node/reading/read_budget.hpp: bounds the memory of reads, from before a read begins until its client has
+// received the messages (LG14). Reads get smaller as the budget fills. When it is full they wait, first come,
+// first served.
 // Source:  Choudhury and Hahne, "Dynamic queue length thresholds for shared-memory packet switches", 1998.
-// Bounds:  a read returns its first batch whatever its size, so each of the `reads_at_once_max` running reads may exceed its lease.
-// Threads: the I/O thread. A lease may be destroyed on any.
+// Bounds:  a read returns its first batch whatever its size, so each of the `reads_at_once_max` running reads
+//          may exceed its lease.
+// Threads: the I/O thread. A lease may be destroyed on any thread.
 #pragma once
 
 #include <asio/io_context.hpp>
@@ -23,10 +25,11 @@ class ReadBudget : public std::enable_shared_from_this<ReadBudget> {
   using Counter = std::shared_ptr<std::atomic<std::size_t>>;
 
   static constexpr std::size_t reads_at_once_max = 4;
-  // Smaller reads would spend most of their time on the parts of entries that they do not want.
+  // Smaller reads would spend most of their time on the other partitions' bytes in each entry.
   static constexpr std::size_t lease_bytes_min = 256 * 1024;
-  // A lease counts for one or two such periods. Clients that take nothing would otherwise stop all others. Their bytes still count
-  // for their connections, which give way when all clients together hold too much.
+  // A lease counts for one or two such periods, because clients that never read would otherwise stop all
+  // others. Their bytes still count for their connections, which are closed if all clients together hold too
+  // much.
   static constexpr std::chrono::seconds lease_period{10};
 
   // These bytes are in use until the lease is destroyed.
@@ -46,9 +49,10 @@ class ReadBudget : public std::enable_shared_from_this<ReadBudget> {
   };
 
   struct Waiter {
-    // Is called when the budget has room and all earlier waiters have had their turn, or soon after `until`.
+    // The budget calls this function when it has free bytes and all earlier waiters have had their turn, or
+    // soon after `until`.
     std::function<void()> on_turn;
-    // If this returns true, the waiter is dropped without a call. It may be null.
+    // If this function returns true, the waiter is dropped without a call. It may be null.
     std::function<bool()> is_gone = {};
     Clock::time_point until = Clock::time_point::max();
   };
@@ -60,9 +64,10 @@ class ReadBudget : public std::enable_shared_from_this<ReadBudget> {
   bool has_waiters() const { return !waiters_.empty(); }
   std::size_t used_bytes();
 
-  // Returns the lease of a read that begins now, which may be smaller than the read wants. Ask has_room() first.
+  // Returns the lease of a read that begins now, which may be smaller than wanted. The caller checks
+  // has_room() first.
   std::shared_ptr<Lease> begin_read(std::size_t wanted_bytes);
-  // The caller has resized the lease to what the read has returned.
+  // The caller has resized the lease to the size of the result.
   void end_read();
   // Waiters get their turns in the order of `since`.
   void wait(Waiter waiter, Clock::time_point since);
@@ -78,7 +83,7 @@ class ReadBudget : public std::enable_shared_from_this<ReadBudget> {
   const std::size_t bytes_max_;
   const std::function<Clock::time_point()> now_;
   asio::steady_timer timer_;
-  // The leases of this period and of the one before it.
+  // These count the leases of this period and of the previous one.
   Counter current_;
   Counter previous_;
   Clock::time_point period_began_;

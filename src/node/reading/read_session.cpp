@@ -14,22 +14,21 @@ namespace {
 
 const StepName read_step("read");
 
-// The id of a server-sent event has an offset for each part. So a piece of text has fewer messages if there are more parts than this.
+// The id of a server-sent event has an offset for each partition. So a packet for text has fewer messages if
+// there are more partitions than this.
 constexpr std::size_t parts_in_short_id_max = 8;
 
-// Tails measures a turn by its bytes. Groups and messages take their time even if they are empty, so each counts as so many more.
+// Tails measures a turn in bytes. Batches and messages take time even if they are empty, so each counts as
+// this many additional bytes.
 constexpr std::size_t bytes_for_a_group = 256;
 constexpr std::size_t bytes_for_a_message = 16;
+constexpr std::size_t cheap_steps_bytes_max = 32 * limits::kib;
 
 }  // namespace
 
 ReadSession::ReadSession(service::Service& service, std::shared_ptr<TailReader> reader, ReadRequest request,
-                         service::GrantPtr grant, Events events)
-    : service_(service),
-      reader_(std::move(reader)),
-      request_(std::move(request)),
-      grant_(std::move(grant)),
-      events_(std::move(events)) {}
+                         service::GrantPtr grant)
+    : service_(service), reader_(std::move(reader)), request_(std::move(request)), grant_(std::move(grant)) {}
 
 template <typename Function>
 auto ReadSession::while_running(Function function) {
@@ -44,7 +43,7 @@ auto ReadSession::while_running(Function function) {
 // ---- where it begins
 
 void ReadSession::start() {
-  if (!request_.reader.empty()) return ask_for_places();
+  if (!request_.reader.empty()) return fetch_committed_offsets();
   if (!needs_leader()) return begin(nullptr);
   service_.logs()->confirm(while_running([this](const Packet& answer) {
     const auto* error = std::get_if<ErrorAnswer>(&answer);
@@ -52,7 +51,8 @@ void ReadSession::start() {
   }));
 }
 
-// A follower that comes from another member goes on while nobody leads. Only the leader's word says that its log is gone.
+// A following client that comes from another member can resume during an election. But this member may lag,
+// so it asks the leader before it says that the topic is gone.
 bool ReadSession::needs_leader() const {
   if (request_.local) return false;
   const bool names_offsets = !request_.from || request_.from->kind == ReadFrom::Kind::offset;
@@ -60,8 +60,9 @@ bool ReadSession::needs_leader() const {
   return refuse_log(service_.logs()->logs().find(request_.log)).has_value();
 }
 
-// The latest store comes only when this member has all that was decided, so the same question confirms the logs.
-void ReadSession::ask_for_places() {
+// A read of the latest store waits until this member has all committed entries, so it confirms the topics,
+// too.
+void ReadSession::fetch_committed_offsets() {
   using Found = std::optional<state::Reader>;
   auto look = [name = request_.reader](const state::Store& store) {
     const state::Reader* reader = store.readers().find(name);
@@ -77,7 +78,7 @@ void ReadSession::ask_for_places() {
                         service::StoreService::glance, std::move(look), std::move(done));
 }
 
-void ReadSession::begin(const state::Reader* places) {
+void ReadSession::begin(const state::Reader* committed) {
   const state::NamedLog* log = service_.logs()->logs().find(request_.log);
   if (const auto error = refuse_log(log)) return fail(*error);
   log_ = log->id;
@@ -93,7 +94,8 @@ void ReadSession::begin(const state::Reader* places) {
     std::optional<Offset> named;
     if (from) named = from->kind == ReadFrom::Kind::end ? cursor.end : from->value;
     if (at < request_.offsets.size()) named = request_.offsets[at];
-    if (const auto* place = places != nullptr ? places->find(cursor.part) : nullptr) named = place->next;
+    if (const auto* place = committed != nullptr ? committed->find(cursor.part) : nullptr)
+      named = place->next;
     if (!named) continue;
     const Offset oldest = std::exchange(cursor.next, *named);
     cursor.is_named = true;
@@ -130,12 +132,12 @@ std::optional<ErrorAnswer> ReadSession::refuse_log(const state::NamedLog* log) c
   return std::nullopt;
 }
 
-// Each part that is read and has no cursor yet gets one at its oldest message.
+// Adds a cursor at the oldest message of each requested partition that has none yet.
 void ReadSession::add_cursors(const state::NamedLog& log) {
   const std::size_t end = request_.part ? *request_.part + 1 : log.parts.size();
   for (std::size_t number = request_.part.value_or(0) + cursors_.size(); number < end; ++number) {
     const service::PartSpan span =
-        service_.parts()->span(log.parts[number], grant_).value_or(service::PartSpan{});
+        service_.logs()->span(log.parts[number], grant_).value_or(service::PartSpan{});
     cursors_.push_back({log.parts[number], static_cast<std::uint32_t>(number), span.first, span.next});
   }
 }
@@ -151,12 +153,13 @@ void ReadSession::begin_with_last(std::uint64_t count) {
 
 void ReadSession::go_to_last(std::uint64_t count) {
   for (Cursor& cursor : cursors_) {
-    const Offset oldest = service_.parts()->span(cursor.part, grant_).value_or(service::PartSpan{}).first;
+    const Offset oldest = service_.logs()->span(cursor.part, grant_).value_or(service::PartSpan{}).first;
     cursor.next = std::max(oldest, cursor.end - std::min(count, cursor.end));
   }
 }
 
-// The reader hears its place at once: should this member die before there is a message, it goes on from there at another one.
+// The client learns its position at once. If this member dies before the first message, the client can resume
+// at another one.
 void ReadSession::begin_sending() {
   phase_ = Phase::sending;
   send_place();
@@ -166,9 +169,9 @@ void ReadSession::begin_sending() {
 void ReadSession::find_time() {
   std::vector<service::PartSince> parts;
   for (const Cursor& cursor : cursors_) parts.push_back({cursor.part, request_.from->value});
-  pause_ = Pause::for_answer;
+  pause_ = Pause::for_callback;
   auto done = while_running([this](const auto& times) { times ? on_times(*times) : fail(times.error()); });
-  service_.parts()->find_times(std::move(parts), grant_, std::move(done));
+  service_.logs()->find_times(std::move(parts), grant_, std::move(done));
 }
 
 void ReadSession::on_times(const std::vector<service::PartTime>& times) {
@@ -183,9 +186,18 @@ void ReadSession::on_times(const std::vector<service::PartTime>& times) {
 
 // ---- streaming
 
+// A client that keeps up needs three steps for each message: read, send, and wait again. Cheap steps share
+// one turn, because a thousand such clients are woken together.
 bool ReadSession::send_piece() {
   read_step.begin();
-  if (is_done() || pause_ != Pause::none || reader_->is_full()) return false;
+  is_in_turn_ = true;
+  const std::uint64_t until = sent_bytes_ + cheap_steps_bytes_max;
+  for (int steps = 0; steps < 3 && sent_bytes_ < until && can_step(); ++steps) step();
+  is_in_turn_ = false;
+  return can_step();
+}
+
+void ReadSession::step() {
   if (groups_.empty()) lease_.reset();
   if (phase_ == Phase::finding_time) {
     find_time();
@@ -196,7 +208,6 @@ bool ReadSession::send_piece() {
   } else if (!notice_changes()) {
     std::exchange(was_woken_, false) || has_unread() ? read() : on_all_read();
   }
-  return false;
 }
 
 bool ReadSession::has_unread() const {
@@ -221,10 +232,10 @@ void ReadSession::wait_for_messages() {
     was_woken_ = true;
     go_on();
   });
-  waiting_ = service_.parts()->wait(parts_to_read(), grant_, std::move(woken));
+  waiting_ = service_.logs()->wait(parts_to_read(), grant_, std::move(woken));
 }
 
-// Returns true if the log is gone, or if it has got parts that the session now reads, too. Either way the turn is over.
+// Returns true if the topic is gone, or has new partitions that the session now reads, too.
 bool ReadSession::notice_changes() {
   const state::NamedLog* log = service_.logs()->logs().find(log_);
   if (log == nullptr) return fail_removed(), true;
@@ -235,7 +246,8 @@ bool ReadSession::notice_changes() {
   return true;
 }
 
-// A follower names all parts, because one that was at its end a moment ago may have a message that stands before those of the others.
+// A following session reads all partitions, because one that was at its end a moment ago may now have a
+// message that precedes those of the others.
 std::vector<service::PartFrom> ReadSession::parts_to_read() const {
   std::vector<service::PartFrom> parts;
   for (const Cursor& cursor : cursors_) {
@@ -249,21 +261,21 @@ ReadSession::Cursor& ReadSession::cursor_of(PartId part) {
 }
 
 void ReadSession::read() {
-  pause_ = Pause::for_answer;
+  pause_ = Pause::for_callback;
   const std::vector<service::PartFrom> asked = parts_to_read();
   const service::ReadLimits bounds{
       .bytes_max = std::min(limits::messages_answer_bytes_max, reader_->share()),
-      .groups_max = limits::message_runs_max,
+      .groups_max = GroupQueue::groups_max(reader_->forms()),
       .is_gone = [this, weak = weak_from_this()] { return weak.expired() || is_done(); }};
   auto done = while_running([this, asked](tl::expected<service::PartsRead, ErrorAnswer> answer) {
     if (answer) return on_read(asked, *std::move(answer));
     answer.error().code == ErrorCode::leaving ? end("leaving") : fail(answer.error());
   });
-  service_.parts()->read(asked, bounds, grant_, std::move(done));
+  service_.logs()->read(asked, bounds, grant_, std::move(done));
 }
 
 void ReadSession::on_read(const std::vector<service::PartFrom>& asked, service::PartsRead read) {
-  // A new part may have messages that stand before these groups, so all are read again.
+  // A new partition may have messages that precede these batches, so the read is repeated.
   if (notice_changes()) return;
   bool is_damaged = false;
   for (std::size_t at = 0; at < asked.size(); ++at) {
@@ -277,11 +289,11 @@ void ReadSession::on_read(const std::vector<service::PartFrom>& asked, service::
       return go_on();
     }
     is_damaged = is_damaged || part.fault == service::PartFault::unreadable;
-    // Nothing but a gap stands behind the cursor (LG13).
+    // Only a gap follows the cursor (LG13).
     if (read.groups.empty() && part.fault == service::PartFault::none)
       cursor.next = std::max(cursor.next, std::min(part.next, cursor.end));
   }
-  // Groups of other parts may stand behind the damaged entry, and would overtake its messages.
+  // Batches of other partitions may follow the damaged entry, and would overtake its messages.
   if (is_damaged && (read.groups.empty() || asked.size() > 1)) return wait_for_repair(read.damage);
   repaired_by_.reset();
   sent_bytes_ += (asked.size() + read.groups.size()) * bytes_for_a_group;
@@ -298,7 +310,8 @@ void ReadSession::take(StoredGroup group) {
   Cursor& cursor = cursor_of(group.part);
   const Offset first = std::max(group.offset, cursor.next);
   if (first >= cursor.end) {
-    // The group came after the session began. Whatever of this part stands before it is in the queue, or is a gap.
+    // The batch was appended after the session began. Every earlier offset of the partition is in the queue,
+    // or in a gap.
     if (groups_.empty()) cursor.next = std::max(cursor.next, cursor.end);
     return;
   }
@@ -310,10 +323,12 @@ void ReadSession::take(StoredGroup group) {
   cursor.next = first + passed;
 }
 
-// The time is for each place anew: what is damaged comes in pieces (S6).
+// The timeout starts again after each successful read, because a damaged range is repaired in chunks (S6). A
+// member without peers has nowhere to fetch it from.
 void ReadSession::wait_for_repair(const std::string& damage) {
   if (!repaired_by_) repaired_by_ = Clock::now() + repaired_within;
-  if (Clock::now() >= *repaired_by_)
+  const bool is_alone = std::get<MembersAnswer>(service_.members()).members.size() < 2;
+  if (is_alone || Clock::now() >= *repaired_by_)
     return fail(
         refusal(ErrorCode::retry, "this member cannot read its log: " + damage, "ask another member"));
   pause_ = Pause::for_repair;
@@ -325,7 +340,7 @@ void ReadSession::on_readable() {
 
 void ReadSession::go_on() {
   pause_ = Pause::none;
-  events_.on_ready();
+  if (!is_in_turn_) events.on_ready();
 }
 
 GroupQueue::Room ReadSession::room() const {
@@ -333,13 +348,13 @@ GroupQueue::Room ReadSession::room() const {
   if (reader_->writes_text()) count /= 1 + (cursors_.size() - 1) / parts_in_short_id_max;
   if (request_.limit) count = std::min(count, *request_.limit - sent_count_);
   const std::size_t bytes = reader_->writes_text() ? text_piece_bytes_max : limits::messages_answer_bytes_max;
-  return {static_cast<std::uint32_t>(count), std::min(bytes, reader_->share())};
+  return {static_cast<std::uint32_t>(count), std::min(bytes, reader_->share()), reader_->forms()};
 }
 
 void ReadSession::make_piece() {
   const GroupQueue::Room room = this->room();
   if (service_.workers().takes_at_once(groups_.cost(room))) return send(groups_.take(room));
-  pause_ = Pause::for_answer;
+  pause_ = Pause::for_callback;
   auto work = [groups = std::exchange(groups_, {}), room]() mutable {
     LogMessages messages = groups.take(room);
     return std::pair(std::move(groups), std::move(messages));
@@ -386,7 +401,7 @@ void ReadSession::send_place() {
 
 // ---- the end
 
-// A session that has not found its beginning has no place to tell.
+// A session that has not found its first offsets has no position to report.
 void ReadSession::end(const std::string& reason) {
   if (is_done()) return;
   if (phase_ != Phase::sending) {
@@ -395,7 +410,7 @@ void ReadSession::end(const std::string& reason) {
   }
   ReadPlace last = place();
   last.end = reason;
-  answer_last(Packet(std::move(last)));
+  send_last(Packet(std::move(last)));
 }
 
 void ReadSession::fail_dropped(const Cursor& cursor, Offset first) {
@@ -414,12 +429,12 @@ void ReadSession::fail_removed() {
                "a log that gets this name again is another one, and begins at 0"));
 }
 
-void ReadSession::fail(const ErrorAnswer& error) { answer_last(Packet(error)); }
+void ReadSession::fail(const ErrorAnswer& error) { send_last(Packet(error)); }
 
-void ReadSession::answer_last(const Packet& packet) {
+void ReadSession::send_last(const Packet& packet) {
   abandon();
   reader_->end(packet);
-  events_.on_done();
+  events.on_done();
 }
 
 void ReadSession::abandon() {

@@ -1,14 +1,15 @@
-// node/reading/read_session.hpp: one `read` request being answered: streams the decided messages of a named log, of one part or of all
-// in the cluster's order, as fast as its reader takes them (docs/protocol.md, "read"). It first has the leader confirm what is
-// decided (Q2), unless it is local, or only goes on following a log whose id it knows.
+// node/reading/read_session.hpp: streams the committed messages of a topic to one client, as fast as the
+// client reads. It serves `read`, `tail` and their HTTP forms (docs/protocol.md, "Reading"). It reads one
+// partition, or all of them in the order of the log. It first has the leader confirm the commit index (Q2),
+// unless the request is local or only resumes following a topic whose id it knows.
 //
 //   asking ──┬────────────────────────────┬──▶ sending ──▶ done
 //            ├──▶ finding_time ───────────┤
 //            └──▶ counting ──▶ skipping ──┘
 //
-// The last N messages of several parts are among the last N offsets of each. The session counts the messages there, since a gap
-// (LG13) has none, and then passes over all but N.
-// Threads: the I/O thread. A worker unpacks record batches.
+// The last N messages of several partitions are among the last N offsets of each. The session counts the
+// messages there, because a gap (LG13) has none, and then skips all but N.
+// Threads: the I/O thread. A worker decompresses record batches.
 #pragma once
 
 #include <chrono>
@@ -22,7 +23,6 @@
 #include "node/reading/log_session.hpp"
 #include "node/reading/tail_reader.hpp"
 #include "service/log_service.hpp"
-#include "service/part_service.hpp"
 #include "service/service.hpp"
 
 namespace bellwether::state {
@@ -33,13 +33,12 @@ namespace bellwether::node {
 
 class ReadSession : public LogSession, public std::enable_shared_from_this<ReadSession> {
  public:
-  // The service is that of a member, and the grant may read the log.
+  // The service belongs to a member, and the caller has checked that the grant may read the topic.
   ReadSession(service::Service& service, std::shared_ptr<TailReader> reader, ReadRequest request,
-              service::GrantPtr grant, Events events);
+              service::GrantPtr grant);
 
   void start() override;
   std::uint64_t sent_bytes() const override { return sent_bytes_; }
-  bool is_woken_by_own_parts() const override { return true; }
   void on_readable() override;
   void keep_alive() override;
   void end(const std::string& reason) override;
@@ -49,14 +48,15 @@ class ReadSession : public LogSession, public std::enable_shared_from_this<ReadS
  private:
   using Clock = std::chrono::steady_clock;
   enum class Phase { asking, finding_time, counting, skipping, sending, done };
-  enum class Pause { none, for_answer, for_messages, for_repair };
+  enum class Pause { none, for_callback, for_messages, for_repair };
   struct Cursor {
     PartId part{};
     std::uint32_t number = 0;
     Offset next = 0;
-    // The part's end when the session began. While the session follows, it is the latest end that it has seen.
+    // The partition ended here when the session began. A following session updates it with each read.
     Offset end = 0;
-    // The request or its reader has named the offset to begin at. Otherwise it begins with what is kept when the first piece is read.
+    // The request or its consumer group has named the first offset, so it is an error if that offset was
+    // dropped. Otherwise the cursor begins with the oldest message that the first read finds.
     bool is_named = false;
   };
 
@@ -65,9 +65,9 @@ class ReadSession : public LogSession, public std::enable_shared_from_this<ReadS
   auto while_running(Function function);
 
   bool needs_leader() const;
-  void ask_for_places();
-  // `places` is null unless the request names a reader that the cluster knows.
-  void begin(const state::Reader* places);
+  void fetch_committed_offsets();
+  // `committed` is null unless the request names a consumer group that exists.
+  void begin(const state::Reader* committed);
   std::optional<ErrorAnswer> refuse_log(const state::NamedLog* log) const;
   void add_cursors(const state::NamedLog& log);
   void begin_with_last(std::uint64_t count);
@@ -77,6 +77,8 @@ class ReadSession : public LogSession, public std::enable_shared_from_this<ReadS
   void on_times(const std::vector<service::PartTime>& times);
 
   bool send_piece() override;
+  bool can_step() const { return !is_done() && pause_ == Pause::none && !reader_->is_full(); }
+  void step();
   bool is_following() const { return request_.follow && phase_ == Phase::sending; }
   bool has_unread() const;
   void on_all_read();
@@ -98,25 +100,25 @@ class ReadSession : public LogSession, public std::enable_shared_from_this<ReadS
   void fail_dropped(const Cursor& cursor, Offset first);
   void fail_removed();
   void fail(const ErrorAnswer& error);
-  void answer_last(const Packet& packet);
+  void send_last(const Packet& packet);
 
   service::Service& service_;
   const std::shared_ptr<TailReader> reader_;
   const ReadRequest request_;
   const service::GrantPtr grant_;
-  const Events events_;
   Phase phase_ = Phase::asking;
-  Pause pause_ = Pause::for_answer;
+  Pause pause_ = Pause::for_callback;
   LogId log_ = no_log_id;
-  // By the numbers of their parts.
+  // The cursors are ordered by partition number.
   std::vector<Cursor> cursors_;
   GroupQueue groups_;
-  // The last read counts in the budget for reads until the connection has taken its messages (LG14).
+  // The last read counts in the read budget until the connection has taken its messages (LG14).
   std::shared_ptr<void> lease_;
   std::shared_ptr<void> waiting_;
-  // The parts have woken the session, which has not read them since.
+  // A partition has woken the session, which has not read since.
   bool was_woken_ = false;
-  // While counting, the messages that were seen; while skipping, those that are still to be passed over.
+  bool is_in_turn_ = false;
+  // This number grows while the session counts, and falls to 0 while it skips.
   std::uint64_t counted_ = 0;
   std::uint64_t sent_count_ = 0;
   std::uint64_t sent_bytes_ = 0;

@@ -11,7 +11,7 @@ namespace bellwether::node {
 // One piece that waits is enough.
 class TailReading::Queue : public TailReader {
  public:
-  explicit Queue(service::Service::OnMore on_more) : on_more_(std::move(on_more)) {}
+  explicit Queue(std::function<void()> on_more) : on_more_(std::move(on_more)) {}
 
   bool is_full() const override { return !packets_.empty(); }
   bool writes_text() const override { return true; }
@@ -44,22 +44,17 @@ class TailReading::Queue : public TailReader {
   }
 
  private:
-  service::Service::OnMore on_more_;
+  std::function<void()> on_more_;
   std::deque<Packet> packets_;
   std::size_t share_ = limits::messages_answer_bytes_max;
   std::size_t held_ = 0;
 };
 
-TailReading::TailReading(Tails& tails, const TailRequest& request, service::Service::OnMore on_more)
+TailReading::TailReading(Tails& tails, const service::StreamRequest& request, service::GrantPtr grant,
+                         std::function<void()> on_more)
     : tails_(tails),
       queue_(std::make_shared<Queue>(std::move(on_more))),
-      session_(tails.open(queue_, request)) {}
-
-TailReading::TailReading(Tails& tails, const ReadRequest& request, service::Service& service,
-                         service::GrantPtr grant, service::Service::OnMore on_more)
-    : tails_(tails),
-      queue_(std::make_shared<Queue>(std::move(on_more))),
-      session_(tails.open(queue_, request, service, std::move(grant))) {}
+      session_(tails.open(queue_, request, std::move(grant))) {}
 
 TailReading::~TailReading() {
   queue_->abandon();

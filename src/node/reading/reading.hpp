@@ -6,15 +6,14 @@
 #include <optional>
 
 #include "node/reading/tails.hpp"
-#include "service/service.hpp"
+#include "service/log_service.hpp"
 
 namespace bellwether::node {
 
-class TailReading : public service::Service::Reading {
+class TailReading : public service::MessageStream {
  public:
-  TailReading(Tails& tails, const TailRequest& request, service::Service::OnMore on_more);
-  TailReading(Tails& tails, const ReadRequest& request, service::Service& service, service::GrantPtr grant,
-              service::Service::OnMore on_more);
+  TailReading(Tails& tails, const service::StreamRequest& request, service::GrantPtr grant,
+              std::function<void()> on_more);
   ~TailReading() override;
   TailReading(const TailReading&) = delete;
   TailReading& operator=(const TailReading&) = delete;

@@ -5,6 +5,7 @@
 
 #include "node/reading/backup_session.hpp"
 #include "node/reading/read_session.hpp"
+#include "node/reading/tail_adapter.hpp"
 
 namespace bellwether::node {
 namespace {
@@ -32,64 +33,61 @@ class ConnectionReader : public TailReader {
 
 }  // namespace
 
-Tails::Tails(asio::io_context& io, Engine& engine) : io_(io), engine_(engine), keep_alive_timer_(io) {
+Tails::Tails(asio::io_context& io, Engine& engine, service::Service& service)
+    : io_(io), engine_(engine), service_(service), keep_alive_timer_(io) {
   keep_alive_later();
 }
 
-void Tails::add(const Asker& reader, const TailRequest& request) {
-  add_session<TailSession>(reader, io_, engine_, std::make_shared<ConnectionReader>(reader), request);
+void Tails::add(const Asker& reader, const service::StreamRequest& request) {
+  const auto& grant = reader.connection->standing().grant;
+  add_session(reader.connection.get(),
+              make_reading(std::make_shared<ConnectionReader>(reader), request,
+                           grant ? std::make_shared<const access::Grant>(*grant) : service::GrantPtr()));
 }
 
 void Tails::add(const Asker& reader, const BackupRequest& request) {
-  add_session<BackupSession>(reader, io_, engine_, std::make_shared<ConnectionReader>(reader), request);
+  add_session(
+      reader.connection.get(),
+      std::make_shared<BackupSession>(io_, engine_, std::make_shared<ConnectionReader>(reader), request));
 }
 
-void Tails::add(const Asker& reader, const ReadRequest& request, service::Service& service) {
-  const auto& grant = reader.connection->standing().grant;
-  add_session<ReadSession>(reader, service, std::make_shared<ConnectionReader>(reader), request,
-                           grant ? std::make_shared<const access::Grant>(*grant) : service::GrantPtr());
+std::shared_ptr<LogSession> Tails::make_reading(std::shared_ptr<TailReader> reader,
+                                                const service::StreamRequest& request,
+                                                service::GrantPtr grant) {
+  const auto* tail = std::get_if<TailRequest>(&request);
+  if (tail == nullptr)
+    return std::make_shared<ReadSession>(service_, std::move(reader), std::get<ReadRequest>(request),
+                                         std::move(grant));
+  const auto adapter = std::make_shared<TailAdapter>(std::move(reader), *tail, service_.workers());
+  const auto session =
+      std::make_shared<ReadSession>(service_, adapter, read_request_of(*tail), std::move(grant));
+  adapter->on_room = turn_giver(session);
+  return session;
 }
 
-template <typename Session, typename... Arguments>
-void Tails::add_session(const Asker& reader, Arguments&&... arguments) {
-  auto* connection = reader.connection.get();
+std::function<void()> Tails::turn_giver(const std::shared_ptr<LogSession>& session) {
+  return [this, weak = std::weak_ptr(session)] {
+    if (const auto alive = weak.lock()) queue_turn(alive);
+  };
+}
+
+void Tails::add_session(transport::Connection* connection, const std::shared_ptr<LogSession>& session) {
+  session->events = {turn_giver(session),
+                     [this, connection] { asio::post(io_, [this, connection] { start_next(connection); }); }};
   auto& queue = queues_[connection];
-  auto on_done = [this, connection] { asio::post(io_, [this, connection] { start_next(connection); }); };
-  queue.push_back(make<Session>(std::move(on_done), std::forward<Arguments>(arguments)...));
+  queue.push_back(session);
   if (queue.size() > 1) return;
   connection->on_output_drained = [this, connection] {
     const auto found = queues_.find(connection);
     if (found != queues_.end()) queue_turn(found->second.front());
   };
-  queue.front()->start();
+  session->start();
 }
 
-template <typename Session, typename... Arguments>
-std::shared_ptr<LogSession> Tails::make(std::function<void()> on_done, Arguments&&... arguments) {
-  const auto own = std::make_shared<std::weak_ptr<Session>>();
-  LogSession::Events events;
-  events.on_ready = [this, own] {
-    if (const auto session = own->lock()) queue_turn(session);
-  };
-  events.on_done = std::move(on_done);
-  auto session = std::make_shared<Session>(std::forward<Arguments>(arguments)..., std::move(events));
-  *own = session;
-  return session;
-}
-
-std::weak_ptr<LogSession> Tails::open(std::shared_ptr<TailReader> reader, const TailRequest& request) {
-  return open_session<TailSession>(io_, engine_, std::move(reader), request);
-}
-
-std::weak_ptr<LogSession> Tails::open(std::shared_ptr<TailReader> reader, const ReadRequest& request,
-                                      service::Service& service, service::GrantPtr grant) {
-  return open_session<ReadSession>(service, std::move(reader), request, std::move(grant));
-}
-
-template <typename Session, typename... Arguments>
-std::weak_ptr<LogSession> Tails::open_session(Arguments&&... arguments) {
-  auto on_done = [this] { asio::post(io_, [this] { forget_done(); }); };
-  const auto session = make<Session>(std::move(on_done), std::forward<Arguments>(arguments)...);
+std::weak_ptr<LogSession> Tails::open(std::shared_ptr<TailReader> reader,
+                                      const service::StreamRequest& request, service::GrantPtr grant) {
+  const auto session = make_reading(std::move(reader), request, std::move(grant));
+  session->events = {turn_giver(session), [this] { asio::post(io_, [this] { forget_done(); }); }};
   others_.push_back(session);
   session->start();
   return session;
@@ -104,14 +102,6 @@ std::vector<std::shared_ptr<LogSession>> Tails::being_read() const {
   auto sessions = others_;
   for (const auto& [connection, queue] : queues_) sessions.push_back(queue.front());
   return sessions;
-}
-
-void Tails::advance() {
-  const auto wake = [this](const std::shared_ptr<LogSession>& session) {
-    if (!session->is_woken_by_own_parts()) queue_turn(session);
-  };
-  for (const auto& session : others_) wake(session);
-  for (const auto& [connection, queue] : queues_) wake(queue.front());
 }
 
 void Tails::queue_turn(const std::shared_ptr<LogSession>& session) {

@@ -12,25 +12,25 @@
 #include <string>
 #include <vector>
 
-#include "node/reading/tail_session.hpp"
+#include "node/engine/engine.hpp"
+#include "node/reading/log_session.hpp"
+#include "node/reading/tail_reader.hpp"
+#include "service/log_service.hpp"
 #include "service/service.hpp"
 
 namespace bellwether::node {
 
 class Tails {
  public:
-  Tails(asio::io_context& io, Engine& engine);
+  // The service is that of this member, and need not be constructed yet.
+  Tails(asio::io_context& io, Engine& engine, service::Service& service);
 
-  void add(const Asker& reader, const TailRequest& request);
+  void add(const Asker& reader, const service::StreamRequest& request);
   void add(const Asker& reader, const BackupRequest& request);
-  // The service is that of this member.
-  void add(const Asker& reader, const ReadRequest& request, service::Service& service);
   // Started, and kept here until it is done or abandoned: then forget_done().
-  std::weak_ptr<LogSession> open(std::shared_ptr<TailReader> reader, const TailRequest& request);
-  std::weak_ptr<LogSession> open(std::shared_ptr<TailReader> reader, const ReadRequest& request,
-                                 service::Service& service, service::GrantPtr grant);
+  std::weak_ptr<LogSession> open(std::shared_ptr<TailReader> reader, const service::StreamRequest& request,
+                                 service::GrantPtr grant);
   void forget_done();
-  void advance();  // more is decided
   void queue_turn(const std::shared_ptr<LogSession>& session);
   void on_closed(const transport::Connection& connection);
   void on_readable();  // what could not be read can be read again, some of it
@@ -39,13 +39,10 @@ class Tails {
  private:
   using Queue = std::deque<std::shared_ptr<LogSession>>;  // the front one is being answered
 
-  // `arguments` are those of the session's constructor, which takes its events behind them.
-  template <typename Session, typename... Arguments>
-  std::shared_ptr<LogSession> make(std::function<void()> on_done, Arguments&&... arguments);
-  template <typename Session, typename... Arguments>
-  void add_session(const Asker& reader, Arguments&&... arguments);
-  template <typename Session, typename... Arguments>
-  std::weak_ptr<LogSession> open_session(Arguments&&... arguments);
+  std::shared_ptr<LogSession> make_reading(std::shared_ptr<TailReader> reader,
+                                           const service::StreamRequest& request, service::GrantPtr grant);
+  std::function<void()> turn_giver(const std::shared_ptr<LogSession>& session);
+  void add_session(transport::Connection* connection, const std::shared_ptr<LogSession>& session);
   void take_turns_soon();
   void take_turns();
   void start_next(const transport::Connection* connection);
@@ -54,6 +51,7 @@ class Tails {
 
   asio::io_context& io_;
   Engine& engine_;
+  service::Service& service_;
   std::map<const transport::Connection*, Queue> queues_;
   std::vector<std::shared_ptr<LogSession>> others_;  // of readers that are no connections
   std::deque<std::weak_ptr<LogSession>> turns_;      // who may have something to send, in order

@@ -33,47 +33,11 @@ class MemoryLog : public storage::LogStore {
   void read(Index from, Index end, std::size_t bytes_max, ReadDone done) override {
     reads.push_back([done = std::move(done), found = entries_of(from, end, bytes_max)] { done(found); });
   }
-  void read_messages(Offset from, Index end, std::size_t bytes_max, MessagesDone done) override {
-    if (drops_reads) {
-      reads.push_back(
-          [done = std::move(done)] { done(failure(storage::LogError::dropped, "it was dropped")); });
-      return;
-    }
-    if (is_damaged) {
-      reads.push_back([this, done = std::move(done)] {
-        ++damaged_reads;
-        done(failure(storage::LogError::damaged, "it is damaged"));
-      });
-      return;
-    }
-    storage::EntriesFrom found{.first = 1, .offset = 0, .entries = {}};
-    while (found.offset + entries.at(found.first - 1)->message_count() <= from) {
-      found.offset += entries.at(found.first++ - 1)->message_count();
-    }
-    found.entries = entries_of(found.first, end, bytes_max);
-    reads.push_back([done = std::move(done), found = std::move(found)] { done(found); });
-  }
-  void find_time(std::uint64_t time_ms, Index end, TimeDone done) override {
-    if (is_damaged) {
-      reads.push_back([this, done = std::move(done)] {
-        ++damaged_reads;
-        done(failure(storage::LogError::damaged, "it is damaged"));
-      });
-      return;
-    }
-    std::optional<Offset> found;
-    Offset next = 0;
-    for (Index i = 1; i < end && !found; ++i) {
-      const auto& entry = entries.at(i - 1);
-      if (next >= the_base.next_offset && entry->message_count() > 0 && entry->time_ms >= time_ms)
-        found = next;
-      next += entry->message_count();
-    }
-    reads.push_back([done = std::move(done), found] { done(found); });
-  }
+  void read_messages(Offset, Index, std::size_t, MessagesDone) override {}
   void read_parts(std::shared_ptr<storage::GroupPicker> picker, Index end,
                   std::function<void()> done) override {
     reads.push_back([this, picker = std::move(picker), end, done = std::move(done)] {
+      if (is_damaged) ++damaged_reads;
       Offset offset = 0;
       for (Index index = 1; index < end && !is_damaged; ++index) {
         const Entry& entry = *entries.at(index - 1);
@@ -131,7 +95,6 @@ class MemoryLog : public storage::LogStore {
   std::vector<storage::EncodedCheckpoint> checkpoints;
   std::vector<CheckpointDone> checkpoints_done;
   storage::BaseMark the_base;
-  bool drops_reads = false;
   bool is_damaged = false;
   int damaged_reads = 0;
   std::vector<replication::RepairedEntry> repairs;

@@ -10,7 +10,7 @@
 #include <utility>
 #include <vector>
 
-#include "service/service.hpp"
+#include "idle_service.hpp"
 #include "service/store_service.hpp"
 
 namespace bellwether::service {
@@ -88,7 +88,7 @@ class FakeStore : public StoreService {
   }
 };
 
-class FakeNode : public Service {
+class FakeNode : public IdleService {
  public:
   Packet status() override {
     StatusAnswer answer;
@@ -116,14 +116,7 @@ class FakeNode : public Service {
     if (has_leader) answer.leader = LeaderInfo{NodeId{2}, "127.0.0.1:8002"};
     return answer;
   }
-  std::vector<Sighting> elections() override { return {}; }
-  std::vector<Check> readiness() override { return {}; }
   bool is_known_as(std::string_view) override { return true; }
-  std::string metrics() override { return {}; }
-  void on_refused(Speaker, ErrorCode) override {}
-  void append(AppendRequest request, OnAnswered) override { appended.push_back(std::move(request)); }
-  void register_producer(ClientName, OnAnswered) override {}
-  std::unique_ptr<Reading> read(const TailRequest&, OnMore) override { return nullptr; }
   WorkService& workers() override { return keys.workers(); }
   StoreService* store() override { return is_member ? &keys : nullptr; }
 
@@ -131,7 +124,6 @@ class FakeNode : public Service {
   bool is_member = true;
   bool has_leader = true;
   std::function<void(StatusAnswer&)> change_status;
-  std::vector<AppendRequest> appended;
   FakeStore keys;
 };
 

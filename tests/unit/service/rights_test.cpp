@@ -150,7 +150,7 @@ TEST(LogRights, OfAPrefixReachTheFirstLogOnlyIfItCoversThatName) {
     EXPECT_TRUE(refuse_packet(program_with("read=orders append=orders"), packet)) << packet.index();
     EXPECT_FALSE(refuse_packet(program_with("read=mess append=messages"), packet)) << packet.index();
   }
-  EXPECT_TRUE(refuse_tail(grant_of("billing read=orders"), {}));
+  EXPECT_TRUE(IdleLogs().open_stream(TailRequest{}, grant_of("billing read=orders"), {})->take());
   EXPECT_TRUE(refuse_append(grant_of("billing append=orders"), {}));
   EXPECT_FALSE(refuse_packet(program_with("append=orders"), RegisterRequest{}));
 }
@@ -357,18 +357,22 @@ TEST_F(StoreRights, NeitherAKnownSessionNorAnOpenClusterCostsARoundToTheLeader) 
 }
 
 TEST(LogRights, AreJudgedByTheService) {
-  FakeNode node;
-  Service& service = node;
+  struct Logs : IdleLogs {
+    void append(AppendRequest request, OnAnswered) override { appended.push_back(std::move(request)); }
+    using IdleLogs::append;
+    std::vector<AppendRequest> appended;
+  } node;
+  LogService& service = node;
   int refusals = 0;
   const auto count = [&](const Packet& answer) {
     if (std::get<ErrorAnswer>(answer).code == ErrorCode::refused) ++refusals;
   };
   const GrantPtr appender = grant_of("billing append");
-  service.append({}, grant_of("billing read"), count);
+  service.append(AppendRequest{}, grant_of("billing read"), count);
   service.append(fenced_append(), appender, count);
   service.new_producer(grant_of("billing read"), count);
-  service.move_leader(NodeId{2}, appender, count);
-  count(service.read({}, appender, [] {})->take().value());
+  FakeNode().move_leader(NodeId{2}, appender, count);
+  count(service.open_stream(TailRequest{}, appender, [] {})->take().value());
   EXPECT_EQ(refusals, 5);
   AppendRequest forged;
   forged.client = "batch";

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "samples.hpp"
+#include "storage/group_picker.hpp"
 #include "storage/index_file.hpp"
 
 namespace bellwether::storage::time_search_test {
@@ -36,12 +37,16 @@ std::vector<std::vector<Record>> batches_at(const std::vector<std::uint64_t>& ti
   return batches;
 }
 
-std::optional<Offset> find(LogStore& store, std::uint64_t time_ms, Index end) {
-  std::promise<Result<std::optional<Offset>>> answer;
-  store.find_time(time_ms, end, [&](auto found) { answer.set_value(std::move(found)); });
-  const auto found = answer.get_future().get();
-  EXPECT_TRUE(found) << found.error().what;
-  return found ? *found : std::nullopt;
+// The entries before `end` have so many messages.
+std::optional<Offset> find(LogStore& store, std::uint64_t time_ms, Index end, Offset messages) {
+  const PartWant want{.part = messages_part, .until = messages, .since_ms = time_ms};
+  const auto picker = std::make_shared<GroupPicker>(
+      std::vector{want}, GroupPicker::Limits{.bytes_max = 1, .groups_max = 1, .wants_bytes = false});
+  std::promise<void> done;
+  store.read_parts(picker, end, [&done] { done.set_value(); });
+  done.get_future().wait();
+  EXPECT_EQ(picker->damage(), "");
+  return picker->groups().empty() ? std::nullopt : std::optional(picker->groups().front().offset);
 }
 
 // In the log as a restart finds it. Entry N brings message N - 1.
@@ -53,7 +58,8 @@ void expect_right_places(const Image& image, const std::vector<std::uint64_t>& t
     const auto first = std::ranges::find_if(times_ms, [asked](std::uint64_t time) { return time >= asked; });
     const auto expected =
         first == times_ms.end() ? std::nullopt : std::optional<Offset>(first - times_ms.begin());
-    EXPECT_EQ(find(*log->store, asked, times_ms.size() + 1), expected) << "from " << asked << " ms on";
+    EXPECT_EQ(find(*log->store, asked, times_ms.size() + 1, times_ms.size()), expected)
+        << "from " << asked << " ms on";
   }
 }
 
@@ -101,10 +107,10 @@ TEST(TimeSearch, EntriesWithoutMessagesCountForNothing) {
   MemoryFolder folder(test::image_of(batches));
   const auto log = test::open(folder);
   ASSERT_TRUE(log) << log.error().what;
-  EXPECT_EQ(find(*log->store, 1'000, 401), 0u);
-  EXPECT_EQ(find(*log->store, 1'001, 401), 1u);
-  EXPECT_EQ(find(*log->store, 2'001, 401), std::nullopt);
-  EXPECT_EQ(find(*log->store, test::sample_time_ms, 401), std::nullopt);
+  EXPECT_EQ(find(*log->store, 1'000, 401, 2), 0u);
+  EXPECT_EQ(find(*log->store, 1'001, 401, 2), 1u);
+  EXPECT_EQ(find(*log->store, 2'001, 401, 2), std::nullopt);
+  EXPECT_EQ(find(*log->store, test::sample_time_ms, 401, 2), std::nullopt);
 }
 
 TEST(TimeSearch, WhatWasTruncatedIsNotFoundAndWhatTookItsPlaceIs) {
@@ -137,10 +143,10 @@ TEST(TimeSearch, WhatWasDroppedDoesNotCount) {
   const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(10);
   while (log->store->base().index < 20 && std::chrono::steady_clock::now() < deadline)
     std::this_thread::yield();
-  EXPECT_EQ(find(*log->store, 0, 41), 20u);
-  EXPECT_EQ(find(*log->store, 10, 41), 20u);
-  EXPECT_EQ(find(*log->store, 30, 41), 29u);
-  EXPECT_EQ(find(*log->store, 10, 21), std::nullopt);
+  EXPECT_EQ(find(*log->store, 0, 41, 40), 20u);
+  EXPECT_EQ(find(*log->store, 10, 41, 40), 20u);
+  EXPECT_EQ(find(*log->store, 30, 41, 40), 29u);
+  EXPECT_EQ(find(*log->store, 10, 21, 20), std::nullopt);
 }
 
 }  // namespace

@@ -19,6 +19,7 @@
 #include <utility>
 #include <vector>
 
+#include "../../service/idle_service.hpp"
 #include "api/http/server.hpp"
 
 namespace bellwether::http {
@@ -26,38 +27,24 @@ namespace bellwether::http {
 using asio::ip::tcp;
 using std::chrono::milliseconds;
 
-class FakeService : public service::Service {
+class FakeService : public service::IdleService {
  public:
   Packet status() override { return standing; }
   Packet members() override { return MembersAnswer{standing.members}; }
-  Packet leader() override { return LeaderAnswer{}; }
   std::vector<Sighting> elections() override { return sightings; }
   std::vector<Check> readiness() override { return checks; }
   bool is_known_as(std::string_view host) override { return host == "logs.example"; }
   std::string metrics() override { return "# a scrape\n"; }
   void on_refused(Speaker, ErrorCode reason) override { refused.push_back(reason); }
-  void append(AppendRequest request, OnAnswered done) override {
-    appended.push_back(std::move(request));
-    register_producer({}, std::move(done));
-  }
-  void register_producer(ClientName, OnAnswered done) override {
-    on_answered = std::move(done);
-    if (answer) on_answered(*answer);
-  }
   std::shared_ptr<void> when_member(std::function<void()> joined) override {
     if (is_member) return joined(), nullptr;
     on_joined = std::move(joined);
     return std::make_shared<int>(0);
   }
-  std::unique_ptr<Reading> read(const TailRequest& request, OnMore on_more) override {
-    asked = request;
-    more = std::move(on_more);
-    return std::make_unique<FakeReading>(*this);
-  }
-
+  service::LogService* logs() override { return has_logs ? &fake_logs : nullptr; }
   service::WorkService& workers() override { return work != nullptr ? *work : Service::workers(); }
 
-  class FakeReading : public Reading {
+  class FakeReading : public service::MessageStream {
    public:
     explicit FakeReading(FakeService& service) : service_(service) { ++service_.being_read; }
     ~FakeReading() override { --service_.being_read; }
@@ -72,6 +59,29 @@ class FakeService : public service::Service {
     FakeService& service_;
   };
 
+  struct FakeLogs : service::IdleLogs {
+    explicit FakeLogs(FakeService& owner) : fake(owner) {}
+    using IdleLogs::append;
+    void append(AppendRequest request, OnAnswered done) override {
+      fake.appended.push_back(std::move(request));
+      register_producer({}, std::move(done));
+    }
+    void register_producer(ClientName, OnAnswered done) override {
+      fake.on_answered = std::move(done);
+      if (fake.answer) fake.on_answered(*fake.answer);
+    }
+    std::unique_ptr<service::MessageStream> begin_stream(const service::StreamRequest& request,
+                                                         const service::GrantPtr&,
+                                                         std::function<void()> on_more) override {
+      fake.asked = std::get<TailRequest>(request);
+      fake.more = std::move(on_more);
+      return std::make_unique<FakeReading>(fake);
+    }
+    FakeService& fake;
+  };
+
+  FakeLogs fake_logs{*this};
+  bool has_logs = true;
   service::WorkService* work = nullptr;
   bool is_member = true;
   std::function<void()> on_joined;
@@ -82,7 +92,7 @@ class FakeService : public service::Service {
   std::optional<Packet> answer;  // given at once
   OnAnswered on_answered;
   TailRequest asked;
-  OnMore more;
+  std::function<void()> more;
   std::deque<Packet> pieces;
   int being_read = 0;
   std::vector<Check> checks{{"leader", true, "no-leader", ""}};

@@ -372,6 +372,15 @@ TEST_F(MessagesTest, EventsFromAnOffsetOnBeginAsTheyAlwaysDid) {
   EXPECT_EQ(count("id: "), 0U);
 }
 
+TEST_F(MessagesTest, ANodeThatIsStillJoiningSaysSo) {
+  service.has_logs = false;
+  connect();
+  send(get("") + "POST /v1/producers HTTP/1.1\r\nHost: localhost\r\n\r\n" +
+       "POST /v1/messages HTTP/1.1\r\nHost: localhost\r\nContent-Length: 1\r\n\r\na");
+  EXPECT_TRUE(run([&] { return count("has not joined a cluster yet") == 3; }));
+  EXPECT_EQ(count("HTTP/1.1 503"), 3U);
+}
+
 // An EventSource gives up for ever at a 503.
 TEST_F(MessagesTest, EventsThatAreAskedForWhileTheNodeJoinsComeWhenItHasJoined) {
   service.is_member = false;

@@ -11,12 +11,11 @@
 #include <string>
 #include <vector>
 
+#include "../../service/idle_service.hpp"
 #include "api/kafka/api_table.hpp"
 #include "api/kafka/server.hpp"
 #include "records/builder.hpp"
 #include "records/fields.hpp"
-#include "service/log_service.hpp"
-#include "service/part_service.hpp"
 
 namespace bellwether::kafka {
 
@@ -50,9 +49,7 @@ inline Bytes false_zstd_batch() {
 }
 
 // This node leads, and has the log `messages`. Confirmations and appends wait until the test answers them.
-struct FakeLogs : service::LogService {
-  const state::Logs& logs() const override { return table; }
-  bool is_prepared() const override { return true; }
+struct FakeLogs : service::IdleLogs {
   Leadership leadership() const override { return {NodeId{1}, leader, epoch, cut_off_since}; }
   std::shared_ptr<void> watch_leadership(std::function<void()> changed) override {
     const auto watcher = std::make_shared<std::function<void()>>(std::move(changed));
@@ -69,13 +66,24 @@ struct FakeLogs : service::LogService {
   }
   bool is_out_of_space() const override { return is_full; }
   void confirm(OnAnswered done) override { confirmations.push_back(std::move(done)); }
-  void change(ChangeLogRequest, OnAnswered) override {}
+  using IdleLogs::append;
   void append(RecordBatch batch, OnAnswered done) override {
     batches.push_back(std::move(batch));
     appends.push_back(std::move(done));
   }
+  std::optional<service::PartSpan> span(PartId) const override { return service::PartSpan{0, next}; }
+  void read(std::vector<service::PartFrom> parts, const service::ReadLimits& limits, OnRead done) override {
+    last_limits = limits;
+    service::PartsRead read;
+    read.groups = groups;
+    for (const service::PartFrom& part : parts) read.parts.push_back({fault, {0, next}, part.offset});
+    done(std::move(read));
+  }
+  std::shared_ptr<void> wait(const std::vector<service::PartFrom>&, std::function<void()>) override {
+    ++waits;
+    return nullptr;
+  }
 
-  state::Logs table;
   NodeId leader{1};
   std::int32_t epoch = 0;
   std::optional<std::chrono::steady_clock::time_point> cut_off_since;
@@ -86,24 +94,6 @@ struct FakeLogs : service::LogService {
   std::deque<OnAnswered> confirmations;
   std::vector<RecordBatch> batches;
   std::deque<OnAnswered> appends;
-};
-
-struct FakeParts : service::PartService {
-  std::optional<std::string_view> log_of(PartId) const override { return messages_log_name; }
-  std::optional<service::PartSpan> span(PartId) const override { return service::PartSpan{0, next}; }
-  void read(std::vector<service::PartFrom> parts, const service::ReadLimits& limits, OnRead done) override {
-    last_limits = limits;
-    service::PartsRead read;
-    read.groups = groups;
-    for (const service::PartFrom& part : parts) read.parts.push_back({fault, {0, next}, part.offset});
-    done(std::move(read));
-  }
-  void find_times(std::vector<service::PartSince>, OnTimes) override {}
-  std::shared_ptr<void> wait(const std::vector<service::PartFrom>&, std::function<void()>) override {
-    ++waits;
-    return nullptr;
-  }
-
   Offset next = 0;
   service::PartFault fault = service::PartFault::none;
   std::vector<StoredGroup> groups;
@@ -125,29 +115,16 @@ struct FakeWorkers : service::WorkService {
   std::deque<std::unique_ptr<Job>> jobs;
 };
 
-struct FakeNode : service::Service {
-  Packet status() override { return StatusAnswer{}; }
-  Packet members() override { return MembersAnswer{}; }
-  Packet leader() override { return LeaderAnswer{}; }
-  std::vector<Sighting> elections() override { return {}; }
-  std::vector<Check> readiness() override { return {}; }
-  bool is_known_as(std::string_view) override { return false; }
-  std::string metrics() override { return {}; }
-  void on_refused(Speaker, ErrorCode) override {}
+struct FakeNode : service::IdleService {
   void on_kafka_call(std::string_view, std::string_view) override { ++calls_answered; }
   void warn(const std::string& text) override { warnings.push_back(text); }
-  void append(AppendRequest, OnAnswered) override {}
-  void register_producer(ClientName, OnAnswered) override {}
-  std::unique_ptr<Reading> read(const TailRequest&, OnMore) override { return nullptr; }
   service::WorkService& workers() override { return work; }
   service::LogService* logs() override { return is_member ? &log : nullptr; }
-  service::PartService* parts() override { return &part; }
 
   bool is_member = true;
   int calls_answered = 0;
   std::vector<std::string> warnings;
   FakeLogs log;
-  FakeParts part;
   FakeWorkers work;
 };
 

@@ -98,7 +98,7 @@ TEST_F(KafkaProduceFetch, ALeaderThatNoMajorityConfirmsMakesNoClientGiveUpItsPla
 TEST_F(KafkaProduceFetch, AnOffsetIsJudgedAgainBehindTheConfirmation) {
   fetch(5);
   run_until([&] { return !node_.log.confirmations.empty(); });
-  node_.part.next = 5;
+  node_.log.next = 5;
   answer(node_.log.confirmations, Done{});
   EXPECT_EQ(error_of_fetch(), Code::none);
 
@@ -108,41 +108,41 @@ TEST_F(KafkaProduceFetch, AnOffsetIsJudgedAgainBehindTheConfirmation) {
 }
 
 TEST_F(KafkaProduceFetch, WhatCannotBeReadAtTheMomentIsError56UntilItCanBe) {
-  node_.part.next = 5;
-  node_.part.fault = service::PartFault::unreadable;
+  node_.log.next = 5;
+  node_.log.fault = service::PartFault::unreadable;
   fetch(2, 10);
   EXPECT_EQ(error_of_fetch(), Code::kafka_storage_error);
-  node_.part.fault = service::PartFault::none;
-  node_.part.groups = {{.offset = 2, .count = 1, .is_record_batch = true, .bytes = batch_of("repaired")}};
+  node_.log.fault = service::PartFault::none;
+  node_.log.groups = {{.offset = 2, .count = 1, .is_record_batch = true, .bytes = batch_of("repaired")}};
   fetch(2, 10);
   Wire io = receive();
   EXPECT_TRUE(io.rest().text().ends_with(batch_of("repaired").text().substr(records::at::format)));
 }
 
 TEST_F(KafkaProduceFetch, AFetchThatGetsNoMemoryInTimeIsEmptyAndTheNextOneKeepsItsPlace) {
-  node_.part.next = 1;
+  node_.log.next = 1;
   const auto place_of_next_fetch = [this] {
     fetch(0);
     EXPECT_EQ(error_of_fetch(), Code::none);
-    return node_.part.last_limits.waits_since.value();
+    return node_.log.last_limits.waits_since.value();
   };
   const auto place = place_of_next_fetch();
-  EXPECT_EQ(node_.part.last_limits.wait_until, place + limits::fetch_memory_timeout);
-  node_.part.groups = {{.count = 1, .is_record_batch = true, .bytes = batch_of("a")}};
+  EXPECT_EQ(node_.log.last_limits.wait_until, place + limits::fetch_memory_timeout);
+  node_.log.groups = {{.count = 1, .is_record_batch = true, .bytes = batch_of("a")}};
   EXPECT_EQ(place_of_next_fetch(), place);
   EXPECT_GT(place_of_next_fetch(), place);
 }
 
 TEST_F(KafkaProduceFetch, AFetchWaitsNoLongerWhenItsMemberStopsOrLosesTheLead) {
   fetch(0, 1'000'000);
-  run_until([&] { return node_.part.waits == 1; });
+  run_until([&] { return node_.log.waits == 1; });
   node_.log.leader = nobody;
   node_.log.on_leadership();
   EXPECT_EQ(error_of_fetch(), Code::not_leader_or_follower);
 
   node_.log.leader = NodeId{1};
   fetch(0, 1'000'000);
-  run_until([&] { return node_.part.waits == 2; });
+  run_until([&] { return node_.log.waits == 2; });
   server_->stop();
   EXPECT_EQ(error_of_fetch(), Code::none);
 }

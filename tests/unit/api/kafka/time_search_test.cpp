@@ -13,7 +13,7 @@ namespace {
 constexpr std::int64_t greatest = -3;
 
 // One partition, of which each read returns one group.
-struct OnePartition : FakeParts {
+struct OnePartition : FakeLogs {
   void read(std::vector<service::PartFrom> parts, const service::ReadLimits&, OnRead done) override {
     ++reads;
     service::PartsRead read{.groups = {}, .parts = {{fault, {0, next}, next}}, .damage = {}};
@@ -33,7 +33,7 @@ struct OnePartition : FakeParts {
 };
 
 struct SearchedNode : FakeNode {
-  service::PartService* parts() override { return &partition; }
+  service::LogService* logs() override { return &partition; }
   OnePartition partition;
 };
 
@@ -57,7 +57,7 @@ class KafkaTimeSearch : public KafkaFixture {
   Found search(std::int64_t time_ms, Code expected = Code::none) {
     partition_.reads = 0;
     send(2, 1, on_wire(-1) + part_of_log("messages") + on_wire(time_ms));
-    answer(searched_.log.confirmations, Done{});
+    answer(partition_.confirmations, Done{});
     Wire io = receive();
     io.constant(std::int32_t{0});
     io.constant(std::string_view());

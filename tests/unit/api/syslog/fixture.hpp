@@ -9,30 +9,17 @@
 #include <utility>
 #include <vector>
 
-#include "service/service.hpp"
+#include "../../service/idle_service.hpp"
 
 namespace bellwether::syslog {
 
-class FakeService : public service::Service {
+class FakeService : public service::IdleService {
  public:
-  Packet status() override { return StatusAnswer{}; }
-  Packet members() override { return MembersAnswer{}; }
-  Packet leader() override { return LeaderAnswer{}; }
-  std::vector<Sighting> elections() override { return {}; }
-  std::vector<Check> readiness() override { return {}; }
-  bool is_known_as(std::string_view) override { return false; }
-  std::string metrics() override { return {}; }
   void on_refused(Speaker speaker, ErrorCode reason) override {
     if (speaker == Speaker::syslog) refused.push_back(reason);
   }
   void warn(const std::string& text) override { warnings.push_back(text); }
-  void append(AppendRequest request, OnAnswered done) override {
-    appended.push_back(std::move(request));
-    answers.push_back(std::move(done));
-    if (answer) answer_next(*answer);
-  }
-  void register_producer(ClientName, OnAnswered) override {}
-  std::unique_ptr<Reading> read(const TailRequest&, OnMore) override { return nullptr; }
+  service::LogService* logs() override { return &fake_logs; }
 
   void answer_next(const Packet& packet) {
     const auto done = std::move(answers.front());
@@ -40,6 +27,18 @@ class FakeService : public service::Service {
     done(packet);
   }
 
+  struct FakeLogs : service::IdleLogs {
+    explicit FakeLogs(FakeService& owner) : fake(owner) {}
+    using IdleLogs::append;
+    void append(AppendRequest request, OnAnswered done) override {
+      fake.appended.push_back(std::move(request));
+      fake.answers.push_back(std::move(done));
+      if (fake.answer) fake.answer_next(*fake.answer);
+    }
+    FakeService& fake;
+  };
+
+  FakeLogs fake_logs{*this};
   std::vector<ErrorCode> refused;
   std::vector<std::string> warnings;
   std::vector<AppendRequest> appended;

@@ -6,6 +6,7 @@
 #include <set>
 #include <tuple>
 
+#include "../../service/idle_service.hpp"
 #include "../../storage/log_of_parts.hpp"
 #include "../memory_log.hpp"
 #include "node/reading/log_retention.hpp"
@@ -20,6 +21,35 @@ constexpr NodeId leader{1};
 constexpr NodeId learner{2};
 constexpr PartId one{1};
 constexpr PartId two{2};
+
+// Reads from the member. It notes the trims that are asked for, and carries none out.
+struct LogsOfMember : service::IdleLogs {
+  LogsOfMember(const LogOfParts& its_model, std::optional<MemberParts>& its_member)
+      : model(its_model), member(its_member) {}
+
+  const state::Logs& logs() const override { return model.logs(); }
+  Leadership leadership() const override { return {learner, leads ? learner : leader, 1}; }
+  void change(ChangeLogRequest request, OnAnswered done) override {
+    trims.push_back(std::move(request));
+    done(Done{});
+  }
+  std::optional<service::PartSpan> span(PartId part) const override { return member->span(part); }
+  void read(std::vector<service::PartFrom> parts, const service::ReadLimits& limits, OnRead done) override {
+    member->read(std::move(parts), limits, std::move(done));
+  }
+  void find_times(std::vector<service::PartSince> parts, OnTimes done) override {
+    member->find_times(std::move(parts), std::move(done));
+  }
+  std::shared_ptr<void> wait(const std::vector<service::PartFrom>& parts,
+                             std::function<void()> woken) override {
+    return member->wait(parts, std::move(woken));
+  }
+
+  const LogOfParts& model;
+  std::optional<MemberParts>& member;
+  bool leads = true;
+  std::vector<ChangeLogRequest> trims;
+};
 
 // A learner, which gets the model's entries from its leader. What the model has at start() is on its disk alone.
 class MemberPartsTest : public testing::Test {
@@ -48,7 +78,7 @@ class MemberPartsTest : public testing::Test {
     engine_.emplace(io_, options, stable, log_, events);
     member_.emplace(io_, *engine_, limits_);
   }
-  service::PartService& parts() { return *member_; }
+  service::LogService& parts() { return logs_; }
 
   void accept(Index decided) {
     const Index last = engine_->replica().last();
@@ -102,6 +132,7 @@ class MemberPartsTest : public testing::Test {
   transport::ConnectionLimits limits_;
   std::optional<Engine> engine_;
   std::optional<MemberParts> member_;
+  LogsOfMember logs_{model_, member_};
   std::optional<service::PartsRead> read_;
 };
 
@@ -365,40 +396,15 @@ TEST_F(MemberPartsTest, AGrantReadsOnlyThePartsOfItsLogs) {
   EXPECT_FALSE(parts().wait({{messages_part, 0}}, grant, [] {}));
 }
 
-// Notes the trims that are asked for, and carries none out.
-class TrimmedLogs : public service::LogService {
- public:
-  explicit TrimmedLogs(const LogOfParts& model) : model_(model) {}
-
-  const state::Logs& logs() const override { return model_.logs(); }
-  bool is_prepared() const override { return true; }
-  Leadership leadership() const override { return {learner, leads ? learner : leader, 1}; }
-  std::shared_ptr<void> watch_leadership(std::function<void()>) override { return nullptr; }
-  void confirm(OnAnswered) override {}
-  void wait_for_capacity(std::size_t, std::function<void()>, std::function<bool()>) override {}
-  void append(RecordBatch, OnAnswered) override {}
-  void change(ChangeLogRequest request, OnAnswered done) override {
-    trims.push_back(std::move(request));
-    done(Done{});
-  }
-
-  bool leads = true;
-  std::vector<ChangeLogRequest> trims;
-
- private:
-  const LogOfParts& model_;
-};
-
 class LogRetentionTest : public MemberPartsTest {
  protected:
   void look(std::uint64_t now_ms) {
-    if (!retention_) retention_.emplace(never_run_, logs_, parts());
+    if (!retention_) retention_.emplace(never_run_, logs_);
     retention_->look(now_ms);
     settle();
   }
 
   asio::io_context never_run_;
-  TrimmedLogs logs_{model_};
   std::optional<LogRetention> retention_;
 };
 

@@ -30,26 +30,10 @@ Bytes plain(const std::vector<std::string>& messages) {
   return Bytes::of(out.take());
 }
 
-class FakeLogs : public service::LogService {
- public:
-  const state::Logs& logs() const override { return table; }
-  bool is_prepared() const override { return true; }
-  Leadership leadership() const override { return {}; }
-  std::shared_ptr<void> watch_leadership(std::function<void()>) override { return nullptr; }
-  void confirm(OnAnswered done) override { has_leader ? done(Done{}) : void(unconfirmed = std::move(done)); }
-  void wait_for_capacity(std::size_t, std::function<void()>, std::function<bool()>) override {}
-  void change(ChangeLogRequest, OnAnswered) override {}
-  void append(RecordBatch, OnAnswered) override {}
-
-  state::Logs table;
-  bool has_leader = true;
-  OnAnswered unconfirmed;
-};
-
 // Gives two groups at a time, so that every test needs several reads.
-class FakeParts : public service::PartService {
+class FakeLogs : public service::IdleLogs {
  public:
-  std::optional<std::string_view> log_of(PartId) const override { return "orders"; }
+  void confirm(OnAnswered done) override { has_leader ? done(Done{}) : void(unconfirmed = std::move(done)); }
   std::optional<service::PartSpan> span(PartId part) const override {
     return spans.contains(part) ? spans.at(part) : service::PartSpan{};
   }
@@ -93,6 +77,8 @@ class FakeParts : public service::PartService {
     if (const auto woken = std::exchange(waiter, {}).lock()) (*woken)();
   }
 
+  bool has_leader = true;
+  OnAnswered unconfirmed;
   std::vector<StoredGroup> groups;
   std::map<PartId, service::PartSpan> spans;
   std::optional<PartId> damaged;
@@ -121,12 +107,10 @@ class HeldWork : public service::WorkService {
 };
 
 struct Member : service::FakeNode {
-  service::LogService* logs() override { return &named; }
-  service::PartService* parts() override { return &stored; }
+  service::LogService* logs() override { return &stored; }
   service::WorkService& workers() override { return held; }
 
-  FakeLogs named;
-  FakeParts stored;
+  FakeLogs stored;
   HeldWork held;
 };
 
@@ -157,14 +141,14 @@ struct Listener : TailReader {
 class ReadSessionTest : public testing::Test {
  protected:
   ReadSessionTest() {
-    member.named.table.set({"orders", 2}, orders);
+    member.stored.table.set({"orders", 2}, orders);
     store(1, {"a", "b"});
     store(0, {"c"});
     store(1, {"d"});
     store(0, {"e", "f"});
   }
 
-  PartId part(std::size_t number) const { return member.named.table.find(orders)->parts.at(number); }
+  PartId part(std::size_t number) const { return member.stored.table.find(orders)->parts.at(number); }
   service::PartSpan& span(std::size_t number) { return member.stored.spans[part(number)]; }
   // The time of a group is its number.
   void store(std::size_t number, std::uint32_t count, Bytes bytes, bool is_record_batch) {
@@ -180,12 +164,14 @@ class ReadSessionTest : public testing::Test {
 
   void open(ReadRequest request) {
     heard = std::make_shared<Listener>();
-    session = std::make_shared<ReadSession>(member, heard, std::move(request), nullptr,
-                                            LogSession::Events{[this] { wants_turn = true; }, [] {}});
+    session = std::make_shared<ReadSession>(member, heard, std::move(request), nullptr);
+    session->events = {[this] { wants_turn = true; }, [] {}};
     session->start();
   }
   void take_turns() {
-    for (wants_turn = true; std::exchange(wants_turn, false);) session->take_turn();
+    for (wants_turn = true; std::exchange(wants_turn, false);) {
+      if (session->take_turn()) wants_turn = true;
+    }
   }
   const std::vector<std::string>& read(ReadRequest request) {
     open(std::move(request));
@@ -260,10 +246,10 @@ TEST_F(ReadSessionTest, BeginsAtATimeInOnePartOrAtThePlacesOfAReader) {
 }
 
 TEST_F(ReadSessionTest, EndsAtWhatWasDecidedWhenTheLeaderAnswered) {
-  member.named.has_leader = false;
+  member.stored.has_leader = false;
   open({.log = "orders", .offsets = {3, 3}});
   store(0, {"before"});
-  member.named.unconfirmed(Done{});
+  member.stored.unconfirmed(Done{});
   store(0, {"after"});
   take_turns();
   EXPECT_THAT(heard->messages, ElementsAre("0/3 before"));
@@ -271,24 +257,24 @@ TEST_F(ReadSessionTest, EndsAtWhatWasDecidedWhenTheLeaderAnswered) {
 }
 
 TEST_F(ReadSessionTest, AFollowerThatKnowsTheIdNeedsNoLeaderUnlessItsLogSeemsGone) {
-  member.named.has_leader = false;
+  member.stored.has_leader = false;
   EXPECT_THAT(read({.log = "orders", .log_id = orders, .offsets = {2, 3}, .follow = true}),
               ElementsAre("0/2 f"));
   EXPECT_THAT(read({.log = "orders", .log_id = LogId{8}, .follow = true}), IsEmpty());
   EXPECT_FALSE(heard->last);
-  member.named.unconfirmed(Done{});
+  member.stored.unconfirmed(Done{});
   EXPECT_EQ(error().code, ErrorCode::no_log);
 }
 
 TEST_F(ReadSessionTest, AFollowerGetsNewPartsInTheirOrderAndIsToldOfTheRemoval) {
   read({.log = "orders", .from = ReadFrom{ReadFrom::Kind::end}, .follow = true});
-  member.named.table.set({"orders", 3}, no_log_id);
+  member.stored.table.set({"orders", 3}, no_log_id);
   store(2, {"new"});
   store(0, {"later"});
   take_turns();
   EXPECT_THAT(heard->messages, ElementsAre("2/0 new", "0/3 later"));
   EXPECT_THAT(heard->places, ElementsAre(ElementsAre(3, 3), ElementsAre(3, 3, 0)));
-  member.named.table.remove({orders});
+  member.stored.table.remove({orders});
   member.stored.wake();
   take_turns();
   EXPECT_THAT(error().message, HasSubstr("was removed"));
@@ -333,7 +319,7 @@ TEST_F(ReadSessionTest, ASlowReaderGetsLargeMessagesUncopiedAndIsChargedForTheRe
   ASSERT_EQ(heard->messages.size(), 2u);
   const Bytes& stored = member.stored.groups.back().bytes;
   EXPECT_EQ(heard->pieces[1].body.at(0).data(), stored.data() + 100'004);
-  EXPECT_EQ(heard->held, stored.size());
+  EXPECT_THAT(heard->held, testing::AllOf(testing::Gt(stored.size()), testing::Lt(stored.size() + 200)));
   session->end("leaving");
   EXPECT_THAT(last_place().next, ElementsAre(5, 3));
   EXPECT_EQ(heard->held, 0u);
@@ -363,10 +349,10 @@ TEST_F(ReadSessionTest, GoesOnBehindABatchThatCannotBeRead) {
 }
 
 TEST_F(ReadSessionTest, HasNoPlaceToTellBeforeItHasBegun) {
-  member.named.has_leader = false;
+  member.stored.has_leader = false;
   open({.log = "orders"});
   session->end("leaving");
-  member.named.unconfirmed(Done{});
+  member.stored.unconfirmed(Done{});
   EXPECT_EQ(error().code, ErrorCode::leaving);
   EXPECT_THAT(heard->places, IsEmpty());
 }

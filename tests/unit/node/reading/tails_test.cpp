@@ -11,10 +11,15 @@
 #include <string>
 #include <vector>
 
+#include "../../service/held_back_work.hpp"
+#include "../../service/idle_service.hpp"
 #include "../entries.hpp"
 #include "../memory_log.hpp"
+#include "node/member_logs.hpp"
 #include "node/reading/reading.hpp"
+#include "node/reading/tail_adapter.hpp"
 #include "protocol/codec.hpp"
+#include "protocol/log_message.hpp"
 #include "records/builder.hpp"
 
 namespace bellwether::node::tails_test {
@@ -26,6 +31,23 @@ using testing::HasSubstr;
 
 constexpr NodeId self{1};
 constexpr Ballot ballot{1, 0, self};
+
+// The read path of a member, from the sessions down to the engine.
+struct Member : service::IdleService {
+  Member(asio::io_context& io, Engine& its_engine)
+      : engine(its_engine), tails(io, engine, *this), member_logs(io, self, engine, states, tails) {}
+
+  Packet members() override {
+    return MembersAnswer{std::vector<MemberStatus>(engine.replica().tail_state().members().all().size())};
+  }
+  service::WorkService& workers() override { return engine.workers(); }
+  service::LogService* logs() override { return &member_logs; }
+
+  Engine& engine;
+  MemberStates states{self, "", std::chrono::milliseconds(100)};
+  Tails tails;
+  MemberLogs member_logs;
+};
 
 // Whoever reads over a real connection: every packet that it sends is a request for the log.
 class TailsTest : public testing::Test, public transport::PacketHandler {
@@ -50,19 +72,22 @@ class TailsTest : public testing::Test, public transport::PacketHandler {
   void begin() {
     replication::Options options;
     options.self = self;
-    tails_.reset();
+    member_.reset();
     engine_ = std::make_unique<Engine>(io_, options, stable_, log_, events());
-    tails_ = std::make_unique<Tails>(io_, *engine_);
+    member_ = std::make_unique<Member>(io_, *engine_);
+    tails_ = &member_->tails;
   }
   void add(replication::StableState& stable, const EntryPtr& entry) {
     log_.append(entry);
     EXPECT_TRUE(stable.replay(replication::AppendRecord{log_.entries.size(), {entry}}));
   }
-  static Engine::Events events() {
+  Engine::Events events() {
     Engine::Events events;
     events.send = [](NodeId, const Message&) {};
     events.on_installed = [](const replication::Snapshot&) {};
-    events.on_decided = [](const replication::DecidedEntry&) {};
+    events.on_decided = [this](const replication::DecidedEntry& decided) {
+      member_->member_logs.on_decided(*decided.entry);
+    };
     events.on_answer = [](const Asker& asker, const replication::Answer& answer) { asker.callback(answer); };
     events.on_notice = [](const std::string&) {};
     events.on_step = [] {};
@@ -76,7 +101,7 @@ class TailsTest : public testing::Test, public transport::PacketHandler {
   }
   void on_batch_end() override {}
   void on_closed(const std::shared_ptr<transport::Connection>& connection) override {
-    tails_->on_closed(*connection);
+    if (member_) tails_->on_closed(*connection);
   }
 
   // The node leads its cluster alone, and has decided an entry of its own.
@@ -87,6 +112,16 @@ class TailsTest : public testing::Test, public transport::PacketHandler {
       if (log_.written > 0) engine_->on_durable(log_.written);
     }
     EXPECT_EQ(engine_->replica().decided(), 5u);
+  }
+
+  Packet next_of(TailReading& reading) {
+    const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(10);
+    while (std::chrono::steady_clock::now() < deadline) {
+      if (auto packet = reading.take()) return *std::move(packet);
+      io_.run_for(std::chrono::milliseconds(1));
+      log_.let_reads_through();
+    }
+    return Done{};
   }
 
   void ask(const std::string& line) { asio::write(reader_, asio::buffer(line + "\n")); }
@@ -115,7 +150,8 @@ class TailsTest : public testing::Test, public transport::PacketHandler {
   test::MemoryLog log_;
   replication::StableState stable_;
   std::unique_ptr<Engine> engine_;
-  std::unique_ptr<Tails> tails_;
+  std::unique_ptr<Member> member_;
+  Tails* tails_ = nullptr;
   tcp::socket reader_{io_};
   std::shared_ptr<transport::Connection> connection_;
   std::string received_;
@@ -191,19 +227,29 @@ TEST_F(TailsWithLogs, LargeBatchesComeFromAWorkerInTheirOrder) {
   for (Offset at = 0; at < 400; ++at) ASSERT_EQ(lines[at], line(1304 + at, values[(1300 + at) % 1500]));
 }
 
-TEST(UnpackedStretch, EndsBehindAGroupAndKeepsOneCopyOfWhatRepeats) {
-  const auto entry =
-      test::mixed(1, {test::batch_group(Bytes::of("no batch"), 100'000), test::plain_group({"next"})});
-  EXPECT_GE(UnpackedStretch::cost_for(*entry).records, 100'000u);
-  const UnpackedStretch stretch(*entry, 10, 11);
-  EXPECT_FALSE(stretch.has(10));
-  EXPECT_TRUE(stretch.has(100'009));
-  EXPECT_FALSE(stretch.has(100'010));
-  EXPECT_LT(stretch.bytes(), 100'000u);
-  EXPECT_EQ(stretch.slice(500, 4096, limits::mib).count, 4096u);
-  EXPECT_EQ(stretch.slice(100'000, 4096, limits::mib).count, 10u);
-  EXPECT_EQ(UnpackedStretch(*entry, 10, 100'010).slice(100'010, 4096, 1).body.at(0).text(),
-            test::packed({"next"}).text());
+TEST_F(TailsWithLogs, APacketEndsWhereTheFormOfTheMessagesChanges) {
+  decide({{test::plain_group({"e"}), batch_of({"f", "g"}), batch_of({"h"})}, {test::plain_group({"i"})}});
+  TailReading reading(*tails_, TailRequest{.from = {.value = 4}, .local = true, .details = true}, nullptr,
+                      nullptr);
+  std::vector<std::string> packets;
+  for (auto packet = next_of(reading); std::holds_alternative<Messages>(packet); packet = next_of(reading)) {
+    std::string& text = packets.emplace_back(std::get<Messages>(packet).is_detailed ? "detailed" : "plain");
+    for_each_log_message(std::get<Messages>(packet), [&text](const Stamp& stamp, const LogMessage& message) {
+      text += " " + std::to_string(stamp.offset) + std::string(message.key.value_or("")) + "=" +
+              std::string(*message.value);
+    });
+  }
+  EXPECT_THAT(packets, ElementsAre("plain 4=e", "detailed 5k=f 6k=g 7k=h", "plain 8=i"));
+}
+
+TEST_F(TailsTest, APacketTakesMoreSmallBatchesThanTheHeaderOfAReadCouldList) {
+  add(stable_, test::batch(5, std::vector<std::vector<std::string>>(5'000, {"x"})));
+  ASSERT_TRUE(stable_.replay(replication::DecidedRecord{5}));
+  begin();
+  TailReading reading(*tails_, TailRequest{.from = {.value = 4}, .local = true}, nullptr, nullptr);
+  EXPECT_EQ(std::get<Messages>(next_of(reading)).count, limits::messages_answer_count_max);
+  EXPECT_EQ(std::get<Messages>(next_of(reading)).offset, 4 + limits::messages_answer_count_max);
+  EXPECT_EQ(std::get<End>(next_of(reading)).next, 5'004u);
 }
 
 TEST_F(TailsTest, ALongLineFromAWorkerKeepsItsPlaceAndItsId) {
@@ -216,6 +262,31 @@ TEST_F(TailsTest, ALongLineFromAWorkerKeepsItsPlaceAndItsId) {
                                          R"({"type":"message","id":7,"offset":4,"message":")" + text + "\"}",
                                          R"({"type":"message","id":7,"offset":5,"message":"z"})",
                                          R"({"type":"end","id":7,"next":6,"reason":"caught-up"})"));
+}
+
+// The client goes on at another member from `next`, and would otherwise miss the message.
+TEST(TailAdapter, DoesNotCountAMessageThatAWorkerStillHasAsSent) {
+  struct Client : TailReader {
+    bool is_full() const override { return false; }
+    std::size_t share() const override { return limits::mib; }
+    void hold(std::size_t bytes) override { held = bytes; }
+    void add(const Packet&) override { ADD_FAILURE(); }
+    void add_line(Bytes) override { ADD_FAILURE(); }
+    void end(const Packet& packet) override { last = packet; }
+    std::size_t held = 0;
+    Packet last;
+  };
+  const auto client = std::make_shared<Client>();
+  service::HeldBackWork workers;
+  const auto adapter =
+      std::make_shared<TailAdapter>(client, TailRequest{.from = {.value = 7}, .text = true}, workers);
+  adapter->add(ReadPlace{messages_log, {7}});
+  adapter->add(LogMessages{{{.offset = 7, .count = 1}}, {test::packed({std::string(70'000, 'x')})}});
+  EXPECT_TRUE(adapter->is_full());
+  EXPECT_EQ(client->held, 70'004u);
+  adapter->end(ReadPlace{messages_log, {8}, {}, "leaving"});
+  EXPECT_EQ(std::get<End>(client->last).next, 7u);
+  EXPECT_EQ(client->held, 0u);
 }
 
 TEST_F(TailsTest, BodyHoldsTheMessagesAsTheyWereSent) {
@@ -301,12 +372,20 @@ TEST_F(TailsTest, BelowTheFirstOffsetItIsToldWhichThatIs) {
 }
 
 TEST_F(TailsTest, OvertakenWhileItReadsItEndsWithThatError) {
-  log_.drops_reads = true;
   ask(R"({"type":"tail","from":0,"follow":true,"text":true})");
-  EXPECT_THAT(read_lines(1), ElementsAre(HasSubstr(R"("code":"offset-dropped")")));
+  while (log_.reads.empty()) io_.run_for(std::chrono::milliseconds(1));
+  const auto& replica = engine_->replica();
+  engine_->step()->compact(std::make_shared<const replication::Snapshot>(replication::Snapshot{
+      .index = replica.decided(),
+      .ballot = replica.ballot_at(replica.decided()),
+      .state = Bytes::copy_of(state::encode({replica.decided_state(), replica.store()}))}));
+  const auto lines = read_lines(1);
+  EXPECT_THAT(lines, ElementsAre(HasSubstr(R"("code":"offset-dropped")")));
+  EXPECT_THAT(lines, ElementsAre(HasSubstr("message 0 is no longer kept here, the first one is 4")));
 }
 
 TEST_F(TailsTest, WhatCannotBeReadIsWaitedForAndThenSent) {
+  const auto began = std::chrono::steady_clock::now();
   add(stable_, make_entry(5, ballot, 0, AddMember{NodeId{2}, "second", "127.0.0.1:2", 0, false}));
   EXPECT_TRUE(stable_.replay(replication::DecidedRecord{5}));
   begin();
@@ -317,7 +396,10 @@ TEST_F(TailsTest, WhatCannotBeReadIsWaitedForAndThenSent) {
     log_.let_reads_through();
   }
   io_.run_for(std::chrono::milliseconds(5));
-  EXPECT_TRUE(log_.reads.empty()) << "it asks again without need";
+  // The session looks again at each keep-alive, twice a second.
+  EXPECT_TRUE(log_.reads.empty() ||
+              std::chrono::steady_clock::now() - began >= std::chrono::milliseconds(500))
+      << "it asks again without need";
   log_.is_damaged = false;
   tails_->on_readable();
   EXPECT_THAT(read_lines(2), ElementsAre(HasSubstr("dddd"), HasSubstr("caught-up")));
@@ -344,6 +426,22 @@ TEST_F(TailsTest, FollowingWaitsAtTheEndUntilTheNodeLeaves) {
   EXPECT_EQ(read_lines(1).size(), 1u);
   tails_->end_all("leaving");
   EXPECT_THAT(read_lines(1), ElementsAre(R"({"type":"end","next":4,"reason":"leaving"})"));
+}
+
+TEST_F(TailsTest, AFollowerIsWokenByEachNewMessage) {
+  lead();
+  ask(R"({"type":"tail","from":"end","follow":true})");
+  ASSERT_THAT(read_lines(1), ElementsAre(HasSubstr(R"("next":4)")));
+  for (const std::string offset : {"4", "5"}) {
+    engine_->append({.connection = nullptr, .callback = [](const replication::Answer&) {}},
+                    Group{.count = 1, .bytes = 5}, test::packed({"e"}), {});
+    const Index next = engine_->replica().decided() + 1;
+    while (engine_->replica().decided() < next) {
+      io_.run_for(std::chrono::milliseconds(1));
+      engine_->on_durable(log_.written);
+    }
+    EXPECT_THAT(read_lines(1), ElementsAre(HasSubstr(R"("offset":)" + offset + R"(,"count":1)")));
+  }
 }
 
 TEST_F(TailsTest, ABackupGetsWhatItLacksAsEntries) {
@@ -373,7 +471,7 @@ TEST_F(TailsTest, AReadingIsTakenPieceByPieceToItsEnd) {
   request.from.value = 1;
   request.local = true;
   int told = 0;
-  TailReading reading(*tails_, request, [&told] { ++told; });
+  TailReading reading(*tails_, request, nullptr, [&told] { ++told; });
   Offset next = 1;
   std::string reason;
   const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(10);
@@ -399,7 +497,7 @@ TEST_F(TailsTest, AReadingThatIsGivenUpHearsNothingMore) {
   request.from.value = 4;
   request.follow = true;
   int told = 0;
-  auto reading = std::make_unique<TailReading>(*tails_, request, [&told] { ++told; });
+  auto reading = std::make_unique<TailReading>(*tails_, request, nullptr, [&told] { ++told; });
   reading.reset();
   tails_->end_all("leaving");
   EXPECT_EQ(told, 0);
@@ -409,8 +507,8 @@ TEST_F(TailsTest, AReadingMayOutliveTheNode) {
   TailRequest request;
   request.from.value = 4;
   request.follow = true;
-  TailReading reading(*tails_, request, nullptr);
-  tails_.reset();
+  TailReading reading(*tails_, request, nullptr, nullptr);
+  member_.reset();
   engine_.reset();
   EXPECT_FALSE(reading.take().has_value());
 }

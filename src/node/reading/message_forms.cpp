@@ -1,5 +1,6 @@
-#include "node/reading/detailed_form.hpp"
+#include "node/reading/message_forms.hpp"
 
+#include "base/little_endian.hpp"
 #include "protocol/limits.hpp"
 #include "protocol/log_message.hpp"
 #include "records/values.hpp"
@@ -7,10 +8,23 @@
 namespace bellwether::node {
 namespace {
 
-// With its own lengths, and behind the small messages of a piece, such a message fits into the body that a client takes.
+// A message of this size fits into the body that a client accepts, together with its length fields and the
+// small messages before it.
 constexpr std::size_t detailed_bytes_max = limits::peer_body_bytes_max - 2 * limits::mib;
 
+void append_plain(std::string& body, std::string_view value) {
+  std::byte length[records::plain_length_bytes];
+  store_little_endian(length, static_cast<std::uint32_t>(value.size()));
+  body.append(reinterpret_cast<const char*>(length), sizeof length).append(value);
+}
+
 }  // namespace
+
+void append_message_value(std::string& body, const records::Unpacked& batch, std::uint32_t position) {
+  const std::string_view value = batch.value(position).value_or("");
+  if (value.size() <= records::value_bytes_max) return append_plain(body, value);
+  append_plain(body, records::too_long(value.size()));
+}
 
 void append_detailed_message(std::string& body, const records::Unpacked& batch, std::uint32_t position) {
   const records::Message stored = batch.message(position);

@@ -1,0 +1,128 @@
+#include "node/reading/tail_adapter.hpp"
+
+#include <string>
+#include <string_view>
+#include <variant>
+#include <vector>
+
+#include "node/reading/log_session.hpp"
+#include "protocol/codec.hpp"
+#include "protocol/limits.hpp"
+#include "protocol/log_change.hpp"
+#include "protocol/log_message.hpp"
+
+namespace bellwether::node {
+namespace {
+
+// The header line of a `messages` packet has a time of 14 characters for each message.
+static_assert(limits::messages_answer_count_max * 14 + 1024 < limits::header_line_bytes_max);
+
+TextMessage text_of(const Stamp& stamp, const LogMessage& message) {
+  return {stamp.offset, std::string(message.value.value_or(""))};
+}
+
+}  // namespace
+
+// The id tells the session that the topic exists, so a tail that follows from an offset needs no leader.
+ReadRequest read_request_of(const TailRequest& tail) {
+  return {.log = std::string(messages_log_name),
+          .log_id = messages_log,
+          .from = tail.from,
+          .limit = tail.limit,
+          .follow = tail.follow,
+          .local = tail.local};
+}
+
+void TailAdapter::hold(std::size_t bytes) {
+  session_bytes_ = bytes;
+  client_->hold(session_bytes_ + escaping_bytes_);
+}
+
+void TailAdapter::add(const Packet& packet) {
+  if (const auto* place = std::get_if<ReadPlace>(&packet)) return add_place(*place);
+  const auto& messages = std::get<LogMessages>(packet);
+  request_.text ? add_as_text(messages) : add_messages(messages);
+}
+
+// The first place is news only to a follower that has named no offset. Later ones are keep-alives.
+void TailAdapter::add_place(const ReadPlace& place) {
+  const bool is_first = !std::exchange(has_begun_, true);
+  if (is_first) next_ = place.next.front();
+  if (!request_.follow || request_.text || (is_first && request_.from.kind == ReadFrom::Kind::offset)) return;
+  Messages empty;
+  empty.offset = next_;
+  empty.next = next_;
+  empty.leader = place.leader;
+  client_->add(Packet(std::move(empty)));
+}
+
+// The runs have one form, and follow one another, because `messages` has no gaps (LG13).
+void TailAdapter::add_messages(const LogMessages& messages) {
+  Messages piece;
+  piece.offset = messages.runs.front().offset;
+  piece.is_detailed = messages.runs.front().is_detailed;
+  for (const MessageRun& run : messages.runs) piece.count += run.count;
+  piece.times_ms.reserve(piece.count);
+  for (const MessageRun& run : messages.runs)
+    piece.times_ms.insert(piece.times_ms.end(), run.count, run.time_ms);
+  piece.body = messages.body;
+  next_ = piece.offset + piece.count;
+  client_->add(Packet(std::move(piece)));
+}
+
+void TailAdapter::add_as_text(const LogMessages& messages) {
+  std::size_t bytes = 0;
+  for (const Bytes& chunk : messages.body) bytes += chunk.size();
+  if (bytes > LogSession::text_piece_bytes_max) return add_long_text(messages, bytes);
+  for_each_log_message(messages, [this](const Stamp& stamp, const LogMessage& message) {
+    next_ = stamp.offset + 1;
+    client_->add(Packet(text_of(stamp, message)));
+  });
+}
+
+// A piece of text is that large only if it is a single message, whose line may have 48 MiB.
+void TailAdapter::add_long_text(const LogMessages& message, std::size_t bytes) {
+  auto escape = [message, id = client_->request_id()] {
+    std::string line;
+    for_each_log_message(message, [&](const Stamp& stamp, const LogMessage& only) {
+      line = encode(Packet(text_of(stamp, only)), id).header;
+    });
+    // The I/O thread frees each chunk when it is written. Freeing the whole line would take milliseconds.
+    std::vector<Bytes> chunks;
+    for (std::size_t at = 0; at < line.size(); at += limits::mib)
+      chunks.push_back(Bytes::copy_of(std::string_view(line).substr(at, limits::mib)));
+    return chunks;
+  };
+  auto is_gone = [this, weak = weak_from_this()] { return weak.expired() || has_ended_; };
+  auto done = [this](std::vector<Bytes> chunks) {
+    // The line may exceed the memory budget, which closes the connection and destroys the session.
+    const auto self = shared_from_this();
+    escaping_bytes_ = 0;
+    hold(session_bytes_);
+    ++next_;
+    for (Bytes& chunk : chunks) client_->add_line(std::move(chunk));
+    on_room();
+  };
+  escaping_bytes_ = bytes;
+  hold(session_bytes_);
+  workers_.put_aside(std::move(escape), std::move(done), {.is_gone = std::move(is_gone)});
+}
+
+// The end names next_ and not the session's place, because a message that a worker still has was not sent.
+void TailAdapter::end(const Packet& packet) {
+  has_ended_ = true;
+  client_->hold(0);
+  if (const auto* place = std::get_if<ReadPlace>(&packet))
+    return client_->end(Packet(End{next_, place->end}));
+  ErrorAnswer error = std::get<ErrorAnswer>(packet);
+  if (error.code == ErrorCode::no_leader) {
+    error.hint = "try again, or read what this member has with \"local\":true";
+  } else if (error.code == ErrorCode::offset_dropped) {
+    const std::string first = std::to_string(error.first_offset.value_or(0));
+    error.message = "message " + std::to_string(next_) + " is no longer kept here, the first one is " + first;
+    error.hint = "read from " + first + " on, or ask a member that keeps more (--retain-bytes, --retain-age)";
+  }
+  client_->end(Packet(std::move(error)));
+}
+
+}  // namespace bellwether::node

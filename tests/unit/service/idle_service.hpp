@@ -1,0 +1,50 @@
+// Services that do nothing, so that a test's fake overrides only what it looks at.
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "service/log_service.hpp"
+#include "service/service.hpp"
+
+namespace bellwether::service {
+
+struct IdleService : Service {
+  Packet status() override { return StatusAnswer{}; }
+  Packet members() override { return MembersAnswer{}; }
+  Packet leader() override { return LeaderAnswer{}; }
+  std::vector<Sighting> elections() override { return {}; }
+  std::vector<Check> readiness() override { return {}; }
+  bool is_known_as(std::string_view) override { return false; }
+  std::string metrics() override { return {}; }
+  void on_refused(Speaker, ErrorCode) override {}
+};
+
+struct IdleLogs : LogService {
+  const state::Logs& logs() const override { return table; }
+  bool is_prepared() const override { return true; }
+  Leadership leadership() const override { return {}; }
+  std::shared_ptr<void> watch_leadership(std::function<void()>) override { return nullptr; }
+  void confirm(OnAnswered) override {}
+  void wait_for_capacity(std::size_t, std::function<void()>, std::function<bool()>) override {}
+  void change(ChangeLogRequest, OnAnswered) override {}
+  void append(AppendRequest, OnAnswered) override {}
+  void register_producer(ClientName, OnAnswered) override {}
+  void append(RecordBatch, OnAnswered) override {}
+  std::optional<PartSpan> span(PartId) const override { return PartSpan{}; }
+  void read(std::vector<PartFrom>, const ReadLimits&, OnRead) override {}
+  void find_times(std::vector<PartSince>, OnTimes) override {}
+  std::shared_ptr<void> wait(const std::vector<PartFrom>&, std::function<void()>) override { return nullptr; }
+  std::unique_ptr<MessageStream> begin_stream(const StreamRequest&, const GrantPtr&,
+                                              std::function<void()>) override {
+    return nullptr;
+  }
+
+  state::Logs table;
+};
+
+}  // namespace bellwether::service
