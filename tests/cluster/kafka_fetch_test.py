@@ -3,8 +3,9 @@ import socket
 
 import small_kafka
 from case import ClusterTest
+from harness.waiting import until
 from kafka_programs import make_log
-from small_kafka import FETCH, LIST_OFFSETS, PRODUCE, Fields, batch, messages_in
+from small_kafka import FETCH, LIST_OFFSETS, METADATA, PRODUCE, Fields, batch, messages_in
 
 MIB = 1 << 20
 
@@ -18,6 +19,9 @@ class KafkaFetch(ClusterTest):
         super().setUp()
         self.node = self.cluster.add_node()
         self.client = self.connect()
+        # A new leader refuses Produce until its first entry is committed, so a client asks for the leader first.
+        until(lambda: parts_in(self.client.ask(METADATA, 9, topics=None))["messages", 0]["leader"] == self.node.id,
+              "the node leads `messages`")
 
     def connect(self) -> small_kafka.Connection:
         client = small_kafka.Connection(self.node.port)
