@@ -48,7 +48,6 @@ class Disk {
   RecordNumber start_sync();  // of all that was written so far
   std::optional<RecordNumber> syncing() const { return syncing_; }
   void finish_sync();
-  std::optional<RecordNumber> last_written() const { return last_written_; }
 
   void crash(Crash kind, Random& random);
   // Instead of crash(), where `found` is what the storage code found after one: what was durable and a prefix of the
