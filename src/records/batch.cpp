@@ -20,7 +20,8 @@ auto corrupt_batch(const std::string& why) { return failure(std::errc::bad_messa
 
 std::uint32_t crc32c(std::span<const std::byte> bytes) {
   BELLWETHER_ASSERT(bytes.size() <= INT_MAX);
-  // ISA-L does not write to the bytes, and leaves it to its caller to invert the sum at both ends.
+  // The cast is safe because ISA-L only reads the bytes. ISA-L also expects the caller to invert the initial
+  // value and the result.
   auto* const data = reinterpret_cast<unsigned char*>(const_cast<std::byte*>(bytes.data()));
   return ~crc32_iscsi(data, static_cast<int>(bytes.size()), ~0U);
 }
@@ -45,7 +46,7 @@ Result<BatchHeader> read_header(std::span<const std::byte> batch) {
   if (compression > Compression::zstd) {
     return corrupt_batch("the batch has the unknown compression " + to_string(attributes & compression_bits));
   }
-  // Each message uses up an offset, so a batch may not claim more of them than it has room for.
+  // Each message consumes an offset, so a batch may not claim more messages than its bytes can hold.
   const std::size_t room =
       compression == Compression::none ? batch.size() - batch_header_bytes : unpacked_bytes_max;
   const auto count = load_big_endian<std::int32_t>(header + at::count);

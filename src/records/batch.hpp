@@ -1,12 +1,15 @@
-// records/batch.hpp: the header of one of Kafka's record batches, which is read and checked without unpacking the batch (KA4).
+// records/batch.hpp: reads and validates the header of a Kafka record batch without decompressing the batch
+// (KA4).
 //
-// Format 2, all integers big-endian:
-//    0  i64 first offset     8  i32 length of all that follows this field   12  i32 leader's epoch   16  i8 format (2)
-//   17  u32 CRC-32C of all that follows this field   21  i16 attributes   23  i32 last offset, counted from the first
-//   27  i64 first time   35  i64 greatest time   43  i64 producer   51  i16 producer's epoch   53  i32 first sequence
-//   57  i32 count
-// and then the messages, compressed as a whole (unpacked.hpp). Attributes: bits 0 to 2 name the compression, 8 says that all messages
-// have the greatest time, 16 that the batch is part of a transaction, and 32 that it is a transaction's marker.
+// The header of format 2, with Kafka's field names. All integers are big-endian.
+//    0  i64 baseOffset             21  i16 attributes         51  i16 producerEpoch
+//    8  i32 batchLength            23  i32 lastOffsetDelta    53  i32 baseSequence
+//   12  i32 partitionLeaderEpoch   27  i64 baseTimestamp      57  i32 number of records
+//   16  i8  magic (2)              35  i64 maxTimestamp       61  the records, compressed as a whole
+//   17  u32 crc (CRC-32C)          43  i64 producerId
+// batchLength and crc each cover all bytes after their own field. In the attributes, bits 0 to 2 select the
+// compression, bit 3 gives every record the maxTimestamp (LogAppendTime), bit 4 marks a transactional batch,
+// and bit 5 a control batch. The code calls a record a message; unpacked.hpp has its format.
 //
 // Source:  Apache Kafka's documentation, "Message Format".
 // Threads: any.
@@ -26,41 +29,44 @@ namespace bellwether::records {
 
 constexpr std::size_t batch_header_bytes = 61;
 constexpr std::size_t fetch_head_bytes = 16;
-// A batch that unpacks to more is refused (KA4).
+// A batch is rejected if its messages decompress to more than this (KA4).
 constexpr std::size_t unpacked_bytes_max = 64 * limits::mib;
 
-// The time of a message that has none.
+// This value stands for a missing timestamp.
 constexpr std::int64_t no_time = -1;
 
-// The numbers are those of the format.
+// The values are those of the compression bits in the attributes.
 enum class Compression : std::uint8_t { none, gzip, snappy, lz4, zstd };
 
 struct BatchHeader {
-  // At least 1.
+  // A valid batch has at least one message.
   std::uint32_t count = 0;
   Compression compression = Compression::none;
-  // Negative if the producer does not number its messages (KA6).
+  // The id is negative if the producer is not idempotent (KA6).
   std::int64_t producer_id = -1;
   std::int16_t producer_epoch = -1;
   std::int32_t base_sequence = -1;
   bool is_transactional = false;
   bool is_control = false;
-  // The messages' own times do not count: each has `max_time_ms`.
+  // If set, every message has the timestamp `max_time_ms` instead of its own (LogAppendTime).
   bool has_one_time = false;
   std::int64_t base_time_ms = no_time;
   std::int64_t max_time_ms = no_time;
 };
 
-// Returns the header of `batch`, which has to be exactly one batch. Checks length, format, compression, count and last offset, but not
-// the CRC, so it is for batches that were checked when they came. Cost: constant.
-// Errors: `bad_message`, with a sentence that says what does not fit.
+// Returns the header of `batch`, which must be exactly one batch. Validates the length, format, compression,
+// count and last offset. The CRC is not verified, so use this for batches that were validated on arrival.
+// Cost:   constant.
+// Errors: `bad_message`, with a text that names the invalid field.
 Result<BatchHeader> read_header(std::span<const std::byte> batch);
 
-// Does the same and checks the CRC, too; `check_messages` does the rest of KA4. Cost: about 0.1 ms for each MiB.
+// Like `read_header`, but also verifies the CRC. `check_messages` validates the messages themselves (KA4).
+// Cost: about 0.1 ms per MiB.
 Result<BatchHeader> check_batch(std::span<const std::byte> batch);
 
-// Returns what a consumer gets in the place of the first `fetch_head_bytes` of a stored batch of `batch_bytes`: the first offset, the
-// length, and the epoch -1 (KA2). The CRC does not cover these, so the rest is sent as it is stored.
+// Returns the bytes that replace the first `fetch_head_bytes` of a stored batch in a Fetch response: the base
+// offset, the length, and the leader epoch -1 (KA2). The CRC does not cover these fields, so the rest of the
+// batch is sent as it is stored.
 std::array<std::byte, fetch_head_bytes> fetch_head(Offset first, std::size_t batch_bytes);
 
 }  // namespace bellwether::records

@@ -19,7 +19,7 @@ void append_with_length(std::string& to, OptionalBytes bytes) {
   if (bytes) to.append(*bytes);
 }
 
-// Returns what the length in front of a message says.
+// Returns the value of a message's length field, which does not count the field itself.
 std::int64_t length_in_batch(const Message& message, std::int64_t time_delta_ms, std::uint32_t position) {
   std::size_t bytes = 1 + varint_bytes(time_delta_ms) + varint_bytes(position) +
                       bytes_with_length(message.key) + bytes_with_length(message.value) +
@@ -39,7 +39,7 @@ BatchBuilder::BatchBuilder(std::size_t bytes_expected) {
 void BatchBuilder::add(const Message& message) {
   if (count_ == 0) base_time_ms_ = max_time_ms_ = message.time_ms;
   max_time_ms_ = std::max(max_time_ms_, message.time_ms);
-  // The difference is made without a sign, because a client can make it overflow.
+  // The subtraction is unsigned, because timestamps from a client can make it overflow.
   const auto time_delta_ms = static_cast<std::int64_t>(static_cast<std::uint64_t>(message.time_ms) -
                                                        static_cast<std::uint64_t>(base_time_ms_));
   append_varint(batch_, length_in_batch(message, time_delta_ms, count_));
@@ -83,7 +83,8 @@ MadeBatch batch_of_plain(const PlainSlice& slice) {
   for (std::uint32_t skipped = 0; skipped < slice.skip; ++skipped) {
     if (!take_plain(rest)) return {};
   }
-  // A message takes five or six bytes more in a batch than in a group, which is an eighth of a short line.
+  // A message is five or six bytes larger in a batch than in a plain group. For a short line of text that is
+  // about one eighth of its size.
   BatchBuilder builder(
       std::min(slice.bytes_max, batch_header_bytes + rest.size() + rest.size() / 8 + message_bytes_min));
   Message message{.time_ms = static_cast<std::int64_t>(slice.time_ms)};

@@ -1,5 +1,5 @@
-// records/builder.hpp: makes record batches without compression and without a producer. Equal messages give equal bytes, at each member
-// and each time (KA5).
+// records/builder.hpp: builds uncompressed record batches without a producer id. The output is deterministic,
+// so every member sends the same bytes for the same messages (KA5).
 // Cost:    linear; each byte is copied once.
 // Threads: any.
 #pragma once
@@ -16,16 +16,17 @@ namespace bellwether::records {
 
 class BatchBuilder {
  public:
-  // `bytes_expected` only saves the buffer from growing.
+  // `bytes_expected` is a capacity hint, not a limit.
   explicit BatchBuilder(std::size_t bytes_expected = 0);
 
   void add(const Message& message);
 
   std::uint32_t count() const { return count_; }
-  // Returns the size of the batch so far, with its header.
+  // Returns the current size of the batch, including its header.
   std::size_t bytes() const { return batch_.size(); }
 
-  // Returns the batch, which has at least one message. A batch that is to be stored needs no offset.
+  // Returns the batch, with `first` as its base offset. At least one message must have been added. A batch
+  // that will be stored needs no offset, because `fetch_head` supplies the offset when the batch is read.
   Bytes finish(Offset first = 0) &&;
 
  private:
@@ -35,28 +36,30 @@ class BatchBuilder {
   std::int64_t max_time_ms_ = no_time;
 };
 
-// Returns a batch of `messages`, of which there is at least one.
+// Returns a batch of `messages`, which must not be empty.
 Bytes make_batch(std::span<const Message> messages);
 
 struct PlainSlice {
-  // The group's messages, each a little-endian u32 length and its bytes.
+  // In a plain group, each message is a little-endian u32 length followed by that many bytes.
   std::span<const std::byte> group;
-  // The offset of the group's first message, and the time of its entry.
+  // The offset of the group's first message, and the timestamp of the log entry that holds the group.
   Offset group_offset = 0;
   std::uint64_t time_ms = 0;
-  // How many messages at the group's front are left out.
+  // The number of messages to skip at the start of the group.
   std::uint32_t skip = 0;
-  // The batch ends before the message that would make it larger than this, but its first message is always taken.
+  // The size limit of the batch. The first message is included even if it exceeds the limit.
   std::size_t bytes_max = SIZE_MAX;
 };
 
 struct MadeBatch {
-  // Ready for a consumer, with its first offset. Empty if the group has no message behind those that are left out.
+  // The batch has its base offset, so it can be sent to a consumer as it is. The bytes are empty if all
+  // messages of the group were skipped.
   Bytes bytes;
   std::uint32_t count = 0;
 };
 
-// Returns a batch of messages of a plain group. They have no key, and the time of their entry.
+// Converts a slice of a plain group to a record batch. The messages get the timestamp of their log entry, and
+// no key.
 MadeBatch batch_of_plain(const PlainSlice& slice);
 
 }  // namespace bellwether::records

@@ -27,7 +27,7 @@ auto grows_beyond(std::size_t bytes_max) {
                                                         : std::to_string(bytes_max) + " bytes"));
 }
 
-// What one call of a library has done.
+// The result of one call to a streaming decompressor.
 struct Advance {
   std::size_t read = 0;
   std::size_t written = 0;
@@ -35,14 +35,15 @@ struct Advance {
   bool has_failed = false;
 };
 
-// Calls `advance(packed, out, room)` until the input ends with a frame.
+// Calls `advance(packed, out, room)` until all input is consumed, and returns the output. The input must end
+// at a frame boundary.
 template <typename Call>
 Result<std::string> drain(std::string_view name, std::string_view packed, std::size_t bytes_max,
                           Call advance) {
   std::string plain;
   std::size_t filled = 0;
   for (;;) {
-    // One byte more than the bound shows whether the bound is crossed.
+    // The buffer may grow to one byte more than the limit, so that output beyond the limit is detected.
     if (filled == plain.size())
       plain.resize(std::min(bytes_max + 1, std::max(2 * filled, 4 * packed.size() + limits::kib)));
     const Advance done = advance(packed, plain.data() + filled, plain.size() - filled);
@@ -63,7 +64,7 @@ Result<std::string> undo_gzip(std::string_view packed, std::size_t bytes_max) {
   if (inflateInit2(&zlib, MAX_WBITS + with_gzip_header) != Z_OK) throw std::bad_alloc();
   const std::unique_ptr<z_stream, int (*)(z_stream*)> ender(&zlib, inflateEnd);
   return drain("gzip", packed, bytes_max, [&](std::string_view in, char* out, std::size_t room) {
-    // zlib does not write to its input.
+    // The cast is safe because zlib only reads its input.
     zlib.next_in = reinterpret_cast<Bytef*>(const_cast<char*>(in.data()));
     zlib.avail_in = static_cast<uInt>(in.size());
     zlib.next_out = reinterpret_cast<Bytef*>(out);
@@ -88,8 +89,8 @@ Result<std::string> undo_lz4(std::string_view packed, std::size_t bytes_max) {
   });
 }
 
-// A frame is its mark, a descriptor that begins with flags, the descriptor's checksum, and blocks with a length in front of each
-// (LZ4 Frame Format Description).
+// An lz4 frame consists of a magic number, a descriptor that begins with flags, the checksum of the
+// descriptor, and length-prefixed blocks (LZ4 Frame Format Description).
 namespace lz4 {
 
 constexpr std::string_view mark = "\x04\x22\x4d\x18";
@@ -105,7 +106,7 @@ bool has(std::string_view frame, unsigned flag) {
 
 std::size_t descriptor_bytes(std::string_view frame) { return has(frame, content_size) ? 10 : 2; }
 
-// Returns the length of the frame at the front, or 0 if it has no end or names a dictionary.
+// Returns the length of the first frame, or 0 if that frame has no end mark or needs a dictionary.
 std::size_t frame_bytes(std::string_view frame) {
   constexpr std::size_t word_bytes = 4;
   constexpr std::uint32_t length_bits = 0x7fff'ffff;
@@ -135,7 +136,7 @@ Result<std::string> undo_zstd(std::string_view packed, std::size_t bytes_max) {
 
 Result<void> append_snappy_block(std::string& plain, std::string_view block, std::size_t bytes_max) {
   std::size_t length = 0;
-  // The length is only a claim, for which no memory is taken unless the block can be that long.
+  // The declared length is untrusted, so memory is allocated only if the block could really expand that far.
   if (!snappy::GetUncompressedLength(block.data(), block.size(), &length) ||
       length > block.size() * growth_max(Compression::snappy)) {
     return is_not("snappy");
@@ -147,7 +148,8 @@ Result<void> append_snappy_block(std::string& plain, std::string_view block, std
   return {};
 }
 
-// Java's stream has a header of a mark and two versions, and then blocks with a big-endian length in front of each.
+// Java's stream format has a header (a magic number and two version numbers), followed by blocks that are
+// each prefixed with a big-endian length.
 Result<std::string> undo_snappy(std::string_view packed, std::size_t bytes_max) {
   constexpr std::string_view java_mark("\x82SNAPPY\0", 8);
   constexpr std::int64_t java_header_bytes = 16;
@@ -189,16 +191,16 @@ Result<std::string> decompress(Compression compression, std::string_view packed,
 
 std::size_t growth_max(Compression compression) {
   switch (compression) {
-    // Two bits can stand for 258 bytes.
+    // Two bits can encode 258 bytes.
     case Compression::gzip:
       return 1032;
-    // Three bytes can stand for 64.
+    // Three bytes can encode 64 bytes.
     case Compression::snappy:
       return 22;
-    // Each further byte of a match's length adds 255.
+    // Each additional byte of a match length adds 255 bytes of output.
     case Compression::lz4:
       return 255;
-    // A block of four bytes can say that one byte is repeated up to 2 MiB times.
+    // A run-length block of four bytes can expand to 2 MiB.
     case Compression::zstd:
       return 512 * limits::kib;
     case Compression::none:

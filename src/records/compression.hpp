@@ -1,4 +1,4 @@
-// records/compression.hpp: undoes the four compressions of Kafka's clients, each by its own library.
+// records/compression.hpp: decompresses the four codecs that Kafka's clients use, each with its own library.
 // Threads: any.
 #pragma once
 
@@ -11,20 +11,20 @@
 
 namespace bellwether::records {
 
-// Returns what `packed` stands for. Several streams or frames in a row count as one. Snappy may be bare, as librdkafka sends it, or in
-// the chunks of Java's library (xerial).
-// Errors: `message_size` as soon as there are more than `bytes_max`, and `bad_message`.
+// Returns the decompressed contents of `packed`. Concatenated streams or frames are decoded as one. Snappy
+// may be raw, as librdkafka sends it, or in the chunked format of Java's library (xerial).
+// Errors: `message_size` as soon as the output exceeds `bytes_max`; `bad_message` for invalid input.
 Result<std::string> decompress(Compression compression, std::string_view packed, std::size_t bytes_max);
 
-// Returns the most bytes that this compression can make of one byte.
+// Returns an upper bound on the codec's expansion: the output bytes per input byte.
 std::size_t growth_max(Compression compression);
 
-// Returns `bad_message` for valid lz4 at which Kafka's Java client would stop for ever. That client reads one frame and ignores what
-// follows, and it knows neither dictionaries nor blocks that refer to earlier ones.
+// Returns `bad_message` for valid lz4 data that would block Kafka's Java consumer forever. That client reads
+// only the first frame, and supports neither dictionaries nor blocks that depend on earlier blocks.
 Result<void> check_lz4_for_java(std::string_view packed);
 
-// Returns `frame` with the right checksum in its header. Clients compute that of an lz4 frame over the wrong bytes in format 0, as
-// Kafka itself once did (KIP-57).
+// Returns a copy of the lz4 `frame` with a correct header checksum. In message format 0, clients compute this
+// checksum over the wrong bytes, as Kafka itself once did (KIP-57).
 std::string with_mended_lz4_header(std::string_view frame);
 
 }  // namespace bellwether::records

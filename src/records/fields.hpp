@@ -1,4 +1,4 @@
-// records/fields.hpp: the numbers and byte strings that Kafka's formats of messages are made of.
+// records/fields.hpp: reads and writes the integers, varints and byte strings of Kafka's message formats.
 #pragma once
 
 #include <concepts>
@@ -14,7 +14,7 @@
 
 namespace bellwether::records {
 
-// Where the fields of a batch's header stand (batch.hpp).
+// The byte positions of the fields in a batch header (batch.hpp).
 namespace at {
 constexpr std::size_t length = 8;
 constexpr std::size_t epoch = 12;
@@ -33,7 +33,8 @@ constexpr std::size_t count = 57;
 constexpr std::int8_t batch_format = 2;
 constexpr unsigned compression_bits = 7;
 constexpr unsigned one_time_bit = 8;
-// The length, the attributes, two differences and three lengths take a byte each.
+// In the smallest message, seven fields take one byte each: the length, the attributes, the timestamp and
+// offset deltas, the key and value lengths, and the header count.
 constexpr std::size_t message_bytes_min = 7;
 
 std::uint32_t crc32c(std::span<const std::byte> bytes);
@@ -65,7 +66,7 @@ void append_big_endian(std::string& to, std::type_identity_t<T> value) {
   to.append(bytes, sizeof bytes);
 }
 
-// A varint has the sign in its lowest bit, so that small negative numbers are short, too.
+// Zigzag encoding moves the sign to the lowest bit, so that small negative numbers also have short varints.
 constexpr std::uint64_t zigzag(std::int64_t value) {
   return static_cast<std::uint64_t>(value) << 1 ^ static_cast<std::uint64_t>(value >> 63);
 }
@@ -86,7 +87,8 @@ inline std::int64_t length_field_of(OptionalBytes bytes) {
   return bytes ? static_cast<std::int64_t>(bytes->size()) : -1;
 }
 
-// Takes the first message off a plain group. Returns nullopt at the group's end.
+// Removes the first message from a plain group and returns it. Returns nullopt if no complete message is
+// left.
 inline OptionalBytes take_plain(std::span<const std::byte>& group) {
   constexpr std::size_t length_bytes = sizeof(std::uint32_t);
   if (group.size() < length_bytes) return std::nullopt;
@@ -97,8 +99,8 @@ inline OptionalBytes take_plain(std::span<const std::byte>& group) {
   return message;
 }
 
-// Reads fields from the front of bytes that nobody trusts. After the first field that does not fit, all fields are zero or absent, so
-// a caller asks `is_good` once, at the end.
+// Reads consecutive fields from untrusted bytes. After the first truncated or invalid field, every read
+// returns zero or an empty value, so the caller needs to check `is_good` only once, at the end.
 class FieldReader {
  public:
   explicit FieldReader(std::string_view bytes) : rest_(bytes) {}

@@ -1,4 +1,5 @@
-// records/message.hpp: a message with all that it may have beside its bytes (LG4). It only views bytes that somebody else keeps.
+// records/message.hpp: a message with its key, headers and timestamp (LG4), which Kafka calls a record. A
+// `Message` holds only views, so the underlying bytes must outlive it.
 #pragma once
 
 #include <cstdint>
@@ -10,7 +11,7 @@
 
 namespace bellwether::records {
 
-// Kafka tells a key or a value that is absent from one that is empty.
+// Kafka distinguishes a null key or value from an empty one.
 using OptionalBytes = std::optional<std::string_view>;
 
 struct Header {
@@ -24,7 +25,7 @@ struct Message {
   OptionalBytes key = {};
   OptionalBytes value = {};
   std::vector<Header> headers = {};
-  // The time that the producer gave the message, in milliseconds since 1970.
+  // The producer's timestamp, in milliseconds since the Unix epoch.
   std::int64_t time_ms = no_time;
 
   friend bool operator==(const Message&, const Message&) = default;

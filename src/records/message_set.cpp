@@ -11,7 +11,7 @@
 namespace bellwether::records {
 namespace {
 
-// Offset, length, CRC, format, attributes, and the lengths of key and value.
+// The smallest message has only the offset, length, CRC, magic, attributes, and the key and value lengths.
 constexpr std::size_t old_message_bytes_min = 26;
 
 auto corrupt_set(const std::string& why) { return failure(std::errc::bad_message, why); }
@@ -26,7 +26,8 @@ struct OldMessage {
   Message message;
 };
 
-// Reads the message at the front of `set`. Its offset is not looked at, since its position is what counts.
+// Reads the next message of `set`. The offset field is ignored, because a message's position determines its
+// offset.
 Result<OldMessage> read_old_message(FieldReader& set) {
   set.fixed<std::int64_t>();
   FieldReader fields(set.bytes(set.fixed<std::int32_t>()));
@@ -92,7 +93,7 @@ class SetConverter {
 
   std::int64_t now_ms_;
   std::size_t bytes_max_;
-  // All wrappers of a set share one bound.
+  // All wrappers of a set share one limit on their decompressed size.
   std::size_t unpacked_bytes_left_ = unpacked_bytes_max;
   BatchBuilder builder_;
 };
@@ -121,7 +122,7 @@ Cost cost_to_convert(std::span<const std::byte> set) {
   for (FieldReader messages(text_of(set)); !messages.rest().empty();) {
     messages.fixed<std::int64_t>();
     const std::string_view message = messages.bytes(messages.fixed<std::int32_t>());
-    // The attributes stand behind the CRC and the format.
+    // The attributes follow the CRC and the magic byte.
     constexpr std::size_t attributes_at = 5;
     if (message.size() <= attributes_at) break;
     const auto compression =

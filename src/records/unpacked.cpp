@@ -10,12 +10,12 @@
 namespace bellwether::records {
 namespace {
 
-// Java's consumer throws at a longer varint where the format has an int32, even if its value would fit.
+// In an int32 field, Java's consumer throws on a longer varint, even if the value would fit.
 constexpr std::size_t int32_varint_bytes_max = 5;
 
 auto malformed(const std::string& why) { return failure(std::errc::bad_message, why); }
 
-// A message up to its value. `headers` stands at the number of its headers.
+// The fields of a message up to and including its value. `headers` is positioned at the header count.
 struct Front {
   std::int64_t time_delta_ms = 0;
   std::int64_t offset_delta = 0;
@@ -24,7 +24,7 @@ struct Front {
   FieldReader headers;
 };
 
-// Reads the message at the front of `messages`.
+// Consumes the next message of `messages`, and parses all of it except the headers.
 Front read_front(FieldReader& messages) {
   FieldReader fields(messages.bytes(messages.varint(int32_varint_bytes_max)));
   fields.fixed<std::uint8_t>();
@@ -40,8 +40,9 @@ Header read_one_header(FieldReader& fields) {
   return {name, fields.optional_bytes(fields.varint(int32_varint_bytes_max))};
 }
 
-// Checks that `bytes` are exactly `count` messages. Calls `visit` with the position of each, where it begins, and the offset that it
-// claims; that returns false for a wrong offset. Every message of every producer comes through here, so the calls are inlined.
+// Checks that `bytes` holds exactly `count` messages. Calls `visit` with each message's index, byte position
+// and offsetDelta; `visit` returns false to reject the offsetDelta. Every message of every record batch
+// passes through this loop, so all calls in it are inlined.
 template <typename Visit>
 [[gnu::flatten]] Result<void> walk_messages(std::string_view bytes, std::uint32_t count, const Visit& visit) {
   using std::to_string;
@@ -91,7 +92,8 @@ Cost cost_to_check(std::span<const std::byte> batch) {
   const auto header = read_header(batch);
   if (!header) return {};
   if (header->compression != Compression::none) return cost_to_unpack(batch);
-  // The check builds nothing. So even a batch of nothing but empty headers takes a quarter of the time that a parser would.
+  // Validation allocates nothing, so even its worst case, a batch full of empty headers, takes only a quarter
+  // of the time of parsing.
   return {.bytes = batch.size() / 4};
 }
 
@@ -117,7 +119,8 @@ Result<void> Unpacked::read(const Bytes& batch) {
   }
 
   starts_.reserve(std::min<std::size_t>(count_, messages_.size() / message_bytes_min));
-  // A stored batch may be older than check_messages(). So a message's position gives its offset, whatever it claims itself.
+  // A batch that an older release stored has not passed check_messages(). A message's offset is therefore
+  // taken from its position, and its offsetDelta is ignored.
   return walk_messages(messages_.text(), count_, [this](std::uint32_t, std::size_t start, std::int64_t) {
     starts_.push_back(static_cast<std::uint32_t>(start));
     return true;
@@ -129,7 +132,7 @@ Message Unpacked::message(std::uint32_t position) const {
   if (!is_readable()) return {.value = stand_in_.text()};
   FieldReader messages(messages_.text().substr(starts_[position]));
   Front front = read_front(messages);
-  // The sum is made without a sign, because a client can make it overflow.
+  // The addition is unsigned, because timestamps from a client can make it overflow.
   const auto own_time_ms =
       static_cast<std::uint64_t>(header_.base_time_ms) + static_cast<std::uint64_t>(front.time_delta_ms);
   Message message{

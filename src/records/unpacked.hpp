@@ -1,11 +1,12 @@
-// records/unpacked.hpp: the messages of a record batch, one by one (KA5).
+// records/unpacked.hpp: decompresses a record batch and gives access to its individual messages (KA5).
 //
-// A message, in which each number is a signed varint and a length of -1 means "absent":
-//   length of the rest, u8 attributes, time from the batch's first, offset from the batch's first,
-//   key's length, key, value's length, value, number of headers, and for each: name's length, name, value's length, value
+// A message (in Kafka's terms a record) has these fields. Every number except the attributes is a signed
+// varint, and a length of -1 means null:
+//   length of the rest, u8 attributes, timestampDelta, offsetDelta, key length, key, value length, value,
+//   header count, and for each header: name length, name, value length, value
 //
-// Bounds:  `unpacked_bytes_max`, and four bytes for each message. A batch without compression is not copied.
-// Threads: immutable once made, on any thread.
+// Bounds:  `unpacked_bytes_max`, plus four bytes per message. An uncompressed batch is not copied.
+// Threads: any; an `Unpacked` is immutable after construction.
 #pragma once
 
 #include <cstddef>
@@ -23,27 +24,29 @@
 
 namespace bellwether::records {
 
-// A batch in which a message has more headers is refused, since a header of two bytes takes forty in a `Message`.
+// A batch is rejected if one of its messages has more headers than this. The limit bounds memory: a header of
+// two bytes on the wire takes forty in a `Message`.
 constexpr std::size_t headers_max = 65'536;
 
 class Unpacked {
  public:
-  // Unpacks `batch`, whose group says that it has `count` messages. The CRC is not checked again. Never fails: what cannot be read
-  // becomes `count` unreadable messages, so that a reader can go on behind them. Ask `cost_to_unpack` first.
+  // Decodes `batch`, which has `count` messages according to the log. The CRC is not verified again. Decoding
+  // never fails: an unreadable batch yields `count` placeholder messages, so that a consumer can continue
+  // after it. Call `cost_to_unpack` first, because large work must not run on the I/O thread.
   Unpacked(const Bytes& batch, std::uint32_t count);
 
   std::uint32_t count() const { return count_; }
   bool is_readable() const { return stand_in_.empty(); }
-  // Returns why the batch is unreadable, such as "it unpacks to more than 64 MiB". Is empty for a readable batch.
+  // Returns why the batch is unreadable, such as "it unpacks to more than 64 MiB", or an empty string.
   const std::string& reason() const { return reason_; }
 
-  // Returns the message at `position`, which is less than `count()`. Its views live as long as this object, or a copy of it. The value
-  // of an unreadable message is a sentence that says so and gives the reason.
+  // Returns the message at `position`, which must be less than `count()`. The views stay valid as long as
+  // this object or a copy of it exists. In an unreadable batch, each value is a text that explains the error.
   Message message(std::uint32_t position) const;
-  // Returns the value of that message, and does not look at its headers.
+  // Returns only the value of the message at `position`, without parsing its headers.
   OptionalBytes value(std::uint32_t position) const;
 
-  // Returns how much memory the messages take.
+  // Returns the memory that the messages and their index occupy.
   std::size_t bytes() const { return messages_.size() + starts_.size() * sizeof(std::uint32_t); }
 
  private:
@@ -52,23 +55,25 @@ class Unpacked {
   std::uint32_t count_;
   BatchHeader header_;
   Bytes messages_;
-  // Where each message begins in `messages_`.
+  // The byte position of each message in `messages_`.
   std::vector<std::uint32_t> starts_;
   std::string reason_;
-  // The value of each message of an unreadable batch.
+  // The placeholder value for the messages of an unreadable batch.
   Bytes stand_in_;
 };
 
-// Goes through the messages of a batch for which `check_batch` has returned `header`, so that no consumer stops at the batch or skips
-// an offset (KA4). Returns how many bytes the messages have without compression.
-// Errors: `message_size` beyond `unpacked_bytes_max`, else `bad_message`. The text is a reason such as "its message 3 is malformed".
+// Validates every message of a batch, so that no consumer gets stuck at the batch or skips an offset (KA4).
+// `header` must be the result of `check_batch`. Returns the uncompressed size of the messages.
+// Errors: `message_size` if that size exceeds `unpacked_bytes_max`; otherwise `bad_message`. The error text
+//         is a reason such as "its message 3 is malformed".
 Result<std::size_t> check_messages(std::span<const std::byte> batch, const BatchHeader& header);
 
-// Returns the most that `check_batch` and `check_messages` can cost together. Cost: constant.
+// Returns an upper bound on the cost of `check_batch` plus `check_messages`, in constant time.
 Cost cost_to_check(std::span<const std::byte> batch);
 
-// Returns the most that it can cost to unpack `batch` and to go through its messages. Nobody knows beforehand what compressed bytes
-// become, so this is the most that their compression can make of so many. Cost: constant.
+// Returns an upper bound on the cost of decompressing `batch` and iterating over its messages, in constant
+// time. The decompressed size is not known in advance, so the bound assumes the maximum expansion of the
+// codec.
 Cost cost_to_unpack(std::span<const std::byte> batch);
 
 }  // namespace bellwether::records

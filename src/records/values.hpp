@@ -1,5 +1,6 @@
-// records/values.hpp: the log `messages` as those see it who know neither other logs nor keys and headers: a row of byte strings (KA5).
-// Cost:    that of unpacking; a caller on the I/O thread asks `cost_to_unpack` first.
+// records/values.hpp: presents the topic `messages` as a sequence of byte strings, for clients that know
+// nothing about other topics, keys or headers (KA5).
+// Cost:    record batches are decompressed, so a caller on the I/O thread checks `cost_to_unpack` first.
 // Threads: any.
 #pragma once
 
@@ -16,18 +17,20 @@
 namespace bellwether::records {
 
 constexpr std::size_t plain_length_bytes = 4;
-// No plain message is longer, so readers are not prepared for more. Only a compressed batch can have a longer value.
+// This is the maximum size of a plain message, so these clients cannot handle larger values. Only a
+// compressed batch can contain a larger one.
 constexpr std::size_t value_bytes_max = limits::client_body_bytes_max - plain_length_bytes;
-// Returns the sentence that a reader gets in the place of a message of so many bytes.
+// Returns the placeholder text that a client receives instead of an oversized message.
 std::string too_long(std::size_t bytes);
 
-// Calls `visit` with each group that the entry brings to `messages`, and its bytes, until `visit` returns false. The bytes of an entry
-// that is in several pieces are copied once.
+// Calls `visit` with the header and the bytes of each group in `entry` that belongs to the topic `messages`,
+// until `visit` returns false. If the entry is held in several buffers, its bytes are copied once.
 void for_each_group_of_messages(const Entry& entry,
                                 const std::function<bool(const Group&, const Bytes&)>& visit);
 
-// Calls `visit` with the value of each message of the group, until `visit` returns false. A message without a value is empty. A message
-// that is unreadable, or longer than `value_bytes_max`, is a sentence that says so.
+// Calls `visit` with the value of each message in the group, until `visit` returns false. A null value is
+// passed as an empty one. A value that is unreadable or larger than `value_bytes_max` is replaced by a text
+// that explains the problem.
 void for_each_value(const Group& group, const Bytes& bytes,
                     const std::function<bool(std::string_view)>& visit);
 
