@@ -11,6 +11,7 @@ import unittest
 
 TOP = pathlib.Path(__file__).resolve().parents[2]
 UNITY = "build/release/src/CMakeFiles/node.dir/Unity/unity_0_cxx.cxx"
+CLANG_TIDY = shutil.which("clang-tidy-16")
 JSONSCHEMA = pathlib.Path("/usr/bin/jsonschema")
 OPENAPI_SCHEMAS = pathlib.Path("/usr/share/openapi-specification")
 
@@ -23,7 +24,7 @@ class Lint(unittest.TestCase):
         self.programs = self.top.parent / "bin"
         self.programs.mkdir()
         (self.programs / "git").symlink_to(shutil.which("git"))
-        for name in ("tools/lint", "tools/harness/compile_flags.py"):
+        for name in ("tools/lint", "tools/harness/compile_flags.py", ".clang-tidy"):
             self.write(name, (TOP / name).read_text())
         self.exempt("tools/lint", "tools/harness/compile_flags.py")
         self.write(".gitignore", "/build/\n__pycache__/\n")
@@ -144,9 +145,25 @@ class Lint(unittest.TestCase):
         self.assertEqual([(0, 1), (0, 1)], [status_and_calls(), status_and_calls()])
         self.write("src/old.hpp", "int changed;")
         self.assertEqual((0, 2), status_and_calls())
+        self.write(".clang-tidy", "Checks: bugprone-*")
+        self.assertEqual((0, 3), status_and_calls())
         self.write("src/one.cpp", "int changed;")
         finding.touch()
-        self.assertEqual([(1, 3), (1, 4)], [status_and_calls(), status_and_calls()])
+        self.assertEqual([(1, 4), (1, 5)], [status_and_calls(), status_and_calls()])
+
+    @unittest.skipUnless(CLANG_TIDY, "needs clang-tidy-16")
+    def test_clang_tidy_runs_the_checks_of_its_configuration_file(self):
+        (self.programs / "clang-tidy-16").symlink_to(CLANG_TIDY)
+        self.write("build/release/compile_commands.json", "[]")
+        self.write("src/wrong.cpp", "double half(int n) { return 1.0 * (n / 2); }\n"
+                                    "int null() { int* p = nullptr; return *p; }\n"
+                                    "void leak() { new int; }\n")
+
+        def checks_with_findings():
+            return set(re.findall(r": warning: .* \[([\w.-]+)\]", self.lint().stdout))
+        self.assertEqual({"bugprone-integer-division", "clang-analyzer-core.NullDereference"}, checks_with_findings())
+        self.write(".clang-tidy", "Checks: -*,bugprone-integer-division")
+        self.assertEqual({"bugprone-integer-division"}, checks_with_findings())
 
 
 if __name__ == "__main__":
