@@ -22,7 +22,7 @@ OPERATORS = {ast.Add: operator.add, ast.Sub: operator.sub, ast.Mult: operator.mu
 def files() -> dict[str, str]:
     """Returns the text of each file that may cite a page, by its path."""
     folders = ("src", "include", "examples", "tools", "tests", "docs", "deploy", "packaging", "cmake")
-    paths = [TOP / "README.md"] + [path for folder in folders for path in (TOP / folder).rglob("*")]
+    paths = [*TOP.glob("*.md"), *(path for folder in folders for path in (TOP / folder).rglob("*"))]
     return {str(path.relative_to(TOP)): path.read_text(errors="replace") for path in paths
             if path.suffix in SUFFIXES and path.is_file()
             and not {"corpus", "build"} & set(path.relative_to(TOP).parts[:-1])}
@@ -131,7 +131,8 @@ class Citations(unittest.TestCase):
     def test_every_page_can_be_found_by_a_link(self) -> None:
         linked = {os.path.normpath(os.path.join(os.path.dirname(page), name))
                   for page, text in pages().items() for name in re.findall(r"\]\(([\w./-]+\.md)", text)}
-        self.assertEqual([], [page for page in pages() if page.startswith("docs/") and page not in linked])
+        wanted = [page for page in pages() if page.startswith("docs/") or "/" not in page]
+        self.assertEqual([], [page for page in wanted if page not in linked | {"README.md"}])
 
 
 class Guide(unittest.TestCase):
@@ -147,6 +148,19 @@ class Guide(unittest.TestCase):
         sources = "".join(text for path, text in files().items() if path.startswith("src/"))
         self.assertTrue(quotes)
         self.assertEqual([], [quote for quote in quotes if quote not in sources])
+
+    def test_names_in_the_glossary_are_in_the_sources(self) -> None:
+        cells = re.findall(r"\| (`[^|]+) \|$", files()[GUIDE].split("\n## Words\n")[1], re.MULTILINE)
+        names = set(re.findall(r"\w+", " ".join(cells)))
+        words = set(re.findall(r"\w+", " ".join(text for path, text in files().items() if path.startswith("src/"))))
+        self.assertGreater(len(names), 40)
+        self.assertEqual(set(), names - words)
+
+    def test_paths_in_the_architecture_exist(self) -> None:
+        paths = re.findall(r"`(\w+/[\w/.]*)`", files()["ARCHITECTURE.md"])
+        self.assertGreater(len(paths), 5)
+        self.assertEqual([], [path for path in paths
+                              if not ((TOP / path).exists() or (TOP / "src" / path).exists())])
 
     def test_the_tests_of_the_folders_exist(self) -> None:
         named = [name for _, tests in rows_of(GUIDE, "| folders | tests") for name in re.findall(r"`(\w+)`", tests)]
