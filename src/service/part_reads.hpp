@@ -46,6 +46,8 @@ struct PartFrom {
 struct ReadLimits {
   std::size_t bytes_max = 1024 * 1024;
   std::size_t groups_max = 2048;
+  // The caller does not care where plain batches begin, so neighbours within an entry may be joined.
+  bool wants_runs = false;
   // A read waits while other reads hold all the memory (LG14). At this time it gives up and returns no
   // batches.
   std::chrono::steady_clock::time_point wait_until = std::chrono::steady_clock::time_point::max();

@@ -11,6 +11,8 @@ namespace {
 
 constexpr std::size_t kept_alive_ratio_max = 4;
 constexpr std::size_t copied_group_bytes_max = 256 * limits::kib;
+// At the leader each group has a buffer of its own, so joining groups may copy them.
+constexpr std::size_t run_bytes_max = 64 * limits::kib;
 constexpr std::uint64_t work_of_an_entry = 16;
 constexpr std::uint64_t work_of_a_pick = 8;
 constexpr std::uint64_t copied_bytes_per_work = 64;
@@ -61,6 +63,13 @@ void GroupPicker::take(Index index, const Entry& entry, std::optional<Offset> of
   PieceCutter cutter(entry.encoded);
   const std::size_t groups_before = groups_.size();
   const std::size_t bytes_before = bytes_;
+  // The last group that was picked has these bytes of the entry. They are cut out once it cannot grow any more.
+  std::size_t run_begin = 0;
+  std::size_t run_end = 0;
+  const auto cut_run = [&] {
+    if (limits_.wants_bytes && groups_.size() > groups_before)
+      groups_.back().bytes = cutter.cut(run_begin, run_end - run_begin);
+  };
   for (auto group = batch->groups.begin(); group != batch->groups.end() && !is_full_; ++group) {
     const std::size_t position = std::exchange(end, end + group->bytes);
     const bool is_named = group->part != messages_part;
@@ -70,12 +79,27 @@ void GroupPicker::take(Index index, const Entry& entry, std::optional<Offset> of
     if (want == nullptr) continue;
     StoredGroup stored{group->part, first, group->count, group->is_record_batch, index, entry.time_ms, {}};
     if (!admits(*want, stored, group->bytes)) continue;
-    if (limits_.wants_bytes) stored.bytes = cutter.cut(position, group->bytes);
+    if (position == run_end && continues_run(stored, end - run_begin)) {
+      groups_.back().count += stored.count;
+      run_end = end;
+      continue;
+    }
+    cut_run();
+    run_begin = position;
+    run_end = end;
     groups_.push_back(std::move(stored));
     is_full_ = groups_.size() >= limits_.groups_max;
     work_ += work_of_a_pick;
   }
+  cut_run();
   if (limits_.wants_bytes) copy_if_small(groups_before, bytes_ - bytes_before, kept_alive_bytes, source);
+}
+
+bool GroupPicker::continues_run(const StoredGroup& group, std::size_t run_bytes) const {
+  if (!limits_.wants_runs || groups_.empty() || run_bytes > run_bytes_max) return false;
+  const StoredGroup& run = groups_.back();
+  return run.index == group.index && run.part == group.part && run.next() == group.offset &&
+         !run.is_record_batch && !group.is_record_batch;
 }
 
 // Moves the want on behind a group that it takes or passes over.

@@ -36,6 +36,8 @@ class GroupPicker {
     std::size_t bytes_max = 0;  // the first group may be larger
     std::size_t groups_max = 0;
     bool wants_bytes = true;  // a search by time needs only the places of groups
+    // The reader takes plain messages in runs, so neighbouring plain groups of an entry may become one.
+    bool wants_runs = false;
   };
 
   // The cache shares an entry among all readers. An entry from the disk is alive for this reader alone.
@@ -62,6 +64,7 @@ class GroupPicker {
 
  private:
   PartWant* find(PartId part);
+  bool continues_run(const StoredGroup& group, std::size_t run_bytes) const;
   bool admits(PartWant& want, const StoredGroup& group, std::size_t bytes);
   void copy_if_small(std::size_t first_group, std::size_t bytes, std::size_t kept_alive_bytes, Source source);
 

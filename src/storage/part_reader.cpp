@@ -5,6 +5,7 @@
 #include <optional>
 #include <queue>
 #include <utility>
+#include <variant>
 #include <vector>
 
 #include "protocol/limits.hpp"
@@ -58,12 +59,14 @@ class PartReader::Read {
     EntryPtr entry;
     std::optional<Offset> offset;
     std::size_t kept_alive_bytes = 0;
+    GroupPicker::Source source = GroupPicker::Source::disk;
   };
 
   void begin_at(const BaseMark& base);
   Result<bool> aim(Cursor& cursor);
   Result<void> pass_older_entries(Cursor& cursor);
   Result<void> aim_at_messages(Cursor& cursor);
+  bool is_worth_sharing(const EntriesFrom& chunk) const;
   Result<bool> aim_at_part(Cursor& cursor);
   bool take_next_entry();
   Result<Loaded> load(Index index);
@@ -83,6 +86,7 @@ class PartReader::Read {
   std::priority_queue<Aim, std::vector<Aim>, std::greater<>> aimed_;
   EntriesFrom messages_;              // of the part of `messages`
   std::size_t next_of_messages_ = 0;  // among those entries; messages_.offset is its offset
+  bool shares_messages_ = false;
   Bytes window_;
   std::uint64_t window_at_ = 0;  // in the log
   std::uint64_t last_end_ = 0;   // of the record that was read last
@@ -176,6 +180,7 @@ Result<void> PartReader::Read::aim_at_messages(Cursor& cursor) {
       if (!more) return tl::unexpected(std::move(more.error()));
       messages_ = *std::move(more);
       next_of_messages_ = 0;
+      shares_messages_ = is_worth_sharing(messages_);
       for (const EntryPtr& entry : messages_.entries) read_bytes_ += entry->encoded_bytes;
     }
     const Offset next = messages_.offset + messages_.entries[next_of_messages_]->message_count();
@@ -187,6 +192,21 @@ Result<void> PartReader::Read::aim_at_messages(Cursor& cursor) {
     ++next_of_messages_;
   }
   return {};
+}
+
+// A large read of a stretch that consists mostly of `messages` uses most of the buffers that it keeps alive, so its
+// groups need no copy.
+bool PartReader::Read::is_worth_sharing(const EntriesFrom& chunk) const {
+  if (!picker_->limits().wants_runs || picker_->limits().bytes_max < SegmentFiles::piece_bytes) return false;
+  std::size_t all = 0;
+  std::size_t wanted = 0;
+  for (const EntryPtr& entry : chunk.entries) {
+    all += entry->encoded_bytes;
+    const auto* batch = std::get_if<Batch>(&entry->content);
+    if (batch == nullptr) continue;
+    for (const Group& group : batch->groups) wanted += group.part == messages_part ? group.bytes : 0;
+  }
+  return 2 * wanted >= std::max(all, messages_at_once_bytes);
 }
 
 // Where the next listed entry does not go on at the offset, there is a gap of LG13, or the messages are in an entry that could not be
@@ -232,8 +252,7 @@ bool PartReader::Read::take_next_entry() {
     cursor->from = index + 1;
     if (!loaded && cursor->want->wants_more()) picker_->give_up(*cursor->want, loaded.error().what);
   }
-  if (loaded)
-    picker_->take(index, *loaded->entry, loaded->offset, loaded->kept_alive_bytes, GroupPicker::Source::disk);
+  if (loaded) picker_->take(index, *loaded->entry, loaded->offset, loaded->kept_alive_bytes, loaded->source);
   const std::size_t half =
       std::clamp(picker_->limits().bytes_max, read_bytes_per_answer_min / 2, read_bytes_per_answer / 2);
   if (read_bytes_ >= 2 * half) picker_->end_early();
@@ -244,6 +263,8 @@ bool PartReader::Read::take_next_entry() {
 Result<PartReader::Read::Loaded> PartReader::Read::load(Index index) {
   if (next_of_messages_ < messages_.entries.size() && messages_.first + next_of_messages_ == index) {
     const EntryPtr& entry = messages_.entries[next_of_messages_];
+    if (shares_messages_)
+      return Loaded{entry, messages_.offset, entry->encoded_bytes, GroupPicker::Source::cache};
     return Loaded{entry, messages_.offset, std::max(entry->encoded_bytes, SegmentFiles::piece_bytes)};
   }
   const auto listed = std::ranges::find_if(unaimed_, [index](const Cursor* cursor) {

@@ -20,6 +20,10 @@ bool is_unreadable(const storage::PartWant& want) {
   return want.state == storage::PartWant::State::unreadable;
 }
 
+storage::GroupPicker::Limits picker_limits(const service::ReadLimits& limits, std::size_t bytes_max) {
+  return {.bytes_max = bytes_max, .groups_max = limits.groups_max, .wants_runs = limits.wants_runs};
+}
+
 std::size_t bytes_of_groups(const std::vector<StoredGroup>& groups) {
   std::size_t bytes = 0;
   for (const StoredGroup& group : groups) bytes += group.bytes.size();
@@ -124,7 +128,8 @@ MemberParts::Plan MemberParts::plan_of(const std::vector<service::PartFrom>& par
 
 void MemberParts::read_within(ReadBudget& budget, Request request, Plan plan) {
   const auto lease = budget.begin_read(request.limits.bytes_max);
-  search(std::move(plan.wants), {.bytes_max = lease->bytes(), .groups_max = request.limits.groups_max},
+  const auto limits = picker_limits(request.limits, lease->bytes());
+  search(std::move(plan.wants), limits,
          [this, &budget, lease = lease, parts = std::move(plan.parts),
           done = std::move(request.done)](storage::GroupPicker& picker) mutable {
            service::PartsRead read = finish_read(std::move(parts), picker);
@@ -138,8 +143,7 @@ void MemberParts::read_within(ReadBudget& budget, Request request, Plan plan) {
 // A read from the cache is cheap, so it is tried even if the budget is full. Then slow clients do not delay a
 // consumer that only needs the newest messages.
 void MemberParts::read_little_or_wait(Request request, Plan plan) {
-  const storage::GroupPicker::Limits limits{.bytes_max = std::min(request.limits.bytes_max, little_bytes_),
-                                            .groups_max = request.limits.groups_max};
+  const auto limits = picker_limits(request.limits, std::min(request.limits.bytes_max, little_bytes_));
   search(std::move(plan.wants), limits,
          [this, request = std::move(request),
           parts = std::move(plan.parts)](storage::GroupPicker& picker) mutable {

@@ -262,25 +262,26 @@ ReadSession::Cursor& ReadSession::cursor_of(PartId part) {
 
 void ReadSession::read() {
   pause_ = Pause::for_callback;
-  const std::vector<service::PartFrom> asked = parts_to_read();
+  asked_ = parts_to_read();
   const service::ReadLimits bounds{
       .bytes_max = std::min(limits::messages_answer_bytes_max, reader_->share()),
       .groups_max = GroupQueue::groups_max(reader_->forms()),
+      .wants_runs = true,
       .is_gone = [this, weak = weak_from_this()] { return weak.expired() || is_done(); }};
-  auto done = while_running([this, asked](tl::expected<service::PartsRead, ErrorAnswer> answer) {
-    if (answer) return on_read(asked, *std::move(answer));
+  auto done = while_running([this](tl::expected<service::PartsRead, ErrorAnswer> answer) {
+    if (answer) return on_read(*std::move(answer));
     answer.error().code == ErrorCode::leaving ? end("leaving") : fail(answer.error());
   });
-  service_.logs()->read(asked, bounds, grant_, std::move(done));
+  service_.logs()->read(asked_, bounds, grant_, std::move(done));
 }
 
-void ReadSession::on_read(const std::vector<service::PartFrom>& asked, service::PartsRead read) {
+void ReadSession::on_read(service::PartsRead read) {
   // A new partition may have messages that precede these batches, so the read is repeated.
   if (notice_changes()) return;
   bool is_damaged = false;
-  for (std::size_t at = 0; at < asked.size(); ++at) {
+  for (std::size_t at = 0; at < asked_.size(); ++at) {
     const service::PartRead& part = read.parts[at];
-    Cursor& cursor = cursor_of(asked[at].part);
+    Cursor& cursor = cursor_of(asked_[at].part);
     if (part.fault == service::PartFault::unknown) return fail_removed();
     if (is_following()) cursor.end = part.span.next;
     if (part.fault == service::PartFault::dropped) {
@@ -294,9 +295,9 @@ void ReadSession::on_read(const std::vector<service::PartFrom>& asked, service::
       cursor.next = std::max(cursor.next, std::min(part.next, cursor.end));
   }
   // Batches of other partitions may follow the damaged entry, and would overtake its messages.
-  if (is_damaged && (read.groups.empty() || asked.size() > 1)) return wait_for_repair(read.damage);
+  if (is_damaged && (read.groups.empty() || asked_.size() > 1)) return wait_for_repair(read.damage);
   repaired_by_.reset();
-  sent_bytes_ += (asked.size() + read.groups.size()) * bytes_for_a_group;
+  sent_bytes_ += (asked_.size() + read.groups.size()) * bytes_for_a_group;
   for (StoredGroup& group : read.groups) {
     take(std::move(group));
     if (phase_ == Phase::skipping && counted_ == 0) return begin_sending();

@@ -87,7 +87,7 @@ class ReadSession : public LogSession, public std::enable_shared_from_this<ReadS
   std::vector<service::PartFrom> parts_to_read() const;
   Cursor& cursor_of(PartId part);
   void read();
-  void on_read(const std::vector<service::PartFrom>& asked, service::PartsRead read);
+  void on_read(service::PartsRead read);
   void take(StoredGroup group);
   void wait_for_repair(const std::string& damage);
   void go_on();
@@ -111,6 +111,8 @@ class ReadSession : public LogSession, public std::enable_shared_from_this<ReadS
   LogId log_ = no_log_id;
   // The cursors are ordered by partition number.
   std::vector<Cursor> cursors_;
+  // The last read has named these partitions.
+  std::vector<service::PartFrom> asked_;
   GroupQueue groups_;
   // The last read counts in the read budget until the connection has taken its messages (LG14).
   std::shared_ptr<void> lease_;

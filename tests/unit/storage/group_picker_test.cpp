@@ -73,6 +73,30 @@ TEST(GroupPicker, GroupsFromTheDiskKeepLittleElseAlive) {
   EXPECT_TRUE(is_shared({want(1), want(2)}));
 }
 
+TEST(GroupPicker, JoinsNeighbouringPlainGroupsOfOnePartAndEntryIntoARun) {
+  LogOfParts log(2);
+  log.add_groups({{.part = 1, .count = 2},
+                  {.part = 1},
+                  {.part = 2},
+                  {.part = 1},
+                  {.part = 1, .is_record_batch = true},
+                  {.part = 1},
+                  {.part = 1, .bytes = 70'000}});
+  log.add_groups({{.part = 1}, {.part = 1, .count = 3}});
+  GroupPicker picker({want(1)}, {.bytes_max = 1'000'000, .groups_max = 9, .wants_runs = true});
+  for (const Index index : {log.last() - 1, log.last()}) picker.take(index, *log.at(index), 0, 0);
+  std::vector<std::pair<Offset, std::uint32_t>> runs;
+  std::string picked;
+  for (const StoredGroup& run : picker.groups()) {
+    runs.emplace_back(run.offset, run.count);
+    picked += run.bytes.text();
+  }
+  EXPECT_EQ(runs, (decltype(runs){{0, 3}, {3, 1}, {4, 1}, {5, 1}, {6, 1}, {7, 4}}));
+  std::string stored;
+  for (const StoredGroup& group : log.groups()) stored += group.part == PartId{1} ? group.bytes.text() : "";
+  EXPECT_EQ(picked, stored);
+}
+
 TEST(GroupPicker, JoinsAGroupThatLiesInSeveralPieces) {
   const Batch batch{{{.count = 1, .bytes = 4}, {.count = 1, .bytes = 5}}};
   const EntryPtr entry = make_entry(1, {}, 0, batch, {Bytes::of("..abc"), Bytes::of("de"), Bytes::of("fg")});

@@ -243,8 +243,8 @@ TEST_F(TailsWithLogs, APacketEndsWhereTheFormOfTheMessagesChanges) {
 }
 
 TEST_F(TailsTest, APacketTakesMoreSmallBatchesThanTheHeaderOfAReadCouldList) {
-  add(stable_, test::batch(5, std::vector<std::vector<std::string>>(5'000, {"x"})));
-  ASSERT_TRUE(stable_.replay(replication::DecidedRecord{5}));
+  for (Index index = 5; index < 5'005; ++index) add(stable_, test::batch(index, {{"x"}}));
+  ASSERT_TRUE(stable_.replay(replication::DecidedRecord{5'004}));
   begin();
   TailReading reading(*tails_, TailRequest{.from = {.value = 4}, .local = true}, nullptr, nullptr);
   EXPECT_EQ(std::get<Messages>(next_of(reading)).count, limits::messages_answer_count_max);
