@@ -8,14 +8,6 @@
 
 namespace bellwether::client {
 
-std::string header_of(const HttpAnswer& answer, std::string_view name) {
-  const std::string front = "\r\n" + std::string(name) + ": ";
-  const auto at = answer.head.find(front);
-  if (at == std::string::npos) return {};
-  const auto begin = at + front.size();
-  return answer.head.substr(begin, answer.head.find("\r\n", begin) - begin);
-}
-
 asio::awaitable<Result<HttpAnswer>> http_call(std::string address, HttpCall call,
                                               std::chrono::milliseconds within) {
   const auto executor = co_await asio::this_coro::executor;

@@ -9,6 +9,7 @@
 #include <string_view>
 
 #include "base/result.hpp"
+#include "transport/http_response.hpp"
 
 namespace bellwether::client {
 
@@ -20,14 +21,8 @@ struct HttpCall {
   std::string traceparent = {};
 };
 
-struct HttpAnswer {
-  int status = 0;
-  std::string head;  // the status line and the headers
-  std::string body;
-};
-
-// Returns the value of a header that members write, by the name that they give it, or an empty text.
-std::string header_of(const HttpAnswer& answer, std::string_view name);
+using HttpAnswer = transport::HttpResponse;
+using transport::header_of;
 
 // Gives up when nothing has come for the time of `within`. A long answer may take longer than that.
 asio::awaitable<Result<HttpAnswer>> http_call(std::string address, HttpCall call,

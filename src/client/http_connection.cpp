@@ -3,9 +3,11 @@
 #include <asio/buffer.hpp>
 #include <asio/error.hpp>
 #include <utility>
+#include <variant>
 
 #include "base/trace_parent.hpp"
-#include "client/http_answer_reader.hpp"
+#include "client/describe.hpp"
+#include "protocol/codec.hpp"
 #include "transport/log_in.hpp"
 #include "transport/socket_options.hpp"
 
@@ -15,6 +17,7 @@ namespace {
 // Most answers are small, so a connection begins with a small buffer.
 constexpr std::size_t first_piece_bytes = 2 * 1024;
 constexpr std::size_t later_piece_bytes = 64 * 1024;
+constexpr std::size_t http_answer_bytes_max = 1024 * 1024 * 1024;
 
 std::string text_of(const std::string& address, const HttpCall& call) {
   std::string text = call.method + " " + call.target + " HTTP/1.1\r\nHost: " + address + "\r\n";
@@ -22,6 +25,33 @@ std::string text_of(const std::string& address, const HttpCall& call) {
     text += "traceparent: " + to_string(trace) + "\r\n";
   text += "Content-Length: " + std::to_string(call.body.size()) + "\r\n\r\n";
   return text += call.body;
+}
+
+// A node that turns a connection away before it has seen a request sends a packet, which is one line of JSON.
+bool needs_more(const transport::HttpResponseParser& parser) {
+  if (!parser.is_malformed()) return parser.needs_input();
+  const std::string_view packet = parser.unparsed();
+  return packet.starts_with('{') && packet.find('\n') == packet.npos && packet.size() < later_piece_bytes;
+}
+
+// Returns nullopt if the parser has a member's complete response.
+std::optional<Error> problem_of(const std::string& address, const transport::HttpResponseParser& parser) {
+  const HttpAnswer& answer = parser.response();
+  const auto error = [&](std::errc code, const std::string& what) {
+    return Error{std::make_error_code(code), address + what};
+  };
+  if (answer.body.size() > http_answer_bytes_max)
+    return error(std::errc::message_size, " gives an answer of more than 1 GiB");
+  if (answer.status != 0 && answer.head.starts_with("HTTP/1.1 ")) {
+    if (parser.is_complete()) return std::nullopt;
+    return error(std::errc::protocol_error, " broke off its answer");
+  }
+  const auto decoded = decode(parser.unparsed().substr(0, parser.unparsed().find('\n')), {});
+  const auto* refusal = decoded ? std::get_if<ErrorAnswer>(&decoded->packet) : nullptr;
+  if (refusal == nullptr) return error(std::errc::protocol_error, " gave no whole answer by HTTP");
+  return error(refusal->code == ErrorCode::busy ? std::errc::resource_unavailable_try_again
+                                                : std::errc::operation_not_permitted,
+               ": " + describe(*refusal));
 }
 
 }  // namespace
@@ -57,25 +87,24 @@ asio::awaitable<Result<HttpAnswer>> HttpConnection::ask(const HttpCall& call,
   std::string request = std::exchange(login_, {}) + text_of(address_, call);
   // A member that refuses a long request may close before it has read all. What it has said is worth reading even so.
   const std::error_code write_error = co_await stream_.write_all(std::move(request));
-  HttpAnswerReader reader;
+  transport::HttpResponseParser parser;
   std::string piece(first_piece_bytes, '\0');
-  Result<bool> is_whole = false;
-  while (is_whole && !*is_whole) {
+  bool has_ended = false;
+  while (!has_ended && needs_more(parser) && parser.response().body.size() <= http_answer_bytes_max) {
     const auto [error, size] = co_await stream_.async_read_some(asio::buffer(piece), transport::as_result);
     if (error && closed_by_) co_return tl::unexpected(*closed_by_);
-    is_whole = error ? reader.end() : reader.add({piece.data(), size});
+    has_ended = static_cast<bool>(error);
+    parser.add({piece.data(), size});
     if (size == piece.size()) piece.resize(later_piece_bytes);
-    if (is_whole && !*is_whole) expect_within(within);
+    if (needs_more(parser)) expect_within(within);
   }
   deadline_.reset();
-  if (!is_whole) {
-    const Error& error = is_whole.error();
-    const bool is_quoted = error.code != std::errc::protocol_error && error.code != std::errc::message_size;
-    co_return fail(error.code, address_ + (is_quoted ? ": " : " ") + error.what);
-  }
-  if (write_error || !reader.keeps_connection())
+  parser.end();
+  if (auto problem = problem_of(address_, parser)) co_return fail(problem->code, std::move(problem->what));
+  if (write_error || has_ended || !parser.unparsed().empty() ||
+      header_of(parser.response(), "Connection") == "close")
     close({std::make_error_code(std::errc::connection_reset), address_ + " has closed the connection"});
-  co_return reader.take();
+  co_return std::move(parser.response());
 }
 
 bool HttpConnection::takes_request() {

@@ -1,14 +1,14 @@
 // tracing/collector_response.hpp: what a collector's HTTP response says about a batch of spans.
-// Source:  OpenTelemetry Protocol, "Partial Success"; RFC 9112, section 6.3 (where a body ends).
+// Source:  OpenTelemetry Protocol, "Partial Success".
 // Errors:  a sentence about the collector, for the operator.
 // Threads: no state.
 #pragma once
 
 #include <cstdint>
 #include <string>
-#include <string_view>
 
 #include "base/result.hpp"
+#include "transport/http_response.hpp"
 
 namespace bellwether::tracing {
 
@@ -19,10 +19,10 @@ struct Rejection {
   std::string reason = {};
 };
 
-// Returns true if more bytes would not change the verdict. A body without a length ends only with its connection.
-bool is_complete_response(std::string_view response);
+// Returns true if more bytes would not change the verdict.
+bool has_verdict(const transport::HttpResponseParser& parser);
 
 // Fails if the collector has refused the whole request.
-Result<Rejection> verdict_of(std::string_view response);
+Result<Rejection> verdict_of(const transport::HttpResponse& response);
 
 }  // namespace bellwether::tracing

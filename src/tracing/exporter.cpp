@@ -137,14 +137,15 @@ asio::awaitable<Result<Rejection>> Exporter::post(transport::Stream* stream, con
   request.insert(0, collector_.request_head(request.size()));
   // A collector that refuses a request by its head may close before it has the body. Its answer then says more than the error.
   co_await stream->write_all(std::move(request));
-  std::string answer;
+  transport::HttpResponseParser parser;
   std::array<char, 4096> piece{};
-  while (!is_complete_response(answer) && answer.size() < response_bytes_max) {
+  for (std::size_t received = 0; !has_verdict(parser) && received < response_bytes_max;) {
     const auto [error, size] = co_await stream->async_read_some(asio::buffer(piece), transport::as_result);
-    answer.append(piece.data(), size);
+    parser.add({piece.data(), size});
+    received += size;
     if (error) break;
   }
-  co_return verdict_of(answer);
+  co_return verdict_of(parser.response());
 }
 
 void Exporter::count(std::size_t spans, Result<Rejection> delivered) {

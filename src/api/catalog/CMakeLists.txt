@@ -1,6 +1,5 @@
 # Services and their checks, kept in the store.
 bellwether_layer(catalog
-  SOURCES absences.cpp answer_reader.cpp catalog.cpp checker.cpp duties.cpp edit.cpp http_target.cpp members.cpp probe.cpp registry.cpp
+  SOURCES absences.cpp catalog.cpp checker.cpp duties.cpp edit.cpp http_target.cpp members.cpp probe.cpp registry.cpp
           roll_call.cpp service.cpp
-  DEPENDS service state transport protocol base
-  LIBRARIES bellwether_llhttp)
+  DEPENDS service state transport protocol base)

@@ -10,12 +10,12 @@
 #include <variant>
 #include <vector>
 
-#include "api/catalog/answer_reader.hpp"
 #include "api/catalog/http_target.hpp"
 #include "base/wall_clock.hpp"
 #include "transport/address.hpp"
 #include "transport/coroutine.hpp"
 #include "transport/dial.hpp"
+#include "transport/http_response.hpp"
 #include "transport/replicas.hpp"
 
 namespace bellwether::catalog {
@@ -23,6 +23,8 @@ namespace {
 
 using std::chrono::milliseconds;
 using Connected = std::variant<asio::ip::tcp::socket, std::string>;  // a text says why not
+
+constexpr std::size_t shown_body_bytes_max = 4 * 1024;
 
 Finding finding(Health health, std::string output) { return {health, std::move(output), wall_clock_ms()}; }
 
@@ -74,16 +76,17 @@ asio::awaitable<Finding> ask(asio::ip::tcp::socket socket, Check check, millisec
   const std::string request = http_request_of(check);
   const auto [write_error, written] =
       co_await asio::async_write(socket, asio::buffer(request), transport::as_result);
-  AnswerReader answer(check.method != "HEAD");
+  transport::HttpResponseParser parser(check.method != "HEAD");
+  const transport::HttpResponse& response = parser.response();
   std::array<char, 4096> piece{};
   std::error_code error = write_error;
-  while (!answer.is_complete() && !error) {
+  while (parser.needs_input() && response.body.size() < shown_body_bytes_max && !error) {
     const auto [read_error, size] =
         co_await socket.async_read_some(asio::buffer(piece), transport::as_result);
-    answer.read({piece.data(), size});
+    parser.add({piece.data(), size});
     error = read_error;
   }
-  const int status = answer.status();
+  const int status = response.status;
   if (status == 0) {
     const bool is_late = !socket.is_open();
     co_return finding(Health::critical,
@@ -93,7 +96,8 @@ asio::awaitable<Finding> ask(asio::ip::tcp::socket socket, Check check, millisec
   const Health health = status / 100 == 2             ? Health::passing
                         : status == too_many_requests ? Health::warning
                                                       : Health::critical;
-  co_return finding(health, what + answer.text() + " Output: " + answer.take_body());
+  co_return finding(health, what + status_text_of(response).substr(0, shown_body_bytes_max) +
+                                " Output: " + response.body.substr(0, shown_body_bytes_max));
 }
 
 }  // namespace

@@ -33,6 +33,7 @@ class PlayedMember {
 
   Manner manner = Manner::answers;
   int status = 200;
+  std::string raw_answer;
   std::string peers = "[]";
   std::string leader = "\"somebody\"";
   std::vector<std::string> calls;
@@ -63,8 +64,11 @@ class PlayedMember {
       if (is_call && manner == Manner::stops_at_call) manner = Manner::stopped;
       if (is_call && manner != Manner::answers) co_return;
       const std::string body = is_call ? "done" : is_probe ? leader : peers;
-      const std::string answer = "HTTP/1.1 " + std::to_string(is_call ? status : 200) +
-                                 " X\r\nContent-Length: " + std::to_string(body.size()) + "\r\n\r\n" + body;
+      const std::string answer = is_call && !raw_answer.empty()
+                                     ? raw_answer
+                                     : "HTTP/1.1 " + std::to_string(is_call ? status : 200) +
+                                           " X\r\nContent-Length: " + std::to_string(body.size()) +
+                                           "\r\n\r\n" + body;
       co_await asio::async_write(*socket, asio::buffer(answer), as_result);
     }
   }
@@ -104,6 +108,25 @@ TEST_F(HttpClientTest, CallsShareAConnectionUntilTheMemberClosesIt) {
   first.close_connections();
   terms.may_repeat = false;
   EXPECT_EQ(ask().value().member, first.address());
+}
+
+TEST_F(HttpClientTest, AConnectionIsNotKeptIfTheMemberClosesItOrSaysMore) {
+  for (const char* rest : {"\r\nH", "Connection: close\r\n\r\n"}) {
+    first.raw_answer = std::string("HTTP/1.1 200 OK\r\nContent-Length: 0\r\n") + rest;
+    const std::size_t before = first.sockets.size();
+    for (int i = 0; i < 2; ++i) EXPECT_EQ(ask().value().member, first.address());
+    EXPECT_EQ(first.sockets.size(), before + 2);
+  }
+}
+
+TEST_F(HttpClientTest, AResponseThatNoMemberWouldSendIsAnError) {
+  terms.only_at = first.address();
+  for (const char* text : {"SSH-2.0\r\n\r\n", "{}\n", "HTTP/1.0 200 OK\r\nContent-Length: 0\r\n\r\n"}) {
+    first.raw_answer = text;
+    const auto failed = ask();
+    ASSERT_FALSE(failed) << text;
+    EXPECT_EQ(failed.error().error.what, first.address() + " gave no whole answer by HTTP");
+  }
 }
 
 TEST_F(HttpClientTest, OneAddressIsEnoughAtTheStart) {

@@ -7,10 +7,16 @@ namespace {
 
 const std::string ok = "HTTP/1.1 200 OK\r\n";
 
+transport::HttpResponseParser parsed(const std::string& bytes) {
+  transport::HttpResponseParser parser;
+  parser.add(bytes);
+  return parser;
+}
+
 TEST(CollectorResponse, CountsRejectedSpansInEverySpelling) {
   for (const char* body : {R"({"partialSuccess":{"rejectedSpans":"3","errorMessage":"over quota"}})",
                            R"({"partial_success": {"error_message" : "over quota", "rejected_spans": 3}})"}) {
-    const Rejection rejection = verdict_of(ok + "\r\n" + body).value();
+    const Rejection rejection = verdict_of(parsed(ok + "\r\n" + body).response()).value();
     EXPECT_EQ(rejection.spans, 3U) << body;
     EXPECT_EQ(rejection.reason, "over quota") << body;
   }
@@ -20,24 +26,24 @@ TEST(CollectorResponse, RejectsNothingWithoutACount) {
   for (const char* body :
        {"", "{}", R"({"partialSuccess":{}})", R"({"rejectedSpans":-1})", R"({"rejectedSpans")",
         R"({"errorMessage":")", R"({"errorMessage":"no \"rejectedSpans\":5"})"})
-    EXPECT_EQ(verdict_of(ok + "\r\n" + body).value().spans, 0U) << body;
+    EXPECT_EQ(verdict_of(parsed(ok + "\r\n" + body).response()).value().spans, 0U) << body;
 }
 
 TEST(CollectorResponse, IsCompleteWithItsBody) {
   for (const std::string& response :
        {ok + "content-LENGTH: 20\r\n\r\n{\"rejectedSpans\":12}",
-        ok + "Transfer-Encoding: chunked\r\n\r\n5\r\n{\"rej\r\nf\r\nectedSpans\":12}\r\n0\r\n"}) {
+        ok + "Transfer-Encoding: chunked\r\n\r\n5\r\n{\"rej\r\nf\r\nectedSpans\":12}\r\n0\r\n\r\n"}) {
     for (std::size_t size = 0; size < response.size(); ++size)
-      EXPECT_FALSE(is_complete_response(response.substr(0, size))) << response.substr(0, size);
-    EXPECT_TRUE(is_complete_response(response));
-    EXPECT_EQ(verdict_of(response).value().spans, 12U);
+      EXPECT_FALSE(has_verdict(parsed(response.substr(0, size)))) << response.substr(0, size);
+    EXPECT_TRUE(has_verdict(parsed(response)));
+    EXPECT_EQ(verdict_of(parsed(response).response()).value().spans, 12U);
   }
 }
 
 TEST(CollectorResponse, NeedsNoBodyThatCouldNotChangeTheVerdict) {
-  EXPECT_TRUE(is_complete_response("HTTP/1.1 204 No Content\r\n\r\n"));
-  EXPECT_TRUE(is_complete_response("HTTP/1.1 503 Service Unavailable\r\nContent-Length: 9\r\n\r\n"));
-  EXPECT_FALSE(is_complete_response(ok + "\r\n"));
+  EXPECT_TRUE(has_verdict(parsed("HTTP/1.1 204 No Content\r\n\r\n")));
+  EXPECT_TRUE(has_verdict(parsed("HTTP/1.1 503 Service Unavailable\r\nContent-Length: 9\r\n\r\n")));
+  EXPECT_FALSE(has_verdict(parsed(ok + "\r\n")));
 }
 
 }  // namespace
