@@ -1,21 +1,8 @@
 #include "client/http_call.hpp"
 
-#include <asio/this_coro.hpp>
-#include <utility>
-
 #include "base/printable.hpp"
-#include "client/http_connection.hpp"
 
 namespace bellwether::client {
-
-asio::awaitable<Result<HttpAnswer>> http_call(std::string address, HttpCall call,
-                                              std::chrono::milliseconds within) {
-  const auto executor = co_await asio::this_coro::executor;
-  HttpConnection connection(executor, std::move(address));
-  Result<void> opened = co_await connection.open(within);
-  if (!opened) co_return tl::unexpected(std::move(opened.error()));
-  co_return co_await connection.ask(call, within);
-}
 
 std::string reason_of(const HttpAnswer& answer) {
   std::string why = answer.body.empty() ? "status " + std::to_string(answer.status) : answer.body;
@@ -50,5 +37,7 @@ std::string percent_encoded(std::string_view text) {
   }
   return encoded;
 }
+
+std::string path_of_key(std::string_view key) { return "/v1/kv/" + percent_encoded(key); }
 
 }  // namespace bellwether::client

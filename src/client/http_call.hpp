@@ -1,14 +1,10 @@
-// client/http_call.hpp: one HTTP request to one member, for what has no packet. client/http_client.hpp asks whichever member answers.
-// Errors:  the member cannot be reached, breaks off, or does not answer in time.
-// Threads: the one that runs the io_context.
+// client/http_call.hpp: an HTTP request to a member, for operations that have no packet, and its response.
+// Threads: no state.
 #pragma once
 
-#include <asio/awaitable.hpp>
-#include <chrono>
 #include <string>
 #include <string_view>
 
-#include "base/result.hpp"
 #include "transport/http_response.hpp"
 
 namespace bellwether::client {
@@ -24,10 +20,6 @@ struct HttpCall {
 using HttpAnswer = transport::HttpResponse;
 using transport::header_of;
 
-// Gives up when nothing has come for the time of `within`. A long answer may take longer than that.
-asio::awaitable<Result<HttpAnswer>> http_call(std::string address, HttpCall call,
-                                              std::chrono::milliseconds within);
-
 // Returns the line of text in which Consul's calls say why they refuse, or else the status in words.
 std::string reason_of(const HttpAnswer& answer);
 
@@ -36,5 +28,6 @@ bool is_utf8(std::string_view text);
 
 // A key, or anything else that becomes a part of a path. A slash stays.
 std::string percent_encoded(std::string_view text);
+std::string path_of_key(std::string_view key);
 
 }  // namespace bellwether::client

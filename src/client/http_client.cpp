@@ -20,7 +20,8 @@ constexpr transport::Backoff::Range between_rounds{milliseconds(10), millisecond
 constexpr milliseconds silent_after_max{8'000};
 // A connection that is in use asks for the members again after this time.
 constexpr milliseconds greeting_lasts{10'000};
-// A member answers within this time, with 504 if need be. The limit is for a connection that is lost while its member lives.
+// A member responds within this time, with 504 if need be. The limit detects a connection that is lost while
+// its member is alive.
 constexpr milliseconds member_answers_within = Attempts::give_up_after + std::chrono::seconds(2);
 // An attempt that the end of the caller's time has cut so short tells less than the one before it.
 constexpr milliseconds telling_attempt_min{200};
@@ -34,6 +35,19 @@ std::vector<std::string> addresses_in(const std::string& list) {
   const auto is_text = [](const nlohmann::json& each) { return each.is_string(); };
   if (!json.is_array() || !std::all_of(json.begin(), json.end(), is_text)) return {};
   return json.get<std::vector<std::string>>();
+}
+
+HttpVerdict verdict_on_attempt(const Result<MemberResponse>& answer, bool is_sent, const HttpTerms& terms) {
+  if (answer) {
+    const HttpVerdict verdict = verdict_on(*answer);
+    const bool is_unsupported =
+        verdict == HttpVerdict::served && terms.is_unsupported && terms.is_unsupported(*answer);
+    return is_unsupported ? HttpVerdict::not_done : verdict;
+  }
+  // A member that refuses the login, or has too many connections, says so before it reads a request.
+  const bool is_turned_away = answer.error().code == std::errc::operation_not_permitted ||
+                              answer.error().code == std::errc::resource_unavailable_try_again;
+  return is_sent && !is_turned_away ? HttpVerdict::in_doubt : HttpVerdict::not_done;
 }
 
 }  // namespace
@@ -59,6 +73,15 @@ HttpVerdict verdict_on(const HttpAnswer& answer) {
   return has_no_leader || is_busy ? HttpVerdict::not_done : HttpVerdict::served;
 }
 
+// A member adds up to a sixteenth to the wait, so that queries that began together end apart.
+HttpTerms terms_of_waiting(const std::string& member, milliseconds held, const Cancellation& cancellation) {
+  const auto longest = held + held / 16;
+  return {.until = std::chrono::steady_clock::now() + longest + HttpClient::member_silent_after,
+          .held = longest,
+          .cancellation = cancellation,
+          .only_at = member};
+}
+
 // Has the member of an attempt watched for as long as this object lives.
 class HttpClient::Waiting {
  public:
@@ -66,7 +89,7 @@ class HttpClient::Waiting {
       : client_(std::move(client)), at_(client_->at_[address]), attempt_(attempt) {
     attempt.sent = Clock::now();
     at_.waiting.insert(&attempt);
-    if (std::exchange(at_.is_watched, true)) return;
+    if (client_->round_timeout_ || std::exchange(at_.is_watched, true)) return;
     auto watch = [client = client_, address] { return client->watch(address); };
     transport::start_coroutine(client_->executor_, std::move(watch));
   }
@@ -84,6 +107,13 @@ HttpClient::HttpClient(asio::any_io_executor executor, Members& members, std::ui
                        std::function<void(const std::string&)> on_waiting)
     : executor_(std::move(executor)), members_(members), seed_(seed), on_waiting_(std::move(on_waiting)) {}
 
+std::shared_ptr<HttpClient> HttpClient::for_one_round(asio::any_io_executor executor, Members& members,
+                                                      milliseconds timeout) {
+  auto client = std::make_shared<HttpClient>(std::move(executor), members, 0);
+  client->round_timeout_ = timeout;
+  return client;
+}
+
 asio::awaitable<HttpClient::Outcome> HttpClient::call(HttpCall call, HttpTerms terms) {
   const auto self = shared_from_this();
   std::optional<transport::Backoff> backoff;
@@ -100,19 +130,22 @@ asio::awaitable<HttpClient::Outcome> HttpClient::call(HttpCall call, HttpTerms t
       const auto& known = terms.only_at.empty() ? members_.candidates() : std::vector{terms.only_at};
       const auto next = std::ranges::find_if(known, [&](const auto& each) { return !asked.contains(each); });
       if (next == known.end()) break;
+      const auto left = std::chrono::ceil<milliseconds>(terms.until - Clock::now());
+      // There is no second round, so a silent member has to leave the others their share of the time.
+      if (round_timeout_) {
+        const auto untried = std::max<milliseconds::rep>(std::ssize(known) - std::ssize(asked), 1);
+        silent_after = std::min(terms.held + *round_timeout_, left / untried);
+      }
       const std::string address = *asked.insert(*next).first;
-      const bool is_telling = !has_reason || terms.until - Clock::now() >= telling_attempt_min;
+      const bool is_telling = !has_reason || left >= telling_attempt_min;
       Attempt attempt{call, terms, silent_after};
-      Result<Served> answer = co_await attempt_at(address, attempt);
-      const bool is_refused = !answer && answer.error().code == std::errc::operation_not_permitted;
-      const HttpVerdict verdict = answer                             ? verdict_on(*answer)
-                                  : attempt.is_sent() && !is_refused ? HttpVerdict::in_doubt
-                                                                     : HttpVerdict::not_done;
+      Result<MemberResponse> answer = co_await attempt_at(address, attempt);
+      const HttpVerdict verdict = verdict_on_attempt(answer, attempt.is_sent(), terms);
       if (verdict == HttpVerdict::served) {
         last_reason_.clear();
-        answer->was_in_doubt = failed.is_in_doubt;
         co_return *std::move(answer);
       }
+      const bool is_refused = !answer && answer.error().code == std::errc::operation_not_permitted;
       failed.is_in_doubt = failed.is_in_doubt || verdict == HttpVerdict::in_doubt;
       if (terms.cancellation.is_cancelled()) break;
       members_.doubt(address);
@@ -120,10 +153,13 @@ asio::awaitable<HttpClient::Outcome> HttpClient::call(HttpCall call, HttpTerms t
       was_one_silent = was_one_silent || (!answer && answer.error().code == std::errc::timed_out);
       if (is_telling) failed.error.what = answer ? words_of_refusal(address, *answer) : answer.error().what;
       has_reason = true;
-      if (failed.is_in_doubt && !terms.may_repeat) co_return tl::unexpected(std::move(failed));
+      const bool is_final = failed.is_in_doubt && !terms.may_repeat;
+      if (is_final || answer || is_refused || (!failed.last && !refused_login))
+        failed.last = std::move(answer);
+      if (is_final) co_return tl::unexpected(std::move(failed));
     }
-    if (refused_login) failed.error = *std::move(refused_login);
-    if (failed.error.code != std::errc::timed_out || !terms.only_at.empty() || is_over()) break;
+    if (refused_login) failed.error = *refused_login;
+    if (refused_login || round_timeout_ || !terms.only_at.empty() || is_over()) break;
     tell_waiting(failed.error.what);
     if (was_one_silent) silent_after = std::min(2 * silent_after, silent_after_max);
     if (!backoff) backoff.emplace(between_rounds, ++seed_);
@@ -134,25 +170,29 @@ asio::awaitable<HttpClient::Outcome> HttpClient::call(HttpCall call, HttpTerms t
   co_return tl::unexpected(std::move(failed));
 }
 
-asio::awaitable<Result<HttpClient::Served>> HttpClient::attempt_at(std::string address, Attempt& attempt) {
+asio::awaitable<Result<MemberResponse>> HttpClient::attempt_at(std::string address, Attempt& attempt) {
   attempt.line = take_line(address);
   HttpConnection& connection = attempt.line->connection;
   Result<HttpAnswer> answer = HttpAnswer();
-  Served served;
+  MemberResponse served;
   {
     const Cancellation::Hook hook(attempt.terms.cancellation, [&] { connection.close(cancelled_error()); });
     const auto left = std::chrono::ceil<milliseconds>(attempt.terms.until - Clock::now());
     const transport::Deadline deadline(executor_, left, [&] { connection.close_as_silent(); });
-    const bool greets =
-        attempt.line->greeted == Clock::time_point() || Clock::now() - attempt.line->greeted > greeting_lasts;
-    if (greets) answer = co_await greet(*attempt.line, attempt.silent_after);
+    const bool is_new = attempt.line->prepared == Clock::time_point();
+    // The kernel accepts connections for a member that hangs. In a single round the greeting is needed only
+    // to pass over such a member before it gets the only copy of a write.
+    const bool greets = round_timeout_ ? !attempt.terms.may_repeat && members_.candidates().size() > 1
+                                       : is_new || Clock::now() - attempt.line->prepared > greeting_lasts;
+    if (is_new || greets) answer = co_await prepare(*attempt.line, greets, attempt.silent_after);
     served.own_host = connection.own_host();
-    // A member that turns a client away closes the connection behind its answer, which then counts for the call.
+    // A member that turns a client away closes the connection after its response, which then counts for the
+    // call.
     const bool is_turned_away = greets && answer && answer->status != 200 && !connection.takes_request();
     if (answer && !is_turned_away) {
       const Waiting waiting(shared_from_this(), address, attempt);
       const auto within = attempt.terms.held + member_answers_within + time_to_send(attempt.call.body.size());
-      answer = co_await connection.ask(attempt.call, within);
+      answer = co_await connection.ask(attempt.call, round_timeout_ ? attempt.silent_after : within);
     }
   }
   if (!answer || verdict_on(*answer) != HttpVerdict::served) connection.note_useless();
@@ -164,18 +204,19 @@ asio::awaitable<Result<HttpClient::Served>> HttpClient::attempt_at(std::string a
   co_return served;
 }
 
-// Opens the line if it is new, and learns the members.
-asio::awaitable<Result<HttpAnswer>> HttpClient::greet(Line& line, milliseconds within) {
-  if (line.greeted == Clock::time_point()) {
+// Opens the line if it is new. The greeting asks for the members, and its response is returned.
+asio::awaitable<Result<HttpAnswer>> HttpClient::prepare(Line& line, bool greets, milliseconds within) {
+  if (line.prepared == Clock::time_point()) {
     Result<void> opened = co_await line.connection.open(within);
     if (!opened) co_return tl::unexpected(std::move(opened.error()));
   }
+  line.prepared = Clock::now();
+  if (!greets) co_return HttpAnswer();
   const HttpCall question{.target = "/v1/status/peers"};
   Result<HttpAnswer> answer = co_await line.connection.ask(question, within);
-  line.greeted = Clock::now();
   // A node that has not joined yet knows nobody.
   const auto all = answer && answer->status == 200 ? addresses_in(answer->body) : std::vector<std::string>();
-  if (!all.empty()) members_.learn_all(all);
+  if (!all.empty() && !round_timeout_) members_.learn_all(all);
   co_return answer;
 }
 
@@ -194,12 +235,13 @@ asio::awaitable<void> HttpClient::watch(std::string address) {
   at.is_watched = false;
 }
 
-// A member that is cut off from the others answers, but learns of no change. So a call that waits for one has to go elsewhere.
+// A member that is cut off from the others responds, but learns of no change. So a call that waits for a
+// change has to go to another member.
 asio::awaitable<void> HttpClient::probe(std::string address, milliseconds within) {
   const auto began = Clock::now();
   std::unique_ptr<Line> line = take_line(address);
   Result<HttpAnswer> answer = HttpAnswer();
-  if (line->greeted == Clock::time_point()) answer = co_await greet(*line, within);
+  if (line->prepared == Clock::time_point()) answer = co_await prepare(*line, true, within);
   const HttpCall question{.target = "/v1/status/leader"};
   if (answer) answer = co_await line->connection.ask(question, within);
   const bool is_silent = !answer && answer.error().code == std::errc::timed_out;

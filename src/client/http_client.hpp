@@ -1,8 +1,9 @@
-// client/http_client.hpp: calls by HTTP to whichever member answers, on connections that are kept.
+// client/http_client.hpp: sends HTTP requests to whichever member serves them, on connections that are kept.
 //
-// A new connection first asks for the addresses of all members. So one address is enough at the start, and a member has shown that it
-// lives before it gets a call. A call may take long for good reasons: it waits for a change, or for a leader. So while calls wait,
-// their member is asked on another connection who leads. If it does not answer, the calls go elsewhere.
+// A new connection first asks for the addresses of all members. So one address is enough at the start, and a
+// member has shown that it is alive before it gets a call. A call may take long for good reasons: it waits
+// for a change, or for a leader. So while calls wait, their member is probed on another connection. If the
+// probe gets no response, the calls go to the next member.
 // Threads: the one that runs the io_context.
 #pragma once
 
@@ -13,6 +14,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <set>
 #include <string>
 #include <vector>
@@ -25,23 +27,41 @@
 
 namespace bellwether::client {
 
-struct HttpTerms {
-  // The call fails if no member has served it by then.
-  std::chrono::steady_clock::time_point until;
-  // With false, the call is never sent again once it may have been carried out.
-  bool may_repeat = true;
-  // The call asks the member to wait for a change, for so long at most.
-  std::chrono::milliseconds held{0};
-  Cancellation cancellation = {};
-  // If this names a member, no other one is asked, and this one only once.
-  std::string only_at = {};
+struct MemberResponse : HttpAnswer {
+  std::string member;
+  // This machine's address on the connection to that member.
+  std::string own_host;
 };
 
+struct HttpTerms {
+  // The call fails if no member has served it by then.
+  std::chrono::steady_clock::time_point until = std::chrono::steady_clock::now() + std::chrono::days(3650);
+  // If false, the call is never retried once it may have been carried out. The second copy of a write could
+  // undo what another client has written in between.
+  bool may_repeat = true;
+  // The call asks the member to wait for a change, for this long at most.
+  std::chrono::milliseconds held{0};
+  Cancellation cancellation = {};
+  // If this names a member, no other member is asked, and this one only once.
+  std::string only_at = {};
+  // If this returns true for a response, its server does not know the call, and the next member is asked.
+  std::function<bool(const MemberResponse&)> is_unsupported = {};
+};
+
+// Returns the terms of a query that waits at this member for a change. If the query fails, the caller reads
+// at any member, so the wait does not count against the caller's timeout.
+HttpTerms terms_of_waiting(const std::string& member, std::chrono::milliseconds held,
+                           const Cancellation& cancellation);
+
 struct HttpFailure {
-  // The code is timed_out, operation_canceled, or operation_not_permitted if the login was refused. The sentence has the last reason.
+  // The code is timed_out, operation_canceled, or operation_not_permitted if the login was refused. The text
+  // has the last reason.
   Error error;
-  // With false, the call was certainly not carried out.
+  // If false, the call was certainly not carried out.
   bool is_in_doubt = false;
+  // The result of the attempt that has left a write in doubt, or else of the last attempt that got a
+  // response or a refusal of the login, or else of the last attempt.
+  Result<MemberResponse> last = tl::unexpected(error);
 };
 
 // The status of an answer tells whether the call may be sent again.
@@ -60,25 +80,23 @@ std::string words_of_refusal(const std::string& address, const HttpAnswer& answe
 // A std::shared_ptr owns an HttpClient.
 class HttpClient : public std::enable_shared_from_this<HttpClient> {
  public:
-  struct Served : HttpAnswer {
-    std::string member;
-    // This machine's address on the connection to that member.
-    std::string own_host;
-    // True if an earlier copy of the call may have been carried out, or may still be.
-    bool was_in_doubt = false;
-  };
-  using Outcome = tl::expected<Served, HttpFailure>;
+  using Outcome = tl::expected<MemberResponse, HttpFailure>;
 
-  // A member that a call waits for is asked this often whether it lives. It has as long for the answer, and twice as long each time
-  // that no member was quick enough.
+  // While a call waits, its member is probed this often. The member has as long to respond, and twice as
+  // long after each round in which no member was quick enough.
   static constexpr std::chrono::milliseconds member_silent_after{1000};
   static constexpr std::size_t kept_connections_max = 16;
 
-  // `members` has to outlive the calls. `on_waiting` gets a sentence whenever the reason changes for which a call has to try again.
+  // `members` has to outlive the calls. `on_waiting` is called whenever the reason for retrying changes.
   HttpClient(asio::any_io_executor executor, Members& members, std::uint64_t seed,
              std::function<void(const std::string&)> on_waiting = {});
 
-  // Returns the first answer that counts as served, whatever its status. Any number of calls may be under way.
+  // Returns a client for the command line, where a person waits. It asks each of `members` once, learns no
+  // others, and sends no probes: it leaves a member that has been silent for `timeout`.
+  static std::shared_ptr<HttpClient> for_one_round(asio::any_io_executor executor, Members& members,
+                                                   std::chrono::milliseconds timeout);
+
+  // Returns the first response that counts as served, whatever its status. Calls may run concurrently.
   asio::awaitable<Outcome> call(HttpCall call, HttpTerms terms);
 
  private:
@@ -86,7 +104,7 @@ class HttpClient : public std::enable_shared_from_this<HttpClient> {
   struct Line {
     Line(const asio::any_io_executor& executor, const std::string& address) : connection(executor, address) {}
     HttpConnection connection;
-    Clock::time_point greeted = {};
+    Clock::time_point prepared = {};
   };
   // One attempt at a call, at one member.
   struct Attempt {
@@ -105,8 +123,8 @@ class HttpClient : public std::enable_shared_from_this<HttpClient> {
   };
   class Waiting;
 
-  asio::awaitable<Result<Served>> attempt_at(std::string address, Attempt& attempt);
-  asio::awaitable<Result<HttpAnswer>> greet(Line& line, std::chrono::milliseconds within);
+  asio::awaitable<Result<MemberResponse>> attempt_at(std::string address, Attempt& attempt);
+  asio::awaitable<Result<HttpAnswer>> prepare(Line& line, bool greets, std::chrono::milliseconds within);
   asio::awaitable<void> watch(std::string address);
   asio::awaitable<void> probe(std::string address, std::chrono::milliseconds within);
   std::unique_ptr<Line> take_line(const std::string& address);
@@ -117,6 +135,7 @@ class HttpClient : public std::enable_shared_from_this<HttpClient> {
   Members& members_;
   std::uint64_t seed_;
   std::function<void(const std::string&)> on_waiting_;
+  std::optional<std::chrono::milliseconds> round_timeout_;
   std::string last_reason_;
   std::map<std::string, AtMember> at_;
 };

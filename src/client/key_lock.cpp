@@ -80,7 +80,7 @@ bool KeyLock::Entry::has_value() const {
 
 KeyLock::KeyLock(std::string key, std::chrono::milliseconds ttl, Holder holder, Ask ask)
     : key_(std::move(key)),
-      path_("/v1/kv/" + percent_encoded(key_)),
+      path_(path_of_key(key_)),
       ttl_(ttl),
       holder_(holder),
       ask_(std::move(ask)),

@@ -45,5 +45,7 @@ int run_proxy(const Options& options);
 
 int print(const std::string& text);    // returns 0, or 1 if stdout cannot be written
 int not_done(const std::string& why);  // says why on stderr, and is 1
+// Escapes the text for a terminal, so that nothing in it moves the cursor. A program gets it byte for byte.
+std::string for_reader(std::string value);
 
 }  // namespace bellwether::ctl

@@ -11,8 +11,8 @@
 #include "client/http_call.hpp"
 #include "ctl/commands.hpp"
 #include "ctl/confirmation.hpp"
+#include "ctl/http_calls.hpp"
 #include "ctl/jobs/locks.hpp"
-#include "ctl/store_call.hpp"
 
 namespace bellwether::ctl {
 namespace {
@@ -44,14 +44,16 @@ int refuse_locked(const std::string& locks) {
 int refuse_if_locked(const Options& options) {
   if (options.force) return 0;
   const auto locks = read_locks(options, options.key);
-  if (!locks) return 1;
+  if (!locks) return not_done(locks.error().what);
   std::vector<std::string> texts;
   for (const LockedKey& lock : *locks) texts.push_back(printable(lock.key) + " is locked by " + lock.holder);
   return texts.empty() ? 0 : refuse_locked(listed(texts));
 }
 
 std::string holder_of(const Options& options, const std::string& session) {
-  for (const LockedKey& lock : read_locks(options, "").value_or(std::vector<LockedKey>()))
+  const auto locks = read_locks(options, "");
+  if (!locks) not_done(locks.error().what);
+  for (const LockedKey& lock : locks.value_or(std::vector<LockedKey>()))
     if (lock.session == session) return lock.holder;
   return "the session " + session;
 }
@@ -61,10 +63,9 @@ int delete_one(const Options& options) {
   constexpr int tries_max = 100;
   const std::string path = path_of_key(options.key);
   for (int i = 0; i < tries_max; ++i) {
-    const auto entry = ask_store(options, {.target = path});
+    const auto entry = ask_store(options, {.target = path}, {404});
     if (!entry) return not_done(entry.error().what);
     if (entry->status == 404) return done(options, "there was no key " + options.key);
-    if (entry->status != 200) return refused_by_store(*entry);
     const Json record = Json::parse(entry->body).at(0);
     const std::string session = record.value("Session", "");
     if (!options.force && !session.empty())
@@ -73,7 +74,6 @@ int delete_one(const Options& options) {
     const HttpCall call = {.method = "DELETE", .target = path + (options.force ? "" : "?cas=" + index)};
     const auto deleted = ask_store(options, call);
     if (!deleted) return not_done(deleted.error().what);
-    if (deleted->status != 200) return refused_by_store(*deleted);
     if (deleted->body.starts_with("true")) return done(options, options.key + " is deleted");
   }
   return not_done("nothing was deleted: " + options.key +
@@ -96,9 +96,8 @@ std::string question(const Options& options, const std::vector<std::string>& nam
 
 int delete_all(const Options& options) {
   const std::string path = path_of_key(options.key);
-  const auto answer = ask_store(options, {.target = path + "?keys"});
+  const auto answer = ask_store(options, {.target = path + "?keys"}, {404});
   if (!answer) return not_done(answer.error().what);
-  if (answer->status != 200 && answer->status != 404) return refused_by_store(*answer);
   const std::vector<std::string> names = answer->status == 404
                                              ? std::vector<std::string>()
                                              : Json::parse(answer->body).get<std::vector<std::string>>();
@@ -114,7 +113,6 @@ int delete_all(const Options& options) {
     return status;  // it may have taken him long to answer
   const auto deleted = ask_store(options, {.method = "DELETE", .target = path + "?recurse"});
   if (!deleted) return not_done(deleted.error().what);
-  if (deleted->status != 200) return refused_by_store(*deleted);
   return done(options, "all keys that begin with " + options.key + " are deleted: " + count);
 }
 

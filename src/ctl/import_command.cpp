@@ -16,9 +16,9 @@
 #include "base/base64.hpp"
 #include "base/printable.hpp"
 #include "ctl/commands.hpp"
+#include "ctl/http_calls.hpp"
 #include "ctl/input.hpp"
 #include "ctl/key_lines.hpp"
-#include "ctl/store_call.hpp"
 
 namespace bellwether::ctl {
 namespace {
@@ -119,15 +119,11 @@ class Import {
     return "others change these keys all the time";
   }
 
-  Result<client::HttpAnswer> call(std::string method, std::string target, std::string body = {}) const {
+  Result<client::MemberResponse> call(std::string method, std::string target, std::string body = {}) const {
     // Every write of an import depends on the revision that was read, so a second copy of it fails.
-    auto answer = ask_store(
-        options_, {.method = std::move(method), .target = std::move(target), .body = std::move(body)},
-        Retry::writes_too);
-    const bool is_answer =
-        answer && (answer->status == 200 || answer->status == 404 || answer->status == 409);
-    if (!answer || is_answer) return answer;
-    return failure(std::errc::operation_not_permitted, why_refused_by_store(*answer));
+    return ask_store(options_,
+                     {.method = std::move(method), .target = std::move(target), .body = std::move(body)},
+                     {404, 409}, Retry::writes_too);
   }
 
   // Returns what the store has for each key. A read of a key that is not there fails and names it; then the others are read

@@ -8,7 +8,7 @@
 #include "client/reader_move.hpp"
 #include "ctl/commands.hpp"
 #include "ctl/confirmation.hpp"
-#include "ctl/log_calls.hpp"
+#include "ctl/http_calls.hpp"
 #include "ctl/progress_line.hpp"
 #include "ctl/table.hpp"
 #include "protocol/plain_json.hpp"
@@ -19,9 +19,9 @@ namespace {
 using Json = nlohmann::json;
 
 Result<Json> ask_for_json(const Options& options, const client::HttpCall& call) {
-  return ask_about_logs(options.members, call, options.timeout).map([](const std::string& text) {
-    return Json::parse(text);
-  });
+  return ask_http(options.members, options.timeout, call, terms_about_logs())
+      .and_then(json_about_logs)
+      .map([](const std::string& text) { return Json::parse(text); });
 }
 
 std::string cell(const Json& object, const char* name) {

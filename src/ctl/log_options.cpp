@@ -7,6 +7,7 @@
 #include "ctl/common_flags.hpp"
 #include "protocol/command.hpp"
 #include "protocol/limits.hpp"
+#include "protocol/log_change.hpp"
 #include "settings/number.hpp"
 #include "settings/place_in_log.hpp"
 #include "settings/readers.hpp"
@@ -121,6 +122,10 @@ settings::Command define_reader(Options& options) {
       "A group of Kafka's clients can be moved or removed only while it has no members.\n"
       "  bellwetherctl reader billing --log orders --to 2h";
   return reader;
+}
+
+std::string log_name_in(const Options& options) {
+  return options.log.name.empty() ? std::string(messages_log_name) : options.log.name;
 }
 
 }  // namespace bellwether::ctl

@@ -167,4 +167,7 @@ struct ParsedOptions {
 };
 ParsedOptions parse_options(int argc, char** argv);
 
+// Returns the name of the topic that the command is about, which is `messages` if none was given.
+std::string log_name_in(const Options& options);
+
 }  // namespace bellwether::ctl

@@ -8,8 +8,8 @@
 #include <utility>
 
 #include "ctl/commands.hpp"
+#include "ctl/http_calls.hpp"
 #include "ctl/input.hpp"
-#include "ctl/store_call.hpp"
 
 namespace bellwether::ctl {
 namespace {
@@ -56,7 +56,6 @@ int run_put(const Options& options) {
   const auto answer =
       ask_store(options, {.method = "PUT", .target = path_of_key(options.key), .body = std::move(value)});
   if (!answer) return not_done(answer.error().what);
-  if (answer->status != 200) return refused_by_store(*answer);
   return print(options.json ? "{\"done\":true}\n" : options.key + " is stored\n");
 }
 

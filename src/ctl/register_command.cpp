@@ -7,8 +7,8 @@
 
 #include "base/printable.hpp"
 #include "ctl/commands.hpp"
+#include "ctl/http_calls.hpp"
 #include "ctl/member_status.hpp"
-#include "ctl/store_call.hpp"
 
 namespace bellwether::ctl {
 namespace {
@@ -69,19 +69,13 @@ class ServiceAgent {
     return tl::unexpected(status.error());
   }
 
-  // Returns the body of the answer. Any status but 200 is an error.
-  Result<std::string> ask(const client::HttpCall& call) const {
-    const auto answer = ask_store(options_, call);
-    if (!answer) return tl::unexpected(answer.error());
-    if (answer->status != 200) return failure(std::errc::invalid_argument, why_refused_by_store(*answer));
-    return answer->body;
-  }
+  Result<client::MemberResponse> ask(const client::HttpCall& call) const { return ask_store(options_, call); }
 
   // Returns the instances at all members that have this id or name.
   Result<ListedInstances> instances_called(const std::string& word) const {
-    const auto body = ask({.target = "/v1/services?limit=10000"});
-    if (!body) return tl::unexpected(body.error());
-    const Json all = Json::parse(*body);
+    const auto answer = ask({.target = "/v1/services?limit=10000"});
+    if (!answer) return tl::unexpected(answer.error());
+    const Json all = Json::parse(answer->body);
     ListedInstances found;
     for (const Json& each : all.at("services")) {
       if (each.at("id") != word && each.at("name") != word) continue;

@@ -5,11 +5,11 @@
 #include <string>
 #include <vector>
 
-#include "client/http_call.hpp"
 #include "client/request.hpp"
 #include "ctl/commands.hpp"
 #include "ctl/complete.hpp"
 #include "ctl/confirmation.hpp"
+#include "ctl/http_calls.hpp"
 #include "ctl/member_status.hpp"
 
 namespace bellwether::ctl {
@@ -17,8 +17,7 @@ namespace {
 
 // Adds the programs that were logged in at this member within the last hour, as its metrics name them.
 void add_seen(const Options& options, const std::string& address, std::set<std::string>& seen) {
-  asio::io_context io(1);
-  const auto answer = complete(io, client::http_call(address, {.target = "/metrics"}, options.timeout));
+  const auto answer = ask_http({address}, options.timeout, {.target = "/metrics"});
   if (!answer) return;
   const std::string front = "\nbellwether_program_in_use{program=\"";
   for (auto at = answer->body.find(front); at != std::string::npos; at = answer->body.find(front, at + 1)) {

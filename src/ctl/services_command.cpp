@@ -5,7 +5,7 @@
 
 #include "base/printable.hpp"
 #include "ctl/commands.hpp"
-#include "ctl/store_call.hpp"
+#include "ctl/http_calls.hpp"
 #include "ctl/table.hpp"
 
 namespace bellwether::ctl {
@@ -30,7 +30,6 @@ TableRow row_of(const Json& service) {
 int run_services(const Options& options) {
   const auto answer = ask_store(options, {.target = "/v1/services?limit=10000"});
   if (!answer) return not_done(answer.error().what);
-  if (answer->status != 200) return refused_by_store(*answer);
   Json services = Json::parse(answer->body).at("services");
   if (!options.key.empty()) {
     std::erase_if(services.get_ref<Json::array_t&>(),

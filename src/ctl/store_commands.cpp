@@ -7,26 +7,10 @@
 
 #include "base/printable.hpp"
 #include "ctl/commands.hpp"
-#include "ctl/store_call.hpp"
+#include "ctl/http_calls.hpp"
 #include "ctl/terminal.hpp"
 
 namespace bellwether::ctl {
-
-Result<client::HttpAnswer> ask_store(const Options& options, const client::HttpCall& call, Retry retry) {
-  Result<client::HttpAnswer> answer = failure(std::errc::invalid_argument, "no member is named");
-  for (std::size_t at = 0; at < options.members.size(); ++at) {
-    HttpAttempt attempt = attempt_at(options.members, at, call, options.timeout, retry);
-    if (attempt.is_final) return std::move(attempt.answer);
-    if (attempt.answer || !answer) answer = std::move(attempt.answer);
-  }
-  return answer;
-}
-
-std::string path_of_key(const std::string& key) { return "/v1/kv/" + client::percent_encoded(key); }
-
-std::string why_refused_by_store(const client::HttpAnswer& answer) { return client::reason_of(answer); }
-
-int refused_by_store(const client::HttpAnswer& answer) { return not_done(why_refused_by_store(answer)); }
 
 std::string for_reader(std::string value) {
   if (!Terminal::is_there()) return value;
@@ -41,19 +25,18 @@ std::string for_reader(std::string value) {
 
 int run_get(const Options& options) {
   const std::string query = std::string(options.json ? "?" : "?raw&") + (options.stale ? "stale" : "");
-  const auto answer = ask_store(options, {.target = path_of_key(options.key) + query});
-  if (!answer) return not_done(answer.error().what);
+  const auto answer = ask_store(options, {.target = path_of_key(options.key) + query}, {404});
+  if (!answer) {
+    const std::string& why = answer.error().what;
+    return not_done(why + (why.ends_with("ask for a stale read") ? " by --stale" : ""));
+  }
   if (answer->status == 404) return not_done("there is no key " + options.key);
-  if (answer->status != 200 && why_refused_by_store(*answer).ends_with("ask for a stale read"))
-    return not_done(why_refused_by_store(*answer) + " by --stale");
-  if (answer->status != 200) return refused_by_store(*answer);
   return print(options.json ? answer->body + "\n" : for_reader(answer->body));
 }
 
 int run_keys(const Options& options) {
-  const auto answer = ask_store(options, {.target = path_of_key(options.key) + "?keys"});
+  const auto answer = ask_store(options, {.target = path_of_key(options.key) + "?keys"}, {404});
   if (!answer) return not_done(answer.error().what);
-  if (answer->status != 200 && answer->status != 404) return refused_by_store(*answer);
   const std::string list = answer->status == 404 ? "[]" : answer->body;
   if (options.json) return print(list + "\n");
   std::string lines;

@@ -11,7 +11,7 @@
 #include "client/tail.hpp"
 #include "ctl/commands.hpp"
 #include "ctl/complete.hpp"
-#include "ctl/log_calls.hpp"
+#include "ctl/http_calls.hpp"
 #include "ctl/message_line.hpp"
 #include "ctl/output.hpp"
 #include "protocol/log_message.hpp"
@@ -87,7 +87,9 @@ class Bookmark {
 
   Result<void> put(const std::vector<std::string>& members, const client::HttpCall& call) const {
     // This call never moves a committed offset back, so a second copy of it does no harm.
-    return ask_about_logs(members, call, options_.timeout, Retry::writes_too).map([](const std::string&) {});
+    return ask_http(members, options_.timeout, call, terms_about_logs(), Retry::writes_too)
+        .and_then(json_about_logs)
+        .map([](const std::string&) {});
   }
 
   const Options& options_;

@@ -10,8 +10,8 @@
 #include "access/token.hpp"
 #include "base/wall_clock.hpp"
 #include "ctl/commands.hpp"
+#include "ctl/http_calls.hpp"
 #include "ctl/member_status.hpp"
-#include "ctl/store_call.hpp"
 #include "ctl/table.hpp"
 
 namespace bellwether::ctl {
@@ -68,9 +68,7 @@ int run_tokens(const Options& options) {
   std::map<std::string, InUse> by_name;
   std::string missed;
   for (const MemberStatus& member : status->members) {
-    Options asked = options;
-    asked.members = {member.address};
-    const auto answer = ask_store(asked, {.target = "/v1/tokens"});
+    const auto answer = ask_http({member.address}, options.timeout, {.target = "/v1/tokens"});
     if (answer && answer->status == 403)
       return not_done(nlohmann::json::parse(answer->body).at("message").get<std::string>());
     if (!answer || answer->status != 200) {

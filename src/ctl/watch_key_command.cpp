@@ -19,8 +19,8 @@
 #include <vector>
 
 #include "ctl/commands.hpp"
+#include "ctl/http_calls.hpp"
 #include "ctl/output.hpp"
-#include "ctl/store_call.hpp"
 
 namespace bellwether::ctl {
 namespace {
@@ -125,14 +125,14 @@ int run_watch_key(const Options& options) {
   std::string index = "0";
   KeyWatch watch(options);
   for (bool was_answered = false;;) {
-    const auto answer = ask_store(patient, {.target = query + index});
+    const auto answer = ask_http(patient.members, patient.timeout, {.target = query + index});
     if (!answer && !was_answered) return not_done(answer.error().what);
     // Members come back, and leaders are elected.
     if (!answer || answer->status == 500) {
       std::this_thread::sleep_for(std::chrono::seconds(1));  // nobody tells when
       continue;
     }
-    if (answer->status != 200 && answer->status != 404) return refused_by_store(*answer);
+    if (answer->status != 200 && answer->status != 404) return not_done(client::reason_of(*answer));
     was_answered = true;
     const std::string now = header_of(*answer, "X-Consul-Index");
     if (now == std::exchange(index, now)) continue;

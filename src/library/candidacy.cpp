@@ -27,7 +27,7 @@ Candidacy::Candidacy(Runtime& runtime, std::string key, milliseconds ttl)
 
 asio::awaitable<Result<client::HttpAnswer>> Candidacy::ask(client::HttpCall call, milliseconds held) {
   client::HttpTerms terms{.until = until_, .cancellation = cancellation_};
-  if (held > milliseconds(0)) terms = terms_of_waiting(member_, held, cancellation_);
+  if (held > milliseconds(0)) terms = client::terms_of_waiting(member_, held, cancellation_);
   terms.until = std::min(terms.until, until_);
   client::HttpClient::Outcome served = co_await runtime_.http().call(std::move(call), std::move(terms));
   if (!served) co_return tl::unexpected(std::move(served.error().error));

@@ -40,7 +40,7 @@ asio::awaitable<Expected<Served>> Changes::wait() {
       if (client::header_of(*served, "X-Consul-Index").empty()) co_return foreign_answer_error(*served);
     } else {
       call.target += "&index=" + index_ + "&wait=" + std::to_string(query_waits_for.count()) + "s";
-      client::HttpTerms terms = terms_of_waiting(member_, query_waits_for, stopped_);
+      client::HttpTerms terms = client::terms_of_waiting(member_, query_waits_for, stopped_);
       client::HttpClient::Outcome held = co_await runtime_->http().call(std::move(call), std::move(terms));
       if (held && !client::header_of(*held, "X-Consul-Index").empty()) served = *std::move(held);
     }

@@ -76,7 +76,7 @@ Expected<void> without_value(const Expected<bool>& written) {
 
 Expected<std::optional<KeyValue>> Client::try_get(std::string_view key, const KeyOptions& options) {
   if (auto error = library::refuse_name("key", key)) return *std::move(error);
-  auto served = library::read_store(*state_->runtime, {.target = library::path_of_key(key) + "?raw",
+  auto served = library::read_store(*state_->runtime, {.target = client::path_of_key(key) + "?raw",
                                                        .traceparent = std::string(options.traceparent)});
   if (!served) return served.error();
   if (served->status == 404) return std::optional<KeyValue>();
@@ -92,7 +92,7 @@ Expected<std::vector<KeyValue>> Client::try_list(std::string_view prefix, const 
     return *std::move(error);
   const auto served = library::read_store(
       *state_->runtime,
-      {.target = library::path_of_key(prefix) + "?recurse", .traceparent = std::string(options.traceparent)});
+      {.target = client::path_of_key(prefix) + "?recurse", .traceparent = std::string(options.traceparent)});
   if (!served) return served.error();
   std::vector<KeyValue> found;
   if (served->status == 404) return found;
@@ -131,7 +131,7 @@ Expected<void> Client::try_remove(std::string_view key, const KeyOptions& option
 class Watch::State {
  public:
   State(std::shared_ptr<Runtime> runtime, std::string_view key)
-      : changes(std::move(runtime), library::path_of_key(key) + "?raw", library::refuse_name("key", key)) {}
+      : changes(std::move(runtime), client::path_of_key(key) + "?raw", library::refuse_name("key", key)) {}
 
   bool is_inherited() const { return changes.is_inherited(); }
 

@@ -22,8 +22,6 @@ std::optional<ClientError> refuse_name(std::string_view noun, std::string_view t
   return std::nullopt;
 }
 
-std::string path_of_key(std::string_view key) { return "/v1/kv/" + client::percent_encoded(key); }
-
 ClientError error_of(const Runtime& runtime, const Error& error) {
   if (error.code == std::errc::operation_canceled) return closed_error();
   if (error.code != std::errc::timed_out) return {ClientError::Kind::refused, error.what};
@@ -53,16 +51,6 @@ Expected<Served> read_store(Runtime& runtime, client::HttpCall call) {
   // Any web server answers with 404, and that must not pass for a key that is absent.
   if (served && client::header_of(*served, "X-Consul-Index").empty()) return foreign_answer_error(*served);
   return served;
-}
-
-// A member adds up to a sixteenth to the wait, so that queries that began together end apart.
-client::HttpTerms terms_of_waiting(const std::string& member, std::chrono::milliseconds held,
-                                   const client::Cancellation& cancellation) {
-  const auto longest = held + held / 16;
-  return {.until = std::chrono::steady_clock::now() + longest + client::HttpClient::member_silent_after,
-          .held = longest,
-          .cancellation = cancellation,
-          .only_at = member};
 }
 
 }  // namespace bellwether::library

@@ -16,7 +16,7 @@
 
 namespace bellwether::library {
 
-using Served = client::HttpClient::Served;
+using Served = client::MemberResponse;
 
 // Each byte of a key may take three in the path of a call, and a node takes paths of 8 KiB.
 constexpr std::size_t name_bytes_max = 2 * 1024;
@@ -25,7 +25,6 @@ constexpr std::chrono::seconds farewell_within{5};
 
 // Returns nullopt if the text can be a key or a service's name. `noun` says which of them it is meant to be.
 std::optional<ClientError> refuse_name(std::string_view noun, std::string_view text);
-std::string path_of_key(std::string_view key);
 
 // Returns the error for a call that no member has served and that has changed nothing.
 ClientError error_of(const Runtime& runtime, const Error& error);
@@ -36,10 +35,5 @@ asio::awaitable<Expected<Served>> ask_store(Runtime& runtime, client::HttpCall c
                                             client::Cancellation cancellation);
 // Is ask_store() for a program's thread.
 Expected<Served> read_store(Runtime& runtime, client::HttpCall call);
-
-// Returns the terms of a query that waits at this member for a change. If it fails, the caller reads at any member. So the time in
-// which a member waits does not count against the patience.
-client::HttpTerms terms_of_waiting(const std::string& member, std::chrono::milliseconds held,
-                                   const client::Cancellation& cancellation);
 
 }  // namespace bellwether::library

@@ -20,8 +20,9 @@ class CtlFailover(SharedClusterTest):
 
             def answer(self) -> None:
                 self.rfile.read(int(self.headers.get("Content-Length", "0")))
-                self.close_connection = True
-                if chosen := (200, b'""') if self.path == "/v1/status/leader" else response:
+                is_greeting = self.path == "/v1/status/peers"
+                self.close_connection = not is_greeting
+                if chosen := (200, b"[]") if is_greeting else response:
                     self.send_response(chosen[0])
                     self.send_header("Content-Length", str(len(chosen[1])))
                     self.end_headers()

@@ -1,18 +1,42 @@
 #include "ctl/jobs/held_key.hpp"
 
+#include <fcntl.h>
+
 #include <algorithm>
+#include <asio/co_spawn.hpp>
+#include <asio/io_context.hpp>
+#include <asio/posix/stream_descriptor.hpp>
+#include <asio/this_coro.hpp>
+#include <exception>
 #include <utility>
 
-#include "ctl/jobs/interruptible_call.hpp"
+#include "client/http_client.hpp"
 
 namespace bellwether::ctl {
 namespace {
 
 using std::chrono::milliseconds;
 
-// A member adds up to a sixteenth to the wait, so that queries that began together end apart, and the answer has to travel. Only one
-// member is asked, and for no longer: time that is spent on a watch is lacking when the session is to be renewed.
-milliseconds answered_within(milliseconds wait) { return wait + wait / 16 + milliseconds(1'000); }
+// Returns the result of `work`. If one of `signals` comes first, the work is dropped and the error is
+// std::errc::interrupted, so that a member that hangs keeps nobody from ending the command.
+template <typename Value>
+Result<Value> until_signal(asio::awaitable<Result<Value>> work, const Signals* signals) {
+  Result<Value> result = failure(std::errc::interrupted, "a signal has come");
+  asio::io_context io(1);
+  asio::co_spawn(io, std::move(work), [&](const std::exception_ptr& error, Result<Value> given) {
+    if (error) std::rethrow_exception(error);
+    result = std::move(given);
+    io.stop();
+  });
+  asio::posix::stream_descriptor signal(io);
+  if (signals != nullptr) {
+    // Asio closes the descriptor that it is given.
+    signal.assign(::fcntl(signals->descriptor(), F_DUPFD_CLOEXEC, 0));
+    signal.async_wait(asio::posix::stream_descriptor::wait_read, [&io](std::error_code) { io.stop(); });
+  }
+  io.run();
+  return result;
+}
 
 }  // namespace
 
@@ -23,10 +47,19 @@ HeldKey::HeldKey(const Options& options, const Signals& signals)
       signals_(&signals),
       members_(options.members),
       lock_(options.key, options.ttl, client::KeyLock::Holder::command_line,
-            [this](client::HttpCall call, milliseconds held) {
-              return held > milliseconds(0) ? ask_first(&members_, std::move(call), answered_within(held))
-                                            : ask_any(&members_, std::move(call), patience());
-            }) {}
+            [this](client::HttpCall call, milliseconds held) { return send(std::move(call), held); }) {}
+
+// A watch goes only to the member that has responded last: time that is spent on a watch is lacking when the
+// session is to be renewed.
+asio::awaitable<Result<client::HttpAnswer>> HeldKey::send(client::HttpCall call, milliseconds held) const {
+  const auto executor = co_await asio::this_coro::executor;
+  const auto http = client::HttpClient::for_one_round(executor, members_, options_.timeout);
+  client::HttpTerms terms{.until = std::chrono::steady_clock::now() + patience()};
+  if (held > milliseconds(0)) terms = client::terms_of_waiting(members_.candidates().front(), held, {});
+  client::HttpClient::Outcome served = co_await http->call(std::move(call), std::move(terms));
+  if (served) co_return client::HttpAnswer(*std::move(served));
+  co_return std::move(served.error().last);
+}
 
 // With a session nobody waits for longer than that is sure to live, whatever --timeout says.
 milliseconds HeldKey::patience() const {
@@ -36,7 +69,7 @@ milliseconds HeldKey::patience() const {
 }
 
 Result<client::HttpAnswer> HeldKey::ask(const client::HttpCall& call) const {
-  return until_signal(ask_any(&members_, call, patience()), signals_);
+  return until_signal(send(call, milliseconds(0)), signals_);
 }
 
 Result<bool> HeldKey::try_to_take() {

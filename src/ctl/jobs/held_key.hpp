@@ -6,11 +6,11 @@
 
 #include <chrono>
 #include <string>
-#include <vector>
 
 #include "base/result.hpp"
 #include "client/http_call.hpp"
 #include "client/key_lock.hpp"
+#include "client/members.hpp"
 #include "ctl/jobs/signals.hpp"
 #include "ctl/jobs/tenure.hpp"
 #include "ctl/options.hpp"
@@ -46,12 +46,14 @@ class HeldKey {
   bool has_value() const { return lock_.has_value(); }
 
  private:
+  asio::awaitable<Result<client::HttpAnswer>> send(client::HttpCall call,
+                                                   std::chrono::milliseconds held) const;
   std::chrono::milliseconds patience() const;
 
   const Options& options_;
   const Signals* signals_;
   // The member that answered last is the first.
-  mutable std::vector<std::string> members_;
+  mutable client::Members members_;
   client::KeyLock lock_;
 };
 

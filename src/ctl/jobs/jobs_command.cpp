@@ -14,9 +14,9 @@
 #include "base/printable.hpp"
 #include "base/wall_clock.hpp"
 #include "ctl/commands.hpp"
+#include "ctl/http_calls.hpp"
 #include "ctl/jobs/locks.hpp"
 #include "ctl/jobs/record.hpp"
-#include "ctl/store_call.hpp"
 #include "ctl/table.hpp"
 
 namespace bellwether::ctl {
@@ -44,19 +44,11 @@ std::string span_text(Span span) {
   return std::to_string(seconds / hour) + " h " + std::to_string(seconds % hour / minute) + " min";
 }
 
-// Returns nullopt after the reason was said. A list without entries may be answered by 404.
-std::optional<Json> asked(const Options& options, const client::HttpCall& call) {
-  const auto answer = ask_store(options, call);
-  if (!answer) {
-    not_done(answer.error().what);
-  } else if (answer->status == 404) {
-    return Json::array();
-  } else if (answer->status != 200) {
-    refused_by_store(*answer);
-  } else {
-    return Json::parse(answer->body);
-  }
-  return std::nullopt;
+// A list without entries may be answered by 404.
+Result<Json> asked(const Options& options, const client::HttpCall& call) {
+  return ask_store(options, call, {404}).map([](const client::HttpAnswer& answer) {
+    return answer.status == 404 ? Json::array() : Json::parse(answer.body);
+  });
 }
 
 struct Job {
@@ -85,8 +77,7 @@ void read_pair(const Json& entry, Jobs& jobs) {
   if (key.ends_with(JobRecord::last_success)) job->second.last_success = value;
 }
 
-// Returns false after the reason was said.
-bool read_jobs(const Options& options, Jobs& jobs) {
+Result<void> read_jobs(const Options& options, Jobs& jobs) {
   for (auto job = jobs.begin(); job != jobs.end();) {
     Json reads = Json::array();
     for (std::size_t i = 0; i < jobs_at_once && job != jobs.end(); ++i, ++job) {
@@ -94,10 +85,10 @@ bool read_jobs(const Options& options, Jobs& jobs) {
         reads.push_back({{"KV", {{"Verb", "get-tree"}, {"Key", job->first + std::string(behind)}}}});
     }
     const auto results = asked(options, {.method = "PUT", .target = "/v1/txn", .body = reads.dump()});
-    if (!results) return false;
+    if (!results) return tl::unexpected(results.error());
     for (const Json& result : results->at("Results")) read_pair(result.at("KV"), jobs);
   }
-  return true;
+  return {};
 }
 
 // Which session holds which key.
@@ -137,9 +128,9 @@ int print_rows(const std::vector<TableRow>& rows) {
 
 int run_jobs(const Options& options) {
   const auto keys = asked(options, {.target = path_of_key(options.key) + "?keys"});
-  if (!keys) return 1;
+  if (!keys) return not_done(keys.error().what);
   Jobs jobs = jobs_among(*keys);
-  if (!read_jobs(options, jobs)) return 1;
+  if (const auto read = read_jobs(options, jobs); !read) return not_done(read.error().what);
   if (options.json) {
     Json list = Json::array();
     for (const auto& [name, job] : jobs) list.push_back(json_of(name, job));
@@ -148,7 +139,7 @@ int run_jobs(const Options& options) {
   std::erase_if(jobs, [](const auto& job) { return !job.second.record && job.second.last_success.empty(); });
   if (jobs.empty()) return not_done("no job has run yet by bellwetherctl lock KEY -- COMMAND");
   const auto locks = read_locks(options, options.key);
-  if (!locks) return 1;
+  if (!locks) return not_done(locks.error().what);
   Holders holders;
   for (const LockedKey& lock : *locks) holders[lock.key] = lock.session;
   std::vector<TableRow> rows = {{"job", "machine", "began", "took", "result"}};
@@ -158,7 +149,7 @@ int run_jobs(const Options& options) {
 
 int run_locks(const Options& options) {
   const auto locks = read_locks(options, options.key);
-  if (!locks) return 1;
+  if (!locks) return not_done(locks.error().what);
   if (options.json) {
     Json list = Json::array();
     for (const LockedKey& lock : *locks)

@@ -3,23 +3,15 @@
 #include <nlohmann/json.hpp>
 
 #include "client/key_lock.hpp"
-#include "ctl/commands.hpp"
-#include "ctl/store_call.hpp"
+#include "ctl/http_calls.hpp"
 
 namespace bellwether::ctl {
 
-std::optional<std::vector<LockedKey>> read_locks(const Options& options, const std::string& prefix) {
-  const auto answer = ask_store(options, {.target = "/v1/locks?limit=1000000"});
+Result<std::vector<LockedKey>> read_locks(const Options& options, const std::string& prefix) {
+  const auto answer = ask_store(options, {.target = "/v1/locks?limit=1000000"}, {404});
+  if (!answer) return tl::unexpected(answer.error());
   std::vector<LockedKey> locks;
-  if (!answer) {
-    not_done(answer.error().what);
-    return std::nullopt;
-  }
   if (answer->status == 404) return locks;  // a release that cannot tell
-  if (answer->status != 200) {
-    refused_by_store(*answer);
-    return std::nullopt;
-  }
   const nlohmann::json overview = nlohmann::json::parse(answer->body);
   for (const nlohmann::json& lock : overview.at("locks")) {
     const std::string key = lock.at("key");

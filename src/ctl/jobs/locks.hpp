@@ -2,10 +2,10 @@
 // Threads: one.
 #pragma once
 
-#include <optional>
 #include <string>
 #include <vector>
 
+#include "base/result.hpp"
 #include "ctl/options.hpp"
 
 namespace bellwether::ctl {
@@ -16,7 +16,7 @@ struct LockedKey {
   std::string session;
 };
 
-// Those that begin with `prefix`, as far as the token may read them. Returns nullopt after the reason was said.
-std::optional<std::vector<LockedKey>> read_locks(const Options& options, const std::string& prefix);
+// Returns the locked keys that begin with `prefix`, as far as the token may read them.
+Result<std::vector<LockedKey>> read_locks(const Options& options, const std::string& prefix);
 
 }  // namespace bellwether::ctl

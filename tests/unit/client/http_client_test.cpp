@@ -136,7 +136,6 @@ TEST_F(HttpClientTest, OneAddressIsEnoughAtTheStart) {
   terms.may_repeat = false;
   const auto served = ask().value();
   EXPECT_EQ(served.member, second.address());
-  EXPECT_FALSE(served.was_in_doubt);
 }
 
 TEST_F(HttpClientTest, ACallInDoubtIsRepeatedOnlyIfItMayBe) {
@@ -150,7 +149,8 @@ TEST_F(HttpClientTest, ACallInDoubtIsRepeatedOnlyIfItMayBe) {
   second.status = 504;
   first.manner = Manner::answers;
   terms.may_repeat = true;
-  EXPECT_TRUE(ask().value().was_in_doubt);
+  EXPECT_EQ(ask().value().member, first.address());
+  EXPECT_EQ(second.calls.size(), 1u);
 }
 
 TEST_F(HttpClientTest, AStoppedMemberGetsNoCallOnANewConnection) {
@@ -204,6 +204,55 @@ TEST_F(HttpClientTest, ACallForOneMemberGoesNowhereElse) {
   EXPECT_EQ(failed.error().error.what, second.address() + ": done");
   EXPECT_EQ(second.calls.size(), 1u);
   EXPECT_TRUE(first.calls.empty());
+}
+
+class OneRoundTest : public HttpClientTest {
+ protected:
+  OneRoundTest() { client = HttpClient::for_one_round(io.get_executor(), members, 60s); }
+};
+
+// bellwetherctl once stopped at this response, although the next member had a leader.
+TEST_F(OneRoundTest, AWritePassesOverAMemberWithoutALeader) {
+  first.raw_answer = "HTTP/1.1 500 X\r\nContent-Length: 17\r\n\r\nNo cluster leader";
+  terms.may_repeat = false;
+  EXPECT_EQ(ask().value().member, second.address());
+}
+
+// bellwetherctl once sent such a write to the next member, where it could undo a later one.
+TEST_F(OneRoundTest, AWriteThatTimesOutIsNotSentAgain) {
+  client = HttpClient::for_one_round(io.get_executor(), members, 1s);
+  first.manner = Manner::holds_call;
+  terms.may_repeat = false;
+  const auto failed = ask();
+  ASSERT_FALSE(failed);
+  EXPECT_TRUE(failed.error().is_in_doubt);
+  EXPECT_EQ(failed.error().last.error().code, std::errc::timed_out);
+  EXPECT_TRUE(second.calls.empty());
+}
+
+TEST_F(OneRoundTest, OnlyTheNamedMembersAreAskedAndEachOnce) {
+  PlayedMember unnamed(io);
+  first.peers = second.peers = "[\"" + unnamed.address() + "\"]";
+  first.status = second.status = 503;
+  terms.may_repeat = false;
+  EXPECT_FALSE(ask());
+  EXPECT_EQ(first.calls.size() + second.calls.size(), 2u);
+  EXPECT_TRUE(unnamed.sockets.empty());
+}
+
+TEST_F(OneRoundTest, AResponseSaysMoreThanALaterBrokenConnection) {
+  first.status = 503;
+  second.manner = Manner::hangs_up;
+  const auto failed = ask();
+  ASSERT_FALSE(failed);
+  EXPECT_EQ(failed.error().last.value().status, 503);
+}
+
+TEST_F(OneRoundTest, AServerThatDoesNotKnowTheCallIsPassedOver) {
+  first.status = 404;
+  terms.may_repeat = false;
+  terms.is_unsupported = [](const MemberResponse& response) { return response.status == 404; };
+  EXPECT_EQ(ask().value().member, second.address());
 }
 
 TEST_F(HttpClientTest, OnlyAValidTraceparentIsSent) {

@@ -1,0 +1,42 @@
+// ctl/http_calls.hpp: HTTP requests to the named members, one after the other until one serves.
+// Threads: one.
+#pragma once
+
+#include <functional>
+#include <initializer_list>
+#include <string>
+#include <vector>
+
+#include "base/result.hpp"
+#include "client/http_client.hpp"
+#include "ctl/options.hpp"
+
+namespace bellwether::ctl {
+
+using client::path_of_key;
+
+// Says which requests go to the next member although the first copy may have been carried out.
+enum class Retry { reads_only, writes_too };
+
+// Runs the coroutine that `request` returns, on a client that asks each of `members` once.
+client::HttpClient::Outcome ask_members(
+    const std::vector<std::string>& members, std::chrono::milliseconds timeout,
+    const std::function<asio::awaitable<client::HttpClient::Outcome>(client::HttpClient&)>& request);
+
+// If no member serves the call, returns the last response, or else the last error.
+Result<client::MemberResponse> ask_http(const std::vector<std::string>& members,
+                                        std::chrono::milliseconds timeout, const client::HttpCall& call,
+                                        client::HttpTerms terms = {}, Retry retry = Retry::reads_only);
+
+// A status other than 200 and those in `expected` is an error, with the member's reason as its text.
+Result<client::MemberResponse> ask_store(const Options& options, const client::HttpCall& call,
+                                         std::initializer_list<int> expected = {},
+                                         Retry retry = Retry::reads_only);
+
+// Returns the JSON of a response about topics or consumer groups.
+// Errors: `operation_not_permitted` for a refusal that no other member and no retry would change.
+Result<std::string> json_about_logs(const client::MemberResponse& response);
+// Returns terms that pass over a member of an older release, and a server that is no member.
+client::HttpTerms terms_about_logs();
+
+}  // namespace bellwether::ctl
