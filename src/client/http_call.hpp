@@ -20,6 +20,10 @@ struct HttpCall {
 using HttpAnswer = transport::HttpResponse;
 using transport::header_of;
 
+// Returns the index by which a query can wait for the next change, or an empty string. Every member's
+// response to a read has one, also for an absent key, while the 404 of any other web server has none.
+inline std::string index_of(const HttpAnswer& answer) { return header_of(answer, "X-Consul-Index"); }
+
 // Returns the line of text in which Consul's calls say why they refuse, or else the status in words.
 std::string reason_of(const HttpAnswer& answer);
 

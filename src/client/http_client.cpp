@@ -65,6 +65,10 @@ std::string words_of_refusal(const std::string& address, const HttpAnswer& answe
                                    : message + " (" + hint + ")");
 }
 
+std::string words_of_foreign_answer(const MemberResponse& answer) {
+  return answer.member + " gives an answer that no Bellwether node gives. Is that the right address?";
+}
+
 HttpVerdict verdict_on(const HttpAnswer& answer) {
   if (answer.status == 502 || answer.status == 504) return HttpVerdict::in_doubt;
   // Consul's calls answer with 500 for a session that does not exist, too.

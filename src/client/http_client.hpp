@@ -76,6 +76,7 @@ enum class HttpVerdict {
 HttpVerdict verdict_on(const HttpAnswer& answer);
 // Returns why this member has not done what a call asked for, safe to show.
 std::string words_of_refusal(const std::string& address, const HttpAnswer& answer);
+std::string words_of_foreign_answer(const MemberResponse& answer);
 
 // A std::shared_ptr owns an HttpClient.
 class HttpClient : public std::enable_shared_from_this<HttpClient> {

@@ -99,7 +99,7 @@ asio::awaitable<Result<bool>> KeyLock::read() {
 Result<bool> KeyLock::note(const Result<HttpAnswer>& answer) {
   if (!answer) return tl::unexpected(answer.error());
   if (answer->status != 200 && answer->status != 404) return refusal_of_lock(*answer);
-  index_ = header_of(*answer, "X-Consul-Index");
+  index_ = index_of(*answer);
   entry_ = {};
   if (answer->status == 404) return false;
   try {

@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "base/printable.hpp"
-#include "client/reader_move.hpp"
+#include "client/offset_commits.hpp"
 #include "ctl/commands.hpp"
 #include "ctl/confirmation.hpp"
 #include "ctl/http_calls.hpp"

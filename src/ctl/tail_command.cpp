@@ -7,7 +7,7 @@
 #include <utility>
 #include <vector>
 
-#include "client/reader_move.hpp"
+#include "client/offset_commits.hpp"
 #include "client/tail.hpp"
 #include "ctl/commands.hpp"
 #include "ctl/complete.hpp"
@@ -49,60 +49,12 @@ class Printer {
 
 bool is_final(const Error& error) { return error.code == std::errc::operation_not_permitted; }
 
-// Moves the places of --reader behind what is printed, and never before it is printed. So a tail that is killed repeats its last
-// messages at the next start, and leaves none out (LG10).
-class Bookmark {
- public:
-  explicit Bookmark(const Options& options) : options_(options) {}
-
-  void on_printed(const client::LogReading& reading) {
-    if (options_.log.reader.empty()) return;
-    unsaved_ = reading.next();
-    log_id_ = *reading.request().log_id;
-  }
-
-  Result<void> save(const std::vector<std::string>& members) {
-    if (unsaved_.empty()) return {};
-    const auto part = options_.log.part;
-    Result<void> saved = part ? save_part(members, *part, unsaved_.front())
-                              : put(members, client::move_in_all_parts(whose(), unsaved_));
-    // The cluster refuses a list if the log has got more parts since.
-    if (!saved && !part && is_final(saved.error())) {
-      saved = {};
-      for (std::uint32_t i = 0; saved && i < unsaved_.size(); ++i) saved = save_part(members, i, unsaved_[i]);
-    }
-    if (!saved)
-      return failure(saved.error().code,
-                     "the reader was not moved behind the last messages: " + saved.error().what);
-    unsaved_.clear();
-    return {};
-  }
-
- private:
-  client::ReaderOfLog whose() const { return {options_.log.reader, log_name_in(options_), log_id_}; }
-
-  Result<void> save_part(const std::vector<std::string>& members, std::uint32_t part, Offset next) const {
-    return put(members, client::move_in_part(whose(), part, next));
-  }
-
-  Result<void> put(const std::vector<std::string>& members, const client::HttpCall& call) const {
-    // This call never moves a committed offset back, so a second copy of it does no harm.
-    return ask_http(members, options_.timeout, call, terms_about_logs(), Retry::writes_too)
-        .and_then(json_about_logs)
-        .map([](const std::string&) {});
-  }
-
-  const Options& options_;
-  LogId log_id_ = no_log_id;
-  std::vector<Offset> unsaved_;
-};
-
 class TailCommand {
  public:
   explicit TailCommand(const Options& options)
       : options_(options),
         printer_(options),
-        bookmark_(options),
+        commits_(options.log.reader, log_name_in(options), client::OffsetCommits::IfPassed::fails),
         tail_(client::Members(options.members), tail_options(), std::random_device{}(), events()) {}
 
   int run() {
@@ -149,9 +101,28 @@ class TailCommand {
     std::uint64_t count = 0;
     for (const MessageRun& run : messages.runs) count += run.count;
     if (is_refused_ || !printer_.print(messages, count)) return false;
-    bookmark_.on_printed(tail_.reading());
-    if (!options_.log.reader.empty()) save_soon();
+    if (options_.log.reader.empty()) return true;
+    // Offsets are committed only after their messages are printed. So a tail that is killed repeats its last
+    // messages at the next start, and leaves none out (LG10).
+    const std::vector<Offset>& next = tail_.reading().next();
+    unsaved_.assign(options_.log.part.value_or(0), std::nullopt);
+    unsaved_.insert(unsaved_.end(), next.begin(), next.end());
+    save_soon();
     return true;
+  }
+
+  Result<void> save() {
+    if (unsaved_.empty()) return {};
+    const auto outcome = ask_members(tail_.members(), options_.timeout, [this](client::HttpClient& http) {
+      return commits_.commit(http, terms_about_logs(), *tail_.reading().request().log_id, unsaved_);
+    });
+    if (outcome && outcome->status == 200) {
+      unsaved_.clear();
+      return {};
+    }
+    const Error error =
+        (outcome ? json_about_logs(*outcome) : outcome.error().last.and_then(json_about_logs)).error();
+    return failure(error.code, "the reader was not moved behind the last messages: " + error.what);
   }
 
   void save_soon() {
@@ -160,7 +131,7 @@ class TailCommand {
     save_timer_.async_wait([this](asio::error_code error) {
       if (error) return;
       is_save_due_ = false;
-      const Result<void> saved = bookmark_.save(tail_.members());
+      const Result<void> saved = save();
       is_refused_ = !saved && is_final(saved.error());
       if (!saved && !is_refused_) save_soon();
     });
@@ -170,7 +141,7 @@ class TailCommand {
   Result<void> save_at_the_end() {
     const auto until = std::chrono::steady_clock::now() + options_.timeout;
     for (;;) {
-      Result<void> saved = bookmark_.save(tail_.members());
+      Result<void> saved = save();
       if (saved || is_final(saved.error()) || std::chrono::steady_clock::now() >= until) return saved;
       asio::steady_timer(io_, save_after).wait();
     }
@@ -180,7 +151,8 @@ class TailCommand {
   asio::io_context io_{1};
   asio::steady_timer save_timer_{io_};
   Printer printer_;
-  Bookmark bookmark_;
+  client::OffsetCommits commits_;
+  client::OffsetCommits::Offsets unsaved_;
   client::Tail tail_;
   bool is_save_due_ = false;
   // The cluster does not let this program move the reader. The tail ends with the next messages, and prints none of them.

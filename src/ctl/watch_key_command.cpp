@@ -18,6 +18,7 @@
 #include <utility>
 #include <vector>
 
+#include "client/blocking_query.hpp"
 #include "ctl/commands.hpp"
 #include "ctl/http_calls.hpp"
 #include "ctl/output.hpp"
@@ -117,15 +118,14 @@ class KeyWatch {
 
 // Each query waits for the next change, at whichever member answers.
 int run_watch_key(const Options& options) {
-  constexpr std::chrono::seconds wait{60};
-  Options patient = options;
-  patient.timeout = options.timeout + wait + wait / 16;  // a member may add a sixteenth
-  const std::string form = options.recurse ? "?recurse&lines&" : options.json ? "?" : "?raw&";
-  const std::string query = path_of_key(options.key) + form + "wait=60s&index=";
-  std::string index = "0";
+  const char* const form = options.recurse ? "?recurse&lines" : options.json ? "?" : "?raw";
+  client::BlockingQuery query(path_of_key(options.key) + form);
   KeyWatch watch(options);
   for (bool was_answered = false;;) {
-    const auto answer = ask_http(patient.members, patient.timeout, {.target = query + index});
+    const auto outcome = ask_members(options.members, options.timeout, [&](client::HttpClient& http) {
+      return query.next(http, [] { return client::HttpTerms(); });
+    });
+    const Result<client::MemberResponse> answer = outcome ? *outcome : outcome.error().last;
     if (!answer && !was_answered) return not_done(answer.error().what);
     // Members come back, and leaders are elected.
     if (!answer || answer->status == 500) {
@@ -133,9 +133,8 @@ int run_watch_key(const Options& options) {
       continue;
     }
     if (answer->status != 200 && answer->status != 404) return not_done(client::reason_of(*answer));
+    if (client::index_of(*answer).empty()) return not_done(client::words_of_foreign_answer(*answer));
     was_answered = true;
-    const std::string now = header_of(*answer, "X-Consul-Index");
-    if (now == std::exchange(index, now)) continue;
     const Written written = watch.hand_on(watch.see(*answer));
     if (written == Written::failed) return not_done("stdout cannot be written");
     if (written == Written::reader_gone) return 0;

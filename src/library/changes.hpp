@@ -1,7 +1,4 @@
-// library/changes.hpp: asks one query again and again, and returns its answer whenever that may have changed.
-//
-// Each query first makes sure of seeing all that was answered before it began (docs/internals/store.md, WA4). So no answer is older
-// than the one before, whichever member gives it.
+// library/changes.hpp: lets a program's thread wait for the next response to a client::BlockingQuery.
 // Threads: one of the program's at a time, but any may call stop().
 #pragma once
 
@@ -11,6 +8,7 @@
 #include <optional>
 #include <string>
 
+#include "client/blocking_query.hpp"
 #include "library/store_calls.hpp"
 
 namespace bellwether::library {
@@ -29,15 +27,11 @@ class Changes {
   asio::awaitable<Expected<Served>> wait();
 
   const std::shared_ptr<Runtime> runtime_;
-  const std::string query_;
   const std::optional<ClientError> refusal_;
   std::atomic<bool> is_stopped_ = false;
   // The client's thread uses the members from here on.
   const client::Cancellation stopped_;
-  // The last answer had this index.
-  std::string index_;
-  // The next query waits at this member. It is empty while no member is known to serve.
-  std::string member_;
+  client::BlockingQuery query_;
 };
 
 }  // namespace bellwether::library

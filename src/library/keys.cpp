@@ -82,7 +82,7 @@ Expected<std::optional<KeyValue>> Client::try_get(std::string_view key, const Ke
   if (served->status == 404) return std::optional<KeyValue>();
   KeyValue found{.key = std::string(key), .value = std::move(served->body)};
   // The index of one key is the revision that has changed it last.
-  const std::string index = client::header_of(*served, "X-Consul-Index");
+  const std::string index = client::index_of(*served);
   std::from_chars(index.data(), index.data() + index.size(), found.revision);
   return std::optional(std::move(found));
 }

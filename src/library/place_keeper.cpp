@@ -1,32 +1,22 @@
 #include "library/place_keeper.hpp"
 
-#include <algorithm>
 #include <utility>
 
+#include "library/store_calls.hpp"
+
 namespace bellwether::library {
-namespace {
 
-// Somebody has moved the reader further, and the refusal says how to move it back. The place that was to be saved is then past.
-bool is_further_already(const client::HttpAnswer& answer) {
-  return answer.status == 409 && answer.body.find(R"(\"back\":true)") != std::string::npos;
-}
-
-ClientError refusal_to_move(const client::ReaderOfLog& whose, const std::string& why) {
-  return {ClientError::Kind::refused,
-          "the cluster does not note how far this reader has come in " + whose.log + ": " + why};
-}
-
-}  // namespace
-
-PlaceKeeper::PlaceKeeper(Runtime& runtime, std::string reader, std::string log)
-    : runtime_(runtime), whose_{std::move(reader), std::move(log)} {}
+PlaceKeeper::PlaceKeeper(Runtime& runtime, const std::string& reader, std::string log)
+    : runtime_(runtime),
+      log_(std::move(log)),
+      commits_(reader, log_, client::OffsetCommits::IfPassed::succeeds) {}
 
 // ---- the program's threads
 
 Expected<void> PlaceKeeper::note(LogId log_id, std::uint32_t part, Offset next) {
   const std::lock_guard lock(mutex_);
   if (refusal_) return *refusal_;
-  whose_.log_id = log_id;
+  log_id_ = log_id;
   if (part >= noted_.size()) noted_.resize(part + 1);
   noted_[part] = next;
   notes_ += 1;
@@ -44,7 +34,7 @@ Expected<void> PlaceKeeper::wait_until_saved(std::chrono::milliseconds within, O
   if (refusal_) return *refusal_;
   if (saved_notes_ >= goal) return {};
   return ClientError(ClientError::Kind::unknown,
-                     "the cluster has not confirmed yet how far this reader has come in " + whose_.log +
+                     "the cluster has not confirmed yet how far this reader has come in " + log_ +
                          (waiting_for_.empty() ? "" : ": " + waiting_for_));
 }
 
@@ -68,7 +58,7 @@ asio::awaitable<void> PlaceKeeper::keep() {
   std::unique_lock lock(mutex_);
   while (saved_notes_ < notes_ && !refusal_ && !abandoned_.is_cancelled()) {
     const std::uint64_t notes = notes_;
-    auto saving = save(whose_, noted_);
+    auto saving = save(log_id_, noted_);
     lock.unlock();
     const Expected<void> saved = co_await std::move(saving);
     lock.lock();
@@ -84,31 +74,16 @@ asio::awaitable<void> PlaceKeeper::keep() {
   is_keeping_ = false;
 }
 
-// One call for all parts is tried first. It is refused if the log has more parts, or if the reader is further in one of them.
-asio::awaitable<Expected<void>> PlaceKeeper::save(client::ReaderOfLog whose, Places places) {
-  saved_.resize(places.size());
-  if (places.size() > 1 && std::ranges::count(places, 0) == 0) {
-    client::HttpCall call = client::move_in_all_parts(whose, places);
-    const auto answer = co_await ask(std::move(call));
-    if (answer && answer->status == 200) saved_ = places;
-  }
-  for (std::uint32_t part = 0; part < places.size(); ++part) {
-    if (places[part] == saved_[part]) continue;
-    client::HttpCall call = client::move_in_part(whose, part, places[part]);
-    const auto answer = co_await ask(std::move(call));
-    if (!answer && answer.error().error.code != std::errc::operation_not_permitted)
-      co_return ClientError(ClientError::Kind::unknown, answer.error().error.what);
-    if (!answer) co_return refusal_to_move(whose, answer.error().error.what);
-    if (answer->status != 200 && !is_further_already(*answer))
-      co_return refusal_to_move(whose, client::words_of_refusal(answer->member, *answer));
-    saved_[part] = places[part];
-  }
-  co_return Expected<void>();
-}
-
-asio::awaitable<client::HttpClient::Outcome> PlaceKeeper::ask(client::HttpCall call) {
-  return http_->call(std::move(call), {.until = std::chrono::steady_clock::now() + runtime_.patience(),
-                                       .cancellation = abandoned_});
+asio::awaitable<Expected<void>> PlaceKeeper::save(LogId log_id, client::OffsetCommits::Offsets next) {
+  client::HttpTerms terms = terms_of(runtime_, abandoned_);
+  const auto outcome = co_await commits_.commit(*http_, std::move(terms), log_id, std::move(next));
+  if (outcome && outcome->status == 200) co_return Expected<void>();
+  if (!outcome && outcome.error().error.code != std::errc::operation_not_permitted)
+    co_return ClientError(ClientError::Kind::unknown, outcome.error().error.what);
+  const std::string why =
+      outcome ? client::words_of_refusal(outcome->member, *outcome) : outcome.error().error.what;
+  co_return ClientError(ClientError::Kind::refused,
+                        "the cluster does not note how far this reader has come in " + log_ + ": " + why);
 }
 
 void PlaceKeeper::on_waiting(const std::string& why) {

@@ -10,11 +10,9 @@
 #include <mutex>
 #include <optional>
 #include <string>
-#include <vector>
 
 #include "client/cancellation.hpp"
-#include "client/http_client.hpp"
-#include "client/reader_move.hpp"
+#include "client/offset_commits.hpp"
 #include "library/runtime.hpp"
 
 namespace bellwether::library {
@@ -27,7 +25,7 @@ class PlaceKeeper : public std::enable_shared_from_this<PlaceKeeper> {
   // A wait gives up or goes on when the client is closed. A loop that close() ends still has to leave its place.
   enum class OnClose { give_up, go_on };
 
-  PlaceKeeper(Runtime& runtime, std::string reader, std::string log);
+  PlaceKeeper(Runtime& runtime, const std::string& reader, std::string log);
 
   // Says that all messages of the part before `next` are done. Fails if the cluster has refused to move this reader.
   Expected<void> note(LogId log_id, std::uint32_t part, Offset next);
@@ -37,26 +35,23 @@ class PlaceKeeper : public std::enable_shared_from_this<PlaceKeeper> {
   void abandon();
 
  private:
-  // The next offset of each part, or 0 for a part in which no message is done.
-  using Places = std::vector<Offset>;
-
   asio::awaitable<void> keep();
-  asio::awaitable<Expected<void>> save(client::ReaderOfLog whose, Places places);
-  asio::awaitable<client::HttpClient::Outcome> ask(client::HttpCall call);
+  asio::awaitable<Expected<void>> save(LogId log_id, client::OffsetCommits::Offsets next);
   void on_waiting(const std::string& why);
 
   Runtime& runtime_;
+  const std::string log_;
 
   // These belong to the client's thread.
   std::shared_ptr<client::HttpClient> http_;
   client::Cancellation abandoned_;
   client::Cancellation hurry_;
-  Places saved_;
+  client::OffsetCommits commits_;
 
   std::mutex mutex_;
   std::condition_variable changed_;
-  client::ReaderOfLog whose_;
-  Places noted_;
+  LogId log_id_ = no_log_id;
+  client::OffsetCommits::Offsets noted_;
   // So many messages are noted, and so many of these are saved.
   std::uint64_t notes_ = 0;
   std::uint64_t saved_notes_ = 0;

@@ -30,27 +30,31 @@ ClientError error_of(const Runtime& runtime, const Error& error) {
 }
 
 ClientError foreign_answer_error(const Served& served) {
-  return {ClientError::Kind::refused,
-          served.member + " gives an answer that no Bellwether node gives. Is that the right address?"};
+  return {ClientError::Kind::refused, client::words_of_foreign_answer(served)};
+}
+
+client::HttpTerms terms_of(const Runtime& runtime, const client::Cancellation& cancellation) {
+  return {.until = std::chrono::steady_clock::now() + runtime.patience(), .cancellation = cancellation};
+}
+
+Expected<Served> response_in(const Runtime& runtime, client::HttpClient::Outcome served, bool is_read) {
+  if (!served) return error_of(runtime, served.error().error);
+  if (served->status != 200 && served->status != 404)
+    return ClientError(ClientError::Kind::refused, client::words_of_refusal(served->member, *served));
+  if (is_read && client::index_of(*served).empty()) return foreign_answer_error(*served);
+  return *std::move(served);
 }
 
 asio::awaitable<Expected<Served>> ask_store(Runtime& runtime, client::HttpCall call,
-                                            client::Cancellation cancellation) {
-  client::HttpTerms terms{.until = std::chrono::steady_clock::now() + runtime.patience(),
-                          .cancellation = std::move(cancellation)};
+                                            client::Cancellation cancellation, bool is_read) {
+  client::HttpTerms terms = terms_of(runtime, cancellation);
   client::HttpClient::Outcome served = co_await runtime.http().call(std::move(call), std::move(terms));
-  if (!served) co_return error_of(runtime, served.error().error);
-  if (served->status != 200 && served->status != 404)
-    co_return ClientError(ClientError::Kind::refused, client::words_of_refusal(served->member, *served));
-  co_return *std::move(served);
+  co_return response_in(runtime, std::move(served), is_read);
 }
 
 Expected<Served> read_store(Runtime& runtime, client::HttpCall call) {
-  Expected<Served> served =
-      runtime.wait_for<Served>([&] { return ask_store(runtime, std::move(call), runtime.closing()); });
-  // Any web server answers with 404, and that must not pass for a key that is absent.
-  if (served && client::header_of(*served, "X-Consul-Index").empty()) return foreign_answer_error(*served);
-  return served;
+  return runtime.wait_for<Served>(
+      [&] { return ask_store(runtime, std::move(call), runtime.closing(), true); });
 }
 
 }  // namespace bellwether::library

@@ -30,10 +30,13 @@ std::optional<ClientError> refuse_name(std::string_view noun, std::string_view t
 ClientError error_of(const Runtime& runtime, const Error& error);
 ClientError foreign_answer_error(const Served& served);
 
-// Makes a call that may be repeated, within the client's patience. Any status but 200 and 404 is an error.
+// Returns the terms of a call that may be retried until the client's timeout.
+client::HttpTerms terms_of(const Runtime& runtime, const client::Cancellation& cancellation);
+// Any status but 200 and 404 is an error, and so is the response to a read if it has no index.
+Expected<Served> response_in(const Runtime& runtime, client::HttpClient::Outcome served, bool is_read);
 asio::awaitable<Expected<Served>> ask_store(Runtime& runtime, client::HttpCall call,
-                                            client::Cancellation cancellation);
-// Is ask_store() for a program's thread.
+                                            client::Cancellation cancellation, bool is_read = false);
+// Runs a read on the client's thread, and blocks the calling thread meanwhile.
 Expected<Served> read_store(Runtime& runtime, client::HttpCall call);
 
 }  // namespace bellwether::library

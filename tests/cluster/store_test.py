@@ -76,6 +76,12 @@ class StoreOfThree(SharedClusterTest):
         self.cluster.ctl("delete", "below/a")
         self.assertEqual('{"key":"below/a","deleted":true}\n', changes.readline())
 
+    def test_bellwetherctl_follows_a_key_as_json(self):
+        records = self.watch("as-json", "--json")
+        self.assertEqual("null\n", records.readline())
+        self.cluster.ctl("put", "as-json", "1")
+        self.assertIn('"Key":"as-json"', records.readline())
+
     def test_bellwetherctl_runs_a_command_at_each_change_of_a_key(self):
         self.cluster.ctl("put", "handed-on", "one")
         said = self.watch("handed-on", "--", "sh", "-c", 'echo "got $(cat)"; exit 1')

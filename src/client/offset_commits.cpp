@@ -1,0 +1,47 @@
+#include "client/offset_commits.hpp"
+
+#include <algorithm>
+
+namespace bellwether::client {
+
+// A slash may be part of a group's name.
+std::string path_of_reader(std::string_view reader) {
+  std::string path = "/v1/readers/";
+  for (const char letter : percent_encoded(reader)) path += letter == '/' ? "%2F" : std::string(1, letter);
+  return path;
+}
+
+asio::awaitable<HttpClient::Outcome> OffsetCommits::commit(HttpClient& http, HttpTerms terms, LogId log_id,
+                                                           Offsets next) {
+  const auto put = [&](const std::string& fields) {
+    return http.call({"PUT", path_, "{" + fields + ",\"log_id\":" + std::to_string(number(log_id)) + "}"},
+                     terms);
+  };
+  committed_.resize(next.size());
+  // One request for all partitions is tried first. The cluster refuses it if the topic has more partitions,
+  // or if the group is further in one of them.
+  if (next.size() > 1 && std::ranges::all_of(next, [](const auto& offset) { return offset.has_value(); })) {
+    std::string list;
+    for (const auto& offset : next) list += (list.empty() ? "" : ",") + std::to_string(*offset);
+    auto request = put("\"next\":[" + list + "]");
+    HttpClient::Outcome outcome = co_await std::move(request);
+    if (!outcome) co_return outcome;
+    if (outcome->status == 200) committed_ = next;
+  }
+  for (std::size_t part = 0; part < next.size(); ++part) {
+    if (next[part] == committed_[part] || !next[part]) continue;
+    auto request = put("\"part\":" + std::to_string(part) + ",\"next\":" + std::to_string(*next[part]));
+    HttpClient::Outcome outcome = co_await std::move(request);
+    if (!outcome) co_return outcome;
+    // If the group is further, the refusal says how to move it back.
+    const bool is_passed =
+        outcome->status == 409 && outcome->body.find(R"(\"back\":true)") != std::string::npos;
+    if (outcome->status != 200 && !(is_passed && if_passed_ == IfPassed::succeeds)) co_return outcome;
+    committed_[part] = next[part];
+  }
+  MemberResponse done;
+  done.status = 200;
+  co_return done;
+}
+
+}  // namespace bellwether::client
