@@ -1,8 +1,11 @@
 #include "client/attempts.hpp"
 
 #include <array>
+#include <string>
+#include <utility>
 
 #include "client/verdict.hpp"
+#include "protocol/command.hpp"
 
 namespace bellwether::client {
 namespace {
@@ -18,24 +21,30 @@ enum class Rule {
 };
 
 // Returns what an answer means for each Attempts::Kind, in the order of that enum.
-std::array<Rule, 5> rules_for(Verdict verdict) {
+std::array<Rule, 6> rules_for(Verdict verdict) {
   using enum Rule;
   // clang-format off
   switch (verdict) {
-    //                                  append    named    registration  commands  renewal
-    case Verdict::elsewhere:    return {ask_on,   ask_on,  ask_on,       ask_on,   ask_on};
-    case Verdict::again:        return {ask_on,   ask_on,  ask_on,       ask_on,   ask_on};
-    case Verdict::later:        return {settle,   settle,  stop,         settle,   ask_on};
-    case Verdict::maybe_stored: return {doubt,    doubt,   ask_on,       doubt,    ask_on};
-    case Verdict::gap:          return {abandon,  pass_on, stop,         settle,   ask_on};
-    case Verdict::forgotten:    return {renumber, pass_on, stop,         renumber, ask_on};
+    //                                  append    named    registration  commands  renewal  program_commands
+    case Verdict::elsewhere:    return {ask_on,   ask_on,  ask_on,       ask_on,   ask_on,  ask_on};
+    case Verdict::again:        return {ask_on,   ask_on,  ask_on,       ask_on,   ask_on,  ask_on};
+    case Verdict::later:        return {settle,   settle,  stop,         settle,   ask_on,  ask_on};
+    case Verdict::maybe_stored: return {doubt,    doubt,   ask_on,       doubt,    ask_on,  doubt};
+    case Verdict::gap:          return {abandon,  pass_on, stop,         settle,   ask_on,  ask_on};
+    case Verdict::forgotten:    return {renumber, pass_on, stop,         renumber, ask_on,  renumber};
     case Verdict::final:        break;
   }
-  return                               {stop,     pass_on, stop,         settle,   ask_on};
+  return                               {stop,     pass_on, stop,         settle,   ask_on,  stop};
   // clang-format on
 }
 
 }  // namespace
+
+RunRequest empty_run(std::uint64_t caller, Sequence sequence) {
+  std::string bytes;
+  command::write(bytes, command::Transaction());
+  return {.caller = CallerId{caller}, .sequence = sequence, .commands = Bytes::of(std::move(bytes))};
+}
 
 // Over a slow link 8 MiB take half a minute.
 std::chrono::milliseconds time_to_send(std::size_t bytes) {

@@ -1,5 +1,6 @@
-// client/attempts.hpp: decides whether a request to the leader is sent again, and under which number. This is the sender's half of
-// "carried out once". The node's relays and the simulator's callers bring the clock and the connections.
+// client/attempts.hpp: decides whether a request to the leader is retried, and under which sequence number.
+// This is the sender's half of "carried out once". The node's relays, the library's CommandSender and the
+// simulator's callers bring the clock and the connections.
 // Source:  docs/internals/consensus.md, P4 and P5; docs/internals/store.md, KV5 and SE4.
 // Threads: values.
 #pragma once
@@ -11,6 +12,7 @@
 #include "protocol/ballot.hpp"
 #include "protocol/error_code.hpp"
 #include "protocol/ids.hpp"
+#include "protocol/packets.hpp"
 
 namespace bellwether::client {
 
@@ -18,6 +20,20 @@ namespace bellwether::client {
 struct Numbering {
   std::uint64_t sender = 0;  // 0: a new one is needed
   Sequence last = 0;
+};
+
+// Returns a request that uses up a sequence number and changes nothing.
+RunRequest empty_run(std::uint64_t caller, Sequence sequence);
+
+// A store that has forgotten a caller would run its first commands again, and programs can make it forget by
+// coming in thousands. So a caller begins with an empty command, which is sent only once and leaves nothing
+// in doubt (KV15). If that request fails, the next attempt needs another NewCaller.
+struct NewCaller {
+  explicit NewCaller(std::uint64_t random) : numbering{.sender = random | 1, .last = 1} {}
+  RunRequest first_request() const { return empty_run(numbering.sender, numbering.last); }
+
+  // The caller goes on with this once the leader has carried out the first request.
+  Numbering numbering;
 };
 
 // All attempts at one request. The request is *in doubt* from the first attempt on that may have been carried out. No refusal
@@ -30,6 +46,9 @@ class Attempts {
     registration,  // of a client's producer
     commands,      // under the Numbering
     renewal,
+    // Under the Numbering. A program has its own deadline, so it waits out a busy cluster and hears of a
+    // final refusal at once.
+    program_commands,
   };
   enum class Next {
     repeat,
@@ -49,6 +68,7 @@ class Attempts {
   bool may_ask(const Ballot& leader, std::chrono::nanoseconds waited, std::size_t bytes) const;
   // Returns whether the next attempt has to register a producer for the Numbering, instead of sending the append.
   bool needs_producer() const { return kind_ == Kind::append && numbering_->sender == 0; }
+  bool is_in_doubt() const { return is_in_doubt_; }
 
   // The request was sent, and no answer has come.
   void on_silence(const Ballot& leader);
@@ -59,7 +79,9 @@ class Attempts {
   Next give_up();
 
  private:
-  bool is_numbered() const { return kind_ == Kind::append || kind_ == Kind::commands; }
+  bool is_numbered() const {
+    return kind_ == Kind::append || kind_ == Kind::commands || kind_ == Kind::program_commands;
+  }
 
   Kind kind_;
   Numbering* numbering_;

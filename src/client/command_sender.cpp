@@ -1,7 +1,6 @@
 #include "client/command_sender.hpp"
 
 #include <algorithm>
-#include <exception>
 #include <optional>
 #include <variant>
 
@@ -10,7 +9,6 @@
 #include "client/describe.hpp"
 #include "client/leader_finder.hpp"
 #include "client/verdict.hpp"
-#include "protocol/command.hpp"
 #include "transport/backoff.hpp"
 #include "transport/coroutine.hpp"
 
@@ -21,11 +19,11 @@ using std::chrono::milliseconds;
 using std::chrono::steady_clock;
 
 constexpr transport::Backoff::Range between_attempts{milliseconds(10), milliseconds(200)};
-// To repeat a command does no harm, so a silent leader is left soon. Each silence doubles the time, for a leader that is only slow.
+// A retry does no harm, so a silent leader is left soon. Each timeout doubles the next, for a slow leader.
 constexpr milliseconds first_answer_within{1'000};
 constexpr milliseconds last_answer_within{8'000};
 // A connection that was idle for longer may be dead, and would put the next command in doubt for nothing.
-constexpr milliseconds lane_trusted_for{5'000};
+constexpr milliseconds caller_trusted_for{5'000};
 
 std::string words_for_refused_command(const std::string& address, const ErrorAnswer& error) {
   if (error.code != ErrorCode::refused || !error.message.starts_with("only a member may say that"))
@@ -37,11 +35,7 @@ std::string words_for_refused_command(const std::string& address, const ErrorAns
 
 }  // namespace
 
-Bytes empty_command() {
-  std::string bytes;
-  command::write(bytes, command::Transaction());
-  return Bytes::of(std::move(bytes));
-}
+Bytes empty_command() { return empty_run(0, 0).commands; }
 
 struct CommandSender::Job {
   Bytes command;
@@ -49,18 +43,16 @@ struct CommandSender::Job {
   // This is cancelled when the job has its answer.
   Cancellation ended;
   std::optional<Answer> answer;
-  // The command may have run under this number, or a copy of it is under way.
-  std::optional<Number> in_doubt;
+  // These are set once the command has been sent. The attempts refer to the numbering of the job's caller.
+  std::optional<Attempts> attempts;
+  Number number;
+  bool is_in_flight = false;
   std::string why = "the leader does not answer";
   milliseconds answer_within = first_answer_within;
-
-  CommandFailure failure(CommandFailure::Kind without_doubt) const {
-    return {in_doubt ? CommandFailure::Kind::unknown : without_doubt, why};
-  }
 };
 
-struct CommandSender::Lane {
-  Lane(Members& members, const std::function<void(const std::string&)>& on_waiting)
+struct CommandSender::Caller {
+  Caller(Members& members, const std::function<void(const std::string&)>& on_waiting)
       : finder(members, random_number(), on_waiting), backoff(between_attempts, random_number()) {}
 
   LeaderFinder finder;
@@ -76,76 +68,77 @@ CommandSender::CommandSender(asio::any_io_executor executor, Members& members,
 
 CommandSender::~CommandSender() = default;
 
-// The search for a leader cannot be cut short. So a lane does the work, and this coroutine only waits for it.
+// The search for a leader cannot be cut short. So a caller does the work, and this coroutine only waits for
+// it.
 asio::awaitable<CommandSender::Answer> CommandSender::run(Bytes command, TraceParent trace,
                                                           milliseconds within, Cancellation cancellation) {
   const auto self = shared_from_this();
   const auto job = std::make_shared<Job>();
   job->command = std::move(command);
   job->trace = trace;
-  const auto give_up = [this, &job] {
-    finish(*job, tl::unexpected(job->failure(CommandFailure::Kind::not_done)));
-  };
   waiting_.push_back(job);
-  const Cancellation::Hook hook(cancellation, give_up);
-  find_lane();
+  const Cancellation::Hook hook(cancellation,
+                                [this, &job] { give_up(*job, CommandFailure::Kind::not_done); });
+  find_caller();
   co_await pause_for(within, job->ended);
-  give_up();
+  give_up(*job, CommandFailure::Kind::not_done);
   co_return *job->answer;
 }
 
-// The first answer of a job counts.
-void CommandSender::finish(Job& job, Answer answer) {
+// Does nothing if the job has its answer.
+void CommandSender::give_up(Job& job, CommandFailure::Kind without_doubt) {
   if (job.answer) return;
-  if (!answer && job.in_doubt) unsettled_.insert(*job.in_doubt);
-  job.answer = std::move(answer);
+  if (job.is_in_flight) job.attempts->on_silence({});
+  const bool is_unknown = job.attempts && job.attempts->give_up() == Attempts::Next::unknown;
+  if (is_unknown) unsettled_.insert(job.number);
+  job.answer =
+      tl::unexpected(CommandFailure{is_unknown ? CommandFailure::Kind::unknown : without_doubt, job.why});
   job.ended.cancel();
 }
 
-void CommandSender::find_lane() {
-  if (idle_.empty() && lanes_ == command_lanes_max) return;
+void CommandSender::find_caller() {
+  if (idle_.empty() && callers_ == command_callers_max) return;
   if (idle_.empty()) {
-    idle_.push_back(std::make_shared<Lane>(members_, on_waiting_));
-    ++lanes_;
+    idle_.push_back(std::make_shared<Caller>(members_, on_waiting_));
+    ++callers_;
   }
-  auto serve = [self = shared_from_this(), lane = std::move(idle_.back())] { return self->serve(lane); };
+  auto serve = [self = shared_from_this(), caller = std::move(idle_.back())] { return self->serve(caller); };
   idle_.pop_back();
   transport::start_coroutine(executor_, std::move(serve));
 }
 
-asio::awaitable<void> CommandSender::serve(std::shared_ptr<Lane> lane) {
-  if (steady_clock::now() - lane->answered > lane_trusted_for) lane->leader.reset();
+asio::awaitable<void> CommandSender::serve(std::shared_ptr<Caller> caller) {
+  if (steady_clock::now() - caller->answered > caller_trusted_for) caller->leader.reset();
   while (!waiting_.empty()) {
     const std::shared_ptr<Job> job = std::move(waiting_.front());
     waiting_.pop_front();
     while (!job->answer) {
-      if (!lane->leader) {
-        co_await connect(*lane, *job);
-      } else if (!job->in_doubt && (!unsettled_.empty() || lane->numbering.sender == 0)) {
-        co_await send_empty(*lane, *job);
+      if (!caller->leader) {
+        co_await connect(*caller, *job);
+      } else if (!(job->attempts && job->attempts->is_in_doubt()) &&
+                 (!unsettled_.empty() || caller->numbering.sender == 0)) {
+        co_await send_empty(*caller, *job);
       } else {
-        co_await send_command(*lane, *job);
+        co_await send_command(*caller, *job);
       }
     }
-    // Another command under that number would get the answer of the one that was given up.
-    if (!*job->answer && job->in_doubt) lane->numbering = {};
   }
-  idle_.push_back(std::move(lane));
+  idle_.push_back(std::move(caller));
 }
 
 // Makes one round through the members. The leader then names all of them, for the time after its death.
-asio::awaitable<void> CommandSender::connect(Lane& lane, Job& job) {
+asio::awaitable<void> CommandSender::connect(Caller& caller, Job& job) {
   const Patience one_round{.reach_by = {}, .finish_by = steady_clock::now(), .ends_when_refused = true};
-  Result<MemberConnection::Pointer> found = co_await lane.finder.connect(one_round);
+  Result<MemberConnection::Pointer> found = co_await caller.finder.connect(one_round);
   if (!found && found.error().code == std::errc::operation_not_permitted) {
     job.why = found.error().what;
-    co_return finish(job, tl::unexpected(job.failure(CommandFailure::Kind::refused)));
+    co_return give_up(job, CommandFailure::Kind::refused);
   }
-  if (!found) co_return co_await wait_because(lane, job, found.error().what);
-  lane.leader = *std::move(found);
+  if (!found) co_return co_await wait_because(caller, job, found.error().what);
+  caller.leader = *std::move(found);
   Packet question = MembersRequest{};
-  const Result<Packet> answer = co_await ask(lane, job, std::move(question));
-  if (!answer) co_return co_await wait_because(lane, job, answer.error().what);
+  const Result<Packet> answer = co_await ask(caller, job, std::move(question));
+  if (!answer) co_return co_await wait_because(caller, job, answer.error().what);
   const auto* all = std::get_if<MembersAnswer>(&*answer);
   if (all == nullptr) co_return;
   std::vector<std::string> addresses;
@@ -154,74 +147,77 @@ asio::awaitable<void> CommandSender::connect(Lane& lane, Job& job) {
 }
 
 // Settles a command that was given up, or else begins a new caller.
-asio::awaitable<void> CommandSender::send_empty(Lane& lane, Job& job) {
+asio::awaitable<void> CommandSender::send_empty(Caller& caller, Job& job) {
   const bool settles = !unsettled_.empty();
-  const Number number = settles ? *unsettled_.begin() : Number(random_number() | 1, 1);
-  Packet request =
-      RunRequest{.caller = CallerId{number.first}, .sequence = number.second, .commands = empty_command()};
-  const std::string address = lane.leader->address();
-  const Result<Packet> answer = co_await ask(lane, job, std::move(request));
-  if (!answer) co_return co_await wait_because(lane, job, answer.error().what);
+  const Number unsettled = settles ? *unsettled_.begin() : Number();
+  const NewCaller fresh(random_number());
+  Packet request = settles ? empty_run(unsettled.first, unsettled.second) : fresh.first_request();
+  const std::string address = caller.leader->address();
+  const Result<Packet> answer = co_await ask(caller, job, std::move(request));
+  if (!answer) co_return co_await wait_because(caller, job, answer.error().what);
   if (const auto* error = std::get_if<ErrorAnswer>(&*answer)) {
     job.why = words_for_refused_command(address, *error);
-    if (verdict_on(error->code) == Verdict::final)
-      finish(job, tl::unexpected(job.failure(CommandFailure::Kind::refused)));
-    co_return co_await wait_because(lane, job, job.why);
+    if (verdict_on(error->code) == Verdict::final) give_up(job, CommandFailure::Kind::refused);
+    co_return co_await wait_because(caller, job, job.why);
   }
   // If the store has forgotten the caller, its command cannot run any more either.
   if (settles) {
-    unsettled_.erase(number);
+    unsettled_.erase(unsettled);
   } else {
-    lane.numbering = {.sender = number.first, .last = 1};
+    caller.numbering = fresh.numbering;
   }
 }
 
-asio::awaitable<void> CommandSender::send_command(Lane& lane, Job& job) {
-  const Number number(lane.numbering.sender, lane.numbering.last + 1);
-  const bool was_in_doubt = std::exchange(job.in_doubt, number).has_value();
-  RunRequest run{.caller = CallerId{number.first}, .sequence = number.second, .commands = job.command};
+asio::awaitable<void> CommandSender::send_command(Caller& caller, Job& job) {
+  if (!job.attempts) job.attempts.emplace(Attempts::Kind::program_commands, caller.numbering);
+  job.number = {caller.numbering.sender, caller.numbering.last + 1};
+  RunRequest run{
+      .caller = CallerId{job.number.first}, .sequence = job.number.second, .commands = job.command};
   if (job.trace) run.traces.push_back(job.trace);
   Packet request = std::move(run);
-  const std::string address = lane.leader->address();
-  const Result<Packet> answer = co_await ask(lane, job, std::move(request));
+  const std::string address = caller.leader->address();
+  job.is_in_flight = true;
+  const Result<Packet> answer = co_await ask(caller, job, std::move(request));
+  job.is_in_flight = false;
   if (job.answer) co_return;
-  if (!answer) co_return co_await wait_because(lane, job, answer.error().what);
+  if (!answer) {
+    job.attempts->on_silence({});
+    co_return co_await wait_because(caller, job, answer.error().what);
+  }
   if (const auto* error = std::get_if<ErrorAnswer>(&*answer)) {
-    // A refusal speaks only of the copy that it answers, so it lifts no earlier doubt.
-    if (!was_in_doubt && verdict_on(error->code) != Verdict::maybe_stored) job.in_doubt.reset();
     job.why = words_for_refused_command(address, *error);
-    if (verdict_on(error->code) == Verdict::final)
-      finish(job, tl::unexpected(job.failure(CommandFailure::Kind::refused)));
-    co_return co_await wait_because(lane, job, job.why);
+    if (job.attempts->on_error(error->code, {}) != Attempts::Next::repeat)
+      give_up(job, CommandFailure::Kind::refused);
+    co_return co_await wait_because(caller, job, job.why);
   }
   const auto* ran = std::get_if<Ran>(&*answer);
   auto outcomes = ran == nullptr ? std::nullopt : read_outcomes(ran->outcomes.span(), 1);
   if (outcomes && outcomes->front().verdict != Outcome::Verdict::forgotten) {
-    ++lane.numbering.last;
-    lane.backoff.reset();
-    lane.finder.worked();
-    co_return finish(job, std::move(outcomes->front()));
+    job.attempts->on_carried_out();
+    caller.backoff.reset();
+    caller.finder.worked();
+    job.answer = std::move(outcomes->front());
+    co_return job.ended.cancel();
   }
-  lane.numbering = {};
   job.why = outcomes ? "so many other programs have written that the cluster has forgotten this one"
                      : address + " gives an answer that fits no write";
-  if (was_in_doubt || !outcomes)
-    co_return finish(job, tl::unexpected(job.failure(CommandFailure::Kind::unknown)));
-  job.in_doubt.reset();
+  if (!outcomes) job.attempts->on_silence({});
+  if (job.attempts->on_error(ErrorCode::unknown_producer, {}) != Attempts::Next::repeat)
+    give_up(job, CommandFailure::Kind::unknown);
 }
 
-// After anything but a good answer the lane looks for the leader anew.
-asio::awaitable<Result<Packet>> CommandSender::ask(Lane& lane, Job& job, Packet request) {
-  const MemberConnection::Pointer leader = lane.leader;
+// After anything but a good answer the caller looks for the leader anew.
+asio::awaitable<Result<Packet>> CommandSender::ask(Caller& caller, Job& job, Packet request) {
+  const MemberConnection::Pointer leader = caller.leader;
   Result<Packet> answer = Packet();
   {
     const Cancellation::Hook hook(job.ended, [&leader] { leader->close(); });
     answer = co_await leader->ask(std::move(request), job.answer_within + time_to_send(job.command.size()));
   }
-  lane.answered = steady_clock::now();
+  caller.answered = steady_clock::now();
   if (!answer || job.answer || std::holds_alternative<ErrorAnswer>(*answer)) {
     leader->close();
-    lane.leader.reset();
+    caller.leader.reset();
   }
   if (!answer && !job.answer) members_.doubt(leader->address());
   if (!answer && answer.error().code == std::errc::timed_out)
@@ -229,11 +225,11 @@ asio::awaitable<Result<Packet>> CommandSender::ask(Lane& lane, Job& job, Packet 
   co_return answer;
 }
 
-asio::awaitable<void> CommandSender::wait_because(Lane& lane, Job& job, std::string why) {
+asio::awaitable<void> CommandSender::wait_because(Caller& caller, Job& job, std::string why) {
   if (job.answer) co_return;
   job.why = std::move(why);
-  lane.finder.waiting(job.why);
-  co_await pause_for(lane.backoff.next(), job.ended);
+  caller.finder.waiting(job.why);
+  co_await pause_for(caller.backoff.next(), job.ended);
 }
 
 }  // namespace bellwether::client

@@ -1,10 +1,9 @@
-// client/command_sender.hpp: takes a program's commands for the store to the leader, so that each runs at most once, whatever dies.
+// client/command_sender.hpp: sends a program's commands for the key-value store to the leader, so that each
+// runs at most once, whatever fails.
 //
-// Each lane is a caller that numbers its commands and repeats one until its fate is known (docs/internals/store.md, KV5 and KV15).
-// An empty command, which changes nothing, closes the two gaps that this leaves:
-// - A store that has forgotten a caller would run its first command again. So the first command is an empty one, sent once.
-// - A command that was given up in doubt may still be on its way, and must not overtake a later one. So an empty command is sent under
-//   its number before any later one. Whichever of the two arrives second does not run.
+// Each caller numbers its commands, and retries one as client/attempts.hpp says (docs/internals/store.md, KV5
+// and KV15). A command that was given up in doubt may still be in flight, and must not overtake a later one.
+// So an empty command is sent under its number first. Whichever of the two arrives second does not run.
 // Threads: the one that runs the io_context.
 #pragma once
 
@@ -51,8 +50,8 @@ class CommandSender : public std::enable_shared_from_this<CommandSender> {
  public:
   using Answer = tl::expected<Outcome, CommandFailure>;
 
-  // So many commands are under way at once, and further ones wait.
-  static constexpr std::size_t command_lanes_max = 16;
+  // This many commands are in flight at once, and further ones wait.
+  static constexpr std::size_t command_callers_max = 16;
 
   // `members` has to outlive the calls. `on_waiting` gets a sentence whenever the reason for waiting changes.
   CommandSender(asio::any_io_executor executor, Members& members,
@@ -67,23 +66,23 @@ class CommandSender : public std::enable_shared_from_this<CommandSender> {
   // A caller, and the sequence of one of its commands.
   using Number = std::pair<std::uint64_t, Sequence>;
   struct Job;
-  struct Lane;
+  struct Caller;
 
-  void find_lane();
-  asio::awaitable<void> serve(std::shared_ptr<Lane> lane);
-  asio::awaitable<void> connect(Lane& lane, Job& job);
-  asio::awaitable<void> send_empty(Lane& lane, Job& job);
-  asio::awaitable<void> send_command(Lane& lane, Job& job);
-  asio::awaitable<Result<Packet>> ask(Lane& lane, Job& job, Packet request);
-  asio::awaitable<void> wait_because(Lane& lane, Job& job, std::string why);
-  void finish(Job& job, Answer answer);
+  void find_caller();
+  asio::awaitable<void> serve(std::shared_ptr<Caller> caller);
+  asio::awaitable<void> connect(Caller& caller, Job& job);
+  asio::awaitable<void> send_empty(Caller& caller, Job& job);
+  asio::awaitable<void> send_command(Caller& caller, Job& job);
+  asio::awaitable<Result<Packet>> ask(Caller& caller, Job& job, Packet request);
+  asio::awaitable<void> wait_because(Caller& caller, Job& job, std::string why);
+  void give_up(Job& job, CommandFailure::Kind without_doubt);
 
   asio::any_io_executor executor_;
   Members& members_;
   std::function<void(const std::string&)> on_waiting_;
   std::deque<std::shared_ptr<Job>> waiting_;
-  std::vector<std::shared_ptr<Lane>> idle_;
-  std::size_t lanes_ = 0;
+  std::vector<std::shared_ptr<Caller>> idle_;
+  std::size_t callers_ = 0;
   // The commands with these numbers were given up in doubt, and may still run.
   std::set<Number> unsettled_;
 };

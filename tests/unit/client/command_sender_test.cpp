@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "client/attempts.hpp"
 #include "fake_cluster.hpp"
 #include "protocol/command.hpp"
 #include "state/store.hpp"
@@ -26,7 +27,7 @@ class CommandSenderTest : public testing::Test {
     for (FakeMember* member : {&first, &second}) {
       member->answer_to_run = [this](const RunRequest& run) -> std::optional<Packet> {
         seen.push_back(run);
-        if (tricks.empty() || run.commands.text() == empty_command().text()) return store_runs(run);
+        if (tricks.empty() || run.commands.text() == empty_run(0, 0).commands.text()) return store_runs(run);
         const Trick trick = std::move(tricks.front());
         tricks.erase(tricks.begin());
         return trick(run);
@@ -41,8 +42,7 @@ class CommandSenderTest : public testing::Test {
     return Ran{1, Bytes::of(write_outcomes(outcomes.front()))};
   }
   void forget_callers() {
-    for (std::size_t i = 0; i < state::Callers::callers_max; ++i)
-      store_runs({.caller = CallerId{2 * ++index}, .sequence = 1, .commands = empty_command()});
+    for (std::size_t i = 0; i < state::Callers::callers_max; ++i) store_runs(empty_run(2 * ++index, 1));
   }
   Trick runs_and_dies() {
     return [this](const RunRequest& run) {
