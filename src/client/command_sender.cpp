@@ -35,8 +35,6 @@ std::string words_for_refused_command(const std::string& address, const ErrorAns
 
 }  // namespace
 
-Bytes empty_command() { return empty_run(0, 0).commands; }
-
 struct CommandSender::Job {
   Bytes command;
   TraceParent trace;

@@ -29,9 +29,6 @@
 
 namespace bellwether::client {
 
-// Returns a command that changes nothing, and that only takes a number.
-Bytes empty_command();
-
 struct CommandFailure {
   enum class Kind {
     // No leader would run the command, and none has.

@@ -5,7 +5,6 @@
 #include <variant>
 
 #include "base/random_name.hpp"
-#include "client/command_sender.hpp"
 #include "node/report/refusals.hpp"
 #include "node/report/story.hpp"
 #include "protocol/outcome.hpp"
@@ -128,15 +127,13 @@ Packet LeaderLine::numbered(Packet request, const Attempts& attempts) {
   return request;
 }
 
-// A store that has forgotten a caller would run its first group again, and programs with the library can make it forget by coming
-// in thousands. So the first group is an empty one, which is sent once and leaves nothing in doubt (KV15).
 // Returns an answer only if that is a refusal.
 asio::awaitable<LeaderLine::Attempt> LeaderLine::begin_caller() {
-  const std::uint64_t caller = random_number() | 1;
-  Packet request = RunRequest{.caller = CallerId{caller}, .sequence = 1, .commands = client::empty_command()};
+  const client::NewCaller caller(random_number());
+  Packet request = caller.first_request();
   Attempt attempt = co_await ask(std::move(request));
   const auto* error = attempt.answer ? std::get_if<ErrorAnswer>(&*attempt.answer) : nullptr;
-  if (attempt.answer && error == nullptr) numbering_ = {.sender = caller, .last = 1};
+  if (attempt.answer && error == nullptr) numbering_ = caller.numbering;
   if (error == nullptr || error->code == ErrorCode::unknown) attempt = Attempt();
   co_return attempt;
 }
