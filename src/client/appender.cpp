@@ -54,16 +54,20 @@ Appender::Appender(asio::any_io_executor executor, Members members, AppenderOpti
 
 void Appender::start() {
   transport::start_coroutine(executor_, [self = shared_from_this()] { return self->run(); });
+  if (options_.give_up_after) watch_progress();
 }
 
 bool Appender::append(std::string_view message) {
-  was_full_ = !outbox_.append(message, steady_clock::now());
+  const auto now = steady_clock::now();
+  if (unacknowledged() == 0) progressed_at_ = now;
+  was_full_ = !outbox_.append(message, now);
   if (was_full_) return false;
   flush_soon();
   return true;
 }
 
 void Appender::append_group(PendingGroup group) {
+  if (unacknowledged() == 0) progressed_at_ = steady_clock::now();
   outbox_.add(std::move(group));
   flush_soon();
 }
@@ -92,6 +96,7 @@ void Appender::finish() {
 
 void Appender::stop() {
   stopped_ = true;
+  progress_timer_.cancel();
   finder_.stop();
   if (rivals_) rivals_->stop();
   if (leader_) leader_->close();
@@ -312,6 +317,18 @@ void Appender::watch_for_answers() {
   }
 }
 
+// Messages and acknowledgements do not touch the timer. It fires often enough to see any new wait in time.
+void Appender::watch_progress() {
+  const auto now = steady_clock::now();
+  const bool is_idle = unacknowledged() == 0;
+  if (!stopped_ && is_idle && now - progressed_at_ >= idle_max && events_.on_idle) events_.on_idle();
+  if (stopped_) return;
+  const auto deadline = (is_idle ? now : progressed_at_) + *options_.give_up_after;
+  if (now >= deadline) return fail(AppendFailure::Kind::timed_out, finder_.reason());
+  progress_timer_.expires_at(std::min<steady_clock::time_point>(deadline, now + idle_max));
+  progress_timer_.async_wait([self = shared_from_this()](std::error_code) { self->watch_progress(); });
+}
+
 void Appender::watch_for_rivals() {
   rivals_ = std::make_shared<RivalWatch>(executor_, members_, leader_->address(), finder_.leader_ballot(),
                                          [self = weak_from_this()](const std::string& address) {
@@ -379,6 +396,7 @@ void Appender::on_appended(const Appended& answer) {
   acknowledgement.offset = answer.offset;
   acknowledgement.part = answer.part;
   const auto now = steady_clock::now();
+  progressed_at_ = now;
   acknowledgement.latency = now - group.since;
   if (events_.on_acknowledged) events_.on_acknowledged(acknowledgement);
   if (std::exchange(was_full_, false) && events_.on_room) events_.on_room();

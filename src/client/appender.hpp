@@ -12,6 +12,7 @@
 
 #include <asio/any_io_executor.hpp>
 #include <asio/awaitable.hpp>
+#include <asio/steady_timer.hpp>
 #include <chrono>
 #include <cstdint>
 #include <functional>
@@ -77,6 +78,8 @@ struct AppenderOptions {
   std::chrono::milliseconds answer_within{3000};
   // If set, the appender fails unless some member answers within this time after start().
   std::optional<std::chrono::milliseconds> reach_within;
+  // If set, the appender fails when messages wait and none has been acknowledged for this long.
+  std::optional<std::chrono::milliseconds> give_up_after;
   // The appender fails when a member refuses this program's login. Otherwise it goes on: the cluster may be getting a new secret.
   bool ends_when_refused = false;
   // Seed of the jitter in the pauses between attempts.
@@ -106,6 +109,8 @@ struct AppendFailure {
     fate_unknown,
     // The producer belongs to another cluster than the one that answers.
     other_cluster,
+    // Nothing was acknowledged within give_up_after. `what` is the last reason for waiting, and may be empty.
+    timed_out,
   };
   Kind kind = Kind::refused;
   std::string what;
@@ -136,7 +141,11 @@ class Appender : public std::enable_shared_from_this<Appender> {
     // appender sends nothing until the caller calls go_on(). The event comes again when the cluster has forgotten the
     // producer: the appender then registers a new one, and numbers the groups without an answer anew from 1, in their order.
     std::function<void(const Registration&)> on_registered;
+    // No message has waited for idle_max. This event needs give_up_after.
+    std::function<void()> on_idle;
   };
+
+  static constexpr std::chrono::seconds idle_max{60};
 
   Appender(asio::any_io_executor executor, Members members, AppenderOptions options, Events events);
 
@@ -159,9 +168,7 @@ class Appender : public std::enable_shared_from_this<Appender> {
 
   std::uint64_t appended() const { return outbox_.appended(); }
   std::uint64_t unacknowledged() const { return outbox_.unacknowledged(); }
-  // Returns how many of the oldest messages were sent and had no answer, so that they may be stored.
-  std::uint64_t messages_in_doubt() const { return outbox_.window().messages_in_doubt(); }
-  bool is_in_doubt() const { return messages_in_doubt() > 0; }
+  const Outbox& outbox() const { return outbox_; }
 
  private:
   // Why a connection to a leader has ended, and what follows from it.
@@ -201,6 +208,7 @@ class Appender : public std::enable_shared_from_this<Appender> {
   void watch_for_rivals();
   void on_rival(const std::string& address);
   void watch_for_answers();
+  void watch_progress();
   void fail(AppendFailure::Kind kind, std::string what, std::optional<ErrorCode> code = {});
   bool is_done() const { return stopped_ || (finishing_ && unacknowledged() == 0); }
 
@@ -210,6 +218,9 @@ class Appender : public std::enable_shared_from_this<Appender> {
   Members members_;
   LeaderFinder finder_;
   Outbox outbox_;
+  asio::steady_timer progress_timer_{executor_};
+  // The time of the last acknowledgement, or of the first message after an idle period.
+  std::chrono::steady_clock::time_point progressed_at_ = std::chrono::steady_clock::now();
 
   ProducerId producer_ = no_producer;
   // Set only if the caller has on_registered.

@@ -50,6 +50,7 @@ class LeaderFinder {
   asio::awaitable<void> pause(Pause kind);
   void worked();  // the leader does what it is asked: the next wait is a short one again
   void waiting(const std::string& reason);
+  const std::string& reason() const { return reason_; }
 
  private:
   asio::awaitable<MemberConnection::Pointer> ask_round();

@@ -25,20 +25,19 @@ class Outbox {
 
   // False: no room; nothing was taken.
   bool append(std::string_view message, std::chrono::steady_clock::time_point now);
-  // Takes a group that the caller has put together; it knows by itself how many may be under way.
+  // Takes a group that the caller has put together, whether the window has room for it or not.
   void add(PendingGroup group);
   // What waits becomes a group, if the window has room for it.
   void seal();
 
+  // Returns whether the window has room for another group of this size.
+  bool has_room_for(std::size_t bytes) const;
   Window& window() { return window_; }
   const Window& window() const { return window_; }
-  bool has_waiting() const { return !waiting_.empty(); }  // messages in no group yet
   std::uint64_t appended() const { return appended_; }
   std::uint64_t unacknowledged() const { return window_.messages() + waiting_.count(); }
 
  private:
-  bool has_room_for_waiting() const;
-
   Limits limits_;
   GroupBuilder waiting_;
   std::chrono::steady_clock::time_point waiting_since_;

@@ -3,7 +3,6 @@
 
 #include <asio/executor_work_guard.hpp>
 #include <asio/io_context.hpp>
-#include <asio/steady_timer.hpp>
 #include <cerrno>
 #include <chrono>
 #include <memory>
@@ -20,14 +19,13 @@
 namespace bellwether::ctl {
 namespace {
 
-using std::chrono::steady_clock;
-
-constexpr std::chrono::milliseconds look_period{50};
+// If no member can be reached, that error says more than a timeout, and so gets a head start.
+constexpr std::chrono::milliseconds head_start{50};
 
 class Append {
  public:
   Append(const Options& options, int input)
-      : options_(options), input_(input), work_(asio::make_work_guard(io_)), patience_(io_) {}
+      : options_(options), input_(input), work_(asio::make_work_guard(io_)) {}
 
   int run() {
     client::AppenderOptions appender_options;
@@ -35,13 +33,13 @@ class Append {
     appender_options.part = options_.log.part;
     appender_options.key = options_.log.message_key;
     appender_options.reach_within = options_.timeout;
+    appender_options.give_up_after = options_.timeout + head_start;
     appender_options.ends_when_refused = true;
     appender_options.seed = std::random_device{}();
     appender_ = std::make_shared<client::Appender>(io_.get_executor(), client::Members(options_.members),
                                                    appender_options, events());
     appender_->start();
     feed();
-    watch();
     io_.run();
     return status_;
   }
@@ -51,7 +49,6 @@ class Append {
     client::Appender::Events events;
     events.on_acknowledged = [this](const client::Acknowledgement& each) { on_acknowledged(each); };
     events.on_room = [this] { lines_->on_room(); };
-    events.on_waiting = [this](const std::string& reason) { waiting_for_ = reason; };
     events.on_finished = [this] { on_finished(); };
     events.on_failed = [this](const client::AppendFailure& failure) { on_failed(failure); };
     return events;
@@ -68,7 +65,6 @@ class Append {
   }
 
   void on_acknowledged(const client::Acknowledgement& each) {
-    last_progress_ = steady_clock::now();
     if (stored_ == 0) first_ = each;
     stored_ += each.count;
     if (!options_.json) return;
@@ -86,6 +82,11 @@ class Append {
 
   void on_failed(const client::AppendFailure& failure) {
     const bool is_nothing_stored = stored_ == 0 && failure.in_doubt == 0;
+    if (failure.kind == client::AppendFailure::Kind::timed_out) {
+      return end(not_done("no acknowledgement in time" + (failure.what.empty() ? "" : ": " + failure.what) +
+                          (is_nothing_stored ? ". Nothing was stored"
+                                             : ". What was not acknowledged may or may not be stored")));
+    }
     end(not_done(failure.what + (is_nothing_stored ? ". Nothing was stored" : "")));
   }
 
@@ -95,23 +96,6 @@ class Append {
     if (stored_ == 1) return "stored" + place + "\n";
     return std::to_string(stored_) + " messages are stored" + (stored_ == 0 ? "" : ", the first" + place) +
            "\n";
-  }
-
-  // Only while messages wait for an answer does the time count.
-  void watch() {
-    const auto now = steady_clock::now();
-    if (appender_->unacknowledged() == 0) last_progress_ = now;
-    if (now - last_progress_ > options_.timeout) {
-      const std::string reason = waiting_for_.empty() ? "" : ": " + waiting_for_;
-      const bool may_be_stored = stored_ > 0 || appender_->is_in_doubt();
-      return end(not_done(
-          "no acknowledgement in time" + reason +
-          (may_be_stored ? ". What was not acknowledged may or may not be stored" : ". Nothing was stored")));
-    }
-    patience_.expires_after(look_period);
-    patience_.async_wait([this](asio::error_code error) {
-      if (!error) watch();
-    });
   }
 
   void end(int status) {
@@ -124,11 +108,8 @@ class Append {
   int input_;
   asio::io_context io_{1};
   asio::executor_work_guard<asio::io_context::executor_type> work_;
-  asio::steady_timer patience_;
   std::shared_ptr<client::Appender> appender_;
   std::optional<client::TextSource> lines_;
-  steady_clock::time_point last_progress_ = steady_clock::now();
-  std::string waiting_for_;
   std::uint64_t stored_ = 0;
   client::Acknowledgement first_;
   int status_ = 1;

@@ -42,27 +42,14 @@ std::optional<ClientError> refuse_name(std::string_view once, bool is_sent) {
       "`once` may have 1 to 255 printable ASCII characters: use a UUID, or a hash of the name");
 }
 
-ClientError error_of_message(const LaneFailure& failure, bool is_in_doubt) {
-  if (is_in_doubt) return {ClientError::Kind::unknown, failure.why + ". The message may be stored or not"};
-  return {failure.kind, failure.why + ". The message was not stored"};
-}
-
-// Returns nullopt if no message of send() is among those that have failed.
-std::optional<ClientError> error_of_sending(const LaneFailure& failure, const std::string& log) {
-  std::uint64_t before = 0;
-  std::uint64_t failed = 0;
-  std::uint64_t in_doubt = 0;
-  for (const Parcel& parcel : failure.parcels) {
-    failed += parcel.sent_messages();
-    if (before < failure.in_doubt) in_doubt += parcel.sent_messages();
-    before += parcel.count;
-  }
-  if (failed == 0) return std::nullopt;
+// `failed` messages of send() are unacknowledged, and the first `in_doubt` of them may be stored.
+ClientError error_of_sending(ClientError::Kind kind, const std::string& why, const std::string& log,
+                             std::uint64_t failed, std::uint64_t in_doubt) {
   const std::string head =
-      failure.why + ". Of the last " + std::to_string(failed) + " messages that were sent to " + log;
-  if (in_doubt == 0) return ClientError(failure.kind, head + " none is stored");
-  return ClientError(ClientError::Kind::unknown, head + " the first " + std::to_string(in_doubt) +
-                                                     " may be stored or not, and no other one is");
+      why + ". Of the last " + std::to_string(failed) + " messages that were sent to " + log;
+  if (in_doubt == 0) return {kind, head + " none is stored"};
+  return {ClientError::Kind::unknown,
+          head + " the first " + std::to_string(in_doubt) + " may be stored or not, and no other one is"};
 }
 
 // Each log that has lost messages is named, and a doubt about any of them makes the whole `unknown`.
@@ -72,11 +59,6 @@ ClientError both_failures(const ClientError& first, const ClientError& second) {
 }
 
 }  // namespace
-
-Appends::Queue::Queue(Destination<std::string> its_destination, client::AppenderOptions its_options)
-    : destination(std::move(its_destination)),
-      options(std::move(its_options)),
-      parcels(options.groups_max, options.window_bytes_max) {}
 
 // Every message asks this, so it is cheaper than to make and compare a Destination.
 bool Appends::Queue::is_for(std::string_view log, const AppendOptions& wanted) const {
@@ -99,14 +81,14 @@ Expected<void> Appends::add(std::string_view log, std::string_view message, cons
       if (auto chosen = choose_queue(log, options); !chosen) return chosen;
     }
     // The client's thread is the one that makes room, so it must not wait for any.
-    if (chosen_->parcels.has_room() || runtime_.is_own_thread()) break;
+    if (chosen_->batches.has_room() || runtime_.is_own_thread()) break;
     has_room_.wait(lock);
   }
   Queue& queue = *chosen_;
-  queue.parcels.add(message, options, on_stored);
+  const bool wakes = queue.batches.add(message, options);
+  if (on_stored != nullptr) queue.callbacks.push_back({queue.added, std::move(*on_stored)});
   queue.added += 1;
-  if (queue.is_pull_posted || !queue.parcels.has_next()) return {};
-  queue.is_pull_posted = true;
+  if (!wakes) return {};
   auto work = [self = shared_from_this(), same = chosen_] {
     self->pull(same, std::unique_lock(self->mutex_));
   };
@@ -129,9 +111,11 @@ Expected<void> Appends::choose_queue(std::string_view log, const AppendOptions& 
   appending.log = log;
   appending.part = options.part;
   appending.has_named_groups = !options.once.empty();
+  appending.give_up_after = runtime_.patience();
+  appending.ends_when_refused = true;
   if (fence != nullptr)
     appending.lock = HeldLock{fence->key, session_id_in(fence->session).value_or(SessionId())};
-  chosen_ = std::make_shared<Queue>(Destination<std::string>(destination), std::move(appending));
+  chosen_ = std::make_shared<Queue>(Queue{Destination<std::string>(destination), std::move(appending)});
   queues_.emplace(chosen_->destination, chosen_);
   return {};
 }
@@ -162,7 +146,7 @@ void Appends::close() {
   is_closed_ = true;
   has_room_.notify_all();
   if (!runtime_.is_own_thread()) wait_for_all(lock);
-  runtime_.post([self = shared_from_this()] { self->end_lanes(); });
+  runtime_.post([self = shared_from_this()] { self->fail_all(); });
 }
 
 void Appends::wait_for_all(std::unique_lock<std::mutex>& lock) {
@@ -174,66 +158,96 @@ void Appends::wait_for_all(std::unique_lock<std::mutex>& lock) {
 // ---- the client's thread
 
 void Appends::pull(const QueuePtr& queue, std::unique_lock<std::mutex> lock) {
-  std::vector<Parcel> leaving;
-  queue->is_pull_posted = false;
-  while (queue->parcels.has_next()) leaving.push_back(queue->parcels.take_next());
-  const bool has_room = queue->parcels.is_half_free();
+  if (!queue->producer) {
+    // A failure has emptied the queue since this call was posted.
+    if (queue->batches.is_empty()) return;
+    lock.unlock();
+    start_producer(queue);
+    lock.lock();
+  }
+  // append_group() raises no event, so it may be called under the mutex.
+  while (auto batch = queue->batches.take_next(queue->producer->outbox()))
+    queue->producer->append_group(*std::move(batch));
+  const bool has_room = queue->batches.is_half_free();
   lock.unlock();
   if (has_room) has_room_.notify_all();
-  for (Parcel& parcel : leaving) {
-    if (!queue->lane) start_lane(queue);
-    queue->lane->carry(std::move(parcel));
-  }
 }
 
-// The queue and its lane own each other until the lane fails or is idle.
-void Appends::start_lane(const QueuePtr& queue) {
-  Lane::Events events;
-  events.on_stored = [self = shared_from_this(), queue](const Parcel& parcel,
-                                                        const client::Acknowledgement& each) {
-    self->on_stored(queue, parcel, each);
+// The queue and its producer own each other until the producer fails or is idle.
+void Appends::start_producer(const QueuePtr& queue) {
+  using Kind = ClientError::Kind;
+  using Failure = client::AppendFailure;
+  client::Appender::Events events;
+  events.on_acknowledged = [self = shared_from_this(), queue](const client::Acknowledgement& each) {
+    self->on_stored(queue, each);
   };
-  events.on_failed = [this, queue](LaneFailure failure) { on_failed(*queue, std::move(failure)); };
-  events.on_idle = [this, queue] { on_idle(*queue); };
-  queue->lane = std::make_shared<Lane>(runtime_, std::move(events));
-  queue->lane->start(queue->options);
-}
-
-void Appends::on_stored(const QueuePtr& queue, const Parcel& parcel,
-                        const client::Acknowledgement& acknowledgement) {
-  // Each time that this thread takes the mutex, it may have to sleep until a fast writer lets go.
-  std::unique_lock lock(mutex_);
-  queue->parcels.on_answered(parcel);
-  if (parcel.askers.empty()) queue->told += parcel.count;
-  pull(queue, std::move(lock));
-  if (parcel.askers.empty()) return has_told_.notify_all();
-  for (const Parcel::Asker& asker : parcel.askers) {
-    Stored stored{.part = acknowledgement.part};
-    if (acknowledgement.offset) stored.offset = *acknowledgement.offset + asker.message;
-    asker.on_stored(stored);
-  }
-  on_told(*queue, parcel.count);
-}
-
-// The messages that have not left yet fail, too, so that none is stored behind one that is missing.
-void Appends::on_failed(Queue& queue, LaneFailure failure) {
-  queue.lane.reset();
-  {
-    const std::lock_guard lock(mutex_);
-    for (Parcel& parcel : queue.parcels.take_all()) failure.parcels.push_back(std::move(parcel));
-    if (const auto error = error_of_sending(failure, queue.options.log)) {
-      send_failure_ = send_failure_ ? both_failures(*send_failure_, *error) : *error;
-      is_send_failure_told_ = false;
+  events.on_failed = [this, queue](const Failure& failure) {
+    if (failure.kind == Failure::Kind::timed_out) {
+      return fail(*queue, Kind::unavailable,
+                  "the cluster has not answered for " + runtime_.patience_in_words() +
+                      (failure.what.empty() ? "" : ": " + failure.what),
+                  failure.in_doubt);
     }
-    has_room_.notify_all();
+    const Kind kind = failure.kind == Failure::Kind::fate_unknown ? Kind::unavailable
+                      : failure.code == ErrorCode::lock_lost      ? Kind::not_leading
+                                                                  : Kind::refused;
+    fail(*queue, kind, failure.what, failure.in_doubt);
+  };
+  // An idle producer is stopped, because each one has a connection.
+  events.on_idle = [this, queue] { on_idle(*queue); };
+  events.on_members = [this](const std::vector<std::string>& all) { runtime_.members().learn_all(all); };
+  events.on_waiting = [this](const std::string& why) { runtime_.tell_waiting(why); };
+  client::AppenderOptions options = queue->options;
+  options.seed = runtime_.next_seed();
+  queue->producer = std::make_shared<client::Appender>(runtime_.executor(), runtime_.members(),
+                                                       std::move(options), std::move(events));
+  queue->producer->start();
+}
+
+// Batches are acknowledged in order, so this one begins with the first message whose outcome is not reported.
+void Appends::on_stored(const QueuePtr& queue, const client::Acknowledgement& acknowledgement) {
+  std::vector<Callback> due;
+  // Each time that this thread locks the mutex, it may have to sleep until a fast writer releases it.
+  std::unique_lock lock(mutex_);
+  const std::uint64_t first = queue->told;
+  auto& callbacks = queue->callbacks;
+  for (; !callbacks.empty() && callbacks.front().message < first + acknowledgement.count;
+       callbacks.pop_front())
+    due.push_back(std::move(callbacks.front()));
+  if (due.empty()) queue->told += acknowledgement.count;
+  pull(queue, std::move(lock));
+  if (due.empty()) return has_told_.notify_all();
+  for (const Callback& callback : due) {
+    Stored stored{.part = acknowledgement.part};
+    if (acknowledgement.offset) stored.offset = *acknowledgement.offset + (callback.message - first);
+    callback.on_stored(stored);
   }
-  std::uint64_t before = 0;
-  for (const Parcel& parcel : failure.parcels) {
-    const Expected<Stored> error = error_of_message(failure, before < failure.in_doubt);
-    for (const Parcel::Asker& asker : parcel.askers) asker.on_stored(error);
-    before += parcel.count;
+  on_told(*queue, acknowledgement.count);
+}
+
+// Fails all unacknowledged messages, of which the first `in_doubt` may be stored. Those that have not been
+// sent fail, too, so that no message is stored after one that is missing.
+void Appends::fail(Queue& queue, ClientError::Kind kind, const std::string& why, std::uint64_t in_doubt) {
+  if (queue.producer) std::exchange(queue.producer, nullptr)->stop();
+  std::unique_lock lock(mutex_);
+  const std::deque<Callback> callbacks = std::exchange(queue.callbacks, {});
+  const std::uint64_t failed = queue.added - queue.told;
+  const auto is_in_doubt = [end = queue.told + in_doubt](const Callback& each) { return each.message < end; };
+  queue.batches = {};
+  if (failed > callbacks.size()) {
+    const auto callbacks_in_doubt = static_cast<std::uint64_t>(std::ranges::count_if(callbacks, is_in_doubt));
+    const ClientError error = error_of_sending(kind, why, queue.options.log, failed - callbacks.size(),
+                                               in_doubt - callbacks_in_doubt);
+    send_failure_ = send_failure_ ? both_failures(*send_failure_, error) : error;
+    is_send_failure_told_ = false;
   }
-  on_told(queue, before);
+  has_room_.notify_all();
+  lock.unlock();
+  const Expected<Stored> unknown =
+      ClientError(ClientError::Kind::unknown, why + ". The message may be stored or not");
+  const Expected<Stored> not_stored = ClientError(kind, why + ". The message was not stored");
+  for (const Callback& callback : callbacks) callback.on_stored(is_in_doubt(callback) ? unknown : not_stored);
+  on_told(queue, failed);
   on_idle(queue);
 }
 
@@ -250,22 +264,19 @@ void Appends::on_idle(Queue& queue) {
     queues_.erase(queue.destination);
     chosen_.reset();
   }
-  if (queue.lane) std::exchange(queue.lane, nullptr)->stop();
+  if (queue.producer) std::exchange(queue.producer, nullptr)->stop();
 }
 
-void Appends::end_lanes() {
+void Appends::fail_all() {
   std::vector<QueuePtr> queues;
   {
     const std::lock_guard lock(mutex_);
     for (const auto& [destination, queue] : queues_) queues.push_back(queue);
   }
   for (const QueuePtr& queue : queues) {
-    LaneFailure failure{.kind = ClientError::Kind::closed, .why = closed_error().what()};
-    if (queue->lane) {
-      queue->lane->give_up(std::move(failure));
-    } else {
-      on_failed(*queue, std::move(failure));
-    }
+    const std::uint64_t in_doubt =
+        queue->producer ? queue->producer->outbox().window().messages_in_doubt() : 0;
+    fail(*queue, ClientError::Kind::closed, closed_error().what(), in_doubt);
   }
 }
 

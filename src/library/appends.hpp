@@ -1,14 +1,16 @@
-// library/appends.hpp: all appends of one Client. A program's threads put messages into parcels, and the client's thread takes these
-// to the lanes and tells the outcomes.
+// library/appends.hpp: all appends of one Client. A program's threads add messages to batches. The client's
+// thread hands the batches to producers, and reports the outcomes.
 //
-//   program's threads ──add──▶ Parcels ──pull──▶ Lane ──▶ client::Appender ──▶ leader
-//                                 └── one of each for a log, a part and a lead ──┘
+//   program's threads ──add──▶ BatchQueue ──pull──▶ client::Appender ──▶ leader
 //
+// There is one queue and one producer for each destination. A refusal ends a producer's sequence, so messages
+// share a destination only if the cluster would refuse them alike.
 // Threads: any. No callback of the program is called or destroyed under the mutex.
 #pragma once
 
 #include <condition_variable>
 #include <cstdint>
+#include <deque>
 #include <map>
 #include <memory>
 #include <mutex>
@@ -18,8 +20,8 @@
 #include <tuple>
 
 #include "bellwether/client.hpp"
-#include "library/lane.hpp"
-#include "library/parcels.hpp"
+#include "client/appender.hpp"
+#include "library/batch_queue.hpp"
 #include "library/runtime.hpp"
 
 namespace bellwether::library {
@@ -49,20 +51,26 @@ class Appends : public std::enable_shared_from_this<Appends> {
     }
   };
 
+  struct Callback {
+    // The number of the message in its queue, counted from 0.
+    std::uint64_t message = 0;
+    Client::OnStored on_stored;
+  };
+
   struct Queue {
-    Queue(Destination<std::string> its_destination, client::AppenderOptions its_options);
     // Returns false if either has a lead.
     bool is_for(std::string_view log, const AppendOptions& wanted) const;
 
     const Destination<std::string> destination;
     const client::AppenderOptions options;
-    Parcels parcels;
-    // So many messages were added, and of so many the outcome is told.
+    BatchQueue batches = {};
+    // The callbacks of the unacknowledged messages, in order. The messages of send() have none.
+    std::deque<Callback> callbacks = {};
+    // This many messages were added, and the outcomes of the first `told` have been reported.
     std::uint64_t added = 0;
     std::uint64_t told = 0;
-    bool is_pull_posted = false;
-    // Only the client's thread uses the lane.
-    std::shared_ptr<Lane> lane;
+    // Only the client's thread uses the producer.
+    std::shared_ptr<client::Appender> producer = {};
   };
   using QueuePtr = std::shared_ptr<Queue>;
 
@@ -71,12 +79,12 @@ class Appends : public std::enable_shared_from_this<Appends> {
   void wait_for_all(std::unique_lock<std::mutex>& lock);
 
   void pull(const QueuePtr& queue, std::unique_lock<std::mutex> lock);
-  void start_lane(const QueuePtr& queue);
-  void on_stored(const QueuePtr& queue, const Parcel& parcel, const client::Acknowledgement& acknowledgement);
-  void on_failed(Queue& queue, LaneFailure failure);
+  void start_producer(const QueuePtr& queue);
+  void on_stored(const QueuePtr& queue, const client::Acknowledgement& acknowledgement);
+  void fail(Queue& queue, ClientError::Kind kind, const std::string& why, std::uint64_t in_doubt);
   void on_idle(Queue& queue);
   void on_told(Queue& queue, std::uint64_t messages);
-  void end_lanes();
+  void fail_all();
 
   Runtime& runtime_;
   std::mutex mutex_;

@@ -99,6 +99,17 @@ TEST_F(Appending, AFollowerShowsTheWayToTheLeader) {
   EXPECT_EQ(cluster.log, messages);
 }
 
+TEST_F(Appending, MessagesThatNobodyAcknowledgesFailAfterTheTimeout) {
+  cluster.elect_nobody();
+  options.give_up_after = std::chrono::milliseconds(50);
+  append_all(3);
+  ASSERT_TRUE(run_to_the_end());
+  ASSERT_TRUE(failure);
+  EXPECT_EQ(failure->kind, AppendFailure::Kind::timed_out);
+  EXPECT_EQ(failure->count, 3u);
+  EXPECT_EQ(failure->in_doubt, 0u);
+}
+
 TEST_F(Appending, ASingleMessageGoesAtOnce) {
   finish_at_the_end = false;
   append_all(1);
@@ -498,7 +509,7 @@ TEST_F(Appending, AGroupBehindARefusedRepetitionIsInDoubt) {
   cluster.member(0).restart();
   ASSERT_TRUE(run_until(io, [this] { return said().find("busy") != std::string::npos; }));
   EXPECT_EQ(cluster.log.size(), 2);
-  EXPECT_EQ(appender->messages_in_doubt(), 2);
+  EXPECT_EQ(appender->outbox().window().messages_in_doubt(), 2);
 }
 
 }  // namespace

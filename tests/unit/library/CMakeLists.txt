@@ -1,1 +1,1 @@
-bellwether_test(library_test SOURCES leadership_test.cpp parcels_test.cpp DEPENDS library)
+bellwether_test(library_test SOURCES batch_queue_test.cpp leadership_test.cpp DEPENDS library)
