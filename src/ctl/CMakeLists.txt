@@ -5,7 +5,7 @@ add_executable(bellwetherctl
   jobs/guard.cpp jobs/guard_process.cpp jobs/held_key.cpp jobs/jobs_command.cpp
   jobs/lock_command.cpp jobs/locks.cpp jobs/memory.cpp jobs/process_tree.cpp jobs/signals.cpp
   access_commands.cpp access_options.cpp append_command.cpp backup_command.cpp backup_view.cpp bench_command.cpp
-  commands.cpp common_flags.cpp confirmation.cpp defaults.cpp delete_command.cpp export_command.cpp import_command.cpp
+  commands.cpp common_flags.cpp confirmation.cpp defaults.cpp delete_command.cpp import_command.cpp
   http_calls.cpp input.cpp inspect_command.cpp inspect_view.cpp key_lines.cpp local_listeners.cpp log_commands.cpp
   log_options.cpp main.cpp member_status.cpp message_line.cpp options.cpp output.cpp ownership.cpp progress_line.cpp proxy_command.cpp put_command.cpp
   recover_command.cpp register_command.cpp restore_command.cpp revoke_command.cpp secret_command.cpp

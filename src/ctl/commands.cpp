@@ -6,10 +6,12 @@
 #include <random>
 #include <utility>
 
+#include "base/assert.hpp"
 #include "client/request.hpp"
 #include "ctl/complete.hpp"
 #include "ctl/confirmation.hpp"
 #include "ctl/member_choice.hpp"
+#include "ctl/member_status.hpp"
 #include "ctl/output.hpp"
 #include "ctl/status_view.hpp"
 #include "protocol/plain_json.hpp"
@@ -21,8 +23,7 @@ namespace {
 Result<Packet> ask_any(const Options& options, const Packet& question) {
   Result<Packet> answer = failure(std::errc::invalid_argument, "no member is named");
   for (const std::string& address : options.members) {
-    asio::io_context io(1);
-    answer = complete(io, client::ask_member(address, question, options.timeout));
+    answer = ask_one(address, question, options.timeout);
     if (answer) return answer;
     if (options.members.size() > 1) std::fprintf(stderr, "bellwetherctl: %s\n", answer.error().what.c_str());
   }
@@ -80,7 +81,7 @@ Result<Packet> ask_the_leader(const Options& options, Packet request) {
 int show_done(const Options& options, const Result<Packet>& answer, const std::string& success) {
   if (!answer) return not_done(answer.error().what);
   if (!std::holds_alternative<Done>(*answer)) return not_done("the answer fits no such request");
-  return print(options.json ? "{\"done\":true}\n" : success + "\n");
+  return print_done(options, success);
 }
 
 int administer(const Options& options, Packet request, const std::string& success) {
@@ -91,9 +92,8 @@ int administer(const Options& options, Packet request, const std::string& succes
 // the members that were named are asked themselves, before the one that leads is looked for.
 bool is_removed_by_a_named_one(const Options& options, NodeId member) {
   return std::ranges::any_of(options.members, [&](const std::string& address) {
-    asio::io_context io(1);
     const Packet request = RemoveRequest{member};
-    const auto answer = complete(io, client::ask_member(address, request, options.timeout));
+    const auto answer = ask_one(address, request, options.timeout);
     return answer && std::holds_alternative<Done>(*answer);
   });
 }
@@ -125,10 +125,84 @@ int run_remove(const Options& options) {
   return administer(options, RemoveRequest{chosen->id}, success);
 }
 
+int run_any_watch(const Options& options) {
+  return options.key.empty() && !options.recurse ? run_watch(options) : run_watch_key(options);
+}
+
+int run_snapshot(const Options& options) {
+  return show_done(options, ask_any(options, SnapshotRequest()),
+                   "its state is on its disk, so that its next start is shorter. This is no backup: "
+                   "bellwetherctl backup makes one");
+}
+
+struct CommandEntry {
+  Command command;
+  const char* name;
+  int (*run)(const Options&);
+};
+
+constexpr CommandEntry command_table[] = {
+    {Command::status, "status", run_status},
+    {Command::members, "members", run_members},
+    {Command::leader, "leader", run_leader},
+    {Command::watch, "watch", run_any_watch},
+    {Command::tail, "tail", run_tail},
+    {Command::append, "append", run_append},
+    {Command::logs, "logs", run_logs},
+    {Command::log, "log", run_log},
+    {Command::readers, "readers", run_readers},
+    {Command::reader, "reader", run_reader},
+    {Command::get, "get", run_get},
+    {Command::put, "put", run_put},
+    {Command::erase, "delete", run_delete},
+    {Command::keys, "keys", run_keys},
+    {Command::export_keys, "export", run_export},
+    {Command::import_keys, "import", run_import},
+    {Command::services, "services", run_services},
+    {Command::register_service, "register", run_register},
+    {Command::deregister_service, "deregister", run_deregister},
+    {Command::lock, "lock", run_lock},
+    {Command::locks, "locks", run_locks},
+    {Command::jobs, "jobs", run_jobs},
+    {Command::remove, "remove", run_remove},
+    {Command::move_leader, "move-leader", run_move_leader},
+    {Command::snapshot, "snapshot", run_snapshot},
+    {Command::bench, "bench", run_bench},
+    {Command::inspect, "inspect", run_inspect},
+    {Command::recover, "recover", run_recover},
+    {Command::backup, "backup", run_backup},
+    {Command::check, "check", run_check},
+    {Command::restore, "restore", run_restore},
+    {Command::secret, "secret", run_secret},
+    {Command::token, "token", run_token},
+    {Command::certificate, "certificate", run_certificate},
+    {Command::authority, "authority", run_authority},
+    {Command::tokens, "tokens", run_tokens},
+    {Command::revoke, "revoke", run_revoke},
+    {Command::proxy, "proxy", run_proxy},
+};
+
+const CommandEntry& entry_of(Command command) {
+  const auto* entry = std::ranges::find(command_table, command, &CommandEntry::command);
+  BELLWETHER_ASSERT(entry != std::end(command_table));
+  return *entry;
+}
+
 }  // namespace
+
+std::string name_of(Command command) { return entry_of(command).name; }
+
+std::optional<Command> command_called(std::string_view name) {
+  const auto* entry = std::ranges::find(command_table, name, &CommandEntry::name);
+  return entry == std::end(command_table) ? std::nullopt : std::optional(entry->command);
+}
 
 int print(const std::string& text) {
   return write_to_stdout(text) == Written::failed ? not_done("stdout cannot be written") : 0;
+}
+
+int print_done(const Options& options, const std::string& words) {
+  return print(options.json ? "{\"done\":true}\n" : words + "\n");
 }
 
 int not_done(const std::string& why) {
@@ -136,88 +210,6 @@ int not_done(const std::string& why) {
   return 1;
 }
 
-int run(const Options& options) {
-  switch (options.command) {
-    case Command::status:
-      return run_status(options);
-    case Command::members:
-      return run_members(options);
-    case Command::leader:
-      return run_leader(options);
-    case Command::watch:
-      return options.key.empty() && !options.recurse ? run_watch(options) : run_watch_key(options);
-    case Command::bench:
-      return run_bench(options);
-    case Command::tail:
-      return run_tail(options);
-    case Command::append:
-      return run_append(options);
-    case Command::logs:
-      return run_logs(options);
-    case Command::log:
-      return run_log(options);
-    case Command::readers:
-      return run_readers(options);
-    case Command::reader:
-      return run_reader(options);
-    case Command::get:
-      return run_get(options);
-    case Command::put:
-      return run_put(options);
-    case Command::erase:
-      return run_delete(options);
-    case Command::keys:
-      return run_keys(options);
-    case Command::export_keys:
-      return run_export(options);
-    case Command::import_keys:
-      return run_import(options);
-    case Command::services:
-      return run_services(options);
-    case Command::register_service:
-      return run_register(options);
-    case Command::deregister_service:
-      return run_deregister(options);
-    case Command::lock:
-      return run_lock(options);
-    case Command::locks:
-      return run_locks(options);
-    case Command::jobs:
-      return run_jobs(options);
-    case Command::remove:
-      return run_remove(options);
-    case Command::move_leader:
-      return run_move_leader(options);
-    case Command::snapshot:
-      return show_done(options, ask_any(options, SnapshotRequest()),
-                       "its state is on its disk, so that its next start is shorter. This is no backup: "
-                       "bellwetherctl backup makes one");
-    case Command::inspect:
-      return run_inspect(options);
-    case Command::recover:
-      return run_recover(options);
-    case Command::backup:
-      return run_backup(options);
-    case Command::check:
-      return run_check(options);
-    case Command::restore:
-      return run_restore(options);
-    case Command::secret:
-      return run_secret(options);
-    case Command::token:
-      return run_token(options);
-    case Command::certificate:
-      return run_certificate(options);
-    case Command::authority:
-      return run_authority(options);
-    case Command::tokens:
-      return run_tokens(options);
-    case Command::revoke:
-      return run_revoke(options);
-    case Command::proxy:
-      return run_proxy(options);
-  }
-  return 1;
-}
+int run(const Options& options) { return entry_of(options.command).run(options); }
 
 }  // namespace bellwether::ctl

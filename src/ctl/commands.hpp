@@ -1,9 +1,16 @@
 // ctl/commands.hpp: does one command.
 #pragma once
 
+#include <optional>
+#include <string>
+#include <string_view>
+
 #include "ctl/options.hpp"
 
 namespace bellwether::ctl {
+
+std::string name_of(Command command);
+std::optional<Command> command_called(std::string_view name);
 
 // The exit status: 0 done, 1 not done; the words are printed.
 int run(const Options& options);
@@ -45,6 +52,8 @@ int run_proxy(const Options& options);
 
 int print(const std::string& text);    // returns 0, or 1 if stdout cannot be written
 int not_done(const std::string& why);  // says why on stderr, and is 1
+// Prints a line with these words, or the JSON that says that the command has succeeded.
+int print_done(const Options& options, const std::string& words);
 // Escapes the text for a terminal, so that nothing in it moves the cursor. A program gets it byte for byte.
 std::string for_reader(std::string value);
 

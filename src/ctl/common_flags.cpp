@@ -1,6 +1,5 @@
 #include "ctl/common_flags.hpp"
 
-#include <algorithm>
 #include <utility>
 
 #include "settings/credentials.hpp"
@@ -8,62 +7,6 @@
 #include "settings/shell_word.hpp"
 
 namespace bellwether::ctl {
-namespace {
-
-struct CommandName {
-  Command command;
-  const char* name;
-};
-constexpr CommandName command_names[] = {{Command::status, "status"},
-                                         {Command::members, "members"},
-                                         {Command::leader, "leader"},
-                                         {Command::watch, "watch"},
-                                         {Command::tail, "tail"},
-                                         {Command::append, "append"},
-                                         {Command::logs, "logs"},
-                                         {Command::log, "log"},
-                                         {Command::readers, "readers"},
-                                         {Command::reader, "reader"},
-                                         {Command::get, "get"},
-                                         {Command::put, "put"},
-                                         {Command::erase, "delete"},
-                                         {Command::keys, "keys"},
-                                         {Command::export_keys, "export"},
-                                         {Command::import_keys, "import"},
-                                         {Command::services, "services"},
-                                         {Command::register_service, "register"},
-                                         {Command::deregister_service, "deregister"},
-                                         {Command::lock, "lock"},
-                                         {Command::locks, "locks"},
-                                         {Command::jobs, "jobs"},
-                                         {Command::remove, "remove"},
-                                         {Command::move_leader, "move-leader"},
-                                         {Command::snapshot, "snapshot"},
-                                         {Command::bench, "bench"},
-                                         {Command::inspect, "inspect"},
-                                         {Command::recover, "recover"},
-                                         {Command::backup, "backup"},
-                                         {Command::check, "check"},
-                                         {Command::restore, "restore"},
-                                         {Command::secret, "secret"},
-                                         {Command::token, "token"},
-                                         {Command::certificate, "certificate"},
-                                         {Command::authority, "authority"},
-                                         {Command::tokens, "tokens"},
-                                         {Command::revoke, "revoke"},
-                                         {Command::proxy, "proxy"}};
-
-}  // namespace
-
-std::string name_of(Command command) {
-  return std::ranges::find(command_names, command, &CommandName::command)->name;
-}
-
-std::optional<Command> command_called(std::string_view name) {
-  const auto* found = std::ranges::find(command_names, name, &CommandName::name);
-  if (found == std::end(command_names)) return std::nullopt;
-  return found->command;
-}
 
 settings::Flag json_flag(Options& options) {
   return {.names = "--json",

@@ -1,11 +1,10 @@
-// ctl/common_flags.hpp: the names of the commands, and the flags that several of them have.
+// ctl/common_flags.hpp: the flags that several commands share.
 #pragma once
 
 #include <chrono>
-#include <optional>
 #include <string>
-#include <string_view>
 
+#include "ctl/commands.hpp"
 #include "ctl/options.hpp"
 #include "settings/command_line.hpp"
 
@@ -13,9 +12,6 @@ namespace bellwether::ctl {
 
 // Of every flag that is a time to wait.
 inline constexpr std::chrono::days longest_wait{1};
-
-std::string name_of(Command command);
-std::optional<Command> command_called(std::string_view name);
 
 settings::Flag json_flag(Options& options);
 settings::Flag timeout_flag(Options& options);

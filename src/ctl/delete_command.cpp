@@ -29,10 +29,6 @@ std::string listed(const std::vector<std::string>& names) {
                                   : text;
 }
 
-int done(const Options& options, const std::string& what) {
-  return print(options.json ? "{\"done\":true}\n" : what + "\n");
-}
-
 int refuse_locked(const std::string& locks) {
   return not_done(
       "nothing was deleted: " + locks +
@@ -65,7 +61,7 @@ int delete_one(const Options& options) {
   for (int i = 0; i < tries_max; ++i) {
     const auto entry = ask_store(options, {.target = path}, {404});
     if (!entry) return not_done(entry.error().what);
-    if (entry->status == 404) return done(options, "there was no key " + options.key);
+    if (entry->status == 404) return print_done(options, "there was no key " + options.key);
     const Json record = Json::parse(entry->body).at(0);
     const std::string session = record.value("Session", "");
     if (!options.force && !session.empty())
@@ -74,7 +70,7 @@ int delete_one(const Options& options) {
     const HttpCall call = {.method = "DELETE", .target = path + (options.force ? "" : "?cas=" + index)};
     const auto deleted = ask_store(options, call);
     if (!deleted) return not_done(deleted.error().what);
-    if (deleted->body.starts_with("true")) return done(options, options.key + " is deleted");
+    if (deleted->body.starts_with("true")) return print_done(options, options.key + " is deleted");
   }
   return not_done("nothing was deleted: " + options.key +
                   " changes all the time; --force deletes it all the same");
@@ -106,14 +102,14 @@ int delete_all(const Options& options) {
     return not_done("nothing was deleted: the prefix is empty, and every key begins with that, all " + count +
                     ". Is a variable unset? --yes if it is meant");
   }
-  if (names.empty()) return done(options, "there was no key that begins with " + options.key);
+  if (names.empty()) return print_done(options, "there was no key that begins with " + options.key);
   if (const int status = refuse_if_locked(options); status != 0) return status;
   if (!is_meant(options, question(options, names))) return 1;
   if (const int status = refuse_if_locked(options); status != 0)
     return status;  // it may have taken him long to answer
   const auto deleted = ask_store(options, {.method = "DELETE", .target = path + "?recurse"});
   if (!deleted) return not_done(deleted.error().what);
-  return done(options, "all keys that begin with " + options.key + " are deleted: " + count);
+  return print_done(options, "all keys that begin with " + options.key + " are deleted: " + count);
 }
 
 }  // namespace

@@ -30,12 +30,6 @@ std::string cell(const Json& object, const char* name) {
   return value.is_string() ? printable(value.get<std::string>()) : value.dump();
 }
 
-std::string as_table(const std::vector<TableRow>& rows) {
-  std::string table;
-  for (const std::string& line : lines_of(rows)) table += line;
-  return table;
-}
-
 // Prints the answer as it is for programs, or else the words that `show` makes of it.
 template <typename Show>
 int print_answer(const Options& options, const Result<Json>& answer, Show show) {
@@ -53,7 +47,7 @@ int remove_if_meant(const Options& options, const std::string& path, const std::
   }
   const auto answer = ask_for_json(options, {.method = "DELETE", .target = path});
   if (!answer) return not_done(answer.error().what);
-  return print(options.json ? "{\"done\":true}\n" : what + " is removed\n");
+  return print_done(options, what + " is removed");
 }
 
 // ---- logs

@@ -9,9 +9,13 @@
 
 namespace bellwether::ctl {
 
-Result<StatusAnswer> status_of(const std::string& address, std::chrono::milliseconds within) {
+Result<Packet> ask_one(const std::string& address, Packet request, std::chrono::milliseconds within) {
   asio::io_context io(1);
-  const auto answer = complete(io, client::ask_member(address, StatusRequest(), within));
+  return complete(io, client::ask_member(address, std::move(request), within));
+}
+
+Result<StatusAnswer> status_of(const std::string& address, std::chrono::milliseconds within) {
+  const auto answer = ask_one(address, StatusRequest(), within);
   if (!answer) return tl::unexpected(answer.error());
   const auto* status = std::get_if<StatusAnswer>(&*answer);
   if (status == nullptr) return failure(std::errc::protocol_error, address + " is no member yet");

@@ -12,8 +12,11 @@
 
 namespace bellwether::ctl {
 
+// Sends one request to exactly this member, and waits for the response.
+Result<Packet> ask_one(const std::string& address, Packet request, std::chrono::milliseconds within);
+
 Result<StatusAnswer> status_of(const std::string& address, std::chrono::milliseconds within);
-Result<StatusAnswer> status_of_any(
-    const Options& options);  // the first that answers of those that the user has named
+// Returns the status of the first named member that responds.
+Result<StatusAnswer> status_of_any(const Options& options);
 
 }  // namespace bellwether::ctl

@@ -56,7 +56,7 @@ int run_put(const Options& options) {
   const auto answer =
       ask_store(options, {.method = "PUT", .target = path_of_key(options.key), .body = std::move(value)});
   if (!answer) return not_done(answer.error().what);
-  return print(options.json ? "{\"done\":true}\n" : options.key + " is stored\n");
+  return print_done(options, options.key + " is stored");
 }
 
 }  // namespace bellwether::ctl

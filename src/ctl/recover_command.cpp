@@ -86,8 +86,7 @@ int carry_out(storage::DataDirectory& directory, const Survivor& survivor) {
         "; the recovery may have begun: run the same command again, or, if the node still starts, "
         "nothing has changed");
   }
-  return write_to_stdout(what_was_done(survivor)) == Written::failed ? not_done("stdout cannot be written")
-                                                                     : 0;
+  return print(what_was_done(survivor));
 }
 
 int recover(const Options& options, storage::DataDirectory& directory) {

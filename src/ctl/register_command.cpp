@@ -102,10 +102,6 @@ class ServiceAgent {
   NodeId member_;
 };
 
-int report_on_service(const Options& options, const std::string& words) {
-  return print(options.json ? "{\"done\":true}\n" : words + "\n");
-}
-
 int refuse_to_deregister(const ListedInstances& instances, const std::string& id, bool may_force) {
   constexpr std::size_t named_max = 5;
   std::string text = "nothing was deregistered: the member that was asked has no instance with the id " +
@@ -137,7 +133,7 @@ int run_register(const Options& options) {
   if (former != nullptr && present != nullptr && former->address != present->address)
     words += " in place of the instance at " + printable(former->address) +
              "; a second instance needs an --id of its own";
-  return report_on_service(options, words);
+  return print_done(options, words);
 }
 
 int run_deregister(const Options& options) {
@@ -146,7 +142,7 @@ int run_deregister(const Options& options) {
   if (!agent) return not_done(agent.error().what);
   const auto instances = agent->instances_called(id);
   if (!instances) return not_done(instances.error().what);
-  if (instances->empty()) return report_on_service(options, "there was no service " + printable(id));
+  if (instances->empty()) return print_done(options, "there was no service " + printable(id));
   // A member that never had such an instance removes that of another member, if there is only one. A script that runs at the
   // wrong machine would so take away the service of the next one.
   const bool is_unique = std::ranges::count(*instances, id, &ListedInstance::id) == 1;
@@ -157,7 +153,7 @@ int run_deregister(const Options& options) {
                                    .target = "/v1/agent/service/deregister/" + client::percent_encoded(id) +
                                              (options.force ? "?force" : "")});
   if (!removed) return not_done(removed.error().what);
-  return report_on_service(options, meant->in_words() + " is deregistered");
+  return print_done(options, meant->in_words() + " is deregistered");
 }
 
 }  // namespace bellwether::ctl

@@ -1,13 +1,10 @@
 // Takes back the tokens of a name at every member, and says which members do not know it yet (docs/internals/security.md, SC17).
 #include <algorithm>
-#include <asio/io_context.hpp>
 #include <set>
 #include <string>
 #include <vector>
 
-#include "client/request.hpp"
 #include "ctl/commands.hpp"
-#include "ctl/complete.hpp"
 #include "ctl/confirmation.hpp"
 #include "ctl/http_calls.hpp"
 #include "ctl/member_status.hpp"
@@ -67,25 +64,21 @@ int run_revoke(const Options& options) {
   std::string why = "no member answers";
   for (const MemberStatus& member : known->members) {
     if (std::ranges::find(reached, member.address) == reached.end()) continue;
-    asio::io_context io(1);
-    const auto answer = complete(io, client::ask_member(member.address, request, options.timeout));
+    const auto answer = ask_one(member.address, request, options.timeout);
     is_revoked = is_revoked || answer;
     if (answer) continue;
     why = answer.error().what;
     miss(member);
   }
   if (!is_revoked) return not_done(options.name + " is not revoked: " + why);
-  if (options.json) return print("{\"done\":true}\n");
-  std::string text =
-      options.name + " is revoked: no member takes its tokens any more, and what it had open has ended\n";
-  if (!missed.empty()) {
-    text = options.name +
-           " is revoked, but these members do not know it yet, and refuse its tokens as soon as they hear "
-           "from the "
-           "others: " +
-           missed + "\n";
-  }
-  return print(text);
+  if (missed.empty())
+    return print_done(
+        options,
+        options.name + " is revoked: no member takes its tokens any more, and what it had open has ended");
+  return print_done(options, options.name +
+                                 " is revoked, but these members do not know it yet, and refuse its "
+                                 "tokens as soon as they hear from the others: " +
+                                 missed);
 }
 
 }  // namespace bellwether::ctl

@@ -40,9 +40,7 @@ int run_services(const Options& options) {
   for (const Json& service : services) rows.push_back(row_of(service));
   if (rows.size() == 1)
     return not_done(options.key.empty() ? "no service is registered" : "there is no service " + options.key);
-  std::string table;
-  for (const std::string& line : lines_of(rows)) table += line;
-  return print(table);
+  return print(as_table(rows));
 }
 
 }  // namespace bellwether::ctl

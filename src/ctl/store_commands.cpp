@@ -1,4 +1,4 @@
-// The commands that read keys of the store: get and keys.
+// The commands that read keys of the store: get, keys and export.
 #include <algorithm>
 #include <nlohmann/json.hpp>
 #include <string>
@@ -42,6 +42,16 @@ int run_keys(const Options& options) {
   std::string lines;
   for (const auto& name : nlohmann::json::parse(list)) lines += printable(name.get<std::string>()) + "\n";
   return print(lines);
+}
+
+// Prints keys as lines that a person can read, compare and edit (docs/interfaces.md, "Keys as text").
+int run_export(const Options& options) {
+  const auto answer = ask_store(options, {.target = path_of_key(options.key) + "?recurse&lines"}, {404});
+  if (!answer) return not_done(answer.error().what);
+  if (answer->status == 404) return not_done("there is no key that begins with " + options.key);
+  if (header_of(*answer, "Content-Type") != "application/x-ndjson")
+    return not_done("this member has a release that does not know this call yet: ask another one");
+  return print(for_reader(answer->body));
 }
 
 }  // namespace bellwether::ctl

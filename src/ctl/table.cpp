@@ -22,4 +22,10 @@ std::vector<std::string> lines_of(const std::vector<TableRow>& rows) {
   return lines;
 }
 
+std::string as_table(const std::vector<TableRow>& rows) {
+  std::string table;
+  for (const std::string& line : lines_of(rows)) table += line;
+  return table;
+}
+
 }  // namespace bellwether::ctl

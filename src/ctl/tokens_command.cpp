@@ -97,8 +97,7 @@ int run_tokens(const Options& options) {
   std::vector<TableRow> rows = {{"name", "last day, UTC", "seen within an hour by members", "rights"}};
   for (const auto& [name, in_use] : by_name)
     rows.push_back({name, joined(in_use.last_days), in_use.members, rights_of_name(in_use)});
-  std::string text;
-  for (const std::string& line : lines_of(rows)) text += line;
+  std::string text = as_table(rows);
   if (!missed.empty()) text += "\nnot asked, since they do not answer: " + missed + "\n";
   return print(text);
 }

@@ -4,12 +4,11 @@
 #include <string>
 #include <utility>
 #include <variant>
-#include <vector>
 
 #include "base/wall_clock.hpp"
-#include "client/request.hpp"
+#include "client/members.hpp"
 #include "ctl/commands.hpp"
-#include "ctl/complete.hpp"
+#include "ctl/member_status.hpp"
 #include "ctl/output.hpp"
 #include "ctl/terminal.hpp"
 #include "ctl/watch_view.hpp"
@@ -18,44 +17,24 @@
 namespace bellwether::ctl {
 namespace {
 
-// Asks whoever answered last, else the next one: those that were named, and those that are heard of.
-class Asker {
- public:
-  explicit Asker(const Options& options)
-      : addresses_(options.members), within_(std::min(options.timeout, patience)) {}
-
-  Result<StatusAnswer> ask() {
-    Result<StatusAnswer> answer = failure(std::errc::host_unreachable, "no member is named");
-    for (std::size_t tries = addresses_.size(); tries > 0 && !is_interrupted(); --tries) {
-      answer = ask_first();
-      if (answer) return answer;
-      std::ranges::rotate(addresses_, addresses_.begin() + 1);
+// Asks the member that has responded last, and then the others that were named or heard of.
+Result<StatusAnswer> ask_for_status(client::Members& members, std::chrono::milliseconds timeout) {
+  constexpr std::chrono::milliseconds timeout_max{1000};  // more would hold up the screen
+  Result<StatusAnswer> failed = failure(std::errc::host_unreachable, "no member is named");
+  for (std::size_t tries = members.candidates().size(); tries > 0 && !is_interrupted(); --tries) {
+    const std::string address = members.candidates().front();
+    Result<Packet> packet = ask_one(address, StatusRequest(), std::min(timeout, timeout_max));
+    if (auto* answer = packet ? std::get_if<StatusAnswer>(&*packet) : nullptr) {
+      for (const MemberStatus& member : answer->members) members.learn(member.address);
+      return std::move(*answer);
     }
-    return answer;
+    failed = packet
+                 ? failure(std::errc::protocol_error, address + " gave an answer that fits no such question")
+                 : tl::unexpected(packet.error());
+    members.doubt(address);
   }
-
- private:
-  static constexpr std::chrono::milliseconds patience{1000};  // more would hold up the screen
-
-  Result<StatusAnswer> ask_first() {
-    asio::io_context io(1);
-    Result<Packet> packet =
-        complete(io, client::ask_member(addresses_.front(), Packet(StatusRequest()), within_));
-    if (!packet) return tl::unexpected(packet.error());
-    auto* answer = std::get_if<StatusAnswer>(&*packet);
-    if (answer == nullptr)
-      return failure(std::errc::protocol_error,
-                     addresses_.front() + " gave an answer that fits no such question");
-    for (const MemberStatus& member : answer->members) {
-      if (std::ranges::find(addresses_, member.address) == addresses_.end())
-        addresses_.push_back(member.address);
-    }
-    return std::move(*answer);
-  }
-
-  std::vector<std::string> addresses_;
-  std::chrono::milliseconds within_;
-};
+  return failed;
+}
 
 std::string json_line(const Result<StatusAnswer>& answer) {
   return answer ? json_of(Packet(*answer)) : std::string("null\n");  // nobody answered
@@ -65,12 +44,12 @@ std::string json_line(const Result<StatusAnswer>& answer) {
 
 int run_watch(const Options& options) {
   catch_interrupts();
-  Asker asker(options);
+  client::Members members(options.members);
   WatchView view;
   std::optional<Terminal> terminal;
   bool goes_on = true;
   while (goes_on) {
-    const auto answer = asker.ask();
+    const auto answer = ask_for_status(members, options.timeout);
     if (is_interrupted()) break;
     const auto now = wall_clock_ms();
     if (answer) {

@@ -118,12 +118,6 @@ Json json_of(const std::string& name, const Job& job) {
   return json;
 }
 
-int print_rows(const std::vector<TableRow>& rows) {
-  std::string table;
-  for (const std::string& line : lines_of(rows)) table += line;
-  return print(table);
-}
-
 }  // namespace
 
 int run_jobs(const Options& options) {
@@ -144,7 +138,7 @@ int run_jobs(const Options& options) {
   for (const LockedKey& lock : *locks) holders[lock.key] = lock.session;
   std::vector<TableRow> rows = {{"job", "machine", "began", "took", "result"}};
   for (const auto& [name, job] : jobs) rows.push_back(row_of(name, job, holders));
-  return print_rows(rows);
+  return print(as_table(rows));
 }
 
 int run_locks(const Options& options) {
@@ -159,7 +153,7 @@ int run_locks(const Options& options) {
   if (locks->empty()) return print("nothing is locked\n");
   std::vector<TableRow> rows = {{"key", "held by", "session"}};
   for (const LockedKey& lock : *locks) rows.push_back({printable(lock.key), lock.holder, lock.session});
-  return print_rows(rows);
+  return print(as_table(rows));
 }
 
 }  // namespace bellwether::ctl
