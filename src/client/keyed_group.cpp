@@ -2,16 +2,19 @@
 
 #include <utility>
 
+#include "base/little_endian.hpp"
 #include "client/group_builder.hpp"
-#include "client/message_walker.hpp"
 #include "records/builder.hpp"
 
 namespace bellwether::client {
 
 Bytes keyed_group(const Bytes& group, std::string_view key) {
   records::BatchBuilder batch(group.size());
-  MessageWalker walker(group);
-  while (const auto message = walker.next()) batch.add({.key = key, .value = *message});
+  for (std::string_view rest = group.text(); !rest.empty();) {
+    const auto size = load_little_endian<std::uint32_t>(reinterpret_cast<const std::byte*>(rest.data()));
+    batch.add({.key = key, .value = rest.substr(length_prefix_bytes, size)});
+    rest.remove_prefix(length_prefix_bytes + size);
+  }
   return std::move(batch).finish();
 }
 

@@ -11,7 +11,8 @@ namespace bellwether::client {
 
 constexpr std::size_t message_key_bytes_max = 64 * 1024;
 
-// Returns the record batch with the messages of a plain group. They have no time of their own, so a repetition has the same bytes.
+// Returns a record batch with the messages that a GroupBuilder has put together. The records have no
+// timestamps, so a retry has the same bytes.
 Bytes keyed_group(const Bytes& group, std::string_view key);
 
 // Returns how large a plain group of several messages may be, so that it still fits a request when each of them has the key.
