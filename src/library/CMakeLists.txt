@@ -1,6 +1,6 @@
 # The library for users' programs (docs/library.md). Its public headers are in include/bellwether.
 bellwether_layer(library
-  SOURCES appends.cpp batch_queue.cpp candidacy.cpp changes.cpp client.cpp following.cpp inbox.cpp keys.cpp lead.cpp opening.cpp
+  SOURCES appends.cpp batch_queue.cpp candidacy.cpp client.cpp following.cpp inbox.cpp keys.cpp lead.cpp opening.cpp
           place_keeper.cpp runtime.cpp services.cpp store_calls.cpp
   DEPENDS client settings)
 target_include_directories(${layer_prefix}library PUBLIC ${PROJECT_SOURCE_DIR}/include)

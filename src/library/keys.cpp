@@ -7,8 +7,8 @@
 #include "base/base64.hpp"
 #include "base/printable.hpp"
 #include "client/command_sender.hpp"
-#include "library/changes.hpp"
 #include "library/client_state.hpp"
+#include "library/query_watch.hpp"
 #include "library/store_calls.hpp"
 #include "protocol/command.hpp"
 #include "protocol/program_write.hpp"
@@ -128,20 +128,14 @@ Expected<void> Client::try_remove(std::string_view key, const KeyOptions& option
       write_key(*state_->runtime, *state_->commands, key, command::Delete{.keys = one_key(key)}, options));
 }
 
-class Watch::State {
+class Watch::State : public library::QueryWatch<Value> {
  public:
-  State(std::shared_ptr<Runtime> runtime, std::string_view key)
-      : changes(std::move(runtime), client::path_of_key(key) + "?raw", library::refuse_name("key", key)) {}
-
-  bool is_inherited() const { return changes.is_inherited(); }
-
-  library::Changes changes;
-  // This is what next() has returned last.
-  std::optional<Value> value;
+  using QueryWatch::QueryWatch;
 };
 
 Watch Client::watch(std::string_view key) {
-  return Watch(std::make_unique<Watch::State>(state_->runtime, key));
+  return Watch(std::make_unique<Watch::State>(state_->runtime, client::path_of_key(key) + "?raw",
+                                              library::refuse_name("key", key)));
 }
 
 Watch::Watch(std::unique_ptr<State> state) : state_(std::move(state)) {}
@@ -155,15 +149,11 @@ Watch& Watch::operator=(Watch&& other) noexcept {
 }
 
 Expected<const Watch::Value*> Watch::try_next() {
-  for (;;) {
-    auto served = state_->changes.next();
-    if (!served) return served.error();
-    if (!*served) return nullptr;
-    Value value = (*served)->status == 200 ? Value(std::move((*served)->body)) : std::nullopt;
-    if (!state_->value || *state_->value != value) return &state_->value.emplace(std::move(value));
-  }
+  return state_->next([](const library::Served& served) -> Expected<Value> {
+    return served.status == 200 ? Value(served.body) : std::nullopt;
+  });
 }
 
-void Watch::stop() { state_->changes.stop(); }
+void Watch::stop() { state_->stop(); }
 
 }  // namespace bellwether

@@ -6,9 +6,9 @@
 #include <tuple>
 #include <utility>
 
-#include "library/changes.hpp"
 #include "library/client_state.hpp"
 #include "library/errand.hpp"
+#include "library/query_watch.hpp"
 #include "library/store_calls.hpp"
 
 namespace bellwether {
@@ -187,21 +187,14 @@ Expected<std::vector<Instance>> Client::try_find(std::string_view service) {
   return instances_in(*served);
 }
 
-class ServiceWatch::State {
+class ServiceWatch::State : public library::QueryWatch<std::vector<Instance>> {
  public:
-  State(std::shared_ptr<library::Runtime> runtime, std::string_view service)
-      : changes(std::move(runtime), query_for_service(service),
-                library::refuse_name("service's name", service)) {}
-
-  bool is_inherited() const { return changes.is_inherited(); }
-
-  library::Changes changes;
-  // This is what next() has returned last.
-  std::optional<std::vector<Instance>> instances;
+  using QueryWatch::QueryWatch;
 };
 
 ServiceWatch Client::watch_service(std::string_view service) {
-  return ServiceWatch(std::make_unique<ServiceWatch::State>(state_->runtime, service));
+  return ServiceWatch(std::make_unique<ServiceWatch::State>(state_->runtime, query_for_service(service),
+                                                            library::refuse_name("service's name", service)));
 }
 
 ServiceWatch::ServiceWatch(std::unique_ptr<State> state) : state_(std::move(state)) {}
@@ -214,17 +207,8 @@ ServiceWatch& ServiceWatch::operator=(ServiceWatch&& other) noexcept {
   return *this;
 }
 
-Expected<const std::vector<Instance>*> ServiceWatch::try_next() {
-  for (;;) {
-    const auto served = state_->changes.next();
-    if (!served) return served.error();
-    if (!*served) return nullptr;
-    auto found = instances_in(**served);
-    if (!found) return found.error();
-    if (state_->instances != *found) return &state_->instances.emplace(*std::move(found));
-  }
-}
+Expected<const std::vector<Instance>*> ServiceWatch::try_next() { return state_->next(instances_in); }
 
-void ServiceWatch::stop() { state_->changes.stop(); }
+void ServiceWatch::stop() { state_->stop(); }
 
 }  // namespace bellwether
