@@ -52,7 +52,7 @@ ClientError error_of_sending(ClientError::Kind kind, const std::string& why, con
           head + " the first " + std::to_string(in_doubt) + " may be stored or not, and no other one is"};
 }
 
-// Each log that has lost messages is named, and a doubt about any of them makes the whole `unknown`.
+// The error names each topic that has lost messages, and is `unknown` if any message is in doubt.
 ClientError both_failures(const ClientError& first, const ClientError& second) {
   const ClientError::Kind kind = second.kind() == ClientError::Kind::unknown ? second.kind() : first.kind();
   return {kind, std::string(first.what()) + ".\n" + second.what()};
@@ -60,7 +60,7 @@ ClientError both_failures(const ClientError& first, const ClientError& second) {
 
 }  // namespace
 
-// Every message asks this, so it is cheaper than to make and compare a Destination.
+// This runs for every message, so it avoids building and comparing a Destination.
 bool Appends::Queue::is_for(std::string_view log, const AppendOptions& wanted) const {
   return wanted.while_leading == nullptr && !options.lock && options.log == log &&
          options.part == wanted.part && options.has_named_groups != wanted.once.empty();
@@ -76,11 +76,11 @@ Expected<void> Appends::add(std::string_view log, std::string_view message, cons
   std::unique_lock lock(mutex_);
   for (;;) {
     if (is_closed_) return closed_error();
-    if (on_stored == nullptr && send_failure_) return tell_send_failure();
+    if (on_stored == nullptr && send_failure_) return report_send_failure();
     if (!chosen_ || !chosen_->is_for(log, options)) {
       if (auto chosen = choose_queue(log, options); !chosen) return chosen;
     }
-    // The client's thread is the one that makes room, so it must not wait for any.
+    // The client's thread frees the space, so it must not wait for any.
     if (chosen_->batches.has_room() || runtime_.is_own_thread()) break;
     has_room_.wait(lock);
   }
@@ -125,18 +125,18 @@ Expected<void> Appends::flush() {
   if (runtime_.is_own_thread()) return own_thread_error();
   std::unique_lock lock(mutex_);
   wait_for_all(lock);
-  if (send_failure_) return tell_send_failure();
+  if (send_failure_) return report_send_failure();
   return {};
 }
 
 void Appends::resume() {
   if (runtime_.is_inherited()) return;
   const std::lock_guard lock(mutex_);
-  if (is_send_failure_told_) send_failure_.reset();
+  if (is_send_failure_reported_) send_failure_.reset();
 }
 
-ClientError Appends::tell_send_failure() {
-  is_send_failure_told_ = true;
+ClientError Appends::report_send_failure() {
+  is_send_failure_reported_ = true;
   return *send_failure_;
 }
 
@@ -152,7 +152,8 @@ void Appends::close() {
 void Appends::wait_for_all(std::unique_lock<std::mutex>& lock) {
   std::vector<std::pair<QueuePtr, std::uint64_t>> goals;
   for (const auto& [destination, queue] : queues_) goals.emplace_back(queue, queue->added);
-  for (const auto& goal : goals) has_told_.wait(lock, [&goal] { return goal.first->told >= goal.second; });
+  for (const auto& goal : goals)
+    has_reported_.wait(lock, [&goal] { return goal.first->reported >= goal.second; });
 }
 
 // ---- the client's thread
@@ -196,7 +197,7 @@ void Appends::start_producer(const QueuePtr& queue) {
   // An idle producer is stopped, because each one has a connection.
   events.on_idle = [this, queue] { on_idle(*queue); };
   events.on_members = [this](const std::vector<std::string>& all) { runtime_.members().learn_all(all); };
-  events.on_waiting = [this](const std::string& why) { runtime_.tell_waiting(why); };
+  events.on_waiting = [this](const std::string& why) { runtime_.report_waiting(why); };
   client::AppenderOptions options = queue->options;
   options.seed = runtime_.next_seed();
   queue->producer = std::make_shared<client::Appender>(runtime_.executor(), runtime_.members(),
@@ -209,37 +210,39 @@ void Appends::on_stored(const QueuePtr& queue, const client::Acknowledgement& ac
   std::vector<Callback> due;
   // Each time that this thread locks the mutex, it may have to sleep until a fast writer releases it.
   std::unique_lock lock(mutex_);
-  const std::uint64_t first = queue->told;
+  const std::uint64_t first = queue->reported;
   auto& callbacks = queue->callbacks;
   for (; !callbacks.empty() && callbacks.front().message < first + acknowledgement.count;
        callbacks.pop_front())
     due.push_back(std::move(callbacks.front()));
-  if (due.empty()) queue->told += acknowledgement.count;
+  if (due.empty()) queue->reported += acknowledgement.count;
   pull(queue, std::move(lock));
-  if (due.empty()) return has_told_.notify_all();
+  if (due.empty()) return has_reported_.notify_all();
   for (const Callback& callback : due) {
     Stored stored{.part = acknowledgement.part};
     if (acknowledgement.offset) stored.offset = *acknowledgement.offset + (callback.message - first);
     callback.on_stored(stored);
   }
-  on_told(*queue, acknowledgement.count);
+  on_reported(*queue, acknowledgement.count);
 }
 
-// Fails all unacknowledged messages, of which the first `in_doubt` may be stored. Those that have not been
-// sent fail, too, so that no message is stored after one that is missing.
+// Fails all unacknowledged messages, of which the first `in_doubt` may be stored. Unsent messages fail, too,
+// so that no message is stored after one that is missing.
 void Appends::fail(Queue& queue, ClientError::Kind kind, const std::string& why, std::uint64_t in_doubt) {
   if (queue.producer) std::exchange(queue.producer, nullptr)->stop();
   std::unique_lock lock(mutex_);
   const std::deque<Callback> callbacks = std::exchange(queue.callbacks, {});
-  const std::uint64_t failed = queue.added - queue.told;
-  const auto is_in_doubt = [end = queue.told + in_doubt](const Callback& each) { return each.message < end; };
+  const std::uint64_t failed = queue.added - queue.reported;
+  const auto is_in_doubt = [end = queue.reported + in_doubt](const Callback& each) {
+    return each.message < end;
+  };
   queue.batches = {};
   if (failed > callbacks.size()) {
     const auto callbacks_in_doubt = static_cast<std::uint64_t>(std::ranges::count_if(callbacks, is_in_doubt));
     const ClientError error = error_of_sending(kind, why, queue.options.log, failed - callbacks.size(),
                                                in_doubt - callbacks_in_doubt);
     send_failure_ = send_failure_ ? both_failures(*send_failure_, error) : error;
-    is_send_failure_told_ = false;
+    is_send_failure_reported_ = false;
   }
   has_room_.notify_all();
   lock.unlock();
@@ -247,20 +250,20 @@ void Appends::fail(Queue& queue, ClientError::Kind kind, const std::string& why,
       ClientError(ClientError::Kind::unknown, why + ". The message may be stored or not");
   const Expected<Stored> not_stored = ClientError(kind, why + ". The message was not stored");
   for (const Callback& callback : callbacks) callback.on_stored(is_in_doubt(callback) ? unknown : not_stored);
-  on_told(queue, failed);
+  on_reported(queue, failed);
   on_idle(queue);
 }
 
-void Appends::on_told(Queue& queue, std::uint64_t messages) {
+void Appends::on_reported(Queue& queue, std::uint64_t messages) {
   const std::lock_guard lock(mutex_);
-  queue.told += messages;
-  has_told_.notify_all();
+  queue.reported += messages;
+  has_reported_.notify_all();
 }
 
 void Appends::on_idle(Queue& queue) {
   {
     const std::lock_guard lock(mutex_);
-    if (queue.told < queue.added) return;
+    if (queue.reported < queue.added) return;
     queues_.erase(queue.destination);
     chosen_.reset();
   }

@@ -35,11 +35,12 @@ class Appends : public std::enable_shared_from_this<Appends> {
                      Client::OnStored* on_stored);
   Expected<void> flush();
   void resume();
-  // Takes no more messages, and waits for those that it has. The client's own thread cannot wait, so there they fail.
+  // Refuses further messages and waits for the outstanding ones. On the client's thread, which cannot wait,
+  // the outstanding messages fail.
   void close();
 
  private:
-  // A log, a part, the session of a lead, and whether the messages have names.
+  // A topic, a partition, the session of a lead, and whether the messages have a `once` key.
   template <typename Text>
   using Destination = std::tuple<Text, std::optional<std::uint32_t>, Text, bool>;
   // Clang 14 cannot order a tuple of strings against one of views, as std::less<> would.
@@ -58,7 +59,7 @@ class Appends : public std::enable_shared_from_this<Appends> {
   };
 
   struct Queue {
-    // Returns false if either has a lead.
+    // Returns false whenever the queue or the message is fenced by a lead.
     bool is_for(std::string_view log, const AppendOptions& wanted) const;
 
     const Destination<std::string> destination;
@@ -66,16 +67,16 @@ class Appends : public std::enable_shared_from_this<Appends> {
     BatchQueue batches = {};
     // The callbacks of the unacknowledged messages, in order. The messages of send() have none.
     std::deque<Callback> callbacks = {};
-    // This many messages were added, and the outcomes of the first `told` have been reported.
+    // This many messages were added, and the outcomes of the first `reported` have been reported.
     std::uint64_t added = 0;
-    std::uint64_t told = 0;
+    std::uint64_t reported = 0;
     // Only the client's thread uses the producer.
     std::shared_ptr<client::Appender> producer = {};
   };
   using QueuePtr = std::shared_ptr<Queue>;
 
   Expected<void> choose_queue(std::string_view log, const AppendOptions& options);
-  ClientError tell_send_failure();
+  ClientError report_send_failure();
   void wait_for_all(std::unique_lock<std::mutex>& lock);
 
   void pull(const QueuePtr& queue, std::unique_lock<std::mutex> lock);
@@ -83,19 +84,19 @@ class Appends : public std::enable_shared_from_this<Appends> {
   void on_stored(const QueuePtr& queue, const client::Acknowledgement& acknowledgement);
   void fail(Queue& queue, ClientError::Kind kind, const std::string& why, std::uint64_t in_doubt);
   void on_idle(Queue& queue);
-  void on_told(Queue& queue, std::uint64_t messages);
+  void on_reported(Queue& queue, std::uint64_t messages);
   void fail_all();
 
   Runtime& runtime_;
   std::mutex mutex_;
   std::condition_variable has_room_;
-  std::condition_variable has_told_;
+  std::condition_variable has_reported_;
   std::map<Destination<std::string>, QueuePtr, ByViews> queues_;
-  // The queue of the last message, which is most often that of the next one.
+  // The queue of the last message, which the next message usually shares.
   QueuePtr chosen_;
   std::optional<ClientError> send_failure_;
-  // True once a call has returned all that send_failure_ says. Only then does resume() forget it.
-  bool is_send_failure_told_ = false;
+  // True once a call has returned the current send_failure_. Only then does resume() clear it.
+  bool is_send_failure_reported_ = false;
   bool is_closed_ = false;
 };
 

@@ -13,7 +13,7 @@ using client::BootClock;
 using std::chrono::milliseconds;
 
 constexpr milliseconds candidate_looks_again_after{60'000};
-// Nobody tells when a lock delay is over.
+// The cluster does not announce the end of a lock delay, so the candidate polls.
 constexpr milliseconds candidate_tries_again_after{500};
 constexpr milliseconds pause_after_failed_watch{50};
 
@@ -38,7 +38,7 @@ asio::awaitable<Result<client::HttpAnswer>> Candidacy::ask(client::HttpCall call
 asio::awaitable<Expected<Fence>> Candidacy::take(std::optional<milliseconds> wait) {
   cancellation_ = runtime_.closing();
   Expected<Fence> fence = co_await wait_for_turn(wait);
-  // A call that has failed may have locked the key all the same.
+  // A failed request may still have locked the key.
   if (!fence) co_await give_up();
   co_return fence;
 }
@@ -48,12 +48,12 @@ asio::awaitable<Expected<Fence>> Candidacy::wait_for_turn(std::optional<millisec
   for (bool has_told = false;;) {
     allow(runtime_.patience());
     Result<bool> is_held = co_await lock_.try_to_take();
-    // The revision that has locked the key is the fence's token, and the watch for its loss begins there.
+    // The revision that locked the key is the fencing token, and the watch for its loss starts there.
     if (is_held && *is_held) is_held = co_await lock_.read();
     if (!is_held) co_return error_of(runtime_, is_held.error());
     if (*is_held && BootClock::now() < ends())
       co_return Fence{lock_.key(), lock_.session(), lock_.modified()};
-    // The cluster was so slow that the lock may be lost already. The next try renews the session, and so finds out.
+    // The cluster was so slow that the lock may be lost. The next attempt finds out by renewing the session.
     if (*is_held) continue;
     const milliseconds left =
         wait ? *wait - std::chrono::floor<milliseconds>(BootClock::now() - begin) : milliseconds::max();
@@ -63,7 +63,7 @@ asio::awaitable<Expected<Fence>> Candidacy::wait_for_turn(std::optional<millisec
                                                          : "the last leader of " + printable(lock_.key()) +
                                                                " has died, and its lock delay runs";
       if (left <= milliseconds(0)) co_return ClientError(ClientError::Kind::not_leading, why);
-      runtime_.tell_waiting(why);
+      runtime_.report_waiting(why);
     }
     allow(2 * candidate_looks_again_after);
     if (lock_.is_held_by_other()) {
@@ -83,7 +83,7 @@ asio::awaitable<std::string> Candidacy::keep(Leadership& leadership, client::Can
     allow(ends() - BootClock::now());
     const auto until_renewal = std::chrono::ceil<milliseconds>(lock_.next_renewal() - BootClock::now());
     const bool renews = until_renewal <= milliseconds(0);
-    // A watch goes to one member. After it has failed, a read finds another one.
+    // A watch goes to one member. If it fails, a read finds another member.
     auto step = renews ? lock_.renew() : may_watch ? lock_.watch(until_renewal) : lock_.read();
     const Result<bool> is_held = co_await std::move(step);
     if (is_held && !*is_held)
@@ -93,7 +93,7 @@ asio::awaitable<std::string> Candidacy::keep(Leadership& leadership, client::Can
     may_watch = is_held.has_value();
     if (is_held) continue;
     trouble = is_held.error().what;
-    // To revoke a token ends its sessions.
+    // Revoking a token ends its sessions.
     if (client::is_refused(is_held.error()) || is_held.error().code == std::errc::operation_not_permitted)
       co_return trouble;
     co_await client::pause_for(pause_after_failed_watch, cancellation_);
@@ -104,7 +104,7 @@ asio::awaitable<std::string> Candidacy::keep(Leadership& leadership, client::Can
 
 asio::awaitable<void> Candidacy::give_up() {
   cancellation_ = client::Cancellation();
-  allow(std::min<milliseconds>(runtime_.patience(), farewell_within));
+  allow(std::min<milliseconds>(runtime_.patience(), release_timeout));
   co_await lock_.release();
 }
 

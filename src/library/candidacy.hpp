@@ -1,4 +1,4 @@
-// library/candidacy.hpp: takes the lock of one lead, keeps it, and gives it up.
+// library/candidacy.hpp: acquires, renews and releases the lock of one lead.
 // Threads: the client's thread.
 #pragma once
 
@@ -21,11 +21,11 @@ class Candidacy {
   Candidacy(const Candidacy&) = delete;
   Candidacy& operator=(const Candidacy&) = delete;
 
-  // Returns when the key is held. After an error nothing is left to give up.
+  // Returns when the lock is held. After an error there is nothing to release.
   asio::awaitable<Expected<Fence>> take(std::optional<std::chrono::milliseconds> wait);
-  // Returns until when the lock is surely ours.
+  // Returns the time until which the lock is certainly held.
   client::BootClock::time_point ends() const { return lock_.renewed() + ttl_; }
-  // Renews the lock and extends `leadership`, until the lock is lost or `ending` is cancelled. Returns why it was lost.
+  // Renews the lock and extends `leadership` until the lock is lost or `ending` is cancelled. Returns why.
   asio::awaitable<std::string> keep(Leadership& leadership, client::Cancellation ending);
   asio::awaitable<void> give_up();
 
@@ -37,10 +37,10 @@ class Candidacy {
   Runtime& runtime_;
   const std::chrono::milliseconds ttl_;
   client::KeyLock lock_;
-  // These two end the calls of the lock.
+  // The deadline and the cancellation of the lock's requests.
   std::chrono::steady_clock::time_point until_;
   client::Cancellation cancellation_;
-  // This member has served the last call, and gets the next one that waits for a change.
+  // The member that served the last request gets the next blocking query.
   std::string member_;
 };
 

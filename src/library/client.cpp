@@ -1,4 +1,4 @@
-// The life of a Client, and its calls that append.
+// Opening and closing a Client, and its calls that append.
 #include "bellwether/client.hpp"
 
 #include <utility>
@@ -16,7 +16,7 @@ Expected<Client> Client::try_open(ClientOptions options) {
   state->appends = std::make_shared<library::Appends>(*state->runtime);
   library::Runtime& own = *state->runtime;
   state->commands = std::make_shared<client::CommandSender>(
-      own.executor(), own.members(), [&own](const std::string& why) { own.tell_waiting(why); });
+      own.executor(), own.members(), [&own](const std::string& why) { own.report_waiting(why); });
   return Client(std::move(state));
 }
 

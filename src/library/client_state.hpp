@@ -1,4 +1,4 @@
-// library/client_state.hpp: what a Client consists of. Its calls are defined beside their subjects.
+// library/client_state.hpp: the state of a Client. Its calls are defined in one file for each subject.
 // Threads: any; the members are set once.
 #pragma once
 

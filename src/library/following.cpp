@@ -5,17 +5,17 @@
 
 #include "bellwether/client.hpp"
 #include "library/client_state.hpp"
-#include "library/inbox.hpp"
 #include "library/log_name.hpp"
-#include "library/place_keeper.hpp"
+#include "library/offset_committer.hpp"
+#include "library/prefetcher.hpp"
 #include "protocol/command.hpp"
 #include "protocol/log_message.hpp"
 
 namespace bellwether {
 namespace {
 
-// A program that ends while its cluster is away waits so long to leave its place there.
-constexpr std::chrono::milliseconds last_save_within{5'000};
+// If the cluster is unavailable, a Following that is destroyed waits this long to commit its offsets.
+constexpr std::chrono::milliseconds last_commit_timeout{5'000};
 
 std::optional<ClientError> refuse_following(std::string_view log, const FollowOptions& options) {
   const int beginnings = int{!options.reader.empty()} + int{options.offset.has_value()} +
@@ -61,21 +61,22 @@ class Following::State {
     client::TailOptions reading;
     reading.log = {std::string(log), options.part, beginning_of(options), options.reader};
     reading.follow = !options.stops_at_end;
-    inbox_ = std::make_shared<library::Inbox>(*runtime_, std::move(reading));
+    prefetcher_ = std::make_shared<library::Prefetcher>(*runtime_, std::move(reading));
     if (!options.reader.empty())
-      keeper_ = std::make_shared<library::PlaceKeeper>(*runtime_, options.reader, std::string(log));
-    // "The end" is that of this moment, so that the reader gets what the program appends next.
-    if (options.last && !invalid_ && !is_inherited() && !runtime_->is_own_thread()) inbox_->settle_place();
+      committer_ = std::make_shared<library::OffsetCommitter>(*runtime_, options.reader, std::string(log));
+    // The end is determined now, so that the consumer gets whatever the program appends next.
+    if (options.last && !invalid_ && !is_inherited() && !runtime_->is_own_thread())
+      prefetcher_->resolve_position();
   }
 
-  // The inbox and the keeper have sockets, so the client's thread destroys them.
+  // The prefetcher and the committer have sockets, so the client's thread destroys them.
   ~State() {
-    inbox_->stop();
-    if (keeper_ && !runtime_->is_own_thread())
-      (void)keeper_->wait_until_saved(std::min(last_save_within, runtime_->patience()),
-                                      library::PlaceKeeper::OnClose::go_on);
-    runtime_->post([inbox = std::move(inbox_), keeper = std::move(keeper_)] {
-      if (keeper) keeper->abandon();
+    prefetcher_->stop();
+    if (committer_ && !runtime_->is_own_thread())
+      (void)committer_->wait_until_committed(std::min(last_commit_timeout, runtime_->patience()),
+                                             library::OffsetCommitter::OnClose::go_on);
+    runtime_->post([prefetcher = std::move(prefetcher_), committer = std::move(committer_)] {
+      if (committer) committer->abandon();
     });
   }
   State(const State&) = delete;
@@ -86,44 +87,45 @@ class Following::State {
   Expected<const StoredMessage*> next() {
     if (is_inherited()) return library::inherited_error();
     if (invalid_) return *invalid_;
-    if (Expected<void> noted = note_done(); !noted) return noted.error();
-    if (inbox_->is_stopped()) return nullptr;
+    if (Expected<void> marked = mark_processed(); !marked) return marked.error();
+    if (prefetcher_->is_stopped()) return nullptr;
     while (taken_ == messages_.size()) {
       if (runtime_->is_own_thread()) return library::own_thread_error();
-      auto delivery = inbox_->take();
+      auto delivery = prefetcher_->take();
       if (!delivery) return delivery.error();
       if (!*delivery) return nullptr;
       unpack(std::move(**delivery));
     }
-    in_hand_ = &messages_[taken_++];
-    return in_hand_;
+    current_ = &messages_[taken_++];
+    return current_;
   }
 
   Expected<void> done() {
     if (is_inherited()) return library::inherited_error();
     if (runtime_->is_own_thread()) return library::own_thread_error();
-    if (Expected<void> noted = note_done(); !noted || !keeper_) return noted;
-    return keeper_->wait_until_saved(runtime_->patience(), library::PlaceKeeper::OnClose::give_up);
+    if (Expected<void> marked = mark_processed(); !marked || !committer_) return marked;
+    return committer_->wait_until_committed(runtime_->patience(), library::OffsetCommitter::OnClose::give_up);
   }
 
   void again() {
-    if (std::exchange(in_hand_, nullptr) != nullptr) taken_ -= 1;
+    if (std::exchange(current_, nullptr) != nullptr) taken_ -= 1;
   }
 
   void stop() {
-    if (!is_inherited()) inbox_->stop();
+    if (!is_inherited()) prefetcher_->stop();
   }
 
  private:
-  Expected<void> note_done() {
-    if (in_hand_ == nullptr) return {};
-    Expected<void> noted =
-        keeper_ ? keeper_->note(delivery_.log_id, in_hand_->part, in_hand_->offset + 1) : Expected<void>();
-    if (noted) in_hand_ = nullptr;
-    return noted;
+  Expected<void> mark_processed() {
+    if (current_ == nullptr) return {};
+    Expected<void> marked = committer_
+                                ? committer_->mark(delivery_.log_id, current_->part, current_->offset + 1)
+                                : Expected<void>();
+    if (marked) current_ = nullptr;
+    return marked;
   }
 
-  void unpack(library::Inbox::Delivery delivery) {
+  void unpack(library::Prefetcher::Delivery delivery) {
     delivery_ = std::move(delivery);
     messages_.clear();
     taken_ = 0;
@@ -134,15 +136,15 @@ class Following::State {
 
   const std::shared_ptr<library::Runtime> runtime_;
   const std::optional<ClientError> invalid_;
-  std::shared_ptr<library::Inbox> inbox_;
-  // Only a reader with a name has a keeper.
-  std::shared_ptr<library::PlaceKeeper> keeper_;
+  std::shared_ptr<library::Prefetcher> prefetcher_;
+  // Only a member of a consumer group commits offsets.
+  std::shared_ptr<library::OffsetCommitter> committer_;
   // The messages are views of the delivery.
-  library::Inbox::Delivery delivery_;
+  library::Prefetcher::Delivery delivery_;
   std::vector<StoredMessage> messages_;
   std::size_t taken_ = 0;
-  // The message that the program has got and that is not done yet.
-  const StoredMessage* in_hand_ = nullptr;
+  // The message that the program is processing, or null.
+  const StoredMessage* current_ = nullptr;
 };
 
 Following Client::follow(std::string_view log, const FollowOptions& options) {

@@ -1,5 +1,5 @@
-// The calls of a Client for keys. Reads go by HTTP to any member, and writes as numbered commands to the leader. Answers are parsed on
-// the caller's thread, so that a long list holds up no renewal.
+// A Client's calls for keys. Reads go to any member by HTTP, and writes to the leader as numbered commands.
+// Responses are parsed on the caller's thread, so that a long list delays no session renewal.
 #include <charconv>
 #include <nlohmann/json.hpp>
 #include <utility>
@@ -81,7 +81,7 @@ Expected<std::optional<KeyValue>> Client::try_get(std::string_view key, const Ke
   if (!served) return served.error();
   if (served->status == 404) return std::optional<KeyValue>();
   KeyValue found{.key = std::string(key), .value = std::move(served->body)};
-  // The index of one key is the revision that has changed it last.
+  // The index of a single key is the revision of its last change.
   const std::string index = client::index_of(*served);
   std::from_chars(index.data(), index.data() + index.size(), found.revision);
   return std::optional(std::move(found));
@@ -111,7 +111,8 @@ Expected<std::vector<KeyValue>> Client::try_list(std::string_view prefix, const 
   return found;
 }
 
-// Every put gives the key a new revision, also with the same value. Otherwise two calls of put_if() could succeed with one revision.
+// Every put gives the key a new revision, even with the same value. Otherwise two calls of put_if() could
+// succeed with the same revision.
 Expected<void> Client::try_put(std::string_view key, std::string_view value, const KeyOptions& options) {
   return without_value(write_key(*state_->runtime, *state_->commands, key,
                                  command::Put{.key = key, .value = value, .always = true}, options));

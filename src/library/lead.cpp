@@ -3,15 +3,15 @@
 #include <utility>
 
 #include "base/printable.hpp"
+#include "library/background_task.hpp"
 #include "library/candidacy.hpp"
 #include "library/client_state.hpp"
-#include "library/errand.hpp"
 #include "library/store_calls.hpp"
 
 namespace bellwether {
 namespace {
 
-// The handle and the client's thread share this.
+// The state that the handle shares with the client's thread.
 struct HeldLead {
   HeldLead(std::unique_ptr<library::Candidacy> won, Fence won_fence,
            std::function<void(std::string_view)> tell)
@@ -27,8 +27,8 @@ struct HeldLead {
   std::atomic<bool> is_released = false;
 };
 
-// A lead that is lost is not given up before the program says so. It may still be ending its work, and a lock that only could not be
-// renewed keeps the others away for some time more.
+// A lost lead is not released until the program says so. The program may still be finishing its work, and a
+// lock whose renewal has merely failed keeps other candidates away for a while longer.
 asio::awaitable<void> hold_lead(std::shared_ptr<HeldLead> held, client::Cancellation ending) {
   // Client::close() returns only when holds() is false.
   const client::Cancellation::Hook hook(ending, [&held] { held->leadership.end(); });
@@ -45,28 +45,28 @@ asio::awaitable<void> hold_lead(std::shared_ptr<HeldLead> held, client::Cancella
 class Lead::State {
  public:
   State(std::shared_ptr<library::Runtime> runtime, std::shared_ptr<HeldLead> won)
-      : held(std::move(won)), errand(std::move(runtime), [shared = held](client::Cancellation ending) {
+      : held(std::move(won)), task(std::move(runtime), [shared = held](client::Cancellation ending) {
           return hold_lead(shared, std::move(ending));
         }) {}
   ~State() { release(); }
 
-  bool is_inherited() const { return errand.is_inherited(); }
+  bool is_inherited() const { return task.is_inherited(); }
 
   void release() {
     if (is_inherited()) return;
     held->is_released = true;
     held->leadership.end();
-    errand.end();
+    task.end();
   }
 
   const std::shared_ptr<HeldLead> held;
-  const library::Errand errand;
+  const library::BackgroundTask task;
 };
 
 Expected<Lead> Client::try_lead(std::string_view key, const LeadOptions& options) {
   if (state_->is_inherited()) return library::inherited_error();
   if (auto error = library::refuse_name("key", key)) return *std::move(error);
-  // The cluster takes a TTL of 0 for none at all.
+  // To the cluster, a TTL of 0 means that the session never expires.
   if (options.ttl <= options.ttl.zero() || options.ttl > std::chrono::hours(24)) {
     return ClientError(ClientError::Kind::invalid, "a TTL of " + std::to_string(options.ttl.count()) +
                                                        " ms is not possible: take one of 10 s to 24 h");
@@ -90,9 +90,9 @@ Lead& Lead::operator=(Lead&& other) noexcept {
 
 bool Lead::holds() const { return state_ && !state_->is_inherited() && state_->held->leadership.holds(); }
 
-// To wait on the client's thread would hold up the renewals.
+// Waiting on the client's thread would delay the renewals.
 bool Lead::holds_after(std::chrono::milliseconds pause) const {
-  return holds() && (state_->errand.is_own_thread() || state_->held->leadership.holds_after(pause));
+  return holds() && (state_->task.is_own_thread() || state_->held->leadership.holds_after(pause));
 }
 
 const Fence& Lead::fence() const { return state_->held->fence; }

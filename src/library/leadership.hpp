@@ -1,4 +1,4 @@
-// library/leadership.hpp: whether a lead still holds, as the program's threads and the client's thread see it together.
+// library/leadership.hpp: whether a lead still holds, shared between the program's threads and the client's.
 // Threads: any.
 #pragma once
 
@@ -11,7 +11,8 @@
 
 namespace bellwether::library {
 
-// Each question reads the clock, so the answer is right also while the client's thread is held up. Once it is false it stays so.
+// Each call reads the clock, so its result is right even while the client's thread is stalled. A lead that
+// has ended never holds again.
 class Leadership {
  public:
   using Clock = client::BootClock;
@@ -37,7 +38,7 @@ class Leadership {
     return false;
   }
 
-  // Returns false, and changes nothing, if the lead has ended. Somebody may have been told so.
+  // Returns false and changes nothing if the lead has ended, because the program may have seen that.
   bool extend(Clock::time_point ends) {
     const std::lock_guard lock(mutex_);
     if (Clock::now() >= ends_) return false;

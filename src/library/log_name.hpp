@@ -1,4 +1,4 @@
-// library/log_name.hpp: checks the name of a log and the number of a part before anything is sent.
+// library/log_name.hpp: validates a topic's name and a partition's number before anything is sent.
 // Threads: no state.
 #pragma once
 
@@ -14,7 +14,7 @@
 
 namespace bellwether::library {
 
-// Returns nullopt if a cluster can have such a log and such a part.
+// Returns nullopt if both are valid.
 inline std::optional<ClientError> refuse_log_name(std::string_view log, std::optional<std::uint32_t> part) {
   if (!is_log_name(log)) {
     return ClientError(ClientError::Kind::invalid,

@@ -22,14 +22,14 @@ using Login = transport::Credentials::Renewal;
 // Times are counted in nanoseconds, which the longest durations would overflow.
 constexpr std::chrono::milliseconds patience_max = std::chrono::days(3650);
 
-// OpenSSL's exit handler would free its tables while a client's thread still uses them, and before the destructor of a global Client
-// has sent its last messages. The first use of OpenSSL in a process decides whether there is such a handler. That may be the program's
-// own, so this function runs before main() and before the constructors of global objects.
+// OpenSSL's exit handler would free its tables while a client's thread still uses them, and before the
+// destructor of a global Client has sent its last messages. The first use of OpenSSL decides whether there is
+// such a handler. The program may use OpenSSL itself, so this runs before any global constructor.
 [[gnu::constructor(101)]] void keep_openssl_at_exit() {
   OPENSSL_init_crypto(OPENSSL_INIT_NO_ATEXIT, nullptr);
 }
 
-// A text, and the name of the option or variable that has it.
+// A value, and the name of the option or environment variable that it comes from.
 struct Setting {
   std::string name;
   std::string text;
@@ -60,7 +60,7 @@ Expected<client::Members> members_of(const ClientOptions& options) {
   return client::Members(std::move(addresses));
 }
 
-// An empty variable is an error, so that a mistake in a deployment does not make the program speak without TLS.
+// An empty variable is an error, so that a mistake in a deployment does not turn off TLS.
 Expected<Login> login_of(const ClientOptions& options) {
   std::optional<Setting> token = option("token_file", options.token_file);
   std::optional<Setting> secret = option("secret_file", options.secret_file);

@@ -1,5 +1,5 @@
-// library/opening.hpp: makes a Runtime of a program's options and of the variables that Bellwether's own programs read, too.
-// Errors:  `invalid`, naming the option or the variable; `unavailable` if the process is out of threads or file descriptors.
+// library/opening.hpp: creates a Runtime from a program's options and Bellwether's environment variables.
+// Errors:  `invalid`, naming the option or variable; `unavailable` for lack of threads or file descriptors.
 // Threads: any, but none may change the environment meanwhile.
 #pragma once
 

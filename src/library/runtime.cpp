@@ -15,8 +15,8 @@
 namespace bellwether::library {
 namespace {
 
-// A thread begins with the signal mask of its maker (pthread_create(3)). The client's thread takes no signal: those of the program
-// belong to its own threads, and a write of OpenSSL to a dead member would raise SIGPIPE.
+// A thread inherits its creator's signal mask (pthread_create(3)). The client's thread blocks all signals:
+// they belong to the program's threads, and OpenSSL's write to a dead member would raise SIGPIPE.
 class SignalsBlocked {
  public:
   SignalsBlocked() {
@@ -51,7 +51,7 @@ ClientError inherited_error() {
 Runtime::Runtime(ClientOptions options, client::Members members)
     : options_(std::move(options)), members_(std::move(members)), seed_(std::random_device()()), io_(1) {
   http_ = std::make_shared<client::HttpClient>(executor(), members_, next_seed(),
-                                               [this](const std::string& why) { tell_waiting(why); });
+                                               [this](const std::string& why) { report_waiting(why); });
 }
 
 std::shared_ptr<Runtime> Runtime::start(ClientOptions options, client::Members members,
@@ -59,7 +59,7 @@ std::shared_ptr<Runtime> Runtime::start(ClientOptions options, client::Members m
   static const int not_watching = ::pthread_atfork(nullptr, nullptr, [] { ++fork_depth_of_process_; });
   if (not_watching != 0) throw std::system_error(not_watching, std::generic_category());
   std::unique_ptr<Runtime> runtime(new Runtime(std::move(options), std::move(members)));
-  // Asio opens its file descriptors for the first timer or socket. If there are none, the caller is to hear of it.
+  // Asio opens its file descriptors with the first timer or socket. If that fails, the caller has to know.
   const asio::steady_timer first(runtime->io_);
   const SignalsBlocked blocked;
   runtime->thread_ = std::thread(&Runtime::run, runtime.get(), std::move(login));
@@ -76,7 +76,7 @@ void Runtime::run(transport::Credentials::Renewal login) {
   if (is_orphan_) delete this;
 }
 
-// Work that was posted before runs first, so that handles which have just been destroyed tidy up.
+// Work that was posted earlier runs first, so that handles that were just destroyed can clean up.
 void Runtime::end(Runtime* runtime) {
   runtime->post([runtime] { runtime->io_.stop(); });
   if (runtime->is_own_thread()) {
@@ -113,7 +113,7 @@ std::string Runtime::patience_in_words() const {
   return ms % 1000 == 0 ? std::to_string(ms / 1000) + " s" : std::to_string(ms) + " ms";
 }
 
-void Runtime::tell_waiting(const std::string& why) const {
+void Runtime::report_waiting(const std::string& why) const {
   if (options_.on_waiting) options_.on_waiting(why);
 }
 

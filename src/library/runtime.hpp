@@ -1,8 +1,9 @@
-// library/runtime.hpp: the thread of one Client, on which all of its connections live, and the way from a program's threads to it.
-// The Client and each of its handles share the Runtime, and the last of them ends the thread. Nothing that lives on that thread may
-// own the Runtime, or it would never end.
-// The child of a fork() inherits the objects but not the thread, and their mutexes may be locked for ever. So every call of a handle
-// asks is_inherited() before it takes a mutex or waits, and every destructor begins with abandon_if_inherited().
+// library/runtime.hpp: the thread that runs all connections of one Client, and the way to hand work to it.
+// The Client and its handles share the Runtime, and the last owner ends the thread. Nothing that lives on
+// that thread may own the Runtime, or the thread would never end.
+// The child of a fork() inherits the objects but not the thread, and their mutexes may stay locked forever.
+// So every call of a handle checks is_inherited() before it locks a mutex or waits, and every destructor
+// begins with abandon_if_inherited().
 // Threads: any, unless a function says otherwise.
 #pragma once
 
@@ -33,7 +34,8 @@ ClientError inherited_error();
 
 class Runtime {
  public:
-  // An empty `login` speaks to an open cluster. Throws std::system_error if the process is out of threads or file descriptors.
+  // `login` is empty for a cluster without authentication. Throws std::system_error if the process is out of
+  // threads or file descriptors.
   static std::shared_ptr<Runtime> start(ClientOptions options, client::Members members,
                                         transport::Credentials::Renewal login);
 
@@ -42,15 +44,15 @@ class Runtime {
   std::string patience_in_words() const;
   bool is_own_thread() const { return std::this_thread::get_id() == thread_.get_id(); }
   bool is_closed() const { return is_closed_; }
-  // Returns true in the child of a fork() that came after start(). There post(), spawn() and close() do nothing.
+  // Returns true in the child of a fork() after start(), where post(), spawn() and close() do nothing.
   bool is_inherited() const { return fork_depth_ != fork_depth_of_process_.load(std::memory_order_relaxed); }
 
-  // Runs `work` on the client's thread later. That holds after close(), too, so that handles can tidy up.
+  // Schedules `work` on the client's thread. This works after close(), too, so that handles can clean up.
   void post(std::function<void()> work);
-  // Starts the coroutine that `make` returns on the client's thread later. `make` lives as long as the coroutine.
+  // Schedules the coroutine that `make` returns on the client's thread. `make` outlives the coroutine.
   void spawn(std::function<asio::awaitable<void>()> make);
-  // Runs the coroutine that `make` returns on the client's thread, and waits for it. So `make` may refer to the caller's variables. The
-  // coroutine bounds its own time by patience(), and ends early by closing().
+  // Runs the coroutine that `make` returns on the client's thread and waits for it, so `make` may refer to
+  // local variables. The coroutine has to time out after patience(), and to end early on closing().
   template <typename T, typename Make>
   Expected<T> wait_for(Make make);
 
@@ -64,7 +66,7 @@ class Runtime {
   client::HttpClient& http() { return *http_; }
   // Returns what close() cancels.
   const client::Cancellation& closing() const { return closing_; }
-  void tell_waiting(const std::string& why) const;
+  void report_waiting(const std::string& why) const;
   std::uint64_t next_seed() { return ++seed_; }
 
  private:
@@ -72,7 +74,7 @@ class Runtime {
   static void end(Runtime* runtime);
   void run(transport::Credentials::Renewal login);
 
-  // Each child of a fork() counts one more than its parent. To compare process ids would cost every message a system call.
+  // A child of fork() counts one more than its parent. Comparing process ids would need a system call.
   static inline std::atomic<unsigned> fork_depth_of_process_ = 0;
   const unsigned fork_depth_ = fork_depth_of_process_;
   ClientOptions options_;
@@ -82,15 +84,15 @@ class Runtime {
   std::atomic<bool> is_closed_ = false;
   // True if a callback has destroyed the last owner. The thread then destroys the Runtime when it ends.
   bool is_orphan_ = false;
-  // The handlers that are left in it refer to the members above, so it is destroyed first.
+  // Pending handlers refer to the members above, so the io_context is destroyed before them.
   asio::io_context io_;
-  // Its connections have to be closed while the io_context is there.
+  // The HTTP client's connections have to be closed while the io_context exists.
   std::shared_ptr<client::HttpClient> http_;
   std::thread thread_;
 };
 
-// Leaks the state of a handle in the child of a fork(). Its destructor would wait for a thread that is not there, and would shut down
-// connections that the parent still uses.
+// Leaks the state of a handle in the child of a fork(). The destructor would wait for a thread that does not
+// exist, and would shut down connections that the parent still uses.
 template <typename State>
 void abandon_if_inherited(std::unique_ptr<State>& state) {
   if (state && state->is_inherited()) static_cast<void>(state.release());

@@ -1,13 +1,13 @@
-// The calls of a Client for services. An announcement is a service with a TTL check (docs/services.md), on which the client's thread
-// reports. Such a service is as healthy as its check, also when the member is dead at which it was registered, and any member takes
-// the reports.
+// A Client's calls for services. An announcement is a service with a TTL check (docs/services.md), which the
+// client's thread updates at any member. The service stays healthy even if the member that registered it
+// dies.
 #include <algorithm>
 #include <nlohmann/json.hpp>
 #include <tuple>
 #include <utility>
 
+#include "library/background_task.hpp"
 #include "library/client_state.hpp"
-#include "library/errand.hpp"
 #include "library/query_watch.hpp"
 #include "library/store_calls.hpp"
 
@@ -23,7 +23,7 @@ std::string query_for_service(std::string_view service) {
   return "/v1/health/service/" + client::percent_encoded(service) + "?passing";
 }
 
-// An instance is registered at two members if a registration was repeated, or its program was started again. It is listed once.
+// After a retry or a restart, an instance may be registered at two members. It is listed only once.
 Expected<std::vector<Instance>> instances_in(const Served& served) {
   std::vector<Instance> found;
   try {
@@ -46,7 +46,8 @@ Expected<std::vector<Instance>> instances_in(const Served& served) {
   return found;
 }
 
-// A loopback address is of no use to other machines. But the member then runs on this machine, and knows under which name they reach it.
+// A loopback address is useless to other machines. But then the member runs on this machine, and knows the
+// name by which others reach it.
 std::string own_host_by(const Served& self) {
   if (!self.own_host.starts_with("127.") && self.own_host != "::1") return self.own_host;
   try {
@@ -56,7 +57,7 @@ std::string own_host_by(const Served& self) {
   }
 }
 
-// Registers one instance, reports on it, and withdraws it. It works on the client's thread.
+// Registers one instance, updates its check, and deregisters it, all on the client's thread.
 class Announcer {
  public:
   Announcer(library::Runtime& runtime, std::string_view service, Instance instance)
@@ -85,13 +86,13 @@ class Announcer {
       co_await client::pause_for(announcement_reports_every, ending);
       Expected<Served> served =
           co_await library::ask_store(runtime_, call_about("check/pass/service:", ""), ending);
-      // The cluster has removed the instance, since it was critical for a minute, or somebody has deregistered it.
+      // The instance was deregistered, by somebody else or because it was critical for a minute.
       if (served && served->status == 404)
         served = co_await library::ask_store(runtime_, registration(), ending);
       if (ending.is_cancelled()) break;
       const std::string why =
           served ? "" : "others may no longer find " + service_ + ": " + served.error().what();
-      if (why != std::exchange(trouble, why) && !served) runtime_.tell_waiting(why);
+      if (why != std::exchange(trouble, why) && !served) runtime_.report_waiting(why);
     }
     co_await withdraw();
   }
@@ -119,11 +120,11 @@ class Announcer {
     return found && std::ranges::find(*found, instance_.id, &Instance::id) != found->end();
   }
 
-  // A member removes its own instance with this id, or the only one. If several members have one, each has to be asked.
+  // A member removes its own instance with this id, or the only one. If several have one, each is asked.
   asio::awaitable<void> withdraw() {
     client::HttpTerms terms{
         .until = std::chrono::steady_clock::now() +
-                 std::min<std::chrono::milliseconds>(runtime_.patience(), library::farewell_within)};
+                 std::min<std::chrono::milliseconds>(runtime_.patience(), library::release_timeout)};
     const client::HttpCall removal = call_about("service/deregister/", "?force");
     const client::HttpCall look{.target = query_for_service(service_)};
     co_await runtime_.http().call(removal, terms);
@@ -154,9 +155,9 @@ std::optional<ClientError> refuse_instance(std::string_view service, const Insta
 
 }  // namespace
 
-class Announcement::State : public library::Errand {
+class Announcement::State : public library::BackgroundTask {
  public:
-  using Errand::Errand;
+  using BackgroundTask::BackgroundTask;
 };
 
 Expected<Announcement> Client::try_announce(std::string_view service, const Instance& instance) {

@@ -1,5 +1,4 @@
-// library/store_calls.hpp: what the calls for keys, leads and services share: the check of a name, and calls by HTTP with the
-// library's errors.
+// library/store_calls.hpp: validation of names, and HTTP requests that fail with the library's errors.
 // Threads: the coroutines run on the client's thread, and the other functions have no state.
 #pragma once
 
@@ -18,12 +17,12 @@ namespace bellwether::library {
 
 using Served = client::MemberResponse;
 
-// Each byte of a key may take three in the path of a call, and a node takes paths of 8 KiB.
+// Percent-encoding may triple the length of a key, and a node accepts paths of 8 KiB.
 constexpr std::size_t name_bytes_max = 2 * 1024;
-// A lead or an announcement that ends tries for so long to tell the cluster. After that its TTL does it.
-constexpr std::chrono::seconds farewell_within{5};
+// Releasing a lead or an announcement is tried for this long. After that, it expires by its TTL.
+constexpr std::chrono::seconds release_timeout{5};
 
-// Returns nullopt if the text can be a key or a service's name. `noun` says which of them it is meant to be.
+// Returns nullopt if the text is valid as a key or a service's name. `noun` names it in the error.
 std::optional<ClientError> refuse_name(std::string_view noun, std::string_view text);
 
 // Returns the error for a call that no member has served and that has changed nothing.

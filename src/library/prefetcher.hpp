@@ -1,6 +1,6 @@
-// library/inbox.hpp: reads a log ahead of the program's thread that handles its messages. When the inbox is full it hangs up, and it
-// goes on at the same place once half of it is taken. So a slow program holds nothing at a member.
-// Threads: the public functions are for any thread but the client's, which reads.
+// library/prefetcher.hpp: reads a topic ahead of the program's thread. When its buffer is full, it
+// disconnects, and it resumes once half is consumed. So a slow program uses no resources of a member.
+// Threads: the client's thread reads; any other thread may call the public functions.
 #pragma once
 
 #include <asio/awaitable.hpp>
@@ -18,20 +18,21 @@
 
 namespace bellwether::library {
 
-class Inbox : public std::enable_shared_from_this<Inbox> {
+class Prefetcher : public std::enable_shared_from_this<Prefetcher> {
  public:
-  static constexpr std::size_t inbox_bytes_max = 8 * 1024 * 1024;
+  static constexpr std::size_t prefetch_bytes_max = 8 * 1024 * 1024;
 
   struct Delivery {
     LogMessages messages;
     LogId log_id = no_log_id;
   };
 
-  Inbox(Runtime& runtime, client::TailOptions options) : runtime_(runtime), options_(std::move(options)) {}
+  Prefetcher(Runtime& runtime, client::TailOptions options)
+      : runtime_(runtime), options_(std::move(options)) {}
 
-  // Begins to read, and waits until the place of the first message is settled or the reading has failed.
-  void settle_place();
-  // Waits for messages. Returns nullopt at the end, and once the inbox is stopped.
+  // Starts reading, and waits until the first offset is determined or the read has failed.
+  void resolve_position();
+  // Waits for messages. Returns nullopt at the end of the topic, and after stop().
   Expected<std::optional<Delivery>> take();
   // The client's thread may call this, too.
   void stop();
@@ -43,7 +44,7 @@ class Inbox : public std::enable_shared_from_this<Inbox> {
   asio::awaitable<Result<Offset>> read_once_there_is_a_log();
   void make_tail();
   bool put(const LogMessages& messages);
-  void on_place();
+  void on_position();
   void on_reading_ended(const Result<Offset>& end);
 
   Runtime& runtime_;
@@ -53,14 +54,14 @@ class Inbox : public std::enable_shared_from_this<Inbox> {
   client::TailOptions options_;
   std::optional<client::Tail> tail_;
   client::Cancellation stopping_;
-  bool has_hung_up_ = false;
+  bool is_paused_ = false;
 
   std::mutex mutex_;
   std::condition_variable changed_;
   std::deque<Delivery> deliveries_;
   std::size_t bytes_ = 0;
   bool is_reading_ = false;
-  bool has_place_ = false;
+  bool has_position_ = false;
   bool is_at_end_ = false;
   std::optional<ClientError> error_;
 };

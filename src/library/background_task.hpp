@@ -1,4 +1,4 @@
-// library/errand.hpp: a coroutine that works on the client's thread for as long as a handle lives, and then tidies up.
+// library/background_task.hpp: a coroutine that runs on the client's thread for the lifetime of a handle.
 // Threads: any.
 #pragma once
 
@@ -13,21 +13,21 @@
 
 namespace bellwether::library {
 
-class Errand {
+class BackgroundTask {
  public:
-  // The Cancellation tells the work to tidy up and return, because of end() or because the client is closed.
+  // The Cancellation tells the work to clean up and return, after end() or when the client is closed.
   using Work = std::function<asio::awaitable<void>(client::Cancellation)>;
 
-  Errand(std::shared_ptr<Runtime> runtime, Work work) : runtime_(std::move(runtime)) {
+  BackgroundTask(std::shared_ptr<Runtime> runtime, Work work) : runtime_(std::move(runtime)) {
     const auto over = std::make_shared<std::promise<void>>();
     over_ = over->get_future();
     runtime_->spawn([&runtime = *runtime_, ending = ending_, work = std::move(work), over] {
       return run(runtime, ending, work, over);
     });
   }
-  ~Errand() { end(); }
-  Errand(const Errand&) = delete;
-  Errand& operator=(const Errand&) = delete;
+  ~BackgroundTask() { end(); }
+  BackgroundTask(const BackgroundTask&) = delete;
+  BackgroundTask& operator=(const BackgroundTask&) = delete;
 
   // Waits until the work has returned, unless this is the client's thread.
   void end() const {

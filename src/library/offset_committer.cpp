@@ -1,4 +1,4 @@
-#include "library/place_keeper.hpp"
+#include "library/offset_committer.hpp"
 
 #include <utility>
 
@@ -6,33 +6,33 @@
 
 namespace bellwether::library {
 
-PlaceKeeper::PlaceKeeper(Runtime& runtime, const std::string& reader, std::string log)
+OffsetCommitter::OffsetCommitter(Runtime& runtime, const std::string& reader, std::string log)
     : runtime_(runtime),
       log_(std::move(log)),
       commits_(reader, log_, client::OffsetCommits::IfPassed::succeeds) {}
 
 // ---- the program's threads
 
-Expected<void> PlaceKeeper::note(LogId log_id, std::uint32_t part, Offset next) {
+Expected<void> OffsetCommitter::mark(LogId log_id, std::uint32_t part, Offset next) {
   const std::lock_guard lock(mutex_);
   if (refusal_) return *refusal_;
   log_id_ = log_id;
-  if (part >= noted_.size()) noted_.resize(part + 1);
-  noted_[part] = next;
-  notes_ += 1;
-  if (!std::exchange(is_keeping_, true)) runtime_.spawn([self = shared_from_this()] { return self->keep(); });
+  if (part >= marked_.size()) marked_.resize(part + 1);
+  marked_[part] = next;
+  marks_ += 1;
+  if (!std::exchange(is_running_, true)) runtime_.spawn([self = shared_from_this()] { return self->run(); });
   return {};
 }
 
-Expected<void> PlaceKeeper::wait_until_saved(std::chrono::milliseconds within, OnClose on_close) {
+Expected<void> OffsetCommitter::wait_until_committed(std::chrono::milliseconds within, OnClose on_close) {
   std::unique_lock lock(mutex_);
-  const std::uint64_t goal = awaited_notes_ = notes_;
-  if (saved_notes_ < goal) runtime_.post([self = shared_from_this()] { self->hurry_.cancel(); });
+  const std::uint64_t goal = awaited_marks_ = marks_;
+  if (committed_marks_ < goal) runtime_.post([self = shared_from_this()] { self->hurry_.cancel(); });
   changed_.wait_for(lock, within, [&] {
-    return saved_notes_ >= goal || refusal_ || (on_close == OnClose::give_up && runtime_.is_closed());
+    return committed_marks_ >= goal || refusal_ || (on_close == OnClose::give_up && runtime_.is_closed());
   });
   if (refusal_) return *refusal_;
-  if (saved_notes_ >= goal) return {};
+  if (committed_marks_ >= goal) return {};
   return ClientError(ClientError::Kind::unknown,
                      "the cluster has not confirmed yet how far this reader has come in " + log_ +
                          (waiting_for_.empty() ? "" : ": " + waiting_for_));
@@ -40,12 +40,12 @@ Expected<void> PlaceKeeper::wait_until_saved(std::chrono::milliseconds within, O
 
 // ---- the client's thread
 
-void PlaceKeeper::abandon() {
+void OffsetCommitter::abandon() {
   abandoned_.cancel();
   hurry_.cancel();
 }
 
-asio::awaitable<void> PlaceKeeper::keep() {
+asio::awaitable<void> OffsetCommitter::run() {
   if (!http_) {
     http_ =
         std::make_shared<client::HttpClient>(runtime_.executor(), runtime_.members(), runtime_.next_seed(),
@@ -56,25 +56,25 @@ asio::awaitable<void> PlaceKeeper::keep() {
     changed_.notify_all();
   });
   std::unique_lock lock(mutex_);
-  while (saved_notes_ < notes_ && !refusal_ && !abandoned_.is_cancelled()) {
-    const std::uint64_t notes = notes_;
-    auto saving = save(log_id_, noted_);
+  while (committed_marks_ < marks_ && !refusal_ && !abandoned_.is_cancelled()) {
+    const std::uint64_t marks = marks_;
+    auto committing = commit(log_id_, marked_);
     lock.unlock();
-    const Expected<void> saved = co_await std::move(saving);
+    const Expected<void> committed = co_await std::move(committing);
     lock.lock();
-    if (saved) saved_notes_ = notes;
-    if (!saved && saved.error().kind() == ClientError::Kind::refused) refusal_ = saved.error();
+    if (committed) committed_marks_ = marks;
+    if (!committed && committed.error().kind() == ClientError::Kind::refused) refusal_ = committed.error();
     changed_.notify_all();
-    if (saved && awaited_notes_ > notes) continue;
+    if (committed && awaited_marks_ > marks) continue;
     lock.unlock();
     hurry_ = {};
-    co_await client::pause_for(saves_every, hurry_);
+    co_await client::pause_for(commit_interval, hurry_);
     lock.lock();
   }
-  is_keeping_ = false;
+  is_running_ = false;
 }
 
-asio::awaitable<Expected<void>> PlaceKeeper::save(LogId log_id, client::OffsetCommits::Offsets next) {
+asio::awaitable<Expected<void>> OffsetCommitter::commit(LogId log_id, client::OffsetCommits::Offsets next) {
   client::HttpTerms terms = terms_of(runtime_, abandoned_);
   const auto outcome = co_await commits_.commit(*http_, std::move(terms), log_id, std::move(next));
   if (outcome && outcome->status == 200) co_return Expected<void>();
@@ -86,8 +86,8 @@ asio::awaitable<Expected<void>> PlaceKeeper::save(LogId log_id, client::OffsetCo
                         "the cluster does not note how far this reader has come in " + log_ + ": " + why);
 }
 
-void PlaceKeeper::on_waiting(const std::string& why) {
-  runtime_.tell_waiting(why);
+void OffsetCommitter::on_waiting(const std::string& why) {
+  runtime_.report_waiting(why);
   const std::lock_guard lock(mutex_);
   waiting_for_ = why;
 }
