@@ -7,6 +7,7 @@
 #include <asio/co_spawn.hpp>
 #include <asio/io_context.hpp>
 #include <asio/ip/tcp.hpp>
+#include <asio/write.hpp>
 #include <exception>
 
 namespace bellwether::catalog {
@@ -17,10 +18,12 @@ using transport::Reach;
 
 class ProbeTest : public testing::Test {
  protected:
-  Finding look(const Vantage& vantage) {
+  Finding look(const Vantage& vantage, Check::Kind kind = Check::Kind::tcp) {
     Check check;
-    check.kind = Check::Kind::tcp;
-    check.target = "127.0.0.1:" + std::to_string(open.local_endpoint().port());
+    check.kind = kind;
+    check.method = "GET";
+    check.target = std::string(kind == Check::Kind::http ? "http://" : "") +
+                   "127.0.0.1:" + std::to_string(open.local_endpoint().port());
     check.timeout_ms = 5'000;
     Finding found;
     asio::co_spawn(io, probe(check, vantage), [&](const std::exception_ptr&, Finding finding) {
@@ -30,6 +33,12 @@ class ProbeTest : public testing::Test {
     io.restart();
     io.run();
     return found;
+  }
+  // The server keeps the connection open, so the check has to know by itself when it has read enough.
+  Finding look_at_response(const std::string& response) {
+    asio::ip::tcp::socket server(io);
+    open.async_accept(server, [&](std::error_code) { asio::write(server, asio::buffer(response)); });
+    return look({Reach::own, "127.0.0.1", {}}, Check::Kind::http);
   }
   bool was_reached() {
     std::error_code error;
@@ -45,6 +54,18 @@ class ProbeTest : public testing::Test {
 TEST_F(ProbeTest, AClientOnThisMachineMayNameItsPorts) {
   EXPECT_EQ(look({Reach::own, "127.0.0.1", {}}).health, Health::passing);
   EXPECT_TRUE(was_reached());
+}
+
+TEST_F(ProbeTest, AnHttpCheckShowsTheStatusAndTheBeginningOfTheBody) {
+  const Finding found = look_at_response("HTTP/1.0 200 OK\r\n\r\n" + std::string(10'000, 'x'));
+  EXPECT_EQ(found.health, Health::passing);
+  EXPECT_THAT(found.output, testing::EndsWith(": 200 OK Output: " + std::string(4096, 'x')));
+}
+
+TEST_F(ProbeTest, AnHttpCheckOfAnotherProtocolIsCritical) {
+  const Finding found = look_at_response("220 mail.example ESMTP\r\n");
+  EXPECT_EQ(found.health, Health::critical);
+  EXPECT_THAT(found.output, HasSubstr("no answer of HTTP"));
 }
 
 TEST_F(ProbeTest, AClientFromElsewhereOrFromNowhereMayNot) {
