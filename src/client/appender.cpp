@@ -299,7 +299,7 @@ AppendRequest Appender::request_for(const PendingGroup& group) const {
   request.to.part = options_.part;
   request.is_record_batch = key.has_value();
   request.messages = key ? keyed_group(group.messages, *key) : group.messages;
-  if (key && !options_.part) request.to.hash = records::murmur2(*key) & 0x7fff'ffff;
+  if (key && !options_.part) request.to.hash = records::hash_of_key(*key);
   return request;
 }
 

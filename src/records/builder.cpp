@@ -72,12 +72,6 @@ Bytes BatchBuilder::finish(Offset first) && {
   return Bytes::of(std::move(batch_));
 }
 
-Bytes make_batch(std::span<const Message> messages) {
-  BatchBuilder builder;
-  for (const Message& message : messages) builder.add(message);
-  return std::move(builder).finish();
-}
-
 MadeBatch batch_of_plain(const PlainSlice& slice) {
   std::span<const std::byte> rest = slice.group;
   for (std::uint32_t skipped = 0; skipped < slice.skip; ++skipped) {

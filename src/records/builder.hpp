@@ -36,9 +36,6 @@ class BatchBuilder {
   std::int64_t max_time_ms_ = no_time;
 };
 
-// Returns a batch of `messages`, which must not be empty.
-Bytes make_batch(std::span<const Message> messages);
-
 struct PlainSlice {
   // In a plain group, each message is a little-endian u32 length followed by that many bytes.
   std::span<const std::byte> group;

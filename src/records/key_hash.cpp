@@ -3,12 +3,11 @@
 #include <cstddef>
 #include <span>
 
-#include "base/assert.hpp"
 #include "base/little_endian.hpp"
 
 namespace bellwether::records {
 
-std::uint32_t murmur2(std::string_view key) {
+std::uint32_t hash_of_key(std::string_view key) {
   constexpr std::uint32_t seed = 0x9747b28c;
   constexpr std::uint32_t factor = 0x5bd1e995;
   auto rest = std::as_bytes(std::span(key));
@@ -23,12 +22,7 @@ std::uint32_t murmur2(std::string_view key) {
     hash *= factor;
   }
   hash = (hash ^ (hash >> 13)) * factor;
-  return hash ^ (hash >> 15);
-}
-
-std::uint32_t part_of_key(std::string_view key, std::uint32_t parts) {
-  BELLWETHER_ASSERT(parts > 0);
-  return (murmur2(key) & 0x7fffffff) % parts;
+  return (hash ^ (hash >> 15)) & 0x7fff'ffff;
 }
 
 }  // namespace bellwether::records

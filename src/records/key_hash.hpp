@@ -1,5 +1,5 @@
 // records/key_hash.hpp: maps a message key to a partition of a topic (LG3).
-// Source: MurmurHash2 (A. Appleby), with the seed and the modulo step of Kafka's Java client.
+// Source: MurmurHash2 (A. Appleby), with the seed and the mask of Kafka's Java client.
 #pragma once
 
 #include <cstdint>
@@ -7,9 +7,7 @@
 
 namespace bellwether::records {
 
-std::uint32_t murmur2(std::string_view key);
-
-// Returns the zero-based partition for `key` in a topic with `parts` partitions. `parts` must be positive.
-std::uint32_t part_of_key(std::string_view key, std::uint32_t parts);
+// Returns murmur2 without its highest bit. The partition is this number modulo the count of partitions.
+std::uint32_t hash_of_key(std::string_view key);
 
 }  // namespace bellwether::records

@@ -108,7 +108,7 @@ std::optional<Refusal> add_message_key(std::string_view key, AppendRequest& appe
   }
   append.messages = std::move(batch).finish();
   append.is_record_batch = true;
-  if (!append.to.part) append.to.hash = records::murmur2(key) & 0x7fff'ffffu;
+  if (!append.to.part) append.to.hash = records::hash_of_key(key);
   return std::nullopt;
 }
 

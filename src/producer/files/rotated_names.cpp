@@ -44,11 +44,6 @@ std::vector<std::string> names_before_rotation(std::string_view name) {
   return found;
 }
 
-bool is_rotated(std::string_view name, std::string_view log) {
-  return std::ranges::any_of(names_before_rotation(name),
-                             [&](const std::string& each) { return each == log; });
-}
-
 bool is_compressed(std::string_view name) {
   constexpr std::array endings = {".gz", ".xz", ".bz2", ".zst", ".lz4", ".zip", ".Z"};
   return std::ranges::any_of(endings, [&](const char* each) { return name.ends_with(each); });

@@ -11,7 +11,6 @@ namespace bellwether::producer::files {
 
 // The names that a log may have had before it was rotated to `name`; a name can be read in several ways.
 std::vector<std::string> names_before_rotation(std::string_view name);
-bool is_rotated(std::string_view name, std::string_view log);
 
 bool is_compressed(std::string_view name);  // app.log.2.gz
 bool has_wildcard(std::string_view pattern);

@@ -466,7 +466,7 @@ TEST_F(Appending, MessagesWithAKeyGoToTheLogInRecordBatchesThatFit) {
   options.key = std::string(60'000, 'k');
   cluster.member(0).instead_of_storing = [&](const AppendRequest& request) -> Packet {
     EXPECT_EQ(request.to.log, "orders");
-    EXPECT_EQ(request.to.hash.value_or(0) % 251, records::part_of_key(*options.key, 251));
+    EXPECT_EQ(request.to.hash, records::hash_of_key(*options.key));
     EXPECT_TRUE(request.is_record_batch);
     const auto header = records::check_batch(request.messages.span());
     EXPECT_TRUE(header && header->count == request.count);

@@ -8,6 +8,7 @@
 
 #include <random>
 
+#include "make_batch.hpp"
 #include "records/builder.hpp"
 #include "records/compression.hpp"
 #include "records/fields.hpp"
@@ -382,10 +383,7 @@ TEST(KeyHash, IsThatOfKafkasClients) {
                                                          {"abcd", 0xb11ab5f4},
                                                          {"customer-7", 0xb37a4cf7},
                                                          {"\xff\xfe\xfd\xfc\xfb", 0x1f3ca77f}};
-  for (const auto& [key, hash] : cases) {
-    EXPECT_EQ(murmur2(key), hash) << key;
-    EXPECT_EQ(part_of_key(key, 7), (hash & 0x7fffffff) % 7) << key;
-  }
+  for (const auto& [key, murmur2] : cases) EXPECT_EQ(hash_of_key(key), murmur2 & 0x7fffffff) << key;
 }
 
 TEST(MessageSet, BecomesABatchWithOrWithoutAWrapper) {

@@ -111,7 +111,7 @@ TEST(LogAppend, GivesEachLineTheKeyAndLeavesAMessageWithoutOnePlain) {
   const std::string_view key("k\0", 2);
   EXPECT_EQ(batch.message(1).key, key);
   EXPECT_EQ(batch.message(1).value, "b");
-  EXPECT_EQ(keyed.to.hash.value() % 7, records::part_of_key(key, 7));
+  EXPECT_EQ(keyed.to.hash.value(), records::hash_of_key(key));
   const AppendRequest plain = append_of("part=2");
   EXPECT_FALSE(plain.is_record_batch);
   EXPECT_EQ(plain.to.part, 2u);

@@ -11,10 +11,10 @@
 #include <string>
 #include <vector>
 
+#include "../../records/make_batch.hpp"
 #include "../../service/idle_service.hpp"
 #include "api/kafka/api_table.hpp"
 #include "api/kafka/server.hpp"
-#include "records/builder.hpp"
 #include "records/fields.hpp"
 
 namespace bellwether::kafka {

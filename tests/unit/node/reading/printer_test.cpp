@@ -13,8 +13,8 @@
 #include <string>
 #include <utility>
 
+#include "../../records/make_batch.hpp"
 #include "../entries.hpp"
-#include "records/builder.hpp"
 
 namespace bellwether::node::printer_test {
 namespace {

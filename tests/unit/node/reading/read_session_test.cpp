@@ -10,10 +10,10 @@
 #include <string>
 #include <vector>
 
+#include "../../records/make_batch.hpp"
 #include "../../service/fake_node.hpp"
 #include "protocol/entry_fields.hpp"
 #include "protocol/log_message.hpp"
-#include "records/builder.hpp"
 
 namespace bellwether::node::read_session_test {
 namespace {

@@ -2,8 +2,14 @@
 
 #include <gtest/gtest.h>
 
+#include <algorithm>
+
 namespace bellwether::producer::files::rotated_names_test {
 namespace {
+
+bool is_rotated(std::string_view name, std::string_view log) {
+  return std::ranges::count(names_before_rotation(name), log) > 0;
+}
 
 TEST(RotatedNames, AreThoseThatRotationsGive) {
   for (const char* name : {"app.log.1", "app.log.12", "app.log-20261221", "app.log-20261221-1766300000",
