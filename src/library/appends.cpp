@@ -1,6 +1,7 @@
 #include "library/appends.hpp"
 
 #include <algorithm>
+#include <iterator>
 #include <utility>
 #include <vector>
 
@@ -212,9 +213,9 @@ void Appends::on_stored(const QueuePtr& queue, const client::Acknowledgement& ac
   std::unique_lock lock(mutex_);
   const std::uint64_t first = queue->reported;
   auto& callbacks = queue->callbacks;
-  for (; !callbacks.empty() && callbacks.front().message < first + acknowledgement.count;
-       callbacks.pop_front())
-    due.push_back(std::move(callbacks.front()));
+  const auto end = std::ranges::lower_bound(callbacks, first + acknowledgement.count, {}, &Callback::message);
+  due.assign(std::move_iterator(callbacks.begin()), std::move_iterator(end));
+  callbacks.erase(callbacks.begin(), end);
   if (due.empty()) queue->reported += acknowledgement.count;
   pull(queue, std::move(lock));
   if (due.empty()) return has_reported_.notify_all();
