@@ -10,7 +10,7 @@ namespace bellwether::node {
 namespace {
 
 // A slice keeps its whole entry in memory, and is one more buffer of the socket's write. So small slices are
-// copied into one buffer.
+// copied into one buffer, unless the packet consists of one whole batch.
 constexpr std::size_t gathered_slice_bytes_max = 16 * limits::kib;
 // Skipping this many plain messages takes as long as visiting one record of the key-value store.
 constexpr std::uint32_t skipped_per_record = 128;
@@ -40,8 +40,9 @@ class GroupQueue::Piece {
     return true;
   }
   void add(const MessageRun& run) { messages_.runs.push_back(run); }
-  void add(Bytes slice) {
-    if (slice.size() <= gathered_slice_bytes_max) {
+  void add(Bytes slice, bool is_last_batch) {
+    const bool is_alone = is_last_batch && messages_.runs.empty();
+    if (slice.size() <= gathered_slice_bytes_max && !is_alone) {
       gathered += slice.text();
       return;
     }
@@ -122,7 +123,8 @@ std::uint32_t GroupQueue::add_plain(Piece& piece) {
     if (!piece.admit(1, end - position_)) break;
     position_ = end;
   }
-  piece.add(bytes.slice(begin, position_ - begin));
+  piece.add(bytes.slice(begin, position_ - begin),
+            items_.size() == 1 && begin == 0 && position_ == bytes.size());
   return walked_ - item.next;
 }
 

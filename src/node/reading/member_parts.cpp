@@ -85,6 +85,9 @@ void MemberParts::search(std::vector<storage::PartWant> wants, const storage::Gr
 }
 
 void MemberParts::read(std::vector<service::PartFrom> parts, const service::ReadLimits& limits, OnRead done) {
+  // The remembered result is so small that it needs no lease.
+  const auto kept = parts.size() == 1 && !is_ending_ ? span(parts.front().part) : std::nullopt;
+  if (const auto* same = kept ? last_read_.find(parts.front(), limits, *kept) : nullptr) return done(*same);
   admit({.parts = std::move(parts), .limits = limits, .done = std::move(done)});
 }
 
@@ -132,8 +135,11 @@ void MemberParts::read_within(ReadBudget& budget, Request request, Plan plan) {
   search(std::move(plan.wants), limits,
          [this, &budget, lease = lease, parts = std::move(plan.parts),
           done = std::move(request.done)](storage::GroupPicker& picker) mutable {
+           const Offset offset = parts.front().next;
            service::PartsRead read = finish_read(std::move(parts), picker);
            lease->resize(bytes_of_groups(read.groups));
+           if (read.parts.size() == 1 && lease->bytes() <= little_bytes_)
+             last_read_.remember(offset, picker.limits().wants_runs, read, lease->bytes());
            read.lease = std::move(lease);
            budget.end_read();
            done(std::move(read));

@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "node/engine/engine.hpp"
+#include "node/reading/last_read.hpp"
 #include "node/reading/part_search.hpp"
 #include "node/reading/part_waiters.hpp"
 #include "node/reading/read_budget.hpp"
@@ -83,6 +84,7 @@ class MemberParts {
   const std::size_t little_bytes_;
   std::list<std::shared_ptr<PartSearch>> searches_;
   std::unordered_map<PartId, Oldest> oldest_;
+  LastRead last_read_;
   bool is_ending_ = false;
 };
 

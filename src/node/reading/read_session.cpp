@@ -228,18 +228,21 @@ void ReadSession::on_all_read() {
 
 void ReadSession::wait_for_messages() {
   pause_ = Pause::for_messages;
-  auto woken = while_running([this] {
+  list_parts_to_read();
+  // The session owns the handle, so the callback cannot outlive it.
+  waiting_ = service_.logs()->wait(to_read_, grant_, [this] {
     was_woken_ = true;
     go_on();
   });
-  waiting_ = service_.logs()->wait(parts_to_read(), grant_, std::move(woken));
 }
 
 // Returns true if the topic is gone, or has new partitions that the session now reads, too.
 bool ReadSession::notice_changes() {
+  // A session that follows one partition learns of the removal from its next read.
+  if (is_following() && request_.part) return false;
   const state::NamedLog* log = service_.logs()->logs().find(log_);
   if (log == nullptr) return fail_removed(), true;
-  if (!is_following() || request_.part || log->parts.size() == cursors_.size()) return false;
+  if (!is_following() || log->parts.size() == cursors_.size()) return false;
   add_cursors(*log);
   send_place();
   go_on();
@@ -248,12 +251,11 @@ bool ReadSession::notice_changes() {
 
 // A following session reads all partitions, because one that was at its end a moment ago may now have a
 // message that precedes those of the others.
-std::vector<service::PartFrom> ReadSession::parts_to_read() const {
-  std::vector<service::PartFrom> parts;
+void ReadSession::list_parts_to_read() {
+  to_read_.clear();
   for (const Cursor& cursor : cursors_) {
-    if (is_following() || cursor.next < cursor.end) parts.push_back({cursor.part, cursor.next});
+    if (is_following() || cursor.next < cursor.end) to_read_.push_back({cursor.part, cursor.next});
   }
-  return parts;
 }
 
 ReadSession::Cursor& ReadSession::cursor_of(PartId part) {
@@ -262,7 +264,7 @@ ReadSession::Cursor& ReadSession::cursor_of(PartId part) {
 
 void ReadSession::read() {
   pause_ = Pause::for_callback;
-  asked_ = parts_to_read();
+  list_parts_to_read();
   const service::ReadLimits bounds{
       .bytes_max = std::min(limits::messages_answer_bytes_max, reader_->share()),
       .groups_max = GroupQueue::groups_max(reader_->forms()),
@@ -272,16 +274,16 @@ void ReadSession::read() {
     if (answer) return on_read(*std::move(answer));
     answer.error().code == ErrorCode::leaving ? end("leaving") : fail(answer.error());
   });
-  service_.logs()->read(asked_, bounds, grant_, std::move(done));
+  service_.logs()->read(to_read_, bounds, grant_, std::move(done));
 }
 
 void ReadSession::on_read(service::PartsRead read) {
   // A new partition may have messages that precede these batches, so the read is repeated.
   if (notice_changes()) return;
   bool is_damaged = false;
-  for (std::size_t at = 0; at < asked_.size(); ++at) {
+  for (std::size_t at = 0; at < to_read_.size(); ++at) {
     const service::PartRead& part = read.parts[at];
-    Cursor& cursor = cursor_of(asked_[at].part);
+    Cursor& cursor = cursor_of(to_read_[at].part);
     if (part.fault == service::PartFault::unknown) return fail_removed();
     if (is_following()) cursor.end = part.span.next;
     if (part.fault == service::PartFault::dropped) {
@@ -295,9 +297,9 @@ void ReadSession::on_read(service::PartsRead read) {
       cursor.next = std::max(cursor.next, std::min(part.next, cursor.end));
   }
   // Batches of other partitions may follow the damaged entry, and would overtake its messages.
-  if (is_damaged && (read.groups.empty() || asked_.size() > 1)) return wait_for_repair(read.damage);
+  if (is_damaged && (read.groups.empty() || to_read_.size() > 1)) return wait_for_repair(read.damage);
   repaired_by_.reset();
-  sent_bytes_ += (asked_.size() + read.groups.size()) * bytes_for_a_group;
+  sent_bytes_ += (to_read_.size() + read.groups.size()) * bytes_for_a_group;
   for (StoredGroup& group : read.groups) {
     take(std::move(group));
     if (phase_ == Phase::skipping && counted_ == 0) return begin_sending();

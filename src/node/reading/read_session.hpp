@@ -84,7 +84,7 @@ class ReadSession : public LogSession, public std::enable_shared_from_this<ReadS
   void on_all_read();
   void wait_for_messages();
   bool notice_changes();
-  std::vector<service::PartFrom> parts_to_read() const;
+  void list_parts_to_read();
   Cursor& cursor_of(PartId part);
   void read();
   void on_read(service::PartsRead read);
@@ -111,8 +111,8 @@ class ReadSession : public LogSession, public std::enable_shared_from_this<ReadS
   LogId log_ = no_log_id;
   // The cursors are ordered by partition number.
   std::vector<Cursor> cursors_;
-  // The last read has named these partitions.
-  std::vector<service::PartFrom> asked_;
+  // The last read or wait has named these partitions.
+  std::vector<service::PartFrom> to_read_;
   GroupQueue groups_;
   // The last read counts in the read budget until the connection has taken its messages (LG14).
   std::shared_ptr<void> lease_;

@@ -17,11 +17,11 @@ class TailReading::Queue : public TailReader {
   bool writes_text() const override { return true; }
   std::size_t share() const override { return share_; }
   void hold(std::size_t bytes) override { held_ = bytes; }
-  void add(const Packet& packet) override {
-    packets_.push_back(packet);
+  void add(Packet&& packet) override {
+    packets_.push_back(std::move(packet));
     if (on_more_) on_more_();
   }
-  void end(const Packet& packet) override { add(packet); }
+  void end(const Packet& packet) override { add(Packet(packet)); }
 
   std::optional<Packet> take() {
     if (packets_.empty()) return std::nullopt;

@@ -27,6 +27,7 @@ TextMessage text_of(const Stamp& stamp, const LogMessage& message) {
 ReadRequest read_request_of(const TailRequest& tail) {
   return {.log = std::string(messages_log_name),
           .log_id = messages_log,
+          .part = 0,
           .from = tail.from,
           .limit = tail.limit,
           .follow = tail.follow,
@@ -38,10 +39,10 @@ void TailAdapter::hold(std::size_t bytes) {
   client_->hold(session_bytes_ + escaping_bytes_);
 }
 
-void TailAdapter::add(const Packet& packet) {
+void TailAdapter::add(Packet&& packet) {
   if (const auto* place = std::get_if<ReadPlace>(&packet)) return add_place(*place);
-  const auto& messages = std::get<LogMessages>(packet);
-  request_.text ? add_as_text(messages) : add_messages(messages);
+  auto& messages = std::get<LogMessages>(packet);
+  request_.text ? add_as_text(messages) : add_messages(std::move(messages));
 }
 
 // The first place is news only to a follower that has named no offset. Later ones are keep-alives.
@@ -57,7 +58,7 @@ void TailAdapter::add_place(const ReadPlace& place) {
 }
 
 // The runs have one form, and follow one another, because `messages` has no gaps (LG13).
-void TailAdapter::add_messages(const LogMessages& messages) {
+void TailAdapter::add_messages(LogMessages&& messages) {
   Messages piece;
   piece.offset = messages.runs.front().offset;
   piece.is_detailed = messages.runs.front().is_detailed;
@@ -65,7 +66,7 @@ void TailAdapter::add_messages(const LogMessages& messages) {
   piece.times_ms.reserve(piece.count);
   for (const MessageRun& run : messages.runs)
     piece.times_ms.insert(piece.times_ms.end(), run.count, run.time_ms);
-  piece.body = messages.body;
+  piece.body = std::move(messages.body);
   next_ = piece.offset + piece.count;
   client_->add(Packet(std::move(piece)));
 }

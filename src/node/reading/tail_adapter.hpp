@@ -28,12 +28,12 @@ class TailAdapter : public TailReader, public std::enable_shared_from_this<TailA
   }
   std::size_t share() const override { return client_->share(); }
   void hold(std::size_t bytes) override;
-  void add(const Packet& packet) override;
+  void add(Packet&& packet) override;
   void end(const Packet& packet) override;
 
  private:
   void add_place(const ReadPlace& place);
-  void add_messages(const LogMessages& messages);
+  void add_messages(LogMessages&& messages);
   void add_as_text(const LogMessages& messages);
   void add_long_text(const LogMessages& message, std::size_t bytes);
 

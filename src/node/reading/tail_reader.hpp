@@ -19,7 +19,7 @@ class TailReader {
   virtual MessageForms forms() const { return MessageForms::mixed; }
   virtual std::size_t share() const = 0;     // bytes that may wait for it
   virtual void hold(std::size_t bytes) = 0;  // so many were read for it and are not handed to it yet
-  virtual void add(const Packet& packet) = 0;
+  virtual void add(Packet&& packet) = 0;
   // A reader of packets gets a long message as a line that was encoded on a worker, with the id of the reader's request.
   virtual std::string request_id() const { return {}; }
   virtual void add_line(Bytes) {}

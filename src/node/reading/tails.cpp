@@ -21,7 +21,7 @@ class ConnectionReader : public TailReader {
   bool is_full() const override { return connection_->is_output_full(slot_); }
   std::size_t share() const override { return connection_->output_share(); }
   void hold(std::size_t bytes) override { connection_->hold_beside(bytes); }
-  void add(const Packet& packet) override { connection_->answer_part(slot_, packet); }
+  void add(Packet&& packet) override { connection_->answer_part(slot_, packet); }
   std::string request_id() const override { return connection_->id_of(slot_); }
   void add_line(Bytes line) override { connection_->answer_line(slot_, std::move(line)); }
   void end(const Packet& packet) override { connection_->answer(slot_, packet); }

@@ -152,6 +152,26 @@ TEST_F(MemberPartsTest, ReadsTheDiskAndThenMemoryInTheOrderOfTheLog) {
   EXPECT_EQ(first.parts[0].next, 1u);
 }
 
+TEST_F(MemberPartsTest, ConsumersAtTheEndShareOneReadWhileItIsStillTheRightOne) {
+  start();
+  decide({{.part = 1}, {.part = 1}, {.part = 2}});
+  const auto count_and_lease = [&](service::PartFrom from, const service::ReadLimits& limits = {}) {
+    const service::PartsRead result = read({from}, limits);
+    return std::pair(static_cast<int>(result.groups.size()), result.lease != nullptr);
+  };
+  EXPECT_EQ(count_and_lease({one, 0}), std::pair(2, true));
+  EXPECT_EQ(count_and_lease({one, 0}), std::pair(2, false));
+  EXPECT_EQ(texts_of(read_->groups), texts_of(model_.groups_from({{one, 0}})));
+  EXPECT_EQ(count_and_lease({one, 0, 1}), std::pair(1, true));
+  EXPECT_EQ(count_and_lease({one, 0}, {.bytes_max = 1}), std::pair(1, true));
+  EXPECT_EQ(count_and_lease({one, 0}, {.groups_max = 1}), std::pair(1, true));
+  decide({{.part = 1}});
+  EXPECT_EQ(count_and_lease({one, 0}), std::pair(3, true));
+  EXPECT_EQ(count_and_lease({one, 0}, {.wants_runs = true}), std::pair(2, true));
+  EXPECT_EQ(count_and_lease({one, 1}, {.wants_runs = true}), std::pair(2, true));
+  EXPECT_EQ(count_and_lease({two, 0}), std::pair(1, true));
+}
+
 // Each of 200 fetches once read 8 MiB side by side, and no budget counted them.
 TEST_F(MemberPartsTest, OnlyAFewReadsAreAtTheDiskAtOnce) {
   model_.add_groups({{.part = 1}});

@@ -118,7 +118,7 @@ struct Listener : TailReader {
   bool is_full() const override { return pieces.size() >= pieces_max; }
   std::size_t share() const override { return share_bytes; }
   void hold(std::size_t bytes) override { held = bytes; }
-  void add(const Packet& packet) override {
+  void add(Packet&& packet) override {
     if (const auto* place = std::get_if<ReadPlace>(&packet)) return places.push_back(place->next);
     pieces.push_back(std::get<LogMessages>(packet));
     for_each_log_message(pieces.back(), [this](const Stamp& stamp, const LogMessage& message) {

@@ -270,7 +270,7 @@ TEST(TailAdapter, DoesNotCountAMessageThatAWorkerStillHasAsSent) {
     bool is_full() const override { return false; }
     std::size_t share() const override { return limits::mib; }
     void hold(std::size_t bytes) override { held = bytes; }
-    void add(const Packet&) override { ADD_FAILURE(); }
+    void add(Packet&&) override { ADD_FAILURE(); }
     void add_line(Bytes) override { ADD_FAILURE(); }
     void end(const Packet& packet) override { last = packet; }
     std::size_t held = 0;

@@ -1,0 +1,45 @@
+// node/reading/last_read.hpp: the result of the last small read that reached the end of one partition. All
+// consumers that keep up with a partition make the same read, so only the first of them has to search.
+// Threads: the I/O thread.
+#pragma once
+
+#include <algorithm>
+#include <cstddef>
+#include <vector>
+
+#include "service/part_reads.hpp"
+
+namespace bellwether::node {
+
+class LastRead {
+ public:
+  // `read` began at `offset` and has `bytes` in its batches.
+  void remember(Offset offset, bool has_runs, const service::PartsRead& read, std::size_t bytes) {
+    const service::PartRead& part = read.parts.front();
+    if (read.groups.empty() || part.fault != service::PartFault::none || part.next != part.span.next) return;
+    offset_ = offset;
+    has_runs_ = has_runs;
+    bytes_ = bytes;
+    read_.groups = read.groups;
+    read_.parts = read.parts;
+  }
+
+  // Returns null unless the remembered result is the one that this read would have.
+  const service::PartsRead* find(const service::PartFrom& from, const service::ReadLimits& limits,
+                                 const service::PartSpan& span) const {
+    const bool is_same = !read_.groups.empty() && from.part == read_.groups.front().part &&
+                         from.offset == offset_ && span == read_.parts.front().span &&
+                         limits.wants_runs == has_runs_;
+    const bool fits =
+        bytes_ <= std::min(from.bytes_max, limits.bytes_max) && read_.groups.size() <= limits.groups_max;
+    return is_same && fits ? &read_ : nullptr;
+  }
+
+ private:
+  Offset offset_ = 0;
+  bool has_runs_ = false;
+  std::size_t bytes_ = 0;
+  service::PartsRead read_;
+};
+
+}  // namespace bellwether::node
