@@ -34,6 +34,7 @@ class GroupQueue {
   // Queues the messages of the batch from the offset `first` on. `part` is the partition's number in its topic.
   void add(StoredGroup group, std::uint32_t part, Offset first);
   bool empty() const { return items_.empty(); }
+  bool has_unpacked() const { return unpacked_.has_value(); }
   std::size_t held_bytes() const {
     return bytes_ + items_.size() * sizeof(Item) + (unpacked_ ? unpacked_->bytes() : 0);
   }

@@ -194,7 +194,20 @@ bool ReadSession::send_piece() {
   const std::uint64_t until = sent_bytes_ + cheap_steps_bytes_max;
   for (int steps = 0; steps < 3 && sent_bytes_ < until && can_step(); ++steps) step();
   is_in_turn_ = false;
-  return can_step();
+  if (can_step()) return true;
+  if (!is_done() && pause_ == Pause::none) release_memory();
+  return false;
+}
+
+// A client that does not read must not make others wait for the read budget. Its connection counts the queued batches,
+// too, and those that far exceed its share are read again later. A half-sent record batch stays, and so does its lease,
+// because it would have to be decompressed again for each packet.
+void ReadSession::release_memory() {
+  if (groups_.has_unpacked()) return;
+  lease_.reset();
+  if (groups_.held_bytes() / 3 <= reader_->share()) return;
+  groups_ = {};
+  reader_->hold(0);
 }
 
 void ReadSession::step() {

@@ -79,6 +79,7 @@ class ReadSession : public LogSession, public std::enable_shared_from_this<ReadS
   bool send_piece() override;
   bool can_step() const { return !is_done() && pause_ == Pause::none && !reader_->is_full(); }
   void step();
+  void release_memory();
   bool is_following() const { return request_.follow && phase_ == Phase::sending; }
   bool has_unread() const;
   void on_all_read();
@@ -114,7 +115,7 @@ class ReadSession : public LogSession, public std::enable_shared_from_this<ReadS
   // The last read or wait has named these partitions.
   std::vector<service::PartFrom> to_read_;
   GroupQueue groups_;
-  // The last read counts in the read budget until the connection has taken its messages (LG14).
+  // The last read counts in the read budget while its messages are being sent (LG14).
   std::shared_ptr<void> lease_;
   std::shared_ptr<void> waiting_;
   // A partition has woken the session, which has not read since.

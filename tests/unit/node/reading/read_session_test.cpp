@@ -189,16 +189,31 @@ class ReadSessionTest : public testing::Test {
   bool wants_turn = false;
 };
 
-TEST_F(ReadSessionTest, KeepsTheLeaseOfAReadUntilItsReaderHasTakenTheMessages) {
-  ReadRequest request;
-  request.log = "orders";
-  request.follow = true;
-  open(request);
+// A hundred tails that never read once made every other reader wait for 20 s.
+TEST_F(ReadSessionTest, AClientThatDoesNotReadHoldsNoLeaseAndLittleMemory) {
+  const std::string large(100'000, 'x');
+  store(0, {large, large, large});
+  open({.log = "orders", .offsets = {3, 3}});
+  heard->share_bytes = 50'000;
+  for (heard->pieces_max = 1; heard->pieces_max <= 3; ++heard->pieces_max) {
+    take_turns();
+    EXPECT_EQ(member.stored.lease.use_count(), 1);
+    EXPECT_EQ(heard->held, 0u);
+  }
+  EXPECT_THAT(heard->messages, ElementsAre("0/3 " + large, "0/4 " + large, "0/5 " + large));
+}
+
+TEST_F(ReadSessionTest, KeepsTheLeaseOfARecordBatchUntilItsClientHasTakenTheMessages) {
+  const std::string value(100, 'v');
+  store(0, 3, records::make_batch(std::vector(3, records::Message{.value = value})), true);
+  open({.log = "orders", .offsets = {3, 3}, .follow = true});
+  heard->share_bytes = 50;
   heard->pieces_max = 1;
   take_turns();
   EXPECT_EQ(member.stored.lease.use_count(), 2);
   heard->pieces_max = SIZE_MAX;
   take_turns();
+  EXPECT_EQ(heard->messages.size(), 3u);
   EXPECT_EQ(member.stored.lease.use_count(), 1);
 }
 
@@ -313,7 +328,7 @@ TEST_F(ReadSessionTest, ASlowReaderGetsLargeMessagesUncopiedAndIsChargedForTheRe
   const std::string large(100'000, 'x');
   store(0, {large, large, large});
   open({.log = "orders", .offsets = {3, 3}});
-  heard->share_bytes = 50'000;
+  heard->share_bytes = 150'000;
   heard->pieces_max = 2;
   take_turns();
   ASSERT_EQ(heard->messages.size(), 2u);
