@@ -95,13 +95,12 @@ ArticleNode article_node(NodeId id, const std::string& address) {
 
 }  // namespace
 
-Dispatcher::Dispatcher(asio::io_context& io, OwnName own, StatusSource status, Engine& engine, Tails& tails,
+Dispatcher::Dispatcher(asio::io_context& io, OwnName own, Engine& engine, MemberService& service,
                        Inbound& inbound, Metrics& metrics, Events events)
     : io_(io),
       own_(std::move(own)),
-      status_(status),
       engine_(engine),
-      tails_(tails),
+      service_(service),
       inbound_(inbound),
       metrics_(metrics),
       events_(std::move(events)) {}
@@ -120,7 +119,7 @@ void Dispatcher::on_closed(const std::shared_ptr<transport::Connection>& connect
   closing_step.begin();
   const auto step = engine_.step();
   engine_.forget_all_of(*connection);
-  tails_.on_closed(*connection);
+  service_.tails().on_closed(*connection);
   if (const auto silent = inbound_.on_closed(*connection)) events_.on_silent(*silent);
 }
 
@@ -267,13 +266,19 @@ void Dispatcher::take(const Asker& asker, const MoveLeaderRequest& request) {
 }
 
 void Dispatcher::take(const Asker& asker, const RevokeRequest& request) {
-  events_.on_revoke(request, [asker](const Packet& done) { answer(asker, done); });
+  service_.revoke(request, [asker](const Packet& done) { answer(asker, done); });
 }
 
 // ---- questions
-void Dispatcher::take(const Asker& asker, const TailRequest& request) { tails_.add(asker, request); }
-void Dispatcher::take(const Asker& asker, const ReadRequest& request) { tails_.add(asker, request); }
-void Dispatcher::take(const Asker& asker, const BackupRequest& request) { tails_.add(asker, request); }
+void Dispatcher::take(const Asker& asker, const TailRequest& request) {
+  service_.tails().add(asker, request);
+}
+void Dispatcher::take(const Asker& asker, const ReadRequest& request) {
+  service_.tails().add(asker, request);
+}
+void Dispatcher::take(const Asker& asker, const BackupRequest& request) {
+  service_.tails().add(asker, request);
+}
 
 // Answered when it is on the disk, on this thread.
 void Dispatcher::take(const Asker& asker, const SnapshotRequest&) {
@@ -290,13 +295,9 @@ void Dispatcher::take(const Asker& asker, const SnapshotRequest&) {
   answer(asker, Packet(refusal(ErrorCode::retry, "nothing is decided here yet", "try again in a moment")));
 }
 
-void Dispatcher::take(const Asker& asker, const LeaderRequest&) { answer(asker, Packet(leader_of(status_))); }
-void Dispatcher::take(const Asker& asker, const StatusRequest&) {
-  answer(asker, Packet(status_of(status_, engine_.first_offset())));
-}
-void Dispatcher::take(const Asker& asker, const MembersRequest&) {
-  answer(asker, Packet(members_of(status_)));
-}
+void Dispatcher::take(const Asker& asker, const LeaderRequest&) { answer(asker, service_.leader()); }
+void Dispatcher::take(const Asker& asker, const StatusRequest&) { answer(asker, service_.status()); }
+void Dispatcher::take(const Asker& asker, const MembersRequest&) { answer(asker, service_.members()); }
 
 void Dispatcher::take(const Asker& asker, const ArticlePacket& packet) {
   const auto leader = leader_info(engine_.replica());

@@ -11,9 +11,8 @@
 
 #include "node/engine/engine.hpp"
 #include "node/links/inbound.hpp"
-#include "node/reading/tails.hpp"
+#include "node/member_service.hpp"
 #include "node/report/metrics.hpp"
-#include "node/report/status.hpp"
 #include "transport/connection.hpp"
 
 namespace bellwether::node {
@@ -25,11 +24,10 @@ class Dispatcher : public transport::PacketHandler {
     std::function<void(NodeId)> on_silent;       // the last connection of that member is gone
     std::function<void(const Accept&)> on_accept;
     std::function<void(NodeId, const HeartbeatRequest&)> on_heartbeat;
-    std::function<void(const RevokeRequest&, service::Service::OnAnswered)> on_revoke;
   };
 
-  Dispatcher(asio::io_context& io, OwnName own, StatusSource status, Engine& engine, Tails& tails,
-             Inbound& inbound, Metrics& metrics, Events events);
+  Dispatcher(asio::io_context& io, OwnName own, Engine& engine, MemberService& service, Inbound& inbound,
+             Metrics& metrics, Events events);
 
   void on_packet(const std::shared_ptr<transport::Connection>& connection, std::uint64_t slot,
                  Packet&& packet) override;
@@ -68,10 +66,9 @@ class Dispatcher : public transport::PacketHandler {
 
   asio::io_context& io_;
   OwnName own_;
-  StatusSource status_;
   Engine& engine_;
   std::optional<Engine::Step> batch_;  // of the packets that one read brought
-  Tails& tails_;
+  MemberService& service_;
   Inbound& inbound_;
   Metrics& metrics_;
   Events events_;

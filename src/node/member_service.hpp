@@ -13,7 +13,6 @@
 #include "node/reading/log_retention.hpp"
 #include "node/reading/tails.hpp"
 #include "node/report/election_history.hpp"
-#include "node/report/metrics.hpp"
 #include "node/report/status.hpp"
 #include "node/store/member_store.hpp"
 #include "node/store/revocations.hpp"
@@ -25,11 +24,10 @@ class MemberService : public service::Service {
  public:
   // For `keyring` and `on_revoked` see Revocations.
   MemberService(asio::io_context& io, StatusSource status, Engine& engine, const MemberStates& members,
-                Metrics& metrics, std::shared_ptr<access::Keyring> keyring, std::function<void()> on_revoked)
+                std::shared_ptr<access::Keyring> keyring, std::function<void()> on_revoked)
       : status_(status),
         engine_(engine),
         members_(members),
-        metrics_(metrics),
         tails_(io, engine, *this),
         logs_(io, status.self, engine, members, tails_),
         retention_(io, logs_),
@@ -61,11 +59,7 @@ class MemberService : public service::Service {
   }
   std::vector<Check> readiness() override;
   bool is_known_as(std::string_view host) override;
-  std::string metrics() override { return metrics_.text(); }
   LogMetrics log_metrics(const service::GrantPtr& grant) override;
-  void on_refused(Speaker speaker, ErrorCode reason) override {
-    metrics_.on_refused(Metrics::protocol_of(speaker), reason);
-  }
   void learn_revoked(OnAnswered done) override { revocations_.learn(std::move(done)); }
   void revoke(const RevokeRequest& request, OnAnswered done) {
     revocations_.revoke(request, std::move(done));
@@ -85,7 +79,6 @@ class MemberService : public service::Service {
   StatusSource status_;
   Engine& engine_;
   const MemberStates& members_;
-  Metrics& metrics_;
   Tails tails_;
   MemberLogs logs_;
   LogRetention retention_;

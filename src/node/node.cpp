@@ -98,10 +98,9 @@ Node::Node(asio::io_context& io, const Options& options, storage::DataDirectory&
       compactor_(io, engine_),
       catch_up_(identity_.id),
       member_states_(own_.id, own_.outside_address, options.heartbeat),
-      service_(io, status_source(options, door), engine_, member_states_, metrics, options.keyring,
+      service_(io, status_source(options, door), engine_, member_states_, options.keyring,
                events_.on_revoked),
-      dispatcher_(io, own_, status_source(options, door), engine_, service_.tails(), inbound_, metrics,
-                  dispatcher_events()),
+      dispatcher_(io, own_, engine_, service_, inbound_, metrics, dispatcher_events()),
       recovered_elsewhere_(options.seeds_are_given ? seed_addresses(options) : std::vector<std::string>()),
       rejoins_(options.rejoin),
       search_(io, seed_addresses(options),
@@ -172,9 +171,6 @@ Dispatcher::Events Node::dispatcher_events() {
     member_states_.on_heartbeat(from, heartbeat);
   };
   events.on_silent = [this](NodeId peer) { peers_.on_silent(peer); };
-  events.on_revoke = [this](const RevokeRequest& request, service::Service::OnAnswered done) {
-    service_.revoke(request, std::move(done));
-  };
   return events;
 }
 

@@ -5,6 +5,7 @@
 
 #include "access/fingerprint.hpp"
 #include "base/little_endian.hpp"
+#include "protocol/error_answer.hpp"
 #include "settings/suggestion.hpp"
 
 namespace bellwether::service {
@@ -41,12 +42,8 @@ void LogService::prepare(OnAnswered done) {
 
 void LogService::change(ChangeLogRequest request, const GrantPtr& grant, OnAnswered done) {
   if (auto refusal = refuse_change(grant, request)) return done(*std::move(refusal));
-  if (request.action != ChangeLogRequest::Action::prepare && !is_log_name(request.log)) {
-    ErrorAnswer error;
-    error.message = "that is no name of a log";
-    error.hint = log_name_rule;
-    return done(std::move(error));
-  }
+  if (request.action != ChangeLogRequest::Action::prepare && !is_log_name(request.log))
+    return done(refusal(ErrorCode::bad_packet, "that is no name of a log", std::string(log_name_rule)));
   change(std::move(request), std::move(done));
 }
 
@@ -79,13 +76,10 @@ ErrorAnswer LogService::no_such_log(std::string_view name, const GrantPtr& grant
     letters += known.size() * name.size();
   }
   const std::string meant = settings::nearest(name, names);
-  ErrorAnswer error;
-  error.code = ErrorCode::no_log;
-  error.message = "there is no log " + std::string(name);
-  error.hint = meant.empty()
-                   ? "a log is made by its first message; bellwetherctl logs shows those that are there"
-                   : "did you mean " + meant + "?";
-  return error;
+  return refusal(ErrorCode::no_log, "there is no log " + std::string(name),
+                 meant.empty()
+                     ? "a log is made by its first message; bellwetherctl logs shows those that are there"
+                     : "did you mean " + meant + "?");
 }
 
 const state::NamedLog* LogService::log_of(PartId part) const {

@@ -8,6 +8,7 @@
 #include "access/fingerprint.hpp"
 #include "base/little_endian.hpp"
 #include "base/printable.hpp"
+#include "protocol/error_answer.hpp"
 #include "protocol/program_write.hpp"
 
 namespace bellwether::service {
@@ -17,11 +18,7 @@ using access::Grant;
 using access::Right;
 
 ErrorAnswer denial(std::string message, std::string hint = {}) {
-  ErrorAnswer error;
-  error.code = ErrorCode::refused;
-  error.message = std::move(message);
-  error.hint = std::move(hint);
-  return error;
+  return refusal(ErrorCode::refused, std::move(message), std::move(hint));
 }
 
 // Each of these functions returns the missing permission, spelled as for `bellwetherctl token`, or nullopt if

@@ -1,13 +1,11 @@
 #include "service/service.hpp"
 
+#include "protocol/error_answer.hpp"
+
 namespace bellwether::service {
 
 ErrorAnswer not_joined_yet() {
-  ErrorAnswer error;
-  error.code = ErrorCode::no_leader;
-  error.message = "this node has not joined a cluster yet";
-  error.hint = "try again soon";
-  return error;
+  return refusal(ErrorCode::no_leader, "this node has not joined a cluster yet", "try again soon");
 }
 
 void Service::move_leader(NodeId member, const GrantPtr& grant, OnAnswered done) {

@@ -63,7 +63,7 @@ class Service {
   virtual std::vector<Check> readiness() = 0;
   // Whether that is the host of a member, or another name of this node; whatever the case of its letters.
   virtual bool is_known_as(std::string_view host) = 0;
-  virtual std::string metrics() = 0;  // Prometheus' text format, version 0.0.4
+  virtual std::string metrics() { return {}; }  // Prometheus' text format, version 0.0.4
   // The metrics by log and by reader, which follow those of metrics(). There may be thousands, so `text` has copies of all that
   // it needs, and may run on a worker (CA1). It names only the logs that the grant may use (LG8), and is empty at a
   // node that is no member yet.
@@ -73,21 +73,17 @@ class Service {
   };
   virtual LogMetrics log_metrics(const GrantPtr&) { return {}; }
   enum class Speaker { http, syslog };
-  virtual void on_refused(Speaker speaker,
-                          ErrorCode reason) = 0;  // what came in could not be done: to count it
+  // Counts a request that was refused.
+  virtual void on_refused(Speaker, ErrorCode) {}
   // To count a call by gRPC that has ended: "etcdserverpb.KV/Put", "OK".
-  virtual void on_grpc_call(std::string_view method, std::string_view code) {
-    static_cast<void>(method), static_cast<void>(code);
-  }
+  virtual void on_grpc_call(std::string_view /*method*/, std::string_view /*code*/) {}
   // Counts a call of Kafka's that has ended: "Produce", "NONE". Both names come from fixed lists, and never from a client. An
   // answer with several errors counts under its first one.
-  virtual void on_kafka_call(std::string_view call, std::string_view error) {
-    static_cast<void>(call), static_cast<void>(error);
-  }
+  virtual void on_kafka_call(std::string_view /*call*/, std::string_view /*error*/) {}
   // Counts a connection in Kafka's protocol, once when it begins and once when it ends.
-  virtual void on_kafka_connection(bool has_begun) { static_cast<void>(has_begun); }
+  virtual void on_kafka_connection(bool /*has_begun*/) {}
   // Writes a line for the operator into the node's log.
-  virtual void warn(const std::string& text) { static_cast<void>(text); }
+  virtual void warn(const std::string& /*text*/) {}
   // Calls `done` with Done once this node knows whose tokens were revoked while it was away, or with an ErrorAnswer.
   virtual void learn_revoked(OnAnswered done) { done(Done{}); }
   // Hands the leadership from this member to another one.

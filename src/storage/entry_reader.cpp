@@ -27,12 +27,6 @@ Result<std::vector<EntryPtr>> EntryReader::read_now(Index from, Index end, std::
   return tl::unexpected(explained(std::move(entries.error()), from <= map_.base().index));
 }
 
-void EntryReader::read_messages(Offset from, Index end, std::size_t bytes_max, LogStore::MessagesDone done) {
-  run_soon([this, from, end, bytes_max, done = std::move(done)] {
-    done(read_messages_now(from, end, bytes_max));
-  });
-}
-
 Result<EntriesFrom> EntryReader::read_messages_now(Offset from, Index end, std::size_t bytes_max) {
   const auto first = find(from, end);
   const auto is_dropped = [&] { return from < map_.base().next_offset; };

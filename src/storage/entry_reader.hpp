@@ -37,7 +37,6 @@ class EntryReader {
   EntryReader& operator=(const EntryReader&) = delete;
 
   void read(Index from, Index end, std::size_t bytes_max, LogStore::ReadDone done);
-  void read_messages(Offset from, Index end, std::size_t bytes_max, LogStore::MessagesDone done);
   void forget_before(std::uint64_t segment);    // their files are going
   void forget_repairs() { repairs_.forget(); }  // on its thread: there is a new one
   // Something else that is to be read, in its turn.
@@ -45,7 +44,7 @@ class EntryReader {
   // Drops the requests that wait: their `done` is not called.
   void stop() { thread_.stop_now(); }
 
-  // ---- for what runs on the reader thread
+  // ---- for what runs on the reader thread, or for a caller that never uses that thread
   Result<std::vector<EntryPtr>> read_now(Index from, Index end, std::size_t bytes_max);
   Result<EntriesFrom> read_messages_now(Offset from, Index end, std::size_t bytes_max);
   // Returns an entry before which all entries are older than `time_ms`.

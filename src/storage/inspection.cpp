@@ -92,13 +92,6 @@ std::string verify_base(const Inspection& inspection) {
   return checkpoint_name(base.index) + " is missing: it stands for the entries that were dropped";
 }
 
-Result<EntriesFrom> read_from(EntryReader& reader, Offset from, Index end) {
-  constexpr std::size_t bytes_max = 4 * 1024 * 1024;
-  std::promise<Result<EntriesFrom>> answer;
-  reader.read_messages(from, end, bytes_max, [&](auto entries) { answer.set_value(std::move(entries)); });
-  return answer.get_future().get();
-}
-
 }  // namespace
 
 Inspection inspect_log(Folder& folder) {
@@ -184,7 +177,7 @@ Result<void> visit_messages(Folder& folder, const LogReading& reading, Offset fr
   EntryReader reader(folder, *reading.map, {});
   const Index end = reading.state.decided() + 1;
   while (from < to) {
-    const auto found = read_from(reader, from, end);
+    const auto found = reader.read_messages_now(from, end, 4 * limits::mib);
     if (!found) return tl::unexpected(found.error());
     Offset offset = found->offset;
     for (const EntryPtr& entry : found->entries) {

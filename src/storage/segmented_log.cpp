@@ -100,7 +100,7 @@ void SegmentedLog::read(Index from, Index end, std::size_t bytes_max, ReadDone d
 }
 
 void SegmentedLog::read_messages(Offset from, Index end, std::size_t bytes_max, MessagesDone done) {
-  reader_.read_messages(from, end, bytes_max, std::move(done));
+  reader_.run_soon([=, this] { done(reader_.read_messages_now(from, end, bytes_max)); });
 }
 
 void SegmentedLog::write_repair(std::vector<replication::RepairedEntry> entries, RepairDone done) {

@@ -15,6 +15,7 @@
 #include "base/step_name.hpp"
 #include "base/wall_clock.hpp"
 #include "protocol/codec.hpp"
+#include "protocol/error_answer.hpp"
 #include "protocol/limits.hpp"
 #include "transport/client_hello.hpp"
 
@@ -40,14 +41,6 @@ void wake_at(Stream::Socket& socket, std::size_t bytes) {
 void acknowledge_at_once(Stream::Socket& socket) {
   const int on = 1;
   static_cast<void>(::setsockopt(socket.native_handle(), IPPROTO_TCP, TCP_QUICKACK, &on, sizeof on));
-}
-
-ErrorAnswer refused_login(std::string why, std::string hint) {
-  ErrorAnswer answer;
-  answer.code = ErrorCode::refused;
-  answer.message = std::move(why);
-  answer.hint = std::move(hint);
-  return answer;
 }
 
 std::optional<Login> login_in(std::string_view line) {
@@ -211,10 +204,10 @@ std::variant<Standing, ErrorAnswer> Doorkeeper::judge(const Login& login, Stream
   Standing standing;
   if (!login.token.empty()) {
     const auto grant = access::check_token(*keyring_, login.token);
-    if (!grant) return refused_login(grant.error().what, "make one with bellwetherctl token");
+    if (!grant) return refusal(ErrorCode::refused, grant.error().what, "make one with bellwetherctl token");
     if (grant->has_ended(wall_clock_ms()))
-      return refused_login("the token of " + grant->name() + " has ended",
-                           "make a new one with bellwetherctl token");
+      return refusal(ErrorCode::refused, "the token of " + grant->name() + " has ended",
+                     "make a new one with bellwetherctl token");
     standing.kind = Standing::Kind::program;
     standing.grant = *grant;
     standing.secret = *access::mark_in(login.token);
@@ -226,8 +219,8 @@ std::variant<Standing, ErrorAnswer> Doorkeeper::judge(const Login& login, Stream
   const bool is_proved = session.speaks_to_bellwether() && keys != nullptr &&
                          access::is_proof(*keys, link, session.exported(), login.proof);
   if (!is_proved)
-    return refused_login("this is no proof of the secret on this connection",
-                         "start the node with the same --secret");
+    return refusal(ErrorCode::refused, "this is no proof of the secret on this connection",
+                   "start the node with the same --secret");
   standing.kind = Standing::Kind::member;
   standing.link = link;
   standing.secret = session.authority;

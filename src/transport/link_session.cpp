@@ -4,6 +4,7 @@
 #include <utility>
 #include <variant>
 
+#include "protocol/error_answer.hpp"
 #include "protocol/limits.hpp"
 #include "transport/address.hpp"
 #include "transport/log_in.hpp"
@@ -45,12 +46,7 @@ asio::awaitable<std::optional<Packet>> LinkSession::greet(Hello hello, std::chro
   if (!is_open_) co_return std::nullopt;
   needs_plain_ = !login && login.error().code == std::errc::protocol_not_supported;
   if (!login && login.error().code != std::errc::protocol_error) co_return std::nullopt;  // it broke off
-  if (!login) {
-    ErrorAnswer why;
-    why.code = ErrorCode::refused;
-    why.message = std::move(login.error().what);
-    co_return Packet(std::move(why));
-  }
+  if (!login) co_return Packet(refusal(ErrorCode::refused, std::move(login.error().what)));
   const Packet greeting = std::move(hello);
   output_.push({*std::move(login) + encode(greeting).header, {}});
   spawn(socket_.get_executor(), shared_from_this(), &LinkSession::write_loop, "writing to a member");

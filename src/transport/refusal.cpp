@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "protocol/codec.hpp"
+#include "protocol/error_answer.hpp"
 #include "protocol/limits.hpp"
 #include "protocol/plain_json.hpp"
 #include "transport/coroutine.hpp"
@@ -15,16 +16,8 @@ namespace {
 
 constexpr std::size_t late_bytes_max = 1 * limits::mib;
 
-Packet error_of(ErrorCode code, std::string message, std::string hint) {
-  ErrorAnswer answer;
-  answer.code = code;
-  answer.message = std::move(message);
-  answer.hint = std::move(hint);
-  return answer;
-}
-
 std::string error_line(ErrorCode code, std::string message, std::string hint) {
-  return encode(error_of(code, std::move(message), std::move(hint))).header;
+  return encode(Packet(refusal(code, std::move(message), std::move(hint)))).header;
 }
 
 std::string unavailable(const Packet& why, bool has_body) {
@@ -98,8 +91,8 @@ asio::awaitable<void> refuse_speech(Stream& stream, Speech speech, ConnectionLim
 }
 
 asio::awaitable<void> refuse_busy(Stream& stream, std::string first_words, ConnectionLimits limits) {
-  const Packet why = error_of(ErrorCode::busy, "this node has all the connections that it takes",
-                              "try again later, or ask another member");
+  const Packet why = refusal(ErrorCode::busy, "this node has all the connections that it takes",
+                             "try again later, or ask another member");
   const auto speech = recognise(first_words).speech;
   // A client of Kafka would take the first four bytes of any text for a length, and reserve gigabytes (KAFKA-4090).
   if (speech == Speech::kafka) co_return;
@@ -120,23 +113,16 @@ asio::awaitable<void> refuse_plain(Stream& stream, Speech speech, ConnectionLimi
 }
 
 ErrorAnswer needs_tls() {
-  ErrorAnswer answer;
-  answer.code = ErrorCode::refused;
-  answer.message = "this node is closed to strangers, and takes nothing on a connection without TLS";
-  answer.hint =
-      "start a node with --secret FILE, a copy of the other members' secret file (while a cluster is being "
-      "closed, those "
-      "with the secret need --allow-open as well); give a program a token by --token; others use TLS and "
-      "send a token";
-  return answer;
+  return refusal(ErrorCode::refused,
+                 "this node is closed to strangers, and takes nothing on a connection without TLS",
+                 "start a node with --secret FILE, a copy of the other members' secret file (while a cluster "
+                 "is being closed, those with the secret need --allow-open as well); give a program a token "
+                 "by --token; others use TLS and send a token");
 }
 
 ErrorAnswer needs_login() {
-  ErrorAnswer answer;
-  answer.code = ErrorCode::refused;
-  answer.message = "this node takes no packet from somebody whom it does not know";
-  answer.hint = R"(send {"type":"login","token":"..."} first; bellwetherctl token makes a token)";
-  return answer;
+  return refusal(ErrorCode::refused, "this node takes no packet from somebody whom it does not know",
+                 R"(send {"type":"login","token":"..."} first; bellwetherctl token makes a token)");
 }
 
 asio::awaitable<void> refuse_by_packet(Stream& stream, ErrorAnswer why, ConnectionLimits limits) {

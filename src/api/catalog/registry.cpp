@@ -8,6 +8,7 @@
 #include "api/catalog/members.hpp"
 #include "base/random_name.hpp"
 #include "protocol/command.hpp"
+#include "protocol/error_answer.hpp"
 
 namespace bellwether::catalog {
 namespace {
@@ -18,11 +19,7 @@ using service::GrantPtr;
 using service::own_work;
 
 tl::unexpected<ErrorAnswer> refused(ErrorCode code, std::string message, std::string hint) {
-  ErrorAnswer answer;
-  answer.code = code;
-  answer.message = std::move(message);
-  answer.hint = std::move(hint);
-  return tl::unexpected(std::move(answer));
+  return tl::unexpected(refusal(code, std::move(message), std::move(hint)));
 }
 
 // Clients name a check by its id alone, so no two at one member have the same.

@@ -37,7 +37,6 @@ inline constexpr KnownError no_user{Code::invalid_argument, "user name is empty"
 inline constexpr KnownError login_failed{Code::invalid_argument,
                                          "authentication failed, invalid user ID or password"};
 inline constexpr KnownError lease_not_found{Code::not_found, "requested lease not found"};
-inline constexpr KnownError member_not_found{Code::not_found, "member not found"};
 inline constexpr KnownError permission_denied{Code::permission_denied, "permission denied"};
 inline constexpr KnownError no_space{Code::resource_exhausted, "mvcc: database space exceeded"};
 inline constexpr KnownError too_many_requests{Code::resource_exhausted, "too many requests"};

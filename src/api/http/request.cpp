@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "api/http/limits.hpp"
+#include "protocol/error_answer.hpp"
 
 namespace bellwether::http {
 namespace {
@@ -26,12 +27,7 @@ std::string_view Request::body() const {
 }
 
 Refusal refuse(int status, ErrorCode code, std::string message, std::string hint) {
-  Refusal refusal;
-  refusal.status = status;
-  refusal.why.code = code;
-  refusal.why.message = std::move(message);
-  refusal.why.hint = std::move(hint);
-  return refusal;
+  return {status, refusal(code, std::move(message), std::move(hint))};
 }
 
 bool is_same_word(std::string_view left, std::string_view right) {

@@ -89,7 +89,7 @@ std::uint64_t Engine::in_flight_bytes() const {
   return std::max<std::uint64_t>(store_.unsynced_bytes(), replica_.undecided_bytes());
 }
 
-// The leader holds in memory whatever its own disk or a majority's has not synced yet, so that amount is bounded.
+// The leader keeps in memory whatever is not yet synced here and by a majority, so that is bounded.
 bool Engine::admit(const Asker& asker, std::uint64_t bytes) {
   const bool fits = in_flight_bytes() < replication::Options{}.unsynced_bytes_max &&
                     (!replica_.is_established() || can_take(bytes));

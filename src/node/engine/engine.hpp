@@ -67,8 +67,8 @@ class Engine {
   // for moments only, while the log makes itself room: they have to wait then.
   bool can_take(std::uint64_t bytes) const;
 
-  // These functions submit a client's batch, or its commands, to the core. If the disks are too far behind, they tell the
-  // asker `busy` at once instead, and return nullopt.
+  // These functions submit a client's batch, or its commands, to the core. If the disks are too far behind,
+  // they tell the asker `busy` at once instead, and return nullopt.
   std::optional<replication::RequestId> append(Asker asker, const Group& group, Bytes messages,
                                                const replication::AppendTerms& terms,
                                                const AppendRequest* traced = nullptr);

@@ -20,9 +20,9 @@ const StepName backup_step("backup");
 
 BackupSession::BackupSession(asio::io_context& io, Engine& engine, std::shared_ptr<TailReader> reader,
                              const BackupRequest& request)
-    : io_(io),
+    : LogSession(std::move(reader)),
+      io_(io),
       engine_(engine),
-      reader_(std::move(reader)),
       read_index_(std::make_shared<ReadIndex>(io, engine, "try again when the cluster has a leader")),
       last_sent_(request.after),
       last_ballot_(request.ballot),
@@ -117,7 +117,7 @@ bool BackupSession::send_piece() {
   if (is_done_ || !is_started_ || is_reading_ || reader_->is_full()) return false;
   if (base_) return send_state();
   if (!entries_.empty()) return send_entries(std::exchange(entries_, {}));
-  if (last_sent_ >= upto_) return answer_last(Packet(Done())), false;
+  if (last_sent_ >= upto_) return send_last(Packet(Done())), false;
   const EntryCache& cache = engine_.cache();
   const Index next = last_sent_ + 1;
   const Index end = std::min(upto_ + 1, next + entries_per_packet_max);
@@ -182,12 +182,6 @@ void BackupSession::end(const std::string& reason) {
   if (is_done_) return;
   const ErrorCode code = error_code_from(reason).value_or(ErrorCode::leaving);
   fail(explain({code, nobody, {}, {}}, engine_.replica()));
-}
-
-void BackupSession::answer_last(const Packet& packet) {
-  abandon();
-  reader_->end(packet);
-  events.on_done();
 }
 
 void BackupSession::abandon() {

@@ -18,7 +18,6 @@
 #include "node/engine/engine.hpp"
 #include "node/reading/log_session.hpp"
 #include "node/reading/read_index.hpp"
-#include "node/reading/tail_reader.hpp"
 #include "protocol/packets.hpp"
 
 namespace bellwether::node {
@@ -29,7 +28,6 @@ class BackupSession : public LogSession, public std::enable_shared_from_this<Bac
                 const BackupRequest& request);
 
   void start() override;
-  std::uint64_t sent_bytes() const override { return sent_bytes_; }
   // A failed read has already ended the response.
   void on_readable() override {}
   void keep_alive() override {}
@@ -53,12 +51,9 @@ class BackupSession : public LogSession, public std::enable_shared_from_this<Bac
   void wait_for_turn(std::size_t bytes_held);
   std::size_t piece_bytes_max() const;
   void fail_dropped();
-  void fail(const ErrorAnswer& error) { answer_last(Packet(error)); }
-  void answer_last(const Packet& packet);
 
   asio::io_context& io_;
   Engine& engine_;
-  std::shared_ptr<TailReader> reader_;
   std::shared_ptr<ReadIndex> read_index_;
 
   // These two name the last entry that the backup has or was sent.
@@ -72,7 +67,6 @@ class BackupSession : public LogSession, public std::enable_shared_from_this<Bac
   // These two hold the result of the last read until it is sent.
   Bytes state_;
   std::vector<EntryPtr> entries_;
-  std::uint64_t sent_bytes_ = 0;
   bool is_started_ = false;
   bool is_reading_ = false;
   bool is_done_ = false;

@@ -7,9 +7,11 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <memory>
 #include <string>
 #include <utility>
 
+#include "node/reading/tail_reader.hpp"
 #include "protocol/limits.hpp"
 
 namespace bellwether::node {
@@ -29,6 +31,7 @@ class LogSession {
     std::function<void()> on_done;
   };
 
+  explicit LogSession(std::shared_ptr<TailReader> reader) : reader_(std::move(reader)) {}
   virtual ~LogSession() = default;
 
   virtual void start() = 0;
@@ -39,7 +42,7 @@ class LogSession {
     waits_for_turn_ = false;
     return send_piece();
   }
-  virtual std::uint64_t sent_bytes() const = 0;
+  std::uint64_t sent_bytes() const { return sent_bytes_; }
   // Is called when damaged entries have been repaired.
   virtual void on_readable() = 0;
   // Is called twice a second.
@@ -52,6 +55,17 @@ class LogSession {
 
   // The owner sets these before start().
   Events events;
+
+ protected:
+  void send_last(const Packet& packet) {
+    abandon();
+    reader_->end(packet);
+    events.on_done();
+  }
+  void fail(const ErrorAnswer& error) { send_last(Packet(error)); }
+
+  const std::shared_ptr<TailReader> reader_;
+  std::uint64_t sent_bytes_ = 0;
 
  private:
   virtual bool send_piece() = 0;

@@ -28,7 +28,10 @@ constexpr std::size_t cheap_steps_bytes_max = 32 * limits::kib;
 
 ReadSession::ReadSession(service::Service& service, std::shared_ptr<TailReader> reader, ReadRequest request,
                          service::GrantPtr grant)
-    : service_(service), reader_(std::move(reader)), request_(std::move(request)), grant_(std::move(grant)) {}
+    : LogSession(std::move(reader)),
+      service_(service),
+      request_(std::move(request)),
+      grant_(std::move(grant)) {}
 
 template <typename Function>
 auto ReadSession::while_running(Function function) {
@@ -162,6 +165,8 @@ void ReadSession::go_to_last(std::uint64_t count) {
 // at another one.
 void ReadSession::begin_sending() {
   phase_ = Phase::sending;
+  // A client that begins at the end waits for the very next message, and must hear if it has missed that.
+  for (Cursor& cursor : cursors_) cursor.is_named |= request_.from && cursor.next == cursor.end;
   send_place();
   go_on();
 }
@@ -199,9 +204,9 @@ bool ReadSession::send_piece() {
   return false;
 }
 
-// A client that does not read must not make others wait for the read budget. Its connection counts the queued batches,
-// too, and those that far exceed its share are read again later. A half-sent record batch stays, and so does its lease,
-// because it would have to be decompressed again for each packet.
+// A client that does not read must not make others wait for the read budget. Its connection counts the queued
+// batches, too, and those that far exceed its share are read again later. A half-sent record batch stays, and
+// so does its lease, because it would have to be decompressed again for each packet.
 void ReadSession::release_memory() {
   if (groups_.has_unpacked()) return;
   lease_.reset();
@@ -443,14 +448,6 @@ void ReadSession::fail_dropped(const Cursor& cursor, Offset first) {
 void ReadSession::fail_removed() {
   fail(refusal(ErrorCode::no_log, "the log " + request_.log + " was removed",
                "a log that gets this name again is another one, and begins at 0"));
-}
-
-void ReadSession::fail(const ErrorAnswer& error) { send_last(Packet(error)); }
-
-void ReadSession::send_last(const Packet& packet) {
-  abandon();
-  reader_->end(packet);
-  events.on_done();
 }
 
 void ReadSession::abandon() {

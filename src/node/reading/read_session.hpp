@@ -21,7 +21,6 @@
 
 #include "node/reading/group_queue.hpp"
 #include "node/reading/log_session.hpp"
-#include "node/reading/tail_reader.hpp"
 #include "service/log_service.hpp"
 #include "service/service.hpp"
 
@@ -38,7 +37,6 @@ class ReadSession : public LogSession, public std::enable_shared_from_this<ReadS
               service::GrantPtr grant);
 
   void start() override;
-  std::uint64_t sent_bytes() const override { return sent_bytes_; }
   void on_readable() override;
   void keep_alive() override;
   void end(const std::string& reason) override;
@@ -100,11 +98,8 @@ class ReadSession : public LogSession, public std::enable_shared_from_this<ReadS
 
   void fail_dropped(const Cursor& cursor, Offset first);
   void fail_removed();
-  void fail(const ErrorAnswer& error);
-  void send_last(const Packet& packet);
 
   service::Service& service_;
-  const std::shared_ptr<TailReader> reader_;
   const ReadRequest request_;
   const service::GrantPtr grant_;
   Phase phase_ = Phase::asking;
@@ -124,7 +119,6 @@ class ReadSession : public LogSession, public std::enable_shared_from_this<ReadS
   // This number grows while the session counts, and falls to 0 while it skips.
   std::uint64_t counted_ = 0;
   std::uint64_t sent_count_ = 0;
-  std::uint64_t sent_bytes_ = 0;
   Clock::time_point last_sent_;
   std::optional<Clock::time_point> repaired_by_;
 };

@@ -120,14 +120,6 @@ std::string way_out(const replication::Replica& replica) {
          ". The last resort, if a majority is lost for good: bellwetherctl recover, on one stopped node";
 }
 
-ErrorAnswer refusal(ErrorCode code, std::string message, std::string hint) {
-  ErrorAnswer answer;
-  answer.code = code;
-  answer.message = std::move(message);
-  answer.hint = std::move(hint);
-  return answer;
-}
-
 LeaderInfo member_info(const replication::Replica& replica, NodeId id) {
   const auto* member = replica.tail_state().members().find(id);
   return LeaderInfo{id, member == nullptr ? std::string() : member->address};

@@ -4,13 +4,11 @@
 
 #include <string>
 
-#include "protocol/packets.hpp"
+#include "protocol/error_answer.hpp"
 #include "replication/output.hpp"
 #include "replication/replica.hpp"
 
 namespace bellwether::node {
-
-ErrorAnswer refusal(ErrorCode code, std::string message, std::string hint = {});
 
 std::optional<LeaderInfo> leader_info(const replication::Replica& replica);
 LeaderInfo member_info(const replication::Replica& replica, NodeId id);

@@ -4,7 +4,6 @@
 #include <functional>
 #include <memory>
 #include <optional>
-#include <string>
 #include <string_view>
 #include <vector>
 
@@ -20,8 +19,6 @@ struct IdleService : Service {
   std::vector<Sighting> elections() override { return {}; }
   std::vector<Check> readiness() override { return {}; }
   bool is_known_as(std::string_view) override { return false; }
-  std::string metrics() override { return {}; }
-  void on_refused(Speaker, ErrorCode) override {}
 };
 
 struct IdleLogs : LogService {

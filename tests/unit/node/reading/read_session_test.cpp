@@ -217,6 +217,16 @@ TEST_F(ReadSessionTest, KeepsTheLeaseOfARecordBatchUntilItsClientHasTakenTheMess
   EXPECT_EQ(member.stored.lease.use_count(), 1);
 }
 
+TEST_F(ReadSessionTest, AFollowerThatBeganAtTheEndHearsThatItsFirstMessageWasDropped) {
+  read({.log = "orders", .part = 0, .from = last(0), .follow = true});
+  store(0, {"missed"});
+  store(0, {"kept"});
+  span(0).first = 4;
+  take_turns();
+  EXPECT_THAT(heard->messages, IsEmpty());
+  EXPECT_EQ(error().code, ErrorCode::offset_dropped);
+}
+
 TEST_F(ReadSessionTest, GoesOnFromEveryPlaceWithoutAGapOrADouble) {
   const std::vector<std::string> all = read({.log = "orders"});
   ASSERT_THAT(all, ElementsAre("1/0 a", "1/1 b", "0/0 c", "1/2 d", "0/1 e", "0/2 f"));
