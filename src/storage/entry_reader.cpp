@@ -108,7 +108,9 @@ Result<EntryReader::Place> EntryReader::find(Offset offset, Index end) {
 Result<EntryReader::Run> EntryReader::run_holding(Index index) {
   if (index <= map_.base().index) return not_there("entry " + std::to_string(index));
   const auto found = map_.holding(index);
-  if (!found) return not_there("entry " + std::to_string(index));
+  // A new leader may have replaced the entry while the read was queued. The replacement is not damaged just
+  // because it has not been synced yet.
+  if (!found || index >= found->place.live_end) return not_there("entry " + std::to_string(index));
   auto run = found->run;
   if (!run) {
     const auto segment = indexes_.of(found->place);

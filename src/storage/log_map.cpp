@@ -56,6 +56,7 @@ void LogMap::append(Index index, const Entry& entry, std::uint64_t position) {
   if (!std::exchange(has_first_, true)) {
     segments_.back().first = {.index = index, .offset = point.offset, .time_ms = point.time_ms};
   }
+  first_unsynced_ = std::min(first_unsynced_, index);
   newest_.append(point);
   newest_.parts().append(index, entry, position);
   tail_.append(entry);
@@ -154,6 +155,7 @@ SegmentPlace LogMap::end_segment(std::uint64_t end) {
 void LogMap::set_durable(std::uint64_t end) {
   const std::scoped_lock lock(mutex_);
   durable_ = end;
+  first_unsynced_ = SegmentIndex::no_end;
 }
 
 void LogMap::set_decided(Index decided) {
@@ -271,7 +273,7 @@ SegmentPlace LogMap::as_seen(const SegmentPlace& place) const {
   SegmentPlace seen = place;
   if (is_newest(place)) {
     seen.end = durable_;
-    seen.live_end = tail_.last() + 1;
+    seen.live_end = std::min(tail_.last() + 1, first_unsynced_);
   }
   return seen;
 }

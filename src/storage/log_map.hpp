@@ -102,6 +102,8 @@ class LogMap {
   Index checkpoint_ = 0;
   BaseMark base_;
   std::uint64_t durable_ = 0;
+  // The entries from this one on lie after `durable_`, so they cannot be read yet.
+  Index first_unsynced_ = SegmentIndex::no_end;
   bool has_first_ = false;  // the newest segment has appended or dropped something
 };
 

@@ -192,6 +192,24 @@ TEST_F(SegmentedLogTest, ReadsWhileASyncHangs) {
   EXPECT_TRUE(read(1, 2, 1000));
 }
 
+// After a power cut a node queued a read of its last entry for a candidate, which won without it and replaced
+// the entry. The read looked for the replacement before its sync, reported damage, and the node stopped.
+TEST_F(SegmentedLogTest, AReplacementThatIsNotSyncedYetIsNoDamage) {
+  write_durably({append(1, {batch(1, "one"), batch(2, "two"), batch(3, "three")})});
+  folder.hold_syncs();
+  const RecordNumber number = write({TruncateRecord{2}, append(2, {batch(2, "new"), batch(3, "newer")})});
+  folder.wait_until_a_sync_is_held();
+  EXPECT_EQ(read(1, 4, 1000).value().size(), 1u);
+  for (const Index index : {2u, 3u}) {
+    const auto early = read(index, 4, 1000);
+    ASSERT_FALSE(early);
+    EXPECT_EQ(early.error().code, std::errc::invalid_argument) << early.error().what;
+  }
+  folder.release_syncs();
+  ASSERT_TRUE(listener.wait_for_durable(number));
+  EXPECT_EQ(read(1, 4, 1000).value().size(), 3u);
+}
+
 TEST_F(SegmentedLogTest, AnEntryThatRottedSinceIsAnErrorOfThatReadAlone) {
   write_durably({append(1, {batch(1, "one"), batch(2, "two")})});
   const auto files = folder.folder();

@@ -8,6 +8,7 @@
 #include "storage/record_reader.hpp"
 #include "storage/recovery.hpp"
 #include "storage/segment_list.hpp"
+#include "world/violation.hpp"
 
 namespace bellwether::simulation {
 
@@ -169,6 +170,7 @@ Result<void> ByteDisk::write_and_sync(Records records) {
     do_some_jobs();
     const auto shared = std::make_shared<const Records>(std::move(batch));
     if (auto written = log_->writer().write({&shared, 1}); !written) return written;
+    read_before_sync(*shared);
     do_some_jobs();
     if (!log_->writer().has_to_sync()) continue;
     if (auto synced = log_->sync(); !synced) return tl::unexpected(std::move(synced.error()));
@@ -176,6 +178,16 @@ Result<void> ByteDisk::write_and_sync(Records records) {
   do_some_jobs();
   has_failed_ = false;
   return {};
+}
+
+// A read that was queued before a truncation may run between the write of the new entries and their sync.
+void ByteDisk::read_before_sync(const Records& written) {
+  const bool truncates = std::ranges::any_of(written, [](const NumberedRecord& numbered) {
+    return std::holds_alternative<replication::TruncateRecord>(numbered.record);
+  });
+  if (!truncates || is_harmed_ || misdirected_ != Misdirected::no) return;
+  if (read_back(log_->map().last()).damaged.contains(log_->map().last()))
+    throw Violation("S6: an entry that is not synced yet is reported as damaged");
 }
 
 void ByteDisk::do_some_jobs() {

@@ -104,6 +104,7 @@ class ByteDisk {
   std::vector<Place> places_of_entries(std::uint64_t before) const;
   bool flip_in_an_entry(storage::memory::Image image, std::uint64_t before);
   Result<void> write_and_sync(Records records);
+  void read_before_sync(const Records& written);
   Records take(std::size_t count);
   void do_some_jobs();
   void note_misdirected();
