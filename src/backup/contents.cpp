@@ -6,16 +6,22 @@
 
 #include "base/checksum.hpp"
 #include "base/little_endian.hpp"
+#include "state/tables.hpp"
 #include "storage/sealed_json.hpp"
 
 namespace bellwether::backup {
 namespace {
 
 constexpr std::uint64_t contents_version = 1;
-// This format has the same fields. Its number keeps older releases from restoring a log of which they understand only a part.
 constexpr std::uint64_t contents_version_with_logs = 2;
+constexpr std::uint64_t contents_version_with_configs = 3;
 
 }  // namespace
+
+std::uint64_t version_for_level(std::uint32_t level) {
+  if (level >= state::configs_level) return contents_version_with_configs;
+  return level == state::logs_level ? contents_version_with_logs : contents_version;
+}
 
 std::string encode_contents(const Contents& contents) {
   return storage::seal_json({{"cluster", contents.cluster},
@@ -32,19 +38,21 @@ std::string encode_contents(const Contents& contents) {
                              {"newest_file", contents.newest_file},
                              {"newest_end", contents.newest_end},
                              {"complete_to_ms", contents.complete_to_ms}},
-                            contents.has_logs ? contents_version_with_logs : contents_version);
+                            contents.version);
 }
 
 Result<Contents> decode_contents(std::string_view text) {
-  auto object = storage::open_sealed_json(text, contents_version);
-  const bool has_logs = !object && object.error().code == std::errc::not_supported;
-  if (has_logs) object = storage::open_sealed_json(text, contents_version_with_logs);
+  std::uint64_t version = contents_version;
+  auto object = storage::open_sealed_json(text, version);
+  while (!object && object.error().code == std::errc::not_supported &&
+         version < version_for_level(state::newest_level))
+    object = storage::open_sealed_json(text, ++version);
   if (!object) return tl::unexpected(object.error());
   storage::JsonFields fields(*object);
   Contents contents;
   contents.cluster = fields.text("cluster");
   contents.is_closed = fields.count("closed") != 0;
-  contents.has_logs = has_logs;
+  contents.version = version;
   contents.base = fields.count("base");
   contents.first_offset = fields.count("first_offset");
   contents.last = fields.count("last");

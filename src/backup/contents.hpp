@@ -19,8 +19,9 @@ inline constexpr const char* contents_name = "backup.json";
 struct Contents {
   std::string cluster;
   bool is_closed = false;  // the cluster served only those who log in
-  // The log has level 3, so it may have named logs and readers, and older releases must not touch the backup.
-  bool has_logs = false;
+  // All versions have the same fields. The number keeps older releases from touching a backup of which they
+  // understand only a part: version 2 has a log of level 3, and version 3 one of level 4.
+  std::uint64_t version = 1;
   Index base = 0;  // the entries up to it are missing, and the state behind them has a file; 0: none are
   Offset first_offset = 0;       // of the first message that is there
   Index last = 0;                // the last entry
@@ -40,5 +41,8 @@ Result<Contents> decode_contents(std::string_view text);
 
 // One sum over the sums of all entries in their order: it tells whether these entries belong together.
 std::uint64_t add_to_chain(std::uint64_t chain, std::uint64_t entry_sum);
+
+// Returns the version of a backup whose log has this level.
+std::uint64_t version_for_level(std::uint32_t level);
 
 }  // namespace bellwether::backup

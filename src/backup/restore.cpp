@@ -83,7 +83,8 @@ class Restoration {
                              .id = identity.id,
                              .token = identity.token,
                              .address = address_before_start,
-                             .priority = 0};
+                             .priority = 0,
+                             .level = replication::level_of_reset(state_)};
     auto written = log_->write(replication::PromiseRecord{ballot});
     if (written) written = add(make_entry(next(), ballot, now, reset));
     const EntryPtr moves = written ? replication::entry_that_moves_places(state_, ballot, now) : nullptr;

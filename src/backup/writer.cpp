@@ -98,7 +98,7 @@ Result<void> Writer::add_base(const SnapshotName& name, const Bytes& state) {
   contents_.base = contents_.last = name.index;
   contents_.last_ballot = name.last_ballot;
   contents_.first_offset = contents_.next_offset = state::next_offset_in(state.span());
-  contents_.has_logs = state::has_logs_in(state.span());
+  contents_.version = version_for_level(state::level_in(state.span()));
   return {};
 }
 
@@ -134,9 +134,7 @@ Result<void> Writer::add(std::span<const EntryPtr> entries) {
     for (const Bytes& piece : entry->encoded) pieces.push_back(piece.span());
     bytes += entry->encoded_bytes;
     contents_.next_offset += entry->message_count();
-    if (const auto* raise = std::get_if<RaiseLevel>(&entry->content);
-        raise && raise->level >= state::logs_level)
-      contents_.has_logs = true;
+    contents_.version = std::max(contents_.version, version_for_level(level_raised_by(entry->content)));
     contents_.chain = add_to_chain(contents_.chain, entry->sum);
   }
   if (auto written = file_->write(contents_.newest_end, pieces); !written) return written;

@@ -134,7 +134,7 @@ class Run {
     };
     events.on_entries = [&](const EntryRange& range, Index upto) { return add(range, upto); };
     const backup::Contents& has = writer_.contents();
-    client::BackupStream stream({.after = has.last, .ballot = has.last_ballot, .level = state::logs_level},
+    client::BackupStream stream({.after = has.last, .ballot = has.last_ballot, .level = state::newest_level},
                                 std::move(events));
     begun_at_ = has.last;
     const std::uint64_t now = wall_clock_ms();

@@ -8,6 +8,7 @@
 #include "node/reading/reading.hpp"
 #include "node/report/refusals.hpp"
 #include "protocol/limits.hpp"
+#include "protocol/topic_configs.hpp"
 
 namespace bellwether::node {
 namespace {
@@ -17,7 +18,7 @@ namespace {
 Packet outcome_of_making(const ChangeLogRequest& request, const state::NamedLog& log,
                          std::uint32_t default_parts) {
   if (log.parts.size() == request.parts.value_or(default_parts) &&
-      log.retain_ms == request.retain_ms.value_or(0))
+      log.retain_ms == request.retain_ms.value_or(0) && log.configs == edit_configs({}, request.config_edits))
     return Done{};
   return refusal(ErrorCode::log_exists, "there is a log " + log.name + " already");
 }
@@ -69,6 +70,16 @@ void MemberLogs::confirm(OnAnswered done) {
 }
 
 void MemberLogs::change(ChangeLogRequest request, OnAnswered done) {
+  // A leader of an older release would ignore the configs, and report success.
+  const replication::Replica& replica = engine_.replica();
+  for (const auto& [id, member] : replica.decided_state().members().all()) {
+    if (request.config_edits.empty() || replica.decided_state().has_configs()) break;
+    if (replica.level_of(id).value_or(state::configs_level) >= state::configs_level) continue;
+    return done(refusal(
+        ErrorCode::version,
+        name_of(id) + " (" + member.address + ") runs an older release, which cannot store topic configs",
+        "finish the upgrade first"));
+  }
   relay_.change_log(request, [this, request, done = std::move(done)](const Packet& answer) {
     const auto* error = std::get_if<ErrorAnswer>(&answer);
     if (error != nullptr && error->code == ErrorCode::unknown &&

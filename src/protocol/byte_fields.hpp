@@ -3,6 +3,7 @@
 //   numbers(a, b, ...)   integers, ids and enums: little-endian, each as wide as its type
 //   text, long_text      a u16 or a u32 length, and the bytes. A string_view shows the bytes that were read
 //   last_text            a text at the very end, which is left out if it is empty
+//   last_number          a u32 at the very end, which is left out if it is 0
 //   flag                 a u8 that is 0 or 1
 //   options(a, b, ...)   a u8 with a bit for each, the lowest first: a bool is set, or a std::optional has a value
 //   list                 a u32 count, and the fields of each item
@@ -45,6 +46,9 @@ class ByteWriter {
   void last_text(std::string_view value) {
     if (!value.empty()) text(value);
   }
+  void last_number(std::uint32_t value) {
+    if (value != 0) numbers(value);
+  }
   void flag(bool value) { options(value); }
   void options(const auto&... each) {
     unsigned bits = 0, at = 0;
@@ -82,6 +86,11 @@ class ByteReader {
     if (in_.left() == 0) return;
     text(value);
     require(!value.empty());
+  }
+  void last_number(std::uint32_t& value) {
+    if (in_.left() == 0) return;
+    numbers(value);
+    require(value != 0);
   }
   void flag(bool& value) { options(value); }
   void options(auto&... each) {

@@ -120,6 +120,9 @@ struct ResetCluster {
   std::string token;
   std::string address;
   std::uint32_t priority = 0;
+  // The log is raised to this level first, unless it is 0. An entry of its own could be left in the former
+  // cluster's log if the recovery is interrupted.
+  std::uint32_t level = 0;
   friend bool operator==(const ResetCluster&, const ResetCluster&) = default;
 };
 
@@ -146,6 +149,8 @@ struct SetLog {
   std::string name;
   std::uint32_t parts = 1;
   std::uint64_t retain_ms = 0;
+  // These are all configs of the topic (topic_configs.hpp). They need level 4.
+  std::string configs = {};
   friend bool operator==(const SetLog&, const SetLog&) = default;
 };
 struct RemoveLog {
@@ -163,6 +168,13 @@ struct TrimLog {
 using EntryContent =
     std::variant<Noop, Batch, RegisterProducer, InitCluster, AddMember, PromoteMember, RemoveMember,
                  UpdateMember, ResetCluster, Commands, RaiseLevel, SetLog, RemoveLog, TrimLog>;
+
+// Returns the level to which the entry raises the log, or 0.
+inline std::uint32_t level_raised_by(const EntryContent& content) {
+  if (const auto* raise = std::get_if<RaiseLevel>(&content)) return raise->level;
+  const auto* reset = std::get_if<ResetCluster>(&content);
+  return reset == nullptr ? 0 : reset->level;
+}
 
 struct Entry {
   Ballot ballot;              // of the leader that first appended it; never changes

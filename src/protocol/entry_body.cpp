@@ -124,6 +124,7 @@ void fields(auto& io, Is<ResetCluster> auto& reset) {
   io.text(reset.token);
   io.text(reset.address);
   io.numbers(reset.priority);
+  io.last_number(reset.level);
 }
 
 void fields(auto& io, Is<RaiseLevel> auto& raise) { io.numbers(raise.level); }
@@ -131,6 +132,7 @@ void fields(auto& io, Is<RaiseLevel> auto& raise) { io.numbers(raise.level); }
 void fields(auto& io, Is<SetLog> auto& set) {
   io.text(set.name);
   io.numbers(set.parts, set.retain_ms);
+  io.last_text(set.configs);
 }
 
 void fields(auto& io, Is<RemoveLog> auto& removal) { io.numbers(removal.id); }

@@ -9,10 +9,11 @@
 //   5 promote   u64 id
 //   6 remove    u64 id
 //   7 update    u64 id, string address, u32 priority
-//   8 reset     string cluster, string former, u64 epoch, u64 id, string token, string address, u32 priority
+//   8 reset     string cluster, string former, u64 epoch, u64 id, string token, string address, u32 priority,
+//               and u32 level unless it is 0
 //   9 commands  see entry.hpp
 //   10 level    u32 level
-//   11 set log  string name, u32 parts, u64 retain_ms
+//   11 set log  string name, u32 parts, u64 retain_ms, and string configs unless it is empty
 //   12 remove log  u64 id
 //   13 trim log u64 id, u32 count, and so many u64 first offsets
 //

@@ -29,6 +29,8 @@ constexpr std::size_t members_max = 64;
 constexpr std::size_t voters_max = 9;
 constexpr std::size_t log_name_bytes_max = 249;
 constexpr std::size_t log_parts_max = 256;
+// All of Kafka's topic configs with their default values take 1.3 KiB.
+constexpr std::size_t topic_configs_bytes_max = 2 * kib;
 // These two limits do not count `messages`.
 constexpr std::size_t logs_max = 1'000;
 constexpr std::size_t parts_max = 10'000;

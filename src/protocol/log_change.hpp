@@ -52,6 +52,8 @@ struct ChangeLogRequest {
   std::optional<std::uint64_t> retain_ms = {};
   // The new first offset of each part, by its number. An offset behind a part's end counts as its end, and none goes back.
   std::vector<Offset> firsts = {};
+  // The leader applies these edits (topic_configs.hpp), so concurrent changes of different configs all hold.
+  std::string config_edits = {};
 };
 
 // Where an append goes. The leader chooses the part, since only its table of logs is certain to be up to date (LG3).

@@ -78,6 +78,17 @@ Result<BatchHeader> check_batch(std::span<const std::byte> batch) {
   return header;
 }
 
+Bytes with_append_time(const Bytes& batch, std::int64_t time_ms) {
+  std::string copy(batch.text());
+  const unsigned attributes = load_big_endian<std::uint16_t>(batch.data() + at::attributes);
+  store_big_endian<std::uint16_t>(&copy[at::attributes],
+                                  static_cast<std::uint16_t>(attributes | one_time_bit));
+  store_big_endian<std::int64_t>(&copy[at::max_time], time_ms);
+  store_big_endian<std::uint32_t>(&copy[at::crc],
+                                  crc32c(std::as_bytes(std::span(copy)).subspan(at::attributes)));
+  return Bytes::of(std::move(copy));
+}
+
 std::array<std::byte, fetch_head_bytes> fetch_head(Offset first, std::size_t batch_bytes) {
   std::array<std::byte, fetch_head_bytes> head{};
   store_big_endian<std::uint64_t>(head.data(), first);

@@ -20,6 +20,7 @@
 #include <cstdint>
 #include <span>
 
+#include "base/bytes.hpp"
 #include "base/cost.hpp"
 #include "base/result.hpp"
 #include "protocol/ids.hpp"
@@ -63,6 +64,9 @@ Result<BatchHeader> read_header(std::span<const std::byte> batch);
 // Like `read_header`, but also verifies the CRC. `check_messages` validates the messages themselves (KA4).
 // Cost: about 0.1 ms per MiB.
 Result<BatchHeader> check_batch(std::span<const std::byte> batch);
+
+// Returns a copy of a valid batch in which every message has this timestamp (LogAppendTime).
+Bytes with_append_time(const Bytes& batch, std::int64_t time_ms);
 
 // Returns the bytes that replace the first `fetch_head_bytes` of a stored batch in a Fetch response: the base
 // offset, the length, and the leader epoch -1 (KA2). The CRC does not cover these fields, so the rest of the

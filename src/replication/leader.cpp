@@ -295,15 +295,20 @@ void Leader::await_commands(RequestId request, std::uint32_t count, const Comman
 bool Leader::raise_level(RequestId request, std::uint32_t level) {
   const std::string older = members_of_older_releases(level);
   if (older.empty()) {
-    append_entry(RaiseLevel{level});
+    // A cluster that begins to use topics gets level 4 at once if it can, which makes their ids unique.
+    const bool goes_further =
+        level == state::logs_level && members_of_older_releases(state::configs_level).empty();
+    append_entry(RaiseLevel{goes_further ? state::configs_level : level});
     return true;
   }
-  core_.refuse(request, ErrorCode::version,
-               (level == state::store_level
-                    ? "the store is used once every member runs a release that has it: "
-                    : "named logs, readers, Kafka's producers and a store of more than 256 MiB are "
-                      "served once every member runs a release that has them: ") +
-                   older);
+  core_.refuse(
+      request, ErrorCode::version,
+      (level == state::store_level ? "the store is used once every member runs a release that has it: "
+       : level == state::configs_level
+           ? "topic configs are stored once every member runs a release that has them: "
+           : "named logs, readers, Kafka's producers and a store of more than 256 MiB are "
+             "served once every member runs a release that has them: ") +
+          older);
   return false;
 }
 

@@ -96,6 +96,8 @@ void Leader::change_log(RequestId request, const ChangeLogRequest& change) {
   if (auto* answer = std::get_if<Answer>(&decision))
     return answer_once_confirmed(request, std::move(*answer));
   if (!take_room_for(change)) return core_.refuse(request, ErrorCode::disk_full);
+  const bool lacks_level = !change.config_edits.empty() && !core_.log.tail_state().has_configs();
+  if (lacks_level && !raise_level(request, state::configs_level)) return;
   seal();
   core_.waiters.add(core_.log.last() + 1, core_.promised, request, AdminDone{}, core_.now);
   if (change.action != ChangeLogRequest::Action::remove)

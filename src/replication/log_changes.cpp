@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "protocol/limits.hpp"
+#include "protocol/topic_configs.hpp"
 
 namespace bellwether::replication {
 namespace {
@@ -22,8 +23,12 @@ LogDecision decide_set(const state::Logs& logs, const state::NamedLog* log, cons
   const auto had = static_cast<std::uint32_t>(log == nullptr ? 0 : log->parts.size());
   const SetLog set{.name = change.log,
                    .parts = change.parts.value_or(log == nullptr ? default_parts : had),
-                   .retain_ms = change.retain_ms.value_or(log == nullptr ? 0 : log->retain_ms)};
-  if (log != nullptr && set.parts == had && set.retain_ms == log->retain_ms) return AdminDone{};
+                   .retain_ms = change.retain_ms.value_or(log == nullptr ? 0 : log->retain_ms),
+                   .configs = edit_configs(log == nullptr ? "" : log->configs, change.config_edits)};
+  if (set.configs.size() > limits::topic_configs_bytes_max)
+    return refused_change(ErrorCode::log_limit, "the configs of a topic may have 2 KiB together");
+  if (log != nullptr && set.parts == had && set.retain_ms == log->retain_ms)
+    return set.configs == log->configs ? LogDecision(AdminDone{}) : LogDecision(set);
   if (log != nullptr && log->id == messages_log)
     return refused_change(ErrorCode::bad_packet,
                           "the log messages has one part, and keeps what the nodes keep");

@@ -13,7 +13,7 @@
 
 namespace bellwether::replication {
 
-// Returns the id under which the numbered batch is to be judged and stored. The group's `offset` is the end of its partition.
+// Returns the id under which the numbered batch is to be judged and stored.
 inline std::uint64_t producer_after_recoveries(const state::Tables& tail, const Group& group) {
   if (tail.epoch() == 0) return group.number.producer;
   // This is a step of Knuth's linear congruential generator. The id 0 would stand for no producer.
@@ -30,12 +30,10 @@ inline std::uint64_t producer_after_recoveries(const state::Tables& tail, const 
     alias = alias_of(alias);
     if (judge(alias).placed.count > 0) latest = alias;
   }
-  // The state does not know where the recovery stands. But it was a change of the members, and it moved the partition's end (LG13).
   // Any other gap is the producer's own, and its batch must not overtake the missing ones.
   const auto [verdict, last] = judge(latest);
-  const bool follows_lost_batches = verdict == state::BatchNumbers::Judged::Verdict::gap &&
-                                    last.index < tail.members().changed_at() &&
-                                    group.offset > last.offset + state::offsets_passed_over;
+  const bool follows_lost_batches =
+      verdict == state::BatchNumbers::Judged::Verdict::gap && last.index < tail.recovered_at();
   return follows_lost_batches ? alias_of(latest) : latest;
 }
 

@@ -41,6 +41,10 @@ state::Tables tail_state_of(const StableState& log) {
   return tail;
 }
 
+std::uint32_t level_of_reset(const state::Tables& before) {
+  return before.has_logs() ? state::configs_level : 0;
+}
+
 Result<ResetCluster> reset_for(const StableState& log, NodeId self, const std::string& former,
                                const std::string& cluster) {
   const std::string name = name_of(self);
@@ -69,7 +73,8 @@ Result<ResetCluster> reset_for(const StableState& log, NodeId self, const std::s
                       .id = self,
                       .token = own->token,
                       .address = own->address,
-                      .priority = own->priority};
+                      .priority = own->priority,
+                      .level = level_of_reset(tail)};
 }
 
 // All places that a cluster may have fit into one entry, unless they have long texts.

@@ -30,4 +30,7 @@ EntryPtr entry_that_moves_places(const state::State& after, const Ballot& ballot
 // All of them durable, or the node goes on as what it was; in this order.
 std::vector<Record> reset_records(const StableState& log, const ResetCluster& reset, std::uint64_t now_ms);
 
+// Returns ResetCluster::level. A cluster with topics needs the level at which the state knows their gaps (LG13).
+std::uint32_t level_of_reset(const state::Tables& before);
+
 }  // namespace bellwether::replication

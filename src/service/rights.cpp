@@ -241,7 +241,11 @@ std::optional<ErrorAnswer> refuse_packet(const transport::Standing& standing, co
   }
   const Grant* grant = &*standing.grant;
   if (const auto* append = std::get_if<AppendRequest>(&packet)) return refuse_append_for(grant, *append);
-  if (const auto* change = std::get_if<ChangeLogRequest>(&packet)) return refuse_change_for(grant, *change);
+  if (const auto* change = std::get_if<ChangeLogRequest>(&packet)) {
+    // Only the Kafka front end of a member validates configs.
+    if (!change->config_edits.empty()) return refuse_for(grant, Need(Right::member));
+    return refuse_change_for(grant, *change);
+  }
   if (const auto* run = std::get_if<RunRequest>(&packet)) return refuse_run_for(grant, *run);
   if (const auto* tail = std::get_if<TailRequest>(&packet)) return refuse_for(grant, need_of(*tail));
   if (const auto* read = std::get_if<ReadRequest>(&packet))

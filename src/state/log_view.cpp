@@ -16,16 +16,18 @@ LogView::LogView(const Logs& logs, const Viewer& viewer) {
     for (const PartId id : named.parts) {
       const state::Part& part = *logs.find(id);
       const Offset first = std::min(viewer.first_kept(id), part.next);
-      parts_.push_back({id, logs_.size(), first, part.next});
-      log.messages += part.next;
-      log.kept_messages += part.next - first;
+      parts_.push_back({id, logs_.size(), first, part.next, part.gaps});
+      log.messages += part.gaps.count(0, part.next);
+      log.kept_messages += part.gaps.count(first, part.next);
       log.bytes += part.bytes;
     }
     logs_.push_back(std::move(log));
   }
 }
 
-std::uint64_t LogView::Part::kept_from(Offset place) const { return next - std::clamp(place, first, next); }
+std::uint64_t LogView::Part::kept_from(Offset place) const {
+  return gaps.count(std::max(place, first), next);
+}
 
 LogView::Lags::Lags(const LogView& view) : view_(view) {
   for (const Part& part : view.parts_) by_id_.emplace(part.id, &part);
@@ -38,7 +40,7 @@ std::map<std::size_t, std::uint64_t> LogView::Lags::of(const Reader& reader) con
     if (found == by_id_.end()) return;
     const Part& part = *found->second;
     const auto behind = by_log.try_emplace(part.log, view_.logs_[part.log].kept_messages).first;
-    behind->second -= part.next - part.first - part.kept_from(place.next);
+    behind->second -= part.kept_from(part.first) - part.kept_from(place.next);
   });
   return by_log;
 }

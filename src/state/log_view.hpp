@@ -43,6 +43,7 @@ class LogView {
     std::size_t log = 0;
     Offset first = 0;
     Offset next = 0;
+    OffsetGaps gaps = {};
 
     // Returns how many kept messages a reader with this place has still to read.
     std::uint64_t kept_from(Offset place) const;

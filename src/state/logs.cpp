@@ -10,6 +10,13 @@
 
 namespace bellwether::state {
 
+std::uint64_t Part::estimate_bytes_from(Offset offset) const {
+  const std::uint64_t all = gaps.count(0, next);
+  if (all == 0) return 0;
+  const double share = static_cast<double>(gaps.count(offset, next)) / static_cast<double>(all);
+  return static_cast<std::uint64_t>(share * static_cast<double>(bytes));
+}
+
 Logs::Logs() {
   const std::string name(messages_log_name);
   by_name_.emplace(name, NamedLog{.id = messages_log, .name = name, .parts = {messages_part}});
@@ -46,19 +53,22 @@ bool Logs::has_room_for(std::size_t more_logs, std::size_t more_parts) const {
          more_parts <= std::numeric_limits<std::uint32_t>::max() - next_part_;
 }
 
-bool Logs::set(const SetLog& change, LogId id_if_new) {
+bool Logs::set(const SetLog& change, LogId id_if_new, std::uint64_t origin_if_new) {
   const NamedLog* known = find(change.name);
   const std::size_t had = known == nullptr ? 0 : known->parts.size();
-  const bool fits = is_log_name(change.name) && change.name != messages_log_name && change.parts > 0 &&
-                    change.parts >= had && change.parts <= limits::log_parts_max;
+  if (change.name == messages_log_name && (change.parts != 1 || change.retain_ms != 0)) return false;
+  const bool fits = is_log_name(change.name) && change.configs.size() <= limits::topic_configs_bytes_max &&
+                    change.parts > 0 && change.parts >= had && change.parts <= limits::log_parts_max;
   if (!fits || !has_room_for(known == nullptr ? 1 : 0, change.parts - had)) return false;
   NamedLog& log = by_name_[change.name];
   if (known == nullptr) {
     log.id = id_if_new;
+    log.origin = origin_if_new;
     log.name = change.name;
     names_.emplace(log.id, log.name);
   }
   log.retain_ms = change.retain_ms;
+  log.configs = change.configs;
   for (auto number = static_cast<std::uint32_t>(had); number < change.parts; ++number) {
     log.parts.push_back(PartId{next_part_++});
     parts_.emplace(log.parts.back(), Part{.log = log.id, .number = number});
@@ -97,8 +107,11 @@ const Part* Logs::place(const Group& group, bool counts_bytes) {
   return part;
 }
 
-void Logs::pass_over_lost_offsets() {
-  for (auto& [id, part] : parts_) part.next += offsets_passed_over;
+void Logs::pass_over_lost_offsets(bool records_gaps) {
+  for (auto& [id, part] : parts_) {
+    if (records_gaps) part.gaps.add(part.next, part.next + offsets_passed_over);
+    part.next += offsets_passed_over;
+  }
   total_ += parts_.size() * offsets_passed_over;
 }
 
@@ -128,6 +141,29 @@ bool Logs::decode(FieldReader& in) {
     before = std::move(name);
   }
   return parts_.size() <= limits::parts_max;
+}
+
+void Logs::encode_additions(FieldWriter& out) const {
+  for (const auto& [name, log] : by_name_) {
+    out.put(std::string_view(log.configs));
+    if (log.id == messages_log) continue;
+    out.put(log.origin);
+    for (const PartId id : log.parts) parts_.at(id).gaps.encode(out);
+  }
+}
+
+bool Logs::decode_additions(FieldReader& in) {
+  for (auto& [name, log] : by_name_) {
+    log.configs = in.take_text();
+    if (log.configs.size() > limits::topic_configs_bytes_max) return false;
+    if (log.id == messages_log) continue;
+    log.origin = in.take<std::uint64_t>();
+    for (const PartId id : log.parts) {
+      Part& part = parts_.at(id);
+      if (!part.gaps.decode(in, part.next)) return false;
+    }
+  }
+  return true;
 }
 
 bool Logs::decode_log(FieldReader& in, const std::string& name) {

@@ -15,6 +15,7 @@
 
 #include "protocol/entry.hpp"
 #include "protocol/ids.hpp"
+#include "state/offset_gaps.hpp"
 
 namespace bellwether {
 class FieldReader;
@@ -35,6 +36,10 @@ struct Part {
   Offset next = 0;
   // Counts all that was ever appended, as it is stored; for `messages` since the cluster has logs_level.
   std::uint64_t bytes = 0;
+  OffsetGaps gaps = {};
+
+  // Estimates the bytes of the messages from `offset` on, by their share of all messages.
+  std::uint64_t estimate_bytes_from(Offset offset) const;
 };
 
 struct NamedLog {
@@ -43,6 +48,11 @@ struct NamedLog {
   // 0: the log keeps what the nodes keep.
   std::uint64_t retain_ms = 0;
   std::vector<PartId> parts;
+  // protocol/topic_configs.hpp has the format.
+  std::string configs = {};
+  // This hash of the cluster's name makes the topic's id unique among clusters. It is 0 if the topic was
+  // created before configs_level.
+  std::uint64_t origin = 0;
 };
 
 // The next offset of each named part, ascending by part.
@@ -68,17 +78,20 @@ class Logs {
   std::uint64_t total() const { return total_; }
 
   // These functions return false, and change nothing, for what no leader would have appended here.
-  bool set(const SetLog& change, LogId id_if_new);
+  bool set(const SetLog& change, LogId id_if_new, std::uint64_t origin_if_new = 0);
   bool remove(const RemoveLog& removal);
   bool trim(const TrimLog& trimming);
   // Returns the part as it is behind the group, or null if the group does not stand at the end of a part.
   const Part* place(const Group& group, bool counts_bytes);
-  void pass_over_lost_offsets();
+  void pass_over_lost_offsets(bool records_gaps);
 
   // state_encoding.hpp has the format. Both decode functions are for a table that has only an empty `messages`.
   void encode(FieldWriter& out) const;
   void decode_messages(Offset next_offset) { total_ = messages_.next = next_offset; }
   bool decode(FieldReader& in);
+  // These two handle what configs_level adds to the table.
+  void encode_additions(FieldWriter& out) const;
+  bool decode_additions(FieldReader& in);
 
  private:
   bool decode_log(FieldReader& in, const std::string& name);

@@ -19,6 +19,7 @@ constexpr std::uint32_t keys_flag = 2;
 constexpr std::uint32_t store_flag = 4;
 constexpr std::uint32_t owners_flag = 8;
 constexpr std::uint32_t logs_flag = 16;
+constexpr std::uint32_t configs_flag = 32;
 constexpr std::uint8_t votes_flag = 1;
 constexpr std::uint8_t stays_learner_flag = 2;
 
@@ -156,7 +157,7 @@ void Tables::encode_front(FieldWriter& out) const {
   out.put(encoding_version);
   out.put((former_.empty() ? 0 : recovered_flag) | (keys_.size() == 0 ? 0 : keys_flag) |
           (has_store() ? store_flag : 0) | (producers_.has_owners() ? owners_flag : 0) |
-          (has_logs() ? logs_flag : 0));
+          (has_logs() ? logs_flag : 0) | (has_configs() ? configs_flag : 0));
   out.put(applied_);
   out.put(next_offset());
   out.put(epoch_);
@@ -173,12 +174,17 @@ void Tables::encode_back(FieldWriter& out) const {
   producers_.encode(out, has_logs());
   if (keys_.size() > 0) keys_.encode(out, has_logs());
   if (producers_.has_owners()) producers_.encode_owners(out);
+  if (has_configs()) {
+    out.put(recovered_at_);
+    logs_.encode_additions(out);
+  }
   if (has_store()) out.put(level_);
 }
 
 bool Tables::decode(FieldReader& in) {
   const auto flags = in.take<std::uint32_t>();
-  if ((flags & ~(recovered_flag | keys_flag | store_flag | owners_flag | logs_flag)) != 0) return false;
+  if ((flags & ~(recovered_flag | keys_flag | store_flag | owners_flag | logs_flag | configs_flag)) != 0)
+    return false;
   applied_ = in.take<std::uint64_t>();
   logs_.decode_messages(in.take<std::uint64_t>());
   epoch_ = in.take<std::uint64_t>();
@@ -196,9 +202,14 @@ bool Tables::decode(FieldReader& in) {
       (!keys_.decode(in, applied_, logs_.total(), with_logs) || keys_.size() == 0))
     return false;
   if ((flags & owners_flag) != 0 && !producers_.decode_owners(in)) return false;
+  const bool with_configs = (flags & configs_flag) != 0;
+  if (with_configs) {
+    recovered_at_ = in.take<Index>();
+    if (!with_logs || recovered_at_ > applied_ || !logs_.decode_additions(in)) return false;
+  }
   if ((flags & store_flag) == 0) return !with_logs;
   level_ = in.take<std::uint32_t>();
-  return has_store() && has_logs() == with_logs;
+  return has_store() && has_logs() == with_logs && has_configs() == with_configs;
 }
 
 bool State::decode(FieldReader& in) {
@@ -266,10 +277,13 @@ NextOffsets next_offsets_in(std::span<const std::byte> encoded) {
   return logs.decode(in) ? logs.next_offsets() : NextOffsets();
 }
 
-bool has_logs_in(std::span<const std::byte> encoded) {
+std::uint32_t level_in(std::span<const std::byte> encoded) {
   FieldReader in(encoded);
   in.take<std::uint32_t>();  // version
-  return (in.take<std::uint32_t>() & logs_flag) != 0;
+  const auto flags = in.take<std::uint32_t>();
+  if ((flags & configs_flag) != 0) return configs_level;
+  if ((flags & logs_flag) != 0) return logs_level;
+  return (flags & store_flag) != 0 ? store_level : 1;
 }
 
 Result<State> decode_state(std::span<const std::byte> bytes, ProducerLimits limits) {

@@ -4,6 +4,8 @@
 #include <variant>
 
 #include "base/assert.hpp"
+#include "base/checksum.hpp"
+#include "protocol/log_change.hpp"
 
 namespace bellwether::state {
 namespace {
@@ -45,8 +47,12 @@ bool Tables::follow(Index index, const Entry& entry) {
 }
 
 bool Tables::follow_logs(Index index, const EntryContent& content) {
-  if (const auto* set = std::get_if<SetLog>(&content))
-    return has_logs() && logs_.set(*set, LogId{number(producer_id(epoch_, index))});
+  if (const auto* set = std::get_if<SetLog>(&content)) {
+    const bool needs_configs = !set->configs.empty() || set->name == messages_log_name;
+    if (level_ < (needs_configs ? configs_level : logs_level)) return false;
+    const std::uint64_t origin = has_configs() ? Checksum::of(std::as_bytes(std::span(cluster_)), 0) : 0;
+    return logs_.set(*set, LogId{number(producer_id(epoch_, index))}, origin);
+  }
   if (const auto* removal = std::get_if<RemoveLog>(&content)) return logs_.remove(*removal);
   if (const auto* trim = std::get_if<TrimLog>(&content)) return logs_.trim(*trim);
   // Each leader begins with a noop, and appends no other.
@@ -60,7 +66,9 @@ void Tables::reset(const ResetCluster& reset) {
   epoch_ = reset.epoch;
   former_.push_back(reset.former);
   if (former_.size() > former_clusters_max) former_.erase(former_.begin());
-  logs_.pass_over_lost_offsets();
+  level_ = std::max(level_, reset.level);
+  logs_.pass_over_lost_offsets(has_configs());
+  if (has_configs()) recovered_at_ = applied_ + 1;
   if (has_logs()) leaderships_ += leaderships_passed_over;
 }
 

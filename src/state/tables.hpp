@@ -27,6 +27,10 @@ constexpr std::size_t former_clusters_max =
 constexpr std::uint32_t store_level = 2;
 // A log of this level may have named logs, record batches and readers.
 constexpr std::uint32_t logs_level = 3;
+// A log of this level may have topic configs. Its state has the topics' origins and the gaps of recoveries.
+constexpr std::uint32_t configs_level = 4;
+// This release understands all levels up to this one.
+constexpr std::uint32_t newest_level = configs_level;
 
 // The id of the producer that the reg entry at `index` makes (P1): never given twice, not even after a
 // recovery.
@@ -59,6 +63,9 @@ class Tables {
   std::uint32_t level() const { return level_; }  // what the log may have: see RaiseLevel
   bool has_store() const { return level_ >= store_level; }
   bool has_logs() const { return level_ >= logs_level; }
+  bool has_configs() const { return level_ >= configs_level; }
+  // Returns the entry of the last restore or forced recovery since configs_level, or 0.
+  Index recovered_at() const { return recovered_at_; }
   const std::string& cluster() const { return cluster_; }
   std::uint64_t epoch() const { return epoch_; }  // how often the cluster was recovered
   // What the cluster was called before each recovery, the newest last; at most former_clusters_max of them.
@@ -80,6 +87,7 @@ class Tables {
   Logs logs_;
   std::uint64_t leaderships_ = 0;
   std::uint64_t epoch_ = 0;
+  Index recovered_at_ = 0;
   std::string cluster_;
   std::vector<std::string> former_;
   Members members_;

@@ -48,9 +48,10 @@ def most_settings(store: FullStore) -> None:
         assert errors(admin.DESCRIBE_CONFIGS, [{"name": "messages"}] * MOST_LOGS) == {0}
         assert errors(admin.DESCRIBE_CONFIGS, [{"name": "messages", "names": ["retention.mx"] * 24_000}]) == {0}
         for call in (admin.ALTER_CONFIGS, admin.INCREMENTAL_ALTER_CONFIGS):
-            for count, length, error in ((256, 64, 0), (256, 32_000, 40), (MOST_ELEMENTS - 1, 64, 40)):
-                settings = [{"name": "cleanup.policy", "value": "c" * length}] * count
+            for count, length, error in ((1, 999, 0), (256, 999, 42), (256, 16_000, 40), (MOST_ELEMENTS - 1, 32, 40)):
+                settings = [{"name": "leader.replication.throttled.replicas", "value": "1," * length}] * count
                 assert errors(call, [{"name": "messages", "settings": settings}]) == {error}
+        assert errors(admin.ALTER_CONFIGS, [{"name": "messages", "settings": []}]) == {0}
         for _ in range(100):
             kafka.send_frame(request(admin.DESCRIBE_CLUSTER, 0))
         assert all(kafka.receive_frame() for _ in range(100))

@@ -1,6 +1,7 @@
 """Kafka's calls for administration, in every version and by real clients."""
 import json
 import subprocess
+import time
 import urllib.request
 from typing import Any
 
@@ -8,12 +9,13 @@ from case import ClusterTest, SharedClusterTest
 from disk_faults_test import FaultyDisks
 from harness.cluster import Node
 from harness.waiting import until
+from kafka_test import TOO_LARGE, Client
 from small_kafka import FETCH, METADATA, PRODUCE, Call, Connection, Fields, batch, messages_in
 from small_kafka_admin import (ALTER_CONFIGS, BROKER, CREATE_PARTITIONS, CREATE_TOPICS, DELETE_RECORDS, DELETE_TOPICS,
                                DESCRIBE_CLUSTER, DESCRIBE_CONFIGS, DESCRIBE_LOG_DIRS, INCREMENTAL_ALTER_CONFIGS)
 
 OUT_OF_RANGE, NO_TOPIC, BAD_NAME, EXISTS, BAD_PARTS, BAD_SETTING = 1, 3, 17, 36, 37, 40
-BAD_REQUEST, POLICY, NO_ID = 42, 44, 100
+BAD_TIME, BAD_REQUEST, POLICY, NO_ID = 32, 42, 44, 100
 SET, RESET, APPEND, SUBTRACT = range(4)
 DEBIANS_PYTHON = "/usr/bin/python3"
 
@@ -102,9 +104,67 @@ class KafkaAdministration(SharedClusterTest):
         self.assertEqual(NO_ID, self.one(DELETE_TOPICS, 6, id=made["id"])["error"])
         self.assertIn("by-id", self.logs())
 
-    def test_any_replication_factor_and_harmless_setting_is_taken_and_shown_as_default(self) -> None:
-        habits = settings(min_insync_replicas=1, segment_bytes=1, retention_bytes=9, cleanup_policy="delete")
-        made = self.make("script", copies=7, settings=habits)
+    def configs(self, name: str) -> dict[str, str]:
+        """Returns the configs that are set."""
+        shown = self.one(DESCRIBE_CONFIGS, 4, name=name)["settings"]
+        return {one["name"]: one["value"] for one in shown if one["source"] == 1}
+
+    def test_configs_are_kept_and_say_if_they_have_no_effect(self) -> None:
+        """They were once accepted and dropped, so Spring failed at its second start."""
+        made = self.make("tuned", settings=settings(segment_ms=" 5 ", retention_ms=-1, preallocate="TRUE"))
+        wanted = {"segment.ms": "5", "retention.ms": "-1", "preallocate": "TRUE"}
+        self.assertEqual(wanted, {one["name"]: one["value"] for one in made["settings"] if one["source"] == 1})
+        self.one(CREATE_PARTITIONS, 3, name="tuned", parts=2)
+        self.assertEqual(wanted, self.configs("tuned"))
+        edits = [{"name": "preallocate", "operation": RESET}, *settings(flush_ms=7, retention_ms=9_000)]
+        self.one(INCREMENTAL_ALTER_CONFIGS, 1, name="tuned", settings=edits)
+        self.assertEqual({"segment.ms": "5", "retention.ms": "9000", "flush.ms": "7"}, self.configs("tuned"))
+        for name in ("tuned", "messages"):
+            self.one(ALTER_CONFIGS, 2, name=name, settings=settings(segment_ms=6))
+            self.assertEqual({"segment.ms": "6"}, self.configs(name))
+        [topic] = self.kafka.ask(DESCRIBE_CONFIGS, 4, resources=[{"name": "tuned", "names": ["segment.ms"]}],
+                                 with_help=True)["resources"]
+        self.assertIn("No effect", topic["settings"][0]["help"])
+
+    def test_all_configs_that_are_shown_can_be_set_as_a_mirror_does(self) -> None:
+        shown = {one["name"]: one["value"] for one in self.make("original")["settings"]}
+        self.make("mirror", settings=settings(**shown))
+        self.assertEqual(shown, self.configs("mirror"))
+
+    def test_an_invalid_config_is_named_and_changes_nothing(self) -> None:
+        self.make("strict")
+        for name, value in (("retention.mx", 1), ("segment.bytes", "1G"), ("max.message.bytes", 2 ** 31),
+                            ("preallocate", "yes"), ("min.cleanable.dirty.ratio", "nan"), ("cleanup.policy", "del"),
+                            ("message.timestamp.type", "now"), ("message.format.version", "3\nmax.message.bytes=1")):
+            result = self.one(ALTER_CONFIGS, 2, name="strict", settings=settings(flush_ms=1, **{name: value}))
+            self.assertEqual(BAD_SETTING, result["error"], name)
+            self.assertIn(name, result["message"])
+        self.assertEqual({}, self.configs("strict"))
+
+    def test_producers_obey_the_limits_of_their_topic(self) -> None:
+        now_ms = int(time.time() * 1000)
+        self.make("limited", settings=settings(max_message_bytes=len(batch([b"12345"])),
+                                               message_timestamp_before_max_ms=600_000,
+                                               message_timestamp_after_max_ms=600_000))
+        writer = self.enterContext(Client(self.leader, "limited"))
+        for value, time_ms, error in ((b"123456", now_ms, TOO_LARGE), (b"old", 5, BAD_TIME),
+                                      (b"early", 2 * now_ms, BAD_TIME), (b"12345", now_ms, 0)):
+            self.assertEqual(error, writer.produce(batch([value], time_ms=time_ms))["error"])
+        self.assertEqual([(0, b"12345")], messages_in(writer.fetch(0)["records"]))
+
+    def test_the_leader_sets_the_timestamps_of_a_topic_with_log_append_time(self) -> None:
+        self.make("stamped", settings=settings(message_timestamp_type="LogAppendTime"))
+        writer = self.enterContext(Client(self.leader, "stamped"))
+        for offset, value in enumerate((b"small", bytes(2_100_000))):
+            before_ms = int(time.time() * 1000)
+            stamp = writer.produce(batch([value], time_ms=5))["append_time"]
+            self.assertLessEqual(before_ms, stamp)
+            records = writer.fetch(offset)["records"]
+            self.assertEqual([(offset, value)], messages_in(records))
+            self.assertEqual((8, stamp), (records[22], int.from_bytes(records[35:43], "big")))
+
+    def test_any_replication_factor_is_taken(self) -> None:
+        made = self.make("script", copies=7)
         self.assertEqual((1, 3), (made["parts"], made["copies"]))
         for shown in (made, self.one(DESCRIBE_CONFIGS, 4, name="script")):
             values = {one["name"]: one["value"] for one in shown["settings"]}

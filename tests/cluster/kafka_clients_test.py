@@ -125,6 +125,7 @@ class KafkaAfterRecovery(WithPrograms):
         node.start("--clusterip", node.address)
         self.cluster.wait_for_leader()
         self.assertEqual(["before"], self.read_by_kcat("orders"))
+        self.assertEqual(["before"], self.read_by_kcat("orders", "-o", "-1"))
         # kafka-python 2.0 asks in version 4, and failed at the batch without records that leads over the gap.
         client = Client(node, "orders")
         self.addCleanup(client.close)

@@ -15,10 +15,11 @@ from harness.curl import curl
 from harness.waiting import until
 from small_kafka import (API_VERSIONS, FETCH, INIT_PRODUCER_ID, LIST_OFFSETS, METADATA, PRODUCE, Fields, batch,
                          messages_in, with_gzip)
+from small_kafka_admin import ALTER_CONFIGS
 
 OUT_OF_RANGE, CORRUPT, UNKNOWN_LOG, NO_LEADER, NOT_LEADER, TOO_LARGE, BAD_NAME, NOT_ENOUGH = 1, 2, 3, 5, 6, 10, 17, 19
 OUT_OF_ORDER, DUPLICATE, OLD_EPOCH, NO_TRANSACTIONS, INVALID_RECORD, UNKNOWN_ID = 45, 46, 47, 53, 87, 100
-STORAGE_ERROR = 56
+POLICY, STORAGE_ERROR = 44, 56
 # No test waits so long, so an answer shows that something has ended the wait.
 FOR_EVER_MS = 1_000_000
 
@@ -336,6 +337,8 @@ class KafkaDuringUpgrade(WithClients):
         if speaks_kafka:
             self.assertEqual(last.id, self.connect(first, "messages").describe()["parts"][0]["leader"])
             self.assertEqual([(0, b"old")], messages_in(self.connect(last, "messages").fetch(0)["records"]))
+            topic_id = self.connect(first, "orders").describe()["id"]
+            self.assertEqual(POLICY, self.set_a_config(first))
         else:
             self.check_that_writers_wait_for(last, first, second)
 
@@ -343,6 +346,13 @@ class KafkaDuringUpgrade(WithClients):
         client = self.connect(self.cluster.wait_for_leader(), "messages")
         until(lambda: client.produce(batch([b"new"]))["error"] == 0, "the batch is taken")
         self.assertEqual([(0, b"old"), (1, b"new")], messages_in(client.fetch(0)["records"]))
+        self.assertEqual(0, self.set_a_config(first))
+        if speaks_kafka:
+            self.assertEqual(topic_id, self.connect(first, "orders").describe()["id"])
+
+    def set_a_config(self, node: Node) -> int:
+        resource = {"name": "messages", "settings": [{"name": "segment.ms", "value": "5"}]}
+        return int(self.connect(node).ask(ALTER_CONFIGS, 2, resources=[resource])["resources"][0]["error"])
 
     def check_that_writers_wait_for(self, last: Node, first: Node, second: Node) -> None:
         client = self.connect(first, "messages")

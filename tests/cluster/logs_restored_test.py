@@ -6,8 +6,9 @@ from typing import Any
 from backup_test import BackupTest
 from harness.cluster import Node
 from harness.waiting import until
-from kafka_test import OUT_OF_ORDER, Client
+from kafka_test import OUT_OF_ORDER, Client, part_in
 from small_kafka import batch
+from small_kafka_groups import OFFSET_FETCH
 
 PASSED_OVER = 1_000_000
 
@@ -42,7 +43,20 @@ class LogsRestored(BackupTest):
         call(node, "POST", "logs/orders/messages?part=0", "d")
         call(node, "PUT", "readers/resting/orders", '{"next": [3, 1]}')
 
+    def check_counts(self, node: Node, new: int) -> None:
+        """The million offsets that are skipped once counted as messages, and hid the last ones."""
+        self.assertEqual(4 + new, call(node, "GET", "logs/orders")[0]["messages"])
+        self.assertEqual(2 + new, call(node, "GET", "readers/billing")[0]["behind"])
+        self.assertEqual(orders(node)[-3:], orders(node, "?from=-3"))
+        with Client(node, "orders") as client:
+            end = client.offset_at(-1)["offset"]
+            self.assertEqual(4 + PASSED_OVER if new else 3, end)
+            committed = client.ask(OFFSET_FETCH, 6, group="resting", topics=[{"name": "orders", "parts": [0]}])
+            self.assertEqual(new, end - part_in(committed)["offset"])
+            self.assertEqual(0, client.fetch(500)["error"])
+
     def goes_on(self, node: Node) -> None:
+        self.check_counts(node, 0)
         self.assertEqual(self.STORED, orders(node))
         self.assertEqual(0, call(node, "GET", "readers/resting")[0]["behind"])
         self.assertEqual(1, call(node, "POST", "messages", "next")[0]["offset"])
@@ -52,6 +66,7 @@ class LogsRestored(BackupTest):
         self.assertEqual(rest[1:], orders(node, "?reader=resting"))
         # A client that had read more than is left misses nothing new.
         self.assertEqual(rest[1:], orders(node, "?part=0&from=500"))
+        self.check_counts(node, 1)
 
     def test_a_backup_has_all_logs_and_readers(self) -> None:
         self.cluster.start(1)
@@ -69,22 +84,24 @@ class LogsRestored(BackupTest):
 
     def test_an_idempotent_producer_goes_on_after_each_restore_and_is_still_checked(self) -> None:
         """Its next batch followed those that the backup lacked, and librdkafka ended with a fatal error."""
-        def produce(node: Node, *sequences: int) -> list[int]:
+        def produce(node: Node, topic: str, *sequences: int) -> list[int]:
             """Returns the offset of each batch, or its error as a negative number."""
-            with Client(node, "orders") as client:
+            with Client(node, topic) as client:
                 client.describe()
                 answers = [client.produce(batch([b"a"], 7, 0, sequence)) for sequence in sequences]
             return [-answer["error"] or answer["offset"] for answer in answers]
         [node] = self.cluster.start(1)
-        self.assertEqual([0, -OUT_OF_ORDER], produce(node, 0, 5))
-        end = 1
+        ends = {"orders": 1, "messages": 1}
+        for topic in ends:
+            self.assertEqual([0, -OUT_OF_ORDER], produce(node, topic, 0, 5))
         for sequence in (10, 20):
             self.back_up(node, folder=self.folder.with_name(f"before-{sequence}"))
             node = self.restore(folder=self.folder.with_name(f"before-{sequence}"))
-            end += PASSED_OVER
-            self.assertEqual([end, end + 1, end, -OUT_OF_ORDER],
-                             produce(node, sequence, sequence + 1, sequence, sequence + 3))
-            end += 2
+            ends["orders"] += PASSED_OVER
+            for topic, end in ends.items():
+                self.assertEqual([end, end + 1, end, -OUT_OF_ORDER],
+                                 produce(node, topic, sequence, sequence + 1, sequence, sequence + 3))
+                ends[topic] += 2
 
     def test_a_survivor_has_all_logs_and_readers(self) -> None:
         self.cluster.start(2)
@@ -104,12 +121,14 @@ class LogsRestored(BackupTest):
         self.fill(self.cluster.wait_for_leader())
         self.back_up()
         node = self.restore()
+        call(node, "PUT", "readers/billing/orders", '{"next": [3, 1]}')
         call(node, "PUT", "logs/orders", '{"retain_ms": 1}')
         until(lambda: all(part["first"] > PASSED_OVER for part in call(node, "GET", "logs/orders")[0]["offsets"]),
               "retention has passed the gaps")
         call(node, "PUT", "logs/orders", '{"retain_ms": 3600000}')
         call(node, "POST", "logs/orders/messages?part=1", "new")
-        self.assertEqual([(1, 1 + PASSED_OVER, "new")], orders(node, "?reader=resting"))
+        for reader in ("resting", "billing"):
+            self.assertEqual([(1, 1 + PASSED_OVER, "new")], orders(node, f"?reader={reader}"))
 
     def test_retention_does_not_pass_the_gap_of_a_part_without_old_messages(self) -> None:
         """The leader once trimmed up to the end of the gap, and a reader that had read everything lost its place."""

@@ -20,17 +20,11 @@ struct LogFacts {
   LogId id = no_log_id;
   std::uint64_t retain_ms = 0;
   std::vector<service::PartSpan> spans = {};
+  std::uint64_t messages = 0;
   std::uint64_t bytes = 0;
   std::optional<std::uint64_t> oldest_ms = {};
 };
 using AllFacts = std::shared_ptr<std::vector<LogFacts>>;
-
-// The cluster counts only the bytes that were ever appended to a part. Those that are kept are estimated by their share of the offsets.
-std::uint64_t kept_bytes(const state::Part& part, const service::PartSpan& span) {
-  if (span.first == 0) return part.bytes;
-  const double share = static_cast<double>(span.next - span.first) / static_cast<double>(span.next);
-  return static_cast<std::uint64_t>(static_cast<double>(part.bytes) * share);
-}
 
 struct OldestSearch {
   struct Part {
@@ -75,9 +69,11 @@ void gather_facts(const LogCall::Ptr& call, const std::vector<const state::Named
     LogFacts facts{log->name, log->id, log->retain_ms};
     for (const PartId part : log->parts) {
       const auto span = call->service().logs()->span(part, service::own_work).value_or(service::PartSpan{});
-      facts.spans.push_back(span);
+      const state::Part& stored = *call->logs().find(part);
+      facts.spans.push_back({std::max(span.first, stored.first), span.next});
       if (span.first >= span.next) continue;
-      facts.bytes += kept_bytes(*call->logs().find(part), span);
+      facts.messages += stored.gaps.count(span.first, span.next);
+      facts.bytes += stored.estimate_bytes_from(span.first);
       search->parts.push_back({part, search->facts->size()});
     }
     search->facts->push_back(std::move(facts));
@@ -86,14 +82,10 @@ void gather_facts(const LogCall::Ptr& call, const std::vector<const state::Named
 }
 
 void write_facts(JsonWriter& out, const LogFacts& log) {
-  std::uint64_t kept = 0;
   std::uint64_t next = 0;
-  for (const service::PartSpan& span : log.spans) {
-    kept += span.next - span.first;
-    next += span.next;
-  }
+  for (const service::PartSpan& span : log.spans) next += span.next;
   out.word("name", log.name).number("id", number(log.id)).number("parts", log.spans.size());
-  out.number("messages", kept).number("next", next).number("bytes", log.bytes);
+  out.number("messages", log.messages).number("next", next).number("bytes", log.bytes);
   out.raw("oldest", log.oldest_ms ? '"' + rfc3339(*log.oldest_ms) + '"' : "null");
   out.raw("retain_ms", log.retain_ms > 0 ? std::to_string(log.retain_ms) : "null");
 }

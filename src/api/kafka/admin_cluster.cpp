@@ -93,14 +93,7 @@ struct DescribeLogDirsResponse {
   }
 };
 
-// All partitions share the segment files, so a partition's size is estimated from the bytes ever appended to
-// it and the fraction of its records that is still retained.
-std::int64_t estimate_kept_bytes(const state::Part& partition, const service::PartSpan& span) {
-  if (span.next == 0) return 0;
-  const double share = static_cast<double>(span.next - span.first) / static_cast<double>(span.next);
-  return static_cast<std::int64_t>(share * static_cast<double>(partition.bytes));
-}
-
+// All partitions share the segment files, so a partition's size is an estimate.
 void describe_log_dirs(const ContextPtr& context, const DescribeLogDirsRequest& request) {
   const state::Logs& logs = context->service().logs()->logs();
   DescribeLogDirsResponse response;
@@ -115,7 +108,8 @@ void describe_log_dirs(const ContextPtr& context, const DescribeLogDirsRequest& 
       if (requested != nullptr && !std::ranges::binary_search(requested->partitions, partition_index))
         continue;
       if (const auto span = context->service().logs()->span(id, service::own_work))
-        topic.partitions.push_back({partition_index, estimate_kept_bytes(partition, *span)});
+        topic.partitions.push_back(
+            {partition_index, static_cast<std::int64_t>(partition.estimate_bytes_from(span->first))});
     }
     cost += {.records = topic.partitions.size(), .bytes = name.size()};
     response.results.front().topics.push_back(std::move(topic));

@@ -32,20 +32,31 @@ struct ResourceResult {
 
 // ---- DescribeConfigs
 
+// Brokers have no defaults for topics that could be changed, so a config is its own only synonym.
+struct DescribeConfigsSynonym {
+  ConfigEntry* config = nullptr;
+  void fields(Wire& io) {
+    io.field(config->name);
+    io.field(config->value);
+    io.constant(config->config_source());
+  }
+};
+
 struct DescribeConfigsResourceResult {
   ConfigEntry config;
   bool read_only = false;
+  bool has_synonym = false;
   void fields(Wire& io) {
     io.field(config.name);
     io.field(config.value);
     io.field(read_only);
     if (io.upto(0)) io.field(config.is_default);
     if (io.from(1)) io.constant(config.config_source());
-    io.constant(false);                // is_sensitive
-    if (io.from(1)) io.empty_array();  // synonyms
+    io.constant(false);  // is_sensitive
+    if (io.from(1)) io.constant(std::vector<DescribeConfigsSynonym>(has_synonym ? 1 : 0, {&config}));
     if (io.upto(2)) return;
     io.constant(static_cast<std::int8_t>(config.config_type));
-    io.constant(std::optional<std::string_view>());  // documentation
+    io.field(config.documentation);
   }
 };
 
@@ -62,12 +73,15 @@ struct DescribeConfigsResource {
   Resource resource;
   // An empty list requests all configs.
   std::vector<std::string_view> configuration_keys;
+  bool include_synonyms = false;
+  bool include_documentation = false;
   std::vector<ConfigEntry> found;
 
   void fields(Wire& io) {
     io.field(resource.resource_type);
     io.field(resource.resource_name);
     io.field(configuration_keys);
+    std::ranges::sort(configuration_keys);
   }
 
   Plan plan(const RequestContext& context) {
@@ -85,16 +99,17 @@ struct DescribeConfigsResource {
     const service::LogService& logs = *context.service().logs();
     const state::NamedLog* topic = logs.logs().find(resource.resource_name);
     if (topic == nullptr) return api_error_of(logs.no_such_log(resource.resource_name, context.grant()));
-    found = topic_configs(topic->retain_ms, size_of_cluster(context.service()));
+    found = topic_configs(topic->retain_ms, topic->configs, size_of_cluster(context.service()));
     return ApiError();
   }
 
   DescribeConfigsResult result(const RequestContext&, ApiError error) {
     DescribeConfigsResult described{{std::move(error), resource}};
     for (ConfigEntry& config : std::exchange(found, {})) {
-      if (configuration_keys.empty() ||
-          std::ranges::find(configuration_keys, config.name) != configuration_keys.end())
-        described.configs.push_back({std::move(config), resource.resource_type == broker_resource});
+      if (!include_documentation) config.documentation.reset();
+      if (configuration_keys.empty() || std::ranges::binary_search(configuration_keys, config.name))
+        described.configs.push_back(
+            {std::move(config), resource.resource_type == broker_resource, include_synonyms});
     }
     return described;
   }
@@ -106,8 +121,14 @@ struct DescribeConfigsRequest {
   void fields(Wire& io) {
     io.field(resources);
     io.limit_topics(resources.size());
-    if (io.from(1)) io.constant(false);  // include_synonyms
-    if (io.from(3)) io.constant(false);  // include_documentation
+    bool include_synonyms = false;
+    bool include_documentation = false;
+    if (io.from(1)) io.field(include_synonyms);
+    if (io.from(3)) io.field(include_documentation);
+    for (DescribeConfigsResource& resource : resources) {
+      resource.include_synonyms = include_synonyms;
+      resource.include_documentation = include_documentation;
+    }
   }
 };
 using DescribeConfigsResponse = ResultsResponse<DescribeConfigsResult>;
@@ -141,13 +162,16 @@ struct AlterConfigsResource {
     if (!found) return found.error();
     const state::NamedLog& topic = **found;
     // AlterConfigs resets every config that the request does not name.
-    const auto retain_ms = retention_after_all(
-        configs, std::is_same_v<Config, IncrementalAlterableConfig> ? topic.retain_ms : 0);
-    if (!retain_ms) return retain_ms.error();
-    if (*retain_ms == topic.retain_ms) return ApiError();
-    if (topic.id == messages_log) return default_topic_is_fixed();
-    return ChangeLogRequest{
-        .action = ChangeLogRequest::Action::set, .log = topic.name, .id = topic.id, .retain_ms = *retain_ms};
+    ConfigChange after;
+    if (std::is_same_v<Config, IncrementalAlterableConfig>) after = {topic.retain_ms, topic.configs};
+    if (auto refusal = after.apply_all(configs)) return *std::move(refusal);
+    ChangeLogRequest change{.action = ChangeLogRequest::Action::set,
+                            .log = topic.name,
+                            .id = topic.id,
+                            .config_edits = after.edits_since(topic.configs)};
+    if (after.retain_ms != topic.retain_ms) change.retain_ms = after.retain_ms;
+    if (change.retain_ms && topic.id == messages_log) return default_topic_is_fixed();
+    return change.retain_ms || !change.config_edits.empty() ? Plan(std::move(change)) : ApiError();
   }
 
   ResourceResult result(const RequestContext&, ApiError error) const { return {std::move(error), resource}; }

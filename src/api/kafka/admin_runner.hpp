@@ -54,8 +54,8 @@ void add_admin_api(ApiTable& apis, Items Request::*items, const Api& api) {
       response->results.push_back((*all)[at].result(*context, std::move(error)));
     };
     job.finish = [context, response] {
-      // The result for one topic may have a dozen configs.
-      const Cost cost{.records = 12 * response->results.size(), .bytes = context->request_bytes()};
+      // The result for one topic may have forty configs.
+      const Cost cost{.records = 40 * response->results.size(), .bytes = context->request_bytes()};
       context->respond(std::move(*response), cost);
     };
     run_admin_job(context, std::move(job));

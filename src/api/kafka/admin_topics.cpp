@@ -83,7 +83,7 @@ struct CreatableTopic {
   std::int32_t num_partitions = -1;
   std::vector<Assignment> assignments;
   std::vector<AlterableConfig> configs;
-  std::uint64_t retain_ms = 0;
+  ConfigChange configured;
   bool is_duplicate = false;
 
   void fields(Wire& io) {
@@ -106,11 +106,10 @@ struct CreatableTopic {
       num_partitions = static_cast<std::int32_t>(
           assignments.empty() ? context.service().logs()->default_parts() : assignments.size());
     if (auto refusal = check_partition_count(logs, 0, num_partitions)) return *std::move(refusal);
-    const auto retention = retention_after_all(configs, 0);
-    if (!retention) return retention.error();
-    retain_ms = *retention;
+    if (auto refusal = configured.apply_all(configs)) return *std::move(refusal);
     change.parts = static_cast<std::uint32_t>(num_partitions);
-    change.retain_ms = retain_ms;
+    change.retain_ms = configured.retain_ms;
+    change.config_edits = configured.configs;
     return change;
   }
 
@@ -118,11 +117,12 @@ struct CreatableTopic {
     CreatableTopicResult created{name, std::move(error)};
     if (created.error.error_code != Code::none) return created;
     if (const state::NamedLog* topic = context.service().logs()->logs().find(name))
-      created.topic_id = uuid_of(topic->id);
+      created.topic_id = uuid_of(*topic);
     const ClusterSize size = size_of_cluster(context.service());
     created.num_partitions = num_partitions;
     created.replication_factor = static_cast<std::int16_t>(size.brokers);
-    for (ConfigEntry& config : topic_configs(retain_ms, size)) created.configs.push_back({std::move(config)});
+    for (ConfigEntry& config : topic_configs(configured.retain_ms, configured.configs, size))
+      created.configs.push_back({std::move(config)});
     return created;
   }
 };
@@ -173,14 +173,14 @@ struct DeleteTopicState {
     if (const auto refusal = service::refuse(context.grant(), access::Right::operate))
       return api_error_of(*refusal);
     if (!name) {
-      const state::NamedLog* topic = context.service().logs()->logs().find(log_id_of(topic_id));
+      const state::NamedLog* topic = find_topic(context.service().logs()->logs(), topic_id);
       if (topic == nullptr) return ApiError{Code::unknown_topic_id, "no log has this id"};
       name = topic->name;
     }
     const auto topic = topic_to_change(context, *name);
     if (!topic) return topic.error();
     if ((*topic)->id == messages_log) return default_topic_is_fixed();
-    topic_id = uuid_of((*topic)->id);
+    topic_id = uuid_of(**topic);
     return ChangeLogRequest{.action = LogAction::remove, .log = *name, .id = (*topic)->id};
   }
 
@@ -331,7 +331,8 @@ struct DeleteRecordsTopic : TopicPartitions<DeleteRecordsPartition> {
       deleted.error_code = partition.error_code == Code::none ? topic_error : partition.error_code;
       if (deleted.error_code != Code::none) continue;
       const auto span = context.service().logs()->span(partition.id, context.grant());
-      if (span) deleted.low_watermark = static_cast<std::int64_t>(span->first);
+      if (span)
+        deleted.low_watermark = shown_offset(context.service().logs()->logs(), partition.id, span->first);
       if (!span) deleted.error_code = Code::unknown_topic_or_partition;
     }
     return topic;

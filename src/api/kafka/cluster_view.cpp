@@ -7,14 +7,15 @@
 #include <utility>
 #include <variant>
 
+#include "records/fields.hpp"
 #include "service/log_service.hpp"
 #include "transport/address.hpp"
 
 namespace bellwether::kafka {
 namespace {
 
-// Kafka reserves the ids whose first half is 0.
-constexpr std::string_view uuid_prefix = "bellweth";
+// Kafka reserves the ids whose first half is 0. A topic without an origin has the letters "bellweth" there.
+constexpr std::uint64_t uuid_prefix = 0x6265'6c6c'7765'7468;
 
 // The timer's handler owns the wait.
 class LeaderWait : public std::enable_shared_from_this<LeaderWait> {
@@ -118,18 +119,26 @@ void with_leader(const ContextPtr& context, std::function<void(bool)> then) {
   std::make_shared<LeaderWait>(*context->service().logs(), context->executor(), std::move(done))->start();
 }
 
-Uuid uuid_of(LogId topic) {
+Uuid uuid_of(const state::NamedLog& topic) {
   Uuid uuid{};
-  std::ranges::copy(uuid_prefix, uuid.begin());
-  for (std::size_t at = uuid_prefix.size(); at < uuid.size(); ++at)
-    uuid[at] = static_cast<std::uint8_t>(number(topic) >> 8 * (uuid.size() - 1 - at));
+  // The highest bit stays 0, or the id's base64 form could begin with a hyphen, which tools take for an option.
+  records::store_big_endian<std::uint64_t>(uuid.data(), uuid_prefix ^ topic.origin >> 1);
+  records::store_big_endian<std::uint64_t>(uuid.data() + sizeof uuid_prefix, number(topic.id));
   return uuid;
 }
 
-LogId log_id_of(const Uuid& uuid) {
-  std::uint64_t id = 0;
-  for (std::size_t at = uuid_prefix.size(); at < uuid.size(); ++at) id = id << 8 | uuid[at];
-  return uuid_of(LogId{id}) == uuid ? LogId{id} : no_log_id;
+const state::NamedLog* find_topic(const state::Logs& logs, const Uuid& uuid) {
+  const state::NamedLog* topic =
+      logs.find(LogId{records::load_big_endian<std::uint64_t>(uuid.data() + sizeof uuid_prefix)});
+  return topic != nullptr && uuid_of(*topic) == uuid ? topic : nullptr;
+}
+
+std::int64_t shown_offset(const state::Logs& logs, PartId partition, Offset position) {
+  if (const state::Part* stored = logs.find(partition)) {
+    position = stored->gaps.highest(position);
+    if (position == stored->next) position = stored->gaps.lowest(position);
+  }
+  return static_cast<std::int64_t>(position);
 }
 
 std::optional<PartId> find_partition(const state::NamedLog* topic, std::int32_t partition_index) {

@@ -50,9 +50,13 @@ ClusterView view_of(const RequestContext& context);
 // the connection is closed once the response is sent, so that the client turns to another broker.
 void with_leader(const ContextPtr& context, std::function<void(bool is_confirmed)> then);
 
-Uuid uuid_of(LogId topic);
-// Returns no_log_id if uuid_of() cannot have produced the id.
-LogId log_id_of(const Uuid& uuid);
+Uuid uuid_of(const state::NamedLog& topic);
+// Returns null if no topic has this id.
+const state::NamedLog* find_topic(const state::Logs& logs, const Uuid& uuid);
+
+// Returns the offset that clients are told for a position in a partition. They count messages by subtracting
+// offsets, so a position in a gap (LG13) is shown next to a message: the one after the gap if there is one.
+std::int64_t shown_offset(const state::Logs& logs, PartId partition, Offset position);
 
 // Returns nullopt if the topic is null or has no such partition.
 std::optional<PartId> find_partition(const state::NamedLog* topic, std::int32_t partition_index);

@@ -1,46 +1,89 @@
 #include "api/kafka/config_entries.hpp"
 
 #include <algorithm>
-#include <charconv>
+#include <set>
+
+#include "base/printable.hpp"
+#include "protocol/topic_configs.hpp"
 
 namespace bellwether::kafka {
 namespace {
 
-tl::unexpected<ApiError> invalid_config(std::string message) {
-  return tl::unexpected(ApiError{Code::invalid_config, std::move(message)});
+ApiError invalid_config(std::string message) { return {Code::invalid_config, std::move(message)}; }
+
+ApiError configs_too_long() { return invalid_config("the configs of a topic may have 2 KiB together"); }
+
+std::string edit_list(std::string_view list, std::string_view operand, bool appends) {
+  std::vector<std::string_view> items = items_of(list);
+  const std::vector<std::string_view> named = items_of(operand);
+  std::set<std::string_view> left_out;
+  if (appends) items.insert(items.end(), named.begin(), named.end());
+  if (!appends) left_out.insert(named.begin(), named.end());
+  std::string edited;
+  for (const std::string_view item : items) {
+    if (left_out.insert(item).second) edited.append(edited.empty() ? "" : ",").append(item);
+  }
+  return edited;
 }
 
-tl::expected<std::uint64_t, ApiError> parse_retention(std::string_view text) {
-  std::int64_t ms = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), ms);
-  if (error != std::errc() || end != text.data() + text.size() || ms < -1)
-    return invalid_config(
-        "retention.ms is a number of milliseconds, or -1 for as long as the nodes keep messages");
-  // In Kafka 0 retains nothing, whereas a retain_ms of 0 retains everything.
-  return ms < 0 ? 0 : std::max<std::uint64_t>(static_cast<std::uint64_t>(ms), 1);
+tl::expected<std::string, ApiError> value_after(const AlterableConfig& config,
+                                                const ConfigDefinition& definition,
+                                                std::string_view configs) {
+  if (config.value->size() > bellwether::limits::topic_configs_bytes_max)
+    return tl::unexpected(configs_too_long());
+  const std::string name(config.name);
+  std::string value(trim_blanks(*config.value));
+  if (config.config_operation != AlterableConfig::set) {
+    if (definition.type != ConfigType::list)
+      return tl::unexpected(invalid_config(name + " is no list: set it instead"));
+    value = edit_list(find_config(configs, name).value_or(*definition.default_value), value,
+                      config.config_operation == AlterableConfig::append);
+  }
+  if (name == "cleanup.policy" && value.find("compact") != std::string::npos) {
+    return tl::unexpected(invalid_config(
+        "Bellwether does not compact logs: leave cleanup.policy at delete, and keep the latest value of each "
+        "key in its store of keys and values"));
+  }
+  if (const auto rule = definition.refuse(value))
+    return tl::unexpected(invalid_config(name + " has to be " + *rule));
+  return value;
 }
 
 }  // namespace
 
-tl::expected<std::uint64_t, ApiError> retention_after(const AlterableConfig& config,
-                                                      std::uint64_t retain_ms) {
+std::optional<ApiError> ConfigChange::apply(const AlterableConfig& config) {
+  constexpr std::size_t shown_name_bytes = 64;
   if (config.config_operation < AlterableConfig::set || config.config_operation > AlterableConfig::subtract)
-    return tl::unexpected(ApiError{Code::invalid_request, "a setting has an operation that is not known"});
-  if (config.name != "cleanup.policy" && config.name != "retention.ms") return retain_ms;
-  if (config.value.value_or("").size() > limits::config_value_bytes_max)
-    return invalid_config("the value of " + std::string(config.name) +
-                          " is longer than any that it can have");
-  const bool adds = config.value && (config.config_operation == AlterableConfig::set ||
-                                     config.config_operation == AlterableConfig::append);
-  if (config.name == "cleanup.policy" && adds && config.value->find("compact") != std::string_view::npos) {
-    return invalid_config(
-        "Bellwether does not compact logs: leave cleanup.policy at delete, and keep the latest value of each "
-        "key in its store of keys and values");
+    return ApiError{Code::invalid_request, "a setting has an operation that is not known"};
+  const ConfigDefinition* definition = find_definition(config.name);
+  if (definition == nullptr)
+    return invalid_config("there is no topic config " + printable(config.name.substr(0, shown_name_bytes)) +
+                          "; kafka-configs --describe --all lists the names");
+  std::optional<std::string> value;
+  if (config.value && config.config_operation != AlterableConfig::reset) {
+    auto checked = value_after(config, *definition, configs);
+    if (!checked) return std::move(checked.error());
+    value = *std::move(checked);
   }
-  if (config.name != "retention.ms") return retain_ms;
-  if (config.config_operation > AlterableConfig::reset)
-    return invalid_config("retention.ms is no list: set it instead");
-  return adds ? parse_retention(*config.value) : 0;
+  if (config.name == "retention.ms") {
+    const std::int64_t ms = value ? *parse_integer(*value) : -1;
+    // In Kafka 0 retains nothing, whereas a retain_ms of 0 retains everything.
+    retain_ms = ms < 0 ? 0 : std::max<std::uint64_t>(static_cast<std::uint64_t>(ms), 1);
+    // Other protocols change retain_ms, too. So the text only records that -1 was set on purpose.
+    if (ms >= 0) value.reset();
+  }
+  configs = edit_configs(configs, config_edit(config.name, value));
+  if (configs.size() > bellwether::limits::topic_configs_bytes_max) return configs_too_long();
+  return std::nullopt;
+}
+
+std::string ConfigChange::edits_since(std::string_view former) const {
+  std::string edits;
+  for (const ConfigDefinition& definition : config_definitions()) {
+    const auto value = find_config(configs, definition.name);
+    if (value != find_config(former, definition.name)) edits += config_edit(definition.name, value);
+  }
+  return edits;
 }
 
 ClusterSize size_of_cluster(service::Service& service) {
@@ -51,21 +94,26 @@ ClusterSize size_of_cluster(service::Service& service) {
   return {known->members.size(), voters / 2 + 1};
 }
 
-std::vector<ConfigEntry> topic_configs(std::uint64_t retain_ms, const ClusterSize& size) {
-  using enum ConfigEntry::Type;
-  return {{"cleanup.policy", list, "delete"},
-          {"compression.type", text, "producer"},
-          {"flush.messages", int64, "1"},
-          {"max.message.bytes", int32, std::to_string(limits::batch_bytes_max)},
-          {"message.timestamp.type", text, "CreateTime"},
-          {"min.insync.replicas", int32, std::to_string(size.majority)},
-          {"retention.bytes", int64, "-1"},
-          {"retention.ms", int64, retain_ms == 0 ? "-1" : std::to_string(retain_ms), retain_ms == 0},
-          {"unclean.leader.election.enable", boolean, "false"}};
+std::vector<ConfigEntry> topic_configs(std::uint64_t retain_ms, std::string_view configs,
+                                       const ClusterSize& size) {
+  const std::string retention = std::to_string(retain_ms);
+  const std::string majority = std::to_string(size.majority);
+  std::vector<ConfigEntry> entries;
+  for (const ConfigDefinition& definition : config_definitions()) {
+    auto value = find_config(configs, definition.name);
+    if (definition.name == "retention.ms" && retain_ms > 0) value = retention;
+    const bool is_default = !value;
+    if (is_default) value = definition.default_value;
+    if (is_default && definition.name == "min.insync.replicas") value = majority;
+    if (value)
+      entries.push_back(
+          {definition.name, definition.type, std::string(*value), is_default, definition.documentation});
+  }
+  return entries;
 }
 
 std::vector<ConfigEntry> broker_configs(const ClusterSize& size, std::uint32_t num_partitions) {
-  using enum ConfigEntry::Type;
+  using enum ConfigType;
   return {{"compression.type", text, "producer"},
           {"connections.max.idle.ms", int64, std::to_string(limits::idle_timeout.count())},
           {"default.replication.factor", int32, std::to_string(size.brokers)},

@@ -1,10 +1,9 @@
-// api/kafka/config_entries.hpp: topic and broker configs. Only `retention.ms` can be set, and compaction is
-// refused (KA10). Other configs are accepted and ignored, because scripts set them by habit. Responses always
-// show the values in effect.
+// api/kafka/config_entries.hpp: changes a topic's configs, and lists those of topics and brokers (LG15).
 // Source:  Apache Kafka's documentation, "Topic-Level Configs" and "Broker Configs".
 // Threads: any; no state.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -12,6 +11,7 @@
 #include <vector>
 
 #include "api/kafka/admin_runner.hpp"
+#include "api/kafka/config_definitions.hpp"
 
 namespace bellwether::kafka {
 
@@ -29,29 +29,35 @@ struct AlterableConfig {
   }
 };
 
-// Returns a topic's retention after the change. 0 means that the topic has no retention of its own.
-tl::expected<std::uint64_t, ApiError> retention_after(const AlterableConfig& config, std::uint64_t retain_ms);
+// The configs of one topic while a request changes them. The functions return the reason for a refusal.
+struct ConfigChange {
+  // 0 means that the topic has no retention of its own.
+  std::uint64_t retain_ms = 0;
+  std::string configs = {};
 
-template <typename Config>
-tl::expected<std::uint64_t, ApiError> retention_after_all(const std::vector<Config>& all,
-                                                          std::uint64_t retain_ms) {
-  if (all.size() > limits::topic_configs_max)
-    return tl::unexpected(
-        ApiError{Code::invalid_config, "the request has more settings for one log than Kafka knows"});
-  tl::expected<std::uint64_t, ApiError> retention = retain_ms;
-  for (auto config = all.begin(); retention && config != all.end(); ++config)
-    retention = retention_after(*config, *retention);
-  return retention;
-}
+  template <typename Config>
+  std::optional<ApiError> apply_all(const std::vector<Config>& all) {
+    if (all.size() > limits::topic_configs_max)
+      return ApiError{Code::invalid_config, "the request has more configs for one topic than Kafka knows"};
+    for (auto config = all.begin(); config != all.end(); ++config) {
+      if (std::ranges::find(all.begin(), config, config->name, &Config::name) != config)
+        return ApiError{Code::invalid_request, "the request names " + std::string(config->name) + " twice"};
+      if (auto refusal = apply(*config)) return refusal;
+    }
+    return std::nullopt;
+  }
+  std::optional<ApiError> apply(const AlterableConfig& config);
+
+  // Returns the edits that lead from `former` to `configs`.
+  std::string edits_since(std::string_view former) const;
+};
 
 struct ConfigEntry {
-  // The values are Kafka's ConfigType.
-  enum class Type : std::int8_t { boolean = 1, text = 2, int32 = 3, int64 = 5, list = 7 };
-
   std::string_view name;
-  Type config_type = Type::text;
+  ConfigType config_type = ConfigType::text;
   std::string value;
   bool is_default = true;
+  std::optional<std::string_view> documentation = {};
 
   // Returns Kafka's ConfigSource: DEFAULT_CONFIG or DYNAMIC_TOPIC_CONFIG.
   std::int8_t config_source() const { return is_default ? 5 : 1; }
@@ -64,7 +70,8 @@ struct ClusterSize {
 };
 ClusterSize size_of_cluster(service::Service& service);
 
-std::vector<ConfigEntry> topic_configs(std::uint64_t retain_ms, const ClusterSize& size);
+std::vector<ConfigEntry> topic_configs(std::uint64_t retain_ms, std::string_view configs,
+                                       const ClusterSize& size);
 std::vector<ConfigEntry> broker_configs(const ClusterSize& size, std::uint32_t num_partitions);
 
 }  // namespace bellwether::kafka

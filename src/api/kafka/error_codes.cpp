@@ -52,6 +52,8 @@ std::string_view name_of(Code code) {
       return "GROUP_AUTHORIZATION_FAILED";
     case Code::cluster_authorization_failed:
       return "CLUSTER_AUTHORIZATION_FAILED";
+    case Code::invalid_timestamp:
+      return "INVALID_TIMESTAMP";
     case Code::unsupported_sasl_mechanism:
       return "UNSUPPORTED_SASL_MECHANISM";
     case Code::illegal_sasl_state:

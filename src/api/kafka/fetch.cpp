@@ -118,7 +118,7 @@ class Fetch : public std::enable_shared_from_this<Fetch> {
     bool needs_confirmation = false;
     for (FetchTopic& topic : request_.topics) {
       const state::NamedLog* stored_topic =
-          is_by_id ? logs_.logs().find(log_id_of(topic.topic_id)) : logs_.logs().find(topic.topic);
+          is_by_id ? find_topic(logs_.logs(), topic.topic_id) : logs_.logs().find(topic.topic);
       const service::OfLog need{access::Right::read,
                                 stored_topic == nullptr ? topic.topic : std::string_view(stored_topic->name)};
       Code error = leads ? Code::none : Code::not_leader_or_follower;
@@ -154,23 +154,24 @@ class Fetch : public std::enable_shared_from_this<Fetch> {
     const auto id = find_partition(topic, partition.partition_index);
     const auto span = id ? logs_.span(*id, context_->grant()) : std::nullopt;
     if (!span) return Code::unknown_topic_or_partition;
-    set_offsets(partition, *span);
-    if (partition.fetch_offset < partition.log_start_offset ||
-        partition.fetch_offset > partition.high_watermark)
-      return Code::offset_out_of_range;
+    set_offsets(partition, *id, *span);
+    const Offset offset = logs_.logs().find(*id)->gaps.highest(static_cast<Offset>(partition.fetch_offset));
+    if (offset < span->first || offset > span->next) return Code::offset_out_of_range;
     // If a partition is listed twice, only its first entry gets records.
     if (!readable_.emplace(*id, &partition).second) return Code::none;
     const auto counted = counted_upto_.find(*id);
-    from_.push_back(
-        {*id, counted == counted_upto_.end() ? static_cast<Offset>(partition.fetch_offset) : counted->second,
-         static_cast<std::size_t>(std::max(partition.partition_max_bytes, 0))});
+    from_.push_back({*id, counted == counted_upto_.end() ? offset : counted->second,
+                     static_cast<std::size_t>(std::max(partition.partition_max_bytes, 0))});
     if (from_.back().offset < span->next) with_unread_.push_back(from_.size() - 1);
     return Code::none;
   }
 
-  static void set_offsets(FetchPartition& partition, const service::PartSpan& span) {
+  void set_offsets(FetchPartition& partition, PartId id, const service::PartSpan& span) const {
     partition.log_start_offset = static_cast<std::int64_t>(span.first);
-    partition.high_watermark = static_cast<std::int64_t>(span.next);
+    // A consumer within a gap at the end has read everything, which it concludes from equal offsets.
+    partition.high_watermark =
+        std::max(shown_offset(logs_.logs(), id, span.next),
+                 std::min(partition.fetch_offset, static_cast<std::int64_t>(span.next)));
   }
 
   void confirm() {
@@ -267,7 +268,8 @@ class Fetch : public std::enable_shared_from_this<Fetch> {
     });
   }
 
-  // A partition may end in a gap (LG13). Only an empty batch across the gap lets a consumer reach the end.
+  // A partition may end in a gap that an older release has left unrecorded (LG13). Only an empty batch across
+  // the gap lets a consumer reach the end.
   void skip_gaps(const service::PartsRead& read) {
     std::unordered_set<PartId> with_batches;
     for (const StoredGroup& batch : read.groups) with_batches.insert(batch.part);
@@ -284,7 +286,8 @@ class Fetch : public std::enable_shared_from_this<Fetch> {
     const Version version = context_->version();
     for (std::size_t at = 0; at < from_.size(); ++at) {
       FetchPartition& partition = *readable_.at(from_[at].part);
-      if (read.parts[at].fault == service::PartFault::none) set_offsets(partition, read.parts[at].span);
+      if (read.parts[at].fault == service::PartFault::none)
+        set_offsets(partition, from_[at].part, read.parts[at].span);
       // The consumer retries until the damage is repaired (S6). Clients know error 56 from version 6 on.
       if (read.parts[at].fault == service::PartFault::unreadable)
         partition.error_code = version.number >= 6 ? Code::kafka_storage_error : Code::not_leader_or_follower;

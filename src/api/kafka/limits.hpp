@@ -16,9 +16,8 @@ constexpr std::size_t unauthenticated_request_bytes_max = 16 * 1024;
 // This bounds all arrays of a request together. It is enough to list every topic and partition twice.
 constexpr std::size_t request_elements_max = 25'000;
 constexpr std::size_t request_topics_max = 2'000;
-// These two are small because a topic's configs are checked on the I/O thread (CA1).
+// This limit is small because a topic's configs are checked on the I/O thread (CA1).
 constexpr std::size_t topic_configs_max = 256;
-constexpr std::size_t config_value_bytes_max = 64;
 // A connection remembers refused batches for this many partitions (KA6).
 constexpr std::size_t refused_partitions_max = 1'024;
 constexpr std::size_t batch_bytes_max = 8 * 1024 * 1024;

@@ -133,9 +133,9 @@ class ListOffsets : public std::enable_shared_from_this<ListOffsets> {
       queries_.push_back({*id, *span, target >= 0 ? std::optional(target) : std::nullopt});
       searched_.push_back(&partition);
     } else if (target == latest_timestamp) {
-      partition.offset = static_cast<std::int64_t>(span->next);
+      partition.offset = shown_offset(logs_.logs(), *id, span->next);
     } else if (target == earliest_timestamp || target == earliest_local_timestamp) {
-      partition.offset = static_cast<std::int64_t>(span->first);
+      partition.offset = shown_offset(logs_.logs(), *id, span->first);
     }
     return Code::none;
   }
@@ -151,7 +151,8 @@ class ListOffsets : public std::enable_shared_from_this<ListOffsets> {
       partition.offset = results[at].offset;
       partition.timestamp = results[at].time_ms;
       if (partition.offset < 0 && partition.target_timestamp >= 0 && context_->version().number == 0)
-        partition.offset = static_cast<std::int64_t>(queries_[first + at].span.next);
+        partition.offset =
+            shown_offset(logs_.logs(), queries_[first + at].partition, queries_[first + at].span.next);
     }
     search_from(first + results.size());
   }

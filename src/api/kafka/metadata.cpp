@@ -178,7 +178,7 @@ class Metadata : public std::enable_shared_from_this<Metadata> {
   }
 
   MetadataResponse::Topic describe(const state::NamedLog& topic) const {
-    return {Code::none, topic.name, uuid_of(topic.id), topic.parts.size(),
+    return {Code::none, topic.name, uuid_of(topic), topic.parts.size(),
             request_.include_topic_authorized_operations ? operations::on_topic(context_->grant(), topic.name)
                                                          : operations::omitted};
   }
@@ -186,7 +186,7 @@ class Metadata : public std::enable_shared_from_this<Metadata> {
   MetadataResponse::Topic describe(const MetadataRequest::Topic& requested) const {
     if (requested.is_by_id()) {
       if (!is_confirmed_) return {Code::leader_not_available, std::nullopt, requested.topic_id};
-      const state::NamedLog* topic = logs_.logs().find(log_id_of(requested.topic_id));
+      const state::NamedLog* topic = find_topic(logs_.logs(), requested.topic_id);
       if (topic != nullptr && service::may_use_log(context_->grant(), topic->name)) return describe(*topic);
       return {topic == nullptr ? Code::unknown_topic_id : Code::topic_authorization_failed, std::nullopt,
               requested.topic_id};

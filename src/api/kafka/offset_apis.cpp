@@ -277,9 +277,12 @@ void delete_offsets(const RuntimePtr& runtime, const ContextPtr& context, Offset
 
 using FetchedOffsets = std::vector<TopicPartitions<OffsetFetchResponse::Partition>>;
 
-OffsetFetchResponse::Partition fetched_offset(std::int32_t partition_index, const state::Place& stored) {
+OffsetFetchResponse::Partition fetched_offset(std::int32_t partition_index, const state::Place& stored,
+                                              const state::Logs& logs) {
   const CommittedOffset committed = committed_offset_in(stored);
-  return {partition_index, committed.offset, committed.metadata};
+  const std::int64_t offset =
+      committed.offset < 0 ? committed.offset : shown_offset(logs, stored.part, stored.next);
+  return {partition_index, offset, committed.metadata};
 }
 
 FetchedOffsets all_offsets_of(const state::Reader& stored, const state::Logs& logs,
@@ -288,7 +291,7 @@ FetchedOffsets all_offsets_of(const state::Reader& stored, const state::Logs& lo
   stored.visit_places([&](const state::Place& committed) {
     if (const state::Part* partition = logs.find(committed.part))
       by_topic[logs.find(partition->log)->name].push_back(
-          fetched_offset(static_cast<std::int32_t>(partition->number), committed));
+          fetched_offset(static_cast<std::int32_t>(partition->number), committed, logs));
   });
   FetchedOffsets offsets;
   for (auto& [name, partitions] : by_topic) {
@@ -314,7 +317,7 @@ FetchedOffsets requested_offsets_of(const OffsetFetchRequest::Group& group, Code
       const state::Place* committed = id ? stored->find(*id) : nullptr;
       if (committed == nullptr) partitions.push_back({.partition_index = index, .error_code = topic_error});
       if (committed != nullptr && seen.insert(*id).second)
-        partitions.push_back(fetched_offset(index, *committed));
+        partitions.push_back(fetched_offset(index, *committed, logs));
     }
   }
   return offsets;

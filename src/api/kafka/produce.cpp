@@ -10,13 +10,9 @@
 
 #include "api/kafka/cluster_view.hpp"
 #include "api/kafka/handlers.hpp"
-#include "api/kafka/shared_messages.hpp"
+#include "api/kafka/produce_messages.hpp"
 #include "base/random_name.hpp"
 #include "base/wall_clock.hpp"
-#include "protocol/limits.hpp"
-#include "records/batch.hpp"
-#include "records/message_set.hpp"
-#include "records/unpacked.hpp"
 #include "service/log_service.hpp"
 
 namespace bellwether::kafka {
@@ -24,179 +20,6 @@ namespace {
 
 // One step appends at most this many batches or bytes of a request. The rest waits for the next step (CA2).
 constexpr Cost appended_per_step{.records = 255, .bytes = 2 * 1024 * 1024};
-constexpr std::string_view no_transactions =
-    "this cluster has no transactions: leave transactional.id out, and use enable.idempotence=true";
-
-// The response has the shape of the request, so one struct serves both.
-struct ProducePartition {
-  std::int32_t index = 0;
-  Bytes records;
-  records::BatchHeader header;
-  bool is_copy = false;
-
-  Code error_code = Code::none;
-  std::optional<std::string> error_message;
-  std::int64_t base_offset = -1;
-  std::int64_t log_start_offset = -1;
-
-  void fields(Wire& io) {
-    io.field(index);
-    if (io.reads()) return io.field(records);
-    io.field(error_code);
-    io.field(base_offset);
-    // Records keep the timestamps of their producers, so there is no append time.
-    if (io.from(2)) io.constant(std::int64_t{-1});  // log_append_time_ms
-    if (io.from(5)) io.field(log_start_offset);
-    if (io.from(8)) io.empty_array();  // record_errors
-    if (io.from(8)) io.field(error_message);
-  }
-
-  void refuse(Code code, std::string_view message) {
-    error_code = code;
-    error_message = message;
-  }
-
-  void check_header() {
-    const auto checked = records::check_batch(records.span());
-    if (!checked) return refuse(Code::corrupt_message, checked.error().what);
-    header = *checked;
-    if (records.size() > limits::batch_bytes_max ||
-        header.count > bellwether::limits::record_batch_messages_max)
-      return refuse(Code::message_too_large, "a batch may have 8 MiB, and 8,388,608 messages");
-    if (header.is_transactional) return refuse(Code::transactional_id_authorization_failed, no_transactions);
-    if (header.producer_id >= 0 && header.base_sequence < 0)
-      return refuse(Code::invalid_record, "a batch with a producer id needs a sequence number");
-    if (header.is_control) refuse(Code::invalid_record, "a client may not send the marker of a transaction");
-  }
-
-  // Returns the decompressed size. A refused batch counts as the limit, which it may have reached.
-  std::size_t check_records() {
-    const auto bytes = records::check_messages(records.span(), header);
-    if (bytes) return *bytes;
-    // Clients retry after CORRUPT_MESSAGE, which is useless if the producer itself built the batch wrongly.
-    const bool is_too_large = bytes.error().code == std::errc::message_size;
-    refuse(is_too_large ? Code::message_too_large : Code::invalid_record,
-           "the batch is refused because " + bytes.error().what);
-    return records::unpacked_bytes_max;
-  }
-
-  // Converts a message set of format 0 or 1 into a record batch (KA5).
-  void convert(std::int64_t now_ms) {
-    const auto batch = records::batch_of_message_set(records.span(), now_ms, limits::batch_bytes_max);
-    if (!batch) {
-      const bool is_too_large = batch.error().code == std::errc::message_size;
-      return refuse(is_too_large ? Code::message_too_large : Code::corrupt_message, batch.error().what);
-    }
-    records = *batch;
-    check_header();
-  }
-
-  BatchNumber batch_number() const {
-    if (header.producer_id < 0 || header.producer_epoch < 0 || header.base_sequence < 0) return {};
-    return {static_cast<std::uint64_t>(header.producer_id) + 1,
-            static_cast<std::uint32_t>(header.base_sequence),
-            static_cast<std::uint16_t>(header.producer_epoch)};
-  }
-};
-
-// Kafka calls the partitions `partition_data` in the request and `partition_responses` in the response.
-using ProduceTopic = TopicPartitions<ProducePartition>;
-
-struct ProduceRequest {
-  std::string_view transactional_id;
-  std::int16_t acks = -1;
-  std::vector<ProduceTopic> topic_data;
-  // The cost of converting the message sets and checking the compressed batches, if there are any.
-  std::optional<Cost> decompression_cost;
-
-  void fields(Wire& io) {
-    if (io.from(3)) io.field(transactional_id);
-    io.field(acks);
-    // The timeout is not needed, because a leader that loses its majority responds on its own.
-    io.constant(std::int32_t{0});  // timeout_ms
-    io.field(topic_data);
-    io.limit_topics(topic_data.size());
-  }
-
-  void prepare(std::int16_t) {
-    for (ProduceTopic& topic : topic_data) {
-      for (ProducePartition& partition : topic.partitions) {
-        if (acks < -1 || acks > 1) {
-          partition.refuse(Code::invalid_required_acks, "acks has to be 0, 1 or all");
-        } else if (!transactional_id.empty()) {
-          partition.refuse(Code::transactional_id_authorization_failed, no_transactions);
-        } else if (records::is_message_set(partition.records.span())) {
-          decompression_cost =
-              decompression_cost.value_or(Cost()) + records::cost_to_convert(partition.records.span());
-        } else {
-          check(partition);
-        }
-      }
-    }
-  }
-
-  // The request's size has chosen this thread. It does not bound the decompressed size, so that work waits.
-  void check(ProducePartition& partition) {
-    partition.check_header();
-    if (partition.error_code != Code::none) return;
-    if (partition.header.compression == records::Compression::none) {
-      partition.check_records();
-    } else {
-      decompression_cost =
-          decompression_cost.value_or(Cost()) + records::cost_to_check(partition.records.span());
-    }
-  }
-
-  // A few compressed bytes can keep a worker busy for long, which an unauthorized client must not cause.
-  void refuse_unauthorized(const service::GrantPtr& grant) {
-    for (ProduceTopic& topic : topic_data) {
-      if (!service::refuse(grant, service::OfLog{access::Right::append, topic.name})) continue;
-      for (ProducePartition& partition : topic.partitions)
-        partition.error_code = Code::topic_authorization_failed;
-    }
-  }
-
-  void check_compressed() {
-    std::size_t bytes = 0;
-    for (ProduceTopic& topic : topic_data) {
-      for (ProducePartition& partition : topic.partitions) {
-        if (partition.error_code != Code::none || partition.header.compression == records::Compression::none)
-          continue;
-        if (bytes >= limits::request_decompressed_bytes_max) {
-          partition.refuse(Code::message_too_large, "the batches of one request may unpack to 256 MiB");
-        } else {
-          bytes += partition.check_records();
-        }
-      }
-    }
-  }
-
-  // A few compressed bytes may expand to 8 MiB, so all converted batches together get the limit of a request.
-  void convert(std::int64_t now_ms) {
-    std::size_t bytes = 0;
-    for (ProduceTopic& topic : topic_data) {
-      for (ProducePartition& partition : topic.partitions) {
-        if (partition.error_code != Code::none || !records::is_message_set(partition.records.span()))
-          continue;
-        if (bytes > limits::request_bytes_max) {
-          partition.refuse(Code::message_too_large, "the messages of one request may unpack to 16 MiB");
-          continue;
-        }
-        partition.convert(now_ms);
-        // A refused message set counts as the limit, which it may have reached.
-        bytes += partition.error_code != Code::none ? limits::batch_bytes_max : partition.records.size();
-      }
-    }
-  }
-};
-
-struct ProduceResponse {
-  std::vector<ProduceTopic> responses;
-  void fields(Wire& io) {
-    io.field(responses);
-    if (io.from(1)) io.constant(std::int32_t{0});  // throttle_time_ms
-  }
-};
 
 // Clients take errors 6, 19 and 56 to mean "not stored" and retry, so an unknown outcome becomes 7 (KA3).
 Code code_of_append(ErrorCode code, Version version) {
@@ -263,9 +86,12 @@ class Produce : public std::enable_shared_from_this<Produce> {
   void append_some() {
     for (Cost done; next_topic_ < request_.topic_data.size(); ++next_topic_, next_partition_ = 0) {
       ProduceTopic& topic = request_.topic_data[next_topic_];
+      const auto configs = configs_of(topic.name);
       for (; next_partition_ < topic.partitions.size(); ++next_partition_) {
         ProducePartition& partition = topic.partitions[next_partition_];
         if (!done.is_within(appended_per_step)) return append_rest_later();
+        if (configs && partition.error_code == Code::none && !partition.is_copy)
+          partition.apply(*configs, static_cast<std::int64_t>(wall_clock_ms()));
         if (needs_copy(partition) && partition.records.size() > appended_per_step.bytes)
           return copy_on_worker(partition);
         if (!logs_.has_capacity_for(partition.records.size()))
@@ -277,6 +103,14 @@ class Produce : public std::enable_shared_from_this<Produce> {
     pause_.reset();
     if (missing_.empty()) return count_down();
     logs_.confirm([self = shared_from_this()](const Packet& response) { self->on_confirmed(response); });
+  }
+
+  // Returns nullopt if there is nothing to apply. A follower's configs may be stale.
+  std::optional<ProduceConfigs> configs_of(std::string_view name) const {
+    const state::NamedLog* topic = logs_.logs().find(name);
+    if (topic == nullptr || topic->configs.empty() || is_unchecked_ || !logs_.leadership().is_here())
+      return std::nullopt;
+    return ProduceConfigs(topic->configs);
   }
 
   // Pauses the connection's later requests, and returns the function that resumes this one.
@@ -297,7 +131,8 @@ class Produce : public std::enable_shared_from_this<Produce> {
   // A slice in the log would keep the whole request in memory, while only the slice would be counted.
   bool needs_copy(const ProducePartition& partition) const {
     return partition.error_code == Code::none && !partition.is_copy &&
-           partition.records.size() < context_->request_bytes() / 4;
+           (partition.records.size() < context_->request_bytes() / 4 ||
+            partition.log_append_time_ms != records::no_time);
   }
 
   void copy_on_worker(ProducePartition& partition) {
@@ -306,9 +141,8 @@ class Produce : public std::enable_shared_from_this<Produce> {
       partition.is_copy = true;
       resume();
     };
-    context_->service().workers().put_aside(
-        [slice = partition.records] { return Bytes::copy_of(slice.text()); }, std::move(on_copied),
-        context_->requester());
+    context_->service().workers().put_aside([partition] { return partition.copy_to_store(); },
+                                            std::move(on_copied), context_->requester());
   }
 
   // Returns true if the batch is refused without being submitted to the leader's core.
@@ -351,7 +185,7 @@ class Produce : public std::enable_shared_from_this<Produce> {
             service::refuse(context_->grant(), service::OfLog{access::Right::append, target.topic}))
       return partition.refuse(Code::topic_authorization_failed, refusal->message);
     if (refuse_locally(target)) return;
-    if (needs_copy(partition)) partition.records = Bytes::copy_of(partition.records.text());
+    if (needs_copy(partition)) partition.records = partition.copy_to_store();
     ++awaited_;
     ++context_->client().batches_in_flight;
     service::LogService::RecordBatch batch{

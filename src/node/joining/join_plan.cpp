@@ -30,7 +30,7 @@ JoinPlan plan_to_join(const Options& options, const std::string& token,
                       const std::optional<storage::Rejoin>& rejoin) {
   JoinPlan plan;
   plan.request.token = token;
-  plan.request.level = state::logs_level;
+  plan.request.level = state::newest_level;
   plan.request.address = options.advertise;
   plan.request.priority = options.priority;
   plan.request.stays_learner = options.stays_learner;

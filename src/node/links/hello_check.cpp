@@ -25,14 +25,16 @@ Hello hello_to(const OwnName& own, NodeId to) {
 
 std::optional<ErrorAnswer> refusal_of(const Hello& hello, const OwnName& own, const state::Tables& decided) {
   if (hello.version_min > version_max || hello.version_max < version_min) {
-    return refusal(ErrorCode::version, "this node speaks versions 1 and 2 of the members' protocol only",
-                   "run the same release on all members");
-  }
-  if (hello.version_max < decided.level()) {
     return refusal(
         ErrorCode::version,
-        "this cluster uses its store, which the release of " + name_of(hello.from) + " does not have",
-        "install the release that the other members run");
+        "this node speaks versions 1 to " + std::to_string(version_max) + " of the members' protocol only",
+        "run the same release on all members");
+  }
+  if (hello.version_max < decided.level()) {
+    return refusal(ErrorCode::version,
+                   "this cluster uses its store or topics in a form that the release of " +
+                       name_of(hello.from) + " does not have",
+                   "install the release that the other members run");
   }
   if (std::ranges::find(decided.former(), hello.cluster) != decided.former().end()) {
     auto why = refusal(ErrorCode::wrong_cluster,

@@ -14,7 +14,7 @@ namespace bellwether::node {
 // The members' protocol that this release speaks. The higher version is also the level of the logs that it
 // understands.
 constexpr std::uint32_t version_min = 1;
-constexpr std::uint32_t version_max = state::logs_level;
+constexpr std::uint32_t version_max = state::newest_level;
 
 // Who this node is, as far as a hello is concerned.
 struct OwnName {

@@ -52,7 +52,9 @@ void MemberParts::end() {
 std::optional<service::PartSpan> MemberParts::span(PartId part) const {
   const state::Part* const found = logs().find(part);
   if (found == nullptr) return std::nullopt;
-  return service::PartSpan{.first = std::max(found->first, engine_.first_offset(part)), .next = found->next};
+  // A consumer that rests before a gap has missed nothing when retention passes the gap.
+  const Offset first = found->gaps.lowest(std::max(found->first, engine_.first_offset(part)));
+  return service::PartSpan{.first = first, .next = found->next};
 }
 
 std::shared_ptr<void> MemberParts::wait(const std::vector<service::PartFrom>& parts,

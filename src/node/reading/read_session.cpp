@@ -157,7 +157,9 @@ void ReadSession::begin_with_last(std::uint64_t count) {
 void ReadSession::go_to_last(std::uint64_t count) {
   for (Cursor& cursor : cursors_) {
     const Offset oldest = service_.logs()->span(cursor.part, grant_).value_or(service::PartSpan{}).first;
-    cursor.next = std::max(oldest, cursor.end - std::min(count, cursor.end));
+    // The next read reports a topic that has been removed.
+    if (const state::Part* part = service_.logs()->logs().find(cursor.part))
+      cursor.next = std::max(oldest, part->gaps.go_back(cursor.end, count));
   }
 }
 

@@ -162,7 +162,7 @@ TEST_F(RestoreWithLogs, ABaseBringsItsLogsAndBoundsTheLimit) {
                                  Bytes::copy_of(state)));
     ASSERT_TRUE(writer->commit(7));
   }
-  EXPECT_TRUE(Reader::open(folder())->contents().has_logs);
+  EXPECT_EQ(Reader::open(folder())->contents().version, 2u);
   EXPECT_TRUE(
       restore_to({.offset = 2, .time_ms = {}, .log = "orders"}).error().what.ends_with("--to-offset 3"));
   EXPECT_EQ(ends_for({}), (std::vector<Offset>{9, 3, 1}));

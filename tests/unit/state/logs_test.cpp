@@ -1,6 +1,7 @@
 // The table of logs and the numbers of Kafka's producers, as entries change them.
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <string>
 
 #include "protocol/limits.hpp"
@@ -86,6 +87,49 @@ TEST_F(LogsTest, AForcedRecoveryMovesNamedPartsAndTheEpochOn) {
   EXPECT_EQ(state.next_offset(), 3u);
   EXPECT_EQ(part(1).next, 1'000'000u);
   EXPECT_EQ(state.leaderships(), 1'001u);
+}
+
+TEST_F(LogsTest, OnlyTopicsThatAreCreatedAtLevel4HaveTheOriginOfTheirCluster) {
+  EXPECT_FALSE(follow(SetLog{"orders", 2, 0, "a=b\n"}));
+  ASSERT_TRUE(follow(RaiseLevel{configs_level}));
+  ASSERT_TRUE(follow(SetLog{"orders", 2, 0, "a=b\n"}));
+  ASSERT_TRUE(follow(SetLog{"of-owls"}));
+  ASSERT_TRUE(follow(ResetCluster{"crows", "owls", 1, NodeId{1}, "first", "a:1", 0}));
+  ASSERT_TRUE(follow(SetLog{"of-crows"}));
+  EXPECT_EQ(orders().origin, 0u);
+  EXPECT_NE(state.logs().find("of-owls")->origin, state.logs().find("of-crows")->origin);
+}
+
+TEST_F(LogsTest, ARecoveryRaisesTheLevelAndTheStateKeepsWhatThatAdds) {
+  ASSERT_TRUE(append({.count = 3, .part = orders().parts[0]}));
+  ASSERT_TRUE(follow(ResetCluster{"crows", "owls", 1, NodeId{1}, "first", "a:1", 0, configs_level}));
+  ASSERT_TRUE(follow(SetLog{"bills", 1, 0, "a=b\n"}));
+  const Bytes encoded = Bytes::of(encode(state));
+  EXPECT_EQ(level_in(encoded.span()), configs_level);
+  const State decoded = decode_state(encoded.span()).value();
+  EXPECT_EQ(decoded.recovered_at(), 5u);
+  EXPECT_EQ(decoded.logs().find("bills")->configs, "a=b\n");
+  EXPECT_EQ(decoded.logs().find("bills")->origin, state.logs().find("bills")->origin);
+  EXPECT_EQ(decoded.logs().find(orders().parts[0])->gaps.count(0, part(0).next), 3u);
+}
+
+// Each bit of `skipped` says whether that offset is in a gap.
+TEST(OffsetGaps, AgreeWithAListOfOffsetsForEveryPattern) {
+  constexpr Offset next = 8;
+  for (unsigned skipped = 0; skipped < 1u << next; ++skipped) {
+    OffsetGaps gaps;
+    std::vector<Offset> used;
+    for (Offset at = 0; at < next; ++at) (skipped >> at & 1) != 0 ? gaps.add(at, at + 1) : used.push_back(at);
+    for (Offset at = 0; at <= next; ++at) {
+      const auto before = static_cast<std::size_t>(std::ranges::lower_bound(used, at) - used.begin());
+      ASSERT_EQ(gaps.count(0, at), before);
+      ASSERT_EQ(gaps.count(at, next), used.size() - before);
+      ASSERT_EQ(gaps.lowest(at), before == 0 ? 0 : used[before - 1] + 1);
+      ASSERT_EQ(gaps.highest(at), before == used.size() ? next : used[before]);
+      for (std::size_t count = 1; count <= next; ++count)
+        ASSERT_EQ(gaps.go_back(at, count), count > before ? 0 : used[before - count]);
+    }
+  }
 }
 
 TEST_F(LogsTest, BatchesAreJudgedByTheirNumbers) {

@@ -23,6 +23,7 @@ void LogModel::follow(const EntryContent& content, LogId new_id) {
     if (!has_level_) throw Violation("KV11: a log is made before the level is raised");
     Log& log = logs_.try_emplace(set->name, Log{new_id, {}}).first->second;
     if (set->parts < log.parts.size()) throw Violation("LG2: a log gets fewer parts");
+    log.configs = set->configs;
     while (log.parts.size() < set->parts) {
       parts_[PartId{++parts_made_}].number = static_cast<std::uint32_t>(log.parts.size());
       log.parts.push_back(PartId{parts_made_});
@@ -59,6 +60,7 @@ LogModel::Placed LogModel::place(const Group& group) {
   if (group.number.producer != 0) count_on(group);
   const Placed placed{part.next, part.number, total_ - part.next};
   part.next += group.count;
+  part.messages += group.count;
   total_ += group.count;
   return placed;
 }
@@ -101,11 +103,13 @@ std::string LogModel::difference(const state::Tables& tables) const {
   for (const auto& [name, log] : logs_) {
     const state::NamedLog* its = other.find(name);
     if (its == nullptr || its->id != log.id || its->parts != log.parts) return "LG2: another log " + name;
+    if (its->configs != log.configs) return "LG15: other configs of " + name;
   }
   for (const auto& [id, part] : parts_) {
     const state::Part* its = other.find(id);
     if (its->number != part.number || its->first != part.first || its->next != part.next)
       return "LG2: other offsets of a part";
+    if (its->gaps.count(0, its->next) != part.messages) return "LG13: another number of messages";
   }
   for (const auto& [pair, next] : next_numbers_) {
     using Verdict = state::BatchNumbers::Judged::Verdict;

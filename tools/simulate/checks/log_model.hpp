@@ -42,10 +42,12 @@ class LogModel {
     std::uint32_t number = 0;
     Offset first = 0;
     Offset next = 0;
+    std::uint64_t messages = 0;
   };
   struct Log {
     LogId id = no_log_id;
     std::vector<PartId> parts;
+    std::string configs = {};
   };
 
   void count_on(const Group& group);

@@ -47,7 +47,7 @@ void StoreChecks::on_entry(Index index, Ballot previous, const Entry& entry) {
   auto next = std::make_shared<Version>(*before);
   next->sum.reset();
   next->results.clear();
-  if (raise != nullptr) next->level = std::max(next->level, raise->level);
+  next->level = std::max(next->level, level_raised_by(entry.content));
   if (is_reset && next->level >= state::store_level) next->store.pass_over_lost_revisions();
   if (has_commands) next->results = next->store.run(entry);
   check_growth(before->store, next->store);

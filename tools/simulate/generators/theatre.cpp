@@ -96,7 +96,7 @@ void Theatre::upgrade(NodeId id) {
   Machine& machine = cluster.machine(id);
   const bool is_running = machine.is_running();
   cluster.crash(id);
-  machine.level = state::logs_level;
+  machine.level = state::newest_level;
   if (is_running) after(3, [this, id] { cluster.start(id); });
 }
 

@@ -99,6 +99,22 @@ void named_logs_wait_until_all_members_know_them(const Life& life) {
   make_log(stage, leader, "a");
   stage.expect(is_stored(send_batch(stage, leader, 0, stage.cluster.next_tag())),
                "the upgraded cluster stores a batch");
+
+  const ChangeLogRequest change{.action = ChangeLogRequest::Action::set, .log = "a", .config_edits = "b=c\n"};
+  const auto configure = [&] {
+    return answer_of_logs(stage, leader, [&](Hear hear) {
+      return change_log_question(stage.cluster, change, std::move(hear));
+    });
+  };
+  stage.expect(refusal(configure()) == ErrorCode::version,
+               "no config is stored beside a release without them");
+  stage.cluster.crash(older);
+  stage.cluster.machine(older).level = state::configs_level;
+  stage.cluster.start(older);
+  stage.cluster.run_for(rounds(2));
+  configure();
+  const state::NamedLog& topic = *stage.replica(leader).decided_state().logs().find("a");
+  stage.expect(topic.configs == "b=c\n" && topic.origin == 0, "the topic gets its config, and keeps its id");
 }
 
 }  // namespace

@@ -285,7 +285,7 @@ void Clients::join(std::uint32_t priority, std::string address, std::optional<No
                    bool stays_learner, std::function<void(NodeId)> on_joined) {
   const std::string token = cluster_.next_token();
   Join asked;
-  asked.level = state::logs_level;
+  asked.level = state::newest_level;
   asked.token = token;
   asked.address = address.empty() ? token + ":7000" : std::move(address);
   asked.priority = priority;

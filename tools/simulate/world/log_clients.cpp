@@ -198,6 +198,7 @@ void LogClients::operate() {
     change.id = cluster_.history().logs().id_of(change.log);
   if (change.action == make || change.action == set)
     change.parts = static_cast<std::uint32_t>(1 + random_.below(3));
+  if (change.action == set) change.config_edits = *change.parts == 1 ? "segment.ms\n" : "segment.ms=5\n";
   for (std::uint64_t i = change.action == trim ? random_.below(3) : 0; i > 0; --i)
     change.firsts.push_back(random_.below(100));
   ask(change_log_question(cluster_, change, [this](const Answer& answer) { follow(answer); }));

@@ -27,7 +27,7 @@ struct Machine {
   double rate = 1.0;      // length of its heartbeat round, relative to the others'
   double slowness = 1.0;  // of its disk
   replication::Room room = replication::Room::enough;  // on it, as the process knows
-  std::uint32_t level = state::logs_level;             // which logs its release understands (KV11)
+  std::uint32_t level = state::newest_level;           // which logs its release understands (KV11)
   bool gone = false;                                   // for ever: never started again
   std::uint64_t wall_ahead_ms = 0;
   std::set<NodeId> contacts;

@@ -1,0 +1,141 @@
+#include "api/kafka/config_definitions.hpp"
+
+#include <algorithm>
+#include <cctype>
+#include <charconv>
+#include <limits>
+
+#include "protocol/topic_configs.hpp"
+
+namespace bellwether::kafka {
+namespace {
+
+constexpr std::int64_t int64_max = std::numeric_limits<std::int64_t>::max();
+
+template <typename Number>
+std::optional<Number> parse_whole(std::string_view text) {
+  if (text.starts_with('+')) text.remove_prefix(1);
+  Number value{};
+  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), value);
+  return error == std::errc() && end == text.data() + text.size() ? std::optional(value) : std::nullopt;
+}
+
+bool is_boolean(std::string_view text) {
+  const auto lower = [](unsigned char letter) { return std::tolower(letter); };
+  return std::ranges::equal(text, std::string_view("true"), {}, lower) ||
+         std::ranges::equal(text, std::string_view("false"), {}, lower);
+}
+
+}  // namespace
+
+std::span<const ConfigDefinition> config_definitions() {
+  using enum ConfigType;
+  constexpr std::string_view unlimited = "9223372036854775807";
+  constexpr std::string_view as_sent = "No effect: batches are stored as they were sent.";
+  constexpr std::string_view compaction = "No effect: there is no compaction.";
+  constexpr std::string_view files = "No effect: all topics share the same files.";
+  constexpr std::string_view majority = "No effect: a majority syncs every batch.";
+  constexpr std::string_view missing = "No effect: this feature does not exist.";
+  constexpr std::string_view skew = "Limits how far a batch's timestamps are from the leader's clock.";
+  static constexpr ConfigDefinition all[] = {
+      {"cleanup.policy", list, "delete", "Only delete is supported.", 0, "delete"},
+      {"compression.gzip.level", int32, "-1", as_sent, -1},
+      {"compression.lz4.level", int32, "9", as_sent},
+      {"compression.type", text, "producer", as_sent, 0, "producer, uncompressed, gzip, snappy, lz4, zstd"},
+      {"compression.zstd.level", int32, "3", as_sent, -131072},
+      {"delete.retention.ms", int64, "86400000", compaction},
+      {"errors.deadletterqueue.group.enable", boolean, "false", missing},
+      {"file.delete.delay.ms", int64, "60000", files},
+      {"flush.messages", int64, "1", majority},
+      {"flush.ms", int64, unlimited, majority},
+      {"follower.replication.throttled.replicas", list, "", missing},
+      {"index.interval.bytes", int32, "4096", files},
+      {"leader.replication.throttled.replicas", list, "", missing},
+      {"local.retention.bytes", int64, "-2", missing, -2},
+      {"local.retention.ms", int64, "-2", missing, -2},
+      {"max.compaction.lag.ms", int64, unlimited, compaction},
+      {"max.decompressed.message.bytes", int32, "2147483639", "No effect: a batch may expand to 64 MiB."},
+      {"max.message.bytes", int32, "8388608", "The largest batch of a Kafka producer, at most 8 MiB."},
+      {"message.downconversion.enable", boolean, {}, "No effect: old consumers are always served."},
+      {"message.format.version", text, {}, as_sent},
+      {"message.timestamp.after.max.ms", int64, unlimited, skew},
+      {"message.timestamp.before.max.ms", int64, unlimited, skew},
+      {"message.timestamp.difference.max.ms", int64, {}, skew},
+      {"message.timestamp.type", text, "CreateTime", "Whether the producer or the leader sets timestamps.", 0,
+       "CreateTime, LogAppendTime"},
+      {"min.cleanable.dirty.ratio", ratio, "0.5", compaction},
+      {"min.compaction.lag.ms", int64, "0", compaction},
+      {"min.insync.replicas", int32, "1", majority, 1},
+      {"preallocate", boolean, "false", files},
+      {"remote.copy.lag.bytes", int64, "-1", missing, -1},
+      {"remote.copy.lag.ms", int64, "0", missing, -1},
+      {"remote.log.copy.disable", boolean, "false", missing},
+      {"remote.log.delete.on.disable", boolean, "false", missing},
+      {"remote.storage.enable", boolean, "false", missing},
+      {"retention.bytes", int64, "-1", "No effect: use the nodes' --retain-bytes.", -1},
+      {"retention.ms", int64, "-1", "How long messages are kept; -1 for as long as the nodes keep them.", -1},
+      {"segment.bytes", int32, "1073741824", files},
+      {"segment.index.bytes", int32, "10485760", files},
+      {"segment.jitter.ms", int64, "0", files},
+      {"segment.ms", int64, "604800000", files},
+      {"unclean.leader.election.enable", boolean, "false", majority}};
+  return all;
+}
+
+const ConfigDefinition* find_definition(std::string_view name) {
+  const auto all = config_definitions();
+  const auto found = std::ranges::find(all, name, &ConfigDefinition::name);
+  return found == all.end() ? nullptr : &*found;
+}
+
+std::optional<std::string> ConfigDefinition::refuse(std::string_view value) const {
+  if (type == ConfigType::int32 || type == ConfigType::int64) {
+    const std::int64_t integer_max =
+        type == ConfigType::int32 ? std::numeric_limits<std::int32_t>::max() : int64_max;
+    const auto integer = parse_integer(value);
+    if (integer && *integer >= integer_min && *integer <= integer_max) return std::nullopt;
+    return std::string(name.ends_with(".ms") ? "a number of milliseconds" : "a whole number") + " from " +
+           std::to_string(integer_min) + " to " + std::to_string(integer_max);
+  }
+  if (type == ConfigType::boolean && !is_boolean(value)) return "true or false";
+  if (type == ConfigType::ratio) {
+    const double ratio = parse_whole<double>(value).value_or(-1);
+    if (!(ratio >= 0 && ratio <= 1)) return "a number from 0 to 1";
+  }
+  if (std::ranges::any_of(value, [](char letter) { return letter < ' ' || letter > '~'; }))
+    return "one line of ASCII text";
+  if (choices.empty() || std::ranges::count(items_of(choices), value) > 0) return std::nullopt;
+  return "one of: " + std::string(choices);
+}
+
+std::optional<std::int64_t> parse_integer(std::string_view text) { return parse_whole<std::int64_t>(text); }
+
+std::string_view trim_blanks(std::string_view text) {
+  constexpr std::string_view blanks = " \t\r\n";
+  text.remove_prefix(std::min(text.size(), text.find_first_not_of(blanks)));
+  return text.substr(0, text.find_last_not_of(blanks) + 1);
+}
+
+std::vector<std::string_view> items_of(std::string_view list) {
+  std::vector<std::string_view> items;
+  while (!list.empty()) {
+    const std::string_view item = list.substr(0, list.find(','));
+    list.remove_prefix(std::min(item.size() + 1, list.size()));
+    items.push_back(trim_blanks(item));
+  }
+  return items;
+}
+
+ProduceConfigs::ProduceConfigs(std::string_view configs) {
+  const auto integer = [configs](std::string_view name, std::int64_t otherwise) {
+    const auto value = find_config(configs, name);
+    return value ? parse_integer(*value).value_or(otherwise) : otherwise;
+  };
+  const std::int64_t difference_ms = integer("message.timestamp.difference.max.ms", int64_max);
+  max_message_bytes = integer("max.message.bytes", int64_max);
+  timestamp_before_max_ms = integer("message.timestamp.before.max.ms", difference_ms);
+  timestamp_after_max_ms = integer("message.timestamp.after.max.ms", difference_ms);
+  is_log_append_time = find_config(configs, "message.timestamp.type") == "LogAppendTime";
+}
+
+}  // namespace bellwether::kafka

@@ -1,0 +1,222 @@
+// api/kafka/produce_messages.hpp: the request and response of Produce, and the validation of its batches (KA4).
+// Threads: values. A worker validates a request that is large or compressed.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "api/kafka/config_definitions.hpp"
+#include "api/kafka/limits.hpp"
+#include "api/kafka/shared_messages.hpp"
+#include "protocol/entry.hpp"
+#include "protocol/limits.hpp"
+#include "records/batch.hpp"
+#include "records/message_set.hpp"
+#include "records/unpacked.hpp"
+#include "service/rights.hpp"
+
+namespace bellwether::kafka {
+
+constexpr std::string_view no_transactions =
+    "this cluster has no transactions: leave transactional.id out, and use enable.idempotence=true";
+
+// The response has the shape of the request, so one struct serves both.
+struct ProducePartition {
+  std::int32_t index = 0;
+  Bytes records;
+  // The conversion of a compressed message set makes `records` larger than this.
+  std::size_t sent_bytes = 0;
+  records::BatchHeader header;
+  bool is_copy = false;
+
+  Code error_code = Code::none;
+  std::optional<std::string> error_message;
+  std::int64_t base_offset = -1;
+  std::int64_t log_append_time_ms = records::no_time;
+  std::int64_t log_start_offset = -1;
+
+  void fields(Wire& io) {
+    io.field(index);
+    if (io.reads()) {
+      io.field(records);
+      sent_bytes = records.size();
+      return;
+    }
+    io.field(error_code);
+    io.field(base_offset);
+    if (io.from(2)) io.constant(error_code == Code::none ? log_append_time_ms : records::no_time);
+    if (io.from(5)) io.field(log_start_offset);
+    if (io.from(8)) io.empty_array();  // record_errors
+    if (io.from(8)) io.field(error_message);
+  }
+
+  void refuse(Code code, std::string_view message) {
+    error_code = code;
+    error_message = message;
+  }
+
+  void check_header() {
+    const auto checked = records::check_batch(records.span());
+    if (!checked) return refuse(Code::corrupt_message, checked.error().what);
+    header = *checked;
+    if (records.size() > limits::batch_bytes_max ||
+        header.count > bellwether::limits::record_batch_messages_max)
+      return refuse(Code::message_too_large, "a batch may have 8 MiB, and 8,388,608 messages");
+    if (header.is_transactional) return refuse(Code::transactional_id_authorization_failed, no_transactions);
+    if (header.producer_id >= 0 && header.base_sequence < 0)
+      return refuse(Code::invalid_record, "a batch with a producer id needs a sequence number");
+    if (header.is_control) refuse(Code::invalid_record, "a client may not send the marker of a transaction");
+  }
+
+  // Returns the decompressed size. A refused batch counts as the limit, which it may have reached.
+  std::size_t check_records() {
+    const auto bytes = records::check_messages(records.span(), header);
+    if (bytes) return *bytes;
+    // Clients retry after CORRUPT_MESSAGE, which is useless if the producer itself built the batch wrongly.
+    const bool is_too_large = bytes.error().code == std::errc::message_size;
+    refuse(is_too_large ? Code::message_too_large : Code::invalid_record,
+           "the batch is refused because " + bytes.error().what);
+    return records::unpacked_bytes_max;
+  }
+
+  // Converts a message set of format 0 or 1 into a record batch (KA5).
+  void convert(std::int64_t now_ms) {
+    const auto batch = records::batch_of_message_set(records.span(), now_ms, limits::batch_bytes_max);
+    if (!batch) {
+      const bool is_too_large = batch.error().code == std::errc::message_size;
+      return refuse(is_too_large ? Code::message_too_large : Code::corrupt_message, batch.error().what);
+    }
+    records = *batch;
+    check_header();
+  }
+
+  void apply(const ProduceConfigs& configs, std::int64_t now_ms) {
+    if (std::cmp_greater(sent_bytes, configs.max_message_bytes))
+      return refuse(Code::message_too_large,
+                    "the topic's max.message.bytes is " + std::to_string(configs.max_message_bytes));
+    log_append_time_ms = configs.is_log_append_time ? now_ms : records::no_time;
+    if (configs.is_log_append_time) return;
+    for (const std::int64_t time_ms : {header.base_time_ms, header.max_time_ms}) {
+      if (time_ms < 0) continue;
+      if (now_ms - time_ms > configs.timestamp_before_max_ms ||
+          time_ms - now_ms > configs.timestamp_after_max_ms)
+        refuse(Code::invalid_timestamp,
+               "a timestamp is further from the leader's clock than the topic allows");
+    }
+  }
+
+  Bytes copy_to_store() const {
+    return log_append_time_ms == records::no_time ? Bytes::copy_of(records.text())
+                                                  : records::with_append_time(records, log_append_time_ms);
+  }
+
+  BatchNumber batch_number() const {
+    if (header.producer_id < 0 || header.producer_epoch < 0 || header.base_sequence < 0) return {};
+    return {static_cast<std::uint64_t>(header.producer_id) + 1,
+            static_cast<std::uint32_t>(header.base_sequence),
+            static_cast<std::uint16_t>(header.producer_epoch)};
+  }
+};
+
+// Kafka calls the partitions `partition_data` in the request and `partition_responses` in the response.
+using ProduceTopic = TopicPartitions<ProducePartition>;
+
+struct ProduceRequest {
+  std::string_view transactional_id;
+  std::int16_t acks = -1;
+  std::vector<ProduceTopic> topic_data;
+  // The cost of converting the message sets and checking the compressed batches, if there are any.
+  std::optional<Cost> decompression_cost;
+
+  void fields(Wire& io) {
+    if (io.from(3)) io.field(transactional_id);
+    io.field(acks);
+    // The timeout is not needed, because a leader that loses its majority responds on its own.
+    io.constant(std::int32_t{0});  // timeout_ms
+    io.field(topic_data);
+    io.limit_topics(topic_data.size());
+  }
+
+  void prepare(std::int16_t) {
+    for (ProduceTopic& topic : topic_data) {
+      for (ProducePartition& partition : topic.partitions) {
+        if (acks < -1 || acks > 1) {
+          partition.refuse(Code::invalid_required_acks, "acks has to be 0, 1 or all");
+        } else if (!transactional_id.empty()) {
+          partition.refuse(Code::transactional_id_authorization_failed, no_transactions);
+        } else if (records::is_message_set(partition.records.span())) {
+          decompression_cost =
+              decompression_cost.value_or(Cost()) + records::cost_to_convert(partition.records.span());
+        } else {
+          check(partition);
+        }
+      }
+    }
+  }
+
+  // The request's size has chosen this thread. It does not bound the decompressed size, so that work waits.
+  void check(ProducePartition& partition) {
+    partition.check_header();
+    if (partition.error_code != Code::none) return;
+    if (partition.header.compression == records::Compression::none) {
+      partition.check_records();
+    } else {
+      decompression_cost =
+          decompression_cost.value_or(Cost()) + records::cost_to_check(partition.records.span());
+    }
+  }
+
+  // A few compressed bytes can keep a worker busy for long, which an unauthorized client must not cause.
+  void refuse_unauthorized(const service::GrantPtr& grant) {
+    for (ProduceTopic& topic : topic_data) {
+      if (!service::refuse(grant, service::OfLog{access::Right::append, topic.name})) continue;
+      for (ProducePartition& partition : topic.partitions)
+        partition.error_code = Code::topic_authorization_failed;
+    }
+  }
+
+  void check_compressed() {
+    std::size_t bytes = 0;
+    for (ProduceTopic& topic : topic_data) {
+      for (ProducePartition& partition : topic.partitions) {
+        if (partition.error_code != Code::none || partition.header.compression == records::Compression::none)
+          continue;
+        if (bytes >= limits::request_decompressed_bytes_max) {
+          partition.refuse(Code::message_too_large, "the batches of one request may unpack to 256 MiB");
+        } else {
+          bytes += partition.check_records();
+        }
+      }
+    }
+  }
+
+  // A few compressed bytes may expand to 8 MiB, so all converted batches together get the limit of a request.
+  void convert(std::int64_t now_ms) {
+    std::size_t bytes = 0;
+    for (ProduceTopic& topic : topic_data) {
+      for (ProducePartition& partition : topic.partitions) {
+        if (partition.error_code != Code::none || !records::is_message_set(partition.records.span()))
+          continue;
+        if (bytes > limits::request_bytes_max) {
+          partition.refuse(Code::message_too_large, "the messages of one request may unpack to 16 MiB");
+          continue;
+        }
+        partition.convert(now_ms);
+        // A refused message set counts as the limit, which it may have reached.
+        bytes += partition.error_code != Code::none ? limits::batch_bytes_max : partition.records.size();
+      }
+    }
+  }
+};
+
+struct ProduceResponse {
+  std::vector<ProduceTopic> responses;
+  void fields(Wire& io) {
+    io.field(responses);
+    if (io.from(1)) io.constant(std::int32_t{0});  // throttle_time_ms
+  }
+};
+
+}  // namespace bellwether::kafka

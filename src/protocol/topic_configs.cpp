@@ -1,0 +1,52 @@
+#include "protocol/topic_configs.hpp"
+
+#include <algorithm>
+#include <map>
+
+namespace bellwether {
+namespace {
+
+struct ConfigLine {
+  std::string_view name;
+  std::optional<std::string_view> value;
+};
+
+ConfigLine take_config_line(std::string_view& text) {
+  const std::string_view line = text.substr(0, text.find('\n'));
+  text.remove_prefix(std::min(line.size() + 1, text.size()));
+  const std::size_t equals = line.find('=');
+  if (equals == std::string_view::npos) return {line, std::nullopt};
+  return {line.substr(0, equals), line.substr(equals + 1)};
+}
+
+}  // namespace
+
+std::optional<std::string_view> find_config(std::string_view configs, std::string_view name) {
+  while (!configs.empty()) {
+    if (const ConfigLine line = take_config_line(configs); line.name == name) return line.value;
+  }
+  return std::nullopt;
+}
+
+std::string config_edit(std::string_view name, std::optional<std::string_view> value) {
+  std::string line(name);
+  if (value) line.append("=").append(*value);
+  return line + '\n';
+}
+
+std::string edit_configs(std::string_view configs, std::string_view edits) {
+  std::map<std::string_view, std::optional<std::string_view>> values;
+  for (std::string_view text : {configs, edits}) {
+    while (!text.empty()) {
+      const ConfigLine line = take_config_line(text);
+      values[line.name] = line.value;
+    }
+  }
+  std::string edited;
+  for (const auto& [name, value] : values) {
+    if (value) edited += config_edit(name, value);
+  }
+  return edited;
+}
+
+}  // namespace bellwether
