@@ -17,6 +17,9 @@
 namespace bellwether::records {
 namespace {
 
+// A thread keeps its buffer and its zstd context for the next batch, unless they have grown beyond this size.
+constexpr std::size_t kept_bytes_max = 4 * limits::mib;
+
 auto is_not(std::string_view compression) {
   return failure(std::errc::bad_message, "its bytes are not valid " + std::string(compression));
 }
@@ -35,12 +38,11 @@ struct Advance {
   bool has_failed = false;
 };
 
-// Calls `advance(packed, out, room)` until all input is consumed, and returns the output. The input must end
-// at a frame boundary.
+// Calls `advance(packed, out, room)` until all input is consumed, and returns the output, which is the front of
+// `plain`. The input must end at a frame boundary.
 template <typename Call>
-Result<std::string> drain(std::string_view name, std::string_view packed, std::size_t bytes_max,
-                          Call advance) {
-  std::string plain;
+Result<std::string_view> drain(std::string_view name, std::string_view packed, std::size_t bytes_max,
+                               std::string& plain, Call advance) {
   std::size_t filled = 0;
   for (;;) {
     // The buffer may grow to one byte more than the limit, so that output beyond the limit is detected.
@@ -54,16 +56,15 @@ Result<std::string> drain(std::string_view name, std::string_view packed, std::s
     if (done.ends_frame && packed.empty()) break;
     if (done.read == 0 && done.written == 0) return is_not(name);
   }
-  plain.resize(filled);
-  return plain;
+  return std::string_view(plain).substr(0, filled);
 }
 
-Result<std::string> undo_gzip(std::string_view packed, std::size_t bytes_max) {
+Result<std::string_view> undo_gzip(std::string_view packed, std::size_t bytes_max, std::string& plain) {
   constexpr int with_gzip_header = 16;
   z_stream zlib{};
   if (inflateInit2(&zlib, MAX_WBITS + with_gzip_header) != Z_OK) throw std::bad_alloc();
   const std::unique_ptr<z_stream, int (*)(z_stream*)> ender(&zlib, inflateEnd);
-  return drain("gzip", packed, bytes_max, [&](std::string_view in, char* out, std::size_t room) {
+  return drain("gzip", packed, bytes_max, plain, [&](std::string_view in, char* out, std::size_t room) {
     // The cast is safe because zlib only reads its input.
     zlib.next_in = reinterpret_cast<Bytef*>(const_cast<char*>(in.data()));
     zlib.avail_in = static_cast<uInt>(in.size());
@@ -77,12 +78,12 @@ Result<std::string> undo_gzip(std::string_view packed, std::size_t bytes_max) {
   });
 }
 
-Result<std::string> undo_lz4(std::string_view packed, std::size_t bytes_max) {
+Result<std::string_view> undo_lz4(std::string_view packed, std::size_t bytes_max, std::string& plain) {
   LZ4F_dctx* context = nullptr;
   if (LZ4F_isError(LZ4F_createDecompressionContext(&context, LZ4F_VERSION)) != 0) throw std::bad_alloc();
   const std::unique_ptr<LZ4F_dctx, LZ4F_errorCode_t (*)(LZ4F_dctx*)> ender(context,
                                                                            LZ4F_freeDecompressionContext);
-  return drain("lz4", packed, bytes_max, [&](std::string_view in, char* out, std::size_t room) {
+  return drain("lz4", packed, bytes_max, plain, [&](std::string_view in, char* out, std::size_t room) {
     std::size_t read = in.size();
     const std::size_t status = LZ4F_decompress(context, out, &room, in.data(), &read, nullptr);
     return Advance{read, room, status == 0, LZ4F_isError(status) != 0};
@@ -123,15 +124,20 @@ std::size_t frame_bytes(std::string_view frame) {
 
 }  // namespace lz4
 
-Result<std::string> undo_zstd(std::string_view packed, std::size_t bytes_max) {
-  const std::unique_ptr<ZSTD_DCtx, std::size_t (*)(ZSTD_DCtx*)> context(ZSTD_createDCtx(), ZSTD_freeDCtx);
+Result<std::string_view> undo_zstd(std::string_view packed, std::size_t bytes_max, std::string& plain) {
+  thread_local std::unique_ptr<ZSTD_DCtx, std::size_t (*)(ZSTD_DCtx*)> context(nullptr, ZSTD_freeDCtx);
+  if (!context) context.reset(ZSTD_createDCtx());
   if (!context) throw std::bad_alloc();
-  return drain("zstd", packed, bytes_max, [&](std::string_view in, char* out, std::size_t room) {
-    ZSTD_inBuffer from{in.data(), in.size(), 0};
-    ZSTD_outBuffer to{out, room, 0};
-    const std::size_t status = ZSTD_decompressStream(context.get(), &to, &from);
-    return Advance{from.pos, to.pos, status == 0, ZSTD_isError(status) != 0};
-  });
+  auto result =
+      drain("zstd", packed, bytes_max, plain, [&](std::string_view in, char* out, std::size_t room) {
+        ZSTD_inBuffer from{in.data(), in.size(), 0};
+        ZSTD_outBuffer to{out, room, 0};
+        const std::size_t status = ZSTD_decompressStream(context.get(), &to, &from);
+        return Advance{from.pos, to.pos, status == 0, ZSTD_isError(status) != 0};
+      });
+  // After a failure the context is in the middle of a frame.
+  if (!result || ZSTD_sizeof_DCtx(context.get()) > kept_bytes_max) context.reset();
+  return result;
 }
 
 Result<void> append_snappy_block(std::string& plain, std::string_view block, std::size_t bytes_max) {
@@ -150,10 +156,10 @@ Result<void> append_snappy_block(std::string& plain, std::string_view block, std
 
 // Java's stream format has a header (a magic number and two version numbers), followed by blocks that are
 // each prefixed with a big-endian length.
-Result<std::string> undo_snappy(std::string_view packed, std::size_t bytes_max) {
+Result<std::string_view> undo_snappy(std::string_view packed, std::size_t bytes_max, std::string& plain) {
   constexpr std::string_view java_mark("\x82SNAPPY\0", 8);
   constexpr std::int64_t java_header_bytes = 16;
-  std::string plain;
+  plain.clear();
   if (!packed.starts_with(java_mark)) {
     if (auto done = append_snappy_block(plain, packed, bytes_max); !done) return tl::unexpected(done.error());
     return plain;
@@ -171,22 +177,40 @@ Result<std::string> undo_snappy(std::string_view packed, std::size_t bytes_max) 
   return plain;
 }
 
-}  // namespace
-
-Result<std::string> decompress(Compression compression, std::string_view packed, std::size_t bytes_max) {
+Result<std::string_view> undo(Compression compression, std::string_view packed, std::size_t bytes_max,
+                              std::string& plain) {
   switch (compression) {
     case Compression::gzip:
-      return undo_gzip(packed, bytes_max);
+      return undo_gzip(packed, bytes_max, plain);
     case Compression::snappy:
-      return undo_snappy(packed, bytes_max);
+      return undo_snappy(packed, bytes_max, plain);
     case Compression::lz4:
-      return undo_lz4(packed, bytes_max);
+      return undo_lz4(packed, bytes_max, plain);
     case Compression::zstd:
-      return undo_zstd(packed, bytes_max);
+      return undo_zstd(packed, bytes_max, plain);
     case Compression::none:
       break;
   }
   return failure(std::errc::bad_message, "its compression is unknown");
+}
+
+}  // namespace
+
+Result<std::string> decompress(Compression compression, std::string_view packed, std::size_t bytes_max) {
+  std::string plain;
+  const auto filled = undo(compression, packed, bytes_max, plain);
+  if (!filled) return tl::unexpected(filled.error());
+  plain.resize(filled->size());
+  return plain;
+}
+
+Result<std::size_t> visit_decompressed(Compression compression, std::string_view packed,
+                                       std::size_t bytes_max,
+                                       const std::function<Result<std::size_t>(std::string_view)>& visit) {
+  thread_local std::string plain;
+  auto result = undo(compression, packed, bytes_max, plain).and_then(visit);
+  if (plain.capacity() > kept_bytes_max) std::string().swap(plain);
+  return result;
 }
 
 std::size_t growth_max(Compression compression) {

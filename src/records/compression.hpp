@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstddef>
+#include <functional>
 #include <string>
 #include <string_view>
 
@@ -15,6 +16,12 @@ namespace bellwether::records {
 // may be raw, as librdkafka sends it, or in the chunked format of Java's library (xerial).
 // Errors: `message_size` as soon as the output exceeds `bytes_max`; `bad_message` for invalid input.
 Result<std::string> decompress(Compression compression, std::string_view packed, std::size_t bytes_max);
+
+// Like `decompress`, but passes the contents to `visit` and returns its result. The thread reuses their buffer, so
+// `visit` must not keep them, nor call this function.
+Result<std::size_t> visit_decompressed(Compression compression, std::string_view packed,
+                                       std::size_t bytes_max,
+                                       const std::function<Result<std::size_t>(std::string_view)>& visit);
 
 // Returns an upper bound on the codec's expansion: the output bytes per input byte.
 std::size_t growth_max(Compression compression);

@@ -70,22 +70,18 @@ template <typename Visit>
 }  // namespace
 
 Result<std::size_t> check_messages(std::span<const std::byte> batch, const BatchHeader& header) {
-  std::string_view messages = text_of(batch.subspan(batch_header_bytes));
-  Result<std::string> plain;
-  if (header.compression != Compression::none) {
-    plain = decompress(header.compression, messages, unpacked_bytes_max);
-    if (!plain) return tl::unexpected(std::move(plain.error()));
+  const std::string_view stored = text_of(batch.subspan(batch_header_bytes));
+  const auto check = [&header, &stored](std::string_view messages) -> Result<std::size_t> {
     if (header.compression == Compression::lz4) {
-      if (auto usual = check_lz4_for_java(messages); !usual) return tl::unexpected(std::move(usual.error()));
+      if (auto usual = check_lz4_for_java(stored); !usual) return tl::unexpected(std::move(usual.error()));
     }
-    messages = *plain;
-  }
-  const auto is_in_order = [](std::uint32_t position, std::size_t, std::int64_t offset) {
-    return offset == position;
+    const auto is_in_order = [](std::uint32_t position, std::size_t, std::int64_t offset) {
+      return offset == position;
+    };
+    return walk_messages(messages, header.count, is_in_order).map([messages] { return messages.size(); });
   };
-  if (auto walked = walk_messages(messages, header.count, is_in_order); !walked)
-    return tl::unexpected(std::move(walked.error()));
-  return messages.size();
+  if (header.compression == Compression::none) return check(stored);
+  return visit_decompressed(header.compression, stored, unpacked_bytes_max, check);
 }
 
 Cost cost_to_check(std::span<const std::byte> batch) {
