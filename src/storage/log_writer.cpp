@@ -48,7 +48,9 @@ Result<void> LogWriter::write(std::span<const Records> batches) {
 }
 
 Result<RecordNumber> LogWriter::sync() {
+  const std::uint64_t bytes = written_to_ - synced_to_;
   if (auto synced = sync_segment(); !synced) return tl::unexpected(std::move(synced.error()));
+  if (auto zeroed = write_zeros_if_slow(bytes); !zeroed) return tl::unexpected(std::move(zeroed.error()));
   waits_for_sync_ = false;
   durable_number_ = written_number_;
   if (const auto base = std::exchange(written_base_, std::nullopt)) events_.on_base_durable(*base);
@@ -162,6 +164,23 @@ Result<void> LogWriter::sync_segment() {
   // Not before this one has begun on the disk, too: so what is made ahead is never more than one segment.
   ask_for_next();
   return {};
+}
+
+// A segment that was begun during a burst has no zeros (SegmentSupply). When single appends follow, one in hundreds
+// pays for the zeros that make the syncs of all the others cheap.
+Result<void> LogWriter::write_zeros_if_slow(std::uint64_t synced_bytes) {
+  constexpr std::uint64_t small_bytes_max = 2 * limits::kib;
+  constexpr std::uint64_t small_syncs_min = 128;
+  constexpr std::uint64_t zeros_bytes = 256 * limits::kib;
+  small_syncs_in_a_row_ = synced_bytes <= small_bytes_max ? small_syncs_in_a_row_ + 1 : 0;
+  const std::uint64_t end = written_to_ - segment_.header.start;
+  if (small_syncs_in_a_row_ < small_syncs_min || end < segment_.zeroed_to ||
+      end + zeros_bytes > segment_.header.bytes)
+    return {};
+  segment_.zeroed_to = end + zeros_bytes;
+  // A copy-on-write file system may have no space for zeros, and the log works without them.
+  auto written = segment_.disk->write_zeros(end, zeros_bytes);
+  return written || is_no_room(written.error().code) ? Result<void>() : written;
 }
 
 void LogWriter::ask_for_next() {

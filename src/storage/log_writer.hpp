@@ -68,6 +68,7 @@ class LogWriter {
   Result<void> go_on_in_next_segment();
   Result<void> put();
   Result<void> sync_segment();
+  Result<void> write_zeros_if_slow(std::uint64_t synced_bytes);
   std::uint64_t room_left() const;  // for records in this segment
   void ask_for_next();
 
@@ -86,6 +87,7 @@ class LogWriter {
   std::uint64_t written_bytes_ = 0;  // of all records
   RecordNumber written_number_ = 0;
   RecordNumber durable_number_ = 0;
+  std::uint64_t small_syncs_in_a_row_ = 0;
   bool waits_for_sync_ = false;
   std::optional<Index> written_base_;  // not durable yet
 };

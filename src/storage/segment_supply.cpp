@@ -76,8 +76,6 @@ void SegmentSupply::prepare_after(const SegmentHeader& last) {
 
 void SegmentSupply::prepare(const SegmentHeader& last) {
   auto made = make_after(last);
-  Disk* const disk = made ? made->disk.get() : nullptr;
-  const std::uint64_t bytes = made ? made->header.bytes : 0;
   std::optional<Error> error;
   if (!made) error = not_made(made.error());
   {
@@ -91,7 +89,9 @@ void SegmentSupply::prepare(const SegmentHeader& last) {
   }
   if (error) return tell_missing(*error);
   tell_made();
-  write_zeros_until_taken(*disk, bytes);
+  // A node that has just started is not busy yet.
+  if (!std::exchange(has_made_one_, true)) return write_zeros_until_taken(last.number + 1);
+  background_.add_after(zeros_after, [this, number = last.number + 1] { write_zeros_until_taken(number); });
 }
 
 void SegmentSupply::try_again() {
@@ -145,17 +145,19 @@ void SegmentSupply::tell_made() {
 }
 
 // Behind the header. The disk stays as long as zeros are being written: take() waits for that.
-void SegmentSupply::write_zeros_until_taken(Disk& disk, std::uint64_t bytes) {
-  for (std::uint64_t at = segment_header_bytes; at < bytes; at += zeros_step_bytes) {
-    if (!begin_zeros()) return;
-    end_zeros(disk.write_zeros(at, std::min(zeros_step_bytes, bytes - at)));
+void SegmentSupply::write_zeros_until_taken(std::uint64_t number) {
+  for (std::uint64_t at = segment_header_bytes; at < segment_bytes_; at += zeros_step_bytes) {
+    OpenSegment* const segment = begin_zeros(number);
+    if (segment == nullptr) return;
+    segment->zeroed_to = std::min(at + zeros_step_bytes, segment_bytes_);
+    end_zeros(segment->disk->write_zeros(at, segment->zeroed_to - at));
   }
 }
 
-bool SegmentSupply::begin_zeros() {
+OpenSegment* SegmentSupply::begin_zeros(std::uint64_t number) {
   const std::scoped_lock lock(mutex_);
-  writing_zeros_ = !stopped_ && !is_wanted_ && ready_.has_value() && ready_->has_value();
-  return writing_zeros_;
+  writing_zeros_ = !stopped_ && !is_wanted_ && ready_ && *ready_ && (*ready_)->header.number == number;
+  return writing_zeros_ ? &**ready_ : nullptr;
 }
 
 void SegmentSupply::end_zeros(Result<void> result) {

@@ -1,5 +1,5 @@
 // storage/segment_supply.hpp: the next segment, made ahead in the background: a file with its room, its header
-// and its name, so that going on to it costs no more than a sync. As long as nobody takes it zeros are written
+// and its name, so that going on to it costs no more than a sync. If the log does not take it soon, zeros are written
 // into it, so that its own syncs will be cheap, too.
 // Errors:  a file that could not be made (no room) is told at once and tried again from time to time, and once more by
 //          who takes it. If that fails, too, it is told to who takes it. After an input or output error it is not
@@ -28,6 +28,8 @@ namespace bellwether::storage {
 struct OpenSegment {
   SegmentHeader header;
   std::unique_ptr<Disk> disk;
+  // The file is known to be written up to here, with records or zeros. The rest may be only reserved.
+  std::uint64_t zeroed_to = 0;
 };
 
 // Durable under its name when it returns; an interrupted one leaves at most a file of another name, one that
@@ -55,6 +57,8 @@ class SegmentSupply {
  private:
   // Small enough that neither the log's syncs nor take() wait for much of it.
   static constexpr std::uint64_t zeros_step_bytes = 1024 * 1024;
+  // A log that fills a segment within this time needs the disk's bandwidth more than cheap syncs.
+  static constexpr std::chrono::milliseconds zeros_after{5'000};
 
   void prepare(const SegmentHeader& last);
   void try_again();
@@ -62,8 +66,9 @@ class SegmentSupply {
   Result<void> check_room() const;
   void tell_missing(const Error& error);
   void tell_made();
-  void write_zeros_until_taken(Disk& disk, std::uint64_t bytes);
-  bool begin_zeros();  // false: it is taken
+  void write_zeros_until_taken(std::uint64_t number);
+  // Returns null if the segment of that number is taken.
+  OpenSegment* begin_zeros(std::uint64_t number);
   void end_zeros(Result<void> result);
 
   Folder& folder_;
@@ -75,6 +80,7 @@ class SegmentSupply {
   const LogStore::Events events_;
   std::atomic<std::uint64_t> checkpoint_bytes_ = 0;
   std::uint64_t asked_for_ = 0;  // number of the newest one that is ready or being made
+  bool has_made_one_ = false;    // in the background
 
   std::mutex mutex_;  // guards the following
   std::condition_variable changed_;

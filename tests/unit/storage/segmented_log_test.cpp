@@ -95,6 +95,15 @@ TEST_F(SegmentedLogTest, WhatQueuesUpDuringASyncSharesTheNextOne) {
   EXPECT_LE(folder.writes() - writes, 2);  // with the mark behind them, if this thread was slow to look
 }
 
+TEST_F(SegmentedLogTest, ZerosThatAreWrittenAheadOfSingleAppendsHarmNoRecord) {
+  constexpr Index entries = 300;
+  for (Index index = 1; index <= entries; ++index)
+    write_durably(
+        {append(index, {batch(index, std::string(1'700, 'x'))}), DecidedRecord{index - 1}, promise(index)});
+  MemoryFolder after(folder.durable());
+  EXPECT_EQ(test::open(after).value().state.last(), entries);
+}
+
 TEST_F(SegmentedLogTest, DecidedHintsAloneAskForNoSync) {
   write_durably({append(1, {batch(1, "one")})});
   const int syncs = folder.syncs();
