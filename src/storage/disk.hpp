@@ -32,6 +32,9 @@ class Disk {
   // Fills `into` from `position` on; less only at the end of the file.
   virtual Result<std::size_t> read(std::uint64_t position, std::span<std::byte> into) = 0;
 
+  // Lets the system begin to read these bytes into its cache, without waiting for them.
+  virtual void prefetch(std::uint64_t /*position*/, std::uint64_t /*bytes*/) {}
+
   // Writes the pieces one behind the other. Durable after the next sync().
   virtual Result<void> write(std::uint64_t position, std::span<const Piece> pieces) = 0;
 

@@ -5,6 +5,7 @@
 #include <variant>
 
 #include "protocol/limits.hpp"
+#include "storage/piece_cutter.hpp"
 
 namespace bellwether::storage {
 namespace {
@@ -16,28 +17,6 @@ constexpr std::size_t run_bytes_max = 64 * limits::kib;
 constexpr std::uint64_t work_of_an_entry = 16;
 constexpr std::uint64_t work_of_a_pick = 8;
 constexpr std::uint64_t copied_bytes_per_work = 64;
-
-// Cuts ranges out of an entry's pieces, from the front to the back.
-class PieceCutter {
- public:
-  explicit PieceCutter(const std::vector<Bytes>& pieces) : pieces_(pieces) {}
-
-  Bytes cut(std::size_t position, std::size_t count) {
-    if (count == 0) return {};
-    while (position >= start_ + pieces_[at_].size()) start_ += pieces_[at_++].size();
-    const std::size_t skipped = position - start_;
-    if (skipped + count <= pieces_[at_].size()) return pieces_[at_].slice(skipped, count);
-    std::string joined(pieces_[at_].text().substr(skipped));
-    for (std::size_t next = at_ + 1; joined.size() < count; ++next)
-      joined += pieces_[next].text().substr(0, count - joined.size());
-    return Bytes::of(std::move(joined));
-  }
-
- private:
-  const std::vector<Bytes>& pieces_;
-  std::size_t at_ = 0;
-  std::size_t start_ = 0;  // of that piece in the entry
-};
 
 }  // namespace
 
@@ -79,6 +58,7 @@ void GroupPicker::take(Index index, const Entry& entry, std::optional<Offset> of
     if (want == nullptr) continue;
     StoredGroup stored{group->part, first, group->count, group->is_record_batch, index, entry.time_ms, {}};
     if (!admits(*want, stored, group->bytes)) continue;
+    count(*want, stored, group->bytes);
     if (position == run_end && continues_run(stored, end - run_begin)) {
       groups_.back().count += stored.count;
       run_end = end;
@@ -102,7 +82,6 @@ bool GroupPicker::continues_run(const StoredGroup& group, std::size_t run_bytes)
          !run.is_record_batch && !group.is_record_batch;
 }
 
-// Moves the want on behind a group that it takes or passes over.
 bool GroupPicker::admits(PartWant& want, const StoredGroup& group, std::size_t bytes) {
   if (!want.wants_more() || group.next() <= want.offset || group.count == 0) return false;
   if (group.time_ms < want.since_ms) {
@@ -117,12 +96,21 @@ bool GroupPicker::admits(PartWant& want, const StoredGroup& group, std::size_t b
     is_full_ = true;
     return false;
   }
+  return true;
+}
+
+void GroupPicker::add(PartWant& want, StoredGroup group, std::size_t bytes) {
+  count(want, group, bytes);
+  groups_.push_back(std::move(group));
+  is_full_ = groups_.size() >= limits_.groups_max;
+}
+
+void GroupPicker::count(PartWant& want, const StoredGroup& group, std::size_t bytes) {
   bytes_ += bytes;
   want.bytes_left -= std::min(want.bytes_left, bytes);
   want.offset = group.next();
   want.has_group = true;
   if (want.bytes_left == 0) want.state = PartWant::State::full;
-  return true;
 }
 
 // The budget for reads counts only the groups (LG14), so groups from the disk may keep little else alive. The reader thread copies

@@ -50,6 +50,10 @@ class GroupPicker {
   // of the buffer that the entry lies in: groups that are small beside it are copied, so that a slow reader keeps little more than it gets.
   void take(Index index, const Entry& entry, std::optional<Offset> offset, std::size_t kept_alive_bytes,
             Source source = Source::cache);
+  // These two take a batch of `bytes` bytes without its entry. The caller reads and adds the batch only if it is
+  // admitted. Otherwise the want has moved past the batch, or has reached a limit.
+  bool admits(PartWant& want, const StoredGroup& group, std::size_t bytes);
+  void add(PartWant& want, StoredGroup group, std::size_t bytes);
   void give_up(PartWant& want, const std::string& why);
   // The read has cost enough, so it ends if it has a group. A search by time goes on until each part has its answer.
   void end_early() { is_full_ = is_full_ || (limits_.wants_bytes && !groups_.empty()); }
@@ -65,7 +69,7 @@ class GroupPicker {
  private:
   PartWant* find(PartId part);
   bool continues_run(const StoredGroup& group, std::size_t run_bytes) const;
-  bool admits(PartWant& want, const StoredGroup& group, std::size_t bytes);
+  void count(PartWant& want, const StoredGroup& group, std::size_t bytes);
   void copy_if_small(std::size_t first_group, std::size_t bytes, std::size_t kept_alive_bytes, Source source);
 
   std::vector<PartWant> wants_;

@@ -14,12 +14,13 @@ namespace {
 
 constexpr std::string_view index_magic = "BELLWIDX";
 constexpr std::string_view index_suffix = ".index";
-constexpr std::uint32_t index_version = 2;
+constexpr std::uint32_t index_version = 3;
 constexpr std::uint32_t version_without_parts = 1;
 constexpr std::size_t point_bytes = 32;
 constexpr std::size_t unread_run_bytes = 16;
 constexpr std::size_t part_line_bytes = 48;
-constexpr std::size_t part_point_bytes = 32;
+constexpr std::size_t part_point_bytes = 49;
+constexpr std::size_t part_point_bytes_of_version_2 = 32;
 constexpr std::uint64_t index_bytes_max = 256 * 1024 * 1024;
 
 tl::unexpected<Error> broken(const SegmentHeader& segment, const char* why) {
@@ -53,6 +54,10 @@ struct FrontCounts {
   }
 };
 
+std::uint32_t version_in(std::span<const std::byte> header) {
+  return load_little_endian<std::uint32_t>(header.data() + 8);
+}
+
 FrontCounts counts_in(std::span<const std::byte> header) {
   return {.points = load_little_endian<std::uint32_t>(header.data() + 12),
           .parts = load_little_endian<std::uint32_t>(header.data() + 32),
@@ -72,7 +77,10 @@ void put_parts(const SegmentHeader& segment, const PartIndex& parts, std::byte* 
       put_field(lists, point.position);
       put_field(lists, point.offset);
       put_field(lists, point.count);
-      put_field(lists, point.record_bytes);
+      put_field(lists, point.bytes);
+      put_field(lists, static_cast<std::uint8_t>(point.kind));
+      put_field(lists, point.time_ms);
+      put_field(lists, point.sum);
     }
     put_field(at, number(line.part));
     put_field(at, line.points);
@@ -89,8 +97,7 @@ Result<void> check_index_front(const SegmentHeader& segment, std::span<const std
   const std::uint64_t front_bytes = counts_in(bytes).bytes();
   if (front_bytes > bytes.size() || !has_its_sum(bytes.first(front_bytes)))
     return broken(segment, "it fails its check");
-  const auto version = load_little_endian<std::uint32_t>(bytes.data() + 8);
-  if (version != index_version && version != version_without_parts)
+  if (version_in(bytes) < version_without_parts || version_in(bytes) > index_version)
     return broken(segment, "its version is unknown");
   if (load_little_endian<std::uint64_t>(bytes.data() + 16) != static_cast<std::uint64_t>(segment.file) ||
       load_little_endian<std::uint64_t>(bytes.data() + 24) != segment.number) {
@@ -123,17 +130,19 @@ Result<IndexFront> decode_index_front(const SegmentHeader& segment, std::span<co
     front.index.parts().append_unread({take_field<Index>(at), take_field<Index>(at)});
   std::uint64_t list_at = counts.bytes();
   while (front.lines.size() < counts.parts && list_at <= file_bytes) {
-    const PartLine line{.part = PartId{take_field<std::uint32_t>(at)},
-                        .points = take_field<std::uint32_t>(at),
-                        .entries = {take_field<Index>(at), take_field<Index>(at)},
-                        .offset = take_field<Offset>(at),
-                        .next = take_field<Offset>(at),
-                        .sum = take_field<std::uint64_t>(at),
-                        .list_at = list_at};
+    const PartLine line{
+        .part = PartId{take_field<std::uint32_t>(at)},
+        .points = take_field<std::uint32_t>(at),
+        .entries = {take_field<Index>(at), take_field<Index>(at)},
+        .offset = take_field<Offset>(at),
+        .next = take_field<Offset>(at),
+        .sum = take_field<std::uint64_t>(at),
+        .list_at = list_at,
+        .point_bytes = version_in(bytes) == 2 ? part_point_bytes_of_version_2 : part_point_bytes};
     const PartId before = front.lines.empty() ? messages_part : front.lines.back().part;
     if (line.part <= before || line.points == 0) return broken(segment, "its parts contradict each other");
     front.lines.push_back(line);
-    list_at += part_point_bytes * line.points;
+    list_at += line.list_bytes();
   }
   if (list_at != file_bytes) return broken(segment, "it has not the size that it says");
   return front;
@@ -145,14 +154,21 @@ Result<std::vector<PartPoint>> decode_part_list(const SegmentHeader& segment, co
   std::vector<PartPoint> list;
   list.reserve(line.points);
   for (const std::byte* at = bytes.data(); list.size() < line.points;) {
-    const PartPoint point{.index = take_field<Index>(at),
-                          .position = take_field<std::uint64_t>(at),
-                          .offset = take_field<Offset>(at),
-                          .count = take_field<std::uint32_t>(at),
-                          .record_bytes = take_field<std::uint32_t>(at)};
+    PartPoint point{.index = take_field<Index>(at),
+                    .position = take_field<std::uint64_t>(at),
+                    .offset = take_field<Offset>(at),
+                    .count = take_field<std::uint32_t>(at),
+                    .bytes = take_field<std::uint32_t>(at)};
+    if (line.point_bytes == part_point_bytes) {
+      point.kind = PartPoint::Kind{take_field<std::uint8_t>(at)};
+      point.time_ms = take_field<std::uint64_t>(at);
+      point.sum = take_field<std::uint64_t>(at);
+    }
     const bool is_inside = point.position >= segment.records_start() && point.position < segment.limit() &&
-                           point.record_bytes <= segment.limit() - point.position;
-    if (!is_inside || (!list.empty() && point.index <= list.back().index))
+                           point.bytes <= segment.limit() - point.position;
+    const bool ascends =
+        list.empty() || (point.index >= list.back().index && point.position > list.back().position);
+    if (!is_inside || !ascends || point.kind > PartPoint::Kind::record_batch)
       return broken(segment, "the points of a part contradict each other");
     list.push_back(point);
   }
@@ -215,7 +231,7 @@ Result<SegmentIndex> decode_index(const SegmentHeader& segment, std::span<const 
   auto front = decode_index_front(segment, bytes, bytes.size());
   if (!front) return tl::unexpected(std::move(front.error()));
   for (const PartLine& line : front->lines) {
-    auto list = decode_part_list(segment, line, bytes.subspan(line.list_at, part_point_bytes * line.points));
+    auto list = decode_part_list(segment, line, bytes.subspan(line.list_at, line.list_bytes()));
     if (!list) return tl::unexpected(std::move(list.error()));
     front->index.parts().put_list(line.part, *std::move(list));
   }
@@ -250,7 +266,7 @@ Result<std::vector<PartPoint>> read_part_list(Folder& folder, const SegmentHeade
                                               const PartLine& line) {
   const auto disk = folder.open(index_name(segment.number));
   if (!disk) return tl::unexpected(disk.error());
-  std::vector<std::byte> bytes(part_point_bytes * line.points);
+  std::vector<std::byte> bytes(line.list_bytes());
   if (const auto read = (*disk)->read(line.list_at, bytes); !read) return tl::unexpected(read.error());
   return decode_part_list(segment, line, bytes);
 }

@@ -9,7 +9,8 @@
 //       a line for each part, ascending, 48 bytes: u32 part, u32 points, u64 first entry, u64 the entry behind the last one,
 //         u64 first offset, u64 next offset, u64 XXH3-64 of its list, seeded with the file id
 // That is the front. The parts' lists follow in the order of their lines, so that a reader takes only the one that it needs. A point
-// of a list has 32 bytes: u64 entry index, u64 position, u64 offset, u32 messages, u32 bytes of the record.
+// of a list has 49 bytes: u64 entry index, u64 position, u64 offset, u32 messages, u32 bytes, u8 kind, u64 time in ms, u64 sum.
+// In version 2 it lacks the last three fields, and always leads to an entry.
 // An index without parts and unread runs has version 1, and is what older releases write.
 // Errors:  a file that cannot be written; one that is not as it was written.
 // Threads: none of its own.
@@ -49,6 +50,9 @@ struct PartLine {
   Offset next = 0;
   std::uint64_t sum = 0;
   std::uint64_t list_at = 0;  // in the file
+  std::size_t point_bytes = 0;
+
+  std::size_t list_bytes() const { return point_bytes * points; }
 };
 
 struct IndexFront {

@@ -1,17 +1,58 @@
 #include "storage/part_index.hpp"
 
 #include <algorithm>
+#include <bit>
+#include <functional>
 #include <iterator>
 #include <utility>
 #include <variant>
 
+#include "base/checksum.hpp"
 #include "storage/batch_encoder.hpp"
+#include "storage/piece_cutter.hpp"
 
 namespace bellwether::storage {
+namespace {
+
+// The reader of an entry with one partition needs all of it anyway. And small batches share their pages on the
+// disk, so reading them one by one would only add system calls.
+bool lists_batches(const Entry& entry, const std::vector<Group>& groups) {
+  constexpr std::size_t average_bytes_min = 1024;
+  // After damage, a start indexes some entries without their bytes (unplaced_entries.hpp).
+  return !entry.encoded.empty() && entry.encoded_bytes >= groups.size() * average_bytes_min &&
+         std::ranges::adjacent_find(groups, std::not_equal_to(), &Group::part) != groups.end();
+}
+
+}  // namespace
+
+std::uint64_t sum_of_batch(const Bytes& batch, const Ballot& ballot) {
+  return Checksum::of(batch.span(), std::rotl(number(ballot.id), 32) ^ ballot.round);
+}
+
+void PartIndex::append_batches(Index index, const Entry& entry, std::uint64_t position) {
+  const Batch& batch = std::get<Batch>(entry.content);
+  PieceCutter cutter(entry.encoded);
+  std::size_t end = messages_position(batch);
+  for (const Group& group : batch.groups) {
+    const std::size_t begin = std::exchange(end, end + group.bytes);
+    if (group.part == messages_part) continue;
+    lists_[group.part].push_back(
+        {.index = index,
+         .position = position + record_header_bytes + index_bytes + begin,
+         .offset = group.offset,
+         .count = group.count,
+         .bytes = group.bytes,
+         .kind = group.is_record_batch ? PartPoint::Kind::record_batch : PartPoint::Kind::plain_batch,
+         .time_ms = entry.time_ms,
+         .sum = sum_of_batch(cutter.cut(begin, group.bytes), entry.ballot)});
+  }
+  last_ = index;
+}
 
 void PartIndex::append(Index index, const Entry& entry, std::uint64_t position) {
   const auto* batch = std::get_if<Batch>(&entry.content);
   if (batch == nullptr) return;
+  if (lists_batches(entry, batch->groups)) return append_batches(index, entry, position);
   for (const Group& group : batch->groups) {
     if (group.part == messages_part || group.count == 0) continue;
     std::vector<PartPoint>& list = lists_[group.part];
@@ -20,7 +61,7 @@ void PartIndex::append(Index index, const Entry& entry, std::uint64_t position) 
                       .position = position,
                       .offset = group.offset,
                       .count = 0,
-                      .record_bytes = static_cast<std::uint32_t>(stored_bytes(entry))});
+                      .bytes = static_cast<std::uint32_t>(stored_bytes(entry))});
     }
     list.back().count += group.count;
     last_ = index;
@@ -59,6 +100,8 @@ PartFinding PartIndex::find(const PartQuery& query) const {
   const auto end = std::ranges::lower_bound(begin, list.end(), query.entries.end, {}, &PartPoint::index);
   const auto first = std::ranges::upper_bound(begin, end, query.offset, {}, &PartPoint::next);
   if (first != begin) finding.passed = std::prev(first)->index;
+  // An entry may have batches on both sides of the offset.
+  if (first != end && first->index == finding.passed) --finding.passed;
   if (first != end) finding.begins = first->offset;
   finding.points.assign(first, first + std::min(end - first, static_cast<std::ptrdiff_t>(query.points_max)));
   return finding;

@@ -1,6 +1,6 @@
 // storage/part_index.hpp: for each named part, the entries of one segment that have its messages. `messages` has no list: its offsets
 // stand in the points of the SegmentIndex.
-// Bounds:  32 bytes for each entry and part, which is less than the group takes in the segment.
+// Bounds:  56 bytes for each entry and part, or for each batch if these have 1 KiB on average.
 // Threads: none, no lock.
 #pragma once
 
@@ -23,17 +23,26 @@ struct EntryRun {
   friend bool operator==(const EntryRun&, const EntryRun&) = default;
 };
 
-// The messages of one part in one entry.
+// A point leads to the record of an entry with messages of one partition, or directly to one batch in such an entry.
 struct PartPoint {
+  enum class Kind : std::uint8_t { entry, plain_batch, record_batch };
+
   Index index = 0;
-  std::uint64_t position = 0;  // of the record that appends the entry, in the log
+  std::uint64_t position = 0;  // in the log
   Offset offset = 0;           // of the first message
   std::uint32_t count = 0;
-  std::uint32_t record_bytes = 0;
+  std::uint32_t bytes = 0;
+  Kind kind = Kind::entry;
+  // Only the point of a batch has its entry's time, and the result of sum_of_batch().
+  std::uint64_t time_ms = 0;
+  std::uint64_t sum = 0;
 
   Offset next() const { return offset + count; }
   friend bool operator==(const PartPoint&, const PartPoint&) = default;
 };
+
+// The entry's ballot seeds the sum, so a batch fails its check if another leader has replaced its entry.
+std::uint64_t sum_of_batch(const Bytes& batch, const Ballot& ballot);
 
 // Looks for a part's entries among `entries` that have messages from `offset` on.
 struct PartQuery {
@@ -48,8 +57,8 @@ struct PartFinding {
   // The segment has such entries, and their messages begin at this offset or later.
   std::optional<Offset> begins;
   std::vector<PartPoint> points;  // the first ones
-  Index passed = 0;               // the part's last entry that ends before the offset; 0 if none is known
-  std::vector<EntryRun> unread;   // all of the segment, as in PartIndex
+  Index passed = 0;  // no entry up to this one is wanted; 0 if the segment has nothing before the offset
+  std::vector<EntryRun> unread;  // all of the segment, as in PartIndex
 };
 
 class PartIndex {
@@ -69,6 +78,8 @@ class PartIndex {
   void put_list(PartId part, std::vector<PartPoint> list);
 
  private:
+  void append_batches(Index index, const Entry& entry, std::uint64_t position);
+
   Lists lists_;
   std::vector<EntryRun> unread_;
   Index last_ = 0;  // no list has a later entry

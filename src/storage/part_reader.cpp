@@ -24,6 +24,7 @@ constexpr std::uint64_t bytes_of_a_search = 4 * limits::kib;
 // An entry that lies this near behind the one before it is read together with what follows.
 constexpr std::uint64_t near_bytes = 4 * limits::kib;
 constexpr std::size_t read_ahead_bytes = 128 * limits::kib;
+constexpr std::size_t joined_bytes_max = 256 * limits::kib;
 constexpr std::size_t messages_at_once_bytes = 256 * limits::kib;
 // All parts of a read hold about so many points.
 constexpr std::size_t points_at_once = 1024;
@@ -53,8 +54,37 @@ class PartReader::Read {
     bool is_near = false;
     std::size_t segment = 0;        // that has the points
     std::vector<PartPoint> points;  // the next one last
+
+    const PartPoint* point_in(Index index) const {
+      return !points.empty() && points.back().index == index ? &points.back() : nullptr;
+    }
   };
-  using Aim = std::pair<Index, Cursor*>;
+  struct Aim {
+    Index index = 0;
+    // A cursor that needs the whole entry has 0 here. So it comes first, and its read serves the others, too.
+    std::uint64_t batch_position = 0;
+    Cursor* cursor = nullptr;
+
+    friend auto operator<=>(const Aim&, const Aim&) = default;
+  };
+  // The bytes [begin, end) of the log, which end in the entry `last`.
+  struct Extent {
+    std::uint64_t begin = 0;
+    std::uint64_t end = 0;
+    Index last = 0;
+    std::size_t segment = 0;
+
+    std::uint64_t bytes() const { return end - begin; }
+    // The read budget counts only the batches, so a buffer may hold little else (LG14).
+    bool join(const Extent& next) {
+      const std::uint64_t gap_max = std::max<std::uint64_t>(next.bytes() / 4, 128);
+      if (next.segment != segment || next.begin > end + gap_max || next.end - begin > joined_bytes_max)
+        return false;
+      end = next.end;
+      last = next.last;
+      return true;
+    }
+  };
   struct Loaded {
     EntryPtr entry;
     std::optional<Offset> offset;
@@ -68,6 +98,10 @@ class PartReader::Read {
   Result<void> aim_at_messages(Cursor& cursor);
   bool is_worth_sharing(const EntriesFrom& chunk) const;
   Result<bool> aim_at_part(Cursor& cursor);
+  std::vector<Extent> upcoming(std::size_t reads) const;
+  void plan();
+  Bytes load_batch(const SegmentHeader& segment, const PartPoint& point);
+  bool take_next_batch();
   bool take_next_entry();
   Result<Loaded> load(Index index);
   EntryPtr load_listed(const SegmentHeader& segment, const PartPoint& point);
@@ -92,6 +126,10 @@ class PartReader::Read {
   std::uint64_t last_end_ = 0;   // of the record that was read last
   std::uint64_t read_bytes_ = 0;
   std::uint64_t searches_ = 0;
+  std::vector<Extent> planned_;
+  Index planned_upto_ = 0;
+  Bytes batches_;
+  std::uint64_t batches_at_ = 0;  // in the log
 };
 
 void PartReader::read(std::shared_ptr<GroupPicker> picker, Index end, std::function<void()> done) {
@@ -115,7 +153,8 @@ bool PartReader::Read::take_turn() {
     if (picker_->is_full()) return true;
     if (unaimed_.empty()) {
       if (aimed_.empty()) return true;
-      if (!take_next_entry()) return false;
+      if (aimed_.top().index > planned_upto_ && picker_->limits().wants_bytes) plan();
+      if (!take_next_batch() && !take_next_entry()) return false;
       continue;
     }
     const auto is_aimed = aim(*unaimed_.back());
@@ -185,7 +224,7 @@ Result<void> PartReader::Read::aim_at_messages(Cursor& cursor) {
     }
     const Offset next = messages_.offset + messages_.entries[next_of_messages_]->message_count();
     if (next > want.offset) {
-      aimed_.emplace(messages_.first + next_of_messages_, &cursor);
+      aimed_.push({messages_.first + next_of_messages_, 0, &cursor});
       break;
     }
     messages_.offset = next;
@@ -234,18 +273,97 @@ Result<bool> PartReader::Read::aim_at_part(Cursor& cursor) {
   if (points.empty() || points.back().offset > want.offset)
     next = finder_.first_unread(segments_, {cursor.from, next}).value_or(next);
   if (next < end_) {
-    aimed_.emplace(next, &cursor);
+    const PartPoint* point = cursor.point_in(next);
+    const bool is_batch = point != nullptr && point->kind != PartPoint::Kind::entry;
+    aimed_.push({next, is_batch ? point->position : 0, &cursor});
   } else {
     want.offset = want.until;
   }
   return true;
 }
 
+// Returns the bytes that so many reads like this one will need, as far as the cursors know them, in ascending order.
+std::vector<PartReader::Read::Extent> PartReader::Read::upcoming(std::size_t reads) const {
+  const std::size_t bytes_max = std::min(picker_->limits().bytes_max, read_bytes_per_answer);
+  std::vector<Extent> wanted;
+  for (const Cursor& cursor : cursors_) {
+    if (!cursor.want->wants_more()) continue;
+    std::size_t bytes = 0;
+    for (std::size_t at = 0; at < cursor.points.size(); ++at) {
+      const PartPoint& point = cursor.points[cursor.points.size() - 1 - at];
+      bytes += point.bytes;
+      if (at >= reads && bytes > reads * std::min(cursor.want->bytes_left, bytes_max)) break;
+      wanted.push_back({point.position, point.position + point.bytes, point.index, cursor.segment});
+    }
+  }
+  std::ranges::sort(wanted, {}, &Extent::begin);
+  std::vector<Extent> joined;
+  std::size_t bytes = 0;
+  for (const Extent& next : wanted) {
+    // Several partitions may want the same entry.
+    if (!joined.empty() && next.end <= joined.back().end) continue;
+    bytes += next.bytes();
+    if (!joined.empty() && bytes > reads * bytes_max) break;
+    if (joined.empty() || !joined.back().join(next)) joined.push_back(next);
+  }
+  return joined;
+}
+
+// The system's own readahead serves a reader of most of the log best, but it cannot guess where the batches of a few
+// partitions lie. So it is told what this read and the consumer's next one will need.
+void PartReader::Read::plan() {
+  planned_ = upcoming(1);
+  planned_upto_ = planned_.empty() ? end_ : planned_.back().last;
+  const std::vector<Extent> extents = upcoming(2);
+  std::uint64_t bytes = 0;
+  for (const Extent& extent : extents) bytes += extent.bytes();
+  if (extents.empty() || 2 * bytes > extents.back().end - extents.front().begin) return;
+  for (const Extent& extent : extents) {
+    const SegmentHeader& segment = segments_[extent.segment].header;
+    entries_.files().prefetch(segment, extent.begin - segment.start, extent.bytes());
+  }
+}
+
+// Reads the planned batches that follow by the same call. Returns no bytes if the file cannot be read.
+Bytes PartReader::Read::load_batch(const SegmentHeader& segment, const PartPoint& point) {
+  const std::uint64_t end = point.position + point.bytes;
+  if (point.position < batches_at_ || end > batches_at_ + batches_.size()) {
+    const auto extent = std::ranges::lower_bound(planned_, end, {}, &Extent::end);
+    const bool is_planned = extent != planned_.end() && extent->begin <= point.position;
+    const std::size_t count = is_planned ? extent->end - point.position : point.bytes;
+    batches_ = entries_.files().read(segment, point.position - segment.start, count).value_or(Bytes());
+    batches_at_ = point.position;
+    read_bytes_ += count;
+    if (batches_.size() < point.bytes) return {};
+  }
+  return batches_.slice(point.position - batches_at_, point.bytes);
+}
+
+// Returns false if the whole entry has to be read. That way also reports damage, and finds its repair.
+bool PartReader::Read::take_next_batch() {
+  const auto [index, position, cursor] = aimed_.top();
+  if (position == 0 || index <= ballots_.base().index) return false;
+  const PartPoint& point = cursor->points.back();
+  PartWant& want = *cursor->want;
+  const bool is_record_batch = point.kind == PartPoint::Kind::record_batch;
+  StoredGroup batch{want.part, point.offset, point.count, is_record_batch, index, point.time_ms, {}};
+  if (picker_->admits(want, batch, point.bytes)) {
+    Bytes bytes = load_batch(segments_[cursor->segment].header, point);
+    if (sum_of_batch(bytes, ballots_.at(index)) != point.sum) return false;
+    if (picker_->limits().wants_bytes) batch.bytes = std::move(bytes);
+    picker_->add(want, std::move(batch), point.bytes);
+  }
+  cursor->from = index;
+  aimed_.pop();
+  unaimed_.push_back(cursor);
+  return true;
+}
+
 // Returns false if the entry may have been dropped.
 bool PartReader::Read::take_next_entry() {
-  const Index index = aimed_.top().first;
-  for (; !aimed_.empty() && aimed_.top().first == index; aimed_.pop())
-    unaimed_.push_back(aimed_.top().second);
+  const Index index = aimed_.top().index;
+  for (; !aimed_.empty() && aimed_.top().index == index; aimed_.pop())
+    unaimed_.push_back(aimed_.top().cursor);
   const auto loaded = load(index);
   if (!loaded && has_base_moved()) return false;
   for (Cursor* const cursor : unaimed_) {
@@ -268,7 +386,8 @@ Result<PartReader::Read::Loaded> PartReader::Read::load(Index index) {
     return Loaded{entry, messages_.offset, std::max(entry->encoded_bytes, SegmentFiles::piece_bytes)};
   }
   const auto listed = std::ranges::find_if(unaimed_, [index](const Cursor* cursor) {
-    return !cursor->points.empty() && cursor->points.back().index == index;
+    const PartPoint* point = cursor->point_in(index);
+    return point != nullptr && point->kind == PartPoint::Kind::entry;
   });
   if (listed != unaimed_.end()) {
     EntryPtr entry = load_listed(segments_[(*listed)->segment].header, (*listed)->points.back());
@@ -284,12 +403,12 @@ Result<PartReader::Read::Loaded> PartReader::Read::load(Index index) {
 
 // Returns null if the entry is not whole at that place.
 EntryPtr PartReader::Read::load_listed(const SegmentHeader& segment, const PartPoint& point) {
-  const std::uint64_t end = point.position + point.record_bytes;
+  const std::uint64_t end = point.position + point.bytes;
   const bool is_near =
       last_end_ != 0 && point.position >= last_end_ && point.position - last_end_ <= near_bytes;
   last_end_ = end;
   if (point.position < window_at_ || end > window_at_ + window_.size()) {
-    const std::size_t count = std::max<std::size_t>(point.record_bytes, is_near ? read_ahead_bytes : 0);
+    const std::size_t count = std::max<std::size_t>(point.bytes, is_near ? read_ahead_bytes : 0);
     window_ = entries_.files().read(segment, point.position - segment.start, count).value_or(Bytes());
     window_at_ = point.position;
     read_bytes_ += count;

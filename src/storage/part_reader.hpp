@@ -1,4 +1,5 @@
-// storage/part_reader.hpp: reads the entries that have the groups which a GroupPicker wants, in the log's order, and each of them once.
+// storage/part_reader.hpp: reads the batches that a GroupPicker wants, in the log's order: each by itself if the index lists it, and
+// otherwise with its entry, which is read once for all partitions.
 // A long read takes turns with the other work of the reader thread.
 // Errors:  a part whose entry cannot be read is given up in the picker, and the other parts go on.
 // Threads: read() from any; all else on the reader thread.

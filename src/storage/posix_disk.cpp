@@ -105,6 +105,15 @@ Result<std::size_t> PosixDisk::read(std::uint64_t position, std::span<std::byte>
   return filled;
 }
 
+// Linux cuts each call down to the device's largest request or its readahead window (mm/readahead.c).
+void PosixDisk::prefetch(std::uint64_t position, std::uint64_t bytes) {
+  constexpr std::uint64_t step_bytes = 256 * 1024;
+  for (std::uint64_t done = 0; done < bytes; done += step_bytes) {
+    (void)::posix_fadvise(file_.get(), static_cast<off_t>(position + done),
+                          static_cast<off_t>(std::min(step_bytes, bytes - done)), POSIX_FADV_WILLNEED);
+  }
+}
+
 Result<void> PosixDisk::write(std::uint64_t position, std::span<const Piece> pieces) {
   Unwritten rest(pieces);
   while (!rest.empty()) {

@@ -21,6 +21,7 @@ class PosixDisk final : public Disk {
   std::uint64_t size() const override { return size_; }
   std::uint32_t birth_s() const override;
   Result<std::size_t> read(std::uint64_t position, std::span<std::byte> into) override;
+  void prefetch(std::uint64_t position, std::uint64_t bytes) override;
   Result<void> write(std::uint64_t position, std::span<const Piece> pieces) override;
   Result<void> reserve(std::uint64_t bytes) override;
   Result<void> write_zeros(std::uint64_t position, std::uint64_t bytes) override;

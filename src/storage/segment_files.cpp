@@ -39,6 +39,10 @@ Result<Bytes> SegmentFiles::read(const SegmentHeader& segment, std::uint64_t pos
   return Bytes(std::move(buffer), space.first(*filled));
 }
 
+void SegmentFiles::prefetch(const SegmentHeader& segment, std::uint64_t position, std::uint64_t count) {
+  if (const auto disk = file(segment.number)) (*disk)->prefetch(position, count);
+}
+
 Result<Disk*> SegmentFiles::file(std::uint64_t number) {
   const auto found = std::ranges::find(files_, number, &File::number);
   if (found != files_.end()) {

@@ -31,6 +31,7 @@ class SegmentFiles {
                      std::uint64_t end);
   // Reads just these bytes, fewer at the end of the file, and does not keep them.
   Result<Bytes> read(const SegmentHeader& segment, std::uint64_t position, std::size_t count);
+  void prefetch(const SegmentHeader& segment, std::uint64_t position, std::uint64_t count);
 
   void forget_before(std::uint64_t segment);  // lets go of those files and their bytes
 

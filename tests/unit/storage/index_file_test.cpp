@@ -4,6 +4,8 @@
 
 #include <string>
 
+#include "base/checksum.hpp"
+#include "base/little_endian.hpp"
 #include "log_of_parts.hpp"
 #include "samples.hpp"
 #include "storage/side_file.hpp"
@@ -36,7 +38,7 @@ SegmentIndex sample_with_parts() {
   const std::uint64_t start = sample_segment.records_start();
   index.parts().append(4, *log.add_groups({{.part = 2}, {.part = 1, .count = 2}, {.part = 2}}), start);
   index.parts().append_unread({5, 7});
-  index.parts().append(8, *log.add_groups({{.part = 0}, {.part = 1}}), start + 900);
+  index.parts().append(8, *log.add_groups({{.part = 0}, {.part = 1, .bytes = 2'000}}), start + 900);
   return index;
 }
 
@@ -47,6 +49,20 @@ TEST(IndexFile, TheListsOfPartsComeBackAsWritten) {
   EXPECT_EQ(decoded->parts().lists().size(), 2u);
   EXPECT_EQ(decoded->parts().lists(), sample_with_parts().parts().lists());
   EXPECT_EQ(decoded->parts().unread(), (std::vector<EntryRun>{{5, 7}}));
+}
+
+// A point of version 2 is the first 32 bytes of today's.
+TEST(IndexFile, Version2IsStillRead) {
+  SegmentIndex index;
+  index.parts().append(4, *test::LogOfParts(1).add_groups({{.part = 1}}), sample_segment.records_start());
+  auto bytes = encode_index(sample_segment, index);
+  constexpr std::size_t front_bytes = 64 + 48;
+  bytes.resize(front_bytes + 32);
+  bytes[8] = std::byte{2};
+  store_little_endian(&bytes[front_bytes - 8], Checksum::of(std::span(bytes).last(32),
+                                                            static_cast<std::uint64_t>(sample_segment.file)));
+  seal_side_file(std::span(bytes).first(front_bytes), "BELLWIDX");
+  EXPECT_EQ(decode_index(sample_segment, bytes).value().parts().lists(), index.parts().lists());
 }
 
 TEST(IndexFile, WithoutNamedPartsItIsWhatOlderReleasesWrite) {

@@ -131,6 +131,22 @@ TEST_F(PartsOnDisk, ReadsNoEntryOfOtherParts) {
   EXPECT_TRUE(damaged_.empty());
 }
 
+TEST_F(PartsOnDisk, ALargeBatchIsReadAndCheckedWithoutTheRestOfItsEntry) {
+  for (int i = 0; i < 4; ++i)
+    add_decided({{.part = 1, .bytes = 1'000}, {.part = 2, .bytes = 1'000}, {.part = 2, .bytes = 1'000}});
+  Image image = test::with_checkpoint(stop());
+  spoil(image, 5);
+  start(image);
+  for (Offset offset = 0; offset < 8; ++offset) expect_all_from({{PartId{2}, offset}});
+  EXPECT_TRUE(damaged_.empty());
+  const auto picker = read({{PartId{1}, 0}});
+  EXPECT_EQ(picker->groups().size(), 1u);
+  EXPECT_EQ(picker->wants()[0].state, PartWant::State::unreadable);
+  EXPECT_EQ(damaged_, std::set<Index>{5});
+  repair(5);
+  expect_all_from({{PartId{1}, 0}, {PartId{2}, 0}});
+}
+
 // An index that a search needs is made anew, so the files tell which ones it has needed.
 TEST_F(PartsOnDisk, ASearchLooksIntoFewOfManySegments) {
   for (int i = 0; i < 256; ++i) add_decided({{.part = 1, .bytes = 3'000}});
@@ -206,6 +222,15 @@ TEST_F(PartsOnDisk, AnEntryThatAStartCouldNotReadStaysKnownWhenItsSegmentIsFull)
   expect_all_from({{PartId{1}, 0}});
 }
 
+TEST_F(PartsOnDisk, AStartIndexesLargeBatchesThatFollowAnEntryThatItCannotRead) {
+  add_decided({{.part = 1}});
+  add_decided({{.part = 2, .bytes = 1'000}, {.part = 3, .bytes = 1'000}});
+  Image image = test::with_checkpoint(stop());
+  spoil(image, decided_ - 1);
+  start(image);
+  expect_all_from({{PartId{2}, 0}, {PartId{3}, 0}});
+}
+
 class PartsByChance : public PartsOnDisk, public testing::WithParamInterface<unsigned> {
  protected:
   std::uint32_t below(std::uint64_t end) { return static_cast<std::uint32_t>(random_() % end); }
@@ -217,6 +242,8 @@ class PartsByChance : public PartsOnDisk, public testing::WithParamInterface<uns
       std::vector<LogOfParts::NewGroup> groups(below(4));
       for (auto& group : groups)
         group = {below(1 + below(parts)), 1 + below(3), 30 + below(300), below(2) == 0};
+      // The index lists batches of this size one by one.
+      if (below(5) == 0) std::ranges::for_each(groups, [](auto& group) { group.bytes = 1'000; });
       if (below(30) == 0) groups.push_back({.part = 1 + below(parts)});
       if (!groups.empty()) {
         model_.add_groups(groups);
