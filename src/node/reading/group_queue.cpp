@@ -123,8 +123,13 @@ std::uint32_t GroupQueue::add_plain(Piece& piece) {
     if (!piece.admit(1, end - position_)) break;
     position_ = end;
   }
-  piece.add(bytes.slice(begin, position_ - begin),
-            items_.size() == 1 && begin == 0 && position_ == bytes.size());
+  Bytes slice = bytes.slice(begin, position_ - begin);
+  // A slow client's connection counts only the slice, which would keep the whole batch in memory.
+  if (slice.size() < bytes.size() / 4) {
+    piece.gathered += slice.text();
+  } else {
+    piece.add(std::move(slice), items_.size() == 1 && begin == 0 && position_ == bytes.size());
+  }
   return walked_ - item.next;
 }
 
