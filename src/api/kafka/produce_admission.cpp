@@ -14,6 +14,7 @@ constexpr std::size_t announced_bytes_max = 16 * 1024 * 1024;
 
 void ProduceAdmission::Share::request(std::size_t bytes) {
   if (state_ != State::idle) return;
+  length_ = bytes;
   requested_bytes_ = std::min(bytes, announced_bytes_max);
   enter(State::waiting);
   admission_.admit();
@@ -31,7 +32,9 @@ void ProduceAdmission::Share::enter(State state) {
     admission_.reading_.erase(position_);
     admission_.counted_bytes_ -= requested_bytes_;
   }
+  if (is_admitted() && is_huge()) admission_.huge_bytes_ -= length_;
   state_ = state;
+  if (is_admitted() && is_huge()) admission_.huge_bytes_ += length_;
   if (state_ == State::waiting) position_ = admission_.waiting_.insert(admission_.waiting_.end(), this);
   if (state_ == State::reading) {
     position_ = admission_.reading_.insert(admission_.reading_.end(), this);
@@ -45,8 +48,9 @@ void ProduceAdmission::admit() {
   const auto now = transport::Clock::now();
   while (!reading_.empty() && reading_.front()->overdue_at_ <= now)
     reading_.front()->enter(Share::State::overdue);
-  while (!waiting_.empty() && counted_bytes_ < bytes_max_) {
-    Share& first = *waiting_.front();
+  for (auto next = waiting_.begin(); next != waiting_.end() && counted_bytes_ < bytes_max_;) {
+    Share& first = **next++;
+    if (first.is_huge() && huge_bytes_ >= bytes_max_) continue;
     first.enter(Share::State::reading);
     first.overdue_at_ = now + admission_timeout;
     first.on_admitted_();

@@ -42,11 +42,13 @@ class ProduceAdmission {
     enum class State { idle, waiting, reading, overdue };
 
     void enter(State state);
+    bool is_huge() const { return length_ > requested_bytes_; }
 
     ProduceAdmission& admission_;
     const std::function<void()> on_admitted_;
     State state_ = State::idle;
     std::size_t held_bytes_ = 0;
+    std::size_t length_ = 0;
     std::size_t requested_bytes_ = 0;
     transport::Clock::time_point overdue_at_;
     std::list<Share*>::iterator position_;
@@ -58,6 +60,9 @@ class ProduceAdmission {
   const asio::any_io_executor executor_;
   const std::size_t bytes_max_;
   std::size_t counted_bytes_ = 0;
+  // A huge request is longer than it counts for. While it is read, overdue or not, its whole length counts
+  // here, and holds up only other huge requests.
+  std::size_t huge_bytes_ = 0;
   // Both lists are ordered oldest first.
   std::list<Share*> waiting_;
   std::list<Share*> reading_;

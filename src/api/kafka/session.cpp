@@ -206,7 +206,9 @@ std::optional<std::size_t> Session::bytes_to_be_admitted() const {
 // Requests count only while they wait for the node, or a client that reads nothing could block all producers.
 std::size_t Session::bytes_for_admission() const {
   if (last_api_ == nullptr || last_api_->api_key != produce_key) return 0;
-  return in_flight_bytes_ + (pauses_ > 0 ? input_.complete_bytes() : 0);
+  // Small requests never wait for admission, so if they counted, many of them could starve the large ones.
+  const bool has_large = !input_.complete().empty() && input_.complete().back().size() >= admitted_from_bytes;
+  return in_flight_bytes_ + (pauses_ > 0 && has_large ? input_.complete_bytes() : 0);
 }
 
 // ---- requests
@@ -294,6 +296,7 @@ void Session::start_request(const Bytes& frame) {
   if (!api.allows_unauthenticated && shared_->is_cut_off) close_after_responses();
 
   entry->step.begin();
+  if (!slots_.is_empty()) client_->refused_batches.on_pipelining();
   last_api_ = &api;
   header.name = api.name;
   header.version.is_flexible = version >= api.flexible_from;

@@ -104,5 +104,16 @@ TEST_F(KafkaProduceAdmission, AClientThatStopsInMidRequestHoldsNobodyUpForLong) 
   EXPECT_TRUE(a_.is_admitted());
 }
 
+// Three requests of 90 MiB were once read together, and one connection was closed for lack of memory.
+TEST_F(KafkaProduceAdmission, AHugeRequestThatIsStillBeingReadHoldsUpOnlyOtherHugeOnes) {
+  a_.request(limits::produce_bytes_max);
+  b_.request(limits::produce_bytes_max);
+  c_.request(1);
+  io_.run_one();
+  EXPECT_EQ(admitted_, "ac");
+  a_.update(0, true);
+  EXPECT_EQ(admitted_, "acb");
+}
+
 }  // namespace
 }  // namespace bellwether::kafka::backpressure_test
