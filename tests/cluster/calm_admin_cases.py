@@ -40,7 +40,8 @@ def administration_of_the_most_parts(store: FullStore) -> None:
         assert errors(admin.DELETE_TOPICS, 6, longest) == {3}
 
 
-@case(*(f"Kafka/{name}" for name in ("DescribeConfigs", "AlterConfigs", "IncrementalAlterConfigs", "DescribeCluster")))
+@case(*(f"Kafka/{name}" for name in ("DescribeConfigs", "AlterConfigs", "IncrementalAlterConfigs", "DescribeCluster",
+                                     "DescribeAcls")))
 def most_settings(store: FullStore) -> None:
     with Connection(store.follower.port) as kafka:
         def errors(call: Call, resources: list[Fields]) -> set[int]:
@@ -52,6 +53,7 @@ def most_settings(store: FullStore) -> None:
                 settings = [{"name": "leader.replication.throttled.replicas", "value": "1," * length}] * count
                 assert errors(call, [{"name": "messages", "settings": settings}]) == {error}
         assert errors(admin.ALTER_CONFIGS, [{"name": "messages", "settings": []}]) == {0}
+        assert {kafka.ask(admin.DESCRIBE_ACLS, version)["error"] for version in range(4)} == {54}
         for _ in range(100):
             kafka.send_frame(request(admin.DESCRIBE_CLUSTER, 0))
         assert all(kafka.receive_frame() for _ in range(100))

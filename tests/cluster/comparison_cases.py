@@ -10,7 +10,7 @@ from comparison_probe import BATCHES, T, Probe
 from harness.waiting import until
 from small_kafka import API_VERSIONS, FETCH, INIT_PRODUCER_ID, METADATA, PRODUCE, Fields, batch, with_gzip
 from small_kafka_admin import (ALTER_CONFIGS, BROKER, CREATE_PARTITIONS, CREATE_TOPICS, DELETE_RECORDS, DELETE_TOPICS,
-                               DESCRIBE_CLUSTER, DESCRIBE_LOG_DIRS, INCREMENTAL_ALTER_CONFIGS)
+                               DESCRIBE_ACLS, DESCRIBE_CLUSTER, DESCRIBE_LOG_DIRS, INCREMENTAL_ALTER_CONFIGS)
 from small_kafka_groups import (DELETE_GROUPS, FIND_COORDINATOR, HEARTBEAT, LEAVE_GROUP, LIST_GROUPS, OFFSET_DELETE,
                                 OFFSET_FETCH)
 
@@ -98,6 +98,7 @@ CALLS: dict[str, dict[str, Case]] = {
         "authorized operations": lambda k: k.metadata(k.topic, version=10, cluster_rights=True, topic_rights=True),
         "built-in topics": lambda k: k.metadata("__consumer_offsets", "messages"),
     },
+    "DescribeAcls": {"all": lambda k: k.ask(DESCRIBE_ACLS, 3)},
     "DescribeCluster": {
         "plain": lambda k: k.ask(DESCRIBE_CLUSTER, 0),
         "authorized operations": lambda k: k.ask(DESCRIBE_CLUSTER, 0, with_rights=True),

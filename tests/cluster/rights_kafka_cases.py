@@ -9,6 +9,7 @@ from rights_cases import MAKE_LOG, SET_READER, Cases, unique
 NO_TOPIC, UNKNOWN_MEMBER = 3, 25
 # Kafka has a code for a missing right in a topic, in a group, and in the cluster.
 REFUSALS = frozenset({29, 30, 31})
+SECURITY_DISABLED = 54
 
 
 class Kafka(NamedTuple):
@@ -77,6 +78,7 @@ class KafkaCases:
                                                  {"resources": [{"type": admin.BROKER, "name": "1"}]}),
             "AlterConfigs": Kafka(admin.ALTER_CONFIGS, 2, {"resources": [{"name": "app-log"}]}),
             "IncrementalAlterConfigs": Kafka(admin.INCREMENTAL_ALTER_CONFIGS, 1, {"resources": [{"name": "app-log"}]}),
+            "DescribeAcls": Kafka(admin.DESCRIBE_ACLS, 3, error=SECURITY_DISABLED),
             "DescribeCluster": Kafka(admin.DESCRIBE_CLUSTER, 0),
             "DescribeLogDirs": Kafka(admin.DESCRIBE_LOG_DIRS, 4),
         }[name]

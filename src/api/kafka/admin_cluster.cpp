@@ -1,4 +1,4 @@
-// Handles DescribeCluster and DescribeLogDirs.
+// Handles DescribeCluster, DescribeLogDirs and DescribeAcls.
 #include <algorithm>
 
 #include "api/kafka/authorized_operations.hpp"
@@ -117,6 +117,28 @@ void describe_log_dirs(const ContextPtr& context, const DescribeLogDirsRequest& 
   context->respond(std::move(response), cost);
 }
 
+struct DescribeAclsRequest {
+  void fields(Wire& io) {
+    io.constant(std::int8_t{0});                     // resource_type_filter
+    io.constant(std::optional<std::string_view>());  // resource_name_filter
+    if (io.from(1)) io.constant(std::int8_t{0});     // pattern_type_filter
+    io.constant(std::optional<std::string_view>());  // principal_filter
+    io.constant(std::optional<std::string_view>());  // host_filter
+    io.constant(std::int8_t{0});                     // operation
+    io.constant(std::int8_t{0});                     // permission_type
+  }
+};
+
+// Kafka without an authorizer gives this error, after which MirrorMaker goes on without access lists.
+struct DescribeAclsResponse {
+  void fields(Wire& io) {
+    io.constant(std::int32_t{0});          // throttle_time_ms
+    io.constant(Code::security_disabled);  // error_code
+    io.constant(std::string_view("there are no access lists: tokens carry their permissions"));
+    io.empty_array();  // resources
+  }
+};
+
 }  // namespace
 
 void add_cluster_apis(ApiTable& apis) {
@@ -124,6 +146,9 @@ void add_cluster_apis(ApiTable& apis) {
                                    describe_cluster);
   apis.add<DescribeLogDirsRequest>(
       {.api_key = 35, .name = "DescribeLogDirs", .max_version = 4, .flexible_from = 2}, describe_log_dirs);
+  apis.add<DescribeAclsRequest>(
+      {.api_key = 29, .name = "DescribeAcls", .max_version = 3, .flexible_from = 2},
+      [](const ContextPtr& context, DescribeAclsRequest) { context->respond(DescribeAclsResponse()); });
 }
 
 }  // namespace bellwether::kafka

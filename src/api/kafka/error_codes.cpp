@@ -86,6 +86,8 @@ std::string_view name_of(Code code) {
       return "INVALID_PRODUCER_EPOCH";
     case Code::transactional_id_authorization_failed:
       return "TRANSACTIONAL_ID_AUTHORIZATION_FAILED";
+    case Code::security_disabled:
+      return "SECURITY_DISABLED";
     case Code::kafka_storage_error:
       return "KAFKA_STORAGE_ERROR";
     case Code::sasl_authentication_failed:
