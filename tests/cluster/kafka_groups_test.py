@@ -190,8 +190,11 @@ class KafkaGroups(SharedClusterTest):
         for node in self.followers:
             node.signal(signal.SIGSTOP)
         try:
-            self.assertEqual(NOT_COORDINATOR, member.kafka.ask(OFFSET_FETCH, 7, group="cut-off")["error"])
-            self.assertEqual(NOT_COORDINATOR, commit(member.kafka, "cut-off", "ordres", 1))
+            # The leader closes its connections once it is cut off, and gives a new one a single response (KA2).
+            with self.assertRaises(ConnectionError):
+                member.kafka.ask(OFFSET_FETCH, 7, group="cut-off")
+            self.assertEqual(NOT_COORDINATOR, self.connect(self.leader).ask(OFFSET_FETCH, 7, group="cut-off")["error"])
+            self.assertEqual(NOT_COORDINATOR, commit(self.connect(self.leader), "cut-off", "ordres", 1))
         finally:
             for node in self.followers:
                 node.signal(signal.SIGCONT)
