@@ -104,7 +104,14 @@ Result<void> Recovery::stop_taking_entries() {
   const Index decided = state.decided();
   const bool is_other = decided > there.base().index && decided <= there.last() &&
                         there.at(decided) != state.ballots().at(decided);
-  return is_other ? reading_.state.replay(replication::TruncateRecord{decided + 1}) : Result<void>();
+  // The map has the checkpoint's ballots for the entries before the replay began. So if the other entry was the
+  // last one before a segment, only that segment's opening shows it.
+  const bool began_after_other = std::ranges::any_of(segments_, [&](const ListedSegment& segment) {
+    return segment.opening && segment.opening->last == decided &&
+           segment.opening->last_ballot != state.ballots().at(decided);
+  });
+  return is_other || began_after_other ? reading_.state.replay(replication::TruncateRecord{decided + 1})
+                                       : Result<void>();
 }
 
 Result<void> Recovery::adopt(std::size_t newest) {

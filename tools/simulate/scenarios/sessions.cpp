@@ -66,10 +66,12 @@ void a_renewal_late_in_a_round_counts_from_then(const Life& life) {
   SessionStage stage(life);
   const NodeId leader = stage.steady_leader();
   for (int i = 0; i < 4; ++i) {
-    const SessionId session = stage.open(leader, 2);
+    // With its grace this TTL is just under three rounds, so a stale clock ends the session too early.
+    const double ttl_rounds = 2.35;
+    const SessionId session = stage.open(leader, ttl_rounds);
     stage.wait_for_next_round_of(leader);
     stage.cluster.run_for(rounds(0.75));
-    stage.renew(leader, session, 2);
+    stage.renew(leader, session, ttl_rounds);
     stage.wait_for_end(session, 6);
   }
 }
