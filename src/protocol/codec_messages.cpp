@@ -134,6 +134,7 @@ void fields(auto& io, Is<HeartbeatReply> auto& reply) {
   io.optional("told", reply.told);
   io.optional("other", reply.other);
   io.optional("mem", reply.memory);
+  io.optional("clock", reply.clock_ms);
 }
 
 void fields(auto& io, Is<Prepare, Mismatch> auto& message) { log_end(io, message); }
@@ -184,6 +185,7 @@ void fields(Io& io, Is<SnapshotChunk> auto& chunk) {
   io.field("pos", chunk.position);
   io.field("dec", chunk.decided);
   io.field("rd", chunk.read);
+  io.optional("archive", chunk.has_archive);
   io.body(chunk.bytes);
   const bool fits = chunk.position <= chunk.of.total && chunk.bytes.size() <= chunk.of.total - chunk.position;
   io.require(fits, "\"pos\" and the body reach behind \"total\"",
@@ -213,6 +215,14 @@ void fields(auto& io, Is<Fetch> auto& fetch) {
 
 void fields(auto& io, Is<Entries> auto& entries) { fields(io, entries.entries); }
 
+void fields(auto& io, Is<FetchArchive> auto& fetch) {
+  io.field("from", fetch.from);
+  io.field("to", fetch.to);
+  io.require(fetch.from <= fetch.to, "\"to\" is before \"from\"", "name a range of entries");
+}
+
+void fields(auto& io, Is<Archived> auto& archived) { io.body(archived.chunk); }
+
 std::span<const PacketRow> message_rows() {
   static constexpr std::array rows = {
       packet_row<HeartbeatRequest>("hbreq"),
@@ -232,6 +242,8 @@ std::span<const PacketRow> message_rows() {
       packet_row<ReadIndexReply>("readindex", {.known_by = "idx"}),
       packet_row<Fetch>("fetch"),
       packet_row<Entries>("entries", {.takes_body = true}),
+      packet_row<FetchArchive>("fetcharchive"),
+      packet_row<Archived>("archived", {.takes_body = true}),
   };
   return rows;
 }

@@ -79,6 +79,8 @@ struct HeartbeatReply {
   // The sender has decided this entry, and the asker another one in its place (OC8). Such a reply is no heartbeat.
   std::optional<EntryName> other = {};
   std::optional<LogMemory> memory = {};  // for an asker that is in doubt
+  // This is the sender's wall clock (RT22). Older releases send none.
+  std::optional<std::uint64_t> clock_ms = {};
 };
 struct Prepare {
   Ballot ballot;
@@ -121,6 +123,8 @@ struct SnapshotChunk {  // leader to member, and promiser to candidate
   std::uint64_t read = 0;
   // The core leaves this many bytes to the runtime, which attaches them before it sends. What arrives has them attached.
   std::uint64_t wanted = 0;
+  // The sender keeps messages from before the snapshot, which the receiver has to fetch first (RT8).
+  bool has_archive = false;
 };
 struct Accepted {
   Ballot ballot;
@@ -160,8 +164,20 @@ struct Entries {  // whether the sender knows them as decided or not; none: it c
   EntryRange entries;
 };
 
+// Asks for the live batches of the entries (from, to], or for the receiver's table of live data if that range is
+// empty (docs/internals/retention.md, RT8 and RT12).
+struct FetchArchive {
+  Index from = 0;
+  Index to = 0;
+};
+
+struct Archived {
+  // storage/archive_chunk.hpp has the format.
+  Bytes chunk;
+};
+
 using Message = std::variant<HeartbeatRequest, HeartbeatReply, Prepare, Promise, Pull, Suffix, Accept,
                              SnapshotChunk, Accepted, Mismatch, Nack, TakeOver, Removed, ReadIndexRequest,
-                             ReadIndexReply, Fetch, Entries>;
+                             ReadIndexReply, Fetch, Entries, FetchArchive, Archived>;
 
 }  // namespace bellwether

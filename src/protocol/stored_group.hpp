@@ -5,6 +5,7 @@
 #include <cstdint>
 
 #include "base/bytes.hpp"
+#include "protocol/entry.hpp"
 #include "protocol/ids.hpp"
 
 namespace bellwether {
@@ -18,8 +19,15 @@ struct StoredGroup {
   Index index = 0;            // of its entry
   std::uint64_t time_ms = 0;  // of its entry
   Bytes bytes;
+  // Compaction first copied the batch at this time (RT17). It is 0 for a batch as its producer sent it.
+  std::uint64_t copied_ms = 0;
 
   Offset next() const { return offset + count; }
 };
+
+// Returns a group of the entry at `index` without its bytes. `first` is the offset of its first message.
+inline StoredGroup stored_group_of(const Group& group, Offset first, Index index, const Entry& entry) {
+  return {group.part, first, group.count, group.is_record_batch, index, entry.time_ms, {}};
+}
 
 }  // namespace bellwether

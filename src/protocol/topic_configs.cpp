@@ -1,6 +1,7 @@
 #include "protocol/topic_configs.hpp"
 
 #include <algorithm>
+#include <charconv>
 #include <map>
 
 namespace bellwether {
@@ -47,6 +48,26 @@ std::string edit_configs(std::string_view configs, std::string_view edits) {
     if (value) edited += config_edit(name, value);
   }
   return edited;
+}
+
+TopicPolicy policy_of(std::string_view configs) {
+  TopicPolicy policy;
+  while (!configs.empty()) {
+    const ConfigLine line = take_config_line(configs);
+    const std::string_view value = line.value.value_or("");
+    if (line.name == "cleanup.policy") {
+      policy.deletes = value.find("delete") != std::string_view::npos;
+      policy.compacts = value.find("compact") != std::string_view::npos;
+    }
+    std::uint64_t number = 0;
+    const auto [end, error] = std::from_chars(value.data(), value.data() + value.size(), number);
+    if (error != std::errc() || end != value.data() + value.size()) continue;
+    if (line.name == "retention.bytes") policy.retain_bytes = number;
+    if (line.name == "delete.retention.ms") policy.keep_tombstones_ms = number;
+    if (line.name == "min.compaction.lag.ms") policy.compact_after_ms = number;
+    if (line.name == "max.compaction.lag.ms") policy.compact_within_ms = number;
+  }
+  return policy;
 }
 
 }  // namespace bellwether

@@ -95,6 +95,19 @@ void Core::count_silence() {
   }
 }
 
+// A member of an older release counts as agreeing with this one.
+void Core::agree_on_time() {
+  std::vector<std::uint64_t> clocks;
+  for (const NodeId voter : config().voters()) {
+    if (voter == options.self) {
+      clocks.push_back(time.own_ms());
+    } else if (bully.has_answered(voter)) {
+      clocks.push_back(bully.replies().at(voter).clock_ms.value_or(time.own_ms()));
+    }
+  }
+  time.on_round(std::move(clocks), config().majority());
+}
+
 void Core::follow_disk() {
   const std::uint64_t before = journal.stalled_rounds();
   journal.end_round();
@@ -108,6 +121,7 @@ void Core::follow_disk() {
 }
 
 void Core::send(NodeId to, Message message) {
+  if (auto* chunk = std::get_if<SnapshotChunk>(&message)) chunk->has_archive = keeps_archive();
   output.messages.push_back({.to = to, .message = std::move(message)});
 }
 

@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "election/bully.hpp"
+#include "replication/agreed_time.hpp"
 #include "replication/histories.hpp"
 #include "replication/journal.hpp"
 #include "replication/log.hpp"
@@ -34,6 +35,9 @@ struct Core {
   Options options;
   Ticks now;
   std::uint64_t wall_ms = 0;
+  AgreedTime time;
+  // This member, or one that has sent it a snapshot, has an archive.
+  bool has_met_archive = options.has_archive;
   Journal journal;
   Log log;
   Histories histories{log};
@@ -80,6 +84,8 @@ struct Core {
   void follow_disk();
   bool disk_stalled() const { return journal.stalled_rounds() >= stalled_after_rounds; }
   bool has_room() const { return room == Room::enough; }
+  bool keeps_archive() const { return has_met_archive || log.decided_state().has_retention(); }
+  void agree_on_time();
   ChunkLimits chunk() const { return {options.chunk_entries_max, options.chunk_bytes_max}; }
 
   void send(NodeId to, Message message);

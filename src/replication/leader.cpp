@@ -295,21 +295,27 @@ void Leader::await_commands(RequestId request, std::uint32_t count, const Comman
 bool Leader::raise_level(RequestId request, std::uint32_t level) {
   const std::string older = members_of_older_releases(level);
   if (older.empty()) {
-    // A cluster that begins to use topics gets level 4 at once if it can, which makes their ids unique.
+    // A cluster that begins to use topics gets the newest level at once if it can, which makes their ids unique.
     const bool goes_further =
-        level == state::logs_level && members_of_older_releases(state::configs_level).empty();
-    append_entry(RaiseLevel{goes_further ? state::configs_level : level});
+        level >= state::logs_level && members_of_older_releases(state::newest_level).empty();
+    append_entry(RaiseLevel{goes_further ? state::newest_level : level});
     return true;
   }
   core_.refuse(
       request, ErrorCode::version,
       (level == state::store_level ? "the store is used once every member runs a release that has it: "
-       : level == state::configs_level
+       : level >= state::configs_level
            ? "topic configs are stored once every member runs a release that has them: "
            : "named logs, readers, Kafka's producers and a store of more than 256 MiB are "
              "served once every member runs a release that has them: ") +
           older);
   return false;
+}
+
+void Leader::enable_retention() {
+  if (core_.log.tail_state().has_retention() || !members_of_older_releases(state::retention_level).empty())
+    return;
+  append_entry(RaiseLevel{state::retention_level});
 }
 
 // A member counts until its removal is decided. Until then it may stand for election, and would be sent what it lacks.

@@ -63,6 +63,7 @@ class Leader {
   // Finds the group's part, makes its log if need be, and appends it there.
   void append_to(RequestId request, Group group, Bytes messages, AppendTerms terms);
   void change_log(RequestId request, const ChangeLogRequest& change);
+  void enable_retention();
   void run(RequestId request, const CommandGroup& group, const Bytes& commands);
   void renew(RequestId request, std::vector<SessionId> sessions, bool only_asks) {
     reads_.ask(SessionQuestion{request, Renewal{std::move(sessions), only_asks}});

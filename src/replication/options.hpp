@@ -56,6 +56,8 @@ struct Options {
   bool makes_logs = true;
   // A topic gets so many partitions if the request that creates it names no number.
   std::uint32_t default_parts = 1;
+  // The runtime has found an archive on its disk (docs/internals/retention.md).
+  bool has_archive = false;
   std::set<NodeId> contacts;  // members that it heard of when it joined
 };
 

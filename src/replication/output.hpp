@@ -111,11 +111,14 @@ struct Output {
   std::vector<RoleChange> role_changes;
   std::vector<ClientAnswer> answers;
   std::vector<RepairedEntry> repaired;
+  // These are the FetchArchive and Archived messages of other members, with their senders.
+  std::vector<std::pair<NodeId, Message>> for_cleaner;
   std::vector<std::string> notices;  // what an operator should read, in plain words
 
   bool empty() const {
     return records.empty() && messages.empty() && !received && large_runs.empty() && !has_run && !installed &&
-           decided.empty() && role_changes.empty() && answers.empty() && repaired.empty() && notices.empty();
+           decided.empty() && role_changes.empty() && answers.empty() && repaired.empty() &&
+           notices.empty() && for_cleaner.empty();
   }
 };
 

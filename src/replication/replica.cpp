@@ -15,7 +15,8 @@ Replica::~Replica() = default;
 
 void Replica::tick(Ticks now, std::uint64_t wall_ms) {
   impl_->core.now = now;
-  impl_->core.wall_ms = wall_ms;
+  impl_->core.time.on_time(now, wall_ms);
+  impl_->core.wall_ms = std::max(wall_ms, impl_->core.time.earliest_stamp_ms());
   impl_->core.bully.on_time(now);
   if (impl_->leader) impl_->leader->on_time();
   impl_->core.commands_run = {};
@@ -99,10 +100,18 @@ void Replica::compact(const SnapshotPtr& base) {
 // A leader has all that is decided (C6).
 void Replica::on_decoded(Result<SnapshotAssembly::Whole> snapshot) {
   Impl& impl = *impl_;
+  if (snapshot && impl.archive_wait.has_to_wait(impl.core.decoding->of))
+    return impl.archive_wait.hold(*std::move(snapshot));
   const Core::Decoding decoded = *std::exchange(impl.core.decoding, std::nullopt);
   if (!impl.takes_part() || impl.doubt || impl.leader) return;
   if (impl.candidate) return impl.act_on(impl.candidate->on_decoded(decoded, std::move(snapshot)));
   impl.follower.on_decoded(decoded, std::move(snapshot));
+}
+
+void Replica::on_archived(Index end) { impl_->archive_wait.on_progress(end); }
+
+void Replica::enable_retention() {
+  if (!impl_->refusal()) impl_->leader->enable_retention();
 }
 
 void Replica::on_ran(LargeRun& run) {
@@ -205,6 +214,7 @@ std::uint64_t Replica::undecided_bytes() const {
 }
 
 Output Replica::take_output() {
+  if (auto snapshot = impl_->archive_wait.release()) on_decoded(*std::move(snapshot));
   if (impl_->leader) {
     impl_->leader->do_postponed();
     impl_->leader->start_reads();
@@ -257,6 +267,15 @@ const state::Store& Replica::store() const { return impl_->core.store(); }
 std::uint64_t Replica::store_bytes_max() const { return impl_->core.options.store_bytes_max; }
 std::uint32_t Replica::default_parts() const { return impl_->core.options.default_parts; }
 const state::Tables& Replica::tail_state() const { return impl_->core.log.tail_state(); }
+
+const SnapshotPtr& Replica::base_snapshot() const { return impl_->core.log.base(); }
+bool Replica::keeps_archive() const { return impl_->core.keeps_archive(); }
+std::uint64_t Replica::agreed_ms() const { return impl_->core.time.agreed_ms(); }
+
+std::pair<Index, NodeId> Replica::awaited_archive() const {
+  if (!impl_->archive_wait.is_waiting()) return {0, nobody};
+  return {impl_->core.decoding->of.index, impl_->core.decoding->from};
+}
 
 PeerView Replica::peer(NodeId id) const {
   const auto silent = impl_->core.silent_rounds.find(id);

@@ -64,6 +64,10 @@ class Replica {
   void compact(const SnapshotPtr& base);
   // What became of Output::received. Everything may have changed meanwhile.
   void on_decoded(Result<SnapshotAssembly::Whole> snapshot);
+  // The cleaner has made progress, and the archive is durable up to this entry (RT8).
+  void on_archived(Index end);
+  // As the leader, raises the log to state::retention_level if every member's release has it.
+  void enable_retention();
   // Takes back one of Output::large_runs, which has run.
   void on_ran(LargeRun& run);
   // Asks for the store behind decided(), while ran() is less. It comes in Output::kept_store, unless a snapshot is installed first.
@@ -133,6 +137,13 @@ class Replica {
   Index base() const;                   // everything up to it is dropped; 0: nothing is
   Ballot ballot_at(Index index) const;  // base() <= index <= last()
   const BallotRuns& ballots() const;    // of the retained entries, up to last()
+  const SnapshotPtr& base_snapshot() const;
+  // Once this returns true, the base may only pass entries whose live batches are in the archive (RT4).
+  bool keeps_archive() const;
+  // Returns the entry and the sender of the snapshot that waits for on_archived(), or 0 and nobody.
+  std::pair<Index, NodeId> awaited_archive() const;
+  // Returns the time by which data expires (RT22), or 0 if no majority has answered yet.
+  std::uint64_t agreed_ms() const;
   const state::Tables& decided_state() const;
   const state::Store& store() const;
   std::uint64_t store_bytes_max() const;

@@ -76,6 +76,8 @@ void Replica::Impl::end_round() {
   core.bully.learn_leader();
   if (core.role == Role::candidate && !core.bully.owns_leader()) step_down();
   core.count_silence();
+  core.agree_on_time();
+  archive_wait.end_round();
   if (candidate) candidate->count_round();
   if (rounds_to_stand_back > 0) --rounds_to_stand_back;
   const bool raises = core.bully.close_round({.voters = core.config().voters(),
@@ -267,6 +269,7 @@ void Replica::Impl::on(NodeId from, const HeartbeatRequest& request) {
   HeartbeatReply reply = core.bully.answer(request, core.log.last(), core.has_room());
   reply.quorum_connected &= may_take_over();
   compare(from, request, reply);
+  reply.clock_ms = core.time.own_ms();
   core.send(from, std::move(reply));
 }
 
@@ -341,6 +344,7 @@ void Replica::Impl::on(NodeId from, const Accept& accept) {
 }
 
 void Replica::Impl::on(NodeId from, const SnapshotChunk& chunk) {
+  core.has_met_archive = core.has_met_archive || chunk.has_archive;
   if (candidate && chunk.ballot == core.promised) return act_on(candidate->on_snapshot(from, chunk));
   if (follows(from, chunk.ballot)) follower.on_snapshot(from, chunk);
 }

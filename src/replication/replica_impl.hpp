@@ -8,6 +8,7 @@
 #include <utility>
 #include <vector>
 
+#include "replication/archive_wait.hpp"
 #include "replication/candidate.hpp"
 #include "replication/core.hpp"
 #include "replication/doubt.hpp"
@@ -94,6 +95,8 @@ struct Replica::Impl {
   void on(NodeId from, const ReadIndexReply& reply);
   void on(NodeId from, const Fetch& fetch) { repair.on_fetch(from, fetch); }
   void on(NodeId from, const Entries& entries) { repair.on_entries(from, entries); }
+  void on(NodeId from, const FetchArchive& fetch) { core.output.for_cleaner.emplace_back(from, fetch); }
+  void on(NodeId from, const Archived& archived) { core.output.for_cleaner.emplace_back(from, archived); }
 
   // ---- clients (section 10)
   std::optional<Refused> refusal() const;
@@ -106,6 +109,7 @@ struct Replica::Impl {
   std::optional<Leader> leader;
   ReadRequests reads;
   Repair repair{core};
+  ArchiveWait archive_wait{core};
   std::optional<Doubt> doubt;
   std::vector<HeldPromise> held_promises;
   Ticks deadline = 0;

@@ -29,8 +29,10 @@ constexpr std::uint32_t store_level = 2;
 constexpr std::uint32_t logs_level = 3;
 // A log of this level may have topic configs. Its state has the topics' origins and the gaps of recoveries.
 constexpr std::uint32_t configs_level = 4;
+// At this level members keep an archive, and topics may be compacted (docs/internals/retention.md).
+constexpr std::uint32_t retention_level = 5;
 // This release understands all levels up to this one.
-constexpr std::uint32_t newest_level = configs_level;
+constexpr std::uint32_t newest_level = retention_level;
 
 // The id of the producer that the reg entry at `index` makes (P1): never given twice, not even after a
 // recovery.
@@ -64,6 +66,7 @@ class Tables {
   bool has_store() const { return level_ >= store_level; }
   bool has_logs() const { return level_ >= logs_level; }
   bool has_configs() const { return level_ >= configs_level; }
+  bool has_retention() const { return level_ >= retention_level; }
   // Returns the entry of the last restore or forced recovery since configs_level, or 0.
   Index recovered_at() const { return recovered_at_; }
   const std::string& cluster() const { return cluster_; }

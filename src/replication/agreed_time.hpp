@@ -1,0 +1,53 @@
+// replication/agreed_time.hpp: the time by which data expires. A majority of the voters' clocks has reached it, so
+// one wrong clock deletes nothing early (docs/internals/retention.md, RT22).
+// Threads: none, no lock.
+#pragma once
+
+#include <algorithm>
+#include <cstdint>
+#include <cstdlib>
+#include <optional>
+#include <vector>
+
+#include "replication/options.hpp"
+
+namespace bellwether::replication {
+
+class AgreedTime {
+ public:
+  static constexpr std::int64_t drift_ms_max = 2'000;
+  static constexpr Ticks jump_lasts_ms = 60'000;
+
+  void on_time(Ticks now, std::uint64_t wall_ms) {
+    const auto offset = static_cast<std::int64_t>(wall_ms - now);
+    if (!offset_ || std::abs(offset - *offset_) <= drift_ms_max || now - followed_at_ >= jump_lasts_ms) {
+      offset_ = offset;
+      followed_at_ = now;
+    }
+    own_ms_ = now + static_cast<std::uint64_t>(*offset_);
+  }
+
+  // Takes the clocks of the voters that answered in one round, this member's included.
+  void on_round(std::vector<std::uint64_t> clocks, std::size_t majority) {
+    if (clocks.size() < majority) return;
+    std::ranges::sort(clocks);
+    agreed_ms_ = clocks[clocks.size() - majority];
+    earliest_stamp_ms_ = clocks[majority - 1];
+  }
+
+  // Returns this member's wall clock, which follows a jump only after the jump has lasted.
+  std::uint64_t own_ms() const { return own_ms_; }
+  // Returns 0 until a majority has answered once.
+  std::uint64_t agreed_ms() const { return agreed_ms_; }
+  // An entry with an earlier time would expire early.
+  std::uint64_t earliest_stamp_ms() const { return earliest_stamp_ms_; }
+
+ private:
+  std::optional<std::int64_t> offset_;
+  Ticks followed_at_ = 0;
+  std::uint64_t own_ms_ = 0;
+  std::uint64_t agreed_ms_ = 0;
+  std::uint64_t earliest_stamp_ms_ = 0;
+};
+
+}  // namespace bellwether::replication

@@ -1,0 +1,41 @@
+// state/live_table.hpp: which stored batches a decided state still needs (docs/internals/retention.md, RT1 and
+// RT2). What one table calls dead is dead in all later ones, so an old table is safe to use.
+// Threads: a value.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <vector>
+
+#include "protocol/ids.hpp"
+
+namespace bellwether::state {
+
+class Tables;
+
+// The batches that are stored under `id` are live if they have an offset from `first` on.
+struct LiveRange {
+  PartId id{};
+  // Clients know the batches as those of this partition. It differs from `id` for a compacted copy (RT13).
+  PartId partition{};
+  Offset first = 0;
+  // The node's retention flags do not apply (RT11).
+  bool is_spared = false;
+  // This is the topic's `retention.bytes`, if that applies (RT19).
+  std::optional<std::uint64_t> retain_bytes = {};
+
+  friend bool operator==(const LiveRange&, const LiveRange&) = default;
+};
+
+struct LiveTable {
+  // The table says nothing about entries after this one.
+  Index index = 0;
+  std::vector<LiveRange> ranges;  // ascending by id
+
+  // Returns null if nothing with this id is live.
+  const LiveRange* find(PartId id) const;
+};
+
+LiveTable live_table_of(const Tables& decided);
+
+}  // namespace bellwether::state
