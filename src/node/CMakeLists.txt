@@ -8,7 +8,7 @@ bellwether_runs_once(node_options)
 bellwether_layer(node
   SOURCES
     access_files.cpp departure.cpp descriptors.cpp dispatcher.cpp member_logs.cpp member_service.cpp node.cpp program.cpp relay.cpp
-    member_states.cpp service_manager.cpp
+    compaction_runner.cpp member_states.cpp service_manager.cpp
     options/host_names.cpp
     report/catch_up.cpp report/clock_watch.cpp report/door_watch.cpp report/election_history.cpp report/log.cpp
     report/log_metrics.cpp report/member_metrics.cpp
@@ -27,7 +27,7 @@ bellwether_layer(node
     joining/other_machines.cpp joining/own_data.cpp
     joining/reception.cpp joining/recovered_elsewhere.cpp joining/rejoining.cpp joining/service_reception.cpp
     joining/start_check.cpp
-  DEPENDS client node_hello node_options service tracing settings transport storage replication state election records codec protocol metrics base
+  DEPENDS client node_hello node_options service tracing settings transport storage replication compaction state election records codec protocol metrics base
   LIBRARIES bellwether_spdlog)
 # As one unit this layer would need too much memory, and would keep the other cores waiting.
 set_target_properties(node PROPERTIES UNITY_BUILD_BATCH_SIZE 43)

@@ -8,6 +8,7 @@
 #include <string_view>
 #include <vector>
 
+#include "node/compaction_runner.hpp"
 #include "node/engine/engine.hpp"
 #include "node/member_logs.hpp"
 #include "node/reading/log_retention.hpp"
@@ -30,7 +31,8 @@ class MemberService : public service::Service {
         members_(members),
         tails_(io, engine, *this),
         logs_(io, status.self, engine, members, tails_),
-        retention_(io, logs_),
+        retention_(io, logs_, engine),
+        compaction_(io, logs_, engine),
         store_(io, status.self, engine),
         revocations_(std::move(keyring), store_, std::move(on_revoked)) {}
 
@@ -40,8 +42,14 @@ class MemberService : public service::Service {
     store_.end();
     logs_.end();
   }
-  void on_decided(const Entry& entry) { logs_.on_decided(entry); }
-  void on_installed() { logs_.on_installed(); }
+  void on_decided(const Entry& entry) {
+    logs_.on_decided(entry);
+    compaction_.on_decided(entry);
+  }
+  void on_installed() {
+    logs_.on_installed();
+    compaction_.on_installed();
+  }
   void on_step() {
     store_.on_step();
     logs_.on_step();
@@ -49,7 +57,10 @@ class MemberService : public service::Service {
     elections_.on_step(engine_.replica());
   }
 
-  StatusAnswer standing() const { return status_of(status_, engine_.first_offset()); }
+  StatusAnswer standing() const {
+    const service::LogService& logs = logs_;
+    return status_of(status_, logs.span(messages_part, service::own_work).value().first);
+  }
   Packet status() override { return standing(); }
   Packet members() override { return members_of(status_); }
   Packet leader() override { return leader_of(status_); }
@@ -68,6 +79,7 @@ class MemberService : public service::Service {
   service::WorkService& workers() override { return engine_.workers(); }
   service::StoreService* store() override { return &store_; }
   service::LogService* logs() override { return &logs_; }
+  std::size_t overdue_passes() const { return compaction_.overdue_passes(); }
   std::size_t store_watches() const { return store_.watches(); }
 
  private:
@@ -82,6 +94,7 @@ class MemberService : public service::Service {
   Tails tails_;
   MemberLogs logs_;
   LogRetention retention_;
+  CompactionRunner compaction_;
   MemberStore store_;
   Revocations revocations_;
   ElectionHistory elections_;

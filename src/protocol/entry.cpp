@@ -111,7 +111,7 @@ std::uint32_t Entry::message_count() const {
 
 std::size_t messages_position(const Batch& batch) {
   return std::accumulate(
-      batch.groups.begin(), batch.groups.end(), groups_at,
+      batch.groups.begin(), batch.groups.end(), groups_at + (batch.step ? pass_step_bytes : 0),
       [](std::size_t bytes, const Group& group) { return bytes + header_bytes_of(group); });
 }
 

@@ -16,6 +16,8 @@
 // a key has the flag, so that a log without keys is read by older releases, too.
 // Flag 2: the group's bytes are one record batch of Kafka's, as it came. Flag 4, only with flag 2: a Kafka producer has numbered
 // it, and `sequence` is its epoch times 2^32 plus the number of its first message. Parts and these flags need level 3.
+// Flag 8: compaction has copied the group (level 5). Such groups stand only in a batch with a PassStep, which
+// docs/internals/compaction.md describes.
 //
 // The sum is XXH3-64, seeded with the entry's index, over header (with sum = 0) and body: an entry at the wrong place
 // fails. The leader makes it once; every receiver and reader checks it.
@@ -26,6 +28,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 #include <variant>
 #include <vector>
@@ -59,10 +62,16 @@ struct Group {
   AppendKey key = no_key;
   PartId part = messages_part;
   bool is_record_batch = false;
+  // Compaction has copied the group. Then `part` names a generation, `count` counts offsets rather than messages,
+  // and `producer` and `sequence` hold the two times below.
+  bool is_copy = false;
   // The first message has this offset in its part. It stays 0 in `messages`, whose offsets follow from the entries before.
   Offset offset = 0;
   BatchNumber number = {};
 
+  // A copy was first appended, and first copied, at these times. The second is 0 in the first copy itself.
+  std::uint64_t appended_ms() const { return static_cast<std::uint64_t>(producer); }
+  std::uint64_t copied_ms() const { return sequence; }
   // Returns true for the only kind of group that releases before level 3 know.
   bool is_plain_in_messages() const { return part == messages_part && !is_record_batch; }
   friend bool operator==(const Group&, const Group&) = default;
@@ -71,9 +80,30 @@ struct Group {
 struct Noop {
   friend bool operator==(const Noop&, const Noop&) = default;
 };
+// One step of a compaction pass. The groups of its entry replace the partition's offsets [from, to) (RT15).
+// A step without a generation begins a pass instead: the last pass has ended at `from`, and this one will end
+// at `to` (RT14).
+struct PassStep {
+  PartId partition{};
+  PartId generation{};
+  Offset from = 0;
+  Offset to = 0;
+  std::uint64_t agreed_ms = 0;
+  // The pass has kept tombstones that a later pass may remove.
+  bool has_tombstones = false;
+
+  bool begins() const { return generation == PartId{}; }
+  friend bool operator==(const PassStep&, const PassStep&) = default;
+};
 struct Batch {
   std::vector<Group> groups;
+  std::optional<PassStep> step = {};
   friend bool operator==(const Batch&, const Batch&) = default;
+};
+// This is an entry of compaction before the leader appends it: a batch with a step, and its groups' bytes.
+struct PassEntry {
+  Batch batch;
+  std::vector<Bytes> messages = {};
 };
 struct RegisterProducer {
   // The name that registered the producer. Without an owner it is everybody's, as at an open node.

@@ -16,6 +16,9 @@ constexpr std::uint8_t group_version = 1;
 constexpr std::uint8_t key_flag = 1;
 constexpr std::uint8_t record_batch_flag = 2;
 constexpr std::uint8_t number_flag = 4;
+constexpr std::uint8_t copy_flag = 8;
+// A batch with a step begins with this marker, where others have their number of groups.
+constexpr std::uint32_t pass_step_marker = 0xffff'ffff;
 constexpr unsigned epoch_shift = 32;
 
 bool has_room_for_its_messages(const Group& group) {
@@ -44,6 +47,7 @@ bool has_its_commands(const Commands& commands, std::span<const std::byte> paylo
 template <typename Io>
 void fields(Io& io, Is<Group> auto& group) {
   std::uint8_t flags = group.is_record_batch ? record_batch_flag : 0;
+  if (group.is_copy) flags |= copy_flag;
   std::uint64_t high = number(group.producer);
   std::uint64_t low = group.sequence;
   if (!Io::reads && group.key != no_key) {
@@ -63,7 +67,8 @@ void fields(Io& io, Is<Group> auto& group) {
     flags = static_cast<std::uint8_t>(front >> 8);
     group.is_record_batch = (flags & record_batch_flag) != 0;
     const int naming = flags & ~record_batch_flag;
-    if (naming == 0) {
+    if (naming == 0 || naming == copy_flag) {
+      group.is_copy = naming == copy_flag;
       group.producer = ProducerId{high};
       group.sequence = low;
     } else if (naming == key_flag) {
@@ -78,7 +83,7 @@ void fields(Io& io, Is<Group> auto& group) {
     io.require((front & 0xffff'00ff) == group_version && has_room_for_its_messages(group));
   } else {
     BELLWETHER_ASSERT(has_room_for_its_messages(group));
-    BELLWETHER_ASSERT((flags & ~record_batch_flag) == 0 || group.producer == no_producer);
+    BELLWETHER_ASSERT((flags & ~(record_batch_flag | copy_flag)) == 0 || group.producer == no_producer);
   }
 }
 
@@ -88,6 +93,12 @@ void fields(auto& io, Is<CommandGroup> auto& group) {
 
 // An entry has hundreds of groups, and calls for each of them would cost a third more instructions.
 [[gnu::flatten]] void fields(auto& io, Is<Batch, Commands> auto& body) { io.list(body.groups); }
+
+void fields(auto& io, Is<PassStep> auto& step) {
+  std::uint32_t marker = pass_step_marker;
+  io.numbers(marker, step.partition, step.generation, step.from, step.to, step.agreed_ms);
+  io.flag(step.has_tombstones);
+}
 
 void fields(auto&, Is<Noop> auto&) {}
 
@@ -153,14 +164,23 @@ std::size_t payload_bytes_of(const EntryContent& content) {
 }
 
 void write_entry_body(FieldWriter& out, const EntryContent& content) {
-  ByteWriter(out).alternative(content.index(), content);
+  ByteWriter io(out);
+  if (const auto* batch = std::get_if<Batch>(&content); batch != nullptr && batch->step)
+    fields(io, *batch->step);
+  io.alternative(content.index(), content);
 }
 
 std::optional<EntryContent> read_entry_body(std::uint8_t kind, std::span<const std::byte> body) {
   FieldReader in(body);
   ByteReader io(in);
-  EntryContent content;
-  io.alternative(kind, content);
+  EntryContent content = Batch();
+  if (kind == content.index() && FieldReader(body).take<std::uint32_t>() == pass_step_marker) {
+    Batch& batch = std::get<Batch>(content);
+    fields(io, batch.step.emplace());
+    fields(io, batch);
+  } else {
+    io.alternative(kind, content);
+  }
   if (io.has_refused() || in.has_run_over() || in.left() != payload_bytes_of(content)) return std::nullopt;
   const auto* commands = std::get_if<Commands>(&content);
   if (commands != nullptr && !has_its_commands(*commands, body.last(in.left()))) return std::nullopt;

@@ -31,6 +31,9 @@
 
 namespace bellwether {
 
+// A PassStep takes this many bytes, including its marker.
+constexpr std::size_t pass_step_bytes = 37;
+
 // What stands behind the group headers: the bytes of all messages or commands. 0 for the other kinds.
 std::size_t payload_bytes_of(const EntryContent& content);
 

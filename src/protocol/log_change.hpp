@@ -14,7 +14,7 @@
 
 namespace bellwether {
 
-// This log is always there, has one part, and cannot be changed.
+// This topic always exists, has one partition, and is never compacted.
 constexpr std::string_view messages_log_name = "messages";
 
 inline bool is_log_name(std::string_view name) {

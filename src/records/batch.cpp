@@ -16,6 +16,11 @@ constexpr unsigned control_bit = 32;
 
 auto corrupt_batch(const std::string& why) { return failure(std::errc::bad_message, why); }
 
+auto wrong_last_offset(std::int64_t count, std::int64_t last) {
+  return corrupt_batch("the batch has " + std::to_string(count) + " messages, but its last offset is " +
+                       std::to_string(last));
+}
+
 }  // namespace
 
 std::uint32_t crc32c(std::span<const std::byte> bytes) {
@@ -53,10 +58,8 @@ Result<BatchHeader> read_header(std::span<const std::byte> batch) {
   if (count < 1 || static_cast<std::size_t>(count) > room / message_bytes_min) {
     return corrupt_batch("the batch cannot have " + to_string(count) + " messages, as it says");
   }
-  if (const auto last = load_big_endian<std::int32_t>(header + at::last_offset); last != count - 1) {
-    return corrupt_batch("the batch has " + to_string(count) + " messages, but its last offset is " +
-                         to_string(last));
-  }
+  const auto last = load_big_endian<std::int32_t>(header + at::last_offset);
+  if (last < count - 1) return wrong_last_offset(count, last);
   return BatchHeader{.count = static_cast<std::uint32_t>(count),
                      .compression = compression,
                      .producer_id = load_big_endian<std::int64_t>(header + at::producer),
@@ -66,11 +69,14 @@ Result<BatchHeader> read_header(std::span<const std::byte> batch) {
                      .is_control = (attributes & control_bit) != 0,
                      .has_one_time = (attributes & one_time_bit) != 0,
                      .base_time_ms = load_big_endian<std::int64_t>(header + at::base_time),
-                     .max_time_ms = load_big_endian<std::int64_t>(header + at::max_time)};
+                     .max_time_ms = load_big_endian<std::int64_t>(header + at::max_time),
+                     .offsets = static_cast<std::uint32_t>(last) + 1};
 }
 
 Result<BatchHeader> check_batch(std::span<const std::byte> batch) {
   auto header = read_header(batch);
+  if (header && header->offsets != header->count)
+    return wrong_last_offset(header->count, header->offsets - 1);
   if (header &&
       crc32c(batch.subspan(at::attributes)) != load_big_endian<std::uint32_t>(batch.data() + at::crc)) {
     return corrupt_batch("the batch does not fit its CRC, so it was damaged on its way; send it again");

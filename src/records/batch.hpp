@@ -53,6 +53,8 @@ struct BatchHeader {
   bool has_one_time = false;
   std::int64_t base_time_ms = no_time;
   std::int64_t max_time_ms = no_time;
+  // The batch spans this many offsets. Only compaction makes batches with more offsets than messages (RT18).
+  std::uint32_t offsets = 0;
 };
 
 // Returns the header of `batch`, which must be exactly one batch. Validates the length, format, compression,
@@ -61,7 +63,8 @@ struct BatchHeader {
 // Errors: `bad_message`, with a text that names the invalid field.
 Result<BatchHeader> read_header(std::span<const std::byte> batch);
 
-// Like `read_header`, but also verifies the CRC. `check_messages` validates the messages themselves (KA4).
+// Like `read_header`, but also verifies the CRC, and that each offset has a message.
+// `check_messages` validates the messages themselves (KA4).
 // Cost: about 0.1 ms per MiB.
 Result<BatchHeader> check_batch(std::span<const std::byte> batch);
 

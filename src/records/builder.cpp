@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/assert.hpp"
+#include "records/compression.hpp"
 #include "records/fields.hpp"
 
 namespace bellwether::records {
@@ -36,16 +37,18 @@ BatchBuilder::BatchBuilder(std::size_t bytes_expected) {
   batch_.resize(batch_header_bytes);
 }
 
-void BatchBuilder::add(const Message& message) {
+void BatchBuilder::add(const Message& message, std::uint32_t offset_delta) {
   if (count_ == 0) base_time_ms_ = max_time_ms_ = message.time_ms;
   max_time_ms_ = std::max(max_time_ms_, message.time_ms);
   // The subtraction is unsigned, because timestamps from a client can make it overflow.
   const auto time_delta_ms = static_cast<std::int64_t>(static_cast<std::uint64_t>(message.time_ms) -
                                                        static_cast<std::uint64_t>(base_time_ms_));
-  append_varint(batch_, length_in_batch(message, time_delta_ms, count_));
+  append_varint(batch_, length_in_batch(message, time_delta_ms, offset_delta));
   batch_.push_back('\0');
   append_varint(batch_, time_delta_ms);
-  append_varint(batch_, count_++);
+  append_varint(batch_, offset_delta);
+  ++count_;
+  offsets_ = offset_delta + 1;
   append_with_length(batch_, message.key);
   append_with_length(batch_, message.value);
   append_varint(batch_, static_cast<std::int64_t>(message.headers.size()));
@@ -55,17 +58,24 @@ void BatchBuilder::add(const Message& message) {
   }
 }
 
-Bytes BatchBuilder::finish(Offset first) && {
+Bytes BatchBuilder::finish(Offset first, const BatchHeader& like) && {
   BELLWETHER_ASSERT(count_ > 0);
+  if (like.compression != Compression::none) {
+    batch_ = batch_.substr(0, batch_header_bytes) +
+             compress(like.compression, std::string_view(batch_).substr(batch_header_bytes));
+  }
   char* const header = batch_.data();
   std::memcpy(header, fetch_head(first, batch_.size()).data(), fetch_head_bytes);
   header[at::format] = batch_format;
-  store_big_endian<std::uint32_t>(header + at::last_offset, count_ - 1);
+  const unsigned attributes =
+      static_cast<unsigned>(like.compression) | (like.has_one_time ? one_time_bit : 0);
+  store_big_endian<std::uint16_t>(header + at::attributes, static_cast<std::uint16_t>(attributes));
+  store_big_endian<std::uint32_t>(header + at::last_offset, offsets_ - 1);
   store_big_endian<std::int64_t>(header + at::base_time, base_time_ms_);
   store_big_endian<std::int64_t>(header + at::max_time, max_time_ms_);
-  store_big_endian<std::int64_t>(header + at::producer, -1);
-  store_big_endian<std::int16_t>(header + at::producer_epoch, -1);
-  store_big_endian<std::int32_t>(header + at::sequence, -1);
+  store_big_endian<std::int64_t>(header + at::producer, like.producer_id);
+  store_big_endian<std::int16_t>(header + at::producer_epoch, like.producer_epoch);
+  store_big_endian<std::int32_t>(header + at::sequence, like.base_sequence);
   store_big_endian<std::uint32_t>(header + at::count, count_);
   store_big_endian<std::uint32_t>(header + at::crc,
                                   crc32c(std::as_bytes(std::span(batch_)).subspan(at::attributes)));

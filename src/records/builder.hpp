@@ -1,5 +1,5 @@
-// records/builder.hpp: builds uncompressed record batches without a producer id. The output is deterministic,
-// so every member sends the same bytes for the same messages (KA5).
+// records/builder.hpp: builds record batches. Without compression the output is deterministic, so every
+// member sends the same bytes for the same messages (KA5).
 // Cost:    linear; each byte is copied once.
 // Threads: any.
 #pragma once
@@ -19,7 +19,9 @@ class BatchBuilder {
   // `bytes_expected` is a capacity hint, not a limit.
   explicit BatchBuilder(std::size_t bytes_expected = 0);
 
-  void add(const Message& message);
+  void add(const Message& message) { add(message, offsets_); }
+  // Leaves a gap before the message, if `offset_delta` is beyond the next offset.
+  void add(const Message& message, std::uint32_t offset_delta);
 
   std::uint32_t count() const { return count_; }
   // Returns the current size of the batch, including its header.
@@ -27,11 +29,13 @@ class BatchBuilder {
 
   // Returns the batch, with `first` as its base offset. At least one message must have been added. A batch
   // that will be stored needs no offset, because `fetch_head` supplies the offset when the batch is read.
-  Bytes finish(Offset first = 0) &&;
+  // The batch takes its compression, its producer's fields and its kind of timestamps from `like`.
+  Bytes finish(Offset first = 0, const BatchHeader& like = {}) &&;
 
  private:
   std::string batch_;
   std::uint32_t count_ = 0;
+  std::uint32_t offsets_ = 0;
   std::int64_t base_time_ms_ = no_time;
   std::int64_t max_time_ms_ = no_time;
 };

@@ -19,6 +19,8 @@ namespace {
 
 // A thread keeps its buffer and its zstd context for the next batch, unless they have grown beyond this size.
 constexpr std::size_t kept_bytes_max = 4 * limits::mib;
+constexpr int with_gzip_header = 16;
+constexpr std::string_view java_mark("\x82SNAPPY\0", 8);
 
 auto is_not(std::string_view compression) {
   return failure(std::errc::bad_message, "its bytes are not valid " + std::string(compression));
@@ -60,7 +62,6 @@ Result<std::string_view> drain(std::string_view name, std::string_view packed, s
 }
 
 Result<std::string_view> undo_gzip(std::string_view packed, std::size_t bytes_max, std::string& plain) {
-  constexpr int with_gzip_header = 16;
   z_stream zlib{};
   if (inflateInit2(&zlib, MAX_WBITS + with_gzip_header) != Z_OK) throw std::bad_alloc();
   const std::unique_ptr<z_stream, int (*)(z_stream*)> ender(&zlib, inflateEnd);
@@ -157,7 +158,6 @@ Result<void> append_snappy_block(std::string& plain, std::string_view block, std
 // Java's stream format has a header (a magic number and two version numbers), followed by blocks that are
 // each prefixed with a big-endian length.
 Result<std::string_view> undo_snappy(std::string_view packed, std::size_t bytes_max, std::string& plain) {
-  constexpr std::string_view java_mark("\x82SNAPPY\0", 8);
   constexpr std::int64_t java_header_bytes = 16;
   plain.clear();
   if (!packed.starts_with(java_mark)) {
@@ -194,7 +194,72 @@ Result<std::string_view> undo(Compression compression, std::string_view packed, 
   return failure(std::errc::bad_message, "its compression is unknown");
 }
 
+// The output buffers have the codecs' own bounds, so compressing fails only for lack of memory.
+std::string as_gzip(std::string_view plain) {
+  z_stream zlib{};
+  if (deflateInit2(&zlib, Z_DEFAULT_COMPRESSION, Z_DEFLATED, MAX_WBITS + with_gzip_header, MAX_MEM_LEVEL - 1,
+                   Z_DEFAULT_STRATEGY) != Z_OK)
+    throw std::bad_alloc();
+  const std::unique_ptr<z_stream, int (*)(z_stream*)> ender(&zlib, deflateEnd);
+  std::string out(deflateBound(&zlib, plain.size()), '\0');
+  zlib.next_in = reinterpret_cast<Bytef*>(const_cast<char*>(plain.data()));
+  zlib.avail_in = static_cast<uInt>(plain.size());
+  zlib.next_out = reinterpret_cast<Bytef*>(out.data());
+  zlib.avail_out = static_cast<uInt>(out.size());
+  if (deflate(&zlib, Z_FINISH) != Z_STREAM_END) throw std::bad_alloc();
+  return out.substr(0, zlib.total_out);
+}
+
+std::string as_snappy(std::string_view plain) {
+  constexpr std::size_t block_bytes = 32 * limits::kib;
+  constexpr std::int32_t java_version = 1;
+  std::string out(java_mark);
+  append_big_endian<std::int32_t>(out, java_version);
+  append_big_endian<std::int32_t>(out, java_version);
+  std::string block;
+  for (std::size_t at = 0; at < plain.size(); at += block_bytes) {
+    snappy::Compress(plain.data() + at, std::min(block_bytes, plain.size() - at), &block);
+    append_big_endian<std::uint32_t>(out, static_cast<std::uint32_t>(block.size()));
+    out += block;
+  }
+  return out;
+}
+
+std::string as_lz4(std::string_view plain) {
+  LZ4F_preferences_t preferences{};
+  preferences.frameInfo.blockMode = LZ4F_blockIndependent;
+  std::string out(LZ4F_compressFrameBound(plain.size(), &preferences), '\0');
+  const std::size_t size =
+      LZ4F_compressFrame(out.data(), out.size(), plain.data(), plain.size(), &preferences);
+  if (LZ4F_isError(size) != 0) throw std::bad_alloc();
+  return out.substr(0, size);
+}
+
+std::string as_zstd(std::string_view plain) {
+  std::string out(ZSTD_compressBound(plain.size()), '\0');
+  const std::size_t size =
+      ZSTD_compress(out.data(), out.size(), plain.data(), plain.size(), ZSTD_CLEVEL_DEFAULT);
+  if (ZSTD_isError(size) != 0) throw std::bad_alloc();
+  return out.substr(0, size);
+}
+
 }  // namespace
+
+std::string compress(Compression compression, std::string_view plain) {
+  switch (compression) {
+    case Compression::gzip:
+      return as_gzip(plain);
+    case Compression::snappy:
+      return as_snappy(plain);
+    case Compression::lz4:
+      return as_lz4(plain);
+    case Compression::zstd:
+      return as_zstd(plain);
+    case Compression::none:
+      break;
+  }
+  return std::string(plain);
+}
 
 Result<std::string> decompress(Compression compression, std::string_view packed, std::size_t bytes_max) {
   std::string plain;

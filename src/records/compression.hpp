@@ -1,4 +1,4 @@
-// records/compression.hpp: decompresses the four codecs that Kafka's clients use, each with its own library.
+// records/compression.hpp: the four codecs that Kafka's clients use, each with its own library.
 // Threads: any.
 #pragma once
 
@@ -11,6 +11,9 @@
 #include "records/batch.hpp"
 
 namespace bellwether::records {
+
+// Returns `plain` in the form of the codec that Kafka's brokers write, which every client reads.
+std::string compress(Compression compression, std::string_view plain);
 
 // Returns the decompressed contents of `packed`. Concatenated streams or frames are decoded as one. Snappy
 // may be raw, as librdkafka sends it, or in the chunked format of Java's library (xerial).

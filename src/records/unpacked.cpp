@@ -1,6 +1,7 @@
 #include "records/unpacked.hpp"
 
 #include <algorithm>
+#include <functional>
 #include <utility>
 
 #include "base/assert.hpp"
@@ -41,7 +42,7 @@ Header read_one_header(FieldReader& fields) {
 }
 
 // Checks that `bytes` holds exactly `count` messages. Calls `visit` with each message's index, byte position
-// and offsetDelta; `visit` returns false to reject the offsetDelta. Every message of every record batch
+// and front; `visit` returns false to reject the offsetDelta. Every message of every record batch
 // passes through this loop, so all calls in it are inlined.
 template <typename Visit>
 [[gnu::flatten]] Result<void> walk_messages(std::string_view bytes, std::uint32_t count, const Visit& visit) {
@@ -58,7 +59,7 @@ template <typename Visit>
     for (; headers > 0 && fields.is_good(); --headers) read_one_header(fields);
     if (headers != 0 || !fields.is_good() || !fields.rest().empty())
       return malformed("its message " + to_string(position + 1) + " is malformed");
-    if (!visit(position, start, front.offset_delta)) {
+    if (!visit(position, start, front)) {
       return malformed("its message " + to_string(position + 1) + " has the offset " +
                        to_string(front.offset_delta) + " within the batch instead of " + to_string(position));
     }
@@ -69,19 +70,21 @@ template <typename Visit>
 
 }  // namespace
 
-Result<std::size_t> check_messages(std::span<const std::byte> batch, const BatchHeader& header) {
+Result<std::size_t> check_messages(std::span<const std::byte> batch, const BatchHeader& header,
+                                   bool* lacks_key) {
   const std::string_view stored = text_of(batch.subspan(batch_header_bytes));
-  const auto check = [&header, &stored](std::string_view messages) -> Result<std::size_t> {
+  const auto check = [&](std::string_view messages) -> Result<std::size_t> {
     if (header.compression == Compression::lz4) {
       if (auto usual = check_lz4_for_java(stored); !usual) return tl::unexpected(std::move(usual.error()));
     }
-    const auto is_in_order = [](std::uint32_t position, std::size_t, std::int64_t offset) {
-      return offset == position;
+    const auto is_in_order = [lacks_key](std::uint32_t position, std::size_t, const Front& front) {
+      if (!front.key && lacks_key != nullptr) *lacks_key = true;
+      return front.offset_delta == position;
     };
     return walk_messages(messages, header.count, is_in_order).map([messages] { return messages.size(); });
   };
   if (header.compression == Compression::none) return check(stored);
-  return visit_decompressed(header.compression, stored, unpacked_bytes_max, check);
+  return visit_decompressed(header.compression, stored, unpacked_bytes_max, std::cref(check));
 }
 
 Cost cost_to_check(std::span<const std::byte> batch) {
@@ -93,10 +96,12 @@ Cost cost_to_check(std::span<const std::byte> batch) {
   return {.bytes = batch.size() / 4};
 }
 
-Unpacked::Unpacked(const Bytes& batch, std::uint32_t count) : count_(count) {
+Unpacked::Unpacked(const Bytes& batch, std::uint32_t offsets) : count_(offsets) {
   const auto done = read(batch);
   if (done) return;
+  count_ = offsets;
   messages_ = {};
+  deltas_ = std::vector<std::uint32_t>();
   starts_ = std::vector<std::uint32_t>();
   reason_ = done.error().what;
   stand_in_ = Bytes::of("This message is in a batch that cannot be read: " + reason_ + ".");
@@ -105,8 +110,9 @@ Unpacked::Unpacked(const Bytes& batch, std::uint32_t count) : count_(count) {
 Result<void> Unpacked::read(const Bytes& batch) {
   const auto header = read_header(batch.span());
   if (!header) return tl::unexpected(header.error());
-  if (header->count != count_) return malformed("it has another number of messages than the log says");
+  if (header->offsets != count_) return malformed("it has another number of messages than the log says");
   header_ = *header;
+  count_ = header_.count;
   messages_ = batch.slice(batch_header_bytes, batch.size() - batch_header_bytes);
   if (header_.compression != Compression::none) {
     auto plain = decompress(header_.compression, messages_.text(), unpacked_bytes_max);
@@ -116,11 +122,21 @@ Result<void> Unpacked::read(const Bytes& batch) {
 
   starts_.reserve(std::min<std::size_t>(count_, messages_.size() / message_bytes_min));
   // A batch that an older release stored has not passed check_messages(). A message's offset is therefore
-  // taken from its position, and its offsetDelta is ignored.
-  return walk_messages(messages_.text(), count_, [this](std::uint32_t, std::size_t start, std::int64_t) {
-    starts_.push_back(static_cast<std::uint32_t>(start));
-    return true;
-  });
+  // taken from its position, unless compaction has rebuilt the batch.
+  return walk_messages(
+      messages_.text(), count_, [this](std::uint32_t position, std::size_t start, const Front& front) {
+        starts_.push_back(static_cast<std::uint32_t>(start));
+        if (header_.offsets == count_) return true;
+        const std::int64_t delta = front.offset_delta;
+        const bool ascends = position == 0 ? delta == 0 : delta > deltas_.back();
+        deltas_.push_back(static_cast<std::uint32_t>(delta));
+        return ascends && delta < header_.offsets && (position + 1 < count_ || delta + 1 == header_.offsets);
+      });
+}
+
+std::uint32_t Unpacked::position_of(std::uint32_t delta) const {
+  if (deltas_.empty()) return std::min(delta, count_);
+  return static_cast<std::uint32_t>(std::ranges::lower_bound(deltas_, delta) - deltas_.begin());
 }
 
 Message Unpacked::message(std::uint32_t position) const {
@@ -138,6 +154,13 @@ Message Unpacked::message(std::uint32_t position) const {
   message.headers.resize(static_cast<std::size_t>(front.headers.varint()));
   for (Header& header : message.headers) header = read_one_header(front.headers);
   return message;
+}
+
+OptionalBytes Unpacked::key(std::uint32_t position) const {
+  BELLWETHER_ASSERT(position < count_);
+  if (!is_readable()) return std::nullopt;
+  FieldReader messages(messages_.text().substr(starts_[position]));
+  return read_front(messages).key;
 }
 
 OptionalBytes Unpacked::value(std::uint32_t position) const {

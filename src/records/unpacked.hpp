@@ -5,7 +5,7 @@
 //   length of the rest, u8 attributes, timestampDelta, offsetDelta, key length, key, value length, value,
 //   header count, and for each header: name length, name, value length, value
 //
-// Bounds:  `unpacked_bytes_max`, plus four bytes per message. An uncompressed batch is not copied.
+// Bounds:  `unpacked_bytes_max`, plus eight bytes per message. An uncompressed batch is not copied.
 // Threads: any; an `Unpacked` is immutable after construction.
 #pragma once
 
@@ -30,12 +30,20 @@ constexpr std::size_t headers_max = 65'536;
 
 class Unpacked {
  public:
-  // Decodes `batch`, which has `count` messages according to the log. The CRC is not verified again. Decoding
-  // never fails: an unreadable batch yields `count` placeholder messages, so that a consumer can continue
+  // Decodes `batch`, which spans `offsets` offsets according to the log. The CRC is not verified again. Decoding
+  // never fails: an unreadable batch yields a placeholder for each offset, so that a consumer can continue
   // after it. Call `cost_to_unpack` first, because large work must not run on the I/O thread.
-  Unpacked(const Bytes& batch, std::uint32_t count);
+  Unpacked(const Bytes& batch, std::uint32_t offsets);
 
+  // Returns the number of messages. The batch's first and last offsets always have one (RT18).
   std::uint32_t count() const { return count_; }
+  // Returns the offset of the message at `position`, counted from the batch's first offset.
+  std::uint32_t offset_delta(std::uint32_t position) const {
+    return deltas_.empty() ? position : deltas_[position];
+  }
+  // Returns the position of the first message whose offset_delta() is at least `delta`.
+  std::uint32_t position_of(std::uint32_t delta) const;
+  const BatchHeader& header() const { return header_; }
   bool is_readable() const { return stand_in_.empty(); }
   // Returns why the batch is unreadable, such as "it unpacks to more than 64 MiB", or an empty string.
   const std::string& reason() const { return reason_; }
@@ -43,11 +51,14 @@ class Unpacked {
   // Returns the message at `position`, which must be less than `count()`. The views stay valid as long as
   // this object or a copy of it exists. In an unreadable batch, each value is a text that explains the error.
   Message message(std::uint32_t position) const;
-  // Returns only the value of the message at `position`, without parsing its headers.
+  // These two return only the key or the value of the message at `position`, without parsing its headers.
+  OptionalBytes key(std::uint32_t position) const;
   OptionalBytes value(std::uint32_t position) const;
 
   // Returns the memory that the messages and their index occupy.
-  std::size_t bytes() const { return messages_.size() + starts_.size() * sizeof(std::uint32_t); }
+  std::size_t bytes() const {
+    return messages_.size() + (starts_.size() + deltas_.size()) * sizeof(std::uint32_t);
+  }
 
  private:
   Result<void> read(const Bytes& batch);
@@ -57,6 +68,8 @@ class Unpacked {
   Bytes messages_;
   // The byte position of each message in `messages_`.
   std::vector<std::uint32_t> starts_;
+  // This vector is empty if each offset has a message.
+  std::vector<std::uint32_t> deltas_;
   std::string reason_;
   // The placeholder value for the messages of an unreadable batch.
   Bytes stand_in_;
@@ -64,9 +77,11 @@ class Unpacked {
 
 // Validates every message of a batch, so that no consumer gets stuck at the batch or skips an offset (KA4).
 // `header` must be the result of `check_batch`. Returns the uncompressed size of the messages.
+// Sets `*lacks_key` if a message has no key.
 // Errors: `message_size` if that size exceeds `unpacked_bytes_max`; otherwise `bad_message`. The error text
 //         is a reason such as "its message 3 is malformed".
-Result<std::size_t> check_messages(std::span<const std::byte> batch, const BatchHeader& header);
+Result<std::size_t> check_messages(std::span<const std::byte> batch, const BatchHeader& header,
+                                   bool* lacks_key = nullptr);
 
 // Returns an upper bound on the cost of `check_batch` plus `check_messages`, in constant time.
 Cost cost_to_check(std::span<const std::byte> batch);

@@ -35,7 +35,7 @@ void for_each_value(const Group& group, const Bytes& bytes,
     return;
   }
   const Unpacked unpacked(bytes, group.count);
-  for (std::uint32_t position = 0; position < group.count; ++position) {
+  for (std::uint32_t position = 0; position < unpacked.count(); ++position) {
     const std::string_view value = unpacked.value(position).value_or("");
     const bool wants_more = value.size() <= value_bytes_max ? visit(value) : visit(too_long(value.size()));
     if (!wants_more) return;

@@ -303,7 +303,10 @@ bool Leader::raise_level(RequestId request, std::uint32_t level) {
   }
   core_.refuse(
       request, ErrorCode::version,
-      (level == state::store_level ? "the store is used once every member runs a release that has it: "
+      (level == state::store_level       ? "the store is used once every member runs a release that has it: "
+       : level >= state::retention_level ? "compaction, retention.bytes and a retention of the topic "
+                                           "messages work once every member runs a "
+                                           "release that has them: "
        : level >= state::configs_level
            ? "topic configs are stored once every member runs a release that has them: "
            : "named logs, readers, Kafka's producers and a store of more than 256 MiB are "

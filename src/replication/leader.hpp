@@ -63,6 +63,7 @@ class Leader {
   // Finds the group's part, makes its log if need be, and appends it there.
   void append_to(RequestId request, Group group, Bytes messages, AppendTerms terms);
   void change_log(RequestId request, const ChangeLogRequest& change);
+  void copy(RequestId request, std::vector<PassEntry> entries);
   void enable_retention();
   void run(RequestId request, const CommandGroup& group, const Bytes& commands);
   void renew(RequestId request, std::vector<SessionId> sessions, bool only_asks) {
@@ -101,7 +102,7 @@ class Leader {
   void append_open_commands();
   bool take_commands(RequestId request, const CommandGroup& group, const Bytes& commands);
   bool may_use_reserve(std::size_t bytes) const { return core_.room != Room::none && reserve_.has(bytes); }
-  bool take_room_for(const ChangeLogRequest& change);
+  bool take_room_for(const EntryContent& change);
   bool may_end_sessions() const;
   bool may_use(const state::Producers& producers, ProducerId producer, const ClientName& client) const;
   void end_what_is_over();

@@ -78,13 +78,20 @@ bool Leader::answer_out_of_turn(RequestId request, const Group& group) {
   return verdict != next;
 }
 
-// A full disk does not keep an operator from deleting messages (S5). Removals are not counted: no topic is created meanwhile, so
-// there are few, and they have to work after consumer groups have used up the share.
-bool Leader::take_room_for(const ChangeLogRequest& change) {
+// A full disk does not keep an operator from deleting messages or shortening a retention (S5, RT12). Removals
+// are not counted: no topic is created meanwhile, so there are few, and they must work after the share is used up.
+bool Leader::take_room_for(const EntryContent& change) {
   if (has_room_for_messages()) return true;
-  if (change.action == ChangeLogRequest::Action::remove) return core_.room != Room::none;
-  const std::size_t bytes = change.firsts.size() * sizeof(Offset);
-  if (change.action != ChangeLogRequest::Action::trim || !may_use_reserve(bytes)) return false;
+  if (core_.room == Room::none) return false;
+  if (std::holds_alternative<RemoveLog>(change)) return true;
+  const auto* set = std::get_if<SetLog>(&change);
+  if (set != nullptr) {
+    const state::NamedLog* log = core_.log.tail_state().logs().find(set->name);
+    if (log == nullptr || log->parts.size() != set->parts) return false;
+  }
+  const std::size_t bytes = set != nullptr ? set->name.size() + set->configs.size()
+                                           : std::get<TrimLog>(change).firsts.size() * sizeof(Offset);
+  if (!reserve_.has(bytes, ReserveShare::bytes_with_changes_max)) return false;
   reserve_.use(bytes);
   return true;
 }
@@ -95,9 +102,9 @@ void Leader::change_log(RequestId request, const ChangeLogRequest& change) {
                                 core_.options.default_parts);
   if (auto* answer = std::get_if<Answer>(&decision))
     return answer_once_confirmed(request, std::move(*answer));
-  if (!take_room_for(change)) return core_.refuse(request, ErrorCode::disk_full);
-  const bool lacks_level = !change.config_edits.empty() && !core_.log.tail_state().has_configs();
-  if (lacks_level && !raise_level(request, state::configs_level)) return;
+  if (!take_room_for(std::get<EntryContent>(decision))) return core_.refuse(request, ErrorCode::disk_full);
+  const std::uint32_t level = level_for(change);
+  if (core_.log.tail_state().level() < level && !raise_level(request, level)) return;
   seal();
   core_.waiters.add(core_.log.last() + 1, core_.promised, request, AdminDone{}, core_.now);
   if (change.action != ChangeLogRequest::Action::remove)
@@ -109,6 +116,19 @@ void Leader::change_log(RequestId request, const ChangeLogRequest& change) {
   append_entry(std::get<EntryContent>(std::move(decision)));
   commands_.add(forgetting);
   seal();
+}
+
+void Leader::copy(RequestId request, std::vector<PassEntry> entries) {
+  if (!has_room_for_messages()) return core_.refuse(request, ErrorCode::disk_full);
+  if (!core_.log.tail_state().has_retention() && !raise_level(request, state::retention_level)) return;
+  seal();
+  for (auto& [batch, messages] : entries) {
+    if (!core_.log.tail_state().logs().may_copy(batch)) continue;
+    core_.log.append(make_entry(core_.log.last() + 1, core_.promised, core_.wall_ms, std::move(batch),
+                                std::move(messages)));
+  }
+  replicator_.send_entries();
+  give_verdict(request, {AdminDone{}, core_.log.last()}, core_.now);
 }
 
 // A leader that was deposed without knowing may lack logs and batches, and what it has appended may still be undone (KA11).

@@ -5,6 +5,7 @@
 
 #include "protocol/limits.hpp"
 #include "protocol/topic_configs.hpp"
+#include "state/tables.hpp"
 
 namespace bellwether::replication {
 namespace {
@@ -27,11 +28,11 @@ LogDecision decide_set(const state::Logs& logs, const state::NamedLog* log, cons
                    .configs = edit_configs(log == nullptr ? "" : log->configs, change.config_edits)};
   if (set.configs.size() > limits::topic_configs_bytes_max)
     return refused_change(ErrorCode::log_limit, "the configs of a topic may have 2 KiB together");
-  if (log != nullptr && set.parts == had && set.retain_ms == log->retain_ms)
-    return set.configs == log->configs ? LogDecision(AdminDone{}) : LogDecision(set);
-  if (log != nullptr && log->id == messages_log)
+  if (change.log == messages_log_name && (set.parts != 1 || policy_of(set.configs).compacts))
     return refused_change(ErrorCode::bad_packet,
-                          "the topic messages has one partition, and keeps what the nodes keep");
+                          "the topic messages has one partition and cannot be compacted; use another topic");
+  if (log != nullptr && set.parts == had && set.retain_ms == log->retain_ms && set.configs == log->configs)
+    return AdminDone{};
   if (set.parts == 0 || set.parts > limits::log_parts_max)
     return refused_change(ErrorCode::log_limit,
                           "a topic has 1 to " + std::to_string(limits::log_parts_max) + " partitions");
@@ -76,11 +77,18 @@ std::variant<Answer, EntryContent> decide_change(const state::Logs& logs, const 
     return no_such_log({.log = change.log}, nullptr);
   }
   if (change.action == set) return decide_set(logs, log, change, default_parts);
-  if (log->id == messages_log)
-    return refused_change(ErrorCode::bad_packet,
-                          "the topic messages is always there, and keeps what the nodes keep");
-  if (change.action == remove) return RemoveLog{log->id};
-  return decide_trim(*log, change);
+  if (change.action == trim) return decide_trim(*log, change);
+  if (log->id != messages_log) return RemoveLog{log->id};
+  return refused_change(ErrorCode::bad_packet,
+                        "the topic messages is always there; trim it or give it a retention instead");
+}
+
+std::uint32_t level_for(const ChangeLogRequest& change) {
+  const TopicPolicy policy = policy_of(change.config_edits);
+  const bool shortens = change.action == ChangeLogRequest::Action::trim || change.retain_ms.value_or(0) != 0;
+  if (policy.compacts || policy.retain_bytes || (shortens && change.log == messages_log_name))
+    return state::retention_level;
+  return change.config_edits.empty() ? state::logs_level : state::configs_level;
 }
 
 Refused no_such_log(const Destination& to, const state::NamedLog* log) {

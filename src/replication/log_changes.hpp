@@ -19,6 +19,9 @@ namespace bellwether::replication {
 std::variant<Answer, EntryContent> decide_change(const state::Logs& logs, const ChangeLogRequest& change,
                                                  bool makes_logs, std::uint32_t default_parts = 1);
 
+// Returns the level that the log needs for this change (KV11).
+std::uint32_t level_for(const ChangeLogRequest& change);
+
 Refused no_such_log(const Destination& to, const state::NamedLog* log);
 
 // An idempotency key belongs to one log, and not to a later one of the same name (LG7).

@@ -137,6 +137,10 @@ void Replica::change_log(RequestId request, const ChangeLogRequest& change) {
   if (impl_->may_serve(request)) impl_->leader->change_log(request, change);
 }
 
+void Replica::copy(RequestId request, std::vector<PassEntry> entries) {
+  if (impl_->may_serve(request)) impl_->leader->copy(request, std::move(entries));
+}
+
 void Replica::run(RequestId request, const CommandGroup& group, const Bytes& commands) {
   if (impl_->may_serve(request)) impl_->leader->run(request, group, commands);
 }

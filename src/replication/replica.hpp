@@ -79,6 +79,9 @@ class Replica {
   // Places the group in the open batch, which becomes an entry at seal(). `messages` are group.bytes long.
   void append(RequestId request, const Group& group, Bytes messages, const AppendTerms& terms = {});
   void change_log(RequestId request, const ChangeLogRequest& change);
+  // Appends those entries of compaction that fit the tail state (RT15), and answers AdminDone when they are
+  // decided. The caller learns from the decided state which ones have fitted.
+  void copy(RequestId request, std::vector<PassEntry> entries);
   // Gives sessions their full time again, or only asks how much they have left.
   void renew(RequestId request, std::vector<SessionId> sessions, bool only_asks = false);
   void register_producer(RequestId request, std::string owner = {});

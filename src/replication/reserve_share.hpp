@@ -19,6 +19,8 @@ class ReserveShare {
  public:
   // This is half of what a disk takes between Room::low and Room::none.
   static constexpr std::uint64_t bytes_max = std::uint64_t{8} * 1024 * 1024;
+  // Trims and settings may go on up to this bound, so that consumer groups cannot keep a disk full (RT12).
+  static constexpr std::uint64_t bytes_with_changes_max = bytes_max / 2 * 3;
   // An entry needs at most this much on the disk beside its contents: its headers, and the record that marks it as committed.
   static constexpr std::uint64_t entry_overhead_bytes = 256;
 
@@ -31,7 +33,9 @@ class ReserveShare {
            std::ranges::equal(commands, std::as_bytes(std::span(empty)));
   }
 
-  bool has(std::size_t bytes) const { return used_bytes_ + entry_overhead_bytes + bytes <= bytes_max; }
+  bool has(std::size_t bytes, std::uint64_t bound = bytes_max) const {
+    return used_bytes_ + entry_overhead_bytes + bytes <= bound;
+  }
   void use(std::size_t bytes) { used_bytes_ += entry_overhead_bytes + bytes; }
   void renew() { used_bytes_ = 0; }
 

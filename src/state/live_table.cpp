@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include "protocol/topic_configs.hpp"
 #include "state/tables.hpp"
 
 namespace bellwether::state {
@@ -17,10 +16,17 @@ LiveTable live_table_of(const Tables& decided) {
   LiveTable table{.index = decided.applied(), .ranges = {}};
   table.ranges.reserve(logs.named_parts() + 1);
   for (const auto& [name, log] : logs.all()) {
-    const TopicPolicy policy = policy_of(log.configs);
-    const auto retain_bytes = policy.deletes ? policy.retain_bytes : std::nullopt;
-    for (const PartId id : log.parts)
-      table.ranges.push_back({id, id, logs.find(id)->first, policy.compacts, retain_bytes});
+    const auto retain_bytes = log.policy.deletes ? log.policy.retain_bytes : std::nullopt;
+    for (const PartId id : log.parts) {
+      const Part& part = *logs.find(id);
+      const bool is_spared = log.policy.compacts || part.first < part.copied_end();
+      Offset first = part.first;
+      for (const Generation* copy : {&part.new_copy, &part.old_copy}) {
+        if (copy->exists()) table.ranges.push_back({copy->id, id, first, true, retain_bytes});
+        first = std::max(first, copy->end);
+      }
+      table.ranges.push_back({id, id, first, is_spared, retain_bytes});
+    }
   }
   std::ranges::sort(table.ranges, {}, &LiveRange::id);
   return table;

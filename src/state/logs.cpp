@@ -9,13 +9,12 @@
 #include "protocol/log_change.hpp"
 
 namespace bellwether::state {
+namespace {
 
-std::uint64_t Part::estimate_bytes_from(Offset offset) const {
-  const std::uint64_t all = gaps.count(0, next);
-  if (all == 0) return 0;
-  const double share = static_cast<double>(gaps.count(offset, next)) / static_cast<double>(all);
-  return static_cast<std::uint64_t>(share * static_cast<double>(bytes));
-}
+// Generations take their ids from the same counter as partitions, and leave the last ones to new topics.
+constexpr std::uint32_t generation_ids_end = 0xff00'0000;
+
+}  // namespace
 
 Logs::Logs() {
   const std::string name(messages_log_name);
@@ -53,10 +52,11 @@ bool Logs::has_room_for(std::size_t more_logs, std::size_t more_parts) const {
          more_parts <= std::numeric_limits<std::uint32_t>::max() - next_part_;
 }
 
-bool Logs::set(const SetLog& change, LogId id_if_new, std::uint64_t origin_if_new) {
+bool Logs::set(const SetLog& change, LogId id_if_new, std::uint64_t origin_if_new, std::uint64_t time_ms) {
   const NamedLog* known = find(change.name);
   const std::size_t had = known == nullptr ? 0 : known->parts.size();
-  if (change.name == messages_log_name && (change.parts != 1 || change.retain_ms != 0)) return false;
+  const TopicPolicy policy = policy_of(change.configs);
+  if (change.name == messages_log_name && (change.parts != 1 || policy.compacts)) return false;
   const bool fits = is_log_name(change.name) && change.configs.size() <= limits::topic_configs_bytes_max &&
                     change.parts > 0 && change.parts >= had && change.parts <= limits::log_parts_max;
   if (!fits || !has_room_for(known == nullptr ? 1 : 0, change.parts - had)) return false;
@@ -69,9 +69,14 @@ bool Logs::set(const SetLog& change, LogId id_if_new, std::uint64_t origin_if_ne
   }
   log.retain_ms = change.retain_ms;
   log.configs = change.configs;
+  log.policy = policy;
   for (auto number = static_cast<std::uint32_t>(had); number < change.parts; ++number) {
     log.parts.push_back(PartId{next_part_++});
-    parts_.emplace(log.parts.back(), Part{.log = log.id, .number = number});
+    parts_.emplace(log.parts.back(), Part{.log = log.id, .number = number, .id = log.parts.back()});
+  }
+  if (!policy.compacts) return true;
+  for (const PartId id : log.parts) {
+    if (Part& part = parts_.at(id); part.passed_ms == 0) part.passed_ms = time_ms;
   }
   return true;
 }
@@ -86,11 +91,24 @@ bool Logs::remove(const RemoveLog& removal) {
 
 bool Logs::trim(const TrimLog& trimming) {
   const NamedLog* log = find(trimming.id);
-  if (log == nullptr || log->id == messages_log || trimming.firsts.size() > log->parts.size()) return false;
+  if (log == nullptr || trimming.firsts.size() > log->parts.size()) return false;
   for (std::size_t number = 0; number < trimming.firsts.size(); ++number) {
-    Part& part = parts_.at(log->parts[number]);
+    Part& part = log->id == messages_log ? messages_ : parts_.at(log->parts[number]);
     part.first = std::clamp(trimming.firsts[number], part.first, part.next);
   }
+  return true;
+}
+
+bool Logs::may_copy(const Batch& batch) const {
+  const Part* part = find(batch.step->partition);
+  if (part == nullptr || !find(part->log)->policy.compacts) return false;
+  return part->fits(batch) && (!batch.step->begins() || next_part_ < generation_ids_end);
+}
+
+bool Logs::copy(const Batch& batch) {
+  if (!may_copy(batch)) return false;
+  parts_.at(batch.step->partition).apply(batch, PartId{next_part_});
+  if (batch.step->begins()) ++next_part_;
   return true;
 }
 
@@ -156,6 +174,8 @@ bool Logs::decode_additions(FieldReader& in) {
   for (auto& [name, log] : by_name_) {
     log.configs = in.take_text();
     if (log.configs.size() > limits::topic_configs_bytes_max) return false;
+    log.policy = policy_of(log.configs);
+    if (log.id == messages_log && log.policy.compacts) return false;
     if (log.id == messages_log) continue;
     log.origin = in.take<std::uint64_t>();
     for (const PartId id : log.parts) {
@@ -164,6 +184,26 @@ bool Logs::decode_additions(FieldReader& in) {
     }
   }
   return true;
+}
+
+void Logs::encode_copies(FieldWriter& out) const {
+  out.put_all(find(messages_log)->retain_ms, messages_.first);
+  for (const auto& [name, log] : by_name_) {
+    if (log.id == messages_log) continue;
+    for (const PartId id : log.parts) parts_.at(id).encode_copies(out);
+  }
+}
+
+bool Logs::decode_copies(FieldReader& in) {
+  by_name_.find(messages_log_name)->second.retain_ms = in.take<std::uint64_t>();
+  messages_.first = in.take<Offset>();
+  for (const auto& [name, log] : by_name_) {
+    if (log.id == messages_log) continue;
+    for (const PartId id : log.parts) {
+      if (!parts_.at(id).decode_copies(in, PartId{next_part_})) return false;
+    }
+  }
+  return messages_.first <= messages_.next;
 }
 
 bool Logs::decode_log(FieldReader& in, const std::string& name) {
@@ -175,7 +215,7 @@ bool Logs::decode_log(FieldReader& in, const std::string& name) {
   if (!is_log_name(name) || log.id == no_log_id || count == 0 || count > limits::log_parts_max) return false;
   for (std::uint32_t at = 0; at < count; ++at) {
     const PartId id{in.take<std::uint32_t>()};
-    Part part{.log = log.id, .number = at};
+    Part part{.log = log.id, .number = at, .id = id};
     part.first = in.take<std::uint64_t>();
     part.next = in.take<std::uint64_t>();
     part.bytes = in.take<std::uint64_t>();

@@ -15,7 +15,8 @@
 
 #include "protocol/entry.hpp"
 #include "protocol/ids.hpp"
-#include "state/offset_gaps.hpp"
+#include "protocol/topic_configs.hpp"
+#include "state/part.hpp"
 
 namespace bellwether {
 class FieldReader;
@@ -26,21 +27,6 @@ namespace bellwether::state {
 
 // A forced recovery moves the parts of named logs on by so many offsets (LG13).
 constexpr Offset offsets_passed_over = 1'000'000;
-
-struct Part {
-  LogId log = messages_log;
-  // Clients know a part by this number within its log.
-  std::uint32_t number = 0;
-  // The log has given up the messages before this offset (LG6). A member may have dropped more of them.
-  Offset first = 0;
-  Offset next = 0;
-  // Counts all that was ever appended, as it is stored; for `messages` since the cluster has logs_level.
-  std::uint64_t bytes = 0;
-  OffsetGaps gaps = {};
-
-  // Estimates the bytes of the messages from `offset` on, by their share of all messages.
-  std::uint64_t estimate_bytes_from(Offset offset) const;
-};
 
 struct NamedLog {
   LogId id = no_log_id;
@@ -53,6 +39,8 @@ struct NamedLog {
   // This hash of the cluster's name makes the topic's id unique among clusters. It is 0 if the topic was
   // created before configs_level.
   std::uint64_t origin = 0;
+  // The policy follows from the configs.
+  TopicPolicy policy = {};
 };
 
 // The next offset of each named part, ascending by part.
@@ -77,10 +65,14 @@ class Logs {
   // Returns how many offsets all parts have used together, the removed ones included. It gives groups one order.
   std::uint64_t total() const { return total_; }
 
+  // Returns true if the batch has the next step of a partition that compacts (RT14, RT15).
+  bool may_copy(const Batch& batch) const;
+
   // These functions return false, and change nothing, for what no leader would have appended here.
-  bool set(const SetLog& change, LogId id_if_new, std::uint64_t origin_if_new = 0);
+  bool set(const SetLog& change, LogId id_if_new, std::uint64_t origin_if_new = 0, std::uint64_t time_ms = 0);
   bool remove(const RemoveLog& removal);
   bool trim(const TrimLog& trimming);
+  bool copy(const Batch& batch);
   // Returns the part as it is behind the group, or null if the group does not stand at the end of a part.
   const Part* place(const Group& group, bool counts_bytes);
   void pass_over_lost_offsets(bool records_gaps);
@@ -92,6 +84,9 @@ class Logs {
   // These two handle what configs_level adds to the table.
   void encode_additions(FieldWriter& out) const;
   bool decode_additions(FieldReader& in);
+  // These two handle what retention_level adds.
+  void encode_copies(FieldWriter& out) const;
+  bool decode_copies(FieldReader& in);
 
  private:
   bool decode_log(FieldReader& in, const std::string& name);

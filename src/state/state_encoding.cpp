@@ -20,6 +20,7 @@ constexpr std::uint32_t store_flag = 4;
 constexpr std::uint32_t owners_flag = 8;
 constexpr std::uint32_t logs_flag = 16;
 constexpr std::uint32_t configs_flag = 32;
+constexpr std::uint32_t retention_flag = 64;
 constexpr std::uint8_t votes_flag = 1;
 constexpr std::uint8_t stays_learner_flag = 2;
 
@@ -157,7 +158,8 @@ void Tables::encode_front(FieldWriter& out) const {
   out.put(encoding_version);
   out.put((former_.empty() ? 0 : recovered_flag) | (keys_.size() == 0 ? 0 : keys_flag) |
           (has_store() ? store_flag : 0) | (producers_.has_owners() ? owners_flag : 0) |
-          (has_logs() ? logs_flag : 0) | (has_configs() ? configs_flag : 0));
+          (has_logs() ? logs_flag : 0) | (has_configs() ? configs_flag : 0) |
+          (has_retention() ? retention_flag : 0));
   out.put(applied_);
   out.put(next_offset());
   out.put(epoch_);
@@ -178,12 +180,14 @@ void Tables::encode_back(FieldWriter& out) const {
     out.put(recovered_at_);
     logs_.encode_additions(out);
   }
+  if (has_retention()) logs_.encode_copies(out);
   if (has_store()) out.put(level_);
 }
 
 bool Tables::decode(FieldReader& in) {
   const auto flags = in.take<std::uint32_t>();
-  if ((flags & ~(recovered_flag | keys_flag | store_flag | owners_flag | logs_flag | configs_flag)) != 0)
+  if ((flags & ~(recovered_flag | keys_flag | store_flag | owners_flag | logs_flag | configs_flag |
+                 retention_flag)) != 0)
     return false;
   applied_ = in.take<std::uint64_t>();
   logs_.decode_messages(in.take<std::uint64_t>());
@@ -207,9 +211,12 @@ bool Tables::decode(FieldReader& in) {
     recovered_at_ = in.take<Index>();
     if (!with_logs || recovered_at_ > applied_ || !logs_.decode_additions(in)) return false;
   }
+  const bool with_retention = (flags & retention_flag) != 0;
+  if (with_retention && (!with_configs || !logs_.decode_copies(in))) return false;
   if ((flags & store_flag) == 0) return !with_logs;
   level_ = in.take<std::uint32_t>();
-  return has_store() && has_logs() == with_logs && has_configs() == with_configs;
+  return has_store() && has_logs() == with_logs && has_configs() == with_configs &&
+         has_retention() == with_retention;
 }
 
 bool State::decode(FieldReader& in) {
@@ -281,6 +288,7 @@ std::uint32_t level_in(std::span<const std::byte> encoded) {
   FieldReader in(encoded);
   in.take<std::uint32_t>();  // version
   const auto flags = in.take<std::uint32_t>();
+  if ((flags & retention_flag) != 0) return retention_level;
   if ((flags & configs_flag) != 0) return configs_level;
   if ((flags & logs_flag) != 0) return logs_level;
   return (flags & store_flag) != 0 ? store_level : 1;

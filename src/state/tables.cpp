@@ -31,13 +31,13 @@ bool Tables::follow(Index index, const Entry& entry) {
     const auto place_all = [&]() __attribute__((flatten)) {
       return std::ranges::all_of(batch->groups, [this](const Group& group) { return place(group); });
     };
-    if (!place_all()) return false;
+    if (!(batch->step ? has_retention() && logs_.copy(*batch) : place_all())) return false;
   } else if (const auto* registration = std::get_if<RegisterProducer>(&entry.content)) {
     producers_.add(producer_id(epoch_, index), index, registration->owner);
   } else if (const auto* raise = std::get_if<RaiseLevel>(&entry.content)) {
     level_ = std::max(level_, raise->level);
   } else if (!std::holds_alternative<Commands>(entry.content)) {
-    if (!follow_logs(index, entry.content)) return false;
+    if (!follow_logs(index, entry)) return false;
     if (const auto* init = std::get_if<InitCluster>(&entry.content)) cluster_ = init->cluster;
     members_.apply(index, entry.content);
     if (const auto* recovery = std::get_if<ResetCluster>(&entry.content)) reset(*recovery);
@@ -46,15 +46,19 @@ bool Tables::follow(Index index, const Entry& entry) {
   return true;
 }
 
-bool Tables::follow_logs(Index index, const EntryContent& content) {
+bool Tables::follow_logs(Index index, const Entry& entry) {
+  const EntryContent& content = entry.content;
   if (const auto* set = std::get_if<SetLog>(&content)) {
     const bool needs_configs = !set->configs.empty() || set->name == messages_log_name;
     if (level_ < (needs_configs ? configs_level : logs_level)) return false;
+    if (set->name == messages_log_name && set->retain_ms != 0 && !has_retention()) return false;
     const std::uint64_t origin = has_configs() ? Checksum::of(std::as_bytes(std::span(cluster_)), 0) : 0;
-    return logs_.set(*set, LogId{number(producer_id(epoch_, index))}, origin);
+    return logs_.set(*set, LogId{number(producer_id(epoch_, index))}, origin,
+                     has_retention() ? entry.time_ms : 0);
   }
   if (const auto* removal = std::get_if<RemoveLog>(&content)) return logs_.remove(*removal);
-  if (const auto* trim = std::get_if<TrimLog>(&content)) return logs_.trim(*trim);
+  if (const auto* trim = std::get_if<TrimLog>(&content))
+    return (trim->id != messages_log || has_retention()) && logs_.trim(*trim);
   // Each leader begins with a noop, and appends no other.
   if (has_logs() && std::holds_alternative<Noop>(content)) ++leaderships_;
   return true;
@@ -81,7 +85,7 @@ Offset Tables::place_group(const Group& group) {
 
 // Every group comes through here twice at each member, and the calls would cost as much as the work.
 [[gnu::flatten]] bool Tables::place(const Group& group) {
-  if (group.is_record_batch && !has_logs()) return false;
+  if (group.is_copy || (group.is_record_batch && !has_logs())) return false;
   const Part* part = logs_.place(group, has_logs());
   if (part == nullptr) return false;
   const Index index = applied_ + 1;

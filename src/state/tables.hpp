@@ -82,7 +82,7 @@ class Tables {
 
  private:
   bool place(const Group& group);
-  bool follow_logs(Index index, const EntryContent& content);
+  bool follow_logs(Index index, const Entry& entry);
   void reset(const ResetCluster& reset);
   bool decode_former(FieldReader& in);
 

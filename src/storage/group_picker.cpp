@@ -56,7 +56,7 @@ void GroupPicker::take(Index index, const Entry& entry, std::optional<Offset> of
     const Offset first = is_named ? group->offset : std::exchange(*offset, *offset + group->count);
     PartWant* const want = find(group->part);
     if (want == nullptr) continue;
-    StoredGroup stored{group->part, first, group->count, group->is_record_batch, index, entry.time_ms, {}};
+    StoredGroup stored = stored_group_of(*group, first, index, entry);
     if (!admits(*want, stored, group->bytes)) continue;
     count(*want, stored, group->bytes);
     if (position == run_end && continues_run(stored, end - run_begin)) {
@@ -79,7 +79,7 @@ bool GroupPicker::continues_run(const StoredGroup& group, std::size_t run_bytes)
   if (!limits_.wants_runs || groups_.empty() || run_bytes > run_bytes_max) return false;
   const StoredGroup& run = groups_.back();
   return run.index == group.index && run.part == group.part && run.next() == group.offset &&
-         !run.is_record_batch && !group.is_record_batch;
+         run.time_ms == group.time_ms && !run.is_record_batch && !group.is_record_batch;
 }
 
 bool GroupPicker::admits(PartWant& want, const StoredGroup& group, std::size_t bytes) {

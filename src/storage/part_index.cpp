@@ -63,7 +63,8 @@ void PartIndex::append(Index index, const Entry& entry, std::uint64_t position) 
                       .count = 0,
                       .bytes = static_cast<std::uint32_t>(stored_bytes(entry))});
     }
-    list.back().count += group.count;
+    // The batches of a copy have gaps between them.
+    list.back().count = static_cast<std::uint32_t>(group.offset + group.count - list.back().offset);
     last_ = index;
   }
 }

@@ -2,7 +2,9 @@
 import json
 
 from calm_cases import BODY_BYTES, GZIP, KIB, MIB, SCALE, ask, case, line, send_all
+from compaction_test import AT_ONCE, configure
 from full_store import FullStore
+from harness.waiting import until
 
 PARTS = 256
 # Together these have nearly all the parts that a cluster may have.
@@ -55,3 +57,19 @@ def named_log_with_the_most_and_the_longest_messages(store: FullStore) -> None:
         for headers in (GZIP, EVENTS):
             store.call("GET", f"{path}?{query}&limit=5000&follow=false", headers=headers)
     store.call("DELETE", "/v1/logs/large")
+
+
+@case("compaction")
+def passes_over_the_most_partitions(store: FullStore) -> None:
+    names = [f"compacted-{number}" for number in range(WIDE_LOGS)]
+    store.each(lambda name: store.call("PUT", f"/v1/logs/{name}", {"parts": PARTS}), names)
+    appends = b"".join(line(type="append-to", log=name, part=part, message="m")
+                       for name in names for part in range(PARTS - 1))
+    assert send_all(store.leader, appends).count(b'"appended"') == WIDE_LOGS * (PARTS - 1)
+    path = f"/v1/logs/{names[-1]}/messages?part={PARTS - 1}"
+    for _ in range(2):
+        store.call("POST", f"{path}&key=k", b"v" * MIB)
+    for name in names:
+        configure(store.leader, name, AT_ONCE)
+    until(lambda: store.call("GET", path).count(b"\n") == 1, "the last partition is compacted")
+    remove_logs(store)

@@ -16,6 +16,7 @@ MAY_INCLUDE = {
     "records": {"base", "protocol"},
     "election": {"base", "protocol"},
     "state": {"base", "protocol"},
+    "compaction": {"base", "protocol", "records", "state"},
     "replication": {"base", "protocol", "election", "state"},
     "storage": {"base", "protocol", "state", "replication"},
     "backup": {"base", "protocol", "state", "replication", "storage"},
@@ -30,7 +31,7 @@ MAY_INCLUDE = {
             "client"},
     "service": {"base", "access", "protocol", "state", "transport", "settings"},
     "node": {"base", "access", "metrics", "protocol", "codec", "election", "state", "replication", "storage", "transport", "settings",
-             "client", "records", "tracing", "service"},
+             "client", "records", "compaction", "tracing", "service"},
 }
 MAY_INCLUDE["tools"] = set(MAY_INCLUDE) - {"producer", "ctl", "service", "node"}
 
@@ -70,7 +71,7 @@ EXTRA = {("src/api/consul/*", "protocol/json_writer.hpp"), ("src/api/http/*", "p
          ("tools/simulate/world/*", "memory_folder.hpp"), ("tools/micro_bench/log_cases.cpp", "memory_folder.hpp")}
 
 # The core is a pure function of its inputs: no I/O, no thread, no clock, no random source of its own.
-CORE = {"protocol", "election", "state", "replication"}
+CORE = {"protocol", "election", "state", "replication", "compaction"}
 BANNED_IN_CORE = re.compile(
     r"(asio|spdlog|nlohmann|fmt)/|asio\.hpp$|sys/|"
     r"(thread|mutex|shared_mutex|condition_variable|atomic|future|semaphore|latch|barrier|stop_token|chrono|ctime|time\.h|"

@@ -32,6 +32,7 @@ class MutantBuilder:
         self._folder.mkdir()
         commands = [shlex.split(line) for line in self._run("ninja", "-t", "commands", target).splitlines()]
         self._link = [word for word in commands[-1] if word not in (":", "&&")]
+        self.unpatched = BUILD / self._link[self._link.index("-o") + 1]
         # Each object file has its command, up to the options that name its own files.
         self._compile = {line[line.index("-o") + 1]: (line[:line.index("-MD")], line[-1])
                          for line in commands if "-MD" in line}

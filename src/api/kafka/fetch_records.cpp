@@ -151,13 +151,16 @@ RecordsBuilder::Converted RecordsBuilder::convert(const Item& item, std::size_t 
   const auto format = version_ >= 2 ? records::OldFormat::with_time : records::OldFormat::without_time;
   const records::Unpacked decompressed(batch.bytes, batch.count);
   std::string set;
-  Offset offset = stored.offset + skip;
-  for (; offset < first + batch.count; ++offset) {
-    const records::Message message = decompressed.message(static_cast<std::uint32_t>(offset - first));
+  Offset next = stored.offset + skip;
+  for (auto at = decompressed.position_of(static_cast<std::uint32_t>(next - first));
+       at < decompressed.count(); ++at) {
+    const records::Message message = decompressed.message(at);
     if (!set.empty() && set.size() + records::bytes_in_message_set(message, format) > bytes_left) break;
+    const Offset offset = first + decompressed.offset_delta(at);
     records::append_to_message_set(set, message, offset, format);
+    next = offset + 1;
   }
-  return {Bytes::of(std::move(set)), offset == stored.next()};
+  return {Bytes::of(std::move(set)), next == stored.next()};
 }
 
 }  // namespace bellwether::kafka

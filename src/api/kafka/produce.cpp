@@ -117,6 +117,8 @@ class Produce : public std::enable_shared_from_this<Produce> {
         if (!done.is_within(appended_per_step)) return append_rest_later();
         if (configs && partition.error_code == Code::none && !partition.is_copy)
           partition.apply(*configs, static_cast<std::int64_t>(wall_clock_ms()));
+        if (configs && partition.error_code == Code::none && partition.lacks_key && compacts(topic.name))
+          partition.refuse(Code::invalid_record, "the topic is compacted, so each record needs a key");
         if (needs_copy(partition) && partition.records.size() > appended_per_step.bytes)
           return copy_on_worker(partition);
         if (!logs_.has_capacity_for(partition.records.size()))
@@ -136,6 +138,11 @@ class Produce : public std::enable_shared_from_this<Produce> {
     if (topic == nullptr || topic->configs.empty() || is_unchecked_ || !logs_.leadership().is_here())
       return std::nullopt;
     return ProduceConfigs(topic->configs);
+  }
+
+  bool compacts(std::string_view name) const {
+    const state::NamedLog* topic = logs_.logs().find(name);
+    return topic != nullptr && topic->policy.compacts;
   }
 
   // Pauses the connection's later requests, and returns the function that resumes this one.

@@ -29,6 +29,7 @@ struct ProducePartition {
   // The conversion of a compressed message set makes `records` larger than this.
   std::size_t sent_bytes = 0;
   records::BatchHeader header;
+  bool lacks_key = false;
   bool is_copy = false;
 
   Code error_code = Code::none;
@@ -72,7 +73,7 @@ struct ProducePartition {
 
   // Returns the decompressed size. A refused batch counts as the limit, which it may have reached.
   std::size_t check_records() {
-    const auto bytes = records::check_messages(records.span(), header);
+    const auto bytes = records::check_messages(records.span(), header, &lacks_key);
     if (bytes) return *bytes;
     // Clients retry after CORRUPT_MESSAGE, which is useless if the producer itself built the batch wrongly.
     const bool is_too_large = bytes.error().code == std::errc::message_size;
@@ -90,6 +91,7 @@ struct ProducePartition {
     }
     records = *batch;
     check_header();
+    if (error_code == Code::none) check_records();
   }
 
   void apply(const ProduceConfigs& configs, std::int64_t now_ms) {

@@ -79,9 +79,11 @@ std::size_t search_batch(const StoredGroup& stored, TimeCursor& cursor) {
     return 0;
   }
   const records::Unpacked batch(stored.bytes, stored.count);
-  while (cursor.goal != TimeCursor::Goal::done && cursor.offset < stored.next())
-    cursor.visit(cursor.offset + 1,
-                 batch.message(static_cast<std::uint32_t>(cursor.offset - stored.offset)).time_ms);
+  auto at = batch.position_of(static_cast<std::uint32_t>(cursor.offset - stored.offset));
+  for (; cursor.goal != TimeCursor::Goal::done && at < batch.count(); ++at) {
+    cursor.offset = stored.offset + batch.offset_delta(at);
+    cursor.visit(cursor.offset + 1, batch.message(at).time_ms);
+  }
   // An unreadable batch may have been decompressed up to the limit.
   return batch.is_readable() ? batch.bytes() : records::unpacked_bytes_max;
 }

@@ -78,7 +78,8 @@ Cost GroupQueue::cost(const Room& room) const {
   std::uint64_t count = 0;
   for (std::size_t at = 0; at < std::min(items_.size(), groups_max(room.forms)) && count < room.count; ++at) {
     const auto& [group, part, next] = items_[at];
-    count += group.count - next;
+    // A compacted batch may have a single message left.
+    count += group.copied_ms != 0 ? 1 : group.count - next;
     if (!group.is_record_batch) {
       cost.records += (next - (at == 0 ? walked_ : 0)) / skipped_per_record;
     } else if (at == 0 && unpacked_) {
@@ -100,6 +101,10 @@ LogMessages GroupQueue::take(const Room& room) {
     const std::uint32_t count = group.is_record_batch ? add_unpacked(piece, room.forms) : add_plain(piece);
     if (count > 0) piece.add({item.part, group.offset + item.next, count, group.time_ms, is_detailed});
     item.next += count;
+    // A gap that compaction has left ends the run, but not the packet.
+    const bool is_at_gap = unpacked_ && item.next < group.count &&
+                           unpacked_->offset_delta(unpacked_->position_of(item.next)) > item.next;
+    if (is_at_gap) continue;
     if (item.next < group.count) break;
     // Finding that a batch is unreadable may take as long as decompressing 64 MiB, yet it fills no packet.
     const bool was_in_vain = unpacked_ && !unpacked_->is_readable();
@@ -135,10 +140,13 @@ std::uint32_t GroupQueue::add_plain(Piece& piece) {
 
 std::uint32_t GroupQueue::add_unpacked(Piece& piece, MessageForms forms) {
   const auto append = forms == MessageForms::values ? append_message_value : append_detailed_message;
-  const Item& item = items_.front();
+  Item& item = items_.front();
   if (!unpacked_) unpacked_.emplace(item.group.bytes, item.group.count);
-  std::uint32_t number = item.next;
-  for (; number < item.group.count; ++number) {
+  const std::uint32_t first = unpacked_->position_of(item.next);
+  item.next = unpacked_->offset_delta(first);
+  std::uint32_t number = first;
+  for (; number < unpacked_->count() && unpacked_->offset_delta(number) - item.next == number - first;
+       ++number) {
     const std::size_t before = piece.gathered.size();
     append(piece.gathered, *unpacked_, number);
     if (piece.admit(1, piece.gathered.size() - before)) continue;
@@ -146,7 +154,7 @@ std::uint32_t GroupQueue::add_unpacked(Piece& piece, MessageForms forms) {
     piece.gathered.shrink_to_fit();
     break;
   }
-  return number - item.next;
+  return number - first;
 }
 
 void GroupQueue::pop() {

@@ -49,11 +49,11 @@ class GroupQueue {
   struct Item {
     StoredGroup group;
     std::uint32_t part = 0;
-    // The next message has this position within the batch.
+    // The messages before this offset within the batch have been taken.
     std::uint32_t next = 0;
   };
 
-  // These functions return how many messages of the first item they have added.
+  // These functions add messages of the first item that have consecutive offsets, and return their number.
   std::uint32_t add_plain(Piece& piece);
   std::uint32_t add_unpacked(Piece& piece, MessageForms forms);
   void pop();

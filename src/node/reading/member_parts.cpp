@@ -4,6 +4,7 @@
 #include <asio/post.hpp>
 #include <limits>
 #include <utility>
+#include <variant>
 
 #include "base/step_name.hpp"
 #include "node/report/refusals.hpp"
@@ -30,6 +31,11 @@ std::size_t bytes_of_groups(const std::vector<StoredGroup>& groups) {
   return bytes;
 }
 
+// Returns the position of the batch's partition in the request.
+std::size_t request_of(const StoredGroup& group, storage::GroupPicker& picker) {
+  return std::ranges::lower_bound(picker.wants(), group.part, {}, &storage::PartWant::part)->request;
+}
+
 }  // namespace
 
 // The two budgets leave three eighths of the clients' memory to requests, and to reads whose first batch
@@ -49,12 +55,31 @@ void MemberParts::end() {
   cache_budget_->wake_all();
 }
 
+void MemberParts::on_decided(const Entry& entry) {
+  const auto* batch = std::get_if<Batch>(&entry.content);
+  if (batch == nullptr || !batch->step) return waiters_->on_decided(entry);
+  last_read_ = {};
+  oldest_.erase(batch->step->partition);
+}
+
+void MemberParts::on_installed() {
+  last_read_ = {};
+  oldest_.clear();
+  waiters_->wake_all();
+}
+
 std::optional<service::PartSpan> MemberParts::span(PartId part) const {
   const state::Part* const found = logs().find(part);
-  if (found == nullptr) return std::nullopt;
+  return found == nullptr ? std::nullopt : std::optional(span_of(*found));
+}
+
+service::PartSpan MemberParts::span_of(const state::Part& part) const {
+  // During a catch-up the member may have dropped offsets that its state does not know yet.
+  const Offset dropped = std::min(engine_.first_offset(part.id), part.next);
+  // The node's flags drop nothing of a copy (RT11).
+  const Offset first = dropped > part.copied_end() ? std::max(part.first, dropped) : part.first;
   // A consumer that rests before a gap has missed nothing when retention passes the gap.
-  const Offset first = found->gaps.lowest(std::max(found->first, engine_.first_offset(part)));
-  return service::PartSpan{.first = first, .next = found->next};
+  return {.first = part.gaps.lowest(first), .next = part.next};
 }
 
 std::shared_ptr<void> MemberParts::wait(const std::vector<service::PartFrom>& parts,
@@ -112,39 +137,41 @@ void MemberParts::admit(Request request) {
 MemberParts::Plan MemberParts::plan_of(const std::vector<service::PartFrom>& parts) const {
   Plan plan;
   plan.parts.reserve(parts.size());
+  plan.ranges.resize(parts.size());
   for (const service::PartFrom& from : parts) {
-    const auto kept = span(from.part);
-    const service::PartFault fault = !kept                       ? service::PartFault::unknown
-                                     : from.offset < kept->first ? service::PartFault::dropped
-                                                                 : service::PartFault::none;
-    if (fault == service::PartFault::none && from.offset < kept->next) {
-      plan.wants.push_back({.part = from.part,
-                            .offset = from.offset,
-                            .until = kept->next,
-                            .bytes_left = from.bytes_max,
-                            .request = plan.parts.size()});
-      plan.needs_disk =
-          plan.needs_disk || from.offset < engine_.cache().first_offset(from.part).value_or(kept->next);
-    }
-    plan.parts.push_back({.fault = fault, .span = kept.value_or(service::PartSpan{}), .next = from.offset});
+    const std::size_t at = plan.parts.size();
+    const state::Part* const part = logs().find(from.part);
+    const service::PartSpan kept = part == nullptr ? service::PartSpan{} : span_of(*part);
+    const service::PartFault fault = part == nullptr            ? service::PartFault::unknown
+                                     : from.offset < kept.first ? service::PartFault::dropped
+                                                                : service::PartFault::none;
+    plan.parts.push_back({.fault = fault, .span = kept, .next = from.offset});
+    if (fault != service::PartFault::none || from.offset >= kept.next) continue;
+    const auto [id, first, end] = plan.ranges[at] = part->range_at(from.offset);
+    plan.wants.push_back(
+        {.part = id, .offset = first, .until = end, .bytes_left = from.bytes_max, .request = at});
+    plan.needs_disk = plan.needs_disk || first < engine_.cache().first_offset(id).value_or(end);
   }
   return plan;
 }
 
 void MemberParts::read_within(ReadBudget& budget, Request request, Plan plan) {
-  const auto lease = budget.begin_read(request.limits.bytes_max);
+  auto lease = budget.begin_read(request.limits.bytes_max);
   const auto limits = picker_limits(request.limits, lease->bytes());
-  search(std::move(plan.wants), limits,
-         [this, &budget, lease = lease, parts = std::move(plan.parts),
-          done = std::move(request.done)](storage::GroupPicker& picker) mutable {
-           const Offset offset = parts.front().next;
-           service::PartsRead read = finish_read(std::move(parts), picker);
-           lease->resize(bytes_of_groups(read.groups));
-           if (read.parts.size() == 1 && lease->bytes() <= little_bytes_)
-             last_read_.remember(offset, picker.limits().wants_runs, read, lease->bytes());
-           read.lease = std::move(lease);
+  auto wants = std::exchange(plan.wants, {});
+  search(std::move(wants), limits,
+         [this, &budget, lease = std::move(lease), plan = std::move(plan),
+          request = std::move(request)](storage::GroupPicker& picker) mutable {
+           auto read = finish_read(request, std::move(plan), picker);
+           lease->resize(read ? bytes_of_groups(read->groups) : 0);
            budget.end_read();
-           done(std::move(read));
+           request.has_waited = true;
+           if (!read) return admit(std::move(request));
+           if (read->parts.size() == 1 && lease->bytes() <= little_bytes_)
+             last_read_.remember(request.parts.front().offset, picker.limits().wants_runs, *read,
+                                 lease->bytes());
+           read->lease = std::move(lease);
+           request.done(*std::move(read));
          });
 }
 
@@ -152,11 +179,12 @@ void MemberParts::read_within(ReadBudget& budget, Request request, Plan plan) {
 // consumer that only needs the newest messages.
 void MemberParts::read_little_or_wait(Request request, Plan plan) {
   const auto limits = picker_limits(request.limits, std::min(request.limits.bytes_max, little_bytes_));
-  search(std::move(plan.wants), limits,
-         [this, request = std::move(request),
-          parts = std::move(plan.parts)](storage::GroupPicker& picker) mutable {
-           service::PartsRead read = finish_read(std::move(parts), picker);
-           if (bytes_of_groups(read.groups) <= little_bytes_) return request.done(std::move(read));
+  auto wants = std::exchange(plan.wants, {});
+  search(std::move(wants), limits,
+         [this, request = std::move(request), plan = std::move(plan)](storage::GroupPicker& picker) mutable {
+           auto read = finish_read(request, std::move(plan), picker);
+           if (!read) return admit(std::move(request));
+           if (bytes_of_groups(read->groups) <= little_bytes_) return request.done(*std::move(read));
            wait_for(*cache_budget_, std::move(request));
          });
 }
@@ -179,28 +207,44 @@ void MemberParts::wait_for(ReadBudget& budget, Request request) {
   budget.wait({std::move(on_turn), std::move(is_gone), until}, since);
 }
 
-// A partition may have been trimmed or removed during the disk read. Then some of its batches may be missing,
-// so none of them is returned.
-service::PartsRead MemberParts::finish_read(std::vector<service::PartRead> parts,
-                                            storage::GroupPicker& picker) const {
+// A partition may have been trimmed, removed or compacted during the disk read. Storage may then have skipped
+// some of its batches, so none of them is returned (RT10).
+std::optional<service::PartsRead> MemberParts::finish_read(const Request& request, Plan plan,
+                                                           storage::GroupPicker& picker) const {
   std::vector<PartId> lost;
+  bool has_copies = false;
+  bool is_overtaken = false;
   for (const storage::PartWant& want : picker.wants()) {
-    service::PartRead& part = parts[want.request];
-    const auto kept = span(want.part);
-    part.span = kept.value_or(service::PartSpan{});
-    if (!kept || part.next < kept->first) {
-      part.fault = kept ? service::PartFault::dropped : service::PartFault::unknown;
+    service::PartRead& read = plan.parts[want.request];
+    const state::Part* const part = logs().find(request.parts[want.request].part);
+    read.span = part == nullptr ? service::PartSpan{} : span_of(*part);
+    if (part == nullptr || read.next < read.span.first) {
+      read.fault = part != nullptr ? service::PartFault::dropped : service::PartFault::unknown;
       lost.push_back(want.part);
-    } else {
-      part.fault = is_unreadable(want) ? service::PartFault::unreadable : service::PartFault::none;
-      part.next = want.offset;
+      continue;
     }
+    const state::StoredRange& planned = plan.ranges[want.request];
+    if (const auto now = part->range_at(read.next); now.id != planned.id || now.first != planned.first) {
+      is_overtaken = true;
+      lost.push_back(want.part);
+      continue;
+    }
+    has_copies = has_copies || want.part != part->id;
+    read.fault = is_unreadable(want) ? service::PartFault::unreadable : service::PartFault::none;
+    // Fetch would pass a bare gap by an empty batch, on which several clients fail (RT17). So a gap is passed
+    // together with the batch after it, if there is one.
+    if (want.has_group || want.offset >= planned.end) read.next = want.offset;
   }
-  if (!lost.empty()) {
-    std::erase_if(picker.groups(),
+  std::vector<StoredGroup>& groups = picker.groups();
+  if (!lost.empty())
+    std::erase_if(groups,
                   [&lost](const StoredGroup& group) { return std::ranges::binary_search(lost, group.part); });
+  if (is_overtaken && groups.empty()) return std::nullopt;
+  if (has_copies) {
+    for (StoredGroup& group : groups) group.part = request.parts[request_of(group, picker)].part;
   }
-  return {.groups = std::move(picker.groups()), .parts = std::move(parts), .damage = picker.damage()};
+  return service::PartsRead{
+      .groups = std::move(groups), .parts = std::move(plan.parts), .damage = picker.damage()};
 }
 
 void MemberParts::find_times(std::vector<service::PartSince> parts, OnTimes done) {
@@ -224,39 +268,43 @@ void MemberParts::find_times(std::vector<service::PartSince> parts, OnTimes done
       time.time_ms = oldest->second.time_ms;
       continue;
     }
-    time.offset = kept->next;
-    wants.push_back({.part = part,
-                     .offset = kept->first,
-                     .until = kept->next,
-                     .since_ms = time_ms,
-                     .request = times.size() - 1});
+    const auto [id, first, end] = logs().find(part)->range_at(kept->first, time_ms);
+    time.offset = end;
+    wants.push_back(
+        {.part = id, .offset = first, .until = end, .since_ms = time_ms, .request = times.size() - 1});
   }
   constexpr std::size_t any = std::numeric_limits<std::size_t>::max();
   search(std::move(wants), {.bytes_max = any, .groups_max = any, .wants_bytes = false},
-         [this, times = std::move(times), done = std::move(done)](storage::GroupPicker& picker) mutable {
-           done(finish_times(std::move(times), picker));
+         [this, parts = std::move(parts), times = std::move(times),
+          done = std::move(done)](storage::GroupPicker& picker) mutable {
+           auto found = finish_times(parts, std::move(times), picker);
+           found ? done(*std::move(found)) : find_times(std::move(parts), std::move(done));
          });
 }
 
-// Each partition has at most one batch, because its want has no bytes left.
-std::vector<service::PartTime> MemberParts::finish_times(std::vector<service::PartTime> times,
-                                                         storage::GroupPicker& picker) {
-  const std::vector<storage::PartWant>& wants = picker.wants();
-  for (const storage::PartWant& want : wants) {
+// Each partition has at most one batch, because its want has no bytes left. A pass that has copied only older
+// batches meanwhile does no harm, so a long search ends although the cursor moves all the time.
+std::optional<std::vector<service::PartTime>> MemberParts::finish_times(
+    const std::vector<service::PartSince>& parts, std::vector<service::PartTime> times,
+    storage::GroupPicker& picker) {
+  for (const storage::PartWant& want : picker.wants()) {
+    const state::Part* const part = logs().find(parts[want.request].part);
+    if (part != nullptr && part->range_at(span_of(*part).first, want.since_ms).id != want.part)
+      return std::nullopt;
     if (is_unreadable(want)) times[want.request].fault = service::PartFault::unreadable;
   }
   // Removed partitions are erased here, many at a time.
   if (oldest_.size() > 2 * limits::parts_max)
     std::erase_if(oldest_, [this](const auto& known) { return logs().find(known.first) == nullptr; });
   for (const StoredGroup& group : picker.groups()) {
-    const storage::PartWant& want =
-        *std::ranges::lower_bound(wants, group.part, {}, &storage::PartWant::part);
-    const Offset first = span(group.part).value_or(service::PartSpan{}).first;
-    service::PartTime& time = times[want.request];
+    const std::size_t at = request_of(group, picker);
+    const auto [part, since_ms] = parts[at];
+    const Offset first = span(part).value_or(service::PartSpan{}).first;
+    service::PartTime& time = times[at];
     time.offset = std::max(group.offset, first);
     time.time_ms = group.time_ms;
-    const bool is_oldest = first < group.next() && (want.since_ms == 0 || group.offset <= first);
-    if (is_oldest) oldest_[group.part] = {.first = first, .offset = time.offset, .time_ms = group.time_ms};
+    const bool is_oldest = first < group.next() && (since_ms == 0 || group.offset <= first);
+    if (is_oldest) oldest_[part] = {.first = first, .offset = time.offset, .time_ms = group.time_ms};
   }
   return times;
 }

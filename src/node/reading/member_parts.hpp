@@ -33,8 +33,8 @@ class MemberParts {
   void find_times(std::vector<service::PartSince> parts, OnTimes done);
   std::shared_ptr<void> wait(const std::vector<service::PartFrom>& parts, std::function<void()> woken);
 
-  void on_decided(const Entry& entry) { waiters_->on_decided(entry); }
-  void on_installed() { waiters_->wake_all(); }
+  void on_decided(const Entry& entry);
+  void on_installed();
   // Wakes all waiters and makes later reads fail, because the member stops.
   void end();
 
@@ -57,10 +57,13 @@ class MemberParts {
   struct Plan {
     std::vector<service::PartRead> parts;
     std::vector<storage::PartWant> wants;
+    // Each partition is read from one range (RT13).
+    std::vector<state::StoredRange> ranges;
     bool needs_disk = false;
   };
 
   const state::Logs& logs() const { return engine_.replica().decided_state().logs(); }
+  service::PartSpan span_of(const state::Part& part) const;
   void after_step(std::function<void()> again);
   void search(std::vector<storage::PartWant> wants, const storage::GroupPicker::Limits& limits,
               std::function<void(storage::GroupPicker&)> done);
@@ -69,9 +72,12 @@ class MemberParts {
   void read_within(ReadBudget& budget, Request request, Plan plan);
   void read_little_or_wait(Request request, Plan plan);
   void wait_for(ReadBudget& budget, Request request);
-  service::PartsRead finish_read(std::vector<service::PartRead> parts, storage::GroupPicker& picker) const;
-  std::vector<service::PartTime> finish_times(std::vector<service::PartTime> times,
-                                              storage::GroupPicker& picker);
+  // These two return nullopt if compaction has overtaken the search, which then has to be repeated (RT10).
+  std::optional<service::PartsRead> finish_read(const Request& request, Plan plan,
+                                                storage::GroupPicker& picker) const;
+  std::optional<std::vector<service::PartTime>> finish_times(const std::vector<service::PartSince>& parts,
+                                                             std::vector<service::PartTime> times,
+                                                             storage::GroupPicker& picker);
 
   asio::io_context& io_;
   Engine& engine_;

@@ -461,7 +461,8 @@ TEST(Fuzz, AChangedBatchIsUnreadableOrHasMessagesThatCanBeBuiltAgain) {
     const Unpacked unpacked(Bytes::copy_of(changed), 3);
     const auto messages = all_of(unpacked);
     ASSERT_EQ(all_of(Unpacked(make_batch(messages), 3)), messages) << round;
-    if (const auto header = read_header(span_of(changed)); header && header->count == 3) {
+    if (const auto header = read_header(span_of(changed));
+        header && header->count == 3 && header->offsets == 3) {
       ASSERT_TRUE(unpacked.is_readable() || !check_messages(span_of(changed), *header)) << round;
     }
     readable += unpacked.is_readable() ? 1 : 0;

@@ -53,6 +53,22 @@ TEST_F(LogChangesTest, ARepeatedRequestLeavesALaterLogOfTheSameNameAlone) {
   EXPECT_EQ(refusal_of({.action = Action::trim, .log = "orders", .id = LogId{6}}), ErrorCode::no_log);
 }
 
+TEST_F(LogChangesTest, TheTopicMessagesTakesARetentionAndTrimsAtLevel5ButNeverCompacts) {
+  const ChangeLogRequest retain{.action = Action::set, .log = "messages", .retain_ms = 9};
+  const ChangeLogRequest trim{.action = Action::trim, .log = "messages", .id = messages_log, .firsts = {1}};
+  const ChangeLogRequest compact{
+      .action = Action::set, .log = "messages", .config_edits = "cleanup.policy=compact\n"};
+  EXPECT_EQ(entry_for(retain), EntryContent(SetLog{"messages", 1, 9}));
+  EXPECT_EQ(entry_for(trim), EntryContent(TrimLog{messages_log, {1}}));
+  EXPECT_EQ(refusal_of(compact), ErrorCode::bad_packet);
+  EXPECT_EQ(refusal_of({.action = Action::remove, .log = "messages", .id = messages_log}),
+            ErrorCode::bad_packet);
+  for (const auto& change : {retain, trim, compact, {.config_edits = "retention.bytes=1\n"}})
+    EXPECT_EQ(level_for(change), 5u);
+  EXPECT_EQ(level_for({.config_edits = "cleanup.policy=delete\nretention.bytes=-1\n"}), 4u);
+  EXPECT_EQ(level_for({.action = Action::trim, .log = "orders"}), 3u);
+}
+
 TEST_F(LogChangesTest, NoLogIsMadeBeyondTheLimits) {
   for (std::uint64_t i = 1; i < limits::logs_max; ++i)
     ASSERT_TRUE(logs.set({std::to_string(i), 10, 0}, LogId{10 + i}));

@@ -242,7 +242,10 @@ struct ReignWithTopic : Reign {
   }
   bool changes(Action action, const std::string& topic = "orders") {
     const state::NamedLog* log = table.replica->tail_state().logs().find(topic);
-    const ChangeLogRequest change{.action = action, .log = topic, .id = log == nullptr ? no_log_id : log->id};
+    const ChangeLogRequest change{.action = action,
+                                  .log = topic,
+                                  .id = log == nullptr ? no_log_id : log->id,
+                                  .retain_ms = last_request};
     table.step([&](Replica& replica) { replica.change_log(RequestId{++last_request}, change); });
     return is_taken();
   }
@@ -260,6 +263,7 @@ TEST(RoomRules, ALeaderWithLittleRoomServesConsumerGroupsAndDeletesTopics) {
     EXPECT_EQ(r.runs(command::SetAgreement{.reader = "group", .generation = 1}), room == Room::low);
     EXPECT_EQ(r.runs(command::Transaction()), room == Room::low) << "each caller begins with this";
     EXPECT_EQ(r.commits(), room == Room::low);
+    EXPECT_EQ(r.changes(set), room == Room::low);
     EXPECT_EQ(r.changes(trim), room == Room::low);
     EXPECT_EQ(r.changes(remove), room == Room::low);
     EXPECT_FALSE(r.changes(make, "returns"));
@@ -275,6 +279,9 @@ TEST(RoomRules, ConsumerGroupsGetOnlyAShareOfTheReserveOfFullFollowers) {
   int taken = 0;
   for (; taken < 200 && r.runs(agreement); ++taken) r.round({n1, n2});
   EXPECT_EQ(taken, 99);
+  while (r.commits()) r.round({n1, n2});
+  EXPECT_TRUE(r.changes(ChangeLogRequest::Action::set));
+  EXPECT_TRUE(r.changes(ChangeLogRequest::Action::trim));
   EXPECT_TRUE(r.changes(ChangeLogRequest::Action::remove));
   r.round({});
   r.round({n1, n2});

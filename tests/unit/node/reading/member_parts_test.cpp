@@ -172,6 +172,56 @@ TEST_F(MemberPartsTest, ConsumersAtTheEndShareOneReadWhileItIsStillTheRightOne) 
   EXPECT_EQ(count_and_lease({two, 0}), std::pair(1, true));
 }
 
+// Partition one has four batches on the disk, and a pass over the first three has begun.
+class CompactedPartsTest : public MemberPartsTest {
+ protected:
+  CompactedPartsTest() {
+    model_.add(RaiseLevel{state::retention_level});
+    model_.add(SetLog{"orders", 2, 0, "cleanup.policy=compact\n"});
+    for (int batch = 0; batch < 4; ++batch) model_.add_groups({{.part = 1}});
+    model_.add_groups({{.part = 2}});
+    model_.add(Batch{{}, PassStep{.partition = one, .to = 3}});
+    start();
+  }
+  // Only the batch at offset 1 survives, and the disk loses the originals at once.
+  void finish_pass() {
+    const PartId generation = model_.logs().find(one)->new_copy.id;
+    model_.add(Batch{{copy_of(survivor(), generation)}, PassStep{one, generation, 0, 3}}, {survivor().bytes});
+    decide();
+    log_.the_base.index = model_.groups()[2].index;
+  }
+  const StoredGroup& survivor() const { return model_.groups()[1]; }
+};
+
+TEST_F(CompactedPartsTest, AReadThatAPassOvertakesIsRepeated) {
+  begin_read({{one, 0}});
+  finish_pass();
+  settle();
+  ASSERT_EQ(read_.value().groups.size(), 1u);
+  const StoredGroup copy = read_->groups[0];
+  EXPECT_EQ(std::tuple(copy.part, copy.offset, copy.time_ms), std::tuple(one, 1u, survivor().time_ms));
+  EXPECT_EQ(read({{one, read_->parts[0].next}}).groups.at(0).offset, 3u);
+}
+
+TEST_F(CompactedPartsTest, AnOvertakenPartitionKeepsItsOffsetWhileOthersAreServed) {
+  begin_read({{one, 0}, {two, 0}});
+  finish_pass();
+  settle();
+  EXPECT_EQ(texts_of(read_.value().groups), texts_of({model_.groups().back()}));
+  EXPECT_EQ(read_->parts[0].next, 0u);
+}
+
+TEST_F(CompactedPartsTest, ASearchGoesByTheOriginalTimesAndIsRepeatedIfAPassOvertakesIt) {
+  Offset found = 0;
+  parts().find_times({{one, survivor().time_ms}}, service::own_work,
+                     [&](const auto& times) { found = times.value().at(0).offset; });
+  finish_pass();
+  settle();
+  EXPECT_EQ(found, 1u);
+  EXPECT_EQ(find_time(one, 0).time_ms, survivor().time_ms);
+  EXPECT_EQ(find_time(one, survivor().time_ms + 1).offset, 3u);
+}
+
 // Each of 200 fetches once read 8 MiB side by side, and no budget counted them.
 TEST_F(MemberPartsTest, OnlyAFewReadsAreAtTheDiskAtOnce) {
   model_.add_groups({{.part = 1}});
@@ -419,7 +469,7 @@ TEST_F(MemberPartsTest, AGrantReadsOnlyThePartsOfItsLogs) {
 class LogRetentionTest : public MemberPartsTest {
  protected:
   void look(std::uint64_t now_ms) {
-    if (!retention_) retention_.emplace(never_run_, logs_);
+    if (!retention_) retention_.emplace(never_run_, logs_, *engine_);
     retention_->look(now_ms);
     settle();
   }

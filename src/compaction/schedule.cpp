@@ -1,0 +1,29 @@
+#include "compaction/schedule.hpp"
+
+#include <algorithm>
+
+namespace bellwether::compaction {
+
+bool is_due(const state::Part& part, const TopicPolicy& policy, Offset end, std::uint64_t now_ms) {
+  if (!policy.compacts) return false;
+  if (part.new_copy.exists()) return true;
+  const std::uint64_t idle_ms = now_ms - std::min(now_ms, part.passed_ms);
+  const Offset first_new = std::max(part.first, part.copied_end());
+  if (part.gaps.count(first_new, end) == 0)
+    return part.old_copy.has_tombstones &&
+           idle_ms >= std::max(policy.compact_within_ms, policy.keep_tombstones_ms);
+  const std::uint64_t uncopied_bytes = part.estimate_bytes_from(first_new);
+  const std::uint64_t copied_bytes = part.estimate_bytes_from(part.first) - uncopied_bytes;
+  const std::uint64_t new_bytes = uncopied_bytes - part.estimate_bytes_from(end);
+  return new_bytes >= std::max(copied_bytes, new_bytes_min) || idle_ms >= policy.compact_within_ms;
+}
+
+PassEntry begin_pass(const state::Part& part, Offset end, std::uint64_t now_ms) {
+  const Offset from = part.old_copy.end;
+  // A pass has to end between two batches, and a trim may have put the first offset inside of one.
+  const Offset to = end > part.first ? std::max(from, end) : from;
+  return {
+      {.groups = {}, .step = PassStep{.partition = part.id, .from = from, .to = to, .agreed_ms = now_ms}}};
+}
+
+}  // namespace bellwether::compaction

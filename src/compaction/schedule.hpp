@@ -1,0 +1,23 @@
+// compaction/schedule.hpp: when a partition needs a pass, and the entry that begins it
+// (docs/internals/compaction.md, RT14). `end` is the partition's next offset, or its first offset that is too
+// young for compaction, and `now_ms` is the agreed time.
+// Threads: any; no state.
+#pragma once
+
+#include <cstdint>
+
+#include "protocol/entry.hpp"
+#include "protocol/limits.hpp"
+#include "protocol/topic_configs.hpp"
+#include "state/part.hpp"
+
+namespace bellwether::compaction {
+
+// Fewer new bytes than this wait for `max.compaction.lag.ms`.
+constexpr std::uint64_t new_bytes_min = limits::mib;
+
+// Returns true for an unfinished pass, too.
+bool is_due(const state::Part& part, const TopicPolicy& policy, Offset end, std::uint64_t now_ms);
+PassEntry begin_pass(const state::Part& part, Offset end, std::uint64_t now_ms);
+
+}  // namespace bellwether::compaction

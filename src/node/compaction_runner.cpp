@@ -1,0 +1,311 @@
+#include "node/compaction_runner.hpp"
+
+#include <algorithm>
+#include <asio/post.hpp>
+#include <asio/steady_timer.hpp>
+#include <chrono>
+#include <deque>
+#include <string>
+#include <unordered_map>
+#include <unordered_set>
+#include <utility>
+#include <variant>
+#include <vector>
+
+#include "base/step_name.hpp"
+#include "compaction/job.hpp"
+#include "compaction/schedule.hpp"
+#include "node/report/log.hpp"
+#include "storage/segment_format.hpp"
+
+namespace bellwether::node {
+
+// Exactly one callback is pending at any time. After look() and begin_passes(), a job goes round through
+// append(), read() and work(), until end_job() leads to the next look().
+class CompactionRunner::Impl : public std::enable_shared_from_this<Impl> {
+ public:
+  Impl(asio::io_context& io, service::LogService& logs, Engine& engine)
+      : io_(io), logs_(logs), engine_(engine), timer_(io), thread_(io, 1) {}
+
+  void look_later() { after(looks_every, &Impl::look); }
+  void note_compacted_topics();
+  void on_decided(const Entry& entry);
+  std::size_t overdue_passes() const { return failed_.size(); }
+
+ private:
+  using Clock = std::chrono::steady_clock;
+
+  static constexpr std::chrono::milliseconds looks_every{500};
+  static constexpr std::chrono::seconds retries_after{30};
+  static constexpr std::size_t job_partitions_max = 1024;
+  static constexpr std::size_t entries_at_once_max = 128;
+  // Each pass uses up one of 2^32 ids, which last for over 30 years at this average rate.
+  static constexpr Clock::duration time_per_pass = std::chrono::milliseconds(250);
+  static constexpr Clock::rep saved_passes_max = limits::parts_max;
+  // Copies take at most 32 MiB/s plus four times the producers' rate (RT21).
+  static constexpr std::chrono::nanoseconds time_per_byte{30};
+  static constexpr std::size_t copied_per_produced = 4;
+
+  template <typename Function>
+  auto while_alive(Function function) {
+    return [weak = weak_from_this(), function = std::move(function)](auto&&... result) {
+      const auto self = weak.lock();
+      if (!self) return;
+      self->name_.begin();
+      function(std::forward<decltype(result)>(result)...);
+    };
+  }
+  void after(Clock::duration pause, void (Impl::*step)()) {
+    timer_.expires_after(pause);
+    timer_.async_wait(while_alive([this, step](const std::error_code&) { (this->*step)(); }));
+  }
+
+  const replication::Replica& replica() const { return engine_.replica(); }
+  bool still_leads() const { return replica().is_established() && replica().promised() == ballot_; }
+  Offset first_kept(PartId id) const { return logs_.span(id, service::own_work).value().first; }
+  bool has_dropped(const state::Part& part) const { return first_kept(part.id) > part.first; }
+
+  void trim_to_dropped(LogId id);
+  void look();
+  std::vector<const state::Part*> choose_partitions();
+  void begin_passes(const std::vector<compaction::Job::Position>& ends);
+  void append();
+  void read();
+  void work(const std::vector<service::PartFrom>& from, service::PartsRead read);
+  void end_job();
+  void fail(PartId id, const std::string& reason);
+
+  asio::io_context& io_;
+  service::LogService& logs_;
+  Engine& engine_;
+  const StepName name_{"compaction"};
+  asio::steady_timer timer_;
+  std::unordered_set<LogId> compacted_;
+  std::unordered_set<PartId> failed_;
+  std::unordered_map<PartId, Clock::time_point> resting_until_;
+  // The passes that were begun have used up the time until this moment.
+  Clock::time_point passes_paid_until_ = Clock::time_point::min();
+  Clock::time_point copies_at_;
+  Clock::time_point warns_at_;
+  std::size_t produced_bytes_ = 0;
+
+  Ballot ballot_;
+  std::vector<PartId> partitions_;
+  std::shared_ptr<compaction::Job> job_;
+  std::deque<PassEntry> entries_;
+  Workers thread_;
+};
+
+void CompactionRunner::Impl::note_compacted_topics() {
+  compacted_.clear();
+  for (const auto& [name, topic] : logs_.logs().all()) {
+    if (topic.policy.compacts) compacted_.insert(topic.id);
+  }
+}
+
+void CompactionRunner::Impl::on_decided(const Entry& entry) {
+  if (const auto* batch = std::get_if<Batch>(&entry.content)) {
+    if (!batch->step) produced_bytes_ += entry.encoded_bytes;
+  } else if (const auto* removal = std::get_if<RemoveLog>(&entry.content)) {
+    compacted_.erase(removal->id);
+  } else if (const auto* change = std::get_if<SetLog>(&entry.content)) {
+    const state::NamedLog* topic = logs_.logs().find(change->name);
+    if (topic == nullptr) return;
+    for (const PartId id : topic->parts) resting_until_.erase(id);
+    if (!topic->policy.compacts) return void(compacted_.erase(topic->id));
+    const bool is_own = replica().is_established() && entry.ballot == replica().promised();
+    if (compacted_.insert(topic->id).second && is_own)
+      asio::post(io_, while_alive([this, id = topic->id] { trim_to_dropped(id); }));
+  }
+}
+
+// A pass needs all offsets of its partition, so a topic that begins to compact gives up those that the leader's
+// retention flags have dropped (RT14).
+void CompactionRunner::Impl::trim_to_dropped(LogId id) {
+  const state::NamedLog* topic = logs_.logs().find(id);
+  const auto lacks_some = [this](PartId part) { return has_dropped(*logs_.logs().find(part)); };
+  if (topic == nullptr || std::ranges::none_of(topic->parts, lacks_some)) return;
+  ChangeLogRequest trim{.action = ChangeLogRequest::Action::trim, .log = topic->name, .id = id};
+  for (const PartId part : topic->parts) trim.firsts.push_back(first_kept(part));
+  logs_.change(std::move(trim), service::own_work, [](const Packet&) {});
+}
+
+void CompactionRunner::Impl::look() {
+  const std::uint64_t now_ms = replica().agreed_ms();
+  if (compacted_.empty() || !logs_.leadership().is_here() || now_ms == 0) {
+    failed_.clear();
+    resting_until_.clear();
+    return look_later();
+  }
+  ballot_ = replica().promised();
+  std::vector<compaction::Job::Position> ends;
+  std::vector<service::PartSince> young;
+  for (const state::Part* part : choose_partitions()) {
+    const std::uint64_t lag_ms = logs_.logs().find(part->log)->policy.compact_after_ms;
+    if (lag_ms == 0 || part->new_copy.exists()) {
+      ends.push_back({part->id, part->next});
+      continue;
+    }
+    young.push_back({part->id, now_ms - std::min(now_ms, lag_ms)});
+    // The search may need the disk, so it is repeated only twenty times within the lag.
+    const std::chrono::milliseconds pause(lag_ms / 20);
+    resting_until_[part->id] = Clock::now() + std::min<std::chrono::milliseconds>(pause, retries_after);
+  }
+  logs_.find_times(young, service::own_work, while_alive([this, ends, young](const auto& times) {
+                     auto all = ends;
+                     for (std::size_t at = 0; times && at < young.size(); ++at) {
+                       const service::PartTime& time = (*times)[at];
+                       if (time.fault == service::PartFault::none)
+                         all.push_back({young[at].part, time.offset});
+                       if (time.fault == service::PartFault::unreadable)
+                         fail(young[at].part, "the leader cannot read it");
+                     }
+                     begin_passes(all);
+                   }));
+}
+
+// Returns partitions that are due if no message is too young. Those that have waited longest go first.
+std::vector<const state::Part*> CompactionRunner::Impl::choose_partitions() {
+  const Clock::time_point now = Clock::now();
+  const std::uint64_t now_ms = replica().agreed_ms();
+  const state::Logs& logs = logs_.logs();
+  const auto due_part = [&](PartId id, const TopicPolicy& policy) {
+    const state::Part* part = logs.find(id);
+    return compaction::is_due(*part, policy, part->next, now_ms) ? part : nullptr;
+  };
+  std::erase_if(resting_until_, [now](const auto& resting) { return resting.second <= now; });
+  std::erase_if(failed_, [&](PartId id) {
+    const state::Part* part = logs.find(id);
+    return part == nullptr || due_part(id, logs.find(part->log)->policy) == nullptr;
+  });
+  std::vector<const state::Part*> due;
+  for (const auto& [name, topic] : logs.all()) {
+    if (!topic.policy.compacts) continue;
+    for (const PartId id : topic.parts) {
+      const state::Part* part = due_part(id, topic.policy);
+      if (part != nullptr && !resting_until_.contains(id)) due.push_back(part);
+    }
+  }
+  passes_paid_until_ = std::max(passes_paid_until_, now - saved_passes_max * time_per_pass);
+  const auto affordable = static_cast<std::size_t>((now - passes_paid_until_) / time_per_pass);
+  const auto end =
+      due.begin() + static_cast<std::ptrdiff_t>(std::min({due.size(), affordable, job_partitions_max}));
+  std::ranges::nth_element(due, end, {},
+                           [](const state::Part* part) { return std::pair(part->passed_ms, part->id); });
+  due.erase(end, due.end());
+  return due;
+}
+
+void CompactionRunner::Impl::begin_passes(const std::vector<compaction::Job::Position>& ends) {
+  const std::uint64_t now_ms = replica().agreed_ms();
+  for (const auto& [id, end] : ends) {
+    const state::Part* part = logs_.logs().find(id);
+    failed_.erase(id);
+    if (part == nullptr || !compaction::is_due(*part, logs_.logs().find(part->log)->policy, end, now_ms))
+      continue;
+    if (logs_.is_out_of_space()) {
+      fail(id, "the disk is full; trim a topic or add space");
+    } else if (has_dropped(*part)) {
+      fail(id, "the leader's retention flags have dropped the offsets before " +
+                   std::to_string(first_kept(id)) +
+                   "; trim the partition to that offset, or let a member lead that has them");
+    } else {
+      partitions_.push_back(id);
+      if (part->new_copy.exists()) continue;
+      entries_.push_back(compaction::begin_pass(*part, end, now_ms));
+      passes_paid_until_ += time_per_pass;
+    }
+  }
+  partitions_.empty() ? look_later() : after({}, &Impl::append);
+}
+
+void CompactionRunner::Impl::append() {
+  if (!still_leads()) return end_job();
+  if (entries_.empty()) return read();
+  const Clock::time_point now = Clock::now();
+  if (now < copies_at_) return after(copies_at_ - now, &Impl::append);
+  std::size_t bytes = 0;
+  auto end = entries_.begin();
+  for (std::size_t left = entries_at_once_max; left > 0 && end != entries_.end() && bytes < limits::mib;
+       --left, ++end) {
+    bytes += messages_position(end->batch);
+    for (const Bytes& chunk : end->messages) bytes += chunk.size();
+  }
+  if (!logs_.has_capacity_for(bytes))
+    return logs_.wait_for_capacity(bytes, while_alive([this] { append(); }),
+                                   [weak = weak_from_this()] { return weak.expired(); });
+  const std::size_t earned = std::min(bytes, copied_per_produced * std::exchange(produced_bytes_, 0));
+  copies_at_ = now + static_cast<Clock::rep>(bytes - earned) * time_per_byte;
+  std::vector<PassEntry> some(std::make_move_iterator(entries_.begin()), std::make_move_iterator(end));
+  entries_.erase(entries_.begin(), end);
+  Asker asker;
+  asker.callback = while_alive([this](const replication::Answer& answer) {
+    after({}, std::holds_alternative<replication::AdminDone>(answer) ? &Impl::append : &Impl::end_job);
+  });
+  const auto core = engine_.step();
+  core->copy(engine_.requests().add(std::move(asker)), std::move(some));
+}
+
+void CompactionRunner::Impl::read() {
+  if (!job_)
+    job_ = std::make_shared<compaction::Job>(replica().decided_state(), partitions_,
+                                             compaction::JobOptions{.seed = storage::random_bits()});
+  for (const auto& [id, reason] : job_->take_failures()) fail(id, reason);
+  std::vector<service::PartFrom> from;
+  for (const auto& [id, offset] : job_->wants(logs_.logs())) from.push_back({id, offset});
+  if (job_->is_done()) return end_job();
+  logs_.read(from, {}, service::own_work,
+             while_alive([this, from](auto read) { read ? work(from, *std::move(read)) : end_job(); }));
+}
+
+void CompactionRunner::Impl::work(const std::vector<service::PartFrom>& from, service::PartsRead read) {
+  std::vector<compaction::Job::Position> nexts;
+  for (std::size_t at = 0; at < from.size(); ++at) {
+    const PartId id = from[at].part;
+    const service::PartFault fault = read.parts[at].fault;
+    if (fault == service::PartFault::none) nexts.push_back({id, read.parts[at].next});
+    if (fault == service::PartFault::unreadable) job_->give_up(id, read.damage);
+    // After a trim the job goes on at the new first offset.
+    if (fault == service::PartFault::dropped && has_dropped(*logs_.logs().find(id)))
+      job_->give_up(id, "the leader's retention flags have dropped some of it");
+  }
+  auto take = [job = job_, read = std::move(read), nexts = std::move(nexts), now_ms = replica().agreed_ms()] {
+    return job->take(read.groups, nexts, now_ms);
+  };
+  thread_.put_aside(std::move(take), while_alive([this](std::vector<PassEntry> entries) {
+                      std::ranges::move(entries, std::back_inserter(entries_));
+                      after({}, &Impl::append);
+                    }));
+}
+
+// Freeing the key map would hold up the I/O thread.
+void CompactionRunner::Impl::end_job() {
+  partitions_.clear();
+  entries_.clear();
+  auto destroy = [job = std::exchange(job_, nullptr)]() mutable { return job.reset(), true; };
+  thread_.put_aside(std::move(destroy), while_alive([this](bool) { look_later(); }));
+}
+
+void CompactionRunner::Impl::fail(PartId id, const std::string& reason) {
+  const state::Part* part = logs_.logs().find(id);
+  if (part == nullptr) return;
+  const Clock::time_point now = Clock::now();
+  failed_.insert(id);
+  resting_until_[id] = now + retries_after;
+  if (now < warns_at_) return;
+  warns_at_ = now + 10 * retries_after;
+  log::warn("partition " + std::to_string(part->number) + " of " + logs_.logs().find(part->log)->name +
+            " cannot be compacted: " + reason);
+}
+
+CompactionRunner::CompactionRunner(asio::io_context& io, service::LogService& logs, Engine& engine)
+    : impl_(std::make_shared<Impl>(io, logs, engine)) {
+  impl_->note_compacted_topics();
+  impl_->look_later();
+}
+
+void CompactionRunner::on_decided(const Entry& entry) { impl_->on_decided(entry); }
+void CompactionRunner::on_installed() { impl_->note_compacted_topics(); }
+std::size_t CompactionRunner::overdue_passes() const { return impl_->overdue_passes(); }
+
+}  // namespace bellwether::node

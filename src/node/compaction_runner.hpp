@@ -1,0 +1,29 @@
+// node/compaction_runner.hpp: at the leader, begins the compaction passes that are due, and does the reading and
+// appending for their job (docs/internals/compaction.md). One job runs at a time.
+// Threads: the I/O thread. The job works on a thread of its own, so that it delays no request.
+#pragma once
+
+#include <asio/io_context.hpp>
+#include <cstddef>
+#include <memory>
+
+#include "node/engine/engine.hpp"
+#include "service/log_service.hpp"
+
+namespace bellwether::node {
+
+class CompactionRunner {
+ public:
+  CompactionRunner(asio::io_context& io, service::LogService& logs, Engine& engine);
+
+  void on_decided(const Entry& entry);
+  void on_installed();
+  // Returns the number of partitions whose pass is due and has failed, or cannot begin.
+  std::size_t overdue_passes() const;
+
+ private:
+  class Impl;
+  std::shared_ptr<Impl> impl_;
+};
+
+}  // namespace bellwether::node

@@ -1,0 +1,80 @@
+// state/part.hpp: how far a partition has come, and which stored batches hold which of its offsets
+// (docs/internals/compaction.md, RT13).
+//
+//     first         new_copy.end    old_copy.end    pass_end        next
+//       |   new copy     |    old copy    |       as produced        |
+//
+// Threads: a value.
+#pragma once
+
+#include <algorithm>
+#include <cstdint>
+
+#include "protocol/entry.hpp"
+#include "protocol/ids.hpp"
+#include "state/offset_gaps.hpp"
+
+namespace bellwether::state {
+
+// The batches that one compaction pass has copied. Storage keeps them like a partition of their own.
+struct Generation {
+  // The id is 0 if there is no such generation.
+  PartId id{};
+  // The generation replaces all offsets before this one. During its pass, this is the cursor.
+  Offset end = 0;
+  // The batches lie within [first, next).
+  Offset first = 0;
+  Offset next = 0;
+  std::uint64_t bytes = 0;
+  // No batch was first appended after this time.
+  std::uint64_t latest_ms = 0;
+  bool has_tombstones = false;
+
+  bool exists() const { return id != PartId{}; }
+};
+
+// The batches with the offsets [first, end) are stored under `id`.
+struct StoredRange {
+  PartId id{};
+  Offset first = 0;
+  Offset end = 0;
+};
+
+struct Part {
+  LogId log = messages_log;
+  // Clients know a part by this number within its log.
+  std::uint32_t number = 0;
+  PartId id = messages_part;
+  // The log has given up the messages before this offset (LG6). A member may have dropped more of them.
+  Offset first = 0;
+  Offset next = 0;
+  // Counts all that was ever appended, as it is stored; for `messages` since the cluster has logs_level.
+  std::uint64_t bytes = 0;
+  OffsetGaps gaps = {};
+
+  // The new copy exists only during a pass, and becomes the old one when it reaches `pass_end`.
+  Generation new_copy = {};
+  Generation old_copy = {};
+  Offset pass_end = 0;
+  // The last pass has ended at this time. Before the first one, this is when the topic began to compact.
+  std::uint64_t passed_ms = 0;
+  // About this many of `bytes` lie before copied_end().
+  std::uint64_t passed_bytes = 0;
+
+  // From this offset on, the batches are those that the producers sent.
+  Offset copied_end() const { return std::max(new_copy.end, old_copy.end); }
+  // Returns the first range that may have a batch from `offset` on that was appended at `since_ms` or later.
+  StoredRange range_at(Offset offset, std::uint64_t since_ms = 0) const;
+  // Estimates the bytes of the messages from `offset` on, by their share of all offsets.
+  std::uint64_t estimate_bytes_from(Offset offset) const;
+
+  // These two functions take a batch with a step. A step that begins a pass gives it the id `unused`.
+  bool fits(const Batch& batch) const;
+  void apply(const Batch& batch, PartId unused);
+
+  void encode_copies(FieldWriter& out) const;
+  // Returns false if the copies contradict the partition, or have an id from `unused` on.
+  bool decode_copies(FieldReader& in, PartId unused);
+};
+
+}  // namespace bellwether::state

@@ -1,0 +1,3 @@
+bellwether_test(compaction_test
+  SOURCES job_test.cpp
+  DEPENDS compaction)

@@ -1,0 +1,335 @@
+#include "compaction/job.hpp"
+
+#include <gtest/gtest.h>
+
+#include <deque>
+#include <random>
+
+#include "compaction/schedule.hpp"
+#include "compaction/thinning.hpp"
+#include "records/builder.hpp"
+#include "state/live_table.hpp"
+#include "state/state_encoding.hpp"
+
+namespace bellwether::compaction::job_test {
+namespace {
+
+constexpr PartId one{1};
+constexpr std::array both{one, PartId{2}};
+constexpr std::uint64_t keep_tombstones_ms = 60;
+
+struct Record {
+  std::optional<std::string> key;
+  std::optional<std::string> value;
+  std::uint64_t appended_ms = 0;
+  std::uint64_t copied_ms = 0;
+  friend bool operator==(const Record&, const Record&) = default;
+};
+using Records = std::map<Offset, Record>;
+
+// A topic of two partitions. Its disk loses each batch as soon as the state calls it dead. Beside the disk, a
+// model applies the rules record by record.
+struct Topic {
+  Topic() {
+    add(InitCluster{"owls", "token", "127.0.0.1:1", 0});
+    add(RaiseLevel{state::retention_level});
+    set_policy("compact");
+  }
+
+  const state::Part& part(PartId id = one) const { return *state.logs().find(id); }
+  const TopicPolicy& policy() const { return state.logs().find("users")->policy; }
+  void set_policy(const std::string& name) {
+    add(SetLog{"users", 2, 0,
+               "cleanup.policy=" + name + "\ndelete.retention.ms=" + std::to_string(keep_tombstones_ms)});
+  }
+
+  // The entry and the state go through their encodings.
+  void add(EntryContent content, std::vector<Bytes> messages = {}) {
+    const Index index = state.applied() + 1;
+    const EntryPtr made = make_entry(index, {}, ++now_ms, std::move(content), std::move(messages));
+    std::string encoded;
+    for (const Bytes& chunk : made->encoded) encoded += chunk.text();
+    const EntryPtr entry = parse_entry(index, Bytes::of(encoded)).value();
+    state.apply(index, *entry);
+    state = state::decode_state(Bytes::of(state::encode(state)).span()).value();
+    if (const auto* batch = std::get_if<Batch>(&entry->content)) {
+      std::size_t at = 0;
+      for (const Group& group : batch->groups) {
+        disk.push_back(stored_group_of(group, group.offset, index, *entry));
+        disk.back().bytes = messages_of(*entry).slice(std::exchange(at, at + group.bytes), group.bytes);
+      }
+    }
+    std::erase_if(disk, [table = state::live_table_of(state)](const StoredGroup& stored) {
+      const state::LiveRange* live = table.find(stored.part);
+      return live == nullptr || stored.next() <= live->first;
+    });
+  }
+
+  // An empty list stands for a plain message.
+  void produce(PartId id, const std::vector<Record>& sent, records::Compression compression = {}) {
+    records::BatchBuilder builder;
+    const Offset offset = part(id).next;
+    model[id][offset] = {{}, "", now_ms + 1};
+    for (const Record& record : sent) {
+      model[id][offset + builder.count()] = {record.key, record.value, now_ms + 1};
+      builder.add({.key = record.key, .value = record.value});
+    }
+    Group group{.count = std::max(builder.count(), 1U),
+                .part = id,
+                .is_record_batch = !sent.empty(),
+                .offset = offset};
+    const Bytes bytes = sent.empty() ? Bytes::of(std::string(4, '\0'))
+                                     : std::move(builder).finish(0, {.compression = compression});
+    group.bytes = static_cast<std::uint32_t>(bytes.size());
+    add(Batch{{group}}, {bytes});
+  }
+
+  bool append(const PassEntry& entry) {
+    if (!state.logs().may_copy(entry.batch)) return false;
+    EXPECT_TRUE(policy().compacts);
+    add(entry.batch, entry.messages);
+    if (!entry.batch.step->begins()) compact_model(*entry.batch.step);
+    return true;
+  }
+
+  void compact_model(const PassStep& step) {
+    Records& all = model[step.partition];
+    const auto end = all.lower_bound(part(step.partition).pass_end);
+    for (auto at = all.lower_bound(step.from); at != end && at->first < step.to;) {
+      Record& record = at->second;
+      const bool is_superseded =
+          std::any_of(std::next(at), end, [&](const auto& later) { return later.second.key == record.key; });
+      const bool has_expired =
+          !record.value && record.copied_ms != 0 && record.copied_ms + keep_tombstones_ms <= step.agreed_ms;
+      if (record.copied_ms == 0) record.copied_ms = now_ms;
+      const bool goes = record.key && std::next(at) != end && (is_superseded || has_expired);
+      at = goes ? all.erase(at) : std::next(at);
+    }
+  }
+
+  // Returns the offset at which the next read begins.
+  Offset read(PartId id, Offset offset, std::size_t count, std::vector<StoredGroup>& batches) const {
+    const state::StoredRange range = part(id).range_at(offset);
+    for (const StoredGroup& stored : disk) {
+      if (stored.part != range.id || stored.next() <= range.first) continue;
+      batches.emplace_back(stored).part = id;
+      if (--count == 0) return stored.next();
+    }
+    return range.end;
+  }
+
+  Records consume(PartId id) const {
+    Records seen;
+    for (Offset next = part(id).first; next < part(id).next;) {
+      std::vector<StoredGroup> batches;
+      const Offset from = std::exchange(next, read(id, next, 1, batches));
+      for (const StoredGroup& stored : batches) {
+        const Bytes bytes =
+            stored.is_record_batch ? stored.bytes : records::batch_of_plain({stored.bytes.span()}).bytes;
+        const records::Unpacked batch(bytes, stored.count);
+        for (std::uint32_t at = 0; at < batch.count(); ++at) {
+          using Text = std::optional<std::string>;
+          const Offset offset = stored.offset + batch.offset_delta(at);
+          if (offset >= from)
+            seen[offset] = {Text(batch.key(at)), Text(batch.value(at)), stored.time_ms, stored.copied_ms};
+        }
+      }
+    }
+    return seen;
+  }
+
+  std::vector<PassEntry> step(Job& job, std::size_t count) const {
+    std::vector<StoredGroup> batches;
+    auto positions = job.wants(state.logs());
+    for (auto& [id, offset] : positions) offset = read(id, offset, count, batches);
+    return job.take(batches, positions, now_ms);
+  }
+
+  // Returns false if the pass has failed.
+  bool run_pass() {
+    append(begin_pass(part(), part().next, now_ms));
+    Job job(state, both, {});
+    while (!job.is_done()) {
+      for (const PassEntry& entry : step(job, 100)) EXPECT_TRUE(append(entry));
+    }
+    return job.take_failures().empty();
+  }
+
+  std::uint64_t now_ms = 1'000;
+  state::State state;
+  std::vector<StoredGroup> disk;
+  std::map<PartId, Records> model;
+};
+
+class RandomLife : public Topic {
+ public:
+  explicit RandomLife(std::uint64_t seed) : random_(seed) {}
+
+  void act() {
+    const PartId id = both.at(below(2));
+    const std::uint64_t dice = below(200);
+    if (dice < 40) return produce_some(id);
+    if (dice < 50) return void(append(begin_pass(part(id), part(id).next, now_ms)));
+    if (dice < 53) return change_leader();
+    if (dice < 56) return add(TrimLog{part().log, {below(part().next + 1)}});
+    if (dice < 58 || (dice < 90 && !policy().compacts))
+      return set_policy(policy().compacts ? "delete" : "compact");
+    if (dice == 58 && below(4) == 0)
+      return add(
+          ResetCluster{"larks", state.cluster(), state.epoch() + 1, NodeId{1}, "token", "127.0.0.1:1"});
+    // An entry of an earlier job arrives late, or for the second time.
+    if (dice < 75 && !made_.empty())
+      return void(append(made_[made_.size() - 1 - below(std::min<std::size_t>(made_.size(), 20))]));
+    work();
+  }
+
+  int finished_passes = 0;
+
+ private:
+  std::uint64_t below(std::uint64_t end) { return random_() % end; }
+
+  void produce_some(PartId id) {
+    std::vector<Record> sent(below(12) == 0 ? 0 : 1 + below(8));
+    for (Record& record : sent) {
+      if (below(30) > 0) record.key = std::string(below(16), 'k');
+      if (below(3) > 0) record.value = std::string(below(3) * 10, static_cast<char>('a' + below(26)));
+    }
+    produce(id, sent, static_cast<records::Compression>(below(3) == 0 ? below(5) : 0));
+  }
+
+  void change_leader() {
+    job_.reset();
+    waiting_.clear();
+  }
+
+  void work() {
+    if (!waiting_.empty()) {
+      if (append(waiting_.front()) && !part(waiting_.front().batch.step->partition).new_copy.exists())
+        ++finished_passes;
+      return waiting_.pop_front();
+    }
+    if (!job_ || job_->is_done())
+      job_.emplace(state, both,
+                   JobOptions{.seed = random_(),
+                              .keys_max = 8 + below(40),
+                              .entry_bytes = below(900),
+                              .batch_bytes_max = 140});
+    for (const PassEntry& entry : step(*job_, 1 + below(12))) made_.push_back(waiting_.emplace_back(entry));
+    EXPECT_TRUE(job_->take_failures().empty());
+  }
+
+  std::mt19937_64 random_;
+  std::optional<Job> job_;
+  std::deque<PassEntry> waiting_;
+  std::vector<PassEntry> made_;
+};
+
+TEST(CompactionJob, AfterEveryEntryAConsumerSeesExactlyWhatTheModelKeeps) {
+  constexpr int seeds = 20;
+  int passes = 0;
+  for (std::uint64_t seed = 1; seed <= seeds; ++seed) {
+    RandomLife life(seed);
+    for (int turn = 0; turn < 400; ++turn) {
+      life.act();
+      for (const PartId id : both) {
+        const Records kept(life.model[id].lower_bound(life.part(id).first), life.model[id].end());
+        ASSERT_TRUE(life.consume(id) == kept) << "seed " << seed << ", turn " << turn;
+      }
+    }
+    passes += life.finished_passes;
+  }
+  EXPECT_GT(passes, 5 * seeds);
+}
+
+TEST(CompactionJob, ABatchThatTheLeaderDoesNotFindIsNotTakenForAGap) {
+  for (const int lost : {0, 1, 2}) {
+    Topic topic;
+    topic.produce(one, {{"a", "1"}});
+    ASSERT_TRUE(topic.run_pass());
+    topic.produce(one, {{"b", "1"}});
+    topic.produce(one, {{"c", "1"}});
+    ASSERT_EQ(topic.disk.size(), 3U) << "the batch that was copied is dead";
+    topic.disk.erase(topic.disk.begin() + lost);
+    EXPECT_FALSE(topic.run_pass());
+    EXPECT_EQ(topic.part().new_copy.end, 0U);
+  }
+}
+
+TEST(CompactionJob, ABatchThatCannotBeUnpackedIsCopiedAsItIs) {
+  Topic topic;
+  topic.add(Batch{{{.count = 3, .bytes = 4, .part = one, .is_record_batch = true}}}, {Bytes::of("junk")});
+  topic.produce(one, {{"a", "1"}});
+  ASSERT_TRUE(topic.run_pass());
+  EXPECT_EQ(topic.disk.at(0).part, topic.part().old_copy.id);
+  EXPECT_EQ(topic.disk.at(0).bytes.text(), "junk");
+}
+
+TEST(CompactionJob, TheFlagsSpareAPartitionWhileItCompactsOrHasACopy) {
+  Topic topic;
+  const auto is_spared = [&topic] { return state::live_table_of(topic.state).find(one)->is_spared; };
+  topic.produce(one, {{"a", "1"}});
+  EXPECT_TRUE(is_spared());
+  topic.run_pass();
+  topic.set_policy("delete");
+  EXPECT_TRUE(is_spared());
+  topic.add(TrimLog{topic.part().log, {1}});
+  EXPECT_FALSE(is_spared());
+}
+
+TEST(CompactionSchedule, APassIsDueWhenTheNewBytesReachThoseOfTheCopyOrTheLagIsOver) {
+  Topic topic;
+  const auto is_due_in = [&](std::uint64_t ms) {
+    return is_due(topic.part(), topic.policy(), topic.part().next, topic.now_ms + ms);
+  };
+  const std::uint64_t lag_ms = topic.policy().compact_within_ms;
+  const std::string large(new_bytes_min * 2 / 3, 'x');
+  EXPECT_FALSE(is_due_in(lag_ms));
+  topic.produce(one, {{"a", large}});
+  EXPECT_FALSE(is_due_in(lag_ms - 10));
+  EXPECT_TRUE(is_due_in(lag_ms));
+  topic.produce(one, {{"b", large}, {"c", large}});
+  EXPECT_TRUE(is_due_in(0));
+  EXPECT_FALSE(is_due(topic.part(), topic.policy(), 1, topic.now_ms)) << "most of it is too young";
+  topic.run_pass();
+  EXPECT_FALSE(is_due_in(lag_ms));
+  topic.produce(one, {{"a", large}, {"a", large}});
+  EXPECT_FALSE(is_due_in(0));
+  topic.produce(one, {{"a", large + large}, {"b", {}}, {"c", {}}});
+  EXPECT_TRUE(is_due_in(0));
+  topic.run_pass();
+  EXPECT_FALSE(is_due_in(keep_tombstones_ms));
+  EXPECT_TRUE(is_due_in(lag_ms)) << "for the tombstone of b";
+  topic.now_ms += lag_ms;
+  topic.run_pass();
+  EXPECT_FALSE(is_due_in(lag_ms)) << "the tombstone of c is the last record";
+  EXPECT_EQ(topic.consume(one).size(), 2U) << "it stays beside the value of a";
+}
+
+TEST(CompactionThinning, ARebuiltBatchKeepsCodecProducerTimesAndHeaders) {
+  using enum records::Compression;
+  const std::string value(100'000, 'v');
+  for (const auto codec : {none, gzip, snappy, lz4, zstd}) {
+    records::BatchBuilder builder;
+    for (const int time_ms : {90, 30, 80, 20, 70}) builder.add({"k", value, {{"h", "i"}}, time_ms});
+    const Bytes bytes = std::move(builder).finish(
+        0, {.compression = codec, .producer_id = 7, .producer_epoch = 2, .base_sequence = INT32_MAX});
+    EXPECT_TRUE(records::check_messages(bytes.span(), records::check_batch(bytes.span()).value()));
+    const StoredGroup stored{one, 10, 5, true, 0, 0, bytes};
+    const records::Unpacked before(bytes, 5);
+    const std::array kept{1U, 3U};
+    const StoredGroup rebuilt = thin_out(stored, before, kept, limits::mib).value().at(0);
+    const records::Unpacked after(rebuilt.bytes, rebuilt.count);
+    const records::BatchHeader& header = after.header();
+    EXPECT_EQ(std::tuple(rebuilt.offset, rebuilt.count, after.count()), std::tuple(11U, 3U, 2U));
+    EXPECT_EQ(std::tuple(header.compression, header.producer_id, header.producer_epoch, header.base_sequence,
+                         header.max_time_ms),
+              std::tuple(codec, 7, 2, 0, 30));
+    EXPECT_TRUE(after.message(0) == before.message(1) && after.message(1) == before.message(3));
+    EXPECT_FALSE(records::check_batch(rebuilt.bytes.span())) << "no producer may send gaps";
+    EXPECT_EQ(thin_out(stored, before, kept, rebuilt.bytes.size() - 1).value().size(), 2U);
+    EXPECT_FALSE(thin_out(stored, before, kept, records::batch_header_bytes));
+  }
+}
+
+}  // namespace
+}  // namespace bellwether::compaction::job_test
