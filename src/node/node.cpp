@@ -41,7 +41,8 @@ OwnName own_name(const Options& options, const storage::Identity& identity,
 // A snapshot has the store and its history, which must stay well below limits::snapshot_bytes_max.
 constexpr std::uint64_t history_room_bytes_max = 512 * limits::mib;
 
-replication::Options core_options(const Options& options, const storage::Identity& identity) {
+replication::Options core_options(const Options& options, const storage::Identity& identity,
+                                  const storage::LogStore& store) {
   replication::Options core;
   core.self = identity.id;
   core.incarnation = random_number();
@@ -51,6 +52,7 @@ replication::Options core_options(const Options& options, const storage::Identit
   core.serves_strangers = options.allow_open;
   core.makes_logs = !options.no_new_logs;
   core.default_parts = options.default_partitions;
+  core.has_archive = store.archive() != nullptr;
   core.store_bytes_max = options.store_bytes;
   core.history.bytes_max = options.store_bytes / 4;
   core.history.room_bytes = std::min(options.store_bytes, history_room_bytes_max);
@@ -94,9 +96,9 @@ Node::Node(asio::io_context& io, const Options& options, storage::DataDirectory&
       notices_(identity_.id, options.heartbeat, options.stays_learner),
       peers_(io, own_, directory.path(), peer_events()),
       inbound_(own_, alive_within(options)),
-      engine_(io, core_options(options, identity_), stable, store, engine_events()),
+      engine_(io, core_options(options, identity_, store), stable, store, engine_events()),
       repairs_(io, engine_, [this] { on_readable(); }),
-      compactor_(io, engine_),
+      compactor_(io, own_.id, engine_, engine_events().send, [this] { on_readable(); }),
       catch_up_(identity_.id),
       member_states_(own_.id, own_.outside_address, own_.rack, options.heartbeat),
       service_(io, status_source(options, door), engine_, member_states_, options.keyring,
@@ -177,6 +179,8 @@ Dispatcher::Events Node::dispatcher_events() {
 
 void Node::on_installed(const replication::Snapshot& snapshot) {
   service_.on_installed();
+  if (engine_.replica().keeps_archive())
+    return log::info("a snapshot took the place of the log up to entry " + std::to_string(snapshot.index));
   log::info("a snapshot took the place of the log up to message " + std::to_string(snapshot.next_offset()) +
             ": the messages before it are not kept here" + (printer_ ? ", nor printed" : ""));
 }
@@ -208,6 +212,7 @@ void Node::on_step() {
   member_states_.on_step(engine_.replica(), engine_.step_began());
   engine_.store().expect_consumers(engine_.replica().leader() == own_.id || !own_.rack.empty());
   service_.on_step();
+  compactor_.on_step();
   notices_.on_step(engine_.replica());
   catch_up_.on_step(engine_.replica(), engine_.store());
   metrics_.on_step(engine_.replica().leader());

@@ -172,7 +172,7 @@ struct FetchArchive {
 };
 
 struct Archived {
-  // storage/archive_chunk.hpp has the format.
+  // storage/archive/chunk.hpp has the format.
   Bytes chunk;
 };
 

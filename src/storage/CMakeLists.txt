@@ -59,6 +59,21 @@ bellwether_layer(storage
     state_files.cpp
     unplaced_entries.cpp
     write_once.cpp
+    archive/archive.cpp
+    archive/archive_read.cpp
+    archive/batch_source.cpp
+    archive/chunk.cpp
+    archive/cleaner.cpp
+    archive/cleaner_thread.cpp
+    archive/cleaner_view.cpp
+    archive/cleaning_rules.cpp
+    archive/manifest.cpp
+    archive/packed_file.cpp
+    archive/packer.cpp
+    archive/packing_job.cpp
+    archive/sections.cpp
+    archive/survey.cpp
+    archive/usage.cpp
   DEPENDS replication state protocol base
   LIBRARIES Threads::Threads)
 target_link_libraries(storage PRIVATE nlohmann_json::nlohmann_json)  # the files beside the log alone

@@ -1,6 +1,7 @@
 #include "storage/checkpoint_keeper.hpp"
 
 #include <algorithm>
+#include <bit>
 #include <memory>
 #include <utility>
 
@@ -186,8 +187,13 @@ void CheckpointKeeper::remove_surplus() {
     needs.next_base = held_.empty() ? 0 : *held_.rbegin();
     newest_first.assign(all_.rbegin(), all_.rend());
   }
-  if (follows_segments_) {
-    for (const SegmentPlace& place : map_.segments()) needs.borders.push_back(place.before);
+  if (follows_segments_ || keeps_some_) {
+    const std::uint64_t spacing_bytes = follows_segments_ ? 0 : spacing_ratio * newest_bytes();
+    // With powers of two, a state that grows keeps some of the checkpoints that it had.
+    for (const SegmentPlace& place : map_.segments()) {
+      if (place.header.number % std::bit_ceil(spacing_bytes / place.header.bytes + 1) == 0)
+        needs.borders.push_back(place.before);
+    }
     std::ranges::sort(needs.borders);
   }
   const auto is_good = [&](Index index) {

@@ -35,6 +35,10 @@ class CheckpointKeeper {
   CheckpointKeeper(Folder& folder, StorageId log, Background& background, LogMap& map, bool follows_segments,
                    Start start, std::function<void(Error)> on_failure);
 
+  // From now on old checkpoints stay at least so many times their size apart, as bases for the cleaner (RT3).
+  static constexpr std::uint64_t spacing_ratio = 16;
+  void keep_some_for_the_base() { keeps_some_ = true; }
+
   // A new one is wanted from that entry on.
   Index due() const { return due_; }
   void on_segment_full(const SegmentPlace& segment);
@@ -87,6 +91,7 @@ class CheckpointKeeper {
   const bool follows_segments_;
   const std::function<void(Error)> on_failure_;
   std::atomic<Index> due_;
+  std::atomic<bool> keeps_some_ = false;
 
   // Held while names come and go, which takes moments: none goes that hold() has found. Taken before mutex_.
   std::mutex files_;

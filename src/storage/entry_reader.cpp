@@ -37,6 +37,26 @@ Result<EntriesFrom> EntryReader::read_messages_now(Offset from, Index end, std::
   return EntriesFrom{.first = first->index, .offset = first->offset, .entries = *std::move(entries)};
 }
 
+Result<EntriesFrom> EntryReader::read_for_archive(Index from, Index end, std::size_t bytes_max) {
+  EntriesFrom read{.first = from, .offset = 0, .entries = {}};
+  for (std::size_t bytes = 0; bytes < bytes_max && from + read.entries.size() < end;) {
+    const Index wanted = from + read.entries.size();
+    const auto take = [&](const Place& place, const EntryPtr& entry) {
+      if (place.index < wanted) return true;
+      if (read.entries.empty()) read.offset = place.offset;
+      read.entries.push_back(entry);
+      bytes += entry->encoded_bytes;
+      return bytes < bytes_max && place.index + 1 < end;
+    };
+    // The offset is counted from the run's first entry, so all of them are needed.
+    const auto done = stored_run_holding(wanted).and_then(
+        [&](const Run& run) { return visit(run, run.point.index, take); });
+    if (!done && read.entries.empty()) return tl::unexpected(done.error());
+    if (!done) break;
+  }
+  return read;
+}
+
 Result<Offset> EntryReader::offset_before(Index index) {
   return run_holding(index).map([](const Run& run) { return run.point.offset; });
 }
@@ -107,6 +127,10 @@ Result<EntryReader::Place> EntryReader::find(Offset offset, Index end) {
 
 Result<EntryReader::Run> EntryReader::run_holding(Index index) {
   if (index <= map_.base().index) return not_there("entry " + std::to_string(index));
+  return stored_run_holding(index);
+}
+
+Result<EntryReader::Run> EntryReader::stored_run_holding(Index index) {
   const auto found = map_.holding(index);
   // A new leader may have replaced the entry while the read was queued. The replacement is not damaged just
   // because it has not been synced yet.

@@ -47,6 +47,8 @@ class EntryReader {
   // ---- for what runs on the reader thread, or for a caller that never uses that thread
   Result<std::vector<EntryPtr>> read_now(Index from, Index end, std::size_t bytes_max);
   Result<EntriesFrom> read_messages_now(Offset from, Index end, std::size_t bytes_max);
+  // Also reads entries before the base whose segments are still there. The caller checks their ballots.
+  Result<EntriesFrom> read_for_archive(Index from, Index end, std::size_t bytes_max);
   // Returns an entry before which all entries are older than `time_ms`.
   Result<Index> before_time(std::uint64_t time_ms);
   // Returns an offset of `messages` that is at most that of this entry, and at most one run of the index before it.
@@ -73,6 +75,7 @@ class EntryReader {
   Result<Place> find(Offset offset, Index end);
   Error explained(Error error, bool is_dropped);
   Result<Run> run_holding(Index index);
+  Result<Run> stored_run_holding(Index index);
   Result<Run> run_bringing(Offset offset);
   // What cannot be read before `needed` is passed over; offsets are of no use from there on.
   Result<void> visit(const Run& run, Index needed, const Visit& visit);

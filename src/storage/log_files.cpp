@@ -24,6 +24,7 @@ std::uint64_t surely_in_a_segment(const LogOptions& options) {
 LogFiles::LogFiles(OpenedLog opened, const LogOptions& options, Background& background,
                    Background& for_checkpoints, Events events)
     : folder_(std::move(opened.folder)),
+      archive_(std::move(opened.archive)),
       map_(std::move(opened.map)),
       log_(opened.end.segment.header.log),
       retention_(options.retention),
@@ -36,7 +37,9 @@ LogFiles::LogFiles(OpenedLog opened, const LogOptions& options, Background& back
       state_files_(*folder_, log_),
       cached_(options.backlog_cache_bytes / options.segment_bytes),
       trimmer_(*folder_, background, events_.log.on_side_failure),
-      writer_(supply_, *map_, gauge_, std::move(opened.end), writer_events()) {}
+      writer_(supply_, *map_, gauge_, std::move(opened.end), writer_events()) {
+  if (archive_->manifest()) checkpoints_.keep_some_for_the_base();
+}
 
 LogWriter::Events LogFiles::writer_events() {
   return {.sync = events_.sync ? events_.sync : [](Disk& disk) { return disk.sync(); },
@@ -107,13 +110,15 @@ Index LogFiles::base_due(std::uint64_t now_ms) const {
     const auto next = std::ranges::upper_bound(all, map_->base().index);
     return next == all.end() ? 0 : *next;
   }
-  if (retention_.keeps_all()) return 0;
+  if (retention_.keeps_all() || archive_->manifest()) return 0;
   return map_->base_to_choose(checkpoints_.all(), retention_, now_ms);
 }
 
 // Nobody is sent to a file any more before it goes.
 void LogFiles::drop_before(Index base) {
-  const std::uint64_t oldest = map_->forget_before(base);
+  // Only a damaged checkpoint takes the base beyond the archive, which then still needs the segments (RT4).
+  const ManifestPtr manifest = archive_->manifest();
+  const std::uint64_t oldest = map_->forget_before(manifest ? std::min(base, manifest->end) : base);
   if (events_.on_forgotten) events_.on_forgotten(oldest);
   trimmer_.trim(oldest);
   checkpoints_.on_base_durable(base);

@@ -71,6 +71,10 @@ class LogFiles {
   Result<void> add_to_repairs(const std::vector<replication::RepairedEntry>& entries);
   void stop_zeros() { supply_.stop_zeros(); }
 
+  void leave_room_for_cleaner(std::uint64_t bytes) { supply_.leave_room_for_cleaner(bytes); }
+
+  StorageId id() const { return log_; }
+  Archive& archive() const { return *archive_; }
   Folder& folder() { return *folder_; }
   LogMap& map() { return *map_; }
   const LogMap& map() const { return *map_; }
@@ -82,6 +86,7 @@ class LogFiles {
   Result<void> make_base(const replication::SnapshotPtr& base);
 
   const std::unique_ptr<Folder> folder_;
+  const std::unique_ptr<Archive> archive_;
   const std::unique_ptr<LogMap> map_;
   const StorageId log_;
   const Retention retention_;

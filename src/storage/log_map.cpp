@@ -31,6 +31,9 @@ Opening LogMap::open_segment(const SegmentHeader& header, SegmentIndex* full) {
     opening.previous_file = previous.header.file;
     opening.previous_end = previous.end;
     opening.previous_first = previous.first;
+    constexpr std::size_t full_tallies_max = 64;
+    full_tallies_[previous.header.number] = std::exchange(tally_, {});
+    if (full_tallies_.size() > full_tallies_max) full_tallies_.erase(full_tallies_.begin());
   } else {
     opening.oldest_segment = header.number;
   }
@@ -59,6 +62,7 @@ void LogMap::append(Index index, const Entry& entry, std::uint64_t position) {
   first_unsynced_ = std::min(first_unsynced_, index);
   newest_.append(point);
   newest_.parts().append(index, entry, position);
+  tally_.add(index, entry, point.offset);
   tail_.append(entry);
 }
 
@@ -71,12 +75,14 @@ void LogMap::append_unreadable(Index index, const Entry& entry, std::uint64_t po
   append(index, entry, position);
   const std::scoped_lock lock(mutex_);
   newest_.parts().append_unread({index, index + 1});
+  tally_.spoil();
 }
 
 void LogMap::append_unplaced(Index index, const Entry& entry) {
   const std::scoped_lock lock(mutex_);
   BELLWETHER_ASSERT(index == tail_.last() + 1);
   newest_.parts().append_unread({index, index + 1});
+  tally_.spoil();
   tail_.append(entry);
   note_time(entry);
 }
@@ -108,6 +114,7 @@ void LogMap::drop_from(Index from, Offset next_offset) {
   if (from > tail_.last() + 1) return;
   tail_.truncate(from, next_offset);
   newest_.truncate(from);
+  tally_.truncate(from);
   SegmentPlace& newest = segments_.back();
   if (from < newest.first.index)
     newest.first = {.index = from, .offset = next_offset, .time_ms = last_time_ms_};
@@ -130,6 +137,7 @@ void LogMap::install(const BaseMark& base) {
   base_ = base;
   tail_.install(base);
   newest_.truncate(0);
+  tally_ = {};
   SegmentPlace& newest = segments_.back();
   // Nothing that the segment has so far stays. Its offsets may even be greater than the base's, if its entries were never decided.
   newest.first = {.index = base.index + 1, .offset = base.next_offset, .time_ms = last_time_ms_};
@@ -276,6 +284,31 @@ SegmentPlace LogMap::as_seen(const SegmentPlace& place) const {
     seen.live_end = std::min(tail_.last() + 1, first_unsynced_);
   }
   return seen;
+}
+
+std::uint64_t LogMap::durable_position() const {
+  const std::scoped_lock lock(mutex_);
+  return durable_;
+}
+
+bool LogMap::frees_a_segment(Index base) const {
+  const std::scoped_lock lock(mutex_);
+  return oldest_needed(base) > 0;
+}
+
+// The lines are sorted without the lock, which the disk thread needs.
+Usage LogMap::newest_usage() const {
+  std::unique_lock lock(mutex_);
+  const UsageTally tally = tally_;
+  lock.unlock();
+  return tally.usage();
+}
+
+std::optional<Usage> LogMap::take_usage(std::uint64_t segment) {
+  std::unique_lock lock(mutex_);
+  const auto tally = full_tallies_.extract(segment);
+  lock.unlock();
+  return tally ? std::optional(tally.mapped().usage()) : std::nullopt;
 }
 
 SegmentIndex LogMap::newest_index() const {

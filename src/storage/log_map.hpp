@@ -5,11 +5,13 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <mutex>
 #include <optional>
 #include <vector>
 
 #include "replication/record.hpp"
+#include "storage/archive/usage.hpp"
 #include "storage/log_tail.hpp"
 #include "storage/retention.hpp"
 #include "storage/segment_format.hpp"
@@ -82,6 +84,12 @@ class LogMap {
     std::optional<Index> from;  // the entry to begin with; of the newest segment only, as in Found
   };
   TimePlace before_time(std::uint64_t time_ms) const;
+  std::uint64_t durable_position() const;
+  bool frees_a_segment(Index base) const;
+  Usage newest_usage() const;
+  // Returns the usage of a segment that has recently become full, once.
+  std::optional<Usage> take_usage(std::uint64_t segment);
+
   SegmentIndex newest_index() const;
   // Returns nullopt if the segment of that number is not the newest one.
   std::optional<PartFinding> find_in_newest(std::uint64_t segment, const PartQuery& query) const;
@@ -98,6 +106,8 @@ class LogMap {
   LogTail tail_;
   std::vector<SegmentPlace> segments_;
   SegmentIndex newest_;
+  UsageTally tally_;
+  std::map<std::uint64_t, UsageTally> full_tallies_;
   std::uint64_t last_time_ms_ = 0;  // the latest of all entries' times so far
   Index checkpoint_ = 0;
   BaseMark base_;

@@ -159,6 +159,8 @@ Result<OpenedLog> open_log(std::unique_ptr<Folder> folder, const LogOptions& opt
   bool is_new = false;
   auto segments = list_or_make_segments(*folder, options, is_new);
   if (!segments) return tl::unexpected(std::move(segments.error()));
+  auto archive = Archive::open(*folder, segments->front().header.log);
+  if (!archive) return tl::unexpected(std::move(archive.error()));
   auto reading = read_or_doubt(*folder, *segments, options, progress);
   if (!reading) return tl::unexpected(std::move(reading.error()));
   auto end = settle(*folder, *reading);
@@ -175,6 +177,7 @@ Result<OpenedLog> open_log(std::unique_ptr<Folder> folder, const LogOptions& opt
   reading->report.checkpoint = reading->checkpoint;
   return OpenedLog{
       .folder = std::move(folder),
+      .archive = *std::move(archive),
       .map = std::move(reading->map),
       .end = *std::move(end),
       .spare = std::move(spare),

@@ -8,6 +8,7 @@
 #include <memory>
 #include <optional>
 
+#include "storage/archive/archive.hpp"
 #include "storage/checkpoint_keeper.hpp"
 #include "storage/folder.hpp"
 #include "storage/log_map.hpp"
@@ -18,6 +19,7 @@ namespace bellwether::storage {
 
 struct OpenedLog {
   std::unique_ptr<Folder> folder;
+  std::unique_ptr<Archive> archive;
   std::unique_ptr<LogMap> map;
   LogEnd end;
   std::optional<OpenSegment> spare;

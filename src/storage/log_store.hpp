@@ -23,6 +23,7 @@
 #include "protocol/entry.hpp"
 #include "protocol/ids.hpp"
 #include "protocol/limits.hpp"
+#include "protocol/messages.hpp"
 #include "replication/output.hpp"
 #include "replication/record.hpp"
 #include "replication/room.hpp"
@@ -34,6 +35,10 @@
 namespace bellwether::storage {
 
 class GroupPicker;
+struct ArchiveChunk;
+struct CleanerEvents;
+struct CleanerView;
+struct Manifest;
 
 // What recovery found, for the start-up line and `status`.
 struct RecoveryReport {
@@ -112,6 +117,7 @@ class LogStore {
   using RepairDone = std::function<void(Result<void>)>;
   using SnapshotDone = std::function<void(Result<replication::SnapshotPtr>)>;
   using StateDone = std::function<void(Result<Bytes>)>;
+  using ChunkDone = std::function<void(Result<ArchiveChunk>)>;
   static constexpr std::chrono::milliseconds slow_sync{500};  // one that took longer is worth a word
   // By segments that are made ahead, or more if the next checkpoint needs more.
   static constexpr std::uint64_t left_for_side_files = 8 * limits::mib;
@@ -146,8 +152,8 @@ class LogStore {
   virtual void read_messages(Offset from, Index end, std::size_t bytes_max, MessagesDone done) = 0;
 
   // Gives the picker those entries before `end` that have what it wants; they must be durable and decided. A want for which nothing is
-  // left there is moved on to its `until`. What is dropped meanwhile is passed over without a word, so the caller looks at the base
-  // afterwards. The reader thread has the picker until it calls `done`.
+  // left there is moved on to its `until`. The archive is read, too. What the cleaner removes is passed over, so the caller checks
+  // afterwards (RT9, RT10). The reader thread has the picker until it calls `done`.
   virtual void read_parts(std::shared_ptr<GroupPicker> picker, Index end, std::function<void()> done) = 0;
   // While consumers are expected, LogOptions::backlog_cache_bytes of the topics' newest segments stay in the page cache.
   virtual void expect_consumers(bool /*are_expected*/) {}
@@ -185,6 +191,18 @@ class LogStore {
   // Puts a received state on the disk before an InstallRecord names it: otherwise write() does, and all records behind that
   // one wait. `done` runs on a thread of the store.
   virtual void write_snapshot(replication::SnapshotPtr snapshot, CheckpointDone done) = 0;
+
+  // ---- the archive (docs/internals/retention.md)
+  // Returns null if there is no archive.
+  virtual std::shared_ptr<const Manifest> archive() const { return nullptr; }
+  virtual Retention retention() const { return {}; }
+  virtual bool is_base_broken() const { return false; }
+  // The functions after this one need a cleaner, and a first view.
+  virtual void start_cleaner(const CleanerEvents& /*events*/) {}
+  virtual void tell_cleaner(CleanerView&& /*view*/) {}
+  virtual void tell_cleaner(NodeId /*from*/, Message /*message*/) {}
+  // Reads the live batches of at least one entry of (from, to]. `done` runs on the cleaner's thread.
+  virtual void read_archive(Index /*from*/, Index /*to*/, ChunkDone /*done*/) {}
 
   virtual void close() = 0;  // writes and syncs what is queued, ends the threads; no callback runs after it,
                              // reads that wait are dropped

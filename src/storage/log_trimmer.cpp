@@ -5,6 +5,8 @@
 #include <string>
 #include <vector>
 
+#include "storage/archive/usage.hpp"
+#include "storage/file_names.hpp"
 #include "storage/index_file.hpp"
 #include "storage/repair_file.hpp"
 #include "storage/segment_format.hpp"
@@ -17,8 +19,8 @@ constexpr std::uint64_t none = std::numeric_limits<std::uint64_t>::max();
 std::uint64_t oldest_in(const std::vector<std::string>& names) {
   std::uint64_t oldest = none;
   for (const std::string& name : names) {
-    for (const auto number :
-         {segment_number(name), segment_number_of_index(name), segment_number_of_repair(name)})
+    for (const auto number : {segment_number(name), segment_number_of_index(name),
+                              segment_number_of_repair(name), number_in_name(name, usage_suffix)})
       oldest = std::min(oldest, number.value_or(none));
   }
   return oldest;
@@ -43,6 +45,7 @@ void LogTrimmer::remove_oldest(std::uint64_t before) {
     if (oldest >= before) return;
     removed = remove_if_there(folder_, *names, index_name(oldest));
     if (removed) removed = remove_if_there(folder_, *names, repair_name(oldest));
+    if (removed) removed = remove_if_there(folder_, *names, usage_name(oldest));
     if (removed) removed = remove_if_there(folder_, *names, segment_name(oldest));
     if (removed) removed = folder_.sync();
     if (removed) trim(before);

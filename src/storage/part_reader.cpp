@@ -40,6 +40,8 @@ class PartReader::Read {
       : map_(reader.map_),
         entries_(reader.entries_),
         finder_(reader.finder_),
+        archive_(reader.archive_),
+        usages_(reader.usages_),
         picker_(std::move(picker)),
         end_(end) {}
 
@@ -110,9 +112,12 @@ class PartReader::Read {
   const LogMap& map_;
   EntryReader& entries_;
   PartFinder& finder_;
+  Archive& archive_;
+  PackedUsages& usages_;
   const std::shared_ptr<GroupPicker> picker_;
   const Index end_;
   BaseMark base_;
+  std::optional<ArchiveRead> archive_read_;
   std::vector<SegmentPlace> segments_;
   replication::BallotRuns ballots_;
   std::vector<Cursor> cursors_;
@@ -133,13 +138,17 @@ class PartReader::Read {
 };
 
 void PartReader::read(std::shared_ptr<GroupPicker> picker, Index end, std::function<void()> done) {
-  take_turn_soon(std::make_shared<Read>(*this, std::move(picker), end), std::move(done));
+  take_turn_soon(begin_read(std::move(picker), end), std::move(done));
 }
 
-void PartReader::take_turn_soon(std::shared_ptr<Read> read, std::function<void()> done) {
+std::function<bool()> PartReader::begin_read(std::shared_ptr<GroupPicker> picker, Index end) {
+  return [read = std::make_shared<Read>(*this, std::move(picker), end)] { return read->take_turn(); };
+}
+
+void PartReader::take_turn_soon(std::function<bool()> read, std::function<void()> done) {
   entries_.run_soon([this, read = std::move(read), done = std::move(done)]() mutable {
-    if (!read->take_turn()) return take_turn_soon(std::move(read), std::move(done));
-    read.reset();
+    if (!read()) return take_turn_soon(std::move(read), std::move(done));
+    read = nullptr;
     done();
   });
 }
@@ -147,6 +156,12 @@ void PartReader::take_turn_soon(std::shared_ptr<Read> read, std::function<void()
 // Files may go while they are being read. So an error counts only if the base has stayed, and otherwise the read begins behind the new one.
 bool PartReader::Read::take_turn() {
   if (segments_.empty() || has_base_moved()) begin_at(map_.base());
+  if (archive_read_) {
+    const ArchiveRead::Turn turn = archive_read_->take_turn();
+    if (turn == ArchiveRead::Turn::outdated) begin_at(map_.base());
+    if (turn != ArchiveRead::Turn::done) return false;
+    archive_read_.reset();
+  }
   finder_.begin_turn(segments_);
   const auto cost = [this] { return read_bytes_ + searches_ * bytes_of_a_search; };
   for (const std::uint64_t until = cost() + read_bytes_per_turn; cost() < until;) {
@@ -157,9 +172,16 @@ bool PartReader::Read::take_turn() {
       if (!take_next_batch() && !take_next_entry()) return false;
       continue;
     }
+    PartWant& want = *unaimed_.back()->want;
+    const Offset before = want.offset;
     const auto is_aimed = aim(*unaimed_.back());
-    if (is_aimed ? !*is_aimed : has_base_moved()) return false;
-    if (!is_aimed) picker_->give_up(*unaimed_.back()->want, is_aimed.error().what);
+    if (has_base_moved()) {
+      // What the search has not found may be in the archive now.
+      want.offset = before;
+      return false;
+    }
+    if (is_aimed && !*is_aimed) return false;
+    if (!is_aimed) picker_->give_up(want, is_aimed.error().what);
     unaimed_.pop_back();
   }
   return false;
@@ -174,13 +196,19 @@ void PartReader::Read::begin_at(const BaseMark& base) {
   next_of_messages_ = 0;
   cursors_.clear();
   unaimed_.clear();
+  // The archive reaches an entry before the base does, so the manifest is looked at second.
+  const ManifestPtr manifest = archive_.manifest();
+  const Index archived = manifest ? manifest->end : base.index;
   for (PartWant& want : picker_->wants()) {
+    if (want.wants_more() && archived < base.index)
+      picker_->give_up(want, "entries up to " + std::to_string(base.index) + " are not archived yet");
     if (!want.wants_more()) continue;
     Cursor& cursor = cursors_.emplace_back();
     cursor.want = &want;
-    cursor.from = base.index + 1;
+    cursor.from = archived + 1;
   }
   for (Cursor& cursor : cursors_) unaimed_.push_back(&cursor);
+  if (manifest) archive_read_.emplace(archive_, manifest, usages_, *picker_, end_);
 }
 
 // Returns false if that takes another turn.

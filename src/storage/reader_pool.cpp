@@ -5,9 +5,9 @@
 
 namespace bellwether::storage {
 
-ReaderPool::ReaderPool(Folder& folder, const LogMap& map, const SegmentIndexes::OnRebuilt& on_rebuilt,
+ReaderPool::ReaderPool(Archive& archive, const LogMap& map, const SegmentIndexes::OnRebuilt& on_rebuilt,
                        const EntryReader::OnDamage& on_damage) {
-  while (readers_.size() < reader_threads) readers_.emplace_back(folder, map, on_rebuilt, on_damage);
+  while (readers_.size() < reader_threads) readers_.emplace_back(archive, map, on_rebuilt, on_damage);
 }
 
 void ReaderPool::read_parts(std::shared_ptr<GroupPicker> picker, Index end, std::function<void()> done) {

@@ -19,7 +19,7 @@ class ReaderPool {
  public:
   static constexpr std::size_t reader_threads = 3;
 
-  ReaderPool(Folder& folder, const LogMap& map, const SegmentIndexes::OnRebuilt& on_rebuilt,
+  ReaderPool(Archive& archive, const LogMap& map, const SegmentIndexes::OnRebuilt& on_rebuilt,
              const EntryReader::OnDamage& on_damage);
   ~ReaderPool() { stop(); }
 
@@ -33,9 +33,9 @@ class ReaderPool {
 
  private:
   struct Reader {
-    Reader(Folder& folder, const LogMap& map, const SegmentIndexes::OnRebuilt& on_rebuilt,
+    Reader(Archive& archive, const LogMap& map, const SegmentIndexes::OnRebuilt& on_rebuilt,
            const EntryReader::OnDamage& on_damage)
-        : entries(folder, map, on_rebuilt, on_damage), parts(map, entries) {}
+        : entries(archive.folder(), map, on_rebuilt, on_damage), parts(map, entries, archive) {}
 
     EntryReader entries;
     PartReader parts;

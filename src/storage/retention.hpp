@@ -18,6 +18,9 @@ struct Retention {
   std::uint64_t bytes = 0;   // at least so much is kept; 0: no limit
   std::uint64_t age_ms = 0;  // whatever is younger is kept; 0: no limit
 
+  // The cleaner leaves so much of the newest log alone, for members and backups that catch up (RT3).
+  std::uint64_t replay_bytes = std::uint64_t{1} << 30;
+
   bool keeps_all() const { return bytes == 0 && age_ms == 0; }
   // `end`: of the log.
   bool may_drop_before(const LogPlace& place, std::uint64_t end, std::uint64_t now_ms) const;

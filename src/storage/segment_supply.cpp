@@ -115,11 +115,11 @@ Result<void> SegmentSupply::check_room() const {
   const auto free = folder_.free_bytes();
   const std::uint64_t at_least = std::min(LogStore::left_for_side_files, segment_bytes_);
   const std::uint64_t for_checkpoint = checkpoint_bytes_ + checkpoint_bytes_ / 4;
-  std::uint64_t needed = segment_bytes_ + std::max(at_least, for_checkpoint);
+  std::uint64_t needed = segment_bytes_ + cleaner_bytes_ + std::max(at_least, for_checkpoint);
   if (!free || *free >= needed) return {};
   // A checkpoint that is being written has a part of its room already.
   const std::uint64_t staged = std::min(staged_checkpoint_bytes(folder_), for_checkpoint);
-  needed = segment_bytes_ + std::max(at_least, for_checkpoint - staged);
+  needed = segment_bytes_ + cleaner_bytes_ + std::max(at_least, for_checkpoint - staged);
   if (*free >= needed) return {};
   return failure(std::errc::no_space_on_device, "the disk of " + folder_.name() + " has " +
                                                     std::to_string(*free) + " bytes left, " +

@@ -51,6 +51,8 @@ class SegmentSupply {
   // The next checkpoint will have about so many bytes. Segments leave it that room on the disk: without a checkpoint nothing of
   // the log can be dropped. From any thread.
   void leave_room_for(std::uint64_t checkpoint_bytes) { checkpoint_bytes_ = checkpoint_bytes; }
+  // The cleaner has to write before it can delete (RT12).
+  void leave_room_for_cleaner(std::uint64_t bytes) { cleaner_bytes_ = bytes; }
 
   void stop_zeros();  // from any thread: nobody will take another one, a file without them does as well
 
@@ -79,6 +81,7 @@ class SegmentSupply {
   const std::chrono::milliseconds tries_again_after_;
   const LogStore::Events events_;
   std::atomic<std::uint64_t> checkpoint_bytes_ = 0;
+  std::atomic<std::uint64_t> cleaner_bytes_ = 0;
   std::uint64_t asked_for_ = 0;  // number of the newest one that is ready or being made
   bool has_made_one_ = false;    // in the background
 

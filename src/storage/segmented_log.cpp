@@ -28,12 +28,13 @@ SegmentedLog::SegmentedLog(OpenedLog opened, Index checkpoint, const LogOptions&
     : files_(std::move(opened), options, housekeeper_, checkpointer_, files_events(events)),
       writer_(files_, events),
       readers_(
-          files_.folder(), files_.map(),
+          files_.archive(), files_.map(),
           [this](const SegmentHeader& segment, const SegmentIndex& index) {
             files_.keep_index(segment, index);
           },
           events.on_damage),
-      backfill_(files_, reader_, checkpointer_, options.retention, checkpoint, events.on_side_failure) {}
+      backfill_(files_, reader_, checkpointer_, options.retention, checkpoint, events.on_side_failure),
+      options_(options) {}
 
 LogFiles::Events SegmentedLog::files_events(const Events& events) {
   return {.log = events,
@@ -108,7 +109,12 @@ void SegmentedLog::write_repair(std::vector<replication::RepairedEntry> entries,
   });
 }
 
+void SegmentedLog::start_cleaner(const CleanerEvents& events) {
+  cleaner_.emplace(files_, options_, events, [this](Index index) { backfill_.make(index); });
+}
+
 void SegmentedLog::close() {
+  if (cleaner_) cleaner_->stop();
   writer_.stop();
   files_.stop_zeros();
   housekeeper_.stop();

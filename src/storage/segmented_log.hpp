@@ -1,5 +1,5 @@
 // storage/segmented_log.hpp: the log as segments of one folder, with its threads: one that writes, some that read, one for
-// checkpoints, and one for the rest.
+// checkpoints, the cleaner, and one for the rest.
 // Errors, Threads: as in log_store.hpp.
 #pragma once
 
@@ -7,6 +7,7 @@
 #include <memory>
 #include <vector>
 
+#include "storage/archive/cleaner_thread.hpp"
 #include "storage/checkpoint_backfill.hpp"
 #include "storage/disk_writer.hpp"
 #include "storage/folder.hpp"
@@ -47,6 +48,15 @@ class SegmentedLog final : public LogStore {
   void read_snapshot(Index index, SnapshotDone done) override;
   void read_state(Index index, std::uint64_t position, std::uint64_t count, StateDone done) override;
   void write_snapshot(replication::SnapshotPtr snapshot, CheckpointDone done) override;
+  ManifestPtr archive() const override { return files_.archive().manifest(); }
+  Retention retention() const override { return options_.retention; }
+  bool is_base_broken() const override { return files_.checkpoints().is_base_broken(); }
+  void start_cleaner(const CleanerEvents& events) override;
+  void tell_cleaner(CleanerView&& view) override { cleaner_->on_view(std::move(view)); }
+  void tell_cleaner(NodeId from, Message message) override { cleaner_->on_message(from, std::move(message)); }
+  void read_archive(Index from, Index to, ChunkDone done) override {
+    cleaner_->read(from, to, std::move(done));
+  }
   void close() override;
 
  private:
@@ -63,6 +73,8 @@ class SegmentedLog final : public LogStore {
   ReaderPool readers_;
   EntryReader& reader_ = readers_.first();
   CheckpointBackfill backfill_;
+  const LogOptions options_;
+  std::optional<CleanerThread> cleaner_;
 };
 
 }  // namespace bellwether::storage

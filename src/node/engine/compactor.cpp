@@ -8,11 +8,48 @@
 #include "base/wall_clock.hpp"
 #include "node/report/log.hpp"
 #include "state/store_encoding.hpp"
+#include "storage/archive/manifest.hpp"
 
 namespace bellwether::node {
 
-Compactor::Compactor(asio::io_context& io, Engine& engine) : io_(io), engine_(engine), timer_(io) {
+template <typename Handler>
+auto Compactor::posted(Handler handler) {
+  return [this, handler, alive = std::weak_ptr(alive_), &io = io_](auto... arguments) {
+    asio::post(io, [this, handler, alive, ... arguments = std::move(arguments)]() mutable {
+      if (alive.expired()) return;
+      step_name_.begin();
+      handler(std::move(arguments)...);
+    });
+  };
+}
+
+Compactor::Compactor(asio::io_context& io, NodeId self, Engine& engine, EntryAttacher::Send send,
+                     std::function<void()> on_readable)
+    : io_(io),
+      self_(self),
+      engine_(engine),
+      send_(std::move(send)),
+      on_readable_(std::move(on_readable)),
+      timer_(io),
+      announced_(engine.first_offsets()) {
+  engine_.store().start_cleaner(cleaner_events());
+  tell_cleaner();
   look_later();
+}
+
+storage::CleanerEvents Compactor::cleaner_events() {
+  storage::CleanerEvents events;
+  events.send = posted(send_);
+  events.on_progress = posted([this](Index end) {
+    engine_.follow_archive();
+    engine_.step()->on_archived(end);
+    on_readable_();
+  });
+  events.on_base_due = posted([this](Index base) { move_base(base); });
+  events.on_report = posted([this](auto report) { engine_.on_disk_report(std::move(report)); });
+  events.on_notice = posted([](const std::string& text) { log::info(text); });
+  events.on_warning = posted([](const std::string& text) { log::warn(text); });
+  return events;
 }
 
 void Compactor::look_later() {
@@ -24,38 +61,71 @@ void Compactor::look_later() {
   });
 }
 
+void Compactor::on_step() {
+  if (!std::exchange(may_read_disk_, engine_.may_read_disk()) && may_read_disk_) posted(on_readable_)();
+}
+
 void Compactor::look() {
-  engine_.store().expect_checkpoint_of(state::estimate_encoded_bytes(engine_.replica().store()));
-  if (reading_) return;
-  const Index due = engine_.store().base_due(wall_clock_ms());
-  if (due == 0) return engine_.store().prepare_base(wall_clock_ms());
-  const auto& replica = engine_.replica();
-  if (due <= replica.base() || due > std::min(replica.decided(), replica.durable())) return;
+  step_name_.begin();
+  storage::LogStore& store = engine_.store();
+  const replication::Replica& replica = engine_.replica();
+  // Nothing can be dropped without a checkpoint, so the disk has to leave space for the next one.
+  store.expect_checkpoint_of(state::estimate_encoded_bytes(replica.store()));
+  engine_.follow_archive();
+  tell_cleaner();
+  announce_dropped();
+  const bool needs_level = engine_.disk_report().has_dead_segment || replica.keeps_archive();
+  if (needs_level && !replica.tail_state().has_retention()) engine_.step()->enable_retention();
+
+  if (const Index due = store.base_due(wall_clock_ms()); due > 0) return move_base(due);
+  if (!replica.keeps_archive() && !reading_) store.prepare_base(wall_clock_ms());
+}
+
+void Compactor::tell_cleaner() {
+  const auto now = std::chrono::steady_clock::now().time_since_epoch() / std::chrono::milliseconds(1);
+  auto view = storage::view_for_cleaner(engine_.replica(), self_, static_cast<std::uint64_t>(now));
+  if (std::exchange(awaited_, view.awaited) != view.awaited && view.awaited > 0) {
+    log::info("fetching the messages up to entry " + std::to_string(view.awaited) + " from the archive of " +
+              name_of(view.sender));
+  }
+  engine_.store().tell_cleaner(std::move(view));
+}
+
+// A base whose checkpoint is damaged has to move on, and the cleaner then catches up (RT4).
+bool Compactor::may_be_base(Index index) const {
+  const replication::Replica& replica = engine_.replica();
+  if (index <= replica.base() || index > std::min(replica.decided(), replica.durable())) return false;
+  if (!replica.keeps_archive()) return true;
+  const auto archive = engine_.store().archive();
+  return archive && (index <= archive->end || engine_.store().is_base_broken());
+}
+
+void Compactor::move_base(Index index) {
+  if (reading_ || !may_be_base(index)) return;
   reading_ = true;
-  engine_.store().read_snapshot(due, [this, alive = std::weak_ptr(alive_), &io = io_](auto base) {
-    asio::post(io, [this, alive, base = std::move(base)]() mutable {
-      if (!alive.expired()) on_read(std::move(base));
-    });
-  });
+  engine_.store().read_snapshot(index, posted([this](auto base) { on_read(std::move(base)); }));
 }
 
 void Compactor::on_read(Result<replication::SnapshotPtr> base) {
   reading_ = false;
   if (!base) return log::warn("nothing is dropped from the log for now: " + base.error().what);
-  const auto& replica = engine_.replica();
-  const Index index = (*base)->index;
-  if (index <= replica.base() || index > std::min(replica.decided(), replica.durable())) return;  // installed
-  const Offset before = engine_.first_offset();
-  const auto parts = std::ranges::count_if((*base)->next_offsets(), [this](const auto& part) {
-    return part.second > engine_.first_offset(part.first);
+  if (may_be_base((*base)->index)) engine_.step()->compact(*std::move(base));
+  announce_dropped();
+}
+
+void Compactor::announce_dropped() {
+  if (announced_ == engine_.first_offsets()) return;
+  const state::NextOffsets before = std::exchange(announced_, engine_.first_offsets());
+  const auto parts = std::ranges::count_if(announced_, [&](const auto& part) {
+    return part.first != messages_part && part.second > storage::offset_in(before, part.first);
   });
-  engine_.step()->compact(*std::move(base));
   if (parts > 0) {
     log::info("the oldest messages of topics are past what this node keeps and are dropped, in " +
               std::to_string(parts) + (parts == 1 ? " partition" : " partitions"));
   }
-  if (engine_.first_offset() == before) return;  // entries of other kinds
-  log::info("messages " + std::to_string(before) + " to " + std::to_string(engine_.first_offset() - 1) +
+  const Offset first = storage::offset_in(before, messages_part);
+  if (engine_.first_offset() <= first) return;
+  log::info("messages " + std::to_string(first) + " to " + std::to_string(engine_.first_offset() - 1) +
             " are past what this node keeps and are dropped");
 }
 

@@ -1,33 +1,54 @@
-// node/engine/compactor.hpp: lets the oldest part of this node's log go, as far as its retention says (consensus.md, K1):
-// looks now and then whether there is a checkpoint that may be the base, and hands it to the core. Nothing can be dropped
-// without a checkpoint, so it also tells the disk how much room the next one needs.
+// node/engine/compactor.hpp: connects the replica with the cleaner, and moves the base (consensus.md K1, and
+// docs/internals/retention.md). Until the cluster keeps archives, the base follows the retention flags alone.
 // Threads: the I/O thread.
 #pragma once
 
 #include <asio/io_context.hpp>
 #include <asio/steady_timer.hpp>
 #include <chrono>
+#include <functional>
 #include <memory>
 
 #include "node/engine/engine.hpp"
+#include "storage/archive/cleaner_view.hpp"
 
 namespace bellwether::node {
 
 class Compactor {
  public:
-  static constexpr std::chrono::seconds looks_every{1};
+  static constexpr std::chrono::milliseconds looks_every{500};
 
-  Compactor(asio::io_context& io, Engine& engine);
+  // `on_readable` is called when reads that have failed may succeed.
+  Compactor(asio::io_context& io, NodeId self, Engine& engine, EntryAttacher::Send send,
+            std::function<void()> on_readable);
+
+  void on_step();
 
  private:
+  storage::CleanerEvents cleaner_events();
+  // Returns a function for any thread, which calls `handler` on this one unless the node has ended.
+  template <typename Handler>
+  auto posted(Handler handler);
   void look_later();
   void look();
+  void tell_cleaner();
+  void move_base(Index index);
   void on_read(Result<replication::SnapshotPtr> base);
+  bool may_be_base(Index index) const;
+  void announce_dropped();
 
   asio::io_context& io_;
+  const NodeId self_;
   Engine& engine_;
+  const EntryAttacher::Send send_;
+  const std::function<void()> on_readable_;
   asio::steady_timer timer_;
+  const StepName step_name_{"cleaner"};
   bool reading_ = false;
+  bool may_read_disk_ = true;
+  // The cleaner has been told of the snapshot of this entry.
+  Index awaited_ = 0;
+  state::NextOffsets announced_;
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
 };
 

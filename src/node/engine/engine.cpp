@@ -9,6 +9,7 @@
 #include "base/wall_clock.hpp"
 #include "state/state_encoding.hpp"
 #include "state/store_encoding.hpp"
+#include "storage/archive/manifest.hpp"
 
 namespace bellwether::node {
 namespace {
@@ -40,17 +41,25 @@ Engine::Engine(asio::io_context& io, const replication::Options& options,
       command_thread_(io, 1),
       timer_(io),
       append_queue_(io, [this](std::uint64_t bytes) { return has_capacity_for(bytes); }),
-      first_offset_(store.base().next_offset),
+
       handed_on_(replica_.decided()) {
-  if (stable.base()) first_offsets_ = stable.base()->next_offsets();
+  follow_archive();
   arm_timer();
 }
 
-Offset Engine::first_offset(PartId part) const {
-  if (part == messages_part) return first_offset_;
-  const auto found = std::ranges::lower_bound(first_offsets_, std::pair(part, Offset{0}));
-  return found != first_offsets_.end() && found->first == part ? found->second : 0;
+Offset Engine::first_offset(PartId part) const { return storage::offset_in(archive_->cut.dropped, part); }
+
+const state::NextOffsets& Engine::first_offsets() const { return archive_->cut.dropped; }
+
+void Engine::follow_archive() {
+  if (auto stored = store_.archive()) {
+    archive_ = std::move(stored);
+  } else if (!archive_ || archive_->end != replica_.base()) {
+    archive_ = std::make_shared<const storage::Manifest>(storage::manifest_after(replica_.base_snapshot()));
+  }
 }
+
+bool Engine::may_read_disk() const { return archive_->cleaned_at <= replica_.decided(); }
 
 void Engine::tick() {
   step_began_ = std::chrono::steady_clock::now();
@@ -247,6 +256,7 @@ void Engine::hand_on(replication::Output& output) {
   if (half_checkpoint_) follow_half_checkpoint(output);
   if (replica_.decided() >= store_.checkpoint_due()) write_checkpoint();
   for (auto& outgoing : output.messages) send(std::move(outgoing));
+  for (auto& [from, message] : output.for_cleaner) store_.tell_cleaner(from, std::move(message));
   if (output.received) decoder_.decode(std::move(output.received));
   for (auto& run : output.large_runs) run_aside(std::move(run));
   for (const auto& answered : output.answers) {
@@ -277,12 +287,10 @@ void Engine::persist(std::vector<replication::NumberedRecord> records) {
     spans_.on_record(number, record);
     if (const auto* truncated = std::get_if<replication::TruncateRecord>(&record)) {
       attacher_.on_truncated(truncated->from);
-    } else if (const auto* compacted = std::get_if<replication::CompactRecord>(&record)) {
-      first_offset_ = compacted->base->next_offset();
-      first_offsets_ = compacted->base->next_offsets();
-    } else if (const auto* installed = std::get_if<replication::InstallRecord>(&record)) {
-      first_offset_ = installed->base->next_offset();
-      first_offsets_ = installed->base->next_offsets();
+    } else if (std::holds_alternative<replication::CompactRecord>(record)) {
+      follow_archive();
+    } else if (std::holds_alternative<replication::InstallRecord>(record)) {
+      follow_archive();
       attacher_.on_installed();
     }
   }

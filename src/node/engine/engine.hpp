@@ -20,6 +20,7 @@
 #include "node/engine/state_attacher.hpp"
 #include "node/engine/workers.hpp"
 #include "replication/replica.hpp"
+#include "storage/archive/disk_report.hpp"
 #include "storage/log_store.hpp"
 
 namespace bellwether::node {
@@ -87,9 +88,16 @@ class Engine {
   std::chrono::steady_clock::time_point step_began() const { return step_began_; }
   const replication::Replica& replica() const { return replica_; }
   const EntryCache& cache() const { return cache_; }
-  Offset first_offset() const { return first_offset_; }  // messages before it are dropped
+  Offset first_offset() const { return first_offset(messages_part); }  // messages before it are dropped
   // The same for any part. The log may have given up more (state::Part::first).
   Offset first_offset(PartId part) const;
+  const state::NextOffsets& first_offsets() const;
+  // Takes the first offsets from the archive, which the cleaner changes on its own thread.
+  void follow_archive();
+  // Returns false while the archive may lack batches that the decided state still points to (RT9).
+  bool may_read_disk() const;
+  const storage::DiskReport& disk_report() const { return *disk_report_; }
+  void on_disk_report(std::shared_ptr<const storage::DiskReport> report) { disk_report_ = std::move(report); }
   // Within a step the core may have decided entries that the cache and first_offset() do not know of yet.
   bool is_cache_current() const { return handed_on_ == replica_.decided(); }
   storage::LogStore& store() { return store_; }
@@ -140,9 +148,9 @@ class Engine {
   const StepName checkpoint_name_{"checkpoint"};
   asio::steady_timer timer_;
   AppendQueue append_queue_;
-  Offset first_offset_;
-  // The named parts that the base knows begin at these offsets.
-  state::NextOffsets first_offsets_;
+  // Without an archive on the disk, this one is empty and has the base as its cut.
+  std::shared_ptr<const storage::Manifest> archive_;
+  std::shared_ptr<const storage::DiskReport> disk_report_ = std::make_shared<storage::DiskReport>();
   // The cache was told of the decided entries up to this one.
   Index handed_on_;
   std::vector<storage::LogStore::CheckpointDone> checkpoint_asked_;

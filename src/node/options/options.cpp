@@ -33,6 +33,7 @@ struct Raw {
   std::string advertise;
   std::string data_dir;
   std::optional<std::uint64_t> retain_bytes;
+  std::optional<std::uint64_t> replay_bytes;
   std::optional<nanoseconds> retain_age;
   std::string log_format = "text";
   std::string traces_headers;
@@ -181,6 +182,10 @@ void define_membership(std::vector<settings::Flag>& flags, Raw& raw) {
        .value = "DURATION",
        .help = "delete segments whose messages are all older than this, such as 7d (default: keep all)",
        .reader = settings::into_duration(raw.retain_age, std::nullopt, nanoseconds(0), nanoseconds::max())});
+  flags.push_back({.names = "--replay-bytes",
+                   .value = "SIZE",
+                   .help = "keep expired data in this much of the newest log, for backups (default: 1G)",
+                   .reader = settings::into_size(raw.replay_bytes)});
   flags.push_back({.names = "--no-new-topics",
                    .help = "do not create topics automatically; set it on every member",
                    .reader = settings::into_switch(raw.options.no_new_logs),
@@ -285,8 +290,8 @@ std::vector<settings::HelpSection> help_sections() {
           {"Addresses",
            {"--myport", "--bind", "--advertise", "--advertise-outside", "--inside", "--name", "--rack"}},
           {"Topics and retention",
-           {"--retain-bytes", "--retain-age", "--default-partitions", "--no-new-topics", "--rebalance-delay",
-            "--syslog-topic"}},
+           {"--retain-bytes", "--retain-age", "--replay-bytes", "--default-partitions", "--no-new-topics",
+            "--rebalance-delay", "--syslog-topic"}},
           {"Key-value store and services", {"--store-bytes", "--session-ttl-min", "--check-hosts"}},
           {"TLS and authentication", {"--secret", "--allow-open", "--certificate", "--syslog-from"}},
           {"Membership and leader election",
@@ -380,6 +385,7 @@ void derive_seeds(Raw& raw) {
 }
 
 void derive_retention(Raw& raw) {
+  if (raw.replay_bytes) raw.options.retention.replay_bytes = *raw.replay_bytes;
   if (raw.retain_bytes) {
     if (*raw.retain_bytes < retain_bytes_min) {
       throw UsageError{

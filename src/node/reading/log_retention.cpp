@@ -17,7 +17,8 @@ constexpr std::size_t parts_per_look = 1'000;
 
 }  // namespace
 
-LogRetention::LogRetention(asio::io_context& io, service::LogService& logs) : logs_(logs), timer_(io) {
+LogRetention::LogRetention(asio::io_context& io, service::LogService& logs, const Engine& engine)
+    : logs_(logs), engine_(engine), timer_(io) {
   look_later();
 }
 
@@ -25,7 +26,7 @@ void LogRetention::look_later() {
   timer_.expires_after(looks_every);
   timer_.async_wait([this, alive = std::weak_ptr(alive_)](const std::error_code& error) {
     if (error || alive.expired()) return;
-    look(wall_clock_ms());
+    look(engine_.replica().agreed_ms());
     look_later();
   });
 }
@@ -49,10 +50,37 @@ void LogRetention::look(std::uint64_t now_ms) {
     last_name_ = next->first;
   }
   for (const state::NamedLog& log : due) search(log, now_ms);
+  trim_by_size();
+}
+
+// The cleaner's report may be older than the topic's setting, so it names the size for which it holds (RT19).
+void LogRetention::trim_by_size() {
+  const state::Logs& logs = logs_.logs();
+  const auto& reported = engine_.disk_report().partitions;
+  std::vector<ChangeLogRequest> requests;
+  auto next = logs.all().upper_bound(last_sized_name_);
+  for (std::size_t left = logs.all().size(), parts = 0;
+       left > 0 && in_flight_ + requests.size() < 2 * logs_per_look && parts < parts_per_look;
+       --left, ++next) {
+    if (next == logs.all().end()) next = logs.all().begin();
+    const state::NamedLog& log = next->second;
+    const TopicPolicy& policy = log.policy;
+    if (!policy.deletes || !policy.retain_bytes) continue;
+    requests.push_back({.action = ChangeLogRequest::Action::trim, .log = log.name, .id = log.id});
+    for (const PartId part : log.parts) {
+      const auto found = reported.find(part);
+      const bool moves = found != reported.end() && found->second.retain_bytes >= *policy.retain_bytes &&
+                         found->second.trim_to > logs.find(part)->first;
+      requests.back().firsts.push_back(moves ? found->second.trim_to : 0);
+    }
+    parts += log.parts.size();
+    last_sized_name_ = log.name;
+  }
+  for (ChangeLogRequest& request : requests) submit(std::move(request));
 }
 
 bool LogRetention::is_due(const state::NamedLog& log, std::uint64_t now_ms) const {
-  if (log.retain_ms == 0 || log.retain_ms >= now_ms) return false;
+  if (log.retain_ms == 0 || log.retain_ms >= now_ms || !log.policy.deletes) return false;
   const auto searched = searched_ms_.find(log.id);
   if (searched == searched_ms_.end() || searched->second > now_ms) return true;
   return now_ms - searched->second >=
@@ -99,7 +127,17 @@ void LogRetention::trim(LogId id, std::uint64_t retain_ms, const std::vector<ser
     const bool moves = young[number].fault == service::PartFault::none && young[number].offset > first;
     request.firsts.push_back(moves ? young[number].offset : 0);
   }
+  submit(std::move(request));
+}
+
+void LogRetention::submit(ChangeLogRequest request) {
   if (std::ranges::max(request.firsts) == 0) return;
+  // The trim would follow a change of the settings that is still in flight.
+  const state::NamedLog* const log = logs_.logs().find(request.id);
+  const state::NamedLog* const changed = engine_.replica().tail_state().logs().find(request.id);
+  if (log == nullptr || changed == nullptr || changed->retain_ms != log->retain_ms ||
+      changed->policy != log->policy || !log->policy.deletes)
+    return;
   ++in_flight_;
   logs_.change(std::move(request), service::own_work, [this, alive = std::weak_ptr(alive_)](const Packet&) {
     if (!alive.expired()) --in_flight_;

@@ -1,7 +1,7 @@
 // node/reading/log_retention.hpp: enforces the retention of single topics. The leader moves their first
-// offsets past the messages that have expired (docs/internals/logs.md, LG6).
-// Bounds:  at most logs_per_look topics are searched or trimmed at a time, so a thousand topics add at most
-//          64 entries a second.
+// offsets past the messages that have expired or exceed `retention.bytes` (docs/internals/logs.md, LG6).
+// Bounds:  at most logs_per_look topics are searched at a time, and twice as many trimmed, so a thousand topics
+//          add at most 128 entries a second.
 // Threads: the I/O thread.
 #pragma once
 
@@ -14,6 +14,7 @@
 #include <unordered_map>
 #include <vector>
 
+#include "node/engine/engine.hpp"
 #include "service/log_service.hpp"
 
 namespace bellwether::node {
@@ -23,23 +24,27 @@ class LogRetention {
   static constexpr std::chrono::milliseconds looks_every{250};
   static constexpr std::size_t logs_per_look = 16;
 
-  LogRetention(asio::io_context& io, service::LogService& logs);
+  LogRetention(asio::io_context& io, service::LogService& logs, const Engine& engine);
 
-  // The timer calls this function with the wall clock.
+  // The timer calls this function with the agreed time (RT22).
   void look(std::uint64_t now_ms);
 
  private:
   void look_later();
+  void trim_by_size();
+  void submit(ChangeLogRequest request);
   bool is_due(const state::NamedLog& log, std::uint64_t now_ms) const;
   void search(const state::NamedLog& log, std::uint64_t now_ms);
   void trim(LogId id, std::uint64_t retain_ms, const std::vector<service::PartTime>& young);
 
   service::LogService& logs_;
+  const Engine& engine_;
   asio::steady_timer timer_;
   // Each topic was last searched at this time.
   std::unordered_map<LogId, std::uint64_t> searched_ms_;
   // The next pass begins after this topic.
   std::string last_name_;
+  std::string last_sized_name_;
   std::size_t in_flight_ = 0;
   const std::shared_ptr<bool> alive_ = std::make_shared<bool>();
 };

@@ -20,7 +20,11 @@ PartSearch::PartSearch(asio::io_context& io, Engine& engine, std::vector<storage
                        const storage::GroupPicker::Limits& limits)
     : io_(io), engine_(engine), picker_(std::make_shared<storage::GroupPicker>(std::move(wants), limits)) {
   ends_.reserve(picker_->wants().size());
-  for (const storage::PartWant& want : picker_->wants()) ends_.push_back(want.until);
+  starts_.reserve(picker_->wants().size());
+  for (const storage::PartWant& want : picker_->wants()) {
+    starts_.push_back(want.offset);
+    ends_.push_back(want.until);
+  }
 }
 
 void PartSearch::start(std::function<void(storage::GroupPicker&)> done) {
@@ -44,13 +48,28 @@ std::function<void()> PartSearch::continuation() {
 // The cache may evict entries during a disk read, so the disk may be needed again. A read that already has
 // batches ends instead.
 void PartSearch::go_on() {
+  if (std::exchange(has_read_disk_, false)) check_disk_read();
   if (!picker_->is_full() && aim_at_disk()) {
     picker_->end_early();
     const Index end = std::min(engine_.cache().first(), engine_.replica().decided() + 1);
-    if (!picker_->is_full()) return engine_.store().read_parts(picker_, end, continuation());
+    has_read_disk_ = !picker_->is_full();
+    if (has_read_disk_) return engine_.store().read_parts(picker_, end, continuation());
   }
   if (!picker_->is_full() && !read_memory()) return continuation()();
   done_(*picker_);
+}
+
+// The caller compares the result with the decided state and the first offsets. That finds all that the cleaner has
+// removed only if both are as new as the archive that was read (RT9, RT10).
+void PartSearch::check_disk_read() {
+  engine_.follow_archive();
+  if (engine_.may_read_disk()) return;
+  picker_->groups().clear();
+  auto start = starts_.begin();
+  for (storage::PartWant& want : picker_->wants()) {
+    want.offset = *start++;
+    picker_->give_up(want, "this member has to catch up before it can read older messages");
+  }
 }
 
 // Returns true if a partition wants messages that precede those in the cache.

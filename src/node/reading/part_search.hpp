@@ -28,14 +28,17 @@ class PartSearch : public std::enable_shared_from_this<PartSearch> {
  private:
   std::function<void()> continuation();
   void go_on();
+  void check_disk_read();
   bool aim_at_disk();
   bool read_memory();
 
   asio::io_context& io_;
   Engine& engine_;
   const std::shared_ptr<storage::GroupPicker> picker_;
-  // These are the original ends of the picker's wants.
+  // These are the original offsets and ends of the picker's wants.
+  std::vector<Offset> starts_;
   std::vector<Offset> ends_;
+  bool has_read_disk_ = false;
   const StepName name_ = StepName::current();
   std::function<void(storage::GroupPicker&)> done_;
 };

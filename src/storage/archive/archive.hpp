@@ -1,0 +1,58 @@
+// storage/archive/archive.hpp: a log's current manifest, and its two copies on the disk. They are overwritten
+// in turn, so one of them is always whole and a full disk can still delete files (docs/internals/retention.md, RT6).
+// Threads: commit() and new_file_id() by one thread, the others by any.
+#pragma once
+
+#include <atomic>
+#include <map>
+#include <memory>
+#include <mutex>
+#include <string>
+
+#include "storage/archive/manifest.hpp"
+#include "storage/folder.hpp"
+#include "storage/segment_format.hpp"
+
+namespace bellwether::storage {
+
+class Archive {
+ public:
+  // Changes nothing. Fails if there is a trace of an archive, but no whole copy of its manifest.
+  static Result<std::unique_ptr<Archive>> open(Folder& folder, StorageId log);
+
+  Folder& folder() const { return folder_; }
+  // Returns null if the log has no archive.
+  ManifestPtr manifest() const;
+  // Returns false if a crash, damage or a failed commit has left the copies different.
+  bool are_copies_equal() const { return are_copies_equal_; }
+
+  std::uint64_t new_file_id() { return ++last_file_id_; }
+  // Makes the manifest durable and current, and then removes the files that it does not list.
+  Result<void> commit(Manifest manifest);
+  // Requires equal copies, and that no new file waits for its commit.
+  void remove_unlisted();
+
+  // Readers report what is wrong with a file, and the cleaner repairs it (RT7).
+  void on_damage(std::uint64_t file_id, const std::string& what);
+  std::map<std::uint64_t, std::string> damage() const;
+
+ private:
+  Archive(Folder& folder, StorageId log) : folder_(folder), seed_(static_cast<std::uint64_t>(log)) {}
+
+  Result<Manifest> read_copy(unsigned copy);
+  Result<void> write_copy(unsigned copy, const std::string& section);
+
+  Folder& folder_;
+  const std::uint64_t seed_;
+  // The other copy is known to be whole.
+  unsigned next_copy_ = 0;
+  std::uint64_t last_serial_ = 0;
+  std::uint64_t last_file_id_ = 0;
+  std::atomic<bool> are_copies_equal_ = true;
+
+  mutable std::mutex mutex_;  // guards the following
+  ManifestPtr manifest_;
+  std::map<std::uint64_t, std::string> damage_;
+};
+
+}  // namespace bellwether::storage

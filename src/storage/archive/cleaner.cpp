@@ -1,0 +1,370 @@
+#include "storage/archive/cleaner.hpp"
+
+#include <algorithm>
+#include <array>
+#include <utility>
+
+#include "storage/state_file.hpp"
+
+namespace bellwether::storage {
+
+namespace {
+
+constexpr std::uint64_t borrow_every_ms = 5'000;
+// A rest doubles with each failure, from a second up to four minutes, or four seconds if the work is urgent.
+constexpr unsigned doublings_max = 8;
+constexpr unsigned urgent_doublings_max = 2;
+
+bool is_spared(const state::LiveTable& table, PartId part) {
+  const state::LiveRange* range = table.find(part);
+  return range == nullptr || range->is_spared;
+}
+
+}  // namespace
+
+Cleaner::Cleaner(LogFiles& files, LogOptions options, CleanerEvents events,
+                 std::function<void(Index)> make_checkpoint)
+    : files_(files),
+      archive_(files.archive()),
+      options_(std::move(options)),
+      events_(std::move(events)),
+      make_checkpoint_(std::move(make_checkpoint)),
+      source_(files, options_.segment_bytes / 64) {}
+
+// Before a member has an archive, its base is its cut.
+ManifestPtr Cleaner::manifest() const {
+  if (ManifestPtr stored = archive_.manifest()) return stored;
+  return std::make_shared<const Manifest>(manifest_after(view_.base));
+}
+
+// ---- inputs
+
+void Cleaner::on_view(CleanerView view) {
+  needs_sweep_ = needs_sweep_ || view.settled != view_.settled || view.is_full != view_.is_full;
+  if (view.table.index < view_.table.index) view.table = std::move(view_.table);
+  if (view.awaited != view_.awaited || view.sender != view_.sender) {
+    senders_cut_.reset();
+    next_borrow_ms_ = 0;
+    rests_.erase(archive_end);
+  }
+  view_ = std::move(view);
+  borrow_table();
+  tell_base();
+  if (const auto stored = archive_.manifest();
+      stored && archive_.are_copies_equal() && view_.awaited > 0 && view_.awaited <= stored->end)
+    events_.on_progress(stored->end);
+}
+
+// A member that takes no entries would never learn what has expired (RT12).
+void Cleaner::borrow_table() {
+  if (!view_.keeps_archive || view_.sender == nobody || (!view_.is_full && view_.awaited == 0)) return;
+  if (view_.now_ms < next_borrow_ms_ && (view_.awaited == 0 || senders_cut_)) return;
+  next_borrow_ms_ = view_.now_ms + borrow_every_ms;
+  events_.send(view_.sender, FetchArchive{view_.settled, view_.settled});
+}
+
+void Cleaner::on_message(NodeId from, const Message& message) {
+  if (const auto* fetch = std::get_if<FetchArchive>(&message)) return respond(from, *fetch);
+  auto chunk = decode_chunk(std::get<Archived>(message).chunk);
+  if (!chunk)
+    return events_.on_warning(name_of(from) +
+                              " has sent an unusable part of its archive: " + chunk.error().what);
+  if (!chunk->table) {
+    if (job_) job_->on_chunk(from, *std::move(chunk));
+    return;
+  }
+  if (from != view_.sender) return;
+  if (view_.awaited > 0) senders_cut_ = std::move(chunk->cut);
+  if (chunk->table->index <= view_.table.index) return;
+  view_.table = *std::move(chunk->table);
+  needs_sweep_ = true;
+}
+
+void Cleaner::respond(NodeId to, const FetchArchive& fetch) {
+  ArchiveChunk chunk{.from = fetch.from, .to = fetch.from};
+  if (fetch.from == fetch.to) {
+    chunk.table = view_.table;
+    chunk.cut = manifest()->cut;
+  } else if (auto found = read(fetch.from, fetch.to)) {
+    chunk = *std::move(found);
+  }
+  events_.send(to, Archived{encode_chunk(chunk)});
+}
+
+Result<ArchiveChunk> Cleaner::read(Index from, Index to) {
+  return source_.read(*manifest(), view_.table, view_.settled, from, to);
+}
+
+// ---- choosing work
+
+bool Cleaner::step() {
+  if (job_) return continue_job();
+  if (!scanned_) {
+    source_.close();
+    return begin_work();
+  }
+  const auto is_done = source_.scan(*scanned_, manifest()->end);
+  if (is_done && !*is_done) return true;
+  // A damaged segment counts as live, and is packed with the help of other members when its turn comes.
+  unscannable_.insert(scanned_->header.number);
+  survey_.on_scanned(scanned_->header.number);
+  scanned_.reset();
+  needs_sweep_ = true;
+  return true;
+}
+
+bool Cleaner::begin_work() {
+  if (view_.keeps_archive && !prepare_archive()) return false;
+  const DiskLayout layout = survey();
+  if (!view_.keeps_archive) return scan_old_segment(layout);
+
+  // The segments leave the cleaner space for one file, or for less on a small disk (RT12).
+  const auto free = files_.folder().free_bytes();
+  const std::uint64_t capacity = free.value_or(0) + layout.bytes();
+  files_.leave_room_for_cleaner(std::min(options_.segment_bytes, capacity / 8));
+  is_short_ = view_.is_full || (free && *free < 3 * options_.segment_bytes + capacity / 10);
+
+  const CleaningRules rules(layout, options_.retention, options_.segment_bytes, is_short_);
+  return remove_dead_files(layout) || apply_cut(layout, rules) || begin_repair(layout) ||
+         begin_extension(layout, rules) || begin_rewrite(rules.files_to_rewrite()) ||
+         scan_old_segment(layout);
+}
+
+// Nothing may rely on a manifest before both copies have it (RT6).
+bool Cleaner::prepare_archive() {
+  if (!archive_.manifest() || !archive_.are_copies_equal()) {
+    if (is_resting(archive_end) || !commit(*manifest())) return false;
+  }
+  if (std::exchange(is_prepared_, true)) return true;
+  archive_.remove_unlisted();
+  files_.checkpoints().keep_some_for_the_base();
+  return true;
+}
+
+DiskLayout Cleaner::survey() {
+  const ManifestPtr current = manifest();
+  const Survey::Terms terms{*current, view_.table, view_.settled, view_.is_full};
+  if (needs_sweep_ && view_.now_ms >= next_sweep_ms_) {
+    DiskReport report = survey_.sweep(terms);
+    report.rewritten_bytes = rewritten_bytes_;
+    events_.on_report(std::make_shared<const DiskReport>(std::move(report)));
+    needs_sweep_ = false;
+    next_sweep_ms_ = view_.now_ms + 1 + survey_.rest_ms() / (is_short_ ? 10 : 1);
+  }
+  DiskLayout layout = survey_.layout(terms);
+  for (Extent& file : layout.files) file.is_resting = is_resting(file.id);
+  // If the log cannot be packed for long, its dead bytes must count, or the flags would be no limit.
+  const auto rest = rests_.find(archive_end);
+  for (Extent& segment : layout.segments)
+    segment.is_resting = rest != rests_.end() && rest->second.failures > doublings_max;
+  return layout;
+}
+
+bool Cleaner::remove_dead_files(const DiskLayout& layout) {
+  if (std::ranges::none_of(layout.files, &Extent::is_dead)) return false;
+  const ManifestPtr current = manifest();
+  Manifest next = *current;
+  next.files.clear();
+  for (std::size_t at = 0; at < layout.files.size(); ++at) {
+    if (!layout.files[at].is_dead()) next.files.push_back(current->files[at]);
+  }
+  next.cleaned_at = std::max(next.cleaned_at, view_.table.index);
+  return commit(std::move(next));
+}
+
+bool Cleaner::apply_cut(const DiskLayout& layout, const CleaningRules& rules) {
+  const ManifestPtr current = manifest();
+  const auto [count, uncounted_bytes] = rules.choose_cut(view_.agreed_ms);
+  // A member that has missed what the sender has dropped cannot keep older messages either (RT8).
+  const bool follows_sender = senders_cut_ && senders_cut_->index > std::max(view_.settled, current->end);
+  if (count == 0 && !follows_sender) return false;
+
+  Manifest next = *current;
+  if (follows_sender) next.cut.raise_to(*senders_cut_);
+  for (const PackedFile& file : std::span(current->files).first(std::min(count, current->files.size()))) {
+    // The table has to know the file's partitions, to tell which of them are spared.
+    if (file.to <= next.cut.index || file.to > view_.table.index) continue;
+    Cut cut{.index = file.to};
+    const Usage usage = PackedReader(files_.folder(), file).usage().value_or(Usage());
+    for (const UsageLine& line : usage.lines) {
+      if (!is_spared(view_.table, line.part)) cut.dropped.emplace_back(line.part, line.next);
+    }
+    next.cut.raise_to(cut);
+  }
+  if (count > layout.files.size())
+    cut_log(next, std::span(layout.segments).first(count - layout.files.size()), uncounted_bytes);
+  if (next.cut.index == current->cut.index) return false;
+  next_sweep_ms_ = 0;
+  return commit(std::move(next));
+}
+
+// A cut in the log takes its offsets from a checkpoint, so it needs to read no segment.
+void Cleaner::cut_log(Manifest& next, std::span<const Extent> segments, std::uint64_t uncounted_bytes) {
+  Retention retention = options_.retention;
+  if (retention.bytes > 0) retention.bytes += uncounted_bytes;
+  const std::vector<Index> checkpoints = checkpoints_upto(view_.settled);
+  const Index index = files_.map().base_to_choose(checkpoints, retention, view_.agreed_ms);
+  if (index <= std::max(next.cut.index, next.end)) {
+    const Index border = segments.back().to;
+    const auto nearest = std::ranges::lower_bound(checkpoints, border);
+    const bool has_one =
+        nearest != checkpoints.end() && files_.map().position_behind(*nearest) <=
+                                            files_.map().position_behind(border) + options_.segment_bytes;
+    if (!has_one) make_checkpoint_(border);
+    return;
+  }
+  files_.checkpoints().hold(index);
+  const auto checkpoint = open_checked(files_.folder(), files_.id(), index);
+  if (!checkpoint) return files_.checkpoints().forget(index);
+
+  Manifest emptied = manifest_after(checkpoint->snapshot());
+  if (std::ranges::any_of(view_.table.ranges, &state::LiveRange::is_spared)) {
+    std::erase_if(emptied.cut.dropped,
+                  [this](const auto& item) { return is_spared(view_.table, item.first); });
+    return next.cut.raise_to(emptied.cut);
+  }
+  // Compacted copies that an older state points to may be among what goes (RT9).
+  emptied.cleaned_at = std::max(next.cleaned_at, view_.table.index);
+  next = std::move(emptied);
+}
+
+bool Cleaner::begin_repair(const DiskLayout& layout) {
+  for (const auto& [id, what] : archive_.damage()) {
+    const auto file = std::ranges::find(layout.files, id, &Extent::id);
+    if (file == layout.files.end() || file->is_resting) continue;
+    if (!rests_.contains(id)) events_.on_warning(what + "; the file is being repaired");
+    return begin_rewrite({file, 1});
+  }
+  return false;
+}
+
+bool Cleaner::begin_rewrite(std::span<const Extent> files) {
+  if (files.empty()) return false;
+  job_ids_.clear();
+  for (const Extent& file : files) job_ids_.push_back(file.id);
+  job_.emplace(context_, files.front().from, files.back().to);
+  return true;
+}
+
+bool Cleaner::begin_extension(const DiskLayout& layout, const CleaningRules& rules) {
+  if (is_resting(archive_end)) return false;
+  const ManifestPtr current = manifest();
+  Index to = index_of(view_.base);
+  if (view_.awaited > current->end) {
+    // The sender's table and cut say what need not be copied.
+    if (!senders_cut_) return false;
+    to = view_.awaited;
+  } else if (to <= current->end) {
+    to = next_base(
+        rules.segments_to_pack(current->cut.index),
+        rules.is_pressed() || (!layout.segments.empty() && layout.segments.front().to <= current->cut.index));
+  }
+  if (to <= current->end) return false;
+  job_ids_ = {archive_end};
+  job_.emplace(context_, current->end, to);
+  return true;
+}
+
+// Returns the checkpoint up to which the next file should reach, or 0 if there is none yet. The base moves in
+// steps of about one file, so that packing needs little free space.
+Index Cleaner::next_base(std::span<const Extent> segments, bool is_pressed) {
+  if (segments.empty()) return 0;
+  const std::uint64_t checkpoint_bytes = files_.checkpoints().newest_bytes();
+  const std::uint64_t step_bytes = std::max(is_short_ ? 0 : options_.segment_bytes, 2 * checkpoint_bytes);
+  std::size_t last = 0;
+  for (std::uint64_t live = segments[0].live_bytes(); last + 1 < segments.size(); ++last) {
+    live += segments[last + 1].live_bytes();
+    if (live > step_bytes && (last + 1) * options_.segment_bytes >= 2 * checkpoint_bytes) break;
+  }
+
+  const LogMap& map = files_.map();
+  const std::uint64_t slack = is_pressed ? 0 : 2 * CheckpointKeeper::spacing_ratio * checkpoint_bytes;
+  const std::uint64_t limit =
+      options_.segment_bytes +
+      std::min(map.position_behind(segments[last].to) + slack, map.position_behind(segments.back().to));
+  Index chosen = 0;
+  for (const Index index : checkpoints_upto(view_.settled)) {
+    if (chosen >= segments[last].to || map.position_behind(index) > limit) break;
+    if (index >= segments.front().to) chosen = index;
+  }
+  if (chosen > 0) return files_.checkpoints().hold(chosen) ? chosen : 0;
+  if (segments.size() * options_.segment_bytes >= slack) make_checkpoint_(segments[last].to);
+  return 0;
+}
+
+bool Cleaner::scan_old_segment(const DiskLayout& layout) {
+  const auto unknown = std::ranges::find_if(layout.segments, [this](const Extent& segment) {
+    return !segment.is_known && !unscannable_.contains(segment.id);
+  });
+  if (unknown == layout.segments.end()) return false;
+  for (const SegmentPlace& place : files_.map().segments()) {
+    if (place.header.number == unknown->id) scanned_ = place;
+  }
+  return scanned_.has_value();
+}
+
+// ---- doing it
+
+bool Cleaner::continue_job() {
+  const Index before = job_->position();
+  const bool is_repair = archive_.damage().contains(job_ids_.front());
+  const auto state = job_->step();
+  if (state && *state != PackingJob::State::done) {
+    if (view_.awaited > 0 && job_->position() > before) events_.on_progress(manifest()->end);
+    return *state == PackingJob::State::working;
+  }
+  rewritten_bytes_ += job_->written_bytes();
+  job_.reset();
+  needs_sweep_ = true;
+  if (!state) {
+    on_failure(job_ids_, state.error());
+    return true;
+  }
+  if (is_repair) events_.on_notice(packed_name(job_ids_.front()) + " is repaired");
+  for (const std::uint64_t id : job_ids_) rests_.erase(id);
+  events_.on_progress(manifest()->end);
+  tell_base();
+  return true;
+}
+
+bool Cleaner::commit(Manifest next) {
+  if (const auto committed = archive_.commit(std::move(next)); !committed) {
+    on_failure(std::array{archive_end}, committed.error());
+    return false;
+  }
+  needs_sweep_ = true;
+  events_.on_progress(manifest()->end);
+  tell_base();
+  return true;
+}
+
+// The base follows the archive as far as that frees a segment (RT4).
+void Cleaner::tell_base() {
+  const ManifestPtr stored = archive_.manifest();
+  if (!stored || !archive_.are_copies_equal()) return;
+  const std::vector<Index> passed = checkpoints_upto(std::min(stored->end, view_.settled));
+  if (!passed.empty() && files_.map().frees_a_segment(passed.back())) events_.on_base_due(passed.back());
+}
+
+std::vector<Index> Cleaner::checkpoints_upto(Index last) const {
+  std::vector<Index> checkpoints = files_.checkpoints().all();
+  const Index base = files_.map().base().index;
+  std::erase_if(checkpoints, [=](Index index) { return index <= base || index > last; });
+  return checkpoints;
+}
+
+bool Cleaner::is_resting(std::uint64_t id) const {
+  const auto rest = rests_.find(id);
+  if (rest == rests_.end()) return false;
+  const unsigned doublings =
+      std::min(rest->second.failures - 1, is_urgent() ? urgent_doublings_max : doublings_max);
+  return view_.now_ms < rest->second.since_ms + (std::uint64_t{1'000} << doublings);
+}
+
+void Cleaner::on_failure(std::span<const std::uint64_t> ids, const Error& error) {
+  if (!rests_.contains(ids.front()))
+    events_.on_warning("old messages cannot be archived for now: " + error.what);
+  for (const std::uint64_t id : ids) rests_[id] = {view_.now_ms, rests_[id].failures + 1};
+}
+
+}  // namespace bellwether::storage

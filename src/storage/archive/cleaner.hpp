@@ -1,0 +1,93 @@
+// storage/archive/cleaner.hpp: makes this member's disk follow the live data, and keeps its archive complete
+// (docs/internals/retention.md). It makes all changes of the archive, one at a time.
+// Errors:  become warnings, and the work is retried after a rest.
+// Threads: one. The cleaner has no clock or thread of its own, so the simulator runs it as it is.
+#pragma once
+
+#include <functional>
+#include <map>
+#include <optional>
+#include <set>
+#include <span>
+
+#include "storage/archive/packing_job.hpp"
+#include "storage/archive/survey.hpp"
+
+namespace bellwether::storage {
+
+class Cleaner {
+ public:
+  // `make_checkpoint` asks for the checkpoint of an old entry, in the background.
+  Cleaner(LogFiles& files, LogOptions options, CleanerEvents events,
+          std::function<void(Index)> make_checkpoint);
+
+  // The runtime calls this function first, and then about once a second.
+  void on_view(CleanerView view);
+  // Takes one of Output::for_cleaner.
+  void on_message(NodeId from, const Message& message);
+  // Does about a chunk of work. Returns false if there is none until the next view or message.
+  bool step();
+
+  // Returns the live batches of at least one entry of (from, to], for another member or a backup.
+  Result<ArchiveChunk> read(Index from, Index to);
+
+  std::uint64_t read_bytes() const { return source_.read_bytes(); }
+  // Urgent work is not throttled (RT21).
+  bool is_urgent() const { return is_short_ || view_.awaited > 0; }
+
+ private:
+  struct Rest {
+    std::uint64_t since_ms = 0;
+    unsigned failures = 0;
+  };
+  // Rests are kept by the id of a packed file, or by this one for the work at the archive's end.
+  static constexpr std::uint64_t archive_end = 0;
+
+  ManifestPtr manifest() const;
+  void respond(NodeId to, const FetchArchive& fetch);
+  void borrow_table();
+  DiskLayout survey();
+  bool begin_work();
+  bool prepare_archive();
+  bool apply_cut(const DiskLayout& layout, const CleaningRules& rules);
+  void cut_log(Manifest& next, std::span<const Extent> segments, std::uint64_t uncounted_bytes);
+  bool remove_dead_files(const DiskLayout& layout);
+  bool begin_repair(const DiskLayout& layout);
+  bool begin_extension(const DiskLayout& layout, const CleaningRules& rules);
+  Index next_base(std::span<const Extent> segments, bool is_pressed);
+  bool begin_rewrite(std::span<const Extent> files);
+  bool scan_old_segment(const DiskLayout& layout);
+  bool continue_job();
+  bool commit(Manifest next);
+  void tell_base();
+  std::vector<Index> checkpoints_upto(Index last) const;
+  bool is_resting(std::uint64_t id) const;
+  void on_failure(std::span<const std::uint64_t> ids, const Error& error);
+
+  LogFiles& files_;
+  Archive& archive_;
+  const LogOptions options_;
+  const CleanerEvents events_;
+  const std::function<void(Index)> make_checkpoint_;
+  CleanerView view_;
+  BatchSource source_;
+  Survey survey_{files_, source_};
+  const PackingJob::Context context_{archive_, source_, view_, events_, options_};
+
+  std::optional<PackingJob> job_;
+  std::vector<std::uint64_t> job_ids_;
+  std::optional<SegmentPlace> scanned_;
+  std::set<std::uint64_t> unscannable_;
+  std::map<std::uint64_t, Rest> rests_;
+
+  bool is_prepared_ = false;
+  bool is_short_ = false;
+  bool needs_sweep_ = true;
+  std::uint64_t next_sweep_ms_ = 0;
+  std::uint64_t next_borrow_ms_ = 0;
+  // The awaited snapshot's sender has this cut.
+  std::optional<Cut> senders_cut_;
+  std::uint64_t rewritten_bytes_ = 0;
+};
+
+}  // namespace bellwether::storage

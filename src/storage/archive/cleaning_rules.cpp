@@ -1,0 +1,108 @@
+#include "storage/archive/cleaning_rules.hpp"
+
+#include <algorithm>
+
+namespace bellwether::storage {
+
+namespace {
+
+// Merging fewer small files would copy the same bytes too often.
+constexpr std::size_t small_files_max = 32;
+
+}  // namespace
+
+std::uint64_t DiskLayout::bytes() const {
+  std::uint64_t all = tail_bytes;
+  for (const auto* extents : {&files, &segments}) {
+    for (const Extent& extent : *extents) all += extent.bytes;
+  }
+  return all;
+}
+
+CleaningRules::CleaningRules(const DiskLayout& layout, const Retention& retention,
+                             std::uint64_t segment_bytes, bool is_short)
+    : layout_(layout), retention_(retention), segment_bytes_(segment_bytes), is_short_(is_short) {
+  std::uint64_t counted = layout.bytes();
+  for (const auto* extents : {&layout.files, &layout.segments}) {
+    for (const Extent& extent : *extents) counted -= extent.spared_bytes;
+  }
+  is_pressed_ = is_short || (retention.bytes > 0 && counted > retention.bytes);
+}
+
+bool CleaningRules::is_worth_it(std::uint64_t dead_bytes, std::uint64_t bytes) const {
+  return dead_bytes * (is_pressed_ ? 8 : 3) >= bytes;
+}
+
+std::size_t CleaningRules::segments_before_replay() const {
+  std::uint64_t replay_bytes = retention_.replay_bytes;
+  if (is_pressed_) replay_bytes = is_short_ ? 0 : std::min(replay_bytes, retention_.bytes / 4);
+  std::size_t count = layout_.segments.size();
+  for (std::uint64_t after = layout_.tail_bytes; count > 0 && after < replay_bytes;)
+    after += layout_.segments[--count].bytes;
+  return count;
+}
+
+// Dead bytes that cleaning will free do not count, so they go before any live message does.
+CleaningRules::Choice CleaningRules::choose_cut(std::uint64_t now_ms) const {
+  std::vector<Extent> all = layout_.files;
+  all.insert(all.end(), layout_.segments.begin(), layout_.segments.end());
+  Choice choice;
+  std::uint64_t after = layout_.bytes();
+  const auto uncounted = [this](const Extent& extent) {
+    const bool is_freed = !extent.is_resting && is_worth_it(extent.dead_bytes, extent.bytes);
+    return extent.spared_bytes + (is_freed ? extent.dead_bytes : 0);
+  };
+  for (const Extent& extent : all) choice.uncounted_bytes += uncounted(extent);
+  for (const Extent& extent : all) {
+    after -= extent.bytes;
+    const std::uint64_t uncounted_after = choice.uncounted_bytes - uncounted(extent);
+    if (!retention_.may_drop_before({0, extent.latest_ms}, after - uncounted_after, now_ms)) break;
+    choice = {choice.count + 1, uncounted_after};
+  }
+  return choice;
+}
+
+// The live batches of all older segments are copied, too. Without pressure, the dead bytes have to pay for that.
+std::span<const Extent> CleaningRules::segments_to_pack(Index cut) const {
+  const std::size_t old_enough = segments_before_replay();
+  std::size_t count = 0;
+  std::uint64_t dead_bytes = 0;
+  std::uint64_t bytes = 0;
+  for (std::size_t at = 0; at < layout_.segments.size(); ++at) {
+    const Extent& segment = layout_.segments[at];
+    dead_bytes += segment.dead_bytes;
+    bytes += segment.bytes;
+    const bool pays =
+        is_pressed_ ? is_worth_it(segment.dead_bytes, segment.bytes) : is_worth_it(dead_bytes, bytes);
+    if (segment.to > cut && !(pays && at < old_enough)) continue;
+    count = at + 1;
+    dead_bytes = bytes = 0;
+  }
+  return std::span(layout_.segments).first(count);
+}
+
+std::span<const Extent> CleaningRules::files_to_rewrite() const {
+  const std::vector<Extent>& files = layout_.files;
+  const std::uint64_t small_bytes = segment_bytes_ / 4;
+  for (std::size_t first = 0; first < files.size(); ++first) {
+    std::size_t count = 0;
+    std::uint64_t live_bytes = 0;
+    std::uint64_t bytes = 0;
+    for (std::size_t at = first; at < files.size(); ++at) {
+      const Extent& file = files[at];
+      if (file.is_resting || (file.bytes >= small_bytes && !is_worth_it(file.dead_bytes, file.bytes))) break;
+      // `--retain-age` deletes whole files, so a file must not span much of that age.
+      const bool spans_too_long = retention_.age_ms > 0 && files[first].first_ms > 0 &&
+                                  file.latest_ms > files[first].first_ms + retention_.age_ms / 8;
+      if (at > first && (live_bytes + file.live_bytes() > segment_bytes_ || spans_too_long)) break;
+      live_bytes += file.live_bytes();
+      bytes += file.bytes;
+      const bool merges = at > first && (live_bytes >= small_bytes || at - first >= small_files_max);
+      if (merges || is_worth_it(bytes - live_bytes, bytes)) count = at - first + 1;
+    }
+    if (count > 0) return std::span(files).subspan(first, count);
+  }
+  return {};
+}
+
+}  // namespace bellwether::storage

@@ -1,0 +1,77 @@
+// storage/archive/cleaning_rules.hpp: which files are worth cleaning, and where the node's retention flags cut
+// (docs/internals/retention.md, RT3, RT5 and RT11).
+// Threads: no state.
+#pragma once
+
+#include <cstdint>
+#include <span>
+#include <vector>
+
+#include "protocol/ids.hpp"
+#include "storage/retention.hpp"
+
+namespace bellwether::storage {
+
+// A packed file or a full segment, which stands for the entries (from, to].
+struct Extent {
+  std::uint64_t id = 0;
+  Index from = 0;
+  Index to = 0;
+  std::uint64_t bytes = 0;
+  std::uint64_t first_ms = 0;
+  std::uint64_t latest_ms = 0;
+
+  // Without its usage, all of an extent counts as live.
+  bool is_known = false;
+  std::uint64_t dead_bytes = 0;
+  // These live bytes belong to compacted topics.
+  std::uint64_t spared_bytes = 0;
+  // An attempt to rewrite the file has just failed.
+  bool is_resting = false;
+
+  bool is_dead() const { return dead_bytes == bytes; }
+  std::uint64_t live_bytes() const { return bytes - dead_bytes; }
+};
+
+struct DiskLayout {
+  std::vector<Extent> files;
+  // These are the decided segments after the archive's end.
+  std::vector<Extent> segments;
+  // The rest of the log has so many bytes.
+  std::uint64_t tail_bytes = 0;
+
+  std::uint64_t bytes() const;
+};
+
+class CleaningRules {
+ public:
+  struct Choice {
+    // The flags delete so many extents, counted through the files and then the segments.
+    std::size_t count = 0;
+    // The segments that stay have so many bytes that do not count for `--retain-bytes`.
+    std::uint64_t uncounted_bytes = 0;
+  };
+
+  CleaningRules(const DiskLayout& layout, const Retention& retention, std::uint64_t segment_bytes,
+                bool is_short);
+
+  // Returns true if space is short, or if the files exceed `--retain-bytes`.
+  bool is_pressed() const { return is_pressed_; }
+  Choice choose_cut(std::uint64_t now_ms) const;
+  // Returns the oldest segments, as many as the base should pass. Those up to the entry `cut` have to go.
+  std::span<const Extent> segments_to_pack(Index cut) const;
+  // Returns neighbours that should become one file, or none.
+  std::span<const Extent> files_to_rewrite() const;
+
+ private:
+  bool is_worth_it(std::uint64_t dead_bytes, std::uint64_t bytes) const;
+  std::size_t segments_before_replay() const;
+
+  const DiskLayout& layout_;
+  const Retention retention_;
+  const std::uint64_t segment_bytes_;
+  const bool is_short_;
+  bool is_pressed_;
+};
+
+}  // namespace bellwether::storage

@@ -1,0 +1,137 @@
+#include "storage/archive/packed_file.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include "storage/file_names.hpp"
+
+namespace bellwether::storage {
+
+namespace {
+
+void note_in_list(std::vector<BlockRef>& list, const BlockRef& block) {
+  if (list.empty() || list.back().position != block.position) return list.push_back(block);
+  list.back().end = block.end;
+  list.back().latest_ms = std::max(list.back().latest_ms, block.latest_ms);
+}
+
+}  // namespace
+
+std::string packed_name(std::uint64_t id) { return numbered_name(id, packed_suffix); }
+
+Result<void> PackedWriter::add(const StoredGroup& batch) {
+  if (!block_.bytes().empty() && block_.bytes().size() + batch.bytes.size() > block_bytes_) {
+    if (auto written = write_section(std::exchange(block_, {}).bytes()); !written) return written;
+  }
+  put_batch(block_, batch);
+  Listed& listed = parts_[batch.part];
+  listed.line.part = batch.part;
+  listed.line.add(batch.offset, batch.count, batch.bytes.size(), packed_header_bytes);
+  note_in_list(listed.blocks, {file_.bytes, batch.next(), batch.time_ms});
+  note_in_list(blocks_, {file_.bytes, batch.index, batch.time_ms});
+  file_.latest_ms = std::max(file_.latest_ms, batch.time_ms);
+  if (file_.first_ms == 0 && batch.copied_ms == 0) file_.first_ms = batch.time_ms;
+  return {};
+}
+
+state::NextOffsets PackedWriter::next_offsets() const {
+  state::NextOffsets offsets;
+  for (const auto& [part, listed] : parts_) offsets.emplace_back(part, listed.line.next);
+  return offsets;
+}
+
+Result<PackedFile> PackedWriter::finish(Index to) {
+  file_.to = to;
+  Result<void> written = write_section(block_.bytes());
+  file_.blocks_end = file_.bytes;
+  if (written) written = write_list(blocks_);
+  Usage usage{.from = file_.from, .to = to, .lines = {}};
+  for (const auto& [part, listed] : parts_) {
+    usage.lines.emplace_back(listed.line).list_at = file_.bytes;
+    if (written) written = write_list(listed.blocks);
+  }
+  file_.usage_at = file_.bytes;
+  if (written) written = write_section(encode_usage(usage));
+  if (written) written = staged_->sync();
+  if (!written) return tl::unexpected(std::move(written.error()));
+  staged_->disk().drop_cached();
+  return staged_->commit().map([this] { return file_; });
+}
+
+Result<void> PackedWriter::write_section(std::string_view body) {
+  if (!staged_) {
+    auto created = StagedFile::create(folder_, packed_name(file_.id));
+    if (!created) return tl::unexpected(std::move(created.error()));
+    staged_.emplace(*std::move(created));
+  }
+  const std::string section = seal_section(body, file_.seed + file_.bytes);
+  file_.bytes += section.size();
+  const Piece piece = piece_of(section);
+  return staged_->append({&piece, 1});
+}
+
+Result<void> PackedWriter::write_list(const std::vector<BlockRef>& blocks) {
+  FieldWriter out;
+  for (const BlockRef& block : blocks) out.put_all(block.position, block.end, block.latest_ms);
+  return write_section(out.bytes());
+}
+
+Result<Bytes> PackedReader::section(std::uint64_t position) {
+  if (!disk_) {
+    auto opened = folder_.open(packed_name(file_.id));
+    if (!opened) return tl::unexpected(std::move(opened.error()));
+    disk_ = *std::move(opened);
+  }
+  return read_section(*disk_, position, file_.seed + position);
+}
+
+Result<Usage> PackedReader::usage() { return section(file_.usage_at).and_then(decode_usage); }
+
+Result<std::vector<BlockRef>> PackedReader::list(std::uint64_t position) {
+  return section(position).map([](const Bytes& body) {
+    std::vector<BlockRef> blocks;
+    for (FieldReader in(body.span()); in.left() > 0;)
+      blocks.push_back({in.take<std::uint64_t>(), in.take<std::uint64_t>(), in.take<std::uint64_t>()});
+    return blocks;
+  });
+}
+
+Result<PackedReader::Block> PackedReader::block(std::uint64_t position) {
+  const auto body = section(position);
+  if (!body) return tl::unexpected(body.error());
+  FieldReader in(body->span());
+  auto batches = take_batches(in, *body);
+  if (!batches) return tl::unexpected(std::move(batches.error()));
+  return Block{*std::move(batches), body->size() + section_overhead_bytes};
+}
+
+Result<ArchiveChunk> PackedReader::read(Index from, Index to, std::size_t bytes_max) {
+  // Without the list, the blocks are read from the file's start.
+  std::uint64_t position = 0;
+  if (const auto blocks = list(file_.blocks_end)) {
+    const auto first = std::ranges::upper_bound(*blocks, from, {}, &BlockRef::end);
+    position = first == blocks->end() ? file_.blocks_end : first->position;
+  }
+  ArchiveChunk chunk{.from = from, .to = std::min(to, file_.to)};
+  for (std::size_t bytes = 0; position < file_.blocks_end;) {
+    auto next = block(position);
+    if (!next) {
+      // The damaged block may have more batches of the last entry.
+      chunk.to = chunk.batches.empty() ? from : chunk.batches.back().index - 1;
+      if (chunk.to == from) return tl::unexpected(std::move(next.error()));
+      std::erase_if(chunk.batches, [&](const StoredGroup& batch) { return batch.index > chunk.to; });
+      return chunk;
+    }
+    for (StoredGroup& batch : next->batches) {
+      if (batch.index > chunk.to) return chunk;
+      if (batch.index <= from) continue;
+      bytes += batch.bytes.size() + packed_header_bytes;
+      if (bytes >= bytes_max) chunk.to = batch.index;
+      chunk.batches.push_back(std::move(batch));
+    }
+    position += next->bytes;
+  }
+  return chunk;
+}
+
+}  // namespace bellwether::storage

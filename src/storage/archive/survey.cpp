@@ -1,0 +1,127 @@
+#include "storage/archive/survey.hpp"
+
+#include <algorithm>
+#include <utility>
+
+namespace bellwether::storage {
+
+namespace {
+
+std::uint64_t scaled(std::uint64_t bytes, std::uint64_t part, std::uint64_t whole) {
+  if (part >= whole) return bytes;
+  return static_cast<std::uint64_t>(static_cast<double>(bytes) * static_cast<double>(part) /
+                                    static_cast<double>(whole));
+}
+
+// Estimates the stored bytes of the line's offsets [first, next).
+std::uint64_t stored_between(const UsageLine& line, Offset first, Offset next) {
+  first = std::max(first, line.first);
+  next = std::min(next, line.next);
+  return first >= next
+             ? 0
+             : std::max<std::uint64_t>(scaled(line.stored_bytes, next - first, line.next - line.first), 1);
+}
+
+}  // namespace
+
+DiskLayout Survey::layout(const Terms& terms) {
+  DiskLayout layout;
+  const std::vector<SegmentPlace> segments = files_.map().segments();
+  std::size_t settled = 0;
+  while (settled + 1 < segments.size() && segments[settled + 1].before <= terms.settled) ++settled;
+  layout.tail_bytes = files_.map().durable_position() - segments[settled].header.start;
+
+  for (std::size_t at = settled; at-- > 0 && segments[at + 1].before > terms.manifest.end;) {
+    const SegmentPlace& place = segments[at];
+    const auto [known, is_new] =
+        segments_.try_emplace(place.header.number, Extent{.id = place.header.number,
+                                                          .from = place.before,
+                                                          .to = segments[at + 1].before,
+                                                          .bytes = place.header.bytes,
+                                                          .latest_ms = segments[at + 1].first.time_ms});
+    if (const auto usage = is_new ? source_.usage_of(place, terms.manifest.end) : std::nullopt)
+      measure(known->second, place.end - place.header.start, *usage, terms);
+    layout.segments.push_back(known->second);
+  }
+  for (auto file = terms.manifest.files.rbegin(); file != terms.manifest.files.rend(); ++file) {
+    const auto [known, is_new] = packed_.try_emplace(
+        file->id, Extent{file->id, file->from, file->to, file->bytes, file->first_ms, file->latest_ms});
+    if (is_new) {
+      const auto usage = PackedReader(files_.folder(), *file).usage();
+      if (usage) measure(known->second, 0, *usage, terms);
+      if (!usage) files_.archive().on_damage(file->id, usage.error().what);
+    }
+    layout.files.push_back(known->second);
+  }
+  std::ranges::reverse(layout.segments);
+  std::ranges::reverse(layout.files);
+  return layout;
+}
+
+// What a segment has used beyond its batches is dead. The rest of a file is shared out, so that a file in which
+// everything is live has no dead bytes.
+void Survey::measure(Extent& extent, std::uint64_t used_bytes, const Usage& usage, const Terms& terms) {
+  std::uint64_t stored = 0;
+  std::uint64_t live = 0;
+  std::uint64_t spared = 0;
+  for (const UsageLine& line : usage.lines) {
+    stored += line.stored_bytes;
+    std::uint64_t bytes =
+        stored_between(line, first_live(terms.table, terms.manifest.cut, line.part, usage.to), line.next);
+    if (bytes > 0 && !terms.counts_partly_dead) bytes = line.stored_bytes;
+    live += bytes;
+    const state::LiveRange* range = terms.table.find(line.part);
+    if (range != nullptr && range->is_spared) spared += bytes;
+  }
+  const std::uint64_t all = std::max(stored, used_bytes);
+  extent.is_known = true;
+  extent.dead_bytes =
+      extent.bytes - (live == 0 ? 0 : std::max<std::uint64_t>(scaled(extent.bytes, live, all), 1));
+  extent.spared_bytes = std::min(scaled(extent.bytes, spared, all), extent.live_bytes());
+  if (report_) add_to_report(usage, terms);
+}
+
+void Survey::add_to_report(const Usage& usage, const Terms& terms) {
+  lines_ += usage.lines.size();
+  for (const UsageLine& line : usage.lines) {
+    const state::LiveRange* range = terms.table.find(line.part);
+    if (range == nullptr) continue;
+    DiskReport::Partition& partition = report_->partitions[range->partition];
+    Met& met = met_.try_emplace(line.part, Met{.first = line.next}).first->second;
+    // The segment in which the archive ends has batches that are in the archive, too.
+    const Offset next = std::exchange(met.first, std::min(met.first, line.first));
+    partition.disk_bytes += line.stored_bytes;
+    partition.live_bytes +=
+        stored_between(line, first_live(terms.table, terms.manifest.cut, line.part, usage.to), next);
+    if (!range->retain_bytes || !usage.is_exact) continue;
+    met.bytes = line.next <= next ? met.bytes + line.bytes : std::max(met.bytes, line.bytes);
+    if (met.bytes < *range->retain_bytes) continue;
+    partition.trim_to = std::max(partition.trim_to, met.first);
+    partition.retain_bytes = *range->retain_bytes;
+  }
+}
+
+DiskReport Survey::sweep(const Terms& terms) {
+  packed_.clear();
+  segments_.clear();
+  lines_ = 0;
+  report_.emplace();
+  add_to_report(files_.map().newest_usage(), terms);
+  const DiskLayout found = layout(terms);
+  met_.clear();
+
+  DiskReport report = *std::exchange(report_, std::nullopt);
+  report.bytes = found.bytes();
+  for (const Extent& file : found.files) {
+    report.archive_bytes += file.bytes;
+    report.dead_bytes += file.dead_bytes;
+  }
+  for (const Extent& segment : found.segments) {
+    report.dead_bytes += segment.dead_bytes;
+    report.has_dead_segment = report.has_dead_segment || 3 * segment.dead_bytes >= segment.bytes;
+  }
+  report.damaged_files = files_.archive().damage().size();
+  return report;
+}
+
+}  // namespace bellwether::storage
