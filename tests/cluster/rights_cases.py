@@ -141,6 +141,9 @@ class Cases:
             **dict.fromkeys(("PUT /v1/agent/service/deregister/", "PUT /v1/agent/check/deregister/"), ending("other")),
             "PUT /v1/agent/service/register": ending("", {"Name": "other"}),
             "PUT /v1/agent/service/maintenance/": ending("job?enable=true"),
+            "PUT /v1/agent/maintenance": ending("?enable=false"),
+            **dict.fromkeys(("PUT /v1/catalog/register", "PUT /v1/catalog/deregister"),
+                            ending("", {"Node": "rds", "Address": "192.0.2.7"})),
             "PUT /v1/agent/check/register": ending("", {"Name": "other", "ServiceID": "job", "TTL": "1h"}),
             **{f"PUT /v1/agent/check/{verb}/": [Http(way, path + "runs") for way in ("PUT", "GET")]
                for verb in ("pass", "warn", "fail")},

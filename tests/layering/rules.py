@@ -40,7 +40,7 @@ FRONT_ENDS = {
     "api/dashboard": set(),
     "api/http": {"base", "access", "protocol", "codec", "records", "state", "transport", "settings", "tracing", "service",
                  "api/dashboard"},
-    "api/catalog": {"base", "protocol", "state", "transport", "service"},
+    "api/catalog": {"base", "protocol", "state", "transport", "service", "api/grpc"},
     "api/consul": {"base", "access", "protocol", "state", "transport", "settings", "service", "api/http", "api/catalog"},
     "api/grpc": {"base", "transport", "tracing"},
     "api/etcd": {"base", "access", "protocol", "state", "transport", "settings", "service", "api/http", "api/grpc"},

@@ -4,7 +4,10 @@
 #include <charconv>
 #include <initializer_list>
 #include <set>
+#include <span>
 #include <utility>
+
+#include "base/checksum.hpp"
 
 namespace bellwether::catalog {
 namespace {
@@ -15,6 +18,10 @@ constexpr std::string_view service_id_word = "service-id";
 constexpr std::string_view check_id_word = "check-id";
 constexpr std::string_view spelling_word = "spelling";
 constexpr std::string_view left_word = "left";
+constexpr std::string_view external_node_word = "external-node";
+constexpr std::string_view external_service_word = "external-service";
+constexpr std::string_view external_check_word = "external-check";
+constexpr std::uint64_t external_bit = std::uint64_t{1} << 63;
 
 // Every part stands behind a separator, so a key begins with one.
 std::string joined(std::initializer_list<std::string_view> parts) {
@@ -80,7 +87,20 @@ std::optional<Instance> instance_in(NodeId member, const KeyRecord& record) {
   return instance;
 }
 
+Place place_in_check_index(NodeId member, std::string_view value) {
+  const auto end = std::min(value.find(separator), value.size() - 1);
+  return {std::string(value.substr(0, end)), member, std::string(value.substr(end + 1))};
+}
+
+std::uint64_t checksum_of(std::string_view text) { return Checksum::of(std::as_bytes(std::span(text)), 0); }
+
 }  // namespace
+
+NodeId external_id_of(std::string_view node_name) {
+  return NodeId{checksum_of(in_small_letters(node_name)) | external_bit};
+}
+
+bool is_external(NodeId node) { return (number(node) & external_bit) != 0; }
 
 Health Instance::health() const {
   Health worst = Health::passing;
@@ -201,17 +221,39 @@ std::vector<Place> places_of_service(const state::Store& store, std::string_view
 std::vector<Place> places_of_check(const state::Store& store, std::string_view id) {
   std::vector<Place> places;
   store.keys().visit_present(keys_with_prefix(prefix_of({check_id_word, id})), [&](const auto& record) {
-    const std::string_view value = record->value;
-    const auto end = std::min(value.find(separator), value.size() - 1);
-    places.push_back({std::string(value.substr(0, end)), member_in(parts_of(record->key).back()),
-                      std::string(value.substr(end + 1))});
+    places.push_back(place_in_check_index(member_in(parts_of(record->key).back()), record->value));
     return true;
   });
   return places;
 }
 
+std::optional<Place> place_of_external_service(const state::Store& store, NodeId node, std::string_view id) {
+  const KeyRecord* record = store.keys().present(joined({external_service_word, text_of(node), id}));
+  if (record == nullptr) return std::nullopt;
+  return Place{record->value, node, std::string(id)};
+}
+
+std::optional<Place> place_of_external_check(const state::Store& store, NodeId node, std::string_view id) {
+  const KeyRecord* record = store.keys().present(joined({external_check_word, text_of(node), id}));
+  if (record == nullptr) return std::nullopt;
+  return place_in_check_index(node, record->value);
+}
+
+std::vector<Place> places_at_external_node(const state::Store& store, NodeId node, std::size_t count_max) {
+  std::vector<Place> places;
+  const KeyRange range = keys_with_prefix(prefix_of({external_service_word, text_of(node)}));
+  store.keys().visit_present(range, [&](const KeyRecordPtr& record) {
+    places.push_back({record->value, node, std::string(parts_of(record->key).back())});
+    return places.size() < count_max;
+  });
+  return places;
+}
+
+KeyRange range_of_external_nodes() { return keys_with_prefix(prefix_of({external_node_word})); }
+
 std::size_t count_services(const state::Store& store) {
-  return size_of(store, keys_with_prefix(prefix_of({service_id_word}))).records -
+  return size_of(store, keys_with_prefix(prefix_of({external_service_word}))).records +
+         size_of(store, keys_with_prefix(prefix_of({service_id_word}))).records -
          size_of(store, keys_with_prefix(prefix_of({service_id_word, ""}))).records;
 }
 
@@ -248,18 +290,38 @@ std::vector<NodeId> members_marked_failed(const state::Store& store) {
   return members;
 }
 
+const Instance& NodeRecords::of(NodeId node) const {
+  if (const auto known = cached_.find(node); known != cached_.end()) return known->second;
+  cached_.erase(cached_.lower_bound(NodeId{external_bit}), cached_.end());
+  Instance& instance = cached_[node] = find(store_, {{}, node, {}}).value_or(Instance());
+  for (CheckState& state : instance.states) {
+    if (!with_output_) state.finding.output.clear();
+  }
+  return instance;
+}
+
 std::map<std::string, Record> records_of(const Instance& instance) {
   const Service& service = instance.service;
   const std::string member = text_of(instance.member);
   std::map<std::string, Record> records;
   records[key_of(instance.place())] = {encoded(service)};
-  records[joined({service_id_word, service.id, member})] = {service.name};
+  if (!is_external(instance.member)) {
+    records[joined({service_id_word, service.id, member})] = {service.name};
+  } else if (!service.name.empty()) {
+    records[joined({external_service_word, member, service.id})] = {service.name};
+  } else {
+    Service node = service;
+    node.checks.clear();
+    records[joined({external_node_word, member})] = {std::to_string(checksum_of(encoded(node)))};
+  }
   if (const std::string small = in_small_letters(service.name); small != service.name)
     records[joined({spelling_word, small, service.name, member, service.id})] = {};
   for (std::size_t i = 0; i < service.checks.size(); ++i) {
     const Check& check = service.checks[i];
     const CheckState& state = instance.states[i];
-    records[joined({check_id_word, check.id, member})] = {service.name + separator + service.id};
+    const std::string index = is_external(instance.member) ? joined({external_check_word, member, check.id})
+                                                           : joined({check_id_word, check.id, member});
+    records[index] = {service.name + separator + service.id};
     if (check.kind == Check::Kind::ttl && state.session == no_session) continue;
     records[joined({service_word, service.name, member, service.id, check.id})] = {encoded(state.finding),
                                                                                    state.session};

@@ -10,11 +10,15 @@
 //   \0 service \0 \0 MEMBER                          none: the leader has marked the member as failed
 //   \0 spelling \0 name \0 NAME \0 MEMBER \0 ID      none: this instance's name has capital letters
 //   \0 left \0 ID \0 MEMBER                          none: the member had this service, and others still have it
+//   \0 external-node \0 MEMBER                       a checksum of the node's record without its checks
+//   \0 external-service \0 MEMBER \0 ID              NAME, in the place of service-id
+//   \0 external-check \0 MEMBER \0 CHECK             NAME \0 ID, in the place of check-id
 //
 // The finding of a check that clients report is held by a session with the check's TTL. The session deletes the finding at its
 // end, and a missing finding means critical. So nobody has to watch the time (docs/internals/services.md, SV4).
 //
-// The checks of a member itself belong to a service without name and id.
+// The checks of a member itself belong to a service without name and id. For an external node (SV7) that
+// service also has the address and the metadata, and MEMBER is external_id_of() its name.
 // Threads: any, as for a Store.
 #pragma once
 
@@ -24,6 +28,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "api/catalog/service.hpp"
@@ -38,6 +43,10 @@ namespace bellwether::catalog {
 
 // The sessions of checks have this name. Lists of sessions leave them out.
 constexpr std::string_view own_session_name{"\0check", 6};
+
+// Returns a hash of the name, whatever its case, above the id of any member.
+NodeId external_id_of(std::string_view node_name);
+bool is_external(NodeId node);
 
 // Where a service is registered.
 struct Place {
@@ -96,6 +105,12 @@ std::optional<Instance> find(const state::Store& store, const Place& place);
 // Ids are unique at a member only. Returns all places in the cluster.
 std::vector<Place> places_of_service(const state::Store& store, std::string_view id);
 std::vector<Place> places_of_check(const state::Store& store, std::string_view id);
+// The two functions above leave out external nodes, and these three are for them.
+std::optional<Place> place_of_external_service(const state::Store& store, NodeId node, std::string_view id);
+std::optional<Place> place_of_external_check(const state::Store& store, NodeId node, std::string_view id);
+std::vector<Place> places_at_external_node(const state::Store& store, NodeId node, std::size_t count_max);
+// Returns the range with one key for each external node, which changes with its address and metadata.
+KeyRange range_of_external_nodes();
 // The checks of the members themselves do not count.
 std::size_t count_services(const state::Store& store);
 
@@ -108,6 +123,20 @@ KeyRange range_of_leavings(std::string_view id);
 std::string key_of_failure(NodeId member);
 bool is_marked_failed(const state::Store& store, NodeId member);
 std::vector<NodeId> members_marked_failed(const state::Store& store);
+
+// Reads the nameless instances of nodes on demand, because there may be thousands of external nodes.
+class NodeRecords {
+ public:
+  NodeRecords(state::Store store, bool with_output) : store_(std::move(store)), with_output_(with_output) {}
+
+  // Returns an empty instance if the node has none. The result is valid until a call for another node.
+  const Instance& of(NodeId node) const;
+
+ private:
+  state::Store store_;
+  bool with_output_;
+  mutable std::map<NodeId, Instance> cached_;
+};
 
 // The records that stand for an instance.
 struct Record {

@@ -117,7 +117,7 @@ asio::awaitable<void> Checker::look(RunPointer run) {
   const auto self = shared_from_this();
   name_.begin();
   const std::shared_ptr<const Duty> duty = run->duty;
-  Finding finding = co_await probe(*duty->check, duty->vantage);
+  Finding finding = co_await probe(*duty->check, duty->vantage, service_.workers());
   name_.begin();
   --running_;
   run->is_running = false;

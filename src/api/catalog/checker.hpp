@@ -1,4 +1,4 @@
-// api/catalog/checker.hpp: runs the HTTP and TCP checks of the services that were registered at this member. The leader also runs
+// api/catalog/checker.hpp: runs the HTTP, TCP and gRPC checks of the services that were registered at this member. The leader also runs
 // those of members that have been silent for a while, so a working service outlives its member (docs/internals/services.md, SV3).
 // Threads: the I/O thread.
 #pragma once

@@ -59,8 +59,7 @@ Duties::News Duties::update(const state::Store& store, const Members& members) {
 void Duties::compare(Instance& instance, News& news) {
   for (std::size_t i = 0; i < instance.states.size() && news.size() < news_max; ++i) {
     Check& check = instance.service.checks[i];
-    const bool is_run_by_members = check.kind == Check::Kind::http || check.kind == Check::Kind::tcp;
-    if (!is_run_by_members && check.removes_after_ms == 0) continue;
+    if (!check.is_run_by_members() && check.removes_after_ms == 0) continue;
     DutyName name{key_of(instance.place()), check.id};
     auto& [known, is_still_there] = known_[name];
     is_still_there = true;
@@ -68,7 +67,7 @@ void Duties::compare(Instance& instance, News& news) {
               std::move(instance.states[i].finding), std::nullopt};
     const bool is_same_check = known && *known->check == check;
     if (is_same_check && known->last == duty.last && known->vantage == duty.vantage) continue;
-    if (is_run_by_members)
+    if (check.is_run_by_members())
       duty.first_after.emplace(random_number() % std::min(check.every_ms + 1, first_within_ms));
     duty.check = is_same_check ? known->check : std::make_shared<const Check>(std::move(check));
     known = std::make_shared<const Duty>(std::move(duty));

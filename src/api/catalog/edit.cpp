@@ -60,7 +60,7 @@ Edit::Edit(const Change& change, const state::Store& store)
 // The mark keeps a second deregistration at this member from the instances of others. It goes with the last of them.
 void Edit::note_leaving(const Instance& instance, const state::Store& store) {
   const std::string& id = instance.service.id;
-  if (id.empty()) return;
+  if (id.empty() || is_external(instance.member)) return;
   if (places_of_service(store, id).size() == 1) return add(command::Delete{range_of_leavings(id)});
   is_[key_of_leaving(instance.member, id)] = {};
 }

@@ -31,6 +31,25 @@ bool has_header(const Check& check, std::string_view name) {
   });
 }
 
+std::string_view scheme_of(std::string_view url) { return needs_tls(url) ? https_scheme : http_scheme; }
+
+// Resolves a reference against the URL of the request (RFC 3986, section 5.2).
+std::string resolved(std::string_view url, const HttpTarget& base, std::string reference) {
+  const std::string scheme(scheme_of(url));
+  if (reference.find(':') < reference.find_first_of("/?#")) return reference;
+  if (reference.starts_with("//")) return scheme + reference.substr(2);
+  const std::size_t query = std::min(reference.find_first_of("?#"), reference.size());
+  std::string path = base.path.substr(0, base.path.find('?'));
+  if (query > 0) path.erase(reference.starts_with('/') ? 0 : path.rfind('/') + 1);
+  for (std::size_t at = 0, end = 0; at < query; at = end + 1) {
+    end = std::min(reference.find('/', at), query);
+    const std::string_view segment = std::string_view(reference).substr(at, end - at);
+    if (segment == ".." && path.size() > 1) path.erase(path.rfind('/', path.size() - 2) + 1);
+    if (segment != "." && segment != "..") path.append(segment).append(end < query ? "/" : "");
+  }
+  return scheme + base.host + path + reference.substr(query);
+}
+
 }  // namespace
 
 bool needs_tls(std::string_view url) { return url.starts_with(https_scheme); }
@@ -39,13 +58,12 @@ tl::expected<HttpTarget, std::string> http_target_in(std::string_view url) {
   const auto refused = [&](std::string_view why) {
     return tl::unexpected("the URL " + std::string(url) + " of the check " + std::string(why));
   };
-  if (needs_tls(url))
-    return refused("needs TLS, which is not built; a TCP check can tell whether the port is open");
-  if (!url.starts_with(http_scheme)) return refused("does not begin with http://");
+  if (!url.starts_with(http_scheme) && !needs_tls(url))
+    return refused("does not begin with http:// or https://");
   const bool has_strange_letter = std::ranges::any_of(
       url, [](char letter) { return static_cast<unsigned char>(letter) <= ' ' || letter == '\x7f'; });
   if (has_strange_letter) return refused("has a space or a control character; write it percent-encoded");
-  const std::string_view rest = url.substr(http_scheme.size());
+  const std::string_view rest = url.substr(scheme_of(url).size());
   const std::string_view authority = rest.substr(0, rest.find_first_of("/?#"));
   if (authority.find('@') != std::string_view::npos)
     return refused("names a user; send the header Authorization instead");
@@ -54,7 +72,8 @@ tl::expected<HttpTarget, std::string> http_target_in(std::string_view url) {
   const bool has_port = !authority.ends_with(']') && authority.rfind(':') != std::string_view::npos;
   HttpTarget target;
   target.host = authority;
-  target.address = std::string(authority) + (has_port ? "" : ":80");
+  target.uses_tls = needs_tls(url);
+  target.address = std::string(authority) + (has_port ? "" : target.uses_tls ? ":443" : ":80");
   target.path = (path.starts_with('/') ? "" : "/") + std::string(path);
   if (!transport::parse_address(target.address)) return refused("names no host");
   return target;
@@ -63,6 +82,9 @@ tl::expected<HttpTarget, std::string> http_target_in(std::string_view url) {
 std::string why_not_possible(const Check& check) {
   if (check.kind == Check::Kind::tcp && !transport::parse_address(check.target))
     return "a TCP check needs HOST:PORT, and not \"" + check.target + "\"";
+  if (check.kind == Check::Kind::grpc &&
+      !transport::parse_address(check.target.substr(0, check.target.find('/'))))
+    return "a gRPC check needs HOST:PORT or HOST:PORT/SERVICE, and not \"" + check.target + "\"";
   if (check.kind != Check::Kind::http) return {};
   if (const auto target = http_target_in(check.target); !target) return target.error();
   if (!is_word(check.method)) return "the check's Method \"" + check.method + "\" is no method of HTTP";
@@ -70,6 +92,22 @@ std::string why_not_possible(const Check& check) {
     if (!is_word(name) || !is_one_line(value)) return "the check's header \"" + name + "\" cannot be sent";
   }
   return {};
+}
+
+Check redirected(Check check, int status, std::string_view location) {
+  const HttpTarget from = *http_target_in(check.target);
+  check.target = resolved(check.target, from, std::string(location));
+  if (status != 307 && status != 308) {
+    if (check.method != "HEAD") check.method = "GET";
+    check.body.clear();
+  }
+  // Headers may have credentials, which neither another host nor an unencrypted connection should see.
+  const auto to = http_target_in(check.target);
+  const auto host_in = [](const HttpTarget& target) {
+    return transport::parse_address(target.address)->host;
+  };
+  if (!to || host_in(*to) != host_in(from) || (from.uses_tls && !to->uses_tls)) check.headers.clear();
+  return check;
 }
 
 std::string http_request_of(const Check& check) {

@@ -15,6 +15,7 @@ struct HttpTarget {
   std::string address;  // HOST:PORT
   std::string host;     // as the URL writes it, for the header Host
   std::string path;     // with the query
+  bool uses_tls = false;
 };
 
 tl::expected<HttpTarget, std::string> http_target_in(std::string_view url);
@@ -24,6 +25,9 @@ std::string why_not_possible(const Check& check);
 
 // Returns the bytes of the check's request. The check is possible.
 std::string http_request_of(const Check& check);
+
+// Returns the check that follows a redirect with this status and Location header (RFC 9110, section 15.4).
+Check redirected(Check check, int status, std::string_view location);
 
 bool needs_tls(std::string_view url);
 

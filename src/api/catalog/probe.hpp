@@ -1,4 +1,4 @@
-// api/catalog/probe.hpp: looks once whether a service works, as an HTTP or TCP check says.
+// api/catalog/probe.hpp: looks once whether a service works, as an HTTP, TCP or gRPC check says.
 // Source:  https://developer.hashicorp.com/consul/docs/services/usage/checks
 // Threads: the one that runs the io_context.
 #pragma once
@@ -7,9 +7,12 @@
 #include <string>
 
 #include "api/catalog/service.hpp"
+#include "service/work_service.hpp"
 #include "transport/reach.hpp"
 
 namespace bellwether::catalog {
+
+constexpr int redirects_max = 10;
 
 struct Vantage {
   transport::Reach reach = transport::Reach::own;
@@ -21,6 +24,6 @@ struct Vantage {
 };
 
 // A target that cannot be reached makes the check critical, and the output says why.
-asio::awaitable<Finding> probe(Check check, Vantage vantage);
+asio::awaitable<Finding> probe(Check check, Vantage vantage, service::WorkService& workers);
 
 }  // namespace bellwether::catalog

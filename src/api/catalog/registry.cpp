@@ -5,6 +5,8 @@
 #include <string_view>
 #include <utility>
 
+#include "api/catalog/external.hpp"
+#include "api/catalog/http_target.hpp"
 #include "api/catalog/members.hpp"
 #include "base/random_name.hpp"
 #include "protocol/command.hpp"
@@ -130,6 +132,14 @@ Registry::Planned plan_to_remove(const state::Store&, std::vector<Instance> foun
   return Change{std::move(found), {}};
 }
 
+bool is_unknown_to_older_releases(const Registry::NewCheck& added) {
+  return added.check.kind == Check::Kind::grpc || needs_tls(added.check.target);
+}
+
+std::vector<Place> as_list(const std::optional<Place>& place) {
+  return place ? std::vector{*place} : std::vector<Place>();
+}
+
 // A report on a TTL check needs to know this much of the store.
 struct Reported {
   Place place;
@@ -154,6 +164,11 @@ std::optional<Reported> reported_in(const state::Store& store, std::vector<Insta
 }  // namespace
 
 void Registry::change(Task task, Done done) {
+  if (const auto outdated = task.needs_level_4 ? service_.store()->outdated_member() : std::nullopt)
+    return done(refused(ErrorCode::version,
+                        "node " + std::to_string(number(*outdated)) +
+                            " runs an older release, without HTTPS checks, gRPC checks and external services",
+                        "finish the upgrade first"));
   attempt(std::make_shared<const Task>(std::move(task)), std::move(done), tries_max);
 }
 
@@ -222,12 +237,13 @@ void Registry::add(Service service, std::vector<NewCheck> checks, bool replaces_
                    const GrantPtr& grant, Done done) {
   for (const NewCheck& check : checks | std::views::take(checks_max))
     done = after_first_report(check, std::move(done));
+  const bool needs_level_4 = std::ranges::any_of(checks, is_unknown_to_older_releases);
   auto places = [id = service.id](const state::Store& store) { return places_of_service(store, id); };
   auto plan = [members = members_of(service_), service = std::move(service), checks = std::move(checks),
                replaces_checks](const state::Store& store, std::vector<Instance> found) {
     return plan_to_add(store, std::move(found), members, service, checks, replaces_checks);
   };
-  change({grant, std::move(places), std::move(plan), size}, std::move(done));
+  change({grant, std::move(places), std::move(plan), size, needs_level_4}, std::move(done));
 }
 
 void Registry::remove(std::string service_id, bool is_forced, const GrantPtr& grant, Done done) {
@@ -241,6 +257,7 @@ void Registry::remove_at(const Place& place, Done done) {
 void Registry::add_check(std::string service_id, NewCheck check, Cost size, const GrantPtr& grant,
                          Done done) {
   done = after_first_report(check, std::move(done));
+  const bool needs_level_4 = is_unknown_to_older_releases(check);
   const bool is_of_member = service_id.empty();
   std::vector<NewCheck> checks;
   checks.push_back(std::move(check));
@@ -256,21 +273,65 @@ void Registry::add_check(std::string service_id, NewCheck check, Cost size, cons
     return Change{std::move(found), {std::move(next)}, std::move(new_sessions)};
   };
   change({grant, is_of_member ? just({{}, self(), {}}) : place_of_service(std::move(service_id)),
-          std::move(plan), size},
+          std::move(plan), size, needs_level_4},
          std::move(done));
 }
 
 void Registry::remove_check(const std::string& check_id, const GrantPtr& grant, Done done) {
+  remove_check_at(place_of_check(check_id), check_id, grant, std::move(done));
+}
+
+void Registry::remove_own_check(const std::string& check_id, const GrantPtr& grant, Done done) {
+  remove_check_at(just({{}, self(), {}}), check_id, grant, std::move(done));
+}
+
+void Registry::remove_check_at(Places places, const std::string& check_id, const GrantPtr& grant, Done done) {
   auto plan = [id = check_id](const state::Store&, const std::vector<Instance>& found) -> Planned {
     const auto at = found.empty() ? std::nullopt : found.front().place_of_check(id);
     if (!at) return std::nullopt;
     Change change{found, found};
     Instance& next = change.after.front();
     next.remove_check(*at);
-    if (next.service.name.empty() && next.states.empty()) change.after.clear();
+    if (next.service.name.empty() && next.states.empty() && !is_external(next.member)) change.after.clear();
     return std::optional(std::move(change));
   };
-  change({grant, place_of_check(check_id), std::move(plan)}, std::move(done));
+  change({grant, std::move(places), std::move(plan)}, std::move(done));
+}
+
+void Registry::add_external(External external, Cost size, const GrantPtr& grant, Done done) {
+  const auto shared = std::make_shared<const External>(std::move(external));
+  auto places = [shared](const state::Store& store) { return places_of_external(store, *shared); };
+  auto plan = [shared](const state::Store& store, const std::vector<Instance>& found) {
+    return plan_external(store, found, *shared);
+  };
+  change({.grant = grant, .places = places, .plan = plan, .brought = size, .needs_level_4 = true},
+         std::move(done));
+}
+
+void Registry::remove_external_service(NodeId node, const std::string& id, const GrantPtr& grant, Done done) {
+  auto places = [=](const state::Store& store) {
+    return as_list(place_of_external_service(store, node, id));
+  };
+  change({grant, std::move(places), plan_to_remove}, std::move(done));
+}
+
+void Registry::remove_external_check(NodeId node, const std::string& id, const GrantPtr& grant, Done done) {
+  auto places = [=](const state::Store& store) { return as_list(place_of_external_check(store, node, id)); };
+  remove_check_at(std::move(places), id, grant, std::move(done));
+}
+
+// Small transactions remove the services, and the last one the node. The removal repeats until it finds
+// nothing, so it also removes a service that was registered between a read and its transaction.
+void Registry::remove_external_node(NodeId node, const GrantPtr& grant, Done done) {
+  auto places = [node](const state::Store& store) {
+    constexpr std::size_t services_at_once = 16;
+    std::vector<Place> next = places_at_external_node(store, node, services_at_once);
+    if (next.size() < services_at_once) next.push_back({{}, node, {}});
+    return next;
+  };
+  change({grant, places, plan_to_remove}, [this, node, grant, done = std::move(done)](const auto& removed) {
+    removed&&* removed ? remove_external_node(node, grant, done) : done(removed);
+  });
 }
 
 Registry::Done Registry::after_first_report(const NewCheck& check, Done done) {

@@ -25,12 +25,25 @@ namespace bellwether::catalog {
 class Registry {
  public:
   static constexpr std::size_t services_max = 10'000;
+  static constexpr std::size_t external_nodes_max = 10'000;
   static constexpr std::size_t checks_max = 16;  // of one service
 
   // A check with what the client says about its health, if anything.
   struct NewCheck {
     Check check;
     std::optional<Finding> finding = {};
+  };
+  struct ExternalCheck {
+    // The id is empty for a check of the node.
+    std::string service_id;
+    NewCheck check;
+  };
+  struct External {
+    // This service has no name. It has the node's address and metadata.
+    Service node;
+    bool skips_node_update = false;
+    std::optional<Service> service;
+    std::vector<ExternalCheck> checks;
   };
   // Gets false if there is no such service or check.
   using Done = std::function<void(const tl::expected<bool, ErrorAnswer>&)>;
@@ -53,10 +66,18 @@ class Registry {
   void add_check(std::string service_id, NewCheck check, Cost size, const service::GrantPtr& grant,
                  Done done);
   void remove_check(const std::string& check_id, const service::GrantPtr& grant, Done done);
+  // Removes a check of this member itself, and never that of another member.
+  void remove_own_check(const std::string& check_id, const service::GrantPtr& grant, Done done);
   // A client says how a TTL check goes. That renews the check's session, and writes only what is news.
   void report(const std::string& check_id, Finding finding, const service::GrantPtr& grant, Done done);
   // A member has looked. Gets false if the check was changed or removed meanwhile.
   void note(const Place& place, std::shared_ptr<const Check> check, Finding finding, Done done);
+
+  // Adds or updates an external node with what the registration names, and keeps the rest (SV7).
+  void add_external(External external, Cost size, const service::GrantPtr& grant, Done done);
+  void remove_external_service(NodeId node, const std::string& id, const service::GrantPtr& grant, Done done);
+  void remove_external_check(NodeId node, const std::string& id, const service::GrantPtr& grant, Done done);
+  void remove_external_node(NodeId node, const service::GrantPtr& grant, Done done);
 
   const UnwrittenOutputs& unwritten_outputs() const { return unwritten_outputs_; }
 
@@ -71,6 +92,7 @@ class Registry {
     std::function<Planned(const state::Store&, std::vector<Instance> found)> plan;
     // The size of what the plan adds to them.
     Cost brought = {};
+    bool needs_level_4 = false;
   };
   using OnSession = std::function<void(const tl::expected<SessionId, ErrorAnswer>&)>;
 
@@ -79,6 +101,7 @@ class Registry {
   // Opens the new sessions of the edit from the one at `opened` on, and then runs its transaction.
   void write_edit(const std::shared_ptr<const Edit>& edit, std::size_t opened,
                   service::StoreService::OnOutcome done);
+  void remove_check_at(Places places, const std::string& check_id, const service::GrantPtr& grant, Done done);
   Places place_of_service(std::string id, bool is_forced = false) const;
   Places place_of_check(std::string id) const;
   static Places just(Place place);

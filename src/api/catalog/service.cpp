@@ -16,6 +16,8 @@ void visit_check(Archive& archive, AnyCheck& check) {
   archive(check.id, check.name, check.notes, check.kind, check.target, check.method, check.headers,
           check.body, check.every_ms, check.timeout_ms, check.failures_before_critical,
           check.successes_before_passing, check.removes_after_ms, check.client);
+  archive.additions(check.grpc_uses_tls, check.tls_skips_verify, check.tls_server_name,
+                    check.disables_redirects);
 }
 
 template <typename Archive, typename AnyService>
@@ -23,6 +25,7 @@ void visit_service(Archive& archive, AnyService& service) {
   archive(service.id, service.name, service.tags, service.address, service.port, service.meta,
           service.tagged_addresses, service.weight_passing, service.weight_warning, service.has_tag_override,
           service.checks);
+  archive.additions(service.external_node, service.external_uuid);
 }
 
 template <typename Archive, typename AnyFinding>
@@ -35,6 +38,13 @@ class Writing {
   template <typename... Fields>
   void operator()(const Fields&... fields) {
     (field(fields), ...);
+  }
+  template <typename... Fields>
+  void additions(const Fields&... fields) {
+    if (((fields == Fields()) && ...)) return;
+    Writing inner;
+    inner(fields...);
+    field(inner.take());
   }
   std::string take() { return out_.bytes(); }
 
@@ -67,6 +77,12 @@ class Reading {
   void operator()(Fields&... fields) {
     (field(fields), ...);
   }
+  // The copy of the reader yields zeros if there are no additions, and zeros are the defaults.
+  template <typename... Fields>
+  void additions(Fields&... fields) {
+    Reading inner(FieldReader(in_).take_long_view());
+    inner(fields...);
+  }
   bool is_sound() const { return is_sound_ && !in_.has_run_over(); }
 
  private:
@@ -79,7 +95,7 @@ class Reading {
   void field(std::uint64_t& number) { number = in_.take<std::uint64_t>(); }
   void field(bool& flag) { flag = in_.take<std::uint8_t>() != 0; }
   void field(Health& health) { choose(health, Health::critical); }
-  void field(Check::Kind& kind) { choose(kind, Check::Kind::maintenance); }
+  void field(Check::Kind& kind) { choose(kind, Check::Kind::external); }
   void field(std::string& text) { text = in_.take_long_view(); }
   void field(std::pair<std::string, std::string>& named) { (*this)(named.first, named.second); }
   void field(Check& check) {

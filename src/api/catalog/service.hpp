@@ -3,7 +3,7 @@
 //
 // Format, little-endian: u8 version (1), and the fields in the order of service.cpp. A text is a u32 length and its bytes, a list
 // a u32 count and its items, and a check a text that has the check's fields. A reader passes over what follows the fields that
-// it knows, so that a later release can add some.
+// it knows, so that a later release can add some. The additions of level 4 follow as one text, unless all have their defaults.
 // Errors:  bytes that no release writes are no service.
 // Threads: values.
 #pragma once
@@ -28,12 +28,14 @@ struct Check {
     http,         // a member asks a URL
     tcp,          // a member opens a connection
     maintenance,  // critical as long as the check is there
+    grpc,         // a member calls grpc.health.v1
+    external,     // keeps its registered status
   };
   std::string id;
   std::string name;
   std::string notes;
   Kind kind = Kind::ttl;
-  std::string target;  // a URL, or HOST:PORT
+  std::string target;  // a URL, or HOST:PORT[/SERVICE]
   std::string method;
   NamedTexts headers;
   std::string body;
@@ -47,7 +49,12 @@ struct Check {
   std::uint64_t removes_after_ms = 0;
   // The IP address of the client that has registered the check. It decides which hosts the check may reach.
   std::string client;
+  bool grpc_uses_tls = false;
+  bool tls_skips_verify = false;
+  std::string tls_server_name = {};
+  bool disables_redirects = false;
 
+  bool is_run_by_members() const { return kind == Kind::http || kind == Kind::tcp || kind == Kind::grpc; }
   friend bool operator==(const Check&, const Check&) = default;
 };
 
@@ -63,6 +70,9 @@ struct Service {
   std::uint64_t weight_warning = 1;
   bool has_tag_override = false;
   std::vector<Check> checks;
+  // These two are empty at a member. Only the record of the external node itself has the UUID.
+  std::string external_node = {};
+  std::string external_uuid = {};
 
   friend bool operator==(const Service&, const Service&) = default;
 };

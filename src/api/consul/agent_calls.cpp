@@ -12,6 +12,7 @@
 #include "api/http/cross_site.hpp"
 #include "api/http/query_names.hpp"
 #include "base/wall_clock.hpp"
+#include "settings/plain_text.hpp"
 
 namespace bellwether::consul {
 namespace {
@@ -20,27 +21,30 @@ using catalog::Finding;
 using catalog::Health;
 using http::Method;
 
-constexpr std::string_view agent_path = "/v1/agent/";
+constexpr std::string_view verbs_path = "/v1/";
 
 struct Verb {
-  // The path behind /v1/agent/. An id follows if this ends with a slash.
+  // The path behind /v1/. An id follows if this ends with a slash.
   std::string_view path;
   // Whether python-consul sends the call as a GET.
   bool may_be_get;
 };
-constexpr std::array<Verb, 9> verbs = {{{"service/register", false},
-                                        {"service/deregister/", true},
-                                        {"service/maintenance/", false},
-                                        {"check/register", false},
-                                        {"check/deregister/", true},
-                                        {"check/pass/", true},
-                                        {"check/warn/", true},
-                                        {"check/fail/", true},
-                                        {"check/update/", false}}};
+constexpr std::array<Verb, 12> verbs = {{{"agent/service/register", false},
+                                         {"agent/service/deregister/", true},
+                                         {"agent/service/maintenance/", false},
+                                         {"agent/check/register", false},
+                                         {"agent/check/deregister/", true},
+                                         {"agent/check/pass/", true},
+                                         {"agent/check/warn/", true},
+                                         {"agent/check/fail/", true},
+                                         {"agent/check/update/", false},
+                                         {"agent/maintenance", false},
+                                         {"catalog/register", false},
+                                         {"catalog/deregister", false}}};
 
 const Verb* verb_of(std::string_view path) {
-  if (!path.starts_with(agent_path)) return nullptr;
-  path.remove_prefix(agent_path.size());
+  if (!path.starts_with(verbs_path)) return nullptr;
+  path.remove_prefix(verbs_path.size());
   for (const Verb& verb : verbs) {
     const bool fits = verb.path.ends_with('/') ? path.starts_with(verb.path) : path == verb.path;
     if (fits) return &verb;
@@ -58,10 +62,16 @@ catalog::Registry::Done answered(Reply done, std::string missing) {
   };
 }
 
+catalog::Registry::Done answered_true(Reply done) {
+  return [done = std::move(done)](const auto& is_done) {
+    done(is_done ? json_response("true") : answer_error(is_done.error()));
+  };
+}
+
 std::optional<Health> health_of(std::string_view verb) {
-  if (verb == "check/pass/") return Health::passing;
-  if (verb == "check/warn/") return Health::warning;
-  if (verb == "check/fail/") return Health::critical;
+  if (verb == "agent/check/pass/") return Health::passing;
+  if (verb == "agent/check/warn/") return Health::warning;
+  if (verb == "agent/check/fail/") return Health::critical;
   return std::nullopt;
 }
 
@@ -80,19 +90,25 @@ void AgentCalls::answer(const http::Request& request, const http::Target& target
   }
   if (request.body().size() > body_bytes_max)
     return done(refuse(413, "the body has more than " + std::to_string(body_bytes_max) + " bytes"));
-  const std::string id = http::decoded(target.path.substr(agent_path.size() + verb.path.size()));
+  const std::string id = http::decoded(target.path.substr(verbs_path.size() + verb.path.size()));
   const service::GrantPtr& grant = request.grant;
   const std::string no_check = "Unknown check ID \"" + id + "\": there is no TTL check with this id";
-  if (verb.path == "service/register") {
+  if (verb.path == "agent/service/register") {
     register_service(request, target.query, std::move(done));
-  } else if (verb.path == "service/deregister/") {
+  } else if (verb.path == "agent/service/deregister/") {
     registry_.remove(id, http::query_value(target.query, "force").has_value(), grant,
                      answered(std::move(done), {}));
-  } else if (verb.path == "service/maintenance/") {
+  } else if (verb.path == "catalog/register") {
+    register_external(request, std::move(done));
+  } else if (verb.path == "catalog/deregister") {
+    deregister_external(request, std::move(done));
+  } else if (verb.path == "agent/service/maintenance/" && id.empty()) {
+    done(refuse(400, "Missing service ID"));
+  } else if (verb.path == "agent/service/maintenance/" || verb.path == "agent/maintenance") {
     maintain(id, target.query, grant, std::move(done));
-  } else if (verb.path == "check/register") {
+  } else if (verb.path == "agent/check/register") {
     register_check(request, std::move(done));
-  } else if (verb.path == "check/deregister/") {
+  } else if (verb.path == "agent/check/deregister/") {
     registry_.remove_check(id, grant, answered(std::move(done), {}));
   } else if (const auto health = health_of(verb.path)) {
     const std::string note = parameter(target.query, "note");
@@ -132,18 +148,45 @@ void AgentCalls::register_check(const http::Request& request, Reply done) {
   read_body(service_.workers(), request, read_check, std::move(add));
 }
 
+void AgentCalls::register_external(const http::Request& request, Reply done) {
+  auto add = [this, grant = request.grant, bytes = request.body().size(), done = std::move(done)](auto read) {
+    if (auto* refusal = std::get_if<http::Response>(&read)) return done(std::move(*refusal));
+    registry_.add_external(std::get<catalog::Registry::External>(std::move(read)), {.bytes = bytes}, grant,
+                           answered_true(done));
+  };
+  read_body(service_.workers(), request, read_external, std::move(add));
+}
+
+void AgentCalls::deregister_external(const http::Request& request, Reply done) {
+  auto remove = [this, grant = request.grant, done = std::move(done)](auto read) {
+    if (auto* refusal = std::get_if<http::Response>(&read)) return done(std::move(*refusal));
+    const auto& [node, service_id, check_id] = std::get<Deregistration>(read);
+    if (!service_id.empty())
+      return registry_.remove_external_service(node, service_id, grant, answered_true(done));
+    if (!check_id.empty()) return registry_.remove_external_check(node, check_id, grant, answered_true(done));
+    registry_.remove_external_node(node, grant, answered_true(done));
+  };
+  read_body(service_.workers(), request, read_deregistration, std::move(remove));
+}
+
 void AgentCalls::maintain(const std::string& service_id, std::string_view query,
                           const service::GrantPtr& grant, Reply done) {
-  const auto enable = http::query_value(query, "enable");
+  // python-consul sends True and False.
+  const std::string enable = settings::lower_case(parameter(query, "enable"));
   if (enable != "true" && enable != "false")
     return done(refuse(400, "Missing value for enable: it is true or false"));
   catalog::Check check;
-  check.id = "_service_maintenance:" + service_id;
+  const bool is_of_node = service_id.empty();
+  check.id = is_of_node ? "_node_maintenance" : "_service_maintenance:" + service_id;
+  if (enable == "false" && is_of_node)
+    return registry_.remove_own_check(check.id, grant, answered(std::move(done), {}));
   if (enable == "false") return registry_.remove_check(check.id, grant, answered(std::move(done), {}));
-  check.name = "Service Maintenance Mode";
+  check.name = is_of_node ? "Node Maintenance Mode" : "Service Maintenance Mode";
   check.kind = catalog::Check::Kind::maintenance;
   std::string reason = parameter(query, "reason");
-  if (reason.empty()) reason = "Maintenance mode is enabled for this service, but no reason was provided.";
+  if (reason.empty())
+    reason = std::string("Maintenance mode is enabled for this ") + (is_of_node ? "node" : "service") +
+             ", but no reason was provided.";
   check.notes = reason;
   registry_.add_check(service_id, {check, Finding{Health::critical, std::move(reason), wall_clock_ms()}}, {},
                       grant, answered(std::move(done), "Unknown service \"" + service_id + "\""));

@@ -1,6 +1,6 @@
 // api/consul/agent_calls.hpp: Consul's calls that register services and checks, remove them, and report on them. In Consul an agent
 // on each machine takes them; here every member does.
-// Source:  https://developer.hashicorp.com/consul/api-docs/agent/service and .../agent/check
+// Source:  https://developer.hashicorp.com/consul/api-docs/agent/service, .../agent/check and .../catalog
 // Threads: the I/O thread.
 #pragma once
 
@@ -30,6 +30,9 @@ class AgentCalls {
  private:
   void register_service(const http::Request& request, std::string_view query, Reply done);
   void register_check(const http::Request& request, Reply done);
+  void register_external(const http::Request& request, Reply done);
+  void deregister_external(const http::Request& request, Reply done);
+  // An empty id stands for this member.
   void maintain(const std::string& service_id, std::string_view query, const service::GrantPtr& grant,
                 Reply done);
 

@@ -26,10 +26,16 @@ class CatalogQuestion : public Question {
   }
   std::vector<KeyRange> ranges(const state::Store& store) const override {
     if (view_.reads == View::Reads::nothing) return {one_key("")};
+    if (view_.reads == View::Reads::nodes) return {catalog::range_of_external_nodes()};
     std::vector<KeyRange> ranges = listed(store);
+    if (view_.items == View::Items::catalog_entries || !view_.node_meta.empty())
+      ranges.push_back(catalog::range_of_external_nodes());
     if (view_.reads != View::Reads::all) ranges.push_back(catalog::range_of_spellings(view_.service));
     if (view_.reads == View::Reads::service_and_members) ranges.push_back(catalog::range_of_members());
     return ranges;
+  }
+  bool lists_members() const override {
+    return view_.reads == View::Reads::nodes || http::is_same_word(view_.service, own_service_name);
   }
   void take_along(service::Service& service) override {
     nodes_.emplace(service);
@@ -40,17 +46,18 @@ class CatalogQuestion : public Question {
     constexpr std::uint64_t filter_factor = 16;
     Cost cost = catalog::size_of(store, catalog::range_of_members());
     for (const KeyRange& range : listed(store)) cost += catalog::size_of(store, range);
-    cost.bytes *= (filter_.keeps_all() ? 1 : filter_factor) + view_.wanted_tags;
+    cost.bytes *= (filter_.keeps_all() ? 1 : filter_factor) + view_.wanted_tags + view_.node_meta.size();
     return cost;
   }
   Answer answer(const state::Store& store) const override {
-    return view_.tell({store, *nodes_, MemberHealth(store, *nodes_, with_output_), filter_, with_output_,
-                       unwritten_, listed(store)});
+    return view_.tell({store, nodes_->with_external(store), MemberHealth(store, *nodes_, with_output_),
+                       filter_, with_output_, unwritten_, listed(store), view_.node_meta});
   }
 
  private:
   std::vector<KeyRange> listed(const state::Store& store) const {
     if (view_.reads == View::Reads::nothing) return {};
+    if (view_.reads == View::Reads::nodes) return {catalog::range_of_members()};
     if (view_.reads == View::Reads::all) return {catalog::range_of_all()};
     return catalog::ranges_of_any_spelling(store, view_.service);
   }
@@ -65,11 +72,6 @@ class CatalogQuestion : public Question {
 
 std::variant<Filter, http::Response> filter_of(service::Service& service, const View& view,
                                                const http::Target& target) {
-  // No member has metadata. As in Consul, the calls about one member do not look for them.
-  const bool is_of_one_member = target.path.starts_with("/v1/agent/") ||
-                                target.path.starts_with("/v1/catalog/node/") ||
-                                target.path.starts_with("/v1/health/node/");
-  if (!is_of_one_member && !parameter(target.query, "node-meta").empty()) return Filter::keeping_nothing();
   const std::string text = parameter(target.query, "filter");
   if (text.empty()) return Filter();
   if (view.items == View::Items::none) return refuse_filter();

@@ -22,9 +22,6 @@ using Instances = std::vector<Instance>;
 using Items = View::Items;
 using Reads = View::Reads;
 
-// Consul's servers are a service of their own, and some tools look for it.
-constexpr std::string_view own_service_name = "consul";
-
 // Returns what follows `front`, decoded, or nullopt if the text begins with something else.
 std::optional<std::string> behind(std::string_view text, std::string_view front) {
   if (!text.starts_with(front) || text.size() == front.size()) return std::nullopt;
@@ -49,15 +46,6 @@ bool has_all(const std::vector<std::string>& tags, const std::vector<std::string
 
 bool is_true(std::optional<std::string_view> flag) { return flag && *flag != "false" && *flag != "0"; }
 
-Instance service_of(NodeId member, const Nodes& nodes) {
-  Instance instance;
-  instance.member = member;
-  instance.service.id = instance.service.name = own_service_name;
-  instance.service.port = nodes.port_of(member);
-  instance.created = instance.modified = 1;
-  return instance;
-}
-
 std::string health_entry(const Instance& instance, const Nodes& nodes, const std::string& checks) {
   return R"({"Node":)" + nodes.json_of(instance.member) + R"(,"Service":)" + service_json(instance) +
          R"(,"Checks":)" + checks + "}";
@@ -71,7 +59,9 @@ Fill fill_with(Sight sight, AddInstance add, AddMember add_member = {}) {
   return [sight = std::move(sight), add = std::move(add),
           add_member = std::move(add_member)](Piece& piece) mutable {
     if (const AddMember first = std::exchange(add_member, nullptr)) {
-      for (const MemberStatus& member : sight.nodes.all()) first(member.id, sight, piece);
+      for (const MemberStatus& member : sight.nodes.all()) {
+        if (sight.shows(member.id)) first(member.id, sight, piece);
+      }
     }
     return sight.take([&](const Instance& instance) {
       add(instance, sight, piece);
@@ -88,7 +78,7 @@ View list_of(Reads reads, Items items, AddInstance add, AddMember add_member = {
 
 View list_of_service(const std::string& name, Items items, const AddInstance& add) {
   const auto add_own = [add](NodeId member, const Sight& sight, Piece& piece) {
-    add(service_of(member, sight.nodes), sight, piece);
+    add(sight.nodes.own_service_of(member), sight, piece);
   };
   View view = list_of(items == Items::health_entries ? Reads::service_and_members : Reads::service, items,
                       add, http::is_same_word(name, own_service_name) ? AddMember(add_own) : nullptr);
@@ -199,6 +189,7 @@ std::optional<View> view_of_agent(std::string_view call, std::string_view query)
 // ---- /v1/catalog/: the services of all members, whatever their health
 
 bool is_kept(const Instance& instance, const Sight& sight) {
+  if (!sight.shows(instance.member)) return false;
   return sight.filter.keeps_all() || sight.filter.keeps(catalog_json(instance, sight.nodes));
 }
 
@@ -227,7 +218,7 @@ bool fill_with_tags(Sight& sight, Piece& piece) {
 View service_names() {
   return {Reads::all, Items::catalog_entries, [](Sight sight) {
             const auto is_shown = [&](const MemberStatus& member) {
-              return is_kept(service_of(member.id, sight.nodes), sight);
+              return is_kept(sight.nodes.own_service_of(member.id), sight);
             };
             bool lacks_own =
                 catalog::size_of(sight.store, catalog::range_of_name(own_service_name)).records == 0 &&
@@ -246,7 +237,7 @@ View node_with_services(const std::string& name) {
             if (!member) return json_response("null");
             const auto add_own = [member](NodeId one, const Sight& seen, Piece& piece) {
               if (one == member && !catalog::has_service(seen.store, one, own_service_name))
-                seen.add(piece, own_service_name, service_json(service_of(one, seen.nodes)));
+                seen.add(piece, own_service_name, service_json(seen.nodes.own_service_of(one)));
             };
             std::string front = R"({"Node":)" + sight.nodes.json_of(*member) + R"(,"Services":{)";
             return long_answer(std::move(front),
@@ -257,9 +248,13 @@ View node_with_services(const std::string& name) {
 std::optional<View> view_of_catalog(std::string_view call, std::string_view query) {
   if (call == "services") return service_names();
   if (call == "nodes") {
-    return list_of(Reads::nothing, Items::nodes, {}, [](NodeId member, const Sight& sight, Piece& piece) {
-      sight.add(piece, sight.nodes.json_of(member));
-    });
+    const auto add = [](NodeId node, const Sight& sight, Piece& piece) {
+      sight.add(piece, sight.nodes.json_of(node));
+    };
+    const auto add_external = [add](const Instance& record, const Sight& sight, Piece& piece) {
+      if (catalog::is_external(record.member)) add(record.member, sight, piece);
+    };
+    return list_of(Reads::nodes, Items::nodes, add_external, add);
   }
   if (const auto name = behind(call, "node/")) return node_with_services(*name);
   if (const auto name = behind(call, "service/")) {
@@ -320,11 +315,16 @@ std::optional<View> view_of_health(std::string_view call, std::string_view query
 
 }  // namespace
 
+bool Sight::shows(NodeId node) const {
+  return std::ranges::all_of(
+      node_meta, [&](const auto& wanted) { return std::ranges::count(nodes.meta_of(node), wanted) > 0; });
+}
+
 bool Sight::take(const std::function<bool(const Instance&)>& visit) {
   const auto show = [&](Instance& instance) {
     for (catalog::CheckState& state : instance.states)
       with_output ? unwritten.apply(state) : state.finding.output.clear();
-    return visit(instance);
+    return !shows(instance.member) || visit(instance);
   };
   return std::ranges::any_of(rest, [&](KeyRange& range) {
     if (catalog::take_instances(store, range, show)) return true;
@@ -346,12 +346,20 @@ std::optional<View> view_of(std::string_view path, std::string_view query) {
   if (path.starts_with(agent)) return view_of_agent(path.substr(agent.size()), query);
   auto view = path.starts_with(catalog) ? view_of_catalog(path.substr(catalog.size()), query)
                                         : view_of_health(path.substr(health.size()), query);
-  if (view) view->wanted_tags = values_of(query, "tag").size();
+  if (!view) return view;
+  view->wanted_tags = values_of(query, "tag").size();
+  // As in Consul, the calls about one node ignore node-meta.
+  if (path.starts_with("/v1/catalog/node/") || path.starts_with("/v1/health/node/")) return view;
+  for (const std::string& pair : values_of(query, "node-meta")) {
+    const std::string name = pair.substr(0, pair.find(':'));
+    if (!pair.empty())
+      view->node_meta.emplace_back(name, pair.substr(std::min(name.size() + 1, pair.size())));
+  }
   return view;
 }
 
 std::string sample_of(View::Items items, const Nodes& nodes) {
-  const Instance instance = service_of(nodes.self(), nodes);
+  const Instance instance = nodes.own_service_of(nodes.self());
   const std::string check = member_check_json(nodes.self(), Health::passing);
   switch (items) {
     case Items::services:

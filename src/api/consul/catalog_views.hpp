@@ -30,7 +30,10 @@ struct Sight {
   catalog::UnwrittenOutputs unwritten;
   // The instances of these ranges are still to be told.
   std::vector<KeyRange> rest;
+  catalog::NamedTexts node_meta;
 
+  // Returns whether the node has all of `node_meta`.
+  bool shows(NodeId node) const;
   // As catalog::take_instances().
   bool take(const std::function<bool(const catalog::Instance&)>& visit);
   // These add to the piece what the filter keeps.
@@ -39,7 +42,7 @@ struct Sight {
 };
 
 struct View {
-  enum class Reads : std::uint8_t { nothing, all, service, service_and_members };
+  enum class Reads : std::uint8_t { nothing, nodes, all, service, service_and_members };
   // Which items a filter is about.
   enum class Items : std::uint8_t {
     none,
@@ -58,6 +61,7 @@ struct View {
   std::string service = {};
   // Each of the tags that the client asks for is searched among those of each instance.
   std::size_t wanted_tags = 0;
+  catalog::NamedTexts node_meta = {};
 };
 
 // Returns nullopt if there is no such call.

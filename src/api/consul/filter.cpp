@@ -207,12 +207,6 @@ class ExpressionReader {
 
 }  // namespace
 
-Filter Filter::keeping_nothing() {
-  Filter filter;
-  filter.expression_ = std::make_shared<const Expression>();
-  return filter;
-}
-
 std::variant<Filter, http::Response> Filter::read(std::string_view text, const std::string& sample) {
   if (text.size() > bytes_max)
     return refuse(400, "a filter has at most " + std::to_string(bytes_max) + " bytes");

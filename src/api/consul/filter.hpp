@@ -24,7 +24,6 @@ class Filter {
 
   // This filter keeps everything.
   Filter() = default;
-  static Filter keeping_nothing();
   // `sample` is the JSON of an item with all fields, and with one item in each of its lists of objects.
   static std::variant<Filter, http::Response> read(std::string_view text, const std::string& sample);
 

@@ -1,5 +1,6 @@
 #include "api/consul/front_end.hpp"
 
+#include <algorithm>
 #include <string>
 #include <utility>
 #include <variant>
@@ -224,10 +225,24 @@ http::Response FrontEnd::self() {
   writer.number("SessionTTLMin",
                 static_cast<std::uint64_t>(std::chrono::nanoseconds(sessions_.ttl_min()).count()));
   writer.word("Version", "1.15.0").close_object();
-  writer.raw("Member", nodes.member_json_of(nodes.self()))
-      .raw("Stats", "{}")
-      .raw("Meta", "{}")
+  writer.raw("Member", nodes.member_json_of(nodes.self()));
+  const MemberStatus* member = nodes.find(nodes.self());
+  const auto leading = std::ranges::find(nodes.all(), true, &MemberStatus::leads);
+  writer.open_object("Stats").open_object("consul").word("server", "true").word("known_datacenters", "1");
+  writer.word("leader", member != nullptr && member->leads ? "true" : "false");
+  writer.text("leader_addr", leading == nodes.all().end() ? "" : leading->address)
+      .close_object()
       .close_object();
+  // A Nomad client warns about each of these settings that it does not find. The port -1 means "disabled".
+  writer.open_object("DebugConfig")
+      .flag("ConnectEnabled", false)
+      .raw("GRPCPort", "-1")
+      .raw("GRPCTLSPort", "-1");
+  writer.raw("DNSPort", dns_ ? std::to_string(dns_->port) : "-1").open_list("DNSAddrs");
+  for (const char* scheme : {"tcp://", "udp://"}) {
+    if (dns_) writer.item(scheme + transport::to_string(*dns_));
+  }
+  writer.close_list().close_object().raw("Meta", "{}").close_object();
   return json_response(text_of(writer));
 }
 

@@ -11,6 +11,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 
 #include "access/grant.hpp"
 #include "api/consul/agent_calls.hpp"
@@ -22,6 +23,7 @@
 #include "api/http/front_end.hpp"
 #include "protocol/command.hpp"
 #include "service/service.hpp"
+#include "transport/address.hpp"
 
 namespace bellwether::consul {
 
@@ -30,9 +32,10 @@ class FrontEnd : public http::FrontEnd {
   static constexpr std::size_t key_bytes_max = 8 * 1024;
   static constexpr std::size_t value_bytes_max = 512 * 1024;
 
-  // `ttl_min`: no session may promise to renew more often.
-  FrontEnd(service::Service& service, std::chrono::milliseconds ttl_min)
-      : service_(service), sessions_(service, ttl_min), agent_(service) {}
+  // `ttl_min`: no session may promise to renew more often. `dns` is where this node answers DNS, if it does.
+  FrontEnd(service::Service& service, std::chrono::milliseconds ttl_min,
+           std::optional<transport::HostAndPort> dns = {})
+      : service_(service), sessions_(service, ttl_min), agent_(service), dns_(std::move(dns)) {}
 
   bool has(std::string_view path) const override;
   std::shared_ptr<void> answer(const http::Request& request, asio::any_io_executor executor,
@@ -58,6 +61,7 @@ class FrontEnd : public http::FrontEnd {
   const CallNames names_;
   SessionCalls sessions_;
   AgentCalls agent_;
+  const std::optional<transport::HostAndPort> dns_;
 };
 
 }  // namespace bellwether::consul

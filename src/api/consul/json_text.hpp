@@ -5,6 +5,7 @@
 #include <string>
 #include <string_view>
 #include <utility>
+#include <vector>
 
 #include "protocol/json_writer.hpp"
 
@@ -51,5 +52,11 @@ class JsonMap {
  private:
   std::string text_ = "{";
 };
+
+inline std::string json_of_texts(const std::vector<std::pair<std::string, std::string>>& texts) {
+  JsonMap map;
+  for (const auto& [name, value] : texts) map.add(name, json_string(value));
+  return map.take();
+}
 
 }  // namespace bellwether::consul

@@ -3,7 +3,6 @@
 // Threads: a value.
 #pragma once
 
-#include <map>
 #include <string>
 #include <vector>
 
@@ -28,11 +27,10 @@ class MemberHealth {
  private:
   // A service that has a check of its own does not depend on its member being alive.
   bool fails_with_member(const catalog::Instance& instance) const;
-  const catalog::Instance& checks_at(NodeId member) const;
 
   std::vector<NodeId> alive_;
   // The checks that clients have put on the members.
-  std::map<NodeId, catalog::Instance> checks_;
+  catalog::NodeRecords checks_;
 };
 
 }  // namespace bellwether::consul

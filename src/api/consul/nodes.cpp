@@ -11,9 +11,25 @@ namespace bellwether::consul {
 
 std::string name_of_node(NodeId id) { return "node-" + std::to_string(number(id)); }
 
+std::string name_of_node(const catalog::Instance& instance) {
+  return catalog::is_external(instance.member) ? instance.service.external_node
+                                               : name_of_node(instance.member);
+}
+
 Nodes::Nodes(service::Service& service) {
   Packet answer = service.status();
   if (auto* status = std::get_if<StatusAnswer>(&answer)) status_ = std::move(*status);
+}
+
+Nodes Nodes::with_external(const state::Store& store) const {
+  Nodes nodes = *this;
+  nodes.records_.emplace(store, false);
+  return nodes;
+}
+
+const catalog::Instance& Nodes::external(NodeId id) const {
+  static const catalog::Instance none;
+  return records_ && catalog::is_external(id) ? records_->of(id) : none;
 }
 
 const MemberStatus* Nodes::find(NodeId id) const {
@@ -25,16 +41,20 @@ std::optional<NodeId> Nodes::named(std::string_view name) const {
   const auto member = std::ranges::find_if(status_.members, [&](const MemberStatus& one) {
     return http::is_same_word(name_of_node(one.id), name);
   });
-  return member == status_.members.end() ? std::nullopt : std::optional(member->id);
+  const NodeId id =
+      member != status_.members.end() ? member->id : external(catalog::external_id_of(name)).member;
+  return id == nobody ? std::nullopt : std::optional(id);
 }
 
 transport::HostAndPort Nodes::address_of(NodeId id) const {
+  if (catalog::is_external(id)) return {external(id).service.address, 0};
   const MemberStatus* member = find(id);
   return member == nullptr ? transport::HostAndPort()
                            : transport::parse_address(member->address).value_or(transport::HostAndPort());
 }
 
 std::string Nodes::uuid_of(NodeId id) const {
+  if (catalog::is_external(id)) return external(id).service.external_uuid;
   constexpr std::size_t member_digits = 8;
   constexpr std::size_t cluster_digits = 24;
   std::string uuid(member_digits, '0');
@@ -47,13 +67,29 @@ std::string Nodes::uuid_of(NodeId id) const {
   return uuid;
 }
 
+std::string Nodes::tagged_addresses_json_of(NodeId id) const {
+  const std::string& registered = external(id).service.tagged_addresses;
+  return registered.empty() ? json_of_texts({{"lan", host_of(id)}, {"wan", host_of(id)}}) : registered;
+}
+
+catalog::Instance Nodes::own_service_of(NodeId id) const {
+  catalog::Instance instance;
+  instance.member = id;
+  instance.service.id = instance.service.name = own_service_name;
+  instance.service.port = port_of(id);
+  instance.created = instance.modified = 1;
+  return instance;
+}
+
 std::string Nodes::json_of(NodeId id) const {
-  const std::string host = host_of(id);
+  const catalog::Instance& record = external(id);
   JsonWriter writer;
-  writer.open_object().word("ID", uuid_of(id)).word("Node", name_of_node(id)).text("Address", host);
-  writer.word("Datacenter", "dc1");
-  writer.open_object("TaggedAddresses").text("lan", host).text("wan", host).close_object();
-  writer.raw("Meta", "{}").number("CreateIndex", 1).number("ModifyIndex", 1).close_object();
+  writer.open_object().text("ID", uuid_of(id));
+  writer.text("Node", catalog::is_external(id) ? record.service.external_node : name_of_node(id));
+  writer.text("Address", host_of(id)).word("Datacenter", "dc1");
+  writer.raw("TaggedAddresses", tagged_addresses_json_of(id)).raw("Meta", json_of_texts(meta_of(id)));
+  writer.number("CreateIndex", std::max<Revision>(record.created, 1));
+  writer.number("ModifyIndex", std::max<Revision>(record.modified, 1)).close_object();
   return text_of(writer);
 }
 
@@ -64,7 +100,8 @@ std::string Nodes::member_json_of(NodeId id) const {
   const MemberStatus* member = find(id);
   JsonWriter writer;
   writer.open_object().word("Name", name_of_node(id)).text("Addr", host_of(id)).number("Port", port_of(id));
-  writer.raw("Tags", R"({"role":"consul","dc":"dc1"})");
+  // Nomad takes what precedes the colon in `build` for the version, and derives the features from it.
+  writer.raw("Tags", R"({"role":"consul","dc":"dc1","segment":"","build":"1.15.0:bellwether","vsn":"2"})");
   writer.number("Status", member != nullptr && hears(*member) ? alive : failed);
   writer.number("ProtocolMin", 1).number("ProtocolMax", 5).number("ProtocolCur", 2);
   writer.number("DelegateMin", 2).number("DelegateMax", 5).number("DelegateCur", 4).close_object();

@@ -16,7 +16,6 @@ struct MissingCalls {
 };
 
 constexpr std::string_view by_ctl = "members come and go by bellwetherctl";
-constexpr std::string_view by_agent = "register services by /v1/agent/service/register";
 constexpr std::string_view no_mesh = "there is no service mesh";
 constexpr std::string_view by_tokens = "bellwetherctl makes the tokens of a closed cluster";
 constexpr std::string_view by_metrics =
@@ -30,18 +29,14 @@ constexpr auto missing_calls = std::to_array<MissingCalls>({
     {"/v1/agent/host", by_metrics},
     {"/v1/agent/join", by_ctl},
     {"/v1/agent/leave", by_ctl},
-    {"/v1/agent/maintenance",
-     "a service can be in maintenance, and a failed check of a member takes out all its services"},
     {"/v1/agent/metrics", by_metrics},
     {"/v1/agent/monitor", by_metrics},
     {"/v1/agent/reload", "a node reads its settings when it starts"},
     {"/v1/agent/token", by_tokens},
     {"/v1/agent/version", by_metrics},
     {"/v1/catalog/connect", no_mesh},
-    {"/v1/catalog/deregister", by_agent},
     {"/v1/catalog/gateway-services", no_mesh},
     {"/v1/catalog/node-services", "/v1/catalog/node/NODE lists the services of a member"},
-    {"/v1/catalog/register", by_agent},
     {"/v1/config", no_mesh},
     {"/v1/connect", no_mesh},
     {"/v1/coordinate", "/v1/members tells how long the way to each member takes"},

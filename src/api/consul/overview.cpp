@@ -46,7 +46,8 @@ std::string service_at_a_glance(const catalog::Instance& instance, const Nodes& 
                                 const MemberHealth& health, bool with_output) {
   JsonWriter writer;
   writer.open_object().text("name", instance.service.name).text("id", instance.service.id);
-  writer.number("member", number(instance.member)).text("address", address_of(instance, nodes));
+  writer.number("member", number(catalog::is_external(instance.member) ? nobody : instance.member))
+      .text("address", address_of(instance, nodes));
   writer.word("health", name_of(health.of(instance))).open_list("problems");
   for (const std::string& problem : health.problems_of(instance)) {
     if (with_output) writer.item(problem.substr(0, shown_bytes_max));
@@ -109,8 +110,9 @@ void answer_overview(service::Service& service, const http::Target& target, cons
   };
   auto look = [is_of_services, limit = limit_in(target.query), nodes = Nodes(service),
                grant](const state::Store& store) {
-    Answer answer = is_of_services ? services(store, nodes, limit, service::may_see_outputs(grant))
-                                   : locks(store, limit, grant);
+    Answer answer = is_of_services
+                        ? services(store, nodes.with_external(store), limit, service::may_see_outputs(grant))
+                        : locks(store, limit, grant);
     if (answer.rest) answer.source = store;
     return answer;
   };

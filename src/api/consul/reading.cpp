@@ -13,6 +13,8 @@
 namespace bellwether::consul {
 namespace {
 
+constexpr std::chrono::milliseconds members_polled_every{500};
+
 // Queries that began together end apart.
 std::chrono::nanoseconds with_random_part(std::chrono::nanoseconds wait) {
   const auto part = static_cast<std::uint64_t>(wait.count()) / 16 + 1;
@@ -55,6 +57,12 @@ class Reading : public std::enable_shared_from_this<Reading> {
 
  private:
   void wait(const std::vector<KeyRange>& ranges);
+  void set_timer(std::chrono::steady_clock::time_point end);
+  void look_again();
+  // Returns what the membership adds to the index. Both parts only grow, and are the same at all members.
+  Revision members_index() const {
+    return question_->lists_members() ? service_.store()->members_changed_at() : 0;
+  }
 
   service::Service& service_;
   const std::shared_ptr<Question> question_;
@@ -68,8 +76,9 @@ class Reading : public std::enable_shared_from_this<Reading> {
 };
 
 void Reading::look(Freshness freshness) {
-  auto unchanged_ranges = [question = question_, known = manner_.index](const state::Store& store) {
-    return question->index(store) <= known ? question->ranges(store) : std::vector<KeyRange>();
+  auto unchanged_ranges = [question = question_, known = manner_.index,
+                           members = members_index()](const state::Store& store) {
+    return question->index(store) + members <= known ? question->ranges(store) : std::vector<KeyRange>();
   };
   auto judge = [self = shared_from_this()](const auto& unchanged) {
     if (!self->done_) return;
@@ -85,29 +94,37 @@ void Reading::look(Freshness freshness) {
 // needs no further round to the leader.
 void Reading::wait(const std::vector<KeyRange>& ranges) {
   if (!watches_.empty()) return;
-  const auto look_again = [weak = weak_from_this()] {
-    const auto self = weak.lock();
-    if (!self) return;
-    const StepName waker = StepName::current();
-    self->name_.begin();
-    self->look(Freshness::present);
-    waker.begin();
+  const auto changed = [weak = weak_from_this()] {
+    if (const auto self = weak.lock()) self->look_again();
   };
-  for (const KeyRange& range : ranges) watches_.push_back(service_.store()->watch(range, grant_, look_again));
-  timer_.expires_after(with_random_part(manner_.wait));
-  timer_.async_wait([weak = weak_from_this(), look_again](const std::error_code& error) {
+  for (const KeyRange& range : ranges) watches_.push_back(service_.store()->watch(range, grant_, changed));
+  set_timer(std::chrono::steady_clock::now() + with_random_part(manner_.wait));
+}
+
+void Reading::set_timer(std::chrono::steady_clock::time_point end) {
+  const auto next_poll = std::chrono::steady_clock::now() + members_polled_every;
+  timer_.expires_at(question_->lists_members() ? std::min(next_poll, end) : end);
+  timer_.async_wait([weak = weak_from_this(), end](const std::error_code& error) {
     const auto self = weak.lock();
-    if (error || !self) return;
-    self->is_late_ = true;
-    look_again();
+    if (error || !self || !self->done_) return;
+    self->is_late_ = self->timer_.expiry() == end;
+    if (!self->is_late_) self->set_timer(end);
+    self->look_again();
   });
+}
+
+void Reading::look_again() {
+  const StepName waker = StepName::current();
+  name_.begin();
+  look(Freshness::present);
+  waker.begin();
 }
 
 void Reading::answer(Freshness freshness) {
   watches_.clear();
   timer_.cancel();
-  auto make = [question = question_](const state::Store& store) {
-    std::pair made(question->answer(store), question->index(store));
+  auto make = [question = question_, members = members_index()](const state::Store& store) {
+    std::pair made(question->answer(store), question->index(store) + members);
     if (made.first.rest) made.first.source = store;
     return made;
   };

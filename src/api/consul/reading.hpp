@@ -26,6 +26,8 @@ class Question {
   virtual std::vector<KeyRange> ranges(const state::Store& store) const = 0;
   // Returns the greatest index of the ranges, unless the question knows better.
   virtual Revision index(const state::Store& store) const;
+  // Returns true if the answer also changes with the membership, which is not in the store (SV8).
+  virtual bool lists_members() const { return false; }
   // Copies what the answer needs beside the store. This is called once, right before size() and answer().
   virtual void take_along(service::Service&) {}
   virtual Cost size(const state::Store& store) const = 0;

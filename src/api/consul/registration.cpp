@@ -8,6 +8,7 @@
 
 #include "api/catalog/http_target.hpp"
 #include "api/consul/json_fields.hpp"
+#include "api/consul/json_text.hpp"
 #include "api/consul/kv_query.hpp"
 #include "api/consul/service_json.hpp"
 #include "base/json_bounds.hpp"
@@ -30,6 +31,8 @@ constexpr milliseconds removal_min = std::chrono::minutes(1);
 constexpr milliseconds longest = std::chrono::hours(24 * 365);  // a clock has to reach the end of it
 constexpr milliseconds usual_timeout{10'000};
 constexpr std::size_t name_bytes_max = 512;
+constexpr std::size_t node_meta_bytes_max = 8 * 1024;
+constexpr std::size_t external_checks_max = 32;
 // A service may have as many tags, and a check as many headers, as fit into the body.
 constexpr std::size_t registered_values_max = JsonBounds::any;
 
@@ -66,6 +69,20 @@ class ObjectReader {
     if (name.size() > name_bytes_max)
       complain(std::string(field) + " is longer than " + std::to_string(name_bytes_max) + " bytes");
     return name;
+  }
+  bool flag(const char* name) const {
+    const Json* value = find(name);
+    return value != nullptr && *value == true;
+  }
+  catalog::NamedTexts named_texts(const char* name) const {
+    catalog::NamedTexts texts;
+    const Json* all = find_object(name);
+    if (all == nullptr) return texts;
+    for (const auto& [key, value] : all->items()) {
+      if (!value.is_string()) return complain(std::string(name) + " \"" + key + "\" is no text"), texts;
+      texts.emplace_back(key, value.get<std::string>());
+    }
+    return texts;
   }
   std::uint64_t number(const char* name, std::uint64_t otherwise) const {
     const Json* value = find(name);
@@ -131,37 +148,42 @@ catalog::NamedTexts headers_in(const ObjectReader& fields) {
 }
 
 void read_kind(const ObjectReader& fields, Check& check) {
-  for (const char* name : {"Args", "Script", "DockerContainerID", "GRPC", "AliasNode", "AliasService", "UDP",
-                           "H2PING", "OSService"}) {
+  for (const char* name :
+       {"Args", "Script", "DockerContainerID", "AliasNode", "AliasService", "UDP", "H2PING", "OSService"}) {
     if (const Json* value = fields.find(name); value != nullptr && !value->empty() && *value != "")
       return fields.complain(
-          std::string("checks with ") + name + " are not built; there are TTL, HTTP and TCP", 501);
+          std::string("checks with ") + name + " are not built; there are TTL, HTTP, TCP and GRPC", 501);
   }
   const std::string url = fields.text("HTTP");
   const std::string address = fields.text("TCP");
+  const std::string grpc = fields.text("GRPC");
+  check.target = url + address + grpc;
   const std::uint64_t ttl =
-      url.empty() && address.empty() ? fields.ms("TTL", ttl_min) : fields.ms_unless_zero("TTL", ttl_min);
-  if ((ttl > 0) + !url.empty() + !address.empty() != 1)
-    return fields.complain("Invalid check: it needs one of TTL, HTTP and TCP");
+      check.target.empty() ? fields.ms("TTL", ttl_min) : fields.ms_unless_zero("TTL", ttl_min);
+  if ((ttl > 0) + !url.empty() + !address.empty() + !grpc.empty() != 1)
+    return fields.complain("Invalid check: it needs one of TTL, HTTP, TCP and GRPC");
   if (ttl > 0) {
     if (fields.ms_unless_zero("Interval", interval_min) > 0)
       fields.complain("Invalid check: Interval and TTL cannot both be specified");
     check.every_ms = ttl;
     return;
   }
-  check.kind = url.empty() ? Check::Kind::tcp : Check::Kind::http;
-  check.target = url.empty() ? address : url;
+  check.kind = !url.empty() ? Check::Kind::http : grpc.empty() ? Check::Kind::tcp : Check::Kind::grpc;
+  check.grpc_uses_tls = fields.flag("GRPCUseTLS");
+  check.tls_skips_verify = fields.flag("TLSSkipVerify");
+  check.tls_server_name = fields.name("TLSServerName");
+  check.disables_redirects = fields.flag("DisableRedirects");
   check.method = fields.text("Method");
   if (check.method.empty()) check.method = "GET";
   check.headers = headers_in(fields);
   check.body = fields.text("Body");
   check.every_ms = fields.ms("Interval", interval_min);
-  if (check.every_ms == 0) return fields.complain("Invalid check: Interval must be set for HTTP and TCP");
+  if (check.every_ms == 0)
+    return fields.complain("Invalid check: Interval must be set for HTTP, TCP and GRPC");
   check.timeout_ms = fields.ms_unless_zero("Timeout", milliseconds(1));
   if (check.timeout_ms == 0)
     check.timeout_ms = std::min(check.every_ms, static_cast<std::uint64_t>(usual_timeout.count()));
-  if (const std::string why = catalog::why_not_possible(check); !why.empty())
-    fields.complain(why, catalog::needs_tls(url) ? 501 : 400);
+  if (const std::string why = catalog::why_not_possible(check); !why.empty()) fields.complain(why);
 }
 
 catalog::Registry::NewCheck check_in(const ObjectReader& fields) {
@@ -215,16 +237,10 @@ void refuse_mesh(const ObjectReader& fields) {
     fields.complain("proxies of the service mesh are not built", 501);
 }
 
-}  // namespace
-
-std::variant<ServiceRegistration, http::Response> read_service(std::string_view body) {
-  Json object;
-  if (auto refusal = parse_body(body, object, registered_values_max)) return *std::move(refusal);
-  std::optional<http::Response> complaint;
-  const ObjectReader fields(object, complaint);
-  ServiceRegistration read;
-  catalog::Service& service = read.service;
-  service.name = fields.name("Name");
+catalog::Service service_in(const ObjectReader& fields, const char* name_field,
+                            std::optional<http::Response>& complaint) {
+  catalog::Service service;
+  service.name = fields.name(name_field);
   service.id = fields.name("ID");
   if (service.id.empty()) service.id = service.name;
   if (service.name.empty()) fields.complain("Missing service name");
@@ -233,14 +249,8 @@ std::variant<ServiceRegistration, http::Response> read_service(std::string_view 
   if (service.address == "0.0.0.0" || service.address == "::" || service.address == "[::]")
     fields.complain("Invalid service address: nobody can connect to " + service.address);
   service.port = fields.number("Port", 0);
-  service.has_tag_override =
-      fields.find("EnableTagOverride") != nullptr && *fields.find("EnableTagOverride") == true;
-  if (const Json* meta = fields.find_object("Meta"); meta != nullptr) {
-    for (const auto& [name, value] : meta->items()) {
-      if (!value.is_string()) fields.complain("Meta \"" + name + "\" is no text");
-      if (value.is_string()) service.meta.emplace_back(name, value.get<std::string>());
-    }
-  }
+  service.has_tag_override = fields.flag("EnableTagOverride");
+  service.meta = fields.named_texts("Meta");
   if (const Json* tagged = fields.find_object("TaggedAddresses"); tagged != nullptr)
     service.tagged_addresses = tagged_addresses_in(*tagged);
   if (const Json* weights = fields.find("Weights"); weights != nullptr) {
@@ -249,7 +259,62 @@ std::variant<ServiceRegistration, http::Response> read_service(std::string_view 
     service.weight_warning = inner.number("Warning", 1);
   }
   refuse_mesh(fields);
-  read.checks = checks_in(fields, service, complaint);
+  return service;
+}
+
+// The names of members are reserved, including those of members that may join later.
+std::string external_name_in(const ObjectReader& fields) {
+  constexpr std::string_view prefix = "node-";
+  std::string name = fields.name("Node");
+  if (name.empty()) fields.complain("Must provide node");
+  if (http::is_same_word(name.substr(0, prefix.size()), prefix) &&
+      name.find_first_not_of("0123456789", prefix.size()) == std::string::npos)
+    fields.complain(
+        "the name " + name +
+        " is reserved for a member: choose another Node, or use /v1/agent/service at that member");
+  if (const std::string dc = fields.text("Datacenter"); !dc.empty() && dc != "dc1")
+    fields.complain("No path to datacenter: there is one, dc1", 500);
+  return name;
+}
+
+catalog::Service external_node_in(const ObjectReader& fields) {
+  catalog::Service node;
+  node.external_node = external_name_in(fields);
+  node.external_uuid = fields.name("ID");
+  node.address = fields.name("Address");
+  node.meta = fields.named_texts("NodeMeta");
+  node.tagged_addresses = json_of_texts(fields.named_texts("TaggedAddresses"));
+  if (json_of_texts(node.meta).size() + node.tagged_addresses.size() > node_meta_bytes_max)
+    fields.complain("NodeMeta and TaggedAddresses have more than " + std::to_string(node_meta_bytes_max) +
+                    " bytes together");
+  return node;
+}
+
+void add_external_check(const ObjectReader& fields, std::vector<catalog::Registry::ExternalCheck>& checks) {
+  Check check;
+  check.kind = Check::Kind::external;
+  check.name = fields.name("Name");
+  check.id = fields.name("CheckID");
+  if (check.id.empty()) check.id = check.name;
+  if (check.id.empty()) fields.complain("Missing check name");
+  check.notes = fields.text("Notes");
+  std::erase_if(checks, [&](const auto& earlier) { return earlier.check.check.id == check.id; });
+  if (checks.size() == external_checks_max)
+    return fields.complain("a registration has at most " + std::to_string(external_checks_max) +
+                           " checks: send several");
+  checks.push_back({fields.name("ServiceID"), {std::move(check), finding_in(fields)}});
+}
+
+}  // namespace
+
+std::variant<ServiceRegistration, http::Response> read_service(std::string_view body) {
+  Json object;
+  if (auto refusal = parse_body(body, object, registered_values_max)) return *std::move(refusal);
+  std::optional<http::Response> complaint;
+  const ObjectReader fields(object, complaint);
+  ServiceRegistration read;
+  read.service = service_in(fields, "Name", complaint);
+  read.checks = checks_in(fields, read.service, complaint);
   if (complaint) return *std::move(complaint);
   return read;
 }
@@ -268,6 +333,37 @@ std::variant<CheckRegistration, http::Response> read_check(std::string_view body
   if (check.name.empty()) check.name = fields.name("Name");
   if (check.name.empty()) fields.complain("Missing check name");
   if (check.id.empty()) check.id = check.name;
+  if (complaint) return *std::move(complaint);
+  return read;
+}
+
+std::variant<catalog::Registry::External, http::Response> read_external(std::string_view body) {
+  Json object;
+  if (auto refusal = parse_body(body, object)) return *std::move(refusal);
+  std::optional<http::Response> complaint;
+  const ObjectReader fields(object, complaint);
+  catalog::Registry::External read;
+  read.node = external_node_in(fields);
+  read.skips_node_update = fields.flag("SkipNodeUpdate");
+  if (read.node.address.empty() && !read.skips_node_update)
+    fields.complain("Must provide address if SkipNodeUpdate is not set");
+  if (const Json* service = fields.find_object("Service"))
+    read.service = service_in(ObjectReader(*service, complaint), "Service", complaint);
+  if (const Json* check = fields.find_object("Check")) add_external_check({*check, complaint}, read.checks);
+  if (const Json* checks = fields.find("Checks")) {
+    for (const Json& check : *checks) add_external_check({check, complaint}, read.checks);
+  }
+  if (complaint) return *std::move(complaint);
+  return read;
+}
+
+std::variant<Deregistration, http::Response> read_deregistration(std::string_view body) {
+  Json object;
+  if (auto refusal = parse_body(body, object)) return *std::move(refusal);
+  std::optional<http::Response> complaint;
+  const ObjectReader fields(object, complaint);
+  Deregistration read{catalog::external_id_of(external_name_in(fields)), fields.name("ServiceID"),
+                      fields.name("CheckID")};
   if (complaint) return *std::move(complaint);
   return read;
 }

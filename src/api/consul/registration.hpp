@@ -27,6 +27,15 @@ struct CheckRegistration {
 };
 std::variant<CheckRegistration, http::Response> read_check(std::string_view body);
 
+// These two read the bodies of /v1/catalog/register and /deregister.
+std::variant<catalog::Registry::External, http::Response> read_external(std::string_view body);
+struct Deregistration {
+  NodeId node = nobody;
+  std::string service_id;
+  std::string check_id;
+};
+std::variant<Deregistration, http::Response> read_deregistration(std::string_view body);
+
 // {"Status":"passing","Output":"…"}
 std::variant<catalog::Finding, http::Response> read_report(std::string_view body);
 

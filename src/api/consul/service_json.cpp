@@ -20,12 +20,6 @@ std::string tags_json(const catalog::Service& service) {
   return tags.take();
 }
 
-std::string meta_json(const catalog::Service& service) {
-  JsonMap meta;
-  for (const auto& [name, value] : service.meta) meta.add(name, json_string(value));
-  return meta.take();
-}
-
 std::string weights_json(const catalog::Service& service) {
   JsonWriter writer;
   writer.open_object().number("Passing", service.weight_passing).number("Warning", service.weight_warning);
@@ -38,12 +32,12 @@ std::string_view tagged_addresses_json(const catalog::Service& service) {
 }
 
 std::string_view name_of(Check::Kind kind) {
-  constexpr std::array<std::string_view, 4> names = {"ttl", "http", "tcp", "maintenance"};
+  constexpr std::array<std::string_view, 6> names = {"ttl", "http", "tcp", "maintenance", "grpc", ""};
   return names[static_cast<std::size_t>(kind)];
 }
 
 struct ShownCheck {
-  NodeId member = nobody;
+  std::string node;
   std::string_view id;
   std::string_view name;
   std::string_view status;
@@ -57,10 +51,7 @@ struct ShownCheck {
 
 std::string shown_json(const ShownCheck& check) {
   JsonWriter writer;
-  writer.open_object()
-      .word("Node", name_of_node(check.member))
-      .text("CheckID", check.id)
-      .text("Name", check.name);
+  writer.open_object().text("Node", check.node).text("CheckID", check.id).text("Name", check.name);
   writer.word("Status", check.status).text("Notes", check.notes).text("Output", check.output);
   writer.text("ServiceID", check.service == nullptr ? "" : check.service->id);
   writer.text("ServiceName", check.service == nullptr ? "" : check.service->name);
@@ -84,7 +75,9 @@ std::string service_json(const Instance& instance) {
   const catalog::Service& service = instance.service;
   JsonWriter writer;
   writer.open_object().text("ID", service.id).text("Service", service.name).raw("Tags", tags_json(service));
-  writer.raw("Meta", meta_json(service)).number("Port", service.port).text("Address", service.address);
+  writer.raw("Meta", json_of_texts(service.meta))
+      .number("Port", service.port)
+      .text("Address", service.address);
   writer.raw("TaggedAddresses", tagged_addresses_json(service)).raw("Weights", weights_json(service));
   writer.flag("EnableTagOverride", service.has_tag_override);
   writer.number("CreateIndex", instance.created).number("ModifyIndex", instance.modified).close_object();
@@ -101,17 +94,14 @@ std::string catalog_json(const Instance& instance, const Nodes& nodes) {
   const catalog::Service& service = instance.service;
   const std::string host = nodes.host_of(instance.member);
   JsonWriter writer;
-  writer.open_object().word("ID", nodes.uuid_of(instance.member)).word("Node", name_of_node(instance.member));
+  writer.open_object().text("ID", nodes.uuid_of(instance.member)).text("Node", name_of_node(instance));
   writer.text("Address", host).word("Datacenter", "dc1");
-  writer.open_object("TaggedAddresses")
-      .text("lan", host)
-      .text("wan", host)
-      .close_object()
-      .raw("NodeMeta", "{}");
+  writer.raw("TaggedAddresses", nodes.tagged_addresses_json_of(instance.member));
+  writer.raw("NodeMeta", json_of_texts(nodes.meta_of(instance.member)));
   writer.word("ServiceKind", "").text("ServiceID", service.id).text("ServiceName", service.name);
   writer.raw("ServiceTags", tags_json(service)).text("ServiceAddress", service.address);
   writer.raw("ServiceTaggedAddresses", tagged_addresses_json(service));
-  writer.raw("ServiceWeights", weights_json(service)).raw("ServiceMeta", meta_json(service));
+  writer.raw("ServiceWeights", weights_json(service)).raw("ServiceMeta", json_of_texts(service.meta));
   writer.number("ServicePort", service.port).flag("ServiceEnableTagOverride", service.has_tag_override);
   writer.number("CreateIndex", instance.created).number("ModifyIndex", instance.modified).close_object();
   return text_of(writer);
@@ -120,7 +110,7 @@ std::string catalog_json(const Instance& instance, const Nodes& nodes) {
 std::string check_json(const Instance& instance, std::size_t at) {
   const Check& check = instance.service.checks[at];
   const catalog::CheckState& state = instance.states[at];
-  return shown_json({.member = instance.member,
+  return shown_json({.node = name_of_node(instance),
                      .id = check.id,
                      .name = check.name,
                      .status = name_of(state.finding.health),
@@ -133,7 +123,7 @@ std::string check_json(const Instance& instance, std::size_t at) {
 }
 
 std::string member_check_json(NodeId member, catalog::Health health) {
-  return shown_json({.member = member,
+  return shown_json({.node = name_of_node(member),
                      .id = "serfHealth",
                      .name = "Serf Health Status",
                      .status = name_of(health),

@@ -6,7 +6,10 @@
 namespace bellwether::node {
 
 void MemberStore::on_step() {
-  watches_.on_store(engine_.replica().store());
+  const replication::Replica& replica = engine_.replica();
+  if (!is_loaded_)
+    is_loaded_ = replica.decided_state().members().has(self_) && replica.ran() == replica.decided();
+  watches_.on_store(replica.store());
   reads_.on_step();
   relay_.on_step();
   renewals_.on_step();
@@ -16,6 +19,18 @@ void MemberStore::on_step() {
 void MemberStore::end() {
   is_ending_ = true;
   watches_.wake_all();
+}
+
+Index MemberStore::members_changed_at() const {
+  return engine_.replica().decided_state().members().changed_at();
+}
+
+std::optional<NodeId> MemberStore::outdated_member() const {
+  const replication::Replica& replica = engine_.replica();
+  for (const auto& [id, member] : replica.decided_state().members().all()) {
+    if (replica.level_of(id).value_or(state::configs_level) < state::configs_level) return id;
+  }
+  return std::nullopt;
 }
 
 void MemberStore::read(Freshness freshness, OnStore done) {

@@ -19,7 +19,8 @@ namespace bellwether::node {
 class MemberStore : public service::StoreService {
  public:
   MemberStore(asio::io_context& io, NodeId self, Engine& engine)
-      : engine_(engine),
+      : self_(self),
+        engine_(engine),
         freeing_(io),
         relay_(io, self, engine),
         renewals_(io, self, engine, Renewals::Kind::renew),
@@ -38,6 +39,9 @@ class MemberStore : public service::StoreService {
   service::WorkService& workers() override { return engine_.workers(); }
   bool is_too_old(const state::Store& copy) const override;
   bool is_ending() const override { return is_ending_; }
+  bool is_loaded() const override { return is_loaded_; }
+  Index members_changed_at() const override;
+  std::optional<NodeId> outdated_member() const override;
   void read(Freshness freshness, OnStore done) override;
   void renew(const SessionId& session, OnRenewed done) override;
   void ask_time_left(const SessionId& session, OnTimeLeft done) override {
@@ -51,6 +55,7 @@ class MemberStore : public service::StoreService {
   const state::Store* store_before_compaction() const override { return watches_.store_before_compaction(); }
 
  private:
+  const NodeId self_;
   Engine& engine_;
   FreeingTurns freeing_;
   StoreRelay relay_;
@@ -59,6 +64,7 @@ class MemberStore : public service::StoreService {
   StoreReads reads_;
   Watches watches_;
   bool is_ending_ = false;
+  bool is_loaded_ = false;
 };
 
 }  // namespace bellwether::node

@@ -52,6 +52,7 @@ class FakeStore : public StoreService {
   WorkService& workers() override { return *work; }
   bool is_too_old(const state::Store&) const override { return has_moved_on; }
   bool is_ending() const override { return ends; }
+  std::optional<NodeId> outdated_member() const override { return outdated; }
   std::shared_ptr<void> watch(KeyRange range, std::function<void()> changed) override {
     auto kept = std::make_shared<Watch>(std::move(range), std::move(changed));
     watches.emplace_back(kept);
@@ -71,6 +72,7 @@ class FakeStore : public StoreService {
   std::optional<state::Store> overtaken;
   Revision told = 1;
   bool ends = false;
+  std::optional<NodeId> outdated;
   std::optional<ErrorAnswer> error;
   std::optional<Freshness> asked;
   std::optional<Freshness> asked_for_client;

@@ -18,7 +18,7 @@ TEST(HttpTarget, ReadsUrlsAsPeopleWriteThem) {
   for (const Case& one :
        {Case{"http://web", "web:80", "/"}, Case{"http://web:8080/health?x=1#top", "web:8080", "/health?x=1"},
         Case{"http://[::1]/a", "[::1]:80", "/a"}, Case{"http://[::1]:81", "[::1]:81", "/"},
-        Case{"http://web?x", "web:80", "/?x"}}) {
+        Case{"https://web", "web:443", "/"}, Case{"http://web?x", "web:80", "/?x"}}) {
     const auto target = http_target_in(one.url);
     ASSERT_TRUE(target) << one.url << ": " << target.error();
     EXPECT_EQ(target->address, one.address);
@@ -27,7 +27,7 @@ TEST(HttpTarget, ReadsUrlsAsPeopleWriteThem) {
 }
 
 TEST(HttpTarget, SaysWhatIsWrongWithAUrl) {
-  for (const char* url : {"https://web/", "web:80/health", "http://", "http://a b/", "http://a/\r\nX: 1",
+  for (const char* url : {"ftp://web/", "web:80/health", "http://", "http://a b/", "http://a/\r\nX: 1",
                           "http://me:pw@web/", "http://web:99999/"}) {
     const auto target = http_target_in(url);
     ASSERT_FALSE(target) << url;
@@ -54,6 +54,31 @@ TEST(HttpTarget, AHeaderCannotBeginAnotherOne) {
   check.headers = {};
   check.method = "GET / HTTP/1.1\r\n";
   EXPECT_THAT(why_not_possible(check), HasSubstr("Method"));
+}
+
+TEST(HttpTarget, ALocationIsResolvedAgainstTheUrl) {
+  const std::pair<const char*, const char*> cases[] = {{"/", "https://web/"},
+                                                       {"/x/?to=a:b", "https://web/x/?to=a:b"},
+                                                       {"x", "https://web/a/x"},
+                                                       {"./x/..", "https://web/a/"},
+                                                       {"../../x", "https://web/x"},
+                                                       {"?r", "https://web/a/b?r"},
+                                                       {"//other/x", "https://other/x"},
+                                                       {"http://other", "http://other"}};
+  for (const auto& [location, url] : cases)
+    EXPECT_EQ(redirected(check_of("https://web/a/b?q=/"), 302, location).target, url);
+}
+
+TEST(HttpTarget, ARedirectTakesHeadersOnlyToTheSameHostAndTheBodyOnlyIfItAsks) {
+  Check check = check_of("https://web/");
+  check.method = "POST";
+  check.headers = {{"Authorization", "secret"}};
+  check.body = "ping";
+  EXPECT_EQ(redirected(check, 307, "/"), check);
+  EXPECT_EQ(redirected(check, 303, "/").method, "GET");
+  EXPECT_EQ(redirected(check, 303, "/").body, "");
+  for (const char* location : {"https://other/", "http://web/"})
+    EXPECT_TRUE(redirected(check, 307, location).headers.empty()) << location;
 }
 
 TEST(HttpTarget, TheHostIsNamedAsInTheUrl) {

@@ -26,7 +26,7 @@ class ProbeTest : public testing::Test {
                    "127.0.0.1:" + std::to_string(open.local_endpoint().port());
     check.timeout_ms = 5'000;
     Finding found;
-    asio::co_spawn(io, probe(check, vantage), [&](const std::exception_ptr&, Finding finding) {
+    asio::co_spawn(io, probe(check, vantage, workers), [&](const std::exception_ptr&, Finding finding) {
       found = std::move(finding);
       io.stop();
     });
@@ -47,6 +47,7 @@ class ProbeTest : public testing::Test {
     return !error;
   }
 
+  service::WorkService workers;
   asio::io_context io{1};
   asio::ip::tcp::acceptor open{io, {asio::ip::address_v4::loopback(), 0}};
 };

@@ -40,6 +40,15 @@ TEST(ServiceBytes, AreReadAsTheyWereWritten) {
   EXPECT_EQ(read_finding(encoded(finding)), finding);
 }
 
+TEST(ServiceBytes, HaveTheAdditionsOfLevel4AfterTheOlderFields) {
+  Service service = full_service();
+  service.external_node = "rds";
+  EXPECT_TRUE(encoded(service).starts_with(encoded(full_service())));
+  service.checks.front().tls_server_name = "web.example";
+  service.checks.front().disables_redirects = true;
+  EXPECT_EQ(read_service(encoded(service)), service);
+}
+
 TEST(ServiceBytes, MayHaveFieldsOfALaterReleaseBehindThem) {
   EXPECT_EQ(read_service(encoded(full_service()) + "more"), full_service());
 }

@@ -101,14 +101,12 @@ TEST_F(ParametersTest, PrettyIndentsEveryAnswerOfJson) {
 
 TEST_F(ParametersTest, WhatIsNotBuiltSaysSo) {
   const std::pair<const char*, const char*> puts[] = {
-      {"/v1/catalog/register", "{}"},
       {"/v1/agent/force-leave/node-2", ""},
-      {"/v1/agent/maintenance?enable=true", ""},
       {"/v1/acl/token", ""},
       {"/v1/txn", R"([{"Node":{}}])"},
       {"/v1/session/create", R"({"Checks":["service:web"]})"},
       {"/v1/agent/service/register", R"({"Name":"web","Check":{"Args":["true"]}})"},
-      {"/v1/agent/service/register", R"({"Name":"web","Check":{"HTTP":"https://a/","Interval":"5s"}})"},
+      {"/v1/agent/service/register", R"({"Name":"web","Check":{"H2PING":"a:1","Interval":"5s"}})"},
       {"/v1/agent/service/register", R"({"Name":"web","Kind":"connect-proxy"})"}};
   for (const auto& [target, body] : puts) {
     EXPECT_TRUE(front_end.has(target)) << target;

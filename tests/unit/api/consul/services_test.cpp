@@ -299,7 +299,7 @@ TEST_F(ServicesTest, WhatCannotBeRegisteredSaysWhy) {
       {R"({"Name":"web","Address":"0.0.0.0"})", "Invalid service address"},
       {R"({"Name":"web","Port":"80"})", "Port is no number"},
       {R"({"Name":"we\u0000b"})", "zero byte"},
-      {R"({"Name":"web","Check":{"Name":"x"}})", "one of TTL, HTTP and TCP"},
+      {R"({"Name":"web","Check":{"Name":"x"}})", "one of TTL, HTTP, TCP and GRPC"},
       {R"({"Name":"web","Check":{"TTL":"5s","Interval":"5s"}})", "Interval and TTL"},
       {R"({"Name":"web","Check":{"HTTP":"http://a/"}})", "Interval must be set"},
 

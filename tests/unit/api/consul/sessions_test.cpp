@@ -158,13 +158,16 @@ TEST_F(SessionCallsTest, AQueryForSessionsWaitsForThemAlone) {
 
 TEST_F(SessionCallsTest, GoReadsTheAgentAsAMapOfMaps) {
   const std::string member =
-      R"({"Name":"node-1","Addr":"127.0.0.1","Port":8001,"Tags":{"role":"consul","dc":"dc1"},"Status":1,)"
+      R"({"Name":"node-1","Addr":"127.0.0.1","Port":8001,"Tags":{"role":"consul","dc":"dc1",)"
+      R"("segment":"","build":"1.15.0:bellwether","vsn":"2"},"Status":1,)"
       R"("ProtocolMin":1,"ProtocolMax":5,"ProtocolCur":2,"DelegateMin":2,"DelegateMax":5,"DelegateCur":4})";
   EXPECT_EQ(
       get("/v1/agent/self").body,
       R"({"Config":{"Datacenter":"dc1","PrimaryDatacenter":"dc1","NodeName":"node-1","NodeID":"00000001-0123-4567-89ab-cdef01234567",)"
       R"("Revision":"bellwether","Server":true,"SessionTTLMin":10000000000,"Version":"1.15.0"},"Member":)" +
-          member + R"(,"Stats":{},"Meta":{}})");
+          member +
+          R"(,"Stats":{"consul":{"server":"true","known_datacenters":"1","leader":"false","leader_addr":""}},)"
+          R"("DebugConfig":{"ConnectEnabled":false,"GRPCPort":-1,"GRPCTLSPort":-1,"DNSPort":-1,"DNSAddrs":[]},"Meta":{}})");
   EXPECT_THAT(get("/v1/agent/members").body, testing::StartsWith("[" + member + ","));
 }
 

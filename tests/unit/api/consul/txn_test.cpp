@@ -77,6 +77,15 @@ TEST_F(TxnTest, WhatIsNoTransactionIsRefused) {
   EXPECT_EQ(get("/v1/txn").allowed, "PUT");
 }
 
+// OpenTofu splits a state only after this refusal, and its chunks have exactly 524,288 bytes.
+TEST_F(TxnTest, TakesAChunkOfOpenTofuAndCallsOneMoreByteTooLarge) {
+  const std::string front = R"([{"KV":{"Verb":"set","Key":"a","Value":")" + std::string(524'286 / 3 * 4, 'A');
+  EXPECT_EQ(txn(front + R"(AAA="}}])").status, 200);
+  EXPECT_EQ(put("/v1/kv/a", std::string(524'288, 'x')).status, 200);
+  EXPECT_EQ(txn(front + R"(AAAA"}}])").status, 413);
+  EXPECT_THAT(answered->body, testing::HasSubstr("is too large"));
+}
+
 TEST_F(TxnTest, OneThatOnlyReadsIsAReadAndTellsTheSameAsThroughTheLog) {
   for (int i = 0; i < 300; ++i) put("/v1/kv/k/" + std::to_string(i), std::string(1'000, 'v'));
   const std::string reads = R"([{"KV":{"Verb":"get","Key":"k/7"}}, {"KV":{"Verb":"get-tree","Key":"k/"}},

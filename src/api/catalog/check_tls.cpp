@@ -1,0 +1,78 @@
+#include "api/catalog/check_tls.hpp"
+
+#include <array>
+#include <functional>
+#include <memory>
+#include <utility>
+
+#include "transport/tls_settings.hpp"
+
+namespace bellwether::catalog {
+namespace {
+
+using transport::TlsSession;
+
+X509_STORE* system_authorities() {
+  static const transport::TlsContext owner = [] {
+    auto context = transport::new_tls_context(TLS_client_method(), TLS1_2_VERSION);
+    SSL_CTX_set_default_verify_paths(context.get());
+    return context;
+  }();
+  return SSL_CTX_get_cert_store(owner.get());
+}
+
+std::unique_ptr<TlsSession> new_session(const Check& check, const std::string& host, int descriptor) {
+  const auto context = transport::new_tls_context(TLS_client_method(), TLS1_2_VERSION);
+  // TLS 1.2 refuses a certificate whose curve the client has not offered.
+  SSL_CTX_set1_groups_list(context.get(), "X25519:P-256:P-384:P-521");
+  if (!check.tls_skips_verify) {
+    SSL_CTX_set_verify(context.get(), SSL_VERIFY_PEER, nullptr);
+    SSL_CTX_set1_cert_store(context.get(), system_authorities());
+  }
+  constexpr std::array<unsigned char, 3> http2 = {2, 'h', '2'};
+  if (check.kind == Check::Kind::grpc) SSL_CTX_set_alpn_protos(context.get(), http2.data(), http2.size());
+  auto session = std::make_unique<TlsSession>(*context, descriptor);
+  session->dials();
+  session->expect_host(check.tls_server_name.empty() ? host : check.tls_server_name);
+  return session;
+}
+
+// The work may refer to the caller's variables, because a node joins its workers before it destroys coroutines.
+asio::awaitable<void> on_worker(service::WorkService& workers, const std::function<void()>& work) {
+  transport::Wakeup wakeup(co_await asio::this_coro::executor);
+  bool is_done = false;
+  workers.put_aside([&] { return work(), true; },
+                    [&](bool) {
+                      is_done = true;
+                      wakeup.notify();
+                    });
+  while (!is_done) co_await wakeup.wait();
+}
+
+}  // namespace
+
+asio::awaitable<std::string> start_tls(transport::Stream& stream, const Check& check, std::string host,
+                                       service::WorkService& workers) {
+  std::unique_ptr<TlsSession> session;
+  TlsSession::Step step;
+  const std::function<void()> next_step = [&, descriptor = stream.socket().native_handle()] {
+    if (!session) session = new_session(check, host, descriptor);
+    step = session->shake_hands();
+  };
+  stream.non_blocking(true, step.error);
+  while (!step.error) {
+    co_await on_worker(workers, next_step);
+    if (step.wait == TlsSession::Wait::nothing) break;
+    step.error = co_await stream.wait(step.wait);
+  }
+  if (step.error) {
+    std::string why = session && !session->problem.empty() ? session->problem : step.error.message();
+    if (why == "certificate verify failed")
+      why += ". Add the service's CA to the member's system, or set TLSServerName or TLSSkipVerify";
+    co_return "the TLS handshake failed: " + why;
+  }
+  stream.use(std::move(session));
+  co_return std::string();
+}
+
+}  // namespace bellwether::catalog
