@@ -14,7 +14,7 @@ RUN apt-get update && apt-get install --yes --no-install-recommends ca-certifica
 USER bellwether
 WORKDIR /data
 VOLUME /data
-EXPOSE 8001
+EXPOSE 8001 8001/udp
 # This node lives and answers, on the port of BELLWETHER_MYPORT or 8001. Whether there is a majority is no reason to restart it.
 # A secured node answers this call without a login, too.
 HEALTHCHECK --interval=10s --timeout=5s \

@@ -1,5 +1,5 @@
 # Patroni's configuration of the first of two PostgreSQL servers. README.md beside this file says how to start it.
-scope: example                              # the name of the pair, the same at both
+scope: pg                                   # the name of the pair, the same at both
 name: postgres1
 restapi:                                    # where the other server and load balancers ask who leads
   listen: 127.0.0.1:8101

@@ -1,5 +1,5 @@
 # Patroni's configuration of the second server. It takes over what the pair has already.
-scope: example
+scope: pg
 name: postgres2
 restapi:
   listen: 127.0.0.1:8102

@@ -113,6 +113,7 @@ bool Program::listen() {
   listener_->speak_http2(std::move(languages.http2));
   listener_->speak_syslog(std::move(languages.syslog));
   listener_->speak_kafka(std::move(languages.kafka));
+  if (!listen_for_dns(languages)) return false;
   metrics_.add([this](metrics::Exposition& exposition) { tell_connections(exposition); });
   metrics_.add([this](metrics::Exposition& exposition) { steps_.tell_metrics(exposition); });
   metrics_.add([this](metrics::Exposition& exposition) { traces_.tell_metrics(exposition); });
@@ -123,6 +124,27 @@ bool Program::listen() {
   door_->start();
   listener_->start();
   return true;
+}
+
+bool Program::listen_for_dns(const Languages& languages) {
+  listener_->speak_dns(languages.dns);
+  if (options_.dns_from.empty()) return true;
+  std::error_code error = languages.open_dns_udp(listener_->address(), options_.port);
+  // Older releases needed no UDP port, so a node still starts where another program has it.
+  if (error && options_.dns_port != options_.port) {
+    log::warn("cannot answer DNS on UDP port " + std::to_string(options_.port) + ": " + error.message() +
+              ". Free that port, or use --dns-port");
+  }
+  if (!options_.dns_port) return true;
+  if (*options_.dns_port != options_.port) {
+    error = languages.open_dns_udp(listener_->address(), *options_.dns_port);
+    if (!error) error = listener_->open_dns_port(*options_.dns_port);
+  }
+  if (error) {
+    fail("cannot answer DNS on port " + std::to_string(*options_.dns_port) + " of " + options_.bind + ": " +
+         error.message() + ". Choose another --dns-port; one below 1024 needs CAP_NET_BIND_SERVICE");
+  }
+  return !error;
 }
 
 void Program::close_door() {

@@ -43,6 +43,8 @@ class Program {
     std::shared_ptr<transport::SessionMaker> http2;
     std::shared_ptr<transport::SessionMaker> syslog;
     std::shared_ptr<transport::SessionMaker> kafka;
+    std::shared_ptr<transport::SessionMaker> dns;
+    std::function<std::error_code(const asio::ip::address&, std::uint16_t port)> open_dns_udp;
     std::shared_ptr<void> companion;  // lives as long as the program
   };
   using MakeLanguages = std::function<Languages(service::Service&, asio::any_io_executor)>;
@@ -60,6 +62,7 @@ class Program {
   bool begins_to_join_successor();
   bool begins_to_join_anew();
   bool listen();
+  bool listen_for_dns(const Languages& languages);
   void close_door();
   void tell_connections(metrics::Exposition& exposition) const;  // of a scrape
   using Findings = std::vector<Inquiry::Finding>;

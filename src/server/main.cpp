@@ -4,13 +4,16 @@
 #include <csignal>
 #include <cstdio>
 #include <cstdlib>
+#include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <variant>
 #include <vector>
 
 #include "api/catalog/checker.hpp"
 #include "api/consul/front_end.hpp"
+#include "api/dns/server.hpp"
 #include "api/etcd/json_gateway.hpp"
 #include "api/etcd/service.hpp"
 #include "api/grpc/server.hpp"
@@ -35,6 +38,11 @@ void merge_freed_memory_at_once() {
 #endif
 }
 
+std::optional<bellwether::node::Address> dns_address(const bellwether::node::Options& options) {
+  if (options.dns_from.empty()) return std::nullopt;
+  return bellwether::node::Address{options.bind, options.dns_port.value_or(options.port)};
+}
+
 int run(const bellwether::node::Options& options) {
   namespace log = bellwether::node::log;
   if (const auto started = log::start({options.log_level, options.log_json, options.log_file}); !started) {
@@ -51,7 +59,10 @@ int run(const bellwether::node::Options& options) {
       auto checker = std::make_shared<bellwether::catalog::Checker>(
           service, executor, bellwether::transport::reach_named(options.check_hosts));
       checker->start();
-      auto consul = std::make_shared<bellwether::consul::FrontEnd>(service, options.session_ttl_min);
+      auto consul = std::make_shared<bellwether::consul::FrontEnd>(service, options.session_ttl_min,
+                                                                   dns_address(options));
+      const bellwether::dns::Settings dns_settings{options.dns_domain, options.dns_ttl, options.dns_from};
+      const auto dns = std::make_shared<bellwether::dns::Server>(service, executor, dns_settings);
       const bellwether::etcd::Service::Options etcd_options{options.keyring, options.store_bytes};
       auto etcd = std::make_shared<bellwether::etcd::Service>(service, executor, etcd_options);
       auto gateway = std::make_shared<bellwether::etcd::JsonGateway>(service, etcd);
@@ -67,7 +78,10 @@ int run(const bellwether::node::Options& options) {
           std::make_shared<bellwether::http::Server>(service, limits, std::move(front_ends), options.keyring),
           std::make_shared<bellwether::grpc::Server>(std::move(etcd), limits, std::move(count_call)),
           std::make_shared<bellwether::syslog::Server>(service, options.syslog_log),
-          std::make_shared<bellwether::kafka::Server>(service, executor, kafka_options), std::move(checker)};
+          std::make_shared<bellwether::kafka::Server>(service, executor, kafka_options),
+          dns,
+          std::bind_front(&bellwether::dns::Server::open_udp, dns),
+          std::move(checker)};
     };
     Program program(options, make_languages, &environment);
     status = program.run();

@@ -24,6 +24,24 @@ bool is_kafka_request(std::string_view start) {
          start[5] == '\0';
 }
 
+// A DNS query by TCP begins with two bytes of length, an id, flags and four counts (docs/internals/dns.md).
+constexpr std::size_t dns_start_bytes = 14;
+
+// Returns false as soon as one byte rules a query out. A query has one question, no answer, an authority only
+// for IXFR, and at most two additional records.
+bool may_be_dns_query(std::string_view start) {
+  constexpr std::string_view counts("\0\1\0\0\0", 5);
+  constexpr int query_bytes_min = 17;
+  constexpr int response_and_opcode = 0xf8;
+  const auto byte = [&](std::size_t at, int missing) {
+    return at < start.size() ? static_cast<unsigned char>(start[at]) : missing;
+  };
+  return byte(0, 0xff) <= 8 && byte(0, 0) * 256 + byte(1, 0xff) >= query_bytes_min &&
+         (byte(4, 0) & response_and_opcode) == 0 &&
+         (start.size() < 6 || counts.starts_with(start.substr(6, counts.size()))) && byte(11, 0) <= 1 &&
+         byte(12, 0) == 0 && byte(13, 0) <= 2;
+}
+
 Speech speech_of(std::string_view text) {
   const char first = text.front();
   if (first == '{') return Speech::packets;
@@ -38,6 +56,8 @@ Speech speech_of(std::string_view text) {
 }  // namespace
 
 FirstByte recognise(std::string_view start) {
+  if (may_be_dns_query(start))
+    return start.size() < dns_start_bytes ? FirstByte{0, std::nullopt, true} : FirstByte{0, Speech::dns};
   if (is_kafka_request(start)) return {0, Speech::kafka};
   const std::size_t at = start.find_first_not_of(" \t\r\n");
   if (at == std::string_view::npos) return {start.size(), std::nullopt};

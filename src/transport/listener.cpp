@@ -64,7 +64,7 @@ asio::awaitable<Speech> hear_on(Stream& stream) {
     error = co_await stream.look_ahead();
     if (const auto speech = recognise(stream.seen()).speech) co_return *speech;
   }
-  co_return Speech::http;
+  co_return stream.seen().starts_with('P') ? Speech::http : Speech::unknown;
 }
 
 Error bind_error(std::error_code code, const std::string& host, std::uint16_t port) {
@@ -110,12 +110,16 @@ std::error_code bind_and_listen(tcp::acceptor& acceptor, const tcp::endpoint& en
 struct Listener::Impl : std::enable_shared_from_this<Impl> {
   Impl(tcp::acceptor acceptor, PacketHandler& handler, const ConnectionLimits& limits)
       : acceptor_(std::move(acceptor)),
+        dns_acceptor_(acceptor_.get_executor()),
         pause_timer_(acceptor_.get_executor()),
         handler_(handler),
         limits_(limits),
         memory_(std::make_shared<MemoryBudget>(limits)) {}
 
-  asio::awaitable<void> accept_loop();
+  asio::awaitable<void> accept_loop() { return accept_at(acceptor_, &Impl::admit); }
+  asio::awaitable<void> dns_accept_loop() { return accept_at(dns_acceptor_, &Impl::admit_dns); }
+  asio::awaitable<void> accept_at(tcp::acceptor& acceptor, void (Impl::*take)(tcp::socket));
+  void admit_dns(tcp::socket socket);
   void admit(tcp::socket socket);
   void turn_away(tcp::socket socket);
   asio::awaitable<void> greet(std::shared_ptr<Newcomer> newcomer);
@@ -146,6 +150,7 @@ struct Listener::Impl : std::enable_shared_from_this<Impl> {
   void close_connections();
 
   tcp::acceptor acceptor_;
+  tcp::acceptor dns_acceptor_;
   asio::steady_timer pause_timer_;
   PacketHandler& handler_;
   const ConnectionLimits limits_;
@@ -154,6 +159,7 @@ struct Listener::Impl : std::enable_shared_from_this<Impl> {
   std::shared_ptr<SessionMaker> http2_;
   std::shared_ptr<SessionMaker> syslog_;
   std::shared_ptr<SessionMaker> kafka_;
+  std::shared_ptr<SessionMaker> dns_;
   std::unique_ptr<Doorkeeper> doorkeeper_;  // null: this node was started without a secret
   Door door_;
   RecentLogins principals_;
@@ -166,18 +172,19 @@ struct Listener::Impl : std::enable_shared_from_this<Impl> {
   std::size_t strangers_beyond_ = 0;  // above the limit, and not known as members yet
 };
 
-asio::awaitable<void> Listener::Impl::accept_loop() {
-  while (acceptor_.is_open()) {
-    tcp::socket socket(acceptor_.get_executor());
-    const auto [error] = co_await acceptor_.async_accept(socket, as_result);
-    if (!acceptor_.is_open()) break;
+asio::awaitable<void> Listener::Impl::accept_at(tcp::acceptor& acceptor, void (Impl::*take)(tcp::socket)) {
+  while (acceptor.is_open()) {
+    tcp::socket socket(acceptor.get_executor());
+    const auto [error] = co_await acceptor.async_accept(socket, as_result);
+    if (!acceptor.is_open()) break;
     if (!error) {
       ++accepted_;
       set_close_on_exec(socket);
-      admit(std::move(socket));
+      (this->*take)(std::move(socket));
       continue;
     }
-    pause_timer_.expires_after(accept_again_after);
+    // Setting the timer again would wake the other acceptor, and the two would spin.
+    if (pause_timer_.expiry() <= Clock::now()) pause_timer_.expires_after(accept_again_after);
     co_await pause_timer_.async_wait(as_result);
   }
 }
@@ -195,6 +202,12 @@ void Listener::Impl::admit(tcp::socket socket) {
     if (exception) report_exception(exception, "greeting a connection");
   };
   start_coroutine(acceptor_.get_executor(), std::move(run), std::move(ended));
+}
+
+void Listener::Impl::admit_dns(tcp::socket socket) {
+  if (places_.size() >= limits_.connections_max && !make_room()) return handler_.on_refused(ErrorCode::busy);
+  Newcomer newcomer(std::move(socket));
+  become_session(newcomer, {Standing::Kind::stranger}, *dns_);
 }
 
 // Most programs that send syslog cannot send a token.
@@ -279,7 +292,8 @@ asio::awaitable<void> Listener::Impl::greet(std::shared_ptr<Newcomer> newcomer) 
   }
   // HTTP has answers of its own: a few calls are open to everybody.
   standing.kind = Standing::Kind::plain;
-  if (speech == Speech::http) co_return co_await serve(newcomer, std::move(standing), Speech::http);
+  if (speech == Speech::http || speech == Speech::dns)
+    co_return co_await serve(newcomer, std::move(standing), *speech);
   handler_.on_refused(ErrorCode::refused);
   if (speech == Speech::syslog) co_return;
   co_await refuse_plain(newcomer->stream, speech.value_or(Speech::unknown), limits_);
@@ -299,6 +313,7 @@ asio::awaitable<void> Listener::Impl::serve(std::shared_ptr<Newcomer> newcomer, 
                                             Speech speech) {
   if (speech == Speech::http && http_) co_return become_session(*newcomer, std::move(standing), *http_);
   if (speech == Speech::http2 && http2_) co_return become_session(*newcomer, std::move(standing), *http2_);
+  if (speech == Speech::dns && dns_) co_return become_session(*newcomer, {Standing::Kind::stranger}, *dns_);
   // A node that has just started does not know yet which names were revoked (SC17). A client of Kafka with a certificate, or a sender
   // of syslog, cannot be asked to wait for that. Its connection is closed, and it connects again.
   const bool may_be_revoked = standing.grant && standing.secret && !door_.keyring->knows_revoked();
@@ -440,6 +455,7 @@ std::shared_ptr<void> Listener::Impl::take_place(std::function<void()> close_it,
 void Listener::Impl::close() {
   std::error_code ignored;
   acceptor_.close(ignored);
+  dns_acceptor_.close(ignored);
   pause_timer_.cancel();
 }
 
@@ -473,6 +489,12 @@ void Listener::speak_syslog(std::shared_ptr<SessionMaker> syslog) { impl_->syslo
 
 void Listener::speak_kafka(std::shared_ptr<SessionMaker> kafka) { impl_->kafka_ = std::move(kafka); }
 
+void Listener::speak_dns(std::shared_ptr<SessionMaker> dns) { impl_->dns_ = std::move(dns); }
+
+std::error_code Listener::open_dns_port(std::uint16_t port) {
+  return bind_and_listen(impl_->dns_acceptor_, {address(), port});
+}
+
 void Listener::close_to_strangers(Door door) {
   impl_->doorkeeper_ = std::make_unique<Doorkeeper>(door.keyring, std::move(door.names), impl_->limits_);
   impl_->doorkeeper_->tell_missing_names(
@@ -501,6 +523,8 @@ void Listener::close_to_former(const access::Keyring& keyring) {
 
 void Listener::start() {
   spawn(impl_->acceptor_.get_executor(), impl_, &Impl::accept_loop, "accepting connections");
+  if (impl_->dns_acceptor_.is_open())
+    spawn(impl_->acceptor_.get_executor(), impl_, &Impl::dns_accept_loop, "accepting DNS connections");
 }
 
 void Listener::stop() { impl_->close(); }
@@ -509,6 +533,11 @@ void Listener::say_goodbye() {
     if (maker) maker->stop();
 }
 void Listener::close_connections() { impl_->close_connections(); }
+
+asio::ip::address Listener::address() const {
+  std::error_code ignored;
+  return impl_->acceptor_.local_endpoint(ignored).address();
+}
 
 std::uint16_t Listener::port() const {
   std::error_code ignored;

@@ -1,6 +1,6 @@
 // transport/listener.hpp: accepts on the node's one port and looks at the first byte: `{` becomes a
 // Connection, an upper-case letter an HTTP session, PRI one of HTTP/2, `<`, a digit or the name of a month one that takes
-// syslog, and 0 one of Kafka's. On a closed node this is the first byte inside TLS; an open node refuses TLS in its own manner.
+// syslog, and 0 one of Kafka's or of DNS. On a closed node this is the first byte inside TLS; an open node refuses TLS in its own manner.
 // Errors:  a failed accept (no file descriptors left) is tried again a little later; it never ends the
 //          listener.
 // Threads: the I/O thread.
@@ -44,6 +44,10 @@ class Listener {
   void speak_http2(std::shared_ptr<SessionMaker> http2);
   void speak_syslog(std::shared_ptr<SessionMaker> syslog);
   void speak_kafka(std::shared_ptr<SessionMaker> kafka);
+  // DNS has no login, so its sessions decide by the client's address whom they answer.
+  void speak_dns(std::shared_ptr<SessionMaker> dns);
+  // Also accepts connections on this port, for DNS alone. They count against the same limit.
+  std::error_code open_dns_port(std::uint16_t port);
   // From the start on only those are served who log in, by TLS.
   void close_to_strangers(Door door);
   // From now on clients see this certificate if it is for the name or address that they have dialled. Members and Bellwether's
@@ -57,6 +61,7 @@ class Listener {
   void stop();         // accepts nothing more; open connections go on
   void say_goodbye();  // the node ends soon: see SessionMaker::stop()
   void close_connections();
+  asio::ip::address address() const;
   std::uint16_t port() const;
   std::size_t connections() const;    // open ones, those included that have not said anything yet
   std::uint64_t accepted() const;     // since it was opened, those included that were turned away

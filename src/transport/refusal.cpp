@@ -58,6 +58,7 @@ std::string refusal_of(Speech speech) {
     case Speech::http2:
       return go_away(Http2Error::http_1_1_required, "this port does not speak HTTP/2");
     case Speech::kafka:
+    case Speech::dns:
       return {};
     case Speech::packets:
     case Speech::unknown:
@@ -95,7 +96,7 @@ asio::awaitable<void> refuse_busy(Stream& stream, std::string first_words, Conne
                              "try again later, or ask another member");
   const auto speech = recognise(first_words).speech;
   // A client of Kafka would take the first four bytes of any text for a length, and reserve gigabytes (KAFKA-4090).
-  if (speech == Speech::kafka) co_return;
+  if (speech == Speech::kafka || speech == Speech::dns) co_return;
   const bool has_body = !first_words.starts_with("HEAD ");
   std::string text = speech == Speech::http ? unavailable(why, has_body) : encode(why).header;
   if (speech == Speech::http2)

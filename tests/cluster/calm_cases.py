@@ -11,6 +11,7 @@ import ssl
 from collections.abc import Callable
 from typing import Any
 
+import dns_cases
 import small_grpc
 import small_kafka
 from case import SANITIZED
@@ -374,6 +375,27 @@ def largest_service(store: FullStore) -> None:
     store.call("GET", "/v1/health/service/large")
     put("check/deregister/extra")
     put("service/deregister/large")
+
+
+@case("PUT /v1/catalog/register", "PUT /v1/catalog/deregister", "PUT /v1/agent/maintenance", "DNS")
+def external_services_by_dns(store: FullStore) -> None:
+    dns_cases.register_many(store.leader.address, "many", 2 * SERVICES)
+    checks = [{"Name": f"c{n}", "ServiceID": f"many-{n}", "Notes": "n" * 15_000} for n in range(32)]
+    store.call("PUT", "/v1/catalog/register", {"Node": "rack", "SkipNodeUpdate": True, "Checks": checks})
+    queries = [dns_cases.framed(dns_cases.query("many.service.consul", kind)) for kind in (dns_cases.A, dns_cases.SRV)]
+    for enable in ("true", "false"):
+        store.call("PUT", f"/v1/agent/maintenance?enable={enable}")
+        assert len(send_all(store.leader, b"".join(queries) * 50)) > 1_000 * SERVICES
+    store.call("PUT", "/v1/catalog/deregister", {"Node": "rack"})
+
+
+@case("checks")
+def checks_by_tls(store: FullStore) -> None:
+    """The first such check reads all CAs of the system."""
+    check = {"HTTP": f"https://{store.follower.address}/healthz", "Interval": "1s", "Timeout": "30s"}
+    store.call("PUT", "/v1/agent/service/register", {"Name": "secure", "Checks": [check] * 16})
+    until(lambda: store.call("GET", "/v1/health/checks/secure").count(b"verify failed") == 16, "all checks have run")
+    store.call("PUT", "/v1/agent/service/deregister/secure")
 
 
 # ---- etcd's calls, by gRPC and as JSON. The numbers of the fields are those of src/api/etcd/proto.

@@ -174,9 +174,12 @@ class PatroniExample(unittest.TestCase):
         killing = next(at for at, line in enumerate(lines) if line.startswith("kill -9"))
         self.type(lines[:listing])
         self.wait_for(r"postgres2 .* Sync Standby", typed=[lines[listing]])
+        dig = [line for line in lines if line.startswith("dig")]
+        self.wait_for(r"1 1 5501 7f000001.addr", typed=dig)
         self.type(lines[listing + 1:killing])
         self.wait_for(r"\d\|5501\n")
         self.type([lines[killing]])
         self.wait_for(r"\d\|5502\n")
+        self.wait_for(r"1 1 5502 7f000001.addr", typed=dig)
         self.type(lines[killing + 1:])
         self.wait_for(r"postgres1 .* Sync Standby", typed=[lines[listing]])

@@ -27,6 +27,8 @@ TABLE = pathlib.Path(__file__).resolve().parents[2] / "docs" / "permissions.md"
 # The node counts its time under these names, too, and nobody can ask for them.
 NO_CALLS = {"other", "start", "packets", "HTTP", "TLS handshake", "closed connection", "commands", "disk", "checkpoint",
             "checks", "watches", "freeing", "Kafka", "Kafka/groups"}
+# DNS has no tokens. DnsSettings tests whom a node answers.
+NO_CALLS.add("DNS")
 
 STRANGER = "no token"
 # The rights of each token that is tried, and the words of the table for which it is enough.

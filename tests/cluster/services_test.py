@@ -1,4 +1,5 @@
 """Services that are found by their health, whichever member has taken, checked or lost them."""
+import http.client
 import http.server
 import json
 import os
@@ -78,6 +79,29 @@ class Services(ClusterTest):
         until(lambda: self.call(other, "/v1/catalog/service/web") == [], "the service has gone with its member")
         until(lambda: self.call(other, "/v1/session/list") == [], "the session has gone with its member")
 
+    def test_a_watch_of_the_nodes_wakes_when_a_member_is_removed(self):
+        leader = self.cluster.wait_for_leader()
+        removed, other = (node for node in self.cluster.nodes if node is not leader)
+        index = curl(other, "/v1/catalog/nodes").headers["x-consul-index"]
+        watch = http.client.HTTPConnection(other.address, timeout=60)
+        self.addCleanup(watch.close)
+        watch.request("GET", f"/v1/catalog/nodes?index={index}")
+        self.assertEqual(0, self.cluster.ctl("remove", str(removed.id), at=leader).returncode)
+        response = watch.getresponse()
+        self.assertEqual(2, len(json.load(response)))
+        self.assertGreater(int(response.headers["x-consul-index"]), int(index))
+
+    def test_an_agent_tells_nomad_its_version_and_dns_port(self):
+        leader = self.cluster.wait_for_leader()
+        agent = self.call(leader, "/v1/agent/self")
+        self.assertEqual("1.15.0:bellwether", agent["Member"]["Tags"]["build"])
+        self.assertEqual(("true", leader.port), (agent["Stats"]["consul"]["leader"], agent["DebugConfig"]["DNSPort"]))
+
+    def test_of_an_external_node_are_left_alone_by_bellwetherctl(self):
+        external = {"Node": "rds", "Address": "192.0.2.7", "Service": {"Service": "db"}}
+        self.call(self.cluster.nodes[0], "/v1/catalog/register", external)
+        self.assertIn(b"db is an external service", self.cluster.ctl("deregister", "db", "--force").stderr)
+
     def test_are_registered_by_bellwetherctl_with_each_kind_of_check(self):
         first, second, _ = self.cluster.nodes
         address = f"127.0.0.1:{self.port}"
@@ -147,5 +171,5 @@ class ServicesByCommand(SharedClusterTest):
         self.assertIn("--port", self.said("register slip --address localhost:80", status=2))
         self.assertIn("NAME=VALUE", self.said("register slip --meta rack", status=2))
         self.said("register slip --id", "", status=2)
-        self.assertIn("https", self.said("register slip --http https://127.0.0.1/", status=1).lower())
+        self.assertIn("https", self.said("register slip --http ftp://127.0.0.1/", status=1).lower())
         self.said("services slip", status=1)

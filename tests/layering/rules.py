@@ -42,6 +42,7 @@ FRONT_ENDS = {
                  "api/dashboard"},
     "api/catalog": {"base", "protocol", "state", "transport", "service", "api/grpc"},
     "api/consul": {"base", "access", "protocol", "state", "transport", "settings", "service", "api/http", "api/catalog"},
+    "api/dns": {"base", "protocol", "state", "transport", "settings", "service", "api/catalog", "api/consul"},
     "api/grpc": {"base", "transport", "tracing"},
     "api/etcd": {"base", "access", "protocol", "state", "transport", "settings", "service", "api/http", "api/grpc"},
     "api/syslog": {"base", "protocol", "transport", "service"},

@@ -171,7 +171,7 @@ void AgentCalls::deregister_external(const http::Request& request, Reply done) {
 
 void AgentCalls::maintain(const std::string& service_id, std::string_view query,
                           const service::GrantPtr& grant, Reply done) {
-  // python-consul sends True and False.
+  // python-consul passes Python's True and False on as they are.
   const std::string enable = settings::lower_case(parameter(query, "enable"));
   if (enable != "true" && enable != "false")
     return done(refuse(400, "Missing value for enable: it is true or false"));

@@ -8,6 +8,7 @@
 #include "access/secure_heap.hpp"
 #include "protocol/limits.hpp"
 #include "settings/credentials.hpp"
+#include "settings/plain_text.hpp"
 #include "settings/readers.hpp"
 #include "storage/log_store.hpp"
 
@@ -82,6 +83,19 @@ settings::Reader into_rack(std::string& to) {
 settings::Reader into_collector(std::optional<tracing::Collector>& to) {
   return {[&to](std::string_view text) -> Result<void> {
     return tracing::read_collector(text).map([&to](const tracing::Collector& collector) { to = collector; });
+  }};
+}
+
+settings::Reader into_domain(std::string& to) {
+  return {[&to](std::string_view text) -> Result<void> {
+    constexpr std::size_t domain_bytes_max = 63;
+    if (text.ends_with('.')) text.remove_suffix(1);
+    to = settings::lower_case(text);
+    if (to.size() > domain_bytes_max || ("." + to + ".").find("..") != std::string::npos ||
+        to.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789-_.") != std::string::npos)
+      return failure(std::errc::invalid_argument,
+                     "write a domain of up to 63 bytes, such as consul or sd.example.com");
+    return {};
   }};
 }
 
@@ -249,6 +263,29 @@ void define_membership(std::vector<settings::Flag>& flags, Raw& raw) {
                    .reader = settings::into_switch(raw.options.leave_on_terminate)});
 }
 
+void define_dns(std::vector<settings::Flag>& flags, Raw& raw) {
+  flags.push_back({.names = "--dns-from",
+                   .value = "NETWORK",
+                   .help = "answer DNS queries only from this network (default: loopback and private "
+                           "addresses; with --secret, nobody)",
+                   .reader = into_networks(raw.options.dns_from),
+                   .may_repeat = true});
+  flags.push_back({.names = "--dns-port",
+                   .value = "N",
+                   .help = "also answer DNS on this port, such as 8600 or 53",
+                   .reader = settings::into_whole_number(raw.options.dns_port, 1)});
+  flags.push_back({.names = "--dns-domain",
+                   .value = "NAME",
+                   .usual = "consul",
+                   .help = "the DNS zone of services and nodes",
+                   .reader = into_domain(raw.options.dns_domain)});
+  flags.push_back({.names = "--dns-ttl",
+                   .value = "SECONDS",
+                   .usual = "0",
+                   .help = "how long resolvers may cache a DNS answer",
+                   .reader = settings::into_duration(raw.options.dns_ttl, seconds(1), seconds(0), days(1))});
+}
+
 void define_diagnostics(std::vector<settings::Flag>& flags, Raw& raw) {
   flags.push_back({.names = "--quiet",
                    .help = "do not print messages to stdout",
@@ -293,6 +330,7 @@ std::vector<settings::HelpSection> help_sections() {
            {"--retain-bytes", "--retain-age", "--replay-bytes", "--default-partitions", "--no-new-topics",
             "--rebalance-delay", "--syslog-topic"}},
           {"Key-value store and services", {"--store-bytes", "--session-ttl-min", "--check-hosts"}},
+          {"DNS", {"--dns-from", "--dns-port", "--dns-domain", "--dns-ttl"}},
           {"TLS and authentication", {"--secret", "--allow-open", "--certificate", "--syslog-from"}},
           {"Membership and leader election",
            {"--priority", "--heartbeat", "--learner", "--rejoin", "--evict-after", "--leave-on-terminate"}},
@@ -315,6 +353,7 @@ settings::Command define(Raw& raw) {
   define_joining(node.flags, raw);
   define_access(node.flags, raw);
   define_membership(node.flags, raw);
+  define_dns(node.flags, raw);
   define_diagnostics(node.flags, raw);
   return node;
 }
@@ -411,12 +450,25 @@ void derive_traces(Raw& raw) {
     raw.options.warnings.push_back(std::move(warning));
 }
 
+void derive_dns(Options& options) {
+  if (!options.dns_from.empty()) return;
+  if (options.is_closed()) {
+    if (options.dns_port)
+      throw UsageError{"--dns-port: a node with --secret answers no DNS until --dns-from names the clients"};
+    return;
+  }
+  for (const char* network :
+       {"127.0.0.0/8", "10.0.0.0/8", "172.16.0.0/12", "192.168.0.0/16", "::1", "fc00::/7"})
+    options.dns_from.push_back(*transport::Network::read(network));
+}
+
 Options derive(Raw raw) {
   derive_bound_address(raw);
   derive_own_address(raw);
   derive_seeds(raw);
   derive_retention(raw);
   derive_traces(raw);
+  derive_dns(raw.options);
   auto& options = raw.options;
   options.join_timeout_is_given = raw.join_timeout.has_value();
   options.join_timeout = raw.join_timeout.value_or(options.join_timeout);

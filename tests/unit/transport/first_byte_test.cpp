@@ -15,12 +15,21 @@ TEST(FirstByte, TellsTheLanguagesOfThePortApart) {
   EXPECT_EQ(speech_of("\r\n <13>hello"), Speech::syslog);
   EXPECT_EQ(speech_of("9 <13>hello"), Speech::syslog);
   EXPECT_EQ(speech_of("\x16\x03\x01"), Speech::tls);
-  EXPECT_EQ(speech_of(std::string(1, '\0')), Speech::kafka);
-  EXPECT_EQ(speech_of({"\6\0\0\0\0\0", 6}), Speech::kafka);
-  EXPECT_EQ(speech_of({"\6\0\0\0\0\3", 6}), Speech::unknown);
-  EXPECT_EQ(speech_of({"\7\0\0\0\0\0", 6}), Speech::unknown);
+  EXPECT_EQ(speech_of(std::string(2, '\0')), Speech::kafka);
+  EXPECT_EQ(speech_of({"\6\0\0\0\0\0\0\3", 8}), Speech::kafka);
+  EXPECT_EQ(speech_of({"\6\0\0\0\0\3\0\3", 8}), Speech::unknown);
+  EXPECT_EQ(speech_of({"\7\0\0\0\0\0\0\3", 8}), Speech::unknown);
   EXPECT_EQ(speech_of("hello\n"), Speech::unknown);
   EXPECT_EQ(speech_of(" \n"), std::nullopt);
+}
+
+TEST(FirstByte, TellsDnsFromKafkaByTheHeaderOfAQuery) {
+  const std::string dig("\0\x3b\x08\xc3\1\x20\0\1\0\0\0\0\0\1", 14);
+  EXPECT_EQ(speech_of(dig), Speech::dns);
+  for (std::size_t size = 1; size < dig.size(); ++size)
+    EXPECT_TRUE(recognise(dig.substr(0, size)).is_cut) << size;
+  for (const std::size_t at : {1, 4, 6, 7, 8, 9, 10, 11, 12, 13})
+    EXPECT_EQ(speech_of(std::string(dig).replace(at, 1, "\x10")), Speech::kafka) << at;
 }
 
 // rsyslog's RSYSLOG_FileFormat and RSYSLOG_TraditionalFileFormat write lines that begin with their date.

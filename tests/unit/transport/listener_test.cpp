@@ -116,7 +116,7 @@ TEST_F(ListenerTest, TlsGetsAnAlert) {
 TEST_F(ListenerTest, SyslogAndGarbageGetOneLineOfError) {
   listen();
   for (const char* text :
-       {"<34>1 2026-01-01T00:00:00Z host app - - - hi\n", "99 <34>1 -", "hello\n", "\x01\x02"}) {
+       {"<34>1 2026-01-01T00:00:00Z host app - - - hi\n", "99 <34>1 -", "hello\n", "\x01\x02\x03\x04\xff"}) {
     RawClient client = connect();
     client.send(text);
     ASSERT_TRUE(client.wait_for_end());

@@ -1,0 +1,226 @@
+#include "api/dns/answer.hpp"
+
+#include <algorithm>
+#include <charconv>
+#include <functional>
+#include <span>
+#include <utility>
+
+#include "api/dns/limits.hpp"
+#include "base/wall_clock.hpp"
+
+namespace bellwether::dns {
+namespace {
+
+using Labels = std::span<const std::string>;
+using Endpoints = std::vector<const Endpoint*>;
+
+// A meaning is what a name stands for. With `noerror` and nothing else, the name only has children.
+struct Meaning {
+  Rcode code = Rcode::noerror;
+  Endpoints endpoints = {};
+  bool is_service = false;
+  // A name below `addr` spells out this address.
+  std::string address = {};
+};
+
+std::string dotted(Labels labels) {
+  std::string name;
+  for (const std::string& label : labels) name.append(name.empty() ? "" : ".").append(label);
+  return name;
+}
+
+Meaning meaning_of(Zone::Found found, bool is_service) {
+  return {found.exists ? Rcode::noerror : Rcode::nxdomain, std::move(found.endpoints), is_service};
+}
+
+Meaning meaning_of_hex(const std::string& hex) {
+  if (hex.size() != 8 && hex.size() != 32) return {Rcode::nxdomain};
+  Meaning meaning;
+  for (const char* digits = hex.data(); digits != hex.data() + hex.size(); digits += 2) {
+    unsigned byte = 0;
+    if (std::from_chars(digits, digits + 2, byte, 16).ptr != digits + 2) return {Rcode::nxdomain};
+    meaning.address += static_cast<char>(byte);
+  }
+  return meaning;
+}
+
+bool has_underscore(const std::string& label) { return label.starts_with('_'); }
+
+Meaning meaning_of_service(const Zone& zone, Labels labels) {
+  if (labels.size() == 2 && std::ranges::all_of(labels, has_underscore))
+    return meaning_of(zone.service(labels[0].substr(1), labels[1] == "_tcp" ? "" : labels[1].substr(1)),
+                      true);
+  Zone::Found found = zone.service(labels.back(), dotted(labels.first(labels.size() - 1)));
+  // _TAG.service is the parent of _NAME._TAG.service.
+  if (labels.size() == 1 && has_underscore(labels[0])) found.exists = true;
+  return meaning_of(std::move(found), true);
+}
+
+// A name is SUBJECT.KIND[.DATACENTER[.dc]].DOMAIN. The form of RFC 2782 may leave out the kind.
+Meaning meaning_of_name(const Zone& zone, Labels labels) {
+  const std::size_t depth = zone.domain_labels().size();
+  if (labels.size() < depth || !std::ranges::equal(labels.last(depth), zone.domain_labels()))
+    return {Rcode::refused};
+  labels = labels.first(labels.size() - depth);
+  const auto kind = std::find_if(labels.rbegin(), labels.rend(), [](std::string_view label) {
+    return label == "service" || label == "node" || label == "addr";
+  });
+  const bool has_kind = kind != labels.rend();
+  const Labels subject(labels.begin(),
+                       has_kind ? kind.base() - 1 : std::ranges::find_if_not(labels, has_underscore));
+  Labels datacenter = labels.subspan(subject.size() + (has_kind ? 1 : 0));
+  if (!datacenter.empty() && datacenter.back() == "dc") datacenter = datacenter.first(datacenter.size() - 1);
+  if (datacenter.size() > 1) return {Rcode::nxdomain};
+  if (!datacenter.empty() && datacenter[0] != "dc1")
+    return {subject.empty() ? Rcode::nxdomain : Rcode::servfail};
+  if (subject.empty()) return {};
+  if (!has_kind || *kind == "service") return meaning_of_service(zone, subject);
+  return *kind == "node" ? meaning_of(zone.node(dotted(subject)), false) : meaning_of_hex(dotted(subject));
+}
+
+Type type_of(const std::string& address) { return address.size() == 4 ? Type::a : Type::aaaa; }
+
+bool selects(Type asked, Type type) { return asked == type || asked == Type::any; }
+
+Record soa_of(const Zone& zone) {
+  constexpr std::uint64_t refresh = 3600, retry = 600, expire = 86'400, negative_ttl = 0;
+  std::string data = wire_name("ns." + zone.domain()) + wire_name("hostmaster." + zone.domain());
+  for (const std::uint64_t seconds : {wall_clock_ms() / 1000, refresh, retry, expire, negative_ttl})
+    data += wire_number(seconds, 4);
+  return {wire_name(zone.domain()), Type::soa, std::move(data)};
+}
+
+class Resolution {
+ public:
+  Resolution(const Zone& zone, const Query& query, std::mt19937& random, Response& response)
+      : zone_(zone), query_(query), random_(random), response_(response) {}
+
+  Rcode run();
+
+ private:
+  // A sink returns false if it takes no more records.
+  using Sink = std::function<bool(const Record&)>;
+
+  void add_apex();
+  void add_instances(Endpoints endpoints);
+  void find_addresses(const std::string& owner, Meaning meaning, Type type, const Sink& sink);
+  void follow_alias(const std::string& target, Type type, const Sink& sink);
+  std::vector<Record> additional_for(const Endpoint& endpoint);
+  // Removes a random endpoint, so that a short response shuffles no more endpoints than it holds.
+  const Endpoint& draw(Endpoints& endpoints);
+
+  const Zone& zone_;
+  const Query& query_;
+  std::mt19937& random_;
+  Response& response_;
+  int aliases_ = 0;
+};
+
+Rcode Resolution::run() {
+  const std::vector<std::string> labels = labels_of(query_.name);
+  Meaning meaning = meaning_of_name(zone_, labels);
+  const Rcode code = meaning.code;
+  if (code == Rcode::servfail) return code;
+  if (code == Rcode::refused) {
+    const std::string* target = zone_.pointer(dotted(labels));
+    if (target == nullptr) return code;
+    if (selects(query_.type, Type::ptr)) response_.add({query_.name, Type::ptr, *target});
+    return Rcode::noerror;
+  }
+  if (labels == zone_.domain_labels()) {
+    add_apex();
+  } else if (query_.type == Type::srv && meaning.is_service) {
+    add_instances(std::move(meaning.endpoints));
+  } else {
+    find_addresses(query_.name, std::move(meaning), query_.type,
+                   [this](const Record& record) { return response_.add(record); });
+  }
+  if (response_.is_empty()) response_.add_authority(soa_of(zone_));
+  return code;
+}
+
+void Resolution::add_apex() {
+  if (selects(query_.type, Type::soa)) response_.add({query_.name, Type::soa, soa_of(zone_).data});
+  if (!selects(query_.type, Type::ns)) return;
+  Endpoints members = zone_.live_members().endpoints;
+  constexpr int name_servers = 3;
+  for (int i = 0; i < name_servers && !members.empty(); ++i) {
+    const Endpoint& member = draw(members);
+    response_.add({query_.name, Type::ns, member.target}, additional_for(member));
+  }
+}
+
+void Resolution::add_instances(Endpoints endpoints) {
+  constexpr std::uint64_t priority = 1;
+  std::vector<bool> seen(zone_.size());
+  Record record{query_.name, Type::srv, {}};
+  while (!endpoints.empty()) {
+    const Endpoint& endpoint = draw(endpoints);
+    if (seen[endpoint.target_number]) continue;
+    seen[endpoint.target_number] = true;
+    record.data = wire_number(priority) + wire_number(endpoint.weight) + wire_number(endpoint.port);
+    record.data += endpoint.target;
+    if (!response_.add(record, additional_for(endpoint))) return;
+  }
+}
+
+void Resolution::find_addresses(const std::string& owner, Meaning meaning, Type type, const Sink& sink) {
+  if (!meaning.address.empty() && selects(type, type_of(meaning.address)))
+    sink({owner, type_of(meaning.address), meaning.address});
+  Endpoints& endpoints = meaning.endpoints;
+  if (endpoints.empty() || !(selects(type, Type::a) || type == Type::aaaa || type == Type::cname)) return;
+  if (std::ranges::all_of(endpoints, [](const Endpoint* one) { return one->address.empty(); })) {
+    const std::string& target = draw(endpoints).target;
+    if (sink({owner, Type::cname, target}) && type != Type::cname && target != owner)
+      follow_alias(target, type, sink);
+    return;
+  }
+  // Duplicates go before the shuffle, or an address with many instances would come first more often.
+  std::vector<bool> seen(zone_.size());
+  Endpoints distinct;
+  for (const Endpoint* one : endpoints) {
+    if (one->address.empty() || !selects(type, type_of(one->address)) || seen[one->address_number]) continue;
+    seen[one->address_number] = true;
+    distinct.push_back(one);
+  }
+  for (Record record{owner, type, {}}; !distinct.empty();) {
+    record.data = draw(distinct).address;
+    record.type = type_of(record.data);
+    if (!sink(record)) return;
+  }
+}
+
+void Resolution::follow_alias(const std::string& target, Type type, const Sink& sink) {
+  if (++aliases_ <= aliases_max)
+    find_addresses(target, meaning_of_name(zone_, labels_of(target)), type, sink);
+}
+
+std::vector<Record> Resolution::additional_for(const Endpoint& endpoint) {
+  std::vector<Record> records;
+  if (!endpoint.address.empty()) {
+    records.push_back({endpoint.target, type_of(endpoint.address), endpoint.address});
+    return records;
+  }
+  // A target with many addresses would crowd out its own SRV record, so the client has to ask for them.
+  follow_alias(endpoint.target, Type::any, [&](const Record& record) {
+    records.push_back(record);
+    return records.size() <= additional_records_max;
+  });
+  if (records.size() > additional_records_max) records.clear();
+  return records;
+}
+
+const Endpoint& Resolution::draw(Endpoints& endpoints) {
+  const Endpoint* drawn = std::exchange(endpoints[random_() % endpoints.size()], endpoints.back());
+  endpoints.pop_back();
+  return *drawn;
+}
+
+}  // namespace
+
+Rcode answer(const Zone& zone, const Query& query, std::mt19937& random, Response& response) {
+  return Resolution(zone, query, random, response).run();
+}
+
+}  // namespace bellwether::dns
