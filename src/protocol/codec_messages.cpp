@@ -176,6 +176,7 @@ void fields(auto& io, Is<Accepted> auto& accepted) {
   io.field("g", accepted.match);
   io.field("rd", accepted.read);
   io.optional("sp", accepted.snapshot);
+  io.optional("full", accepted.is_full);
 }
 
 template <typename Io>

@@ -132,6 +132,8 @@ struct Accepted {
   Index match = 0;  // in memory
   std::uint64_t read = 0;
   std::optional<SnapshotPosition> snapshot = {};  // while it takes one, in memory
+  // The sender's disk is full. Until the next heartbeat, the leader could use up the sender's reserve (RT12).
+  bool is_full = false;
 };
 struct Mismatch {
   Ballot ballot;

@@ -118,7 +118,8 @@ void Follower::report() {
                       .durable_match = durable_match,
                       .match = match_,
                       .read = read_,
-                      .snapshot = assembly_ ? std::optional(assembly_->position()) : std::nullopt});
+                      .snapshot = assembly_ ? std::optional(assembly_->position()) : std::nullopt,
+                      .is_full = !core_.has_room()});
 }
 
 }  // namespace bellwether::replication

@@ -45,6 +45,7 @@ void Replicator::forget(NodeId member) { progress_.insert_or_assign(member, Prog
 
 void Replicator::on_accepted(NodeId from, const Accepted& accepted) {
   Progress& progress = progress_of(from);
+  if (accepted.is_full) core_.without_room.insert(from);
   progress.on_echo(accepted.read);
   if (accepted.snapshot) progress.on_snapshot_held(*accepted.snapshot);
   progress.on_accepted(accepted.durable_match, accepted.match, core_.log.last());

@@ -27,6 +27,11 @@ void RoomGauge::on_spare_missing() {
   is_missing_ = true;
 }
 
+void RoomGauge::reserve_last_segment(bool is_reserved) {
+  const std::scoped_lock lock(mutex_);
+  is_last_reserved_ = is_reserved;
+}
+
 std::uint64_t RoomGauge::free_with(std::uint64_t more) const {
   const std::uint64_t sure_to = sure_to_ + (has_spare_ ? spare_bytes_ : 0);
   return sure_to - std::min(sure_to, handed_over_ + more);
@@ -38,7 +43,7 @@ replication::Room RoomGauge::room(std::uint64_t more) const {
   const std::uint64_t free = free_with(more);
   if (free < reserve_.small_records + reserve_.one_step) return replication::Room::none;
   if (free < reserve_.small_records + reserve_.one_step + reserve_.begun) return replication::Room::low;
-  return replication::Room::enough;
+  return is_last_reserved_ ? replication::Room::low : replication::Room::enough;
 }
 
 bool RoomGauge::fits(std::uint64_t more) const {
@@ -48,7 +53,7 @@ bool RoomGauge::fits(std::uint64_t more) const {
 
 std::uint64_t RoomGauge::for_messages() const {
   const std::scoped_lock lock(mutex_);
-  const std::uint64_t free = free_with(0);
+  const std::uint64_t free = is_last_reserved_ ? 0 : free_with(0);
   return free - std::min(free, reserve_.small_records + reserve_.one_step + reserve_.begun);
 }
 

@@ -26,6 +26,9 @@ class RoomGauge {
   void on_written(std::uint64_t written, std::uint64_t left, bool goes_on = false);
   void on_spare();          // the next segment is there
   void on_spare_missing();  // it was tried, and could not be made
+  // Keeps the whole last segment for what a leader has appended already, since the trims that free a full disk
+  // come after that (RT12).
+  void reserve_last_segment(bool is_reserved);
 
   // With so many bytes more that are about to be handed over.
   replication::Room room(std::uint64_t more) const;
@@ -42,6 +45,7 @@ class RoomGauge {
   std::uint64_t sure_to_ = 0;  // of what is handed over, without the spare
   bool has_spare_ = false;
   bool is_missing_ = false;
+  bool is_last_reserved_ = false;
 };
 
 }  // namespace bellwether::storage

@@ -52,7 +52,10 @@ class SegmentSupply {
   // the log can be dropped. From any thread.
   void leave_room_for(std::uint64_t checkpoint_bytes) { checkpoint_bytes_ = checkpoint_bytes; }
   // The cleaner has to write before it can delete (RT12).
-  void leave_room_for_cleaner(std::uint64_t bytes) { cleaner_bytes_ = bytes; }
+  void leave_room_for_cleaner(std::uint64_t bytes) {
+    cleaner_bytes_ = bytes;
+    gauge_.reserve_last_segment(bytes >= segment_bytes_);
+  }
 
   void stop_zeros();  // from any thread: nobody will take another one, a file without them does as well
 
