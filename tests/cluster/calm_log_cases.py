@@ -59,7 +59,7 @@ def named_log_with_the_most_and_the_longest_messages(store: FullStore) -> None:
     store.call("DELETE", "/v1/logs/large")
 
 
-@case("compaction")
+@case("compaction", "cleaner")
 def passes_over_the_most_partitions(store: FullStore) -> None:
     names = [f"compacted-{number}" for number in range(WIDE_LOGS)]
     store.each(lambda name: store.call("PUT", f"/v1/logs/{name}", {"parts": PARTS}), names)

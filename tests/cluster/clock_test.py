@@ -4,6 +4,7 @@ from clock import JumpingClock
 from preload import preloaded
 from harness import packets
 from harness.waiting import until
+from logs_restored_test import call
 from steady import SteadyLoad
 
 HOUR_S, YEAR_S = 3600, 365 * 86400
@@ -24,6 +25,18 @@ class JumpingClocks(ClusterTest):
             node.start("--clusterip", self.cluster.nodes[0].address, *first)
             until(lambda: self.cluster.is_voter(node), f"{node.name} votes")
         self.cluster.wait_until_whole(3)
+
+    def test_a_leader_that_is_days_ahead_or_behind_expires_nothing_early(self) -> None:
+        leader = self.cluster.wait_for_leader()
+        call(leader, "PUT", "logs/day", '{"retain_ms": 86400000}')
+        call(leader, "POST", "logs/second/messages", "old")
+        self.clocks[leader].set(-48 * HOUR_S)
+        call(leader, "POST", "logs/day/messages", "young")
+        self.clocks[leader].set(48 * HOUR_S)
+        call(leader, "PUT", "logs/second", '{"retain_ms": 1000}')
+        until(lambda: not call(leader, "GET", "logs/second/messages"), "the leader has enforced the retentions")
+        self.clocks[leader].set(0)
+        self.assertEqual(["young"], [line["message"] for line in call(leader, "GET", "logs/day/messages?since=1h")])
 
     def test_in_either_direction_lose_double_and_hold_up_nothing(self):
         load = SteadyLoad(self.cluster)

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "state/state_encoding.hpp"
+#include "storage/archive/manifest.hpp"
 #include "storage/group_picker.hpp"
 #include "storage/log_store.hpp"
 
@@ -64,6 +65,11 @@ class MemoryLog : public storage::LogStore {
   }
   std::uint64_t position_behind(Index index) const override { return index; }
   storage::BaseMark base() const override { return the_base; }
+  storage::ManifestPtr archive() const override { return the_archive; }
+  void drop_messages_before(Offset first) {
+    the_archive =
+        std::make_shared<storage::Manifest>(storage::Manifest{.cut = {1, {{messages_part, first}}}});
+  }
   Index base_due(std::uint64_t) const override { return 0; }
   void read_snapshot(Index, SnapshotDone) override {}
   void read_state(Index index, std::uint64_t position, std::uint64_t count, StateDone done) override {
@@ -95,6 +101,7 @@ class MemoryLog : public storage::LogStore {
   std::vector<storage::EncodedCheckpoint> checkpoints;
   std::vector<CheckpointDone> checkpoints_done;
   storage::BaseMark the_base;
+  storage::ManifestPtr the_archive;
   bool is_damaged = false;
   int damaged_reads = 0;
   std::vector<replication::RepairedEntry> repairs;

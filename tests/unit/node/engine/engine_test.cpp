@@ -209,7 +209,7 @@ TEST_F(EngineTest, WritesACheckpointThatIsAskedForBehindTheStep) {
 
 TEST_F(EngineTest, BeginsWithTheFirstMessageThatTheLogStillHas) {
   EXPECT_EQ(engine_.first_offset(), 0u);
-  log_.the_base.next_offset = 17;
+  log_.drop_messages_before(17);
   const Engine other(io_, options(), replication::StableState(), log_, events());
   EXPECT_EQ(other.first_offset(), 17u);
 }

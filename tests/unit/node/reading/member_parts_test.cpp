@@ -399,6 +399,20 @@ TEST_F(MemberPartsTest, AllPartsOfAClusterAreReadAndSearchedInOneRequest) {
   EXPECT_TRUE(std::ranges::equal(times, all, {}, &service::PartTime::time_ms, &StoredGroup::time_ms));
 }
 
+TEST_F(MemberPartsTest, TheDiskIsUnreadableUntilTheStateByWhichItWasCleanedIsDecided) {
+  model_.add_groups({{.part = 1}});
+  start();
+  begin_read({{one, 0}});
+  log_.the_archive =
+      std::make_shared<storage::Manifest>(storage::Manifest{.cleaned_at = model_.groups().back().index + 1});
+  settle();
+  EXPECT_TRUE(read_.value().groups.empty());
+  EXPECT_EQ(std::tuple(read_->parts[0].fault, read_->parts[0].next),
+            std::tuple(service::PartFault::unreadable, 0u));
+  decide({{.part = 2}});
+  EXPECT_EQ(read({{one, 0}}).groups.size(), 1u);
+}
+
 TEST_F(MemberPartsTest, AWaiterIsWokenOnceAndByItsOwnPartsAlone) {
   start();
   int both = 0, other = 0, ahead = 0, gone = 0;

@@ -314,7 +314,7 @@ TEST_F(TailsTest, BeginsSoManyMessagesBeforeTheEnd) {
 TEST_F(TailsTest, BeginsWithTheFirstThatIsKeptWhereThereAreNotSoMany) {
   ask(R"({"type":"tail","from":{"last":100},"limit":1,"local":true,"text":true})");
   EXPECT_THAT(read_lines(2), ElementsAre(HasSubstr("\"a\""), HasSubstr("limit")));
-  log_.the_base.next_offset = 3;
+  log_.drop_messages_before(3);
   begin();
   ask(R"({"type":"tail","from":{"last":100},"local":true,"text":true})");
   EXPECT_THAT(read_lines(2), ElementsAre(HasSubstr("dddd"), HasSubstr("caught-up")));
@@ -358,7 +358,7 @@ TEST_F(TailsTest, ATimeThatCannotBeLookedForIsWaitedForLikeAMessage) {
 }
 
 TEST_F(TailsTest, BelowTheFirstOffsetItIsToldWhichThatIs) {
-  log_.the_base.next_offset = 3;
+  log_.drop_messages_before(3);
   begin();
   ask(R"({"type":"tail","from":2,"follow":true,"id":7})");
   const auto lines = read_lines(1);

@@ -1,0 +1,132 @@
+"""The cleaner frees the disk, and live messages outlast it (docs/internals/retention.md)."""
+import os
+import pathlib
+
+from case import ClusterTest, thorough
+from compaction_test import configure
+from full_disk_test import SmallDisk
+from harness import processes
+from harness.cluster import Node
+from harness.waiting import until
+from kafka_test import Client
+from logs_restored_test import call
+from small_kafka import messages_in
+
+MIB = 1 << 20
+
+
+def files(node: Node, suffix: str) -> list[pathlib.Path]:
+    return sorted((node.data / "log").glob(f"*.{suffix}"))
+
+
+def oldest_segment(node: Node) -> int:
+    return int(files(node, "segment")[0].stem)
+
+
+def values(node: Node, topic: str) -> list[str]:
+    return [line["message"] for line in call(node, "GET", f"logs/{topic}/messages")]
+
+
+def append(node: Node, topic: str, value: bytes) -> bool:
+    body = len(value).to_bytes(4, "little") + value
+    return bool(node.ask({"type": "append-to", "log": topic, "count": 1}, body)["type"] == "appended")
+
+
+class Archive(ClusterTest):
+    def setUp(self) -> None:
+        super().setUp()
+        self.cluster.flags = ["--quiet", "--heartbeat", "500", "--replay-bytes", "0"]
+        self.kept: list[str] = []
+
+    def fill(self, node: Node, mib: int) -> None:
+        """Mixes large messages for `metrics` with small ones for `audit` and `messages`."""
+        for _ in range(mib // 2):
+            self.kept.append(f"kept-{len(self.kept)}")
+            call(node, "POST", "logs/audit/messages?key=k", self.kept[-1])
+            call(node, "POST", "messages", self.kept[-1])
+            call(node, "POST", "logs/metrics/messages", "m" * 2 * MIB)
+
+    def assert_kept(self, node: Node) -> None:
+        self.assertEqual([self.kept] * 2, [values(node, "audit"), values(node, "messages")])
+
+    def test_members_that_were_away_or_are_new_or_damaged_get_all_live_messages(self) -> None:
+        self.cluster.start(3)
+        leader = self.cluster.wait_until_whole(3)
+        away = next(node for node in self.cluster.nodes if node is not leader)
+        call(leader, "PUT", "logs/metrics", '{"retain_ms": 1000}')
+        self.fill(leader, 10)
+        away.kill()
+        self.fill(leader, 70)
+        until(lambda: all(oldest_segment(node) > 1 for node in self.cluster.running()), "the first segment is gone")
+        away.start()
+        new = self.cluster.add_node()
+        self.cluster.wait_until_whole(4)
+        for node in self.cluster.nodes:
+            self.assert_kept(node)
+
+        leader.kill()
+        successor = self.cluster.wait_for_leader()
+        with Client(successor, "audit") as client:
+            self.assertEqual(self.kept, [value.decode() for _, value in messages_in(client.fetch(0)["records"])])
+            self.assertEqual(0, client.offset_at(1)["offset"])
+        with open(files(new, "packed")[0], "r+b") as file:
+            file.write(b"damage")
+        files(leader, "packed")[0].unlink()
+        files(leader, "manifest")[0].write_bytes(b"damage")
+        leader.start()
+        self.cluster.wait_until_whole(4)
+        for node in (new, leader):
+            self.assert_kept(node)
+            until(lambda: "packed is repaired" in node.said(), f"{node.name} reports the repair")
+
+    def test_retention_bytes_keeps_at_least_that_much_and_a_deleted_topic_leaves_the_archive(self) -> None:
+        [node] = self.cluster.start(1)
+        configure(node, "metrics", {"retention.bytes": str(20 * MIB)})
+        self.fill(node, 140)
+        until(lambda: oldest_segment(node) == 2, "the first segment is gone")
+        with Client(node, "metrics") as client:
+            self.assertEqual(31, client.offset_at(-2)["offset"])
+        # The base's checkpoint is the only state from before the second segment.
+        node.stop()
+        files(node, "checkpoint")[0].write_bytes(b"damage")
+        node.start()
+        until(lambda: sum(file.stat().st_size for file in files(node, "packed")) > 50 * MIB, "the archive follows")
+        self.assert_kept(node)
+        call(node, "DELETE", "logs/metrics")
+        large = files(node, "packed")[-1]
+        until(lambda: not large.exists(), "the file is rewritten")
+        self.assert_kept(node)
+
+    def test_the_flags_spare_a_compacted_topic(self) -> None:
+        self.cluster.flags += ["--retain-bytes", "64M"]
+        [node] = self.cluster.start(1)
+        configure(node, "schemas", {"cleanup.policy": "compact"})
+        call(node, "POST", "logs/schemas/messages?key=k", "schema")
+        self.fill(node, 200)
+        until(lambda: oldest_segment(node) > 1, "the first segment is gone")
+        self.assertEqual(["schema"], values(node, "schemas"))
+        left = values(node, "audit")
+        self.assertTrue(32 <= len(left) < len(self.kept), len(left))
+        self.assertEqual(self.kept[-len(left):], left)
+
+    @thorough("fills three disks")
+    def test_full_disks_of_three_sizes_recover_when_a_retention_is_set(self) -> None:
+        if os.geteuid() != 0:
+            self.skipTest("only root can mount a small file system")
+        for size in ("330m", "260m", "200m"):
+            node = self.cluster.new_node()
+            self.addCleanup(SmallDisk(node.data, size).close)
+            first = self.cluster.nodes[0]
+            node.start("--clusterip", first.address, *(("--makeMasterOnError", "--join-timeout", "1") * (node is first)))
+            self.addCleanup(processes.kill, node.process)
+            until(lambda: self.cluster.is_voter(node), f"{node.name} votes")
+        leader = self.cluster.wait_until_whole(3)
+        self.fill(leader, 80)
+        while append(leader, "metrics", bytes(MIB)):
+            pass
+        call(leader, "PUT", "logs/metrics", '{"retain_ms": 1000}')
+        for _ in range(300):
+            until(lambda: append(self.cluster.wait_for_leader(), "metrics", bytes(MIB)), "a message is stored")
+        for node in self.cluster.nodes:
+            until(lambda: node.status()["decided"] >= leader.status()["decided"], f"{node.name} has caught up")
+            self.assert_kept(node)

@@ -1,0 +1,75 @@
+#include "storage/archive/cleaning_rules.hpp"
+
+#include <gtest/gtest.h>
+
+namespace bellwether::storage::cleaning_rules_test {
+
+constexpr std::uint64_t whole = 1200;
+
+// Each extent has ten entries, and is a second younger than the one before it.
+std::vector<Extent> extents(const std::vector<std::uint64_t>& dead, std::uint64_t bytes = whole) {
+  std::vector<Extent> all;
+  for (std::uint64_t id = 1; const std::uint64_t dead_bytes : dead) {
+    all.push_back({id, 10 * (id - 1), 10 * id, bytes, 1000 * id, 1000 * id, true, dead_bytes});
+    ++id;
+  }
+  return all;
+}
+
+std::size_t packed(const std::vector<std::uint64_t>& dead, std::uint64_t replay_bytes = 0,
+                   bool is_short = false, Index cut = 0) {
+  const DiskLayout layout{.files = {}, .segments = extents(dead)};
+  return CleaningRules(layout, {.replay_bytes = replay_bytes}, whole, is_short).segments_to_pack(cut).size();
+}
+
+using Ids = std::vector<std::uint64_t>;
+
+Ids rewritten(std::vector<Extent> files, const Retention& retention = {}, bool is_short = false) {
+  const DiskLayout layout{.files = std::move(files), .segments = {}};
+  Ids ids;
+  for (const Extent& file : CleaningRules(layout, retention, whole, is_short).files_to_rewrite())
+    ids.push_back(file.id);
+  return ids;
+}
+
+std::size_t cut(std::vector<Extent> files, const Retention& retention, std::uint64_t now_ms = 0) {
+  const DiskLayout layout{.files = std::move(files), .segments = {}};
+  return CleaningRules(layout, retention, whole, false).choose_cut(now_ms).count;
+}
+
+TEST(CleaningRules, TheDeadBytesPayForCopyingTheLiveSegmentsBeforeThem) {
+  EXPECT_EQ(packed({399, 399}), 0u);
+  EXPECT_EQ(packed({0, 0, whole, 0}), 3u);
+  EXPECT_EQ(packed({0, 0, 0, whole}), 0u);
+  EXPECT_EQ(packed({whole, whole, 0, 400}), 2u);
+}
+
+TEST(CleaningRules, TheNewestSegmentsStayUnlessSpaceIsShortOrTheFlagsCutThem) {
+  EXPECT_EQ(packed({whole, whole, whole}, whole + 1), 1u);
+  EXPECT_EQ(packed({0, 0, 150, 149}, 10 * whole, true), 3u);
+  EXPECT_EQ(packed({0, 0, 0}, 10 * whole, false, 25), 2u);
+}
+
+TEST(CleaningRules, NeighboursThatAreAThirdDeadBecomeOneFileOfAtMostASegment) {
+  EXPECT_EQ(rewritten(extents({399, 600, 600, 600})), (Ids{2, 3}));
+  EXPECT_EQ(rewritten(extents({149, 150}), {}, true), Ids{2});
+}
+
+TEST(CleaningRules, SmallFilesAreMergedRarelyAndNotAcrossMuchOfTheRetainedAge) {
+  EXPECT_EQ(rewritten(extents({0, 0}, 100)), Ids{});
+  EXPECT_EQ(rewritten(extents({0, 0, 0}, 100)), (Ids{1, 2, 3}));
+  EXPECT_EQ(rewritten(extents(Ids(33, 0), 1)).size(), 33u);
+  EXPECT_EQ(rewritten(extents({0, 0, 0}, 100), {.age_ms = 8000}), Ids{});
+}
+
+TEST(CleaningRules, NeitherDeadNorCompactedBytesPushLiveMessagesOut) {
+  const Retention two{.bytes = 2 * whole};
+  EXPECT_EQ(cut(extents({0, 0, 0, 0}), two), 2u);
+  EXPECT_EQ(cut(extents({0, whole, whole, 0}), two), 0u);
+  auto files = extents({0, 0, 0, 0});
+  files[3].spared_bytes = whole;
+  EXPECT_EQ(cut(files, two), 1u);
+  EXPECT_EQ(cut(files, {.age_ms = 1000}, 3500), 2u);
+}
+
+}  // namespace bellwether::storage::cleaning_rules_test
