@@ -2,9 +2,11 @@
 import signal
 
 import small_kafka
+from archive_test import MIB, oldest_segment
 from case import OLD_PROGRAMS, ClusterTest, with_older_release
 from harness.curl import curl
 from harness.waiting import until
+from logs_restored_test import call
 from small_collector import Collector
 
 
@@ -66,6 +68,23 @@ class Upgrade(ClusterTest):
             reply = curl(node, path, "-X", method, "-d", "1", "-H", f"traceparent: 00-{'a' * 32}-{span}-01")
             self.assertEqual(200, reply.status, reply.body)
             self.assertEqual(node.address, collector.child_of(span).member)
+
+    def test_old_segments_without_checkpoints_are_cleaned(self) -> None:
+        new = self.cluster.programs
+        self.cluster.programs = OLD_PROGRAMS
+        node = self.cluster.add_node("--quiet")
+        for _ in range(130):
+            call(node, "POST", "messages", "m" * 2 * MIB)
+        node.stop()
+        self.cluster.programs = new
+        node.start("--quiet", "--replay-bytes", "0")
+        until(node.leader_id, "the node leads")
+        [topic] = call(node, "GET", "logs/messages")
+        trim = {"type": "change-log", "action": "trim", "log": "messages", "log_id": topic["id"], "firsts": [40]}
+        self.assertEqual("done", node.ask(trim)["type"])
+        until(lambda: oldest_segment(node) == 2, "the first segment is gone")
+        [first] = call(node, "GET", "logs/messages/messages?limit=1")
+        self.assertEqual((40, 2 * MIB), (first["offset"], len(first["message"])))
 
     def test_member_by_member_keeps_every_message_and_brings_what_is_new(self):
         new = self.cluster.programs
