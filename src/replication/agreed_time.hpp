@@ -27,7 +27,7 @@ class AgreedTime {
     own_ms_ = now + static_cast<std::uint64_t>(*offset_);
   }
 
-  // Takes the clocks of the voters that answered in one round, this member's included.
+  // Takes the voters' clocks, this member's included.
   void on_round(std::vector<std::uint64_t> clocks, std::size_t majority) {
     if (clocks.size() < majority) return;
     std::ranges::sort(clocks);

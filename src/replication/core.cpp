@@ -95,16 +95,21 @@ void Core::count_silence() {
   }
 }
 
-// A member of an older release counts as agreeing with this one.
+// A member of an older release counts as agreeing with this one. One that misses a round counts with its last
+// clock, or a single fast clock would then date the leader's entries.
 void Core::agree_on_time() {
-  std::vector<std::uint64_t> clocks;
-  for (const NodeId voter : config().voters()) {
+  std::erase_if(clock_offsets, [this](const auto& item) { return !config().is_voter(item.first); });
+  const std::vector<NodeId> answering = answering_voters();
+  if (answering.size() < config().majority()) return;
+  for (const NodeId voter : answering) {
     if (voter == options.self) {
-      clocks.push_back(time.own_ms());
+      clock_offsets[voter] = time.own_ms() - now;
     } else if (bully.has_answered(voter)) {
-      clocks.push_back(bully.replies().at(voter).clock_ms.value_or(time.own_ms()));
+      clock_offsets[voter] = bully.replies().at(voter).clock_ms.value_or(time.own_ms()) - now;
     }
   }
+  std::vector<std::uint64_t> clocks;
+  for (const auto& [voter, offset] : clock_offsets) clocks.push_back(now + offset);
   time.on_round(std::move(clocks), config().majority());
 }
 

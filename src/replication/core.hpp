@@ -36,6 +36,8 @@ struct Core {
   Ticks now;
   std::uint64_t wall_ms = 0;
   AgreedTime time;
+  // These are the voters' wall clocks minus `now`, modulo 2^64.
+  std::map<NodeId, std::uint64_t> clock_offsets;
   // This member, or one that has sent it a snapshot, has an archive.
   bool has_met_archive = options.has_archive;
   Journal journal;

@@ -58,14 +58,10 @@ Index CheckpointBackfill::missing(std::uint64_t now_ms) const {
   const auto newest = std::find_if(borders.rbegin(), borders.rend(), [&](Index border) {
     return map.base_to_choose({border}, retention_, now_ms) == border;
   });
-  return newest != borders.rend() && is_worth_making(*newest) ? *newest : 0;
-}
-
-// As at the end of the log, a checkpoint has to stand for twice its size.
-bool CheckpointBackfill::is_worth_making(Index index) const {
-  const LogMap& map = files_.map();
-  return index > base_.index && map.position_behind(index) >= map.position_behind(base_.index) +
-                                                                  2 * files_.checkpoints().newest_bytes();
+  if (newest == borders.rend()) return 0;
+  // As at the end of the log, a checkpoint has to stand for twice its size.
+  const std::uint64_t least = map.position_behind(base_.index) + 2 * files_.checkpoints().newest_bytes();
+  return map.position_behind(*newest) >= least ? *newest : 0;
 }
 
 void CheckpointBackfill::make(Index index) {
@@ -73,7 +69,7 @@ void CheckpointBackfill::make(Index index) {
   background_.add([this, index] {
     base_ = files_.map().base();
     wanted_ = index;
-    is_worth_making(index) ? go_on() : end();
+    index > base_.index ? go_on() : end();
   });
 }
 

@@ -29,13 +29,12 @@ class CheckpointBackfill {
 
   // Begins the work if a checkpoint is missing and none is being made.
   void look(std::uint64_t now_ms);
-  // Begins to make the checkpoint of this decided and durable entry, unless the log before it is too short.
+  // Begins to make the checkpoint of this decided and durable entry, unless another one is being made.
   void make(Index index);
 
  private:
   std::vector<Index> borders_without_checkpoint(std::uint64_t now_ms) const;
   Index missing(std::uint64_t now_ms) const;
-  bool is_worth_making(Index index) const;
   void go_on();
   Result<void> begin_at_base();
   Result<void> replay(const std::vector<EntryPtr>& entries);

@@ -1,6 +1,6 @@
 // storage/archive/archive.hpp: a log's current manifest, and its two copies on the disk. They are overwritten
 // in turn, so one of them is always whole and a full disk can still delete files (docs/internals/retention.md, RT6).
-// Threads: commit() and new_file_id() by one thread, the others by any.
+// Threads: commit() and the file ids by one thread, the others by any.
 #pragma once
 
 #include <atomic>
@@ -27,6 +27,7 @@ class Archive {
   bool are_copies_equal() const { return are_copies_equal_; }
 
   std::uint64_t new_file_id() { return ++last_file_id_; }
+  std::uint64_t last_file_id() const { return last_file_id_; }
   // Makes the manifest durable and current, and then removes the files that it does not list.
   Result<void> commit(Manifest manifest);
   // Requires equal copies, and that no new file waits for its commit.
@@ -35,6 +36,9 @@ class Archive {
   // Readers report what is wrong with a file, and the cleaner repairs it (RT7).
   void on_damage(std::uint64_t file_id, const std::string& what);
   std::map<std::uint64_t, std::string> damage() const;
+  // Readers also report damaged entries of the log. Only the last report is kept, and 0 stands for none.
+  void on_damaged_entry(Index index) { damaged_entry_ = index; }
+  Index take_damaged_entry() { return damaged_entry_.exchange(0); }
 
  private:
   Archive(Folder& folder, StorageId log) : folder_(folder), seed_(static_cast<std::uint64_t>(log)) {}
@@ -49,6 +53,7 @@ class Archive {
   std::uint64_t last_serial_ = 0;
   std::uint64_t last_file_id_ = 0;
   std::atomic<bool> are_copies_equal_ = true;
+  std::atomic<Index> damaged_entry_ = 0;
 
   mutable std::mutex mutex_;  // guards the following
   ManifestPtr manifest_;

@@ -14,6 +14,14 @@ tl::unexpected<Error> lacks_entry(Index index) {
   return failure(std::errc::invalid_argument, "this node does not have entry " + std::to_string(index));
 }
 
+Ballots ballots_between(const Ballots& ballots, Index from, Index to) {
+  auto first = std::ranges::upper_bound(ballots, from, {}, &replication::BallotRuns::Run::first);
+  if (first != ballots.begin()) --first;
+  return {first, std::ranges::upper_bound(ballots, to, {}, &replication::BallotRuns::Run::first)};
+}
+
+}  // namespace
+
 void append_batches_of(Index index, const Entry& entry, Offset& offset, std::vector<StoredGroup>& batches) {
   const auto* batch = std::get_if<Batch>(&entry.content);
   if (batch == nullptr) return;
@@ -26,14 +34,6 @@ void append_batches_of(Index index, const Entry& entry, Offset& offset, std::vec
     batches.back().bytes = cutter.cut(std::exchange(position, position + group.bytes), group.bytes);
   }
 }
-
-Ballots ballots_between(const Ballots& ballots, Index from, Index to) {
-  auto first = std::ranges::upper_bound(ballots, from, {}, &replication::BallotRuns::Run::first);
-  if (first != ballots.begin()) --first;
-  return {first, std::ranges::upper_bound(ballots, to, {}, &replication::BallotRuns::Run::first)};
-}
-
-}  // namespace
 
 Result<ArchiveChunk> BatchSource::read(const Manifest& manifest, const state::LiveTable& table, Index settled,
                                        Index from, Index to) {
@@ -90,9 +90,12 @@ Result<ArchiveChunk> BatchSource::read_log(const Cut& cut, const state::LiveTabl
 Result<replication::BallotRuns> BatchSource::ballots_from(Index from) {
   replication::BallotRuns ballots = files_.map().ballots();
   if (ballots.base().index > from) {
-    const auto base = open_checked(files_.folder(), files_.id(), ballots.base().index);
-    if (!base) return tl::unexpected(base.error());
-    ballots = base->front().ballots;
+    if (before_base_.last() != ballots.base().index) {
+      const auto base = open_checked(files_.folder(), files_.id(), ballots.base().index);
+      if (!base) return tl::unexpected(base.error());
+      before_base_ = base->front().ballots;
+    }
+    ballots = before_base_;
   }
   if (ballots.base().index > from || ballots.last() <= from) return lacks_entry(from + 1);
   return ballots;

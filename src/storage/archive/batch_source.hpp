@@ -13,6 +13,9 @@
 
 namespace bellwether::storage {
 
+// `offset` is that of the entry's first message in the topic `messages`, and is moved past the entry.
+void append_batches_of(Index index, const Entry& entry, Offset& offset, std::vector<StoredGroup>& batches);
+
 class BatchSource {
  public:
   BatchSource(LogFiles& files, std::size_t chunk_bytes) : files_(files), chunk_bytes_(chunk_bytes) {}
@@ -25,6 +28,8 @@ class BatchSource {
   std::optional<Usage> usage_of(const SegmentPlace& segment, Index from);
   // Scans one chunk more of a decided segment. Returns true once usage_of() knows the segment.
   Result<bool> scan(const SegmentPlace& segment, Index from);
+
+  bool can_read_entry(Index index) { return read_entries(index - 1, index).has_value(); }
 
   // Frees the buffers, and closes the files, which may have been removed.
   void close() { entries_.reset(); }
@@ -47,6 +52,7 @@ class BatchSource {
   const std::size_t chunk_bytes_;
   std::optional<EntryReader> entries_;
   Scan scan_;
+  replication::BallotRuns before_base_;
   // These usages found no space on the disk.
   std::map<std::uint64_t, Usage> unsaved_;
   std::uint64_t read_bytes_ = 0;

@@ -11,6 +11,8 @@ namespace bellwether::storage {
 namespace {
 
 constexpr std::uint64_t borrow_every_ms = 5'000;
+// The core has so long to fetch a damaged entry whole, which is much cheaper than packing up to it.
+constexpr std::uint64_t entry_repair_ms = 30'000;
 // A rest doubles with each failure, from a second up to four minutes, or four seconds if the work is urgent.
 constexpr unsigned doublings_max = 8;
 constexpr unsigned urgent_doublings_max = 2;
@@ -41,7 +43,8 @@ ManifestPtr Cleaner::manifest() const {
 
 void Cleaner::on_view(CleanerView view) {
   needs_sweep_ = needs_sweep_ || view.settled != view_.settled || view.is_full != view_.is_full;
-  if (view.table.index < view_.table.index) view.table = std::move(view_.table);
+  take_table(std::move(view.table));
+  view.table = std::move(view_.table);
   if (view.awaited != view_.awaited || view.sender != view_.sender) {
     senders_cut_.reset();
     next_borrow_ms_ = 0;
@@ -75,8 +78,13 @@ void Cleaner::on_message(NodeId from, const Message& message) {
   }
   if (from != view_.sender) return;
   if (view_.awaited > 0) senders_cut_ = std::move(chunk->cut);
-  if (chunk->table->index <= view_.table.index) return;
-  view_.table = *std::move(chunk->table);
+  take_table(*std::move(chunk->table));
+}
+
+void Cleaner::take_table(state::LiveTable table) {
+  if (table.index <= view_.table.index) return;
+  if (table.ranges != view_.table.ranges) last_stale_id_ = archive_.last_file_id();
+  view_.table = std::move(table);
   needs_sweep_ = true;
 }
 
@@ -152,7 +160,11 @@ DiskLayout Cleaner::survey() {
     next_sweep_ms_ = view_.now_ms + 1 + survey_.rest_ms() / (is_short_ ? 10 : 1);
   }
   DiskLayout layout = survey_.layout(terms);
-  for (Extent& file : layout.files) file.is_resting = is_resting(file.id);
+  for (Extent& file : layout.files) {
+    file.is_resting = is_resting(file.id);
+    // The estimate counts trimmed offsets inside a live batch, which no rewrite would free.
+    if (view_.is_full && file.id > last_stale_id_ && !file.is_dead()) file.dead_bytes = 0;
+  }
   // If the log cannot be packed for long, its dead bytes must count, or the flags would be no limit.
   const auto rest = rests_.find(archive_end);
   for (Extent& segment : layout.segments)
@@ -181,9 +193,11 @@ bool Cleaner::apply_cut(const DiskLayout& layout, const CleaningRules& rules) {
 
   Manifest next = *current;
   if (follows_sender) next.cut.raise_to(*senders_cut_);
-  for (const PackedFile& file : std::span(current->files).first(std::min(count, current->files.size()))) {
+  for (std::size_t at = 0; at < std::min(count, layout.files.size()); ++at) {
+    const PackedFile& file = current->files[at];
     // The table has to know the file's partitions, to tell which of them are spared.
-    if (file.to <= next.cut.index || file.to > view_.table.index) continue;
+    if (layout.files[at].live_bytes() == layout.files[at].spared_bytes || file.to > view_.table.index)
+      continue;
     Cut cut{.index = file.to};
     const Usage usage = PackedReader(files_.folder(), file).usage().value_or(Usage());
     for (const UsageLine& line : usage.lines) {
@@ -193,8 +207,9 @@ bool Cleaner::apply_cut(const DiskLayout& layout, const CleaningRules& rules) {
   }
   if (count > layout.files.size())
     cut_log(next, std::span(layout.segments).first(count - layout.files.size()), uncounted_bytes);
-  if (next.cut.index == current->cut.index) return false;
+  if (next.cut.index == current->cut.index && next.cut.dropped == current->cut.dropped) return false;
   next_sweep_ms_ = 0;
+  last_stale_id_ = archive_.last_file_id();
   return commit(std::move(next));
 }
 
@@ -210,7 +225,7 @@ void Cleaner::cut_log(Manifest& next, std::span<const Extent> segments, std::uin
     const bool has_one =
         nearest != checkpoints.end() && files_.map().position_behind(*nearest) <=
                                             files_.map().position_behind(border) + options_.segment_bytes;
-    if (!has_one) make_checkpoint_(border);
+    if (!has_one && pays_for_checkpoint(segments)) make_checkpoint_(border);
     return;
   }
   files_.checkpoints().hold(index);
@@ -253,16 +268,40 @@ bool Cleaner::begin_extension(const DiskLayout& layout, const CleaningRules& rul
   if (view_.awaited > current->end) {
     // The sender's table and cut say what need not be copied.
     if (!senders_cut_) return false;
-    to = view_.awaited;
+    // The member's own log is packed in steps, so that its segments go meanwhile.
+    const Index step = next_base(layout.segments, is_short_);
+    to = step > current->end ? step : view_.awaited;
   } else if (to <= current->end) {
     to = next_base(
         rules.segments_to_pack(current->cut.index),
         rules.is_pressed() || (!layout.segments.empty() && layout.segments.front().to <= current->cut.index));
   }
+  if (to <= current->end) to = end_past_damage();
   if (to <= current->end) return false;
   job_ids_ = {archive_end};
   job_.emplace(context_, current->end, to);
   return true;
+}
+
+// Other members may have a damaged entry only in their archives. The archive then has to pass the entry's segment
+// (RT7), and reaches for a checkpoint so that the base can follow. Returns 0 if there is no such entry.
+Index Cleaner::end_past_damage() {
+  if (damaged_entry_ == 0) {
+    damaged_entry_ = archive_.take_damaged_entry();
+    damaged_since_ms_ = view_.now_ms;
+  }
+  if (view_.peers.empty()) damaged_since_ms_ = view_.now_ms;
+  if (view_.now_ms < damaged_since_ms_ + entry_repair_ms) return 0;
+
+  const auto found = files_.map().holding(damaged_entry_);
+  if (found && !source_.can_read_entry(damaged_entry_)) {
+    const std::vector<Index> checkpoints = checkpoints_upto(view_.settled);
+    const auto next = std::ranges::lower_bound(checkpoints, found->place.live_end - 1);
+    const Index end = next != checkpoints.end() ? *next : std::min(view_.settled, found->place.live_end - 1);
+    if (end > manifest()->end) return end;
+  }
+  damaged_entry_ = 0;
+  return 0;
 }
 
 // Returns the checkpoint up to which the next file should reach, or 0 if there is none yet. The base moves in
@@ -274,7 +313,7 @@ Index Cleaner::next_base(std::span<const Extent> segments, bool is_pressed) {
   std::size_t last = 0;
   for (std::uint64_t live = segments[0].live_bytes(); last + 1 < segments.size(); ++last) {
     live += segments[last + 1].live_bytes();
-    if (live > step_bytes && (last + 1) * options_.segment_bytes >= 2 * checkpoint_bytes) break;
+    if (live > step_bytes && pays_for_checkpoint(segments.first(last + 1))) break;
   }
 
   const LogMap& map = files_.map();
@@ -288,8 +327,14 @@ Index Cleaner::next_base(std::span<const Extent> segments, bool is_pressed) {
     if (index >= segments.front().to) chosen = index;
   }
   if (chosen > 0) return files_.checkpoints().hold(chosen) ? chosen : 0;
-  if (segments.size() * options_.segment_bytes >= slack) make_checkpoint_(segments[last].to);
+  if (segments.size() * options_.segment_bytes >= slack && pays_for_checkpoint(segments))
+    make_checkpoint_(segments[last].to);
   return 0;
+}
+
+// As at the end of the log, a checkpoint has to stand for twice its size.
+bool Cleaner::pays_for_checkpoint(std::span<const Extent> segments) const {
+  return segments.size() * options_.segment_bytes >= 2 * files_.checkpoints().newest_bytes();
 }
 
 bool Cleaner::scan_old_segment(const DiskLayout& layout) {

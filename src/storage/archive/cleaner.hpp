@@ -46,6 +46,7 @@ class Cleaner {
   ManifestPtr manifest() const;
   void respond(NodeId to, const FetchArchive& fetch);
   void borrow_table();
+  void take_table(state::LiveTable table);
   DiskLayout survey();
   bool begin_work();
   bool prepare_archive();
@@ -54,7 +55,9 @@ class Cleaner {
   bool remove_dead_files(const DiskLayout& layout);
   bool begin_repair(const DiskLayout& layout);
   bool begin_extension(const DiskLayout& layout, const CleaningRules& rules);
+  Index end_past_damage();
   Index next_base(std::span<const Extent> segments, bool is_pressed);
+  bool pays_for_checkpoint(std::span<const Extent> segments) const;
   bool begin_rewrite(std::span<const Extent> files);
   bool scan_old_segment(const DiskLayout& layout);
   bool continue_job();
@@ -79,6 +82,8 @@ class Cleaner {
   std::optional<SegmentPlace> scanned_;
   std::set<std::uint64_t> unscannable_;
   std::map<std::uint64_t, Rest> rests_;
+  // The files with later ids were packed by the present table.
+  std::uint64_t last_stale_id_ = 0;
 
   bool is_prepared_ = false;
   bool is_short_ = false;
@@ -87,6 +92,9 @@ class Cleaner {
   std::uint64_t next_borrow_ms_ = 0;
   // The awaited snapshot's sender has this cut.
   std::optional<Cut> senders_cut_;
+  // A reader has failed at this entry of the log, unless it is 0.
+  Index damaged_entry_ = 0;
+  std::uint64_t damaged_since_ms_ = 0;
   std::uint64_t rewritten_bytes_ = 0;
 };
 

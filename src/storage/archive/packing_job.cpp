@@ -21,9 +21,11 @@ Result<PackingJob::State> PackingJob::step() {
   const auto chunk = context_.source.read(*before_, view.table, view.settled, position(), to_);
   if (chunk) return add(*chunk);
   missing_ = chunk.error();
+  missing_since_ms_ = view.now_ms;
   unasked_ = view.peers;
   if (is_catching_up()) {
-    // The snapshot's sender is asked first, and has time for a slow link.
+    // The snapshot's sender is asked first, with time for a slow link, and last.
+    unasked_.insert(unasked_.begin(), view.sender);
     unasked_.insert(unasked_.end(), 3, view.sender);
   } else if (extends_ && position() >= view.settled) {
     // The snapshot for which this job began has been given up.
@@ -51,15 +53,17 @@ Result<PackingJob::State> PackingJob::ask_next() {
   }
   asked_ = unasked_.back();
   unasked_.pop_back();
-  deadline_ms_ = context_.view.now_ms + response_timeout_ms;
+  deadline_ms_ = context_.view.now_ms + timeout_ms_;
   context_.events.send(asked_, FetchArchive{position(), to_});
   return State::waiting;
 }
 
 void PackingJob::on_chunk(NodeId sender, ArchiveChunk chunk) {
   if (!missing_ || chunk.from != position() || chunk.to > to_) return;
-  // Only a snapshot replaces this member's history by what its sender has kept.
-  const bool takes_cut = is_catching_up() && sender == context_.view.sender;
+  // Only a snapshot replaces this member's history by what its sender has kept. A cut within the member's own log
+  // is the last resort, for damage that nobody can repair.
+  const bool takes_cut = is_catching_up() && sender == context_.view.sender &&
+                         (chunk.cut.index > context_.view.settled || unasked_.empty());
   if (packer_.is_of_another_history(chunk)) {
     missing_->what = "the messages of " + name_of(sender) +
                      " are of another history than this node's (if it is the leader, start this node with an "
@@ -67,6 +71,9 @@ void PackingJob::on_chunk(NodeId sender, ArchiveChunk chunk) {
   } else if (chunk.to > chunk.from && (takes_cut || !drops_live_data(chunk.cut))) {
     if (!takes_cut) chunk.cut = {};
     received_ = std::move(chunk);
+    // On a slow link, each repeated request would delay the next chunk further.
+    timeout_ms_ = std::clamp(2 * (context_.view.now_ms - missing_since_ms_), response_timeout_ms,
+                             8 * response_timeout_ms);
   }
   if (sender == asked_) deadline_ms_ = 0;
 }

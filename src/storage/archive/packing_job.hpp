@@ -55,6 +55,8 @@ class PackingJob {
   std::vector<NodeId> unasked_;
   NodeId asked_ = nobody;
   std::uint64_t deadline_ms_ = 0;
+  std::uint64_t missing_since_ms_ = 0;
+  std::uint64_t timeout_ms_ = response_timeout_ms;
   std::optional<ArchiveChunk> received_;
 };
 
