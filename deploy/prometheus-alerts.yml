@@ -62,6 +62,18 @@ groups:
         annotations:
           summary: "Consumer group {{ $labels.reader }} lags by at least {{ $value | humanize }} messages in topic {{ $labels.log }}, and does not catch up"
           description: "Its consumers have stopped or are too slow. bellwetherctl groups shows it; if it is gone for good: bellwetherctl group NAME --remove."
+      - alert: BellwetherGroupLostMessages
+        expr: max by (job, reader, log) (bellwether_reader_lost_messages) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $value | humanize }} messages of topic {{ $labels.log }} were deleted before group {{ $labels.reader }} read them"
+          description: "Lengthen the retention, or add consumers. The alert ends when the group commits a retained offset."
+      - alert: BellwetherRetentionCut
+        expr: bellwether_log_retention_cut > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has deleted messages within the retention of topic {{ $labels.log }}"
+          description: "Raise the node's --retain-bytes or --retain-age, or shorten the topics' retentions."
       - alert: BellwetherRefusesRequests
         expr: sum by (job, instance, reason) (rate(bellwether_requests_refused_total{reason=~"busy|disk-full|no-majority|unknown"}[5m])) > 0
         for: 5m

@@ -1,5 +1,7 @@
 // bellwetherctl topics, topic, groups and group (docs/topics.md). The tables are made from the responses at the older
 // paths, which members of an older build serve too.
+#include <algorithm>
+#include <chrono>
 #include <cstdio>
 #include <nlohmann/json.hpp>
 #include <string>
@@ -60,16 +62,99 @@ int remove_if_meant(const Options& options, const std::string& path, const std::
 
 // ---- logs
 
-TableRow log_heading(const Vocabulary& words) {
-  return {words.topic, words.partitions, "messages", "bytes", "oldest", words.retention};
+// A member of an older release lacks the newer fields.
+std::optional<std::uint64_t> number_at(const Json& object, const char* name) {
+  const Json value = object.value(name, Json());
+  return value.is_null() ? std::nullopt : std::optional(value.get<std::uint64_t>());
 }
 
-TableRow row_of_log(const Json& log) {
-  const Json& retain_ms = log.at("retain_ms");
-  return {
-      cell(log, "name"),     cell(log, "parts"),
-      cell(log, "messages"), size_in_words(log.at("bytes").get<std::uint64_t>()),
-      cell(log, "oldest"),   retain_ms.is_null() ? "-" : duration_in_words(retain_ms.get<std::uint64_t>())};
+std::string size_cell(const Json& log, const char* name) {
+  const auto bytes = number_at(log, name);
+  return bytes ? size_in_words(*bytes) : "-";
+}
+
+std::string duration_cell(const Json& log, const char* name) {
+  const auto ms = number_at(log, name);
+  return ms ? duration_in_words(*ms) : "-";
+}
+
+// Scripts that use the older names get the columns that they know.
+TableRow log_heading(const Options& options) {
+  const Vocabulary& words = options.words();
+  TableRow row = {words.topic, words.partitions, "messages", "bytes", "oldest", words.retention};
+  if (!options.has_older_name) row.insert(row.end(), {"limit", "cleanup", "live", "disk"});
+  return row;
+}
+
+TableRow row_of_log(const Json& log, const Options& options) {
+  TableRow row = {cell(log, "name"),       cell(log, "parts"),  cell(log, "messages"),
+                  size_cell(log, "bytes"), cell(log, "oldest"), duration_cell(log, "retain_ms")};
+  if (!options.has_older_name)
+    row.insert(row.end(), {size_cell(log, "retention_bytes"), printable(log.value("cleanup", "delete")),
+                           size_cell(log, "live_bytes"), size_cell(log, "disk_bytes")});
+  return row;
+}
+
+std::string compaction_table(const Json& log) {
+  if (log.value("cleanup", "delete") == "delete") return {};
+  return as_table({{"keep tombstones", "compact after", "compact within"},
+                   {duration_cell(log, "keep_tombstones_ms"), duration_cell(log, "compact_after_ms"),
+                    duration_cell(log, "compact_within_ms")}}) +
+         "\n";
+}
+
+// Returns the offset of the partition's first message that is younger. If that cannot be read, all count as older.
+Offset first_younger(const Options& options, const std::string& path, const Json& part,
+                     std::uint64_t age_ms) {
+  const auto now_ms = static_cast<std::uint64_t>(std::chrono::system_clock::now().time_since_epoch() /
+                                                 std::chrono::milliseconds(1));
+  if (age_ms >= now_ms) return 0;
+  const auto found = ask_http(options.members, options.timeout,
+                              {.target = path + "/messages?limit=1&part=" + cell(part, "part") +
+                                         "&since=" + rfc3339(now_ms - age_ms)})
+                         .and_then(json_about_logs);
+  const Json message = Json::parse(found.value_or(""), nullptr, false);
+  return (message.contains("offset") ? message.at("offset") : part.at("next")).get<Offset>();
+}
+
+// Estimates how many messages the change deletes. For a size it assumes that all messages are equally large.
+std::uint64_t messages_lost_by(const Options& options, const std::string& path, const Json& log,
+                               const Json& change) {
+  Json changed = log;
+  changed.update(change);
+  const auto limit = [](const Json& topic, const char* name) {
+    return topic.value("cleanup", "delete") == "compact" ? UINT64_MAX
+                                                         : number_at(topic, name).value_or(UINT64_MAX);
+  };
+  const auto messages = log.at("messages").get<std::uint64_t>();
+  if (messages == 0) return 0;
+  const auto message_bytes = std::max<std::uint64_t>(1, log.at("bytes").get<std::uint64_t>() / messages);
+  std::uint64_t lost = 0;
+  for (const Json& part : log.at("offsets")) {
+    const auto first = part.at("first").get<Offset>();
+    const auto next = part.at("next").get<Offset>();
+    Offset kept = first;
+    if (const auto age_ms = limit(changed, "retain_ms"); age_ms < limit(log, "retain_ms") && first < next)
+      kept = std::max(kept, first_younger(options, path, part, age_ms));
+    if (const auto bytes = limit(changed, "retention_bytes"); bytes < limit(log, "retention_bytes"))
+      kept = std::max(kept, next - std::min(next, bytes / message_bytes));
+    lost += kept - first;
+  }
+  return std::min(lost, messages);
+}
+
+bool is_change_meant(const Options& options, const std::string& path, const Json& change) {
+  if (change.empty() || !asks_first(options)) return true;
+  const auto log = ask_for_json(options, {.target = path});
+  if (!log) {
+    // A refusal means that the topic is new, or that the change will be refused, too.
+    return log.error().code == std::errc::operation_not_permitted ||
+           is_meant(options, "The topic's messages cannot be counted: " + log.error().what + ". Go on?");
+  }
+  const std::uint64_t lost = messages_lost_by(options, path, *log, change);
+  return lost == 0 ||
+         is_meant(options, "This retention deletes about " + std::to_string(lost) + " of the " +
+                               cell(*log, "messages") + " messages of " + cell(*log, "name") + ". Go on?");
 }
 
 // Returns "billing 3, audit 0" for the first few readers of the log.
@@ -94,10 +179,10 @@ std::string show_logs(const Json& answer, const Options& options) {
     std::fprintf(stderr, "bellwetherctl: %s are not shown: %s\n", options.words().groups,
                  found.error().what.c_str());
   const Json readers = found ? found->at("readers") : Json::array();
-  std::vector<TableRow> rows = {log_heading(options.words())};
+  std::vector<TableRow> rows = {log_heading(options)};
   rows.back().emplace_back(options.has_older_name ? "readers behind" : "group lag");
   for (const Json& log : answer.at("logs")) {
-    rows.push_back(row_of_log(log));
+    rows.push_back(row_of_log(log, options));
     rows.back().push_back(readers_of(log, readers));
   }
   return as_table(rows);
@@ -107,20 +192,33 @@ std::string show_log(const Json& log, const Options& options) {
   std::vector<TableRow> parts = {{options.words().partition, "first", "next"}};
   for (const Json& part : log.at("offsets"))
     parts.push_back({cell(part, "part"), cell(part, "first"), cell(part, "next")});
-  return as_table({log_heading(options.words()), row_of_log(log)}) + "\n" + as_table(parts);
+  return as_table({log_heading(options), row_of_log(log, options)}) + "\n" + compaction_table(log) +
+         as_table(parts);
 }
 
 // ---- readers
 
+std::string losses_of(const Json& reader) {
+  std::string text;
+  for (const Json& log : reader.at("logs")) {
+    if (log.contains("lost"))
+      text += cell(reader, "name") + " has lost " + cell(log, "lost") + " of the messages of " +
+              cell(log, "log") + ", which were deleted unread\n";
+  }
+  return text;
+}
+
 std::string show_readers(const Json& answer, const Options& options) {
   const Vocabulary& words = options.words();
   std::vector<TableRow> rows = {{words.group, "members", words.topic, words.lag}};
+  std::string losses;
   for (const Json& reader : answer.at("readers")) {
+    losses += losses_of(reader);
     if (reader.at("logs").empty()) rows.push_back({cell(reader, "name"), cell(reader, "members"), "-", "-"});
     for (const Json& log : reader.at("logs"))
       rows.push_back({cell(reader, "name"), cell(reader, "members"), cell(log, "log"), cell(log, "behind")});
   }
-  return rows.size() == 1 ? std::string("there are no ") + words.groups + "\n" : as_table(rows);
+  return rows.size() == 1 ? std::string("there are no ") + words.groups + "\n" : as_table(rows) + losses;
 }
 
 std::string show_reader(const Json& reader, const Options& options) {
@@ -133,7 +231,7 @@ std::string show_reader(const Json& reader, const Options& options) {
   }
   return as_table({{words.group, "members", words.lag},
                    {cell(reader, "name"), cell(reader, "members"), cell(reader, "behind")}}) +
-         "\n" + as_table(rows);
+         "\n" + as_table(rows) + losses_of(reader);
 }
 
 std::string show_move(const Json& answer, const Options& options) {
@@ -176,6 +274,12 @@ int run_log(const Options& options) {
   Json change = Json::object();
   if (log.parts) change["parts"] = *log.parts;
   if (log.retain) change["retain_ms"] = log.retain->count() == 0 ? Json() : Json(log.retain->count());
+  if (log.retain_bytes) change["retention_bytes"] = *log.retain_bytes == 0 ? Json() : Json(*log.retain_bytes);
+  if (!log.cleanup.empty()) change["cleanup"] = log.cleanup;
+  if (log.keep_tombstones) change["keep_tombstones_ms"] = log.keep_tombstones->count();
+  if (log.compact_after) change["compact_after_ms"] = log.compact_after->count();
+  if (log.compact_within) change["compact_within_ms"] = log.compact_within->count();
+  if (!is_change_meant(options, path, change)) return 1;
   const client::HttpCall call =
       change.empty() ? client::HttpCall{"GET", path} : client::HttpCall{"PUT", path, change.dump()};
   return print_answer(options, call, show_log);

@@ -15,14 +15,47 @@
 namespace bellwether::ctl {
 namespace {
 
+constexpr std::chrono::days topic_duration_max{36'600};
+
 settings::Reader into_retention(std::optional<std::chrono::milliseconds>& to) {
   return {[&to](std::string_view text) -> Result<void> {
-    constexpr std::chrono::days longest{36'600};
     if (text != "none")
-      return settings::into_duration(to, std::nullopt, std::chrono::seconds(1), longest).take(text);
+      return settings::into_duration(to, std::nullopt, std::chrono::seconds(1), topic_duration_max)
+          .take(text);
     to = std::chrono::milliseconds(0);
     return {};
   }};
+}
+
+settings::Reader into_retention_bytes(std::optional<std::uint64_t>& to) {
+  return {[&to](std::string_view text) -> Result<void> {
+    if (text != "none") return settings::into_size(to, 1, INT64_MAX).take(text);
+    to = 0;
+    return {};
+  }};
+}
+
+void add_policy_flags(settings::Command& command, LogOptions& log) {
+  command.flags.push_back({.names = "--retention-bytes",
+                           .value = "SIZE",
+                           .help = "keep this much of each partition, such as 10G; none removes the limit",
+                           .reader = into_retention_bytes(log.retain_bytes)});
+  command.flags.push_back(
+      {.names = "--cleanup",
+       .value = "POLICY",
+       .help = "expire messages, keep the last of each key, or both",
+       .reader = settings::into_choice(log.cleanup, {"delete", "compact", "compact,delete"})});
+  const auto add_duration = [&command](const char* name, const char* help,
+                                       std::optional<std::chrono::milliseconds>& to) {
+    command.flags.push_back({.names = name,
+                             .value = "DURATION",
+                             .help = help,
+                             .reader = settings::into_duration(to, std::nullopt, {}, topic_duration_max)});
+  };
+  add_duration("--keep-tombstones", "how long compaction keeps a deletion; 1d in a new topic",
+               log.keep_tombstones);
+  add_duration("--compact-after", "compact no younger messages; 0s in a new topic", log.compact_after);
+  add_duration("--compact-within", "compact messages by this age; 7d in a new topic", log.compact_within);
 }
 
 settings::Reader into_new_place(std::optional<NewPlace>& to) {
@@ -92,13 +125,15 @@ settings::Command define_log(Options& options) {
        .help = "expire messages older than this, such as 7d; with none, only the nodes' retention applies",
        .reader = into_retention(options.log.retain),
        .older_name = "--retain"});
+  add_policy_flags(log, options.log);
   log.flags.push_back({.names = "--remove",
                        .help = "remove the topic, its messages and all committed offsets in it",
                        .reader = settings::into_switch(options.log.removes),
-                       .excludes = {"--partitions", "--retention"}});
+                       .excludes = {"--partitions", "--retention", "--retention-bytes", "--cleanup",
+                                    "--keep-tombstones", "--compact-after", "--compact-within"}});
   log.flags.push_back(yes_flag(options, "do not ask"));
   log.footer =
-      "Without --partitions, --retention or --remove, the topic is only shown.\n"
+      "Without a setting or --remove, the topic is only shown.\n"
       "  bellwetherctl topic orders --partitions 4 --retention 7d";
   return log;
 }

@@ -382,7 +382,10 @@ settings::Command define_restore(Options& options) {
                      .value = "TIME",
                      .help = "restore up to, but not including, this time, such as 10m (ago) or "
                              "2026-12-18T10:00Z; local time if it has no zone",
-                     .reader = {add_time}}}};
+                     .reader = {add_time}},
+                    {.names = "--no-retention",
+                     .help = "remove the retention of all topics, so that no restored message expires",
+                     .reader = settings::into_switch(options.no_retention)}}};
 }
 
 settings::Command formerly(std::string older_name, settings::Command command) {

@@ -92,6 +92,11 @@ struct LogOptions {
   std::string reader;
   std::optional<std::uint32_t> parts;
   std::optional<std::chrono::milliseconds> retain;  // 0: none
+  std::optional<std::uint64_t> retain_bytes;        // 0: none
+  std::string cleanup;
+  std::optional<std::chrono::milliseconds> keep_tombstones;
+  std::optional<std::chrono::milliseconds> compact_after;
+  std::optional<std::chrono::milliseconds> compact_within;
   std::optional<NewPlace> to;
   bool removes = false;
 
@@ -160,6 +165,7 @@ struct Options {
 
   std::uint16_t port = 8001;  // proxy: programs that are told nothing look there
 
+  bool no_retention = false;           // restore
   bool accept_loss = false;            // recover
   std::optional<std::string> confirm;  // recover, secret
 };

@@ -9,6 +9,7 @@
 #include "node/report/refusals.hpp"
 #include "protocol/limits.hpp"
 #include "protocol/topic_configs.hpp"
+#include "replication/log_changes.hpp"
 
 namespace bellwether::node {
 namespace {
@@ -24,6 +25,23 @@ Packet outcome_of_making(const ChangeLogRequest& request, const state::NamedLog&
 }
 
 }  // namespace
+
+service::TopicUsage MemberLogs::usage_of(const state::NamedLog& log) const {
+  const auto& reported = engine_.disk_report().partitions;
+  service::TopicUsage usage;
+  for (const PartId part : log.parts) {
+    const auto found = reported.find(part);
+    if (found == reported.end()) continue;
+    usage.live_bytes += found->second.live_bytes;
+    usage.disk_bytes += found->second.disk_bytes;
+  }
+  return usage;
+}
+
+service::NodeRetention MemberLogs::node_retention() const {
+  const storage::Retention flags = engine_.store().retention();
+  return {.age_ms = flags.age_ms, .bytes = flags.bytes};
+}
 
 service::LogService::Leadership MemberLogs::leadership() const {
   const replication::Replica& replica = engine_.replica();
@@ -72,15 +90,17 @@ void MemberLogs::confirm(OnAnswered done) {
 void MemberLogs::change(ChangeLogRequest request, OnAnswered done) {
   // A leader of an older release would ignore the configs, and report success.
   const replication::Replica& replica = engine_.replica();
+  const std::uint32_t level = replication::level_for(request);
   for (const auto& [id, member] : replica.decided_state().members().all()) {
-    if (request.config_edits.empty() || replica.decided_state().has_configs()) break;
-    if (replica.level_of(id).value_or(state::configs_level) >= state::configs_level) continue;
+    if (level < state::configs_level || replica.decided_state().level() >= level) break;
+    if (replica.level_of(id).value_or(level) >= level) continue;
     return done(refusal(
         ErrorCode::version,
-        name_of(id) + " (" + member.address + ") runs an older release, which cannot store topic configs",
+        name_of(id) + " (" + member.address + ") runs an older release, which cannot " +
+            (level == state::configs_level ? "store topic configs" : "apply this retention or compaction"),
         "finish the upgrade first"));
   }
-  relay_.change_log(request, [this, request, done = std::move(done)](const Packet& answer) {
+  relay_.change_log(request, [this, request, level, done = std::move(done)](const Packet& answer) {
     const auto* error = std::get_if<ErrorAnswer>(&answer);
     if (error != nullptr && error->code == ErrorCode::unknown &&
         request.action == ChangeLogRequest::Action::make) {
@@ -90,7 +110,13 @@ void MemberLogs::change(ChangeLogRequest request, OnAnswered done) {
       });
     }
     if (!std::holds_alternative<Done>(answer)) return done(answer);
-    confirm([done](const Packet& seen) {
+    confirm([this, level, done](const Packet& seen) {
+      // The request may have waited for a leader whose release was not known here yet.
+      if (std::holds_alternative<Done>(seen) && level == state::retention_level &&
+          !engine_.replica().decided_state().has_retention())
+        return done(refusal(ErrorCode::version,
+                            "a leader of an older release has stored the setting, but does not apply it",
+                            "finish the upgrade"));
       if (std::holds_alternative<Done>(seen)) return done(seen);
       done(refusal(ErrorCode::unknown,
                    "the topic was changed, but this member has lost its leader and may not show that yet",

@@ -44,6 +44,8 @@ class MemberLogs : public service::LogService {
   MemberState state_of(NodeId member) const override { return members_.of(member); }
   std::vector<NodeId> voters() const override { return engine_.replica().decided_state().members().voters(); }
   std::uint32_t default_parts() const override { return engine_.replica().default_parts(); }
+  service::TopicUsage usage_of(const state::NamedLog& log) const override;
+  service::NodeRetention node_retention() const override;
   Leadership leadership() const override;
   std::shared_ptr<void> watch_leadership(std::function<void()> changed) override;
   void confirm(OnAnswered done) override;

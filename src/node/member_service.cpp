@@ -27,9 +27,27 @@ service::Service::LogMetrics MemberService::log_metrics(const service::GrantPtr&
   view.first_kept = [this](PartId part) {
     return logs()->span(part, service::own_work).value_or(service::PartSpan()).first;
   };
-  LogCensus census(logs()->logs(), engine_.replica().store().readers(), view);
+  std::vector<LogCensus::Stored> stored;
+  for (const auto& [name, topic] : logs_.logs().all()) {
+    const service::TopicUsage usage = logs_.usage_of(topic);
+    stored.push_back({usage.live_bytes, usage.disk_bytes, retention_watch_.is_cut_short(topic.id)});
+  }
+  LogCensus census(logs()->logs(), engine_.replica().store().readers(), view, std::move(stored));
   const Cost cost = census.cost();
   return {cost, [census = std::move(census)] { return census.text(); }};
+}
+
+void MemberService::tell_cleaning(metrics::Exposition& exposition) const {
+  const storage::DiskReport& disk = engine_.disk_report();
+  exposition.gauge("bellwether_disk_dead_bytes", "Bytes on the disk that are no longer needed.",
+                   static_cast<double>(disk.dead_bytes));
+  exposition.counter("bellwether_disk_rewritten_bytes_total", "Bytes that the cleaner has written.",
+                     static_cast<double>(disk.rewritten_bytes));
+  exposition.gauge("bellwether_archive_damaged_files", "Files of the archive that await repair.",
+                   static_cast<double>(disk.damaged_files));
+  exposition.gauge("bellwether_compaction_overdue_passes",
+                   "Partitions that this leader has failed to compact.",
+                   static_cast<double>(compaction_.overdue_passes()));
 }
 
 bool MemberService::is_known_as(std::string_view host) {

@@ -8,12 +8,14 @@
 #include <string_view>
 #include <vector>
 
+#include "metrics/exposition.hpp"
 #include "node/compaction_runner.hpp"
 #include "node/engine/engine.hpp"
 #include "node/member_logs.hpp"
 #include "node/reading/log_retention.hpp"
 #include "node/reading/tails.hpp"
 #include "node/report/election_history.hpp"
+#include "node/report/retention_watch.hpp"
 #include "node/report/status.hpp"
 #include "node/store/member_store.hpp"
 #include "node/store/revocations.hpp"
@@ -32,6 +34,7 @@ class MemberService : public service::Service {
         tails_(io, engine, *this),
         logs_(io, status.self, engine, members, tails_),
         retention_(io, logs_, engine),
+        retention_watch_(io, logs_),
         compaction_(io, logs_, engine),
         store_(io, status.self, engine),
         revocations_(std::move(keyring), store_, std::move(on_revoked)) {}
@@ -59,7 +62,9 @@ class MemberService : public service::Service {
 
   StatusAnswer standing() const {
     const service::LogService& logs = logs_;
-    return status_of(status_, logs.span(messages_part, service::own_work).value().first);
+    StatusAnswer answer = status_of(status_, logs.span(messages_part, service::own_work).value().first);
+    retention_watch_.add_to(answer);
+    return answer;
   }
   Packet status() override { return standing(); }
   Packet members() override { return members_of(status_); }
@@ -79,7 +84,7 @@ class MemberService : public service::Service {
   service::WorkService& workers() override { return engine_.workers(); }
   service::StoreService* store() override { return &store_; }
   service::LogService* logs() override { return &logs_; }
-  std::size_t overdue_passes() const { return compaction_.overdue_passes(); }
+  void tell_cleaning(metrics::Exposition& exposition) const;
   std::size_t store_watches() const { return store_.watches(); }
 
  private:
@@ -94,6 +99,7 @@ class MemberService : public service::Service {
   Tails tails_;
   MemberLogs logs_;
   LogRetention retention_;
+  RetentionWatch retention_watch_;
   CompactionRunner compaction_;
   MemberStore store_;
   Revocations revocations_;

@@ -242,10 +242,12 @@ void Node::tell_metrics(metrics::Exposition& exposition) {
   const auto& replica = engine_.replica();
   const auto& store = engine_.store();
   Holdings holdings;
-  holdings.log_bytes = store.position_behind(replica.last()) - store.position_behind(replica.base());
+  holdings.log_bytes = store.position_behind(replica.last()) - store.position_behind(replica.base()) +
+                       engine_.disk_report().archive_bytes;
   holdings.unsynced_bytes = store.unsynced_bytes();
   holdings.undecided_bytes = replica.undecided_bytes();
   add_member(exposition, service_.standing(), holdings);
+  service_.tell_cleaning(exposition);
   add_store(exposition, replica.store(), service_.store_watches());
 }
 

@@ -45,6 +45,18 @@ class MessageStream {
   virtual std::size_t held_bytes() const { return 0; }
 };
 
+// What one member stores of a topic. The sizes include headers, and are some seconds old.
+struct TopicUsage {
+  std::uint64_t live_bytes = 0;
+  std::uint64_t disk_bytes = 0;
+};
+
+// These are the member's --retain-age and --retain-bytes, where 0 means no limit.
+struct NodeRetention {
+  std::uint64_t age_ms = 0;
+  std::uint64_t bytes = 0;
+};
+
 class LogService {
  public:
   using OnAnswered = std::function<void(const Packet&)>;
@@ -109,6 +121,8 @@ class LogService {
   // Returns all topics. The caller shows only those that may_use_log() allows.
   virtual const state::Logs& logs() const = 0;
   virtual std::uint32_t default_parts() const { return 1; }
+  virtual TopicUsage usage_of(const state::NamedLog& log) const = 0;
+  virtual NodeRetention node_retention() const = 0;
   // Has the leader change a topic, and responds with Done once logs() shows the change. `remove` and `trim`
   // need the id from logs(). Beside the errors of an append there are `no_log`, `log_exists`, `log_limit`
   // (too many topics or partitions, or fewer partitions than the topic has), `bad_packet` (the name, or a

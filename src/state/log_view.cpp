@@ -45,4 +45,15 @@ std::map<std::size_t, std::uint64_t> LogView::Lags::of(const Reader& reader) con
   return by_log;
 }
 
+std::map<std::size_t, std::uint64_t> LogView::Lags::lost_by(const Reader& reader) const {
+  std::map<std::size_t, std::uint64_t> by_log;
+  reader.visit_places([&](const Place& place) {
+    const auto found = by_id_.find(place.part);
+    if (found == by_id_.end()) return;
+    const Part& part = *found->second;
+    if (const std::uint64_t lost = part.gaps.count(place.next, part.first)) by_log[part.log] += lost;
+  });
+  return by_log;
+}
+
 }  // namespace bellwether::state

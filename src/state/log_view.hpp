@@ -56,6 +56,8 @@ class LogView {
     // Returns how many messages the reader is behind in each log in which it has a place, by the log's position in logs(). In a part
     // where it has none it would begin with the oldest message, so all that is kept there counts.
     std::map<std::size_t, std::uint64_t> of(const Reader& reader) const;
+    // Returns how many messages after the group's committed offsets were deleted, for the topics that have any.
+    std::map<std::size_t, std::uint64_t> lost_by(const Reader& reader) const;
 
    private:
     const LogView& view_;

@@ -30,7 +30,7 @@ done(admin.create_partitions([NewPartitions("rd", 3)]))
 done(admin.alter_configs([ConfigResource("topic", "rd", {"retention.ms": "70000"})]))
 seen = [done(admin.describe_configs([ConfigResource("topic", "rd")]))["retention.ms"].value,
         done(admin.describe_configs([ConfigResource("broker", "2")]))["num.partitions"].value]
-refused = next(iter(admin.create_topics([NewTopic("rd2", 1, 1, config={"cleanup.policy": "compact"})]).values()))
+refused = next(iter(admin.create_topics([NewTopic("rd2", 1, 1, config={"cleanup.policy": "never"})]).values()))
 seen += [refused.exception().args[0].str(), len(admin.list_topics().topics["rd"].partitions)]
 done(admin.delete_topics(["rd"]))
 print(json.dumps(seen))
@@ -46,7 +46,7 @@ def value(kind, name, setting):
     return admin.describe_configs([ConfigResource(kind, name, {setting: None})])[0].resources[0][4][0][1]
 seen = [value("topic", "py", "retention.ms"), value("broker", "2", "num.partitions")]
 try:
-    admin.create_topics([NewTopic("py2", 1, 1, topic_configs={"cleanup.policy": "compact"})])
+    admin.create_topics([NewTopic("py2", 1, 1, topic_configs={"cleanup.policy": "never"})])
 except Exception as refusal:
     seen.append(str(refusal))
 seen.append(len(admin.describe_topics(["py"])[0]["partitions"]))
@@ -177,7 +177,7 @@ class KafkaAdministration(SharedClusterTest):
             ({"name": "a/b"}, BAD_NAME, "1 to 249"), ({"name": "none", "parts": 0}, BAD_PARTS, "1 to 256"),
             ({"name": "many", "parts": 257}, BAD_PARTS, "1 to 256"), ({"name": "good"}, 0, ""),
             ({"name": "messages"}, EXISTS, "exists"),
-            ({"name": "table", "settings": settings(cleanup_policy="delete,compact")}, BAD_SETTING, "does not compact"),
+            ({"name": "table", "settings": settings(cleanup_policy="delete,never")}, BAD_SETTING, "compact, delete"),
             ({"name": "week", "settings": settings(retention_ms="7d")}, BAD_SETTING, "milliseconds")]
         before = set(self.logs())
         results = self.kafka.ask(CREATE_TOPICS, 7, topics=[wish for wish, _, _ in wishes])["topics"]
@@ -233,7 +233,7 @@ class KafkaAdministration(SharedClusterTest):
             shown, = self.one(DESCRIBE_CONFIGS, version, name="kept", names=["retention.ms"])["settings"]
             self.assertEqual((str(wanted), False, 1),
                              (shown["value"], shown.get("is_default", False), shown.get("source", 1)))
-        for name, operation, error in (("cleanup.policy", APPEND, BAD_SETTING), ("cleanup.policy", SUBTRACT, 0),
+        for name, operation, error in (("cleanup.policy", APPEND, 0), ("cleanup.policy", SUBTRACT, 0),
                                        ("retention.ms", APPEND, BAD_SETTING), ("retention.ms", 4, BAD_REQUEST),
                                        ("retention.ms", RESET, 0)):
             change = {"name": name, "operation": operation, "value": "compact"}
@@ -250,9 +250,16 @@ class KafkaAdministration(SharedClusterTest):
     def test_first_log_is_not_changed(self) -> None:
         for refused in (self.one(DELETE_TOPICS, 6, name="messages"),
                         self.one(CREATE_PARTITIONS, 3, name="messages", parts=2),
-                        self.one(ALTER_CONFIGS, 2, name="messages", settings=settings(retention_ms=1)),
-                        self.one(DELETE_RECORDS, 2, name="messages", parts=[{"before": -1}])["parts"][0]):
+                        self.one(ALTER_CONFIGS, 2, name="messages", settings=settings(cleanup_policy="compact"))):
             self.assertEqual(POLICY, refused["error"])
+
+    def test_the_topic_messages_takes_retentions_and_is_trimmed(self) -> None:
+        wanted = settings(retention_ms=3_600_000, retention_bytes="+1000000")
+        self.assertEqual(0, self.one(ALTER_CONFIGS, 2, name="messages", settings=wanted)["error"])
+        self.assertEqual({"retention.ms": "3600000", "retention.bytes": "1000000"}, self.configs("messages"))
+        self.cluster.ctl("append", "old")
+        self.assertEqual(0, self.one(DELETE_RECORDS, 2, name="messages", parts=[{"before": -1}])["parts"][0]["error"])
+        self.assertEqual(self.begin + 1, self.leader.status()["first_offset"])
 
     def test_records_are_deleted_part_by_part_in_every_version(self) -> None:
         self.make("cut", parts=2)
@@ -300,7 +307,7 @@ class KafkaAdministration(SharedClusterTest):
         self.assertEqual(0, done.returncode, done.stderr)
         retention, default_parts, refusal, parts = json.loads(done.stdout)
         self.assertEqual(("70000", "1", 3), (retention, default_parts, parts))
-        self.assertIn("does not compact", refusal)
+        self.assertIn("compact, delete", refusal)
         self.assertEqual(before, self.logs())
 
     def test_admin_client_of_librdkafka_works(self) -> None:

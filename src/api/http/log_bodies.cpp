@@ -74,6 +74,50 @@ std::optional<std::uint64_t> retention_in(const Json& value, bool is_in_words) {
   return static_cast<std::uint64_t>(std::chrono::ceil<std::chrono::milliseconds>(*duration).count());
 }
 
+std::optional<std::uint64_t> size_in(const Json& value) {
+  if (is_number_up_to(value, INT64_MAX)) return value.get<std::uint64_t>();
+  if (!value.is_string()) return std::nullopt;
+  const auto size = settings::read_size(value.get_ref<const std::string&>());
+  return size && *size <= INT64_MAX ? std::optional(*size) : std::nullopt;
+}
+
+// Returns the edits of the topic's configs. A null restores the default.
+tl::expected<std::string, Refusal> policy_edits_in(const Json& object) {
+  std::string edits;
+  const auto add = [&edits](const char* config, const Json& value, const std::string& text) {
+    edits += value.is_null() ? config_edit(config, std::nullopt) : config_edit(config, text);
+  };
+  if (const auto size = object.find("retention_bytes"); size != object.end()) {
+    const auto bytes = size_in(*size);
+    // A size of 0 would delete everything, whereas a "retention_ms" of 0 keeps everything.
+    if (!size->is_null() && bytes.value_or(0) == 0)
+      return not_understood(R"("retention_bytes" is no size above 0)",
+                            R"(send a number, "10G", or null for no limit)");
+    add("retention.bytes", *size, std::to_string(bytes.value_or(0)));
+  }
+  if (const auto cleanup = object.find("cleanup"); cleanup != object.end()) {
+    const std::string text = cleanup->is_string() ? cleanup->get<std::string>() : "";
+    if (!cleanup->is_null() && text != "delete" && text != "compact" && text != "compact,delete" &&
+        text != "delete,compact")
+      return not_understood(R"("cleanup" is no policy)", R"(send "delete", "compact" or "compact,delete")");
+    add("cleanup.policy", *cleanup, text);
+  }
+  for (const PolicyDuration& duration : policy_durations) {
+    const std::string name = duration.field;
+    const bool is_in_words = object.contains(name);
+    if (is_in_words && object.contains(name + "_ms"))
+      return not_understood(name + " is given in words and in milliseconds", "send one of them, not both");
+    const auto value = object.find(is_in_words ? name : name + "_ms");
+    if (value == object.end()) continue;
+    const auto ms = retention_in(*value, is_in_words);
+    if (!ms)
+      return not_understood('"' + value.key() + "\" is no duration",
+                            R"(send "12h", or a number in the field with _ms)");
+    add(duration.config, *value, std::to_string(*ms));
+  }
+  return edits;
+}
+
 // Returns false if the value is none of those that `offset` takes.
 bool read_next(const Json& next, ReaderMove& move) {
   if (next.is_string()) {
@@ -118,8 +162,19 @@ tl::expected<std::string, Refusal> reader_name_in(std::string_view encoded) {
 tl::expected<ChangeLogRequest, Refusal> read_log_settings(std::string_view body) {
   constexpr std::string_view example =
       R"(send {"partitions":4,"retention":"7d"}, or one of the two; "retention":null leaves only the nodes' retention)";
-  const auto object = parse_object(
-      body, {{"partitions", "parts"}, {"retention", "retain"}, {"retention_ms", "retain_ms"}}, example);
+  const auto object = parse_object(body,
+                                   {{"partitions", "parts"},
+                                    {"retention", "retain"},
+                                    {"retention_ms", "retain_ms"},
+                                    {"retention_bytes"},
+                                    {"cleanup"},
+                                    {"keep_tombstones"},
+                                    {"keep_tombstones_ms"},
+                                    {"compact_after"},
+                                    {"compact_after_ms"},
+                                    {"compact_within"},
+                                    {"compact_within_ms"}},
+                                   example);
   if (!object) return tl::unexpected(object.error());
   ChangeLogRequest change;
   if (const auto parts = object->find("partitions"); parts != object->end()) {
@@ -134,6 +189,9 @@ tl::expected<ChangeLogRequest, Refusal> read_log_settings(std::string_view body)
     change.retain_ms = retention_in(*retain, is_in_words);
     if (!change.retain_ms) return not_understood('"' + retain.key() + "\" is no duration", example);
   }
+  auto edits = policy_edits_in(*object);
+  if (!edits) return tl::unexpected(edits.error());
+  change.config_edits = *std::move(edits);
   return change;
 }
 

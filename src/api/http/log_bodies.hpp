@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "api/http/request.hpp"
+#include "protocol/topic_configs.hpp"
 #include "protocol/vocabulary.hpp"
 
 namespace bellwether::http {
@@ -23,7 +24,19 @@ tl::expected<std::string, Refusal> log_in_path(const Request& request);
 tl::expected<std::string, Refusal> reader_in_path(const Request& request);
 tl::expected<std::string, Refusal> reader_name_in(std::string_view encoded);
 
-// Fills in `parts` and `retain_ms`. An empty body asks for nothing.
+struct PolicyDuration {
+  // The field of this name has words such as "7d". With the suffix _ms it has a number.
+  const char* field;
+  const char* config;
+  std::uint64_t TopicPolicy::*value_ms;
+};
+
+inline constexpr PolicyDuration policy_durations[] = {
+    {"keep_tombstones", "delete.retention.ms", &TopicPolicy::keep_tombstones_ms},
+    {"compact_after", "min.compaction.lag.ms", &TopicPolicy::compact_after_ms},
+    {"compact_within", "max.compaction.lag.ms", &TopicPolicy::compact_within_ms}};
+
+// Fills in `parts`, `retain_ms` and `config_edits`. An empty body asks for nothing.
 tl::expected<ChangeLogRequest, Refusal> read_log_settings(std::string_view body);
 
 struct ReaderMove {

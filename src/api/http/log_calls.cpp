@@ -19,6 +19,8 @@ struct LogFacts {
   std::string name;
   LogId id = no_log_id;
   std::uint64_t retain_ms = 0;
+  TopicPolicy policy;
+  service::TopicUsage usage;
   std::vector<service::PartSpan> spans = {};
   std::uint64_t messages = 0;
   std::uint64_t bytes = 0;
@@ -66,7 +68,7 @@ void gather_facts(const LogCall::Ptr& call, const std::vector<const state::Named
   const auto search = std::make_shared<OldestSearch>();
   search->done = std::move(done);
   for (const state::NamedLog* log : logs) {
-    LogFacts facts{log->name, log->id, log->retain_ms};
+    LogFacts facts{log->name, log->id, log->retain_ms, log->policy, call->service().logs()->usage_of(*log)};
     for (const PartId part : log->parts) {
       const auto span = call->service().logs()->span(part, service::own_work).value_or(service::PartSpan{});
       const state::Part& stored = *call->logs().find(part);
@@ -88,6 +90,13 @@ void write_facts(JsonWriter& out, const LogFacts& log, const Vocabulary& words) 
   out.number("messages", log.messages).number("next", next).number("bytes", log.bytes);
   out.raw("oldest", log.oldest_ms ? '"' + rfc3339(*log.oldest_ms) + '"' : "null");
   out.raw(words.retention_ms, log.retain_ms > 0 ? std::to_string(log.retain_ms) : "null");
+  const TopicPolicy& policy = log.policy;
+  out.raw("retention_bytes", policy.retain_bytes ? std::to_string(*policy.retain_bytes) : "null");
+  const char* compacting = policy.deletes ? "compact,delete" : "compact";
+  out.word("cleanup", policy.compacts ? compacting : "delete");
+  for (const PolicyDuration& duration : policy_durations)
+    out.number(std::string(duration.field) + "_ms", policy.*duration.value_ms);
+  out.number("live_bytes", log.usage.live_bytes).number("disk_bytes", log.usage.disk_bytes);
 }
 
 std::string json_of_logs(const std::vector<LogFacts>& logs, const Vocabulary& words) {
@@ -117,7 +126,7 @@ void answer_with_logs(const LogCall::Ptr& call) {
     if (service::may_use_log(call->grant(), name)) usable.push_back(&log);
   }
   gather_facts(call, usable, [call](const AllFacts& gathered) {
-    constexpr std::uint64_t bytes_of_a_log = 256;
+    constexpr std::uint64_t bytes_of_a_log = 512;
     call->answer(
         {.records = gathered->size(), .bytes = gathered->size() * bytes_of_a_log},
         [gathered, words = &vocabulary_of(call->request())] { return json_of_logs(*gathered, *words); });
@@ -145,7 +154,8 @@ std::optional<std::string> usable_log(const LogCall::Ptr& call) {
 void apply_settings(const LogCall::Ptr& call, ChangeLogRequest change) {
   const state::NamedLog* log = call->logs().find(change.log);
   const bool is_as_wanted = log != nullptr && change.parts.value_or(log->parts.size()) == log->parts.size() &&
-                            change.retain_ms.value_or(log->retain_ms) == log->retain_ms;
+                            change.retain_ms.value_or(log->retain_ms) == log->retain_ms &&
+                            policy_of(edit_configs(log->configs, change.config_edits)) == log->policy;
   if (is_as_wanted) return answer_with_log(call, change.log);
   change.action = log == nullptr ? ChangeLogRequest::Action::make : ChangeLogRequest::Action::set;
   change.id = log == nullptr ? no_log_id : log->id;

@@ -21,8 +21,10 @@ class ReadersText::Writer {
     for (const auto& [log, behind] : behind_by_log) behind_in_all += behind;
     out.open_object().text("name", reader.name()).number("members", reader.members());
     out.number(words_.lag, behind_in_all).open_list(words_.topics);
+    const auto lost_by_log = lags_.lost_by(reader);
     for (const auto& [log, behind] : behind_by_log) {
       out.open_object().word(words_.topic, logs[log].name).number(words_.lag, behind);
+      if (lost_by_log.contains(log)) out.number("lost", lost_by_log.at(log));
       if (with_places) add_places(reader, logs[log]);
       out.close_object();
     }

@@ -99,7 +99,8 @@ struct DescribeConfigsResource {
     const service::LogService& logs = *context.service().logs();
     const state::NamedLog* topic = logs.logs().find(resource.resource_name);
     if (topic == nullptr) return api_error_of(logs.no_such_log(resource.resource_name, context.grant()));
-    found = topic_configs(topic->retain_ms, topic->configs, size_of_cluster(context.service()));
+    found = topic_configs(topic->retain_ms, topic->configs, size_of_cluster(context.service()),
+                          logs.node_retention());
     return ApiError();
   }
 
@@ -170,7 +171,7 @@ struct AlterConfigsResource {
                             .id = topic.id,
                             .config_edits = after.edits_since(topic.configs)};
     if (after.retain_ms != topic.retain_ms) change.retain_ms = after.retain_ms;
-    if (change.retain_ms && topic.id == messages_log) return default_topic_is_fixed();
+    if (topic.id == messages_log && policy_of(after.configs).compacts) return default_topic_is_fixed();
     return change.retain_ms || !change.config_edits.empty() ? Plan(std::move(change)) : ApiError();
   }
 

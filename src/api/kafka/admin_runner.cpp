@@ -112,8 +112,8 @@ tl::expected<const state::NamedLog*, ApiError> topic_to_change(const RequestCont
 
 ApiError default_topic_is_fixed() {
   return {Code::policy_violation,
-          "the topic messages is always there, has one partition, and keeps what the nodes' --retain-age and "
-          "--retain-bytes say; use a topic of another name"};
+          "the topic messages is always there, has one partition, and cannot be compacted; use a topic of "
+          "another name"};
 }
 
 }  // namespace bellwether::kafka

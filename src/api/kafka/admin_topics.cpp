@@ -123,7 +123,8 @@ struct CreatableTopic {
     const ClusterSize size = size_of_cluster(context.service());
     created.num_partitions = num_partitions;
     created.replication_factor = static_cast<std::int16_t>(size.brokers);
-    for (ConfigEntry& config : topic_configs(configured.retain_ms, configured.configs, size))
+    for (ConfigEntry& config : topic_configs(configured.retain_ms, configured.configs, size,
+                                             context.service().logs()->node_retention()))
       created.configs.push_back({std::move(config)});
     return created;
   }
@@ -297,7 +298,6 @@ struct DeleteRecordsTopic : TopicPartitions<DeleteRecordsPartition> {
     const auto found = topic_to_change(context, name);
     if (!found) return found.error();
     const state::NamedLog& topic = **found;
-    if (topic.id == messages_log) return default_topic_is_fixed();
     if (partitions.size() > bellwether::limits::log_parts_max) return ApiError{Code::invalid_request};
     ChangeLogRequest change{.action = LogAction::trim, .log = topic.name, .id = topic.id};
     change.firsts.resize(topic.parts.size());

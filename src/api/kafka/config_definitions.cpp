@@ -32,18 +32,18 @@ std::span<const ConfigDefinition> config_definitions() {
   using enum ConfigType;
   constexpr std::string_view unlimited = "9223372036854775807";
   constexpr std::string_view as_sent = "No effect: batches are stored as they were sent.";
-  constexpr std::string_view compaction = "No effect: there is no compaction.";
   constexpr std::string_view files = "No effect: all topics share the same files.";
   constexpr std::string_view majority = "No effect: a majority syncs every batch.";
   constexpr std::string_view missing = "No effect: this feature does not exist.";
   constexpr std::string_view skew = "Limits how far a batch's timestamps are from the leader's clock.";
   static constexpr ConfigDefinition all[] = {
-      {"cleanup.policy", list, "delete", "Only delete is supported.", 0, "delete"},
+      {"cleanup.policy", list, "delete", "Whether messages expire, are compacted by key, or both.", 0,
+       "compact, delete"},
       {"compression.gzip.level", int32, "-1", as_sent, -1},
       {"compression.lz4.level", int32, "9", as_sent},
       {"compression.type", text, "producer", as_sent, 0, "producer, uncompressed, gzip, snappy, lz4, zstd"},
       {"compression.zstd.level", int32, "3", as_sent, -131072},
-      {"delete.retention.ms", int64, "86400000", compaction},
+      {"delete.retention.ms", int64, "86400000", "How long compaction keeps a tombstone."},
       {"errors.deadletterqueue.group.enable", boolean, "false", missing},
       {"file.delete.delay.ms", int64, "60000", files},
       {"flush.messages", int64, "1", majority},
@@ -53,7 +53,7 @@ std::span<const ConfigDefinition> config_definitions() {
       {"leader.replication.throttled.replicas", list, "", missing},
       {"local.retention.bytes", int64, "-2", missing, -2},
       {"local.retention.ms", int64, "-2", missing, -2},
-      {"max.compaction.lag.ms", int64, unlimited, compaction},
+      {"max.compaction.lag.ms", int64, "604800000", "A message is due for compaction after this time."},
       {"max.decompressed.message.bytes", int32, "2147483639", "No effect: a batch may expand to 64 MiB."},
       {"max.message.bytes", int32, "8388608", "The largest batch of a Kafka producer, at most 8 MiB."},
       {"message.downconversion.enable", boolean, {}, "No effect: old consumers are always served."},
@@ -63,8 +63,8 @@ std::span<const ConfigDefinition> config_definitions() {
       {"message.timestamp.difference.max.ms", int64, {}, skew},
       {"message.timestamp.type", text, "CreateTime", "Whether the producer or the leader sets timestamps.", 0,
        "CreateTime, LogAppendTime"},
-      {"min.cleanable.dirty.ratio", ratio, "0.5", compaction},
-      {"min.compaction.lag.ms", int64, "0", compaction},
+      {"min.cleanable.dirty.ratio", ratio, "0.5", "No effect: a partition is compacted when it has doubled."},
+      {"min.compaction.lag.ms", int64, "0", "Compaction keeps messages that are younger."},
       {"min.insync.replicas", int32, "1", majority, 1},
       {"preallocate", boolean, "false", files},
       {"remote.copy.lag.bytes", int64, "-1", missing, -1},
@@ -72,7 +72,8 @@ std::span<const ConfigDefinition> config_definitions() {
       {"remote.log.copy.disable", boolean, "false", missing},
       {"remote.log.delete.on.disable", boolean, "false", missing},
       {"remote.storage.enable", boolean, "false", missing},
-      {"retention.bytes", int64, "-1", "No effect: use the nodes' --retain-bytes.", -1},
+      {"retention.bytes", int64, "-1",
+       "How much of each partition is kept; -1 for as much as the nodes keep.", -1},
       {"retention.ms", int64, "-1", "How long messages are kept; -1 for as long as the nodes keep them.", -1},
       {"segment.bytes", int32, "1073741824", files},
       {"segment.index.bytes", int32, "10485760", files},
@@ -104,8 +105,14 @@ std::optional<std::string> ConfigDefinition::refuse(std::string_view value) cons
   }
   if (std::ranges::any_of(value, [](char letter) { return letter < ' ' || letter > '~'; }))
     return "one line of ASCII text";
-  if (choices.empty() || std::ranges::count(items_of(choices), value) > 0) return std::nullopt;
-  return "one of: " + std::string(choices);
+  if (choices.empty()) return std::nullopt;
+  const bool is_list = type == ConfigType::list;
+  const auto chosen = is_list ? items_of(value) : std::vector{value};
+  const auto is_choice = [all = items_of(choices)](std::string_view item) {
+    return std::ranges::count(all, item) > 0;
+  };
+  if (!chosen.empty() && std::ranges::all_of(chosen, is_choice)) return std::nullopt;
+  return (is_list ? "one or more of: " : "one of: ") + std::string(choices);
 }
 
 std::optional<std::int64_t> parse_integer(std::string_view text) { return parse_whole<std::int64_t>(text); }

@@ -22,7 +22,7 @@ struct ConfigDefinition {
   std::optional<std::string_view> default_value;
   std::string_view documentation;
   std::int64_t integer_min = 0;
-  // If this list is not empty, the value has to be one of its items.
+  // If this list is not empty, the value may have only its items.
   std::string_view choices = {};
 
   // Returns what a value has to be, or nullopt if `value` is valid.

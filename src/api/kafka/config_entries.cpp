@@ -39,15 +39,17 @@ tl::expected<std::string, ApiError> value_after(const AlterableConfig& config,
     value = edit_list(find_config(configs, name).value_or(*definition.default_value), value,
                       config.config_operation == AlterableConfig::append);
   }
-  if (name == "cleanup.policy" && value.find("compact") != std::string::npos) {
-    return tl::unexpected(
-        invalid_config("Bellwether does not compact topics: leave cleanup.policy at delete, and keep the "
-                       "latest value of each "
-                       "key in its store of keys and values"));
-  }
   if (const auto rule = definition.refuse(value))
     return tl::unexpected(invalid_config(name + " has to be " + *rule));
-  return value;
+  // Kafka takes a plus sign, which policy_of() does not.
+  return definition.type == ConfigType::int64 ? std::to_string(*parse_integer(value)) : value;
+}
+
+void limit_by_flag(ConfigEntry& config, std::uint64_t flag) {
+  const std::int64_t own = parse_integer(config.value).value_or(-1);
+  if (flag == 0 || flag > INT64_MAX || (own >= 0 && static_cast<std::uint64_t>(own) <= flag)) return;
+  config.value = std::to_string(flag);
+  config.documentation = "This node's --retain-age or --retain-bytes, which limits all topics together.";
 }
 
 }  // namespace
@@ -96,7 +98,7 @@ ClusterSize size_of_cluster(service::Service& service) {
 }
 
 std::vector<ConfigEntry> topic_configs(std::uint64_t retain_ms, std::string_view configs,
-                                       const ClusterSize& size) {
+                                       const ClusterSize& size, const service::NodeRetention& flags) {
   const std::string retention = std::to_string(retain_ms);
   const std::string majority = std::to_string(size.majority);
   std::vector<ConfigEntry> entries;
@@ -109,6 +111,11 @@ std::vector<ConfigEntry> topic_configs(std::uint64_t retain_ms, std::string_view
     if (value)
       entries.push_back(
           {definition.name, definition.type, std::string(*value), is_default, definition.documentation});
+  }
+  if (policy_of(configs).compacts) return entries;
+  for (ConfigEntry& entry : entries) {
+    if (entry.name == "retention.ms") limit_by_flag(entry, flags.age_ms);
+    if (entry.name == "retention.bytes") limit_by_flag(entry, flags.bytes);
   }
   return entries;
 }

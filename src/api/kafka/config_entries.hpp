@@ -12,6 +12,7 @@
 
 #include "api/kafka/admin_runner.hpp"
 #include "api/kafka/config_definitions.hpp"
+#include "service/log_service.hpp"
 
 namespace bellwether::kafka {
 
@@ -70,8 +71,9 @@ struct ClusterSize {
 };
 ClusterSize size_of_cluster(service::Service& service);
 
+// Shows a flag of the node instead of the topic's retention if the flag applies and is lower (RT11).
 std::vector<ConfigEntry> topic_configs(std::uint64_t retain_ms, std::string_view configs,
-                                       const ClusterSize& size);
+                                       const ClusterSize& size, const service::NodeRetention& flags);
 std::vector<ConfigEntry> broker_configs(const ClusterSize& size, std::uint32_t num_partitions);
 
 }  // namespace bellwether::kafka

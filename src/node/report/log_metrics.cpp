@@ -30,12 +30,15 @@ void keep_first_series(std::vector<Item>& items, IsBefore is_before) {
 
 }  // namespace
 
-LogCensus::LogCensus(const state::Logs& logs, state::Readers readers, const View& view)
-    : view_(logs, view), readers_(std::move(readers)) {}
+LogCensus::LogCensus(const state::Logs& logs, state::Readers readers, const View& view,
+                     std::vector<Stored> stored)
+    : view_(logs, view), readers_(std::move(readers)), stored_(std::move(stored)) {
+  stored_.resize(view_.logs().size());
+}
 
 // A series takes as long to write as ten records take to look at.
 Cost LogCensus::cost() const {
-  constexpr std::uint64_t series_of_log = 4, series_of_place = 2, records_of_series = 10;
+  constexpr std::uint64_t series_of_log = 6, series_of_place = 2, records_of_series = 10;
   const std::uint64_t series = series_of_log * view_.logs().size() + series_of_place * readers_.place_count();
   return {.records = view_.part_count() + readers_.size() + records_of_series * series};
 }
@@ -51,14 +54,14 @@ std::vector<const LogCensus::Log*> LogCensus::busiest_logs() const {
   return named;
 }
 
-std::vector<LogCensus::Lag> LogCensus::greatest_lags() const {
+std::vector<LogCensus::Lag> LogCensus::greatest_lags(Measure measure) const {
   const state::LogView::Lags lags_by_log(view_);
   const std::vector<Log>& logs = view_.logs();
   std::vector<Lag> lags;
   // Alerts have to work for a token without rights, too. It gets the greatest of the lags whose names it may not see.
   std::optional<Lag> hidden;
   readers_.visit([&](const state::Reader& reader) {
-    for (const auto& [log, behind] : lags_by_log.of(reader)) {
+    for (const auto& [log, behind] : (lags_by_log.*measure)(reader)) {
       if (logs[log].may_be_named) {
         lags.push_back({reader.name(), logs[log].name, behind, reader.members()});
       } else if (!hidden || behind > hidden->messages) {
@@ -73,6 +76,26 @@ std::vector<LogCensus::Lag> LogCensus::greatest_lags() const {
   return lags;
 }
 
+void LogCensus::add_stored(metrics::Exposition& exposition, const std::vector<const Log*>& busiest) const {
+  const std::vector<Log>& logs = view_.logs();
+  std::vector<metrics::Exposition::Sample> live, on_disk, cut;
+  for (const Log* log : busiest) {
+    const Stored& stored = stored_[static_cast<std::size_t>(log - logs.data())];
+    live.push_back({{{"log", log->name}}, static_cast<double>(stored.live_bytes)});
+    on_disk.push_back({{{"log", log->name}}, static_cast<double>(stored.disk_bytes)});
+  }
+  bool hides_one = false;
+  for (std::size_t at = 0; at < logs.size() && cut.size() < series_by_name_max; ++at) {
+    if (!stored_[at].is_cut_short || (!logs[at].may_be_named && std::exchange(hides_one, true))) continue;
+    cut.push_back({{{"log", logs[at].may_be_named ? logs[at].name : std::string(hidden_name)}}, 1});
+  }
+  exposition.gauges("bellwether_log_live_bytes", "Bytes that each topic retains on this member.", live);
+  exposition.gauges("bellwether_log_disk_bytes", "Live and dead bytes of each topic on this member.",
+                    on_disk);
+  exposition.gauges("bellwether_log_retention_cut",
+                    "1 for each topic whose retention the nodes' flags have cut short.", cut);
+}
+
 std::string LogCensus::text() const {
   using Samples = std::vector<metrics::Exposition::Sample>;
   const std::vector<const Log*> busiest = busiest_logs();
@@ -84,12 +107,16 @@ std::string LogCensus::text() const {
   };
   Samples behind;
   Samples members;
-  for (const Lag& lag : greatest_lags()) {
+  for (const Lag& lag : greatest_lags(&state::LogView::Lags::of)) {
     const metrics::Exposition::Labels labels = {{"reader", label_of_reader(lag.reader)},
                                                 {"log", std::string(lag.log)}};
     behind.push_back({labels, static_cast<double>(lag.messages)});
     members.push_back({labels, static_cast<double>(lag.members)});
   }
+  Samples lost;
+  for (const Lag& lag : greatest_lags(&state::LogView::Lags::lost_by))
+    lost.push_back({{{"reader", label_of_reader(lag.reader)}, {"log", std::string(lag.log)}},
+                    static_cast<double>(lag.messages)});
 
   metrics::Exposition exposition;
   exposition.gauge("bellwether_logs", "Logs of the cluster, messages included.",
@@ -107,6 +134,9 @@ std::string LogCensus::text() const {
                     behind);
   exposition.gauges("bellwether_reader_members", "Members of a reader that is a group of Kafka's clients.",
                     members);
+  exposition.gauges("bellwether_reader_lost_messages", "Messages that were deleted before a group read them.",
+                    lost);
+  add_stored(exposition, busiest);
   return exposition.text();
 }
 

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "base/cost.hpp"
+#include "metrics/exposition.hpp"
 #include "state/log_view.hpp"
 #include "state/readers.hpp"
 
@@ -23,8 +24,15 @@ class LogCensus {
  public:
   using View = state::LogView::Viewer;
 
-  // Looks once at each part, and at no reader.
-  LogCensus(const state::Logs& logs, state::Readers readers, const View& view);
+  struct Stored {
+    std::uint64_t live_bytes = 0;
+    std::uint64_t disk_bytes = 0;
+    bool is_cut_short = false;
+  };
+
+  // Looks once at each part, and at no reader. `stored` is in the order of the topics' names.
+  LogCensus(const state::Logs& logs, state::Readers readers, const View& view,
+            std::vector<Stored> stored = {});
 
   Cost cost() const;
   std::string text() const;
@@ -39,10 +47,13 @@ class LogCensus {
   };
 
   std::vector<const Log*> busiest_logs() const;
-  std::vector<Lag> greatest_lags() const;
+  using Measure = decltype(&state::LogView::Lags::of);
+  std::vector<Lag> greatest_lags(Measure measure) const;
+  void add_stored(metrics::Exposition& exposition, const std::vector<const Log*>& busiest) const;
 
   state::LogView view_;
   state::Readers readers_;
+  std::vector<Stored> stored_;
 };
 
 }  // namespace bellwether::node

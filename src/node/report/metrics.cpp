@@ -68,7 +68,8 @@ void Metrics::on_role_change(replication::Role role) {
 
 void Metrics::on_decided(const Entry& entry) {
   const auto* batch = std::get_if<Batch>(&entry.content);
-  if (batch == nullptr) return;
+  // The copies that compaction makes are no appends.
+  if (batch == nullptr || batch->step) return;
   std::uint64_t messages = 0;
   for (const Group& group : batch->groups) messages += group.count;
   if (messages == 0) return;

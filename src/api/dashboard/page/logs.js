@@ -36,12 +36,13 @@ function ratesAfter(totals, started) {
 
 const number = (text) => html("td", { class: "number" }, text);
 const name = (text) => html("th", { scope: "row", class: "name" }, visible(text));
+const bytes = (size) => `${count(Math.ceil(size / 2 ** 20))}\u00a0MiB`;
 const rateInWords = (rate) => (rate === null ? "–" : rate > 0 && rate < 10 ? rate.toFixed(1) : count(rate));
 
 // Rows are replaced only if they differ, so that a selection stays.
 function fill(id, rows, total) {
   const left = total - rows.length;
-  if (left > 0) rows.push(html("tr", {}, html("td", { colspan: 4 }, `… and ${count(left)} more`)));
+  if (left > 0) rows.push(html("tr", {}, html("td", { colspan: rows[0].children.length }, `… and ${count(left)} more`)));
   const body = byId(id);
   const isSame = body.children.length === rows.length && rows.every((row, i) => row.isEqualNode(body.children[i]));
   if (!isSame) body.replaceChildren(...rows);
@@ -53,7 +54,8 @@ export function onLogMetrics(values) {
   const busiest = [...logs].sort((one, other) => rateOf(other.log) - rateOf(one.log) || other.value - one.value).slice(0, shownMax);
   fill("logs", busiest.sort((one, other) => one.log.localeCompare(other.log)).map(({ log, labels }) => html("tr", {}, name(log),
     number(count(values.get(`bellwether_log_parts${labels}`))), number(count(values.get(`bellwether_log_kept_messages${labels}`))),
-    number(rateInWords(rateOf(log))))), logs.length);
+    number(rateInWords(rateOf(log))),
+    number(bytes(values.get(`bellwether_log_live_bytes${labels}`))), number(bytes(values.get(`bellwether_log_disk_bytes${labels}`))))), logs.length);
 
   // The member lists the readers that are furthest behind first.
   const lags = seriesOf(values, "bellwether_reader_behind_messages");
