@@ -24,6 +24,8 @@ struct IdleService : Service {
 struct IdleLogs : LogService {
   const state::Logs& logs() const override { return table; }
   bool is_prepared() const override { return true; }
+  service::TopicUsage usage_of(const state::NamedLog&) const override { return {}; }
+  service::NodeRetention node_retention() const override { return {}; }
   Leadership leadership() const override { return {}; }
   std::shared_ptr<void> watch_leadership(std::function<void()>) override { return nullptr; }
   void confirm(OnAnswered) override {}
