@@ -8,6 +8,7 @@
 #include "node/joining/bootstrap.hpp"
 #include "node/joining/rejoining.hpp"
 #include "node/report/log.hpp"
+#include "storage/archive/manifest.hpp"
 #include "storage/folder.hpp"
 #include "storage/forced_reset.hpp"
 #include "storage/page_cache.hpp"
@@ -193,13 +194,19 @@ void OwnData::note_removal(const replication::StableState& log) {
 }
 
 void OwnData::say_what_was_found(const storage::LogStore::Opened& opened) const {
-  const auto first = opened.store->base().next_offset;
+  const auto archive = opened.store->archive();
+  const state::Logs& topics = opened.state.decided_state().logs();
+  const Offset dropped =
+      archive ? storage::offset_in(archive->cut.dropped, messages_part) : opened.store->base().next_offset;
+  const Offset first = std::max(dropped, topics.messages().first);
   const auto next = opened.state.next_offset();
   std::string text =
       "found " + std::to_string(opened.state.last() - opened.report.base) + " entries in " +
       directory_->log_path().string() + " (" + std::to_string(opened.report.bytes) + " bytes), " +
-      (next == first ? std::string("no message")
+      (next <= first ? std::string("no message")
                      : "messages " + std::to_string(first) + " to " + std::to_string(next - 1));
+  if (topics.all().size() > 1)
+    text += " in the topic messages, which is one of " + std::to_string(topics.all().size());
   if (opened.report.checkpoint > 0) {
     text += "; read from the checkpoint of entry " + std::to_string(opened.report.checkpoint) + " on";
   }
