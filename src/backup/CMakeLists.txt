@@ -1,4 +1,5 @@
 bellwether_layer(backup
-  SOURCES contents.cpp entry_file.cpp log_filler.cpp reader.cpp restore.cpp shortened_log.cpp writer.cpp
+  SOURCES archive_file.cpp contents.cpp entry_file.cpp log_filler.cpp reader.cpp restore.cpp restore_point.cpp
+    restored_batches.cpp shortened_log.cpp writer.cpp
   DEPENDS storage replication state protocol base)
 target_link_libraries(backup PRIVATE nlohmann_json::nlohmann_json)

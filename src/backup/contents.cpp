@@ -1,5 +1,6 @@
 #include "backup/contents.hpp"
 
+#include <algorithm>
 #include <array>
 #include <nlohmann/json.hpp>
 #include <utility>
@@ -15,30 +16,88 @@ namespace {
 constexpr std::uint64_t contents_version = 1;
 constexpr std::uint64_t contents_version_with_logs = 2;
 constexpr std::uint64_t contents_version_with_configs = 3;
+constexpr std::uint64_t contents_version_with_archives = 4;
+
+nlohmann::json archives_json(const std::vector<ArchiveFile>& files) {
+  nlohmann::json array = nlohmann::json::array();
+  for (const ArchiveFile& file : files) {
+    array.push_back({{"from", file.from},
+                     {"to", file.to},
+                     {"round", file.ballot.round},
+                     {"priority", file.ballot.priority},
+                     {"node", number(file.ballot.id)},
+                     {"usable_at", file.usable_at},
+                     {"bytes", file.bytes},
+                     {"chain", file.chain},
+                     {"messages", file.messages},
+                     {"snapshot_bytes", file.snapshot_bytes}});
+  }
+  return array;
+}
+
+Result<void> decode_archives(const nlohmann::json& array, std::vector<ArchiveFile>& files) {
+  for (const nlohmann::json& object : array) {
+    storage::JsonFields fields(object);
+    files.push_back({.from = fields.count("from"),
+                     .to = fields.count("to"),
+                     .ballot = {fields.count("round"), static_cast<std::uint32_t>(fields.count("priority")),
+                                NodeId{fields.count("node")}},
+                     .usable_at = fields.count("usable_at"),
+                     .bytes = fields.count("bytes"),
+                     .chain = fields.count("chain"),
+                     .messages = fields.count("messages"),
+                     .snapshot_bytes = fields.count("snapshot_bytes")});
+    if (auto whole = fields.check(); !whole) return whole;
+  }
+  return {};
+}
 
 }  // namespace
 
+std::vector<Stretch> stretches_of(const Contents& contents) {
+  std::vector<Stretch> stretches{{.base = contents.base, .last = contents.last}};
+  Index usable_at = 0;
+  for (const ArchiveFile& file : contents.archives) {
+    stretches.back().last = std::min(stretches.back().last, file.from);
+    usable_at = std::max(usable_at, file.usable_at);
+    if (file.snapshot_bytes > 0) stretches.push_back({file.to, contents.last, usable_at});
+  }
+  return stretches;
+}
+
+Result<std::vector<Stretch>> usable_stretches(const Contents& contents) {
+  std::vector<Stretch> stretches = stretches_of(contents);
+  std::erase_if(stretches,
+                [](const Stretch& stretch) { return stretch.last == 0 || stretch.last < stretch.usable_at; });
+  if (!stretches.empty()) return stretches;
+  return failure(std::errc::invalid_argument,
+                 "the backup cannot be restored yet, because its first run was interrupted: run "
+                 "bellwetherctl backup again");
+}
+
 std::uint64_t version_for_level(std::uint32_t level) {
+  if (level >= state::retention_level) return contents_version_with_archives;
   if (level >= state::configs_level) return contents_version_with_configs;
   return level == state::logs_level ? contents_version_with_logs : contents_version;
 }
 
 std::string encode_contents(const Contents& contents) {
-  return storage::seal_json({{"cluster", contents.cluster},
-                             {"closed", std::uint64_t{contents.is_closed}},
-                             {"base", contents.base},
-                             {"first_offset", contents.first_offset},
-                             {"last", contents.last},
-                             {"last_round", contents.last_ballot.round},
-                             {"last_priority", contents.last_ballot.priority},
-                             {"last_node", number(contents.last_ballot.id)},
-                             {"next_offset", contents.next_offset},
-                             {"bytes", contents.bytes},
-                             {"chain", contents.chain},
-                             {"newest_file", contents.newest_file},
-                             {"newest_end", contents.newest_end},
-                             {"complete_to_ms", contents.complete_to_ms}},
-                            contents.version);
+  nlohmann::json fields = {{"cluster", contents.cluster},
+                           {"closed", std::uint64_t{contents.is_closed}},
+                           {"base", contents.base},
+                           {"first_offset", contents.first_offset},
+                           {"last", contents.last},
+                           {"last_round", contents.last_ballot.round},
+                           {"last_priority", contents.last_ballot.priority},
+                           {"last_node", number(contents.last_ballot.id)},
+                           {"next_offset", contents.next_offset},
+                           {"bytes", contents.bytes},
+                           {"chain", contents.chain},
+                           {"newest_file", contents.newest_file},
+                           {"newest_end", contents.newest_end},
+                           {"complete_to_ms", contents.complete_to_ms}};
+  if (!contents.archives.empty()) fields["archives"] = archives_json(contents.archives);
+  return storage::seal_json(std::move(fields), contents.version);
 }
 
 Result<Contents> decode_contents(std::string_view text) {
@@ -66,7 +125,7 @@ Result<Contents> decode_contents(std::string_view text) {
   contents.newest_end = fields.count("newest_end");
   contents.complete_to_ms = fields.count("complete_to_ms");
   if (auto whole = fields.check(); !whole) return tl::unexpected(std::move(whole.error()));
-  return contents;
+  return decode_archives((*object)["archives"], contents.archives).map([&] { return std::move(contents); });
 }
 
 std::uint64_t add_to_chain(std::uint64_t chain, std::uint64_t entry_sum) {

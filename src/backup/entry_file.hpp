@@ -39,7 +39,7 @@ class EntryFileReader {
   static Result<EntryFileReader> open(storage::Folder& folder, Index first);  // all of it counts
 
   bool is_at_end() const { return position_ == end_; }
-  Result<EntryPtr> next();  // not at the end
+  Result<EntryPtr> next();  // fails at the end
 
  private:
   EntryFileReader(std::unique_ptr<storage::Disk> file, Index first, std::uint64_t end)

@@ -27,18 +27,15 @@ Result<Reader> Reader::open(const std::filesystem::path& path) {
   return reader;
 }
 
-Result<replication::SnapshotPtr> Reader::base() {
-  if (contents_.base == 0) return replication::SnapshotPtr();
-  return storage::read_snapshot(*folder_, no_log, contents_.base);
+Result<replication::SnapshotPtr> Reader::snapshot(Index base) {
+  if (base == 0) return replication::SnapshotPtr();
+  return storage::read_snapshot(*folder_, no_log, base);
 }
 
-Result<void> Reader::for_each_entry(const Visit& visit) {
+Result<void> Reader::for_each_entry(const Stretch& stretch, const VisitEntry& visit) {
   const auto files = list_entry_files(*folder_);
   if (!files) return tl::unexpected(files.error());
-  Index index = contents_.base;
-  std::uint64_t chain = 0;
-  Ballot ballot;
-  while (index < contents_.last) {
+  for (Index index = stretch.base; index < stretch.last;) {
     const Index first = index + 1;
     if (!std::ranges::binary_search(*files, first)) {
       return failure(std::errc::bad_message,
@@ -48,32 +45,60 @@ Result<void> Reader::for_each_entry(const Visit& visit) {
     auto file = is_newest ? EntryFileReader::open(*folder_, first, contents_.newest_end)
                           : EntryFileReader::open(*folder_, first);
     if (!file) return tl::unexpected(std::move(file.error()));
-    while (!file->is_at_end()) {
+    do {
       const auto entry = file->next();
       if (!entry) return tl::unexpected(entry.error());
-      index += 1;
-      chain = add_to_chain(chain, (*entry)->sum);
-      ballot = (*entry)->ballot;
-      const auto wants_more = visit(index, *entry);
-      if (!wants_more) return tl::unexpected(wants_more.error());
-      if (!*wants_more) return {};
-    }
+      if (auto visited = visit(++index, *entry); !visited) return visited;
+    } while (!file->is_at_end() && index < stretch.last);
   }
-  const bool is_as_written = index == contents_.last &&
-                             (contents_.last == contents_.base || ballot == contents_.last_ballot) &&
-                             chain == contents_.chain;
-  if (is_as_written) return {};
+  return {};
+}
+
+Result<void> Reader::read(Index last, const Visitor& visitor, const Progress& progress) {
+  std::uint64_t total_bytes = contents_.bytes;
+  for (const ArchiveFile& file : contents_.archives) total_bytes += file.bytes;
+  std::uint64_t read_bytes = 0;
+  const auto count = [&](std::uint64_t bytes) {
+    read_bytes += bytes;
+    if (progress) progress(static_cast<double>(read_bytes) / static_cast<double>(total_bytes));
+  };
+  auto file = contents_.archives.begin();
+  const auto read_archives_to = [&](Index end) {
+    Result<void> done;
+    for (; done && file != contents_.archives.end() && file->to <= end; ++file) {
+      done = read_archive_file(*folder_, *file, visitor.on_chunk);
+      count(file->bytes);
+    }
+    return done;
+  };
+  std::uint64_t chain = 0;
+  const auto on_entry = [&](Index index, const EntryPtr& entry) {
+    chain = add_to_chain(chain, entry->sum);
+    count(entry->encoded_bytes);
+    return visitor.on_entry(index, entry);
+  };
+
+  for (const Stretch& stretch : stretches_of(contents_)) {
+    if (stretch.base > last) break;
+    auto done = read_archives_to(stretch.base);
+    if (done && stretch.base > 0) done = snapshot(stretch.base).and_then(visitor.on_snapshot);
+    if (done) done = for_each_entry({stretch.base, std::min(stretch.last, last)}, on_entry);
+    if (!done) return done;
+  }
+  if (last < contents_.last || chain == contents_.chain) return read_archives_to(last);
   return failure(std::errc::bad_message, folder_->name() +
                                              " is damaged: its files are whole, but they are not " +
                                              "the ones that " + contents_name + " speaks of");
 }
 
 std::uint64_t stored_bytes(const std::filesystem::path& path, const Contents& contents) {
-  if (contents.base == 0) return contents.bytes;
+  std::uint64_t bytes = contents.bytes;
+  for (const ArchiveFile& file : contents.archives) bytes += file.bytes + file.snapshot_bytes;
+  if (contents.base == 0) return bytes;
   std::error_code error;
   const std::uint64_t base_bytes =
       std::filesystem::file_size(path / storage::checkpoint_name(contents.base), error);
-  return contents.bytes + (error ? 0 : base_bytes);
+  return bytes + (error ? 0 : base_bytes);
 }
 
 Result<state::State> state_of(const replication::SnapshotPtr& base) {
@@ -82,19 +107,19 @@ Result<state::State> state_of(const replication::SnapshotPtr& base) {
 }
 
 Result<state::State> check(Reader& reader, const Progress& progress) {
-  const auto base = reader.base();
-  if (!base) return tl::unexpected(base.error());
-  auto state = state_of(*base);
-  if (!state) return state;
-  std::uint64_t bytes = 0;
-  auto read = reader.for_each_entry([&](Index index, const EntryPtr& entry) -> Result<bool> {
-    state->apply(index, *entry);
-    bytes += entry->encoded_bytes;
-    if (progress) progress(static_cast<double>(bytes) / static_cast<double>(reader.contents().bytes));
-    return true;
-  });
-  if (!read) return tl::unexpected(std::move(read.error()));
   const Contents& contents = reader.contents();
+  if (const auto usable = usable_stretches(contents); !usable) return tl::unexpected(usable.error());
+  const Index base = stretches_of(contents).back().base;
+  auto state = reader.snapshot(base).and_then(state_of);
+  if (!state) return state;
+  Reader::Visitor visitor;
+  visitor.on_snapshot = [](const replication::SnapshotPtr&) { return Result<void>(); };
+  visitor.on_entry = [&](Index index, const EntryPtr& entry) {
+    if (index > base) state->apply(index, *entry);
+    return Result<void>();
+  };
+  auto read = reader.read(contents.position(), visitor, progress);
+  if (!read) return tl::unexpected(std::move(read.error()));
   if (state->next_offset() == contents.next_offset && state->cluster() == contents.cluster) return state;
   return failure(std::errc::bad_message, std::string(contents_name) + " does not fit the entries beside it");
 }

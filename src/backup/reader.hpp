@@ -8,6 +8,7 @@
 #include <functional>
 #include <memory>
 
+#include "backup/archive_file.hpp"
 #include "backup/contents.hpp"
 #include "base/result.hpp"
 #include "protocol/entry.hpp"
@@ -17,16 +18,28 @@
 
 namespace bellwether::backup {
 
+// The argument is the share of the work that is done, 0 to 1.
+using Progress = std::function<void(double)>;
+
 class Reader {
  public:
   static Result<Reader> open(const std::filesystem::path& path);
 
   const Contents& contents() const { return contents_; }
-  Result<replication::SnapshotPtr> base();  // null: the first entry is the cluster's first
+  // `base` is that of a stretch. Returns null for 0.
+  Result<replication::SnapshotPtr> snapshot(Index base);
 
-  // All entries in their order, until `visit` returns false. Errors: also those of `visit`.
-  using Visit = std::function<Result<bool>(Index index, const EntryPtr& entry)>;
-  Result<void> for_each_entry(const Visit& visit);
+  using VisitEntry = std::function<Result<void>(Index index, const EntryPtr& entry)>;
+  Result<void> for_each_entry(const Stretch& stretch, const VisitEntry& visit);
+
+  struct Visitor {
+    VisitChunk on_chunk = [](const storage::ArchiveChunk&) { return Result<void>(); };
+    std::function<Result<void>(const replication::SnapshotPtr&)> on_snapshot = {};
+    VisitEntry on_entry = {};
+  };
+  // Visits everything up to the entry `last` in the log's order. Only a read of all entries finds out whether they
+  // belong together.
+  Result<void> read(Index last, const Visitor& visitor, const Progress& progress);
 
  private:
   Reader(const std::filesystem::path& path)
@@ -36,11 +49,10 @@ class Reader {
   Contents contents_;
 };
 
-// What the entries take in the folder, and the state in front of them: of a cluster that drops its log, that is the larger part.
+// Returns the size of the entries, archive files and snapshots.
 std::uint64_t stored_bytes(const std::filesystem::path& path, const Contents& contents);
 
-// The state behind the last entry of a backup that is whole. `progress` gets the share that is read, 0 to 1.
-using Progress = std::function<void(double)>;
+// The state behind the last entry of a backup that is whole.
 Result<state::State> check(Reader& reader, const Progress& progress);
 
 // The state that a base stands for.

@@ -1,22 +1,21 @@
 #include "backup/restore.hpp"
 
 #include <algorithm>
-#include <array>
-#include <ctime>
 #include <memory>
 #include <optional>
 #include <string>
 #include <utility>
-#include <variant>
 #include <vector>
 
 #include "backup/log_filler.hpp"
+#include "backup/restore_point.hpp"
+#include "backup/restored_batches.hpp"
 #include "base/random_name.hpp"
 #include "base/wall_clock.hpp"
-#include "protocol/log_change.hpp"
 #include "replication/reset.hpp"
 #include "state/state_encoding.hpp"
 #include "state/store_encoding.hpp"
+#include "storage/archive/manifest.hpp"
 #include "storage/data_directory.hpp"
 #include "storage/private_directory.hpp"
 
@@ -41,7 +40,7 @@ class Restoration {
   Result<void> begin(const replication::SnapshotPtr& base, std::uint64_t last_round) {
     // A log that was cut short is one that was in use, so that no start takes it for that of a new node.
     round_ = last_round + 1;
-    auto written = log_->write(replication::PromiseRecord{{.round = round_, .priority = 0, .id = NodeId{1}}});
+    auto written = log_->write(replication::PromiseRecord{promised()});
     if (written && base) written = log_->write(replication::InstallRecord{base});
     return written;
   }
@@ -54,8 +53,25 @@ class Restoration {
     return bytes_ < record_bytes ? Result<void>() : write_waiting();
   }
 
+  // Returns the names of the topics that had a retention.
+  Result<std::vector<std::string>> remove_retentions() {
+    std::vector<std::string> names;
+    const state::Logs::ByName before = state_.logs().all();
+    for (const auto& [name, log] : before) {
+      if (log.retain_ms == 0 && !log.policy.retain_bytes) continue;
+      const SetLog change{.name = name,
+                          .parts = static_cast<std::uint32_t>(log.parts.size()),
+                          .configs = edit_configs(log.configs, config_edit("retention.bytes", std::nullopt))};
+      if (auto added = add(make_entry(state_.applied() + 1, promised(), wall_clock_ms(), change)); !added)
+        return tl::unexpected(std::move(added.error()));
+      names.push_back(name);
+    }
+    return names;
+  }
+
   // F1, for a node that the former cluster did not have.
-  Result<storage::Identity> found_cluster(const LaterRevocations& revocations, bool is_closed) {
+  Result<storage::Identity> found_cluster(const LaterRevocations& revocations, bool is_closed,
+                                          bool has_archive) {
     if (state_.epoch() >= state::epoch_max)
       return failure(std::errc::operation_not_permitted,
                      "a cluster is recovered or restored 8191 times at most");
@@ -84,7 +100,7 @@ class Restoration {
                              .token = identity.token,
                              .address = address_before_start,
                              .priority = 0,
-                             .level = replication::level_of_reset(state_)};
+                             .level = replication::level_of_reset(state_, has_archive)};
     auto written = log_->write(replication::PromiseRecord{ballot});
     if (written) written = add(make_entry(next(), ballot, now, reset));
     const EntryPtr moves = written ? replication::entry_that_moves_places(state_, ballot, now) : nullptr;
@@ -98,6 +114,8 @@ class Restoration {
   const state::State& state() const { return state_; }
 
  private:
+  Ballot promised() const { return {.round = round_, .priority = 0, .id = NodeId{1}}; }
+
   Result<void> write_waiting() {
     if (waiting_.empty()) return {};
     const Index last = state_.applied();
@@ -143,58 +161,41 @@ Result<void> check_unused(const fs::path& path) {
   return {};
 }
 
-// The first full second behind a time, in a form that --to-time takes.
-std::string second_after(std::uint64_t time_ms) {
-  const auto seconds = static_cast<std::time_t>(time_ms / 1000 + 1);
-  std::tm parts{};
-  ::gmtime_r(&seconds, &parts);
-  std::array<char, 32> text{};
-  return {text.data(), std::strftime(text.data(), text.size(), "%Y-%m-%dT%H:%M:%SZ", &parts)};
-}
-
-// Returns the part in which the limit's offset counts. A name may have belonged to several logs, of which the last one is meant.
-Result<PartId> part_of_limit(Reader& from, const state::Tables& base, const LogLimit& limit) {
-  if (limit.log.empty() && limit.part == 0) return messages_part;
-  const std::string name = limit.log.empty() ? std::string(messages_log_name) : limit.log;
-  state::Tables tables = base;
-  std::vector<PartId> parts;
-  const auto look = [&] {
-    if (const state::NamedLog* log = tables.logs().find(name)) parts = log->parts;
+// Writes the entries up to the limit, and returns the revocations after it. The whole backup is read, so damage is
+// found wherever it is.
+Result<LaterRevocations> replay(Reader& from, const RestorePoint& point, const LogLimit& limit,
+                                Restoration& restoration, Restored& restored, const Progress& progress) {
+  LaterRevocations revocations;
+  bool is_over = false;
+  Reader::Visitor visitor;
+  visitor.on_snapshot = [&](const replication::SnapshotPtr& snapshot) -> Result<void> {
+    if (snapshot->index <= point.stretch.base) return {};
+    is_over = true;
+    return state_of(snapshot).map([&](const state::State& later) {
+      revocations.collect(later.store().revoked(), restoration.state().store().revoked());
+    });
   };
-  look();
-  const auto read = from.for_each_entry([&](Index index, const EntryPtr& entry) -> Result<bool> {
-    tables.apply(index, *entry);
-    if (std::holds_alternative<SetLog>(entry->content)) look();
-    return true;
-  });
-  if (!read) return tl::unexpected(read.error());
-  if (limit.part < parts.size()) return parts[limit.part];
-  return failure(std::errc::invalid_argument,
-                 parts.empty() ? "the backup has no topic " + name
-                               : "the topic " + name + " has no partition " + std::to_string(limit.part) +
-                                     ": its last one is " + std::to_string(parts.size() - 1));
+  visitor.on_entry = [&](Index index, const EntryPtr& entry) -> Result<void> {
+    if (index <= point.stretch.base) return {};
+    const EntryPtr kept =
+        is_over ? nullptr : within(limit, point.part, index, entry, restoration.state().next_offset());
+    is_over = is_over || kept != entry;
+    if (is_over) revocations.collect(*entry);
+    if (!kept) return {};
+    restored.last_time_ms = kept->time_ms;
+    return restoration.add(kept);
+  };
+  auto read = from.read(from.contents().last, visitor, progress);
+  if (!read) return tl::unexpected(std::move(read.error()));
+  if (restoration.state().applied() == 0)
+    return failure(std::errc::invalid_argument, "nothing was stored as early as that");
+  return revocations;
 }
 
-// Nothing can be left out of the state that a base stands for, so a limit before the base would bring back what it was to leave out. A
-// base has no time of its own: only a limit behind the time of the first entry is surely behind the base, too.
-Result<void> check_limit(Reader& from, const state::Tables& base, const LogLimit& limit, PartId part) {
-  if (base.applied() == 0 || (!limit.offset && !limit.time_ms)) return {};
-  std::optional<std::uint64_t> first_ms;
-  const auto read = from.for_each_entry([&](Index, const EntryPtr& entry) -> Result<bool> {
-    first_ms = entry->time_ms;
-    return false;
-  });
-  if (!read) return read;
-  const state::Part* at_base = base.logs().find(part);
-  const Offset offset = at_base == nullptr ? 0 : at_base->next;
-  const bool is_too_early = (limit.offset && *limit.offset < offset) ||
-                            (limit.time_ms && (!first_ms || *limit.time_ms <= *first_ms));
-  if (!is_too_early) return {};
-  const std::string time = first_ms ? ", or --to-time " + second_after(*first_ms) : "";
-  return failure(std::errc::invalid_argument,
-                 "the backup does not reach back so far: the cluster had dropped older messages when it was "
-                 "begun. The earliest that can be restored is --to-offset " +
-                     std::to_string(offset) + time);
+// A restore reads the backup up to three times. Returns the progress of one pass.
+Progress part_of(const Progress& progress, double from, double to) {
+  if (!progress) return {};
+  return [=](double share) { progress(from + share * (to - from)); };
 }
 
 // Removes what an earlier restore has left.
@@ -217,16 +218,16 @@ Result<void> end_restore(storage::DataDirectory& directory, const storage::Ident
 }  // namespace
 
 Result<Restored> restore(Reader& from, const fs::path& data_directory, const LogLimit& limit,
-                         const Progress& progress) {
+                         const Progress& progress, TopicRetention retention) {
   if (auto unused = check_unused(data_directory); !unused) return tl::unexpected(std::move(unused.error()));
-  const auto base = from.base();
+  const auto point = find_restore_point(from, limit);
+  if (!point) return tl::unexpected(point.error());
+  const bool has_archive = point->stretch.base > from.contents().base;
+  const auto base = from.snapshot(point->stretch.base);
   if (!base) return tl::unexpected(base.error());
   auto state = state_of(*base);
   if (!state) return tl::unexpected(std::move(state.error()));
-  const auto part = part_of_limit(from, *state, limit);
-  if (!part) return tl::unexpected(part.error());
-  if (auto fits = check_limit(from, *state, limit, *part); !fits)
-    return tl::unexpected(std::move(fits.error()));
+  const state::LiveTable live_at_base = state::live_table_of(*state);
   auto directory = storage::DataDirectory::open(data_directory);
   if (!directory) return tl::unexpected(std::move(directory.error()));
   if (auto cleared = clear(*directory); !cleared) return tl::unexpected(std::move(cleared.error()));
@@ -237,33 +238,29 @@ Result<Restored> restore(Reader& from, const fs::path& data_directory, const Log
   Restoration restoration(*std::move(log), *std::move(state), *base);
   if (auto begun = restoration.begin(*base, from.contents().last_ballot.round); !begun)
     return tl::unexpected(std::move(begun.error()));
-  LaterRevocations revocations;
-  bool is_over = false;
-  std::uint64_t bytes = 0;
-  auto read = from.for_each_entry([&](Index index, const EntryPtr& entry) -> Result<bool> {
-    bytes += entry->encoded_bytes;
-    if (progress) progress(static_cast<double>(bytes) / static_cast<double>(from.contents().bytes));
-    const EntryPtr kept =
-        is_over ? nullptr : within(limit, *part, index, entry, restoration.state().next_offset());
-    is_over = is_over || kept != entry;
-    if (is_over) revocations.collect(*entry);
-    if (!kept) return true;
-    restored.last_time_ms = kept->time_ms;
-    if (auto added = restoration.add(kept); !added) return tl::unexpected(std::move(added.error()));
-    return true;
-  });
-  if (!read) return tl::unexpected(std::move(read.error()));
-  if (restoration.state().applied() == 0)
-    return failure(std::errc::invalid_argument, "nothing was stored as early as that");
-  const auto identity = restoration.found_cluster(revocations, from.contents().is_closed);
+  const double replayed = has_archive ? 0.3 : 0.8;
+  const auto revocations = replay(from, *point, limit, restoration, restored, part_of(progress, 0, replayed));
+  if (!revocations) return tl::unexpected(revocations.error());
+  const bool keeps = retention == TopicRetention::keep;
+  auto topics = keeps ? find_expired_topics(from, restoration.state(), wall_clock_ms(),
+                                            part_of(progress, replayed, replayed + 0.2))
+                      : restoration.remove_retentions();
+  if (!topics) return tl::unexpected(std::move(topics.error()));
+  (keeps ? restored.expired_topics : restored.removed_retentions) = *std::move(topics);
+  const auto identity = restoration.found_cluster(*revocations, from.contents().is_closed, has_archive);
   if (!identity) return tl::unexpected(identity.error());
+  const auto cut = has_archive
+                       ? restore_archive(from, directory->log_path(), live_at_base, part_of(progress, 0.5, 1))
+                       : storage::manifest_after(*base).cut;
+  if (!cut) return tl::unexpected(cut.error());
   if (auto ended = end_restore(*directory, *identity); !ended)
     return tl::unexpected(std::move(ended.error()));
   restored.cluster = identity->cluster;
-  restored.first_offset = from.contents().first_offset;
+  restored.first_offset =
+      std::max(storage::offset_in(cut->dropped, messages_part), restoration.state().logs().messages().first);
   restored.next_offset = restoration.state().next_offset();
   restored.named_logs = restoration.state().logs().all().size() - 1;
-  restored.later_revocations = revocations.count();
+  restored.later_revocations = revocations->count();
   return restored;
 }
 

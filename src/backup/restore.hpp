@@ -3,7 +3,7 @@
 //
 // The identity is written last. Until then the directory has a file `restoring`, no node starts on it, and the same call begins
 // again.
-// Errors:  a limit before the base of the backup; a backup that is damaged anywhere; a directory that is in use, or was; of the file
+// Errors:  a limit before the base or in a gap; a backup that is damaged anywhere; a directory that is in use, or was; of the file
 //          system.
 // Threads: one.
 #pragma once
@@ -11,6 +11,7 @@
 #include <cstddef>
 #include <filesystem>
 #include <string>
+#include <vector>
 
 #include "backup/reader.hpp"
 #include "backup/shortened_log.hpp"
@@ -26,9 +27,14 @@ struct Restored {
   std::size_t named_logs = 0;         // beside `messages`
   std::uint64_t last_time_ms = 0;     // of the last entry that was kept; 0: none was
   std::size_t later_revocations = 0;  // kept although the log ends before them
+  // These topics have messages that expire as soon as the node runs.
+  std::vector<std::string> expired_topics;
+  std::vector<std::string> removed_retentions;
 };
 
+enum class TopicRetention { keep, remove };
+
 Result<Restored> restore(Reader& from, const std::filesystem::path& data_directory, const LogLimit& limit,
-                         const Progress& progress);
+                         const Progress& progress, TopicRetention retention = TopicRetention::keep);
 
 }  // namespace bellwether::backup

@@ -39,11 +39,24 @@ void LaterRevocations::collect(const Entry& entry) {
     at += group.bytes;
     if (!read) continue;
     for (const command::Command& each : *read) {
-      if (!std::holds_alternative<command::Revoke>(each)) continue;
-      command::write(commands_, each);
-      count_ += 1;
+      if (const auto* revocation = std::get_if<command::Revoke>(&each)) add(*revocation);
     }
   }
+}
+
+void LaterRevocations::collect(const state::Revoked& later, const state::Revoked& restored) {
+  for (const std::string_view bearer : *later.names()) {
+    if (restored.has(bearer) || names_.contains(bearer)) continue;
+    const std::size_t blank = bearer.find(' ');
+    add({.name = bearer.substr(blank + 1), .secrets = {bearer.substr(0, blank)}});
+  }
+}
+
+void LaterRevocations::add(const command::Revoke& revocation) {
+  for (const std::string_view secret : revocation.secrets)
+    names_.insert(std::string(secret) + " " + std::string(revocation.name));
+  command::write(commands_, revocation);
+  count_ += 1;
 }
 
 EntryPtr LaterRevocations::as_entry(Index index, Ballot ballot, std::uint64_t time_ms) const {

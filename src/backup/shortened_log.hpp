@@ -10,6 +10,7 @@
 
 #include "protocol/entry.hpp"
 #include "protocol/ids.hpp"
+#include "state/revoked.hpp"
 
 namespace bellwether::backup {
 
@@ -32,10 +33,15 @@ EntryPtr within(const LogLimit& limit, PartId part, Index index, const EntryPtr&
 class LaterRevocations {
  public:
   void collect(const Entry& entry);
+  // The commands of a gap are gone, so the snapshot after it has to tell what they revoked.
+  void collect(const state::Revoked& later, const state::Revoked& restored);
   std::size_t count() const { return count_; }
   EntryPtr as_entry(Index index, Ballot ballot, std::uint64_t time_ms) const;  // count() > 0
 
  private:
+  void add(const command::Revoke& revocation);
+
+  state::Revoked::Names names_;
   std::string commands_;
   std::uint32_t count_ = 0;
 };

@@ -8,9 +8,11 @@
 #include <variant>
 #include <vector>
 
+#include "backup/archive_file.hpp"
 #include "backup/entry_file.hpp"
 #include "state/state_encoding.hpp"
 #include "storage/checkpoint_file.hpp"
+#include "storage/file_names.hpp"
 #include "storage/private_directory.hpp"
 
 namespace bellwether::backup {
@@ -59,17 +61,33 @@ Result<Writer> Writer::open(const fs::path& path) {
 }
 
 Result<void> Writer::read_contents() {
-  const auto text = storage::read_text(*folder_, contents_name);
+  // A killed run may have left the file's name in the page cache alone.
+  if (auto synced = folder_->sync(); !synced) return synced;
+  const auto text = storage::read_whole_file(path_ / contents_name);
+  if (!text && text.error().code == std::errc::no_such_file_or_directory) return {};
   if (!text) return tl::unexpected(text.error());
-  if (!*text) return {};
-  auto contents = decode_contents(**text);
+  auto contents = decode_contents(*text);
   if (!contents)
     return failure(contents.error().code, (path_ / contents_name).string() + ": " + contents.error().what);
   contents_ = *std::move(contents);
   return {};
 }
 
+Result<void> Writer::remove_rest_of_gaps() {
+  const auto names = folder_->list();
+  if (!names) return tl::unexpected(names.error());
+  for (const std::string& name : *names) {
+    const bool is_rest = storage::number_in_name(name, archive_suffix) > contents_.position() ||
+                         storage::number_in_name(name, ".checkpoint") > contents_.last ||
+                         name.ends_with(".checkpoint.new");
+    if (!is_rest) continue;
+    if (auto removed = folder_->remove(name); !removed) return removed;
+  }
+  return {};
+}
+
 Result<void> Writer::remove_rest() {
+  if (auto removed = remove_rest_of_gaps(); !removed) return removed;
   const auto files = list_entry_files(*folder_);
   if (!files) return tl::unexpected(files.error());
   for (const Index first : *files) {
@@ -90,16 +108,59 @@ Result<void> Writer::remove_rest() {
   return {};
 }
 
+Result<void> Writer::add_archived(const Bytes& encoded) {
+  const auto chunk = storage::decode_chunk(encoded);
+  if (!chunk || chunk->from != contents_.position() || chunk->to == chunk->from)
+    return failure(std::errc::protocol_error, "a member has sent a damaged or misplaced part of its archive");
+  if (chunk->cut.index > chunk->from && contents_.complete_to_ms != 0)
+    return failure(std::errc::result_out_of_range, "a member has deleted messages that the backup lacks");
+  if (!archive_file_) {
+    const ArchiveFile next{.from = chunk->from};
+    auto created = folder_->create(archive_file_name(next));
+    if (!created) return tl::unexpected(std::move(created.error()));
+    archive_file_ = *std::move(created);
+    contents_.archives.push_back(next);
+    contents_.version = std::max(contents_.version, version_for_level(state::retention_level));
+  }
+  ArchiveFile& file = contents_.archives.back();
+  const storage::Piece piece = encoded.span();
+  if (auto written = archive_file_->write(file.bytes, {&piece, 1}); !written) return written;
+  count_chunk(file, *chunk, encoded);
+  return file.bytes < archive_file_bytes ? Result<void>() : commit(contents_.complete_to_ms);
+}
+
+Result<void> Writer::shorten_gap() {
+  archive_file_.reset();
+  contents_.archives.pop_back();
+  return commit(contents_.complete_to_ms).and_then([this] { return remove_rest_of_gaps(); });
+}
+
+// If the gap lacks messages of `messages`, the cluster has deleted all earlier ones, too.
+void Writer::close_gap(const Bytes& state) {
+  contents_.archives.back().snapshot_bytes = state.size();
+  Offset first = state::next_offset_in(state.span());
+  for (const ArchiveFile& file : contents_.archives) {
+    if (file.from >= contents_.last) first -= file.messages;
+  }
+  if (first > contents_.next_offset) contents_.first_offset = first;
+}
+
 Result<void> Writer::add_base(const SnapshotName& name, const Bytes& state) {
   const auto base = std::make_shared<const replication::Snapshot>(
       replication::Snapshot{.index = name.index, .ballot = name.last_ballot, .state = state});
   auto written = storage::write_checkpoint(*folder_, no_log, storage::BaseCheckpoint{base});
   if (!written) return written;
-  contents_.base = contents_.last = name.index;
+  if (contents_.has_open_gap()) {
+    close_gap(state);
+  } else {
+    contents_.base = name.index;
+    contents_.first_offset = state::next_offset_in(state.span());
+  }
+  contents_.last = name.index;
   contents_.last_ballot = name.last_ballot;
-  contents_.first_offset = contents_.next_offset = state::next_offset_in(state.span());
-  contents_.version = version_for_level(state::level_in(state.span()));
-  return {};
+  contents_.next_offset = state::next_offset_in(state.span());
+  contents_.version = std::max(contents_.version, version_for_level(state::level_in(state.span())));
+  return commit(contents_.complete_to_ms);
 }
 
 Result<void> Writer::begin_file() {
@@ -116,7 +177,8 @@ Result<void> Writer::begin_file() {
 
 Result<void> Writer::add(std::span<const EntryPtr> entries) {
   if (entries.empty()) return {};
-  if (contents_.newest_file == 0 || contents_.newest_end >= file_bytes) {
+  const bool follows_gap = !contents_.archives.empty() && contents_.archives.back().to == contents_.last;
+  if (contents_.newest_file == 0 || follows_gap || contents_.newest_end >= file_bytes) {
     // The file that is full is never written again, so it is made durable before another one begins.
     if (file_) {
       if (auto kept = commit(contents_.complete_to_ms); !kept) return kept;
@@ -146,6 +208,9 @@ Result<void> Writer::add(std::span<const EntryPtr> entries) {
 }
 
 Result<void> Writer::commit(std::uint64_t complete_to_ms) {
+  if (archive_file_) {
+    if (auto synced = std::exchange(archive_file_, nullptr)->sync(); !synced) return synced;
+  }
   if (file_) {
     if (auto synced = file_->sync(); !synced) return synced;
   }

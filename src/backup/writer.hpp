@@ -25,6 +25,8 @@ class Writer {
  public:
   // What is in a file of entries when the next one begins.
   static constexpr std::uint64_t file_bytes = 64 * 1024 * 1024;
+  // Archive files are larger, because `backup.json` lists each of them.
+  static constexpr std::uint64_t archive_file_bytes = 4 * file_bytes;
 
   // Makes the folder if need be, readable for its owner alone, and removes what a run that was cut short has left.
   static Result<Writer> open(const std::filesystem::path& path);
@@ -34,7 +36,12 @@ class Writer {
   void begin(const std::string& cluster) { contents_.cluster = cluster; }  // a new backup
   void set_closed(bool is_closed) { contents_.is_closed = is_closed; }
 
-  // The state behind an entry, in front of the first entry that is added: those up to it are missing.
+  // Adds a chunk of a member's archive, which opens a gap or extends the open one. Fails with result_out_of_range if
+  // the member's retention flags have deleted messages since the backup's last complete run (RT20).
+  Result<void> add_archived(const Bytes& encoded);
+  // Gives up the open gap's newest file, for a member whose snapshot is not after it.
+  Result<void> shorten_gap();
+  // Adds the snapshot that closes the open gap, or with which an empty backup begins.
   Result<void> add_base(const SnapshotName& name, const Bytes& state);
   Result<void> add(std::span<const EntryPtr> entries);  // that follow contents().last
   // What was added counts from now on, durably. `complete_to_ms`: see Contents.
@@ -46,13 +53,17 @@ class Writer {
 
   Result<void> read_contents();
   Result<void> remove_rest();
+  Result<void> remove_rest_of_gaps();
   Result<void> begin_file();
+  void close_gap(const Bytes& state);
 
   std::filesystem::path path_;
   std::unique_ptr<storage::PosixFolder> folder_;
   storage::FileHandle lock_;  // held as long as this lives
   Contents contents_;
   std::unique_ptr<storage::Disk> file_;  // the newest one; null: not open yet
+  // A commit closes the archive file for good.
+  std::unique_ptr<storage::Disk> archive_file_;
 };
 
 }  // namespace bellwether::backup

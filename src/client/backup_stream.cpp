@@ -63,27 +63,37 @@ Result<BackupStream::Step> BackupStream::on_packet(const std::string& address, c
     return Step::more;
   }
   if (const auto* message = std::get_if<Message>(&packet)) return on_message(address, *message);
-  if (std::holds_alternative<Done>(packet) && last_ == upto_) return Step::finished;
+  if (std::holds_alternative<Done>(packet) && last_ == upto_ && !is_in_gap_) return Step::finished;
   return unfit(address);
 }
 
 Result<BackupStream::Step> BackupStream::on_message(const std::string& address, const Message& message) {
   if (const auto* chunk = std::get_if<SnapshotChunk>(&message)) return on_chunk(address, *chunk);
+  if (const auto* archived = std::get_if<Archived>(&message)) {
+    is_in_gap_ = true;
+    return events_.on_archived(archived->chunk, upto_).map([this](Index last) {
+      last_ = last;
+      return Step::more;
+    });
+  }
   const auto* entries = std::get_if<Entries>(&message);
-  if (entries == nullptr || entries->entries.previous != last_ || entries->entries.end > upto_ + 1)
+  if (entries == nullptr || is_in_gap_ || entries->entries.previous != last_ ||
+      entries->entries.end > upto_ + 1)
     return unfit(address);
   last_ = entries->entries.end - 1;
   return events_.on_entries(entries->entries, upto_).map([] { return Step::more; });
 }
 
 Result<BackupStream::Step> BackupStream::on_chunk(const std::string& address, const SnapshotChunk& chunk) {
-  if (!base_ && last_ == 0 && chunk.position == 0) base_ = chunk.of;
+  const bool is_due = is_in_gap_ ? chunk.of.index == last_ : last_ == 0;
+  if (!base_ && is_due && chunk.position == 0) base_ = chunk.of;
   if (!base_ || !(*base_ == chunk.of) || chunk.position != state_.size()) return unfit(address);
   // A string that grew by doubling would hold the bytes twice for a moment. Room that is only reserved takes no memory.
   if (state_.empty()) state_.reserve(base_->total);
   state_ += chunk.bytes.text();
   if (state_.size() < base_->total) return Step::more;
   last_ = base_->index;
+  is_in_gap_ = false;
   const SnapshotName name = *std::exchange(base_, std::nullopt);
   return events_.on_base(name, Bytes::of(std::exchange(state_, {}))).map([] { return Step::more; });
 }

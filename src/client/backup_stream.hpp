@@ -22,6 +22,8 @@ class BackupStream {
   struct Events {
     // Each may end the stream by an error, which run() returns.
     std::function<Result<void>(const StatusAnswer& member)> on_member;
+    // Returns the last entry that the chunk stands for.
+    std::function<Result<Index>(const Bytes& chunk, Index upto)> on_archived;
     std::function<Result<void>(const SnapshotName& name, const Bytes& state)> on_base;
     std::function<Result<void>(const EntryRange& entries, Index upto)> on_entries;
   };
@@ -41,6 +43,8 @@ class BackupStream {
 
   Index last_;  // of the entries that were handed over, or the backup had
   Index upto_ = 0;
+  // Chunks of the archive have come, so a snapshot has to come before any entry.
+  bool is_in_gap_ = false;
   Events events_;
   BackupRequest request_;
   std::optional<SnapshotName> base_;  // that is arriving

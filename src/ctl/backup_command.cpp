@@ -27,6 +27,8 @@ namespace {
 // Who takes longer is asked last.
 constexpr std::chrono::seconds status_within{2};
 constexpr std::chrono::milliseconds asks_again_after{200};
+// The member's snapshot is not after the archive files that an interrupted run has left (RT20).
+constexpr std::errc gap_too_long = std::errc::invalid_seek;
 
 using Statuses = std::map<std::string, StatusAnswer>;  // by address
 
@@ -89,19 +91,19 @@ class Run {
   Result<void> from_any() {
     auto last_progress = std::chrono::steady_clock::now();
     for (;;) {
-      const Index before = writer_.contents().last;
+      const Index before = writer_.contents().position();
       auto done = from_each();
       const bool may_pass = !done && done.error().code == std::errc::resource_unavailable_try_again;
       if (!may_pass) return done;
       const auto now = std::chrono::steady_clock::now();
-      if (writer_.contents().last != before) last_progress = now;
+      if (writer_.contents().position() != before) last_progress = now;
       if (now - last_progress > options_.timeout) return done;
       asio::io_context io(1);
       asio::steady_timer(io, asks_again_after).wait();
     }
   }
 
-  std::uint64_t fetched_bytes() const { return stored_bytes() - bytes_before_; }
+  std::uint64_t fetched_bytes() const { return std::max(stored_bytes(), bytes_before_) - bytes_before_; }
 
  private:
   std::uint64_t stored_bytes() const { return backup::stored_bytes(options_.backup, writer_.contents()); }
@@ -112,6 +114,8 @@ class Run {
     bool is_dropped = true;
     for (const std::string& address : members_to_ask(options_, writer_)) {
       auto done = from(address);
+      while (!done && done.error().code == gap_too_long)
+        done = as_final(writer_.shorten_gap()).and_then([&] { return from(address); });
       if (done || done.error().code == std::errc::operation_not_permitted) return done;
       why += (why.empty() ? "" : "; ") + done.error().what;
       is_dropped = is_dropped && done.error().code == std::errc::result_out_of_range;
@@ -132,15 +136,25 @@ class Run {
     events.on_base = [&](const SnapshotName& name, const Bytes& state) {
       return as_final(writer_.add_base(name, state));
     };
-    events.on_entries = [&](const EntryRange& range, Index upto) { return add(range, upto); };
+    events.on_archived = [&](const Bytes& chunk, Index upto) { return add_archived(chunk, upto); };
+    events.on_entries = [&](const EntryRange& range, Index upto) {
+      return check_no_gap().and_then([&] { return add(range, upto); });
+    };
     const backup::Contents& has = writer_.contents();
-    client::BackupStream stream({.after = has.last, .ballot = has.last_ballot, .level = state::newest_level},
+    const Ballot ballot = has.has_open_gap() ? has.archives.back().ballot : has.last_ballot;
+    client::BackupStream stream({.after = has.position(), .ballot = ballot, .level = state::newest_level},
                                 std::move(events));
     begun_at_ = has.last;
     const std::uint64_t now = wall_clock_ms();
     asio::io_context io(1);
     auto done = complete(io, stream.run(address, options_.timeout));
-    return done ? writer_.commit(now) : done;
+    if (done) done = check_no_gap();
+    return done ? as_final(writer_.commit(now)) : done;
+  }
+
+  Result<void> check_no_gap() const {
+    if (!writer_.contents().has_open_gap()) return {};
+    return failure(gap_too_long, "the member has sent no snapshot");
   }
 
   Result<void> check_cluster(const std::string& address, const StatusAnswer& status) {
@@ -158,12 +172,23 @@ class Run {
                        ": name another folder for this cluster");
   }
 
+  Result<Index> add_archived(const Bytes& chunk, Index upto) {
+    const auto added = writer_.add_archived(chunk);
+    if (!added && (added.error().code == std::errc::result_out_of_range ||
+                   added.error().code == std::errc::protocol_error))
+      return tl::unexpected(added.error());
+    show_progress(upto);
+    return as_final(added).map([this] { return writer_.contents().position(); });
+  }
+
   Result<void> add(const EntryRange& range, Index upto) {
-    auto added = writer_.add(range.items);
-    const Index done = writer_.contents().last - begun_at_;
+    return as_final(writer_.add(range.items)).map([&] { show_progress(upto); });
+  }
+
+  void show_progress(Index upto) {
+    const Index done = writer_.contents().position() - begun_at_;
     line_.show(static_cast<double>(done) / static_cast<double>(upto - begun_at_),
                size_in_words(fetched_bytes()));
-    return as_final(added);
   }
 
   const Options& options_;

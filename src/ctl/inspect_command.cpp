@@ -58,7 +58,7 @@ int dump(const Options& options, storage::Folder& folder, const storage::Inspect
   const Offset end = found.reading->state.decided_state().next_offset();
   Dump dump(options);
   const auto visited =
-      storage::visit_messages(folder, *found.reading, options.dump[0], std::min(options.dump[1], end),
+      storage::visit_messages(folder, found, options.dump[0], std::min(options.dump[1], end),
                               [&](Offset offset, const Entry& entry) { return dump.print(offset, entry); });
   if (!visited) return not_done(visited.error().what);
   if (dump.failed()) return not_done("stdout cannot be written");

@@ -78,14 +78,23 @@ std::string segment_lines(const storage::Inspection& found) {
   return text;
 }
 
-std::string state_lines(const storage::LogReading& reading) {
+std::string archive_lines(const storage::Manifest& archive) {
+  std::string text = "archive: the live messages up to entry " + std::to_string(archive.end) + "\n";
+  for (const storage::PackedFile& file : archive.files) {
+    text += "  " + storage::packed_name(file.id) + "  entries " + range(file.from + 1, file.to + 1) + "  " +
+            std::to_string(file.bytes) + " bytes\n";
+  }
+  return text;
+}
+
+std::string state_lines(const storage::LogReading& reading, Offset first_offset) {
   const replication::StableState& state = reading.state;
   std::string text = "promised: " + text_of(state.promised()) + "\n";
   if (state.is_removed()) text += "removed: this node is no member any more\n";
   text += "decided: entry " + std::to_string(state.decided()) + " of " + std::to_string(state.last()) +
           ", as far as this node has noted\n";
   const storage::BaseMark base = reading.map->base();
-  text += "first message kept: " + std::to_string(base.next_offset) +
+  text += "first message kept: " + std::to_string(first_offset) +
           (base.index > 0 ? "; entries up to " + std::to_string(base.index) +
                                 " are dropped, a snapshot stands for them\n"
                           : ", nothing was dropped\n");
@@ -132,7 +141,18 @@ ordered_json segments_json(const storage::Inspection& found) {
   return segments;
 }
 
-void add_state(ordered_json& json, const storage::LogReading& reading) {
+ordered_json archive_json(const storage::Manifest& archive) {
+  ordered_json files = ordered_json::array();
+  for (const storage::PackedFile& file : archive.files) {
+    files.push_back({{"number", file.id},
+                     {"bytes", file.bytes},
+                     {"first_entry", file.from + 1},
+                     {"end_entry", file.to + 1}});
+  }
+  return {{"end_entry", archive.end + 1}, {"cleaned_at", archive.cleaned_at}, {"files", files}};
+}
+
+void add_state(ordered_json& json, const storage::LogReading& reading, Offset first_offset) {
   const replication::StableState& state = reading.state;
   json["promised"] = json_of(state.promised());
   json["removed"] = state.is_removed();
@@ -145,7 +165,7 @@ void add_state(ordered_json& json, const storage::LogReading& reading) {
   json["last"] = state.last();
   json["base"] = reading.map->base().index;
   json["cluster"] = state.decided_state().cluster();
-  json["first_offset"] = reading.map->base().next_offset;
+  json["first_offset"] = first_offset;
   json["next_offset"] = state.decided_state().next_offset();
   for (const auto& run : state.ballots().runs()) {
     json["ballots"].push_back({{"first_entry", run.first}, {"ballot", json_of(run.ballot)}});
@@ -172,7 +192,8 @@ std::string show_inspection(const storage::Inspection& found) {
     text += "repair of segment " + std::to_string(segment) + ": " +
             (problem.empty() ? std::to_string(entries) + " entries" : problem) + "\n";
   }
-  if (found.reading) text += state_lines(*found.reading);
+  if (found.archive) text += archive_lines(*found.archive);
+  if (found.reading) text += state_lines(*found.reading, found.first_offset());
   return text;
 }
 
@@ -188,7 +209,8 @@ std::string json_of_inspection(const storage::Inspection& found, const storage::
   for (const auto& [segment, entries, problem] : found.repairs) {
     json["repairs"].push_back({{"segment", segment}, {"entries", entries}, {"good", problem.empty()}});
   }
-  if (found.reading) add_state(json, *found.reading);
+  if (found.archive) json["archive"] = archive_json(*found.archive);
+  if (found.reading) add_state(json, *found.reading, found.first_offset());
   if (!found.problem.empty()) json["problem"] = found.problem;
   if (verified != nullptr) {
     json["problems"] = verified->problems;

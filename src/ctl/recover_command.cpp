@@ -51,6 +51,12 @@ std::string what_is_there(const Survivor& survivor, const std::filesystem::path&
           std::to_string(end.ballot.round) + "; it knows entries up to " + std::to_string(survivor.decided) +
           " as decided\n" + messages_line(survivor);
   if (!survivor.damage.empty()) text += "damage: " + survivor.damage + "; what it took is lost as well\n";
+  if (survivor.is_cleaned_beyond_log) {
+    text +=
+        "warning: this node has freed disk space according to entries that its log lacks. Messages that the "
+        "cluster had deleted by then may be missing, and compacted topics may lack keys. Prefer another "
+        "survivor, or a backup\n";
+  }
   text += "members, as its log has them:\n";
   for (const auto& [id, member] : survivor.members.all())
     text += member_line(id, member, survivor.identity.id);

@@ -4,6 +4,7 @@
 #include <filesystem>
 #include <string>
 #include <system_error>
+#include <vector>
 
 #include "backup/reader.hpp"
 #include "backup/restore.hpp"
@@ -15,6 +16,11 @@
 
 namespace bellwether::ctl {
 namespace {
+
+std::string line_of_topics(std::string text, const std::vector<std::string>& topics) {
+  for (const std::string& topic : topics) text += " " + topic;
+  return topics.empty() ? "" : text + "\n";
+}
 
 std::string what_was_restored(const Options& options, const backup::Contents& contents,
                               const backup::Restored& restored) {
@@ -33,6 +39,11 @@ std::string what_was_restored(const Options& options, const backup::Contents& co
   if (restored.later_revocations > 0)
     text += "names that were revoked after that are revoked here, too: " +
             std::to_string(restored.later_revocations) + "\n";
+  text += line_of_topics("the retention of these topics was removed:", restored.removed_retentions);
+  text += line_of_topics(
+      "warning: unless you restore with --no-retention, the node deletes expired messages of these topics as "
+      "soon as it starts:",
+      restored.expired_topics);
   if (contents.is_closed) text += "the former cluster was secured: start this node with --secret\n";
   return text + "start it: bellwether-node --data-dir " + options.directory +
          "; then let the others join it, each with an empty directory\n";
@@ -60,8 +71,9 @@ int run_restore(const Options& options) {
   const bool is_new = !std::filesystem::exists(options.directory, error);
   const auto restored = [&] {
     ProgressLine line("restoring " + options.backup);
-    return backup::restore(*reader, options.directory, options.log_limit,
-                           [&line](double share) { line.show(share); });
+    return backup::restore(
+        *reader, options.directory, options.log_limit, [&line](double share) { line.show(share); },
+        options.no_retention ? backup::TopicRetention::remove : backup::TopicRetention::keep);
   }();
   if (!restored) return not_done(restored.error().what);
   // A node that runs as a user of its own could not open what root has written.

@@ -41,12 +41,13 @@ state::Tables tail_state_of(const StableState& log) {
   return tail;
 }
 
-std::uint32_t level_of_reset(const state::Tables& before) {
+std::uint32_t level_of_reset(const state::Tables& before, bool has_archive) {
+  if (has_archive) return state::retention_level;
   return before.has_logs() ? state::configs_level : 0;
 }
 
 Result<ResetCluster> reset_for(const StableState& log, NodeId self, const std::string& former,
-                               const std::string& cluster) {
+                               const std::string& cluster, bool has_archive) {
   const std::string name = name_of(self);
   if (log.is_removed()) return refused(name + " was removed from its cluster, which went on without it");
   const state::Tables tail = tail_state_of(log);
@@ -74,7 +75,7 @@ Result<ResetCluster> reset_for(const StableState& log, NodeId self, const std::s
                       .token = own->token,
                       .address = own->address,
                       .priority = own->priority,
-                      .level = level_of_reset(tail)};
+                      .level = level_of_reset(tail, has_archive)};
 }
 
 // All places that a cluster may have fit into one entry, unless they have long texts.

@@ -20,7 +20,7 @@ state::Tables tail_state_of(const StableState& log);
 
 // `former`: the cluster of which `self` is a member until now; `cluster`: the name of the new one.
 Result<ResetCluster> reset_for(const StableState& log, NodeId self, const std::string& former,
-                               const std::string& cluster);
+                               const std::string& cluster, bool has_archive = false);
 
 // Returns the entry that follows a reset and moves the places at the ends of named parts over the gap, or null if there are none
 // (docs/internals/logs.md, LG13). `after` is the state behind the reset. The entry has ordinary commands, so a log means the same to
@@ -30,7 +30,8 @@ EntryPtr entry_that_moves_places(const state::State& after, const Ballot& ballot
 // All of them durable, or the node goes on as what it was; in this order.
 std::vector<Record> reset_records(const StableState& log, const ResetCluster& reset, std::uint64_t now_ms);
 
-// Returns ResetCluster::level. A cluster with topics needs the level at which the state knows their gaps (LG13).
-std::uint32_t level_of_reset(const state::Tables& before);
+// Returns ResetCluster::level. A cluster with topics needs the level at which the state knows their gaps (LG13), and
+// one with an archive needs the level that keeps older releases out.
+std::uint32_t level_of_reset(const state::Tables& before, bool has_archive);
 
 }  // namespace bellwether::replication

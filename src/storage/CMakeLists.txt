@@ -59,6 +59,7 @@ bellwether_layer(storage
     state_files.cpp
     unplaced_entries.cpp
     write_once.cpp
+    archive/after_reset.cpp
     archive/archive.cpp
     archive/archive_read.cpp
     archive/batch_source.cpp

@@ -5,8 +5,10 @@
 #include <variant>
 #include <vector>
 
+#include "base/random_name.hpp"
 #include "replication/reset.hpp"
 #include "state/state_machine.hpp"
+#include "storage/archive/after_reset.hpp"
 #include "storage/inspection.hpp"
 #include "storage/posix_folder.hpp"
 #include "storage/write_once.hpp"
@@ -52,6 +54,14 @@ std::vector<replication::Record> records_for(const Survivor& survivor, std::uint
   return {};
 }
 
+Result<void> fit_archive_of(const DataDirectory& directory) {
+  PosixFolder folder(directory.log_path());
+  const Inspection found = inspect_log(folder);
+  if (!found.reading) return failure(std::errc::bad_message, found.problem);
+  return fit_archive_after_reset(folder, found.segments.front().header.log, found.reading->state,
+                                 random_number());
+}
+
 }  // namespace
 
 std::optional<ResetCluster> unfinished_reset(const StableState& log, const Identity& identity) {
@@ -80,12 +90,15 @@ Result<Survivor> examine_survivor(const DataDirectory& directory, const std::str
     return refused(name_of(identity->id) + " was removed from its cluster, which went on without it");
 
   Survivor survivor;
+  survivor.has_archive = found.archive != nullptr;
+  survivor.is_cleaned_beyond_log =
+      found.archive && std::max(found.archive->cleaned_at, found.archive->cut.index) > log.last();
   const state::Tables tail = replication::tail_state_of(log);
   if (auto begun = unfinished_reset(log, *identity)) {
     survivor.is_begun = true;
     survivor.reset = *std::move(begun);
   } else {
-    auto reset = replication::reset_for(log, identity->id, identity->cluster, cluster);
+    auto reset = replication::reset_for(log, identity->id, identity->cluster, cluster, survivor.has_archive);
     if (!reset) return tl::unexpected(std::move(reset.error()));
     survivor.reset = *std::move(reset);
   }
@@ -93,7 +106,7 @@ Result<Survivor> examine_survivor(const DataDirectory& directory, const std::str
   survivor.members = tail.members();
   survivor.end = end_of(log);
   survivor.decided = log.decided();
-  survivor.first_offset = found.reading->map->base().next_offset;
+  survivor.first_offset = found.first_offset();
   survivor.decided_offset = log.decided_state().next_offset();
   survivor.next_offset = tail.next_offset();
   survivor.damage = found.problem;
@@ -107,6 +120,7 @@ Result<void> force_reset(DataDirectory& directory, const Survivor& survivor, con
   options.self = survivor.identity.id;
   auto written = write_once(directory.log_path(), options,
                             [&](const StableState& log) { return records_for(survivor, now_ms, log); });
+  if (written && survivor.has_archive) written = fit_archive_of(directory);
   if (!written) return written;
   Identity identity = survivor.identity;
   identity.cluster = survivor.reset.cluster;

@@ -2,7 +2,8 @@
 // log (consensus.md section 13, F1 to F3). It gives up whatever this node does not hold.
 //
 // The records come first: a promise, the `reset` entry and a hint that it is decided; identity.json, with the new
-// cluster's name and key, comes last. A directory whose log has the entry and whose identity is still the old one is
+// cluster's name and key, comes last, after the archive has been fitted to the log.
+// A directory whose log has the entry and whose identity is still the old one is
 // neither the one nor the other: a node does not start on it, and the same call finishes it, with the name in the entry.
 // Before the entry is in the log nothing has changed but a promise that the node has made to itself.
 // Errors:  a directory that no node could start on, or that nothing is to be done for; of the file system.
@@ -33,6 +34,9 @@ struct Survivor {
   Offset decided_offset = 0;  // those from there on may be decided or not: they stay
   Offset next_offset = 0;
   std::string damage;  // what a start would go on after, and say
+  bool has_archive = false;
+  // The cleaner has deleted messages because of entries that this log lacks (RT9).
+  bool is_cleaned_beyond_log = false;
 };
 
 // Changes nothing. `cluster`: the name of the new one.

@@ -4,6 +4,7 @@
 #include <future>
 #include <utility>
 
+#include "storage/archive/archive.hpp"
 #include "storage/checkpoint_file.hpp"
 #include "storage/entry_reader.hpp"
 #include "storage/file_window.hpp"
@@ -92,7 +93,62 @@ std::string verify_base(const Inspection& inspection) {
   return checkpoint_name(base.index) + " is missing: it stands for the entries that were dropped";
 }
 
+Result<void> verify_packed(Folder& folder, const PackedFile& file) {
+  const auto disk = folder.open(packed_name(file.id));
+  if (!disk) return tl::unexpected(disk.error());
+  (*disk)->drop_cached();
+  for (std::uint64_t position = 0; position < file.bytes;) {
+    const auto body = read_section(**disk, position, file.seed + position);
+    if (!body) return tl::unexpected(body.error());
+    position += body->size() + section_overhead_bytes;
+  }
+  return {};
+}
+
+Result<void> check_archive(Folder& folder, StorageId log, const std::function<void(double)>& progress) {
+  const auto archive = Archive::open(folder, log);
+  if (!archive) return tl::unexpected(archive.error());
+  const ManifestPtr manifest = (*archive)->manifest();
+  for (std::size_t at = 0; manifest && at < manifest->files.size(); ++at) {
+    if (progress) progress(static_cast<double>(at) / static_cast<double>(manifest->files.size()));
+    if (const auto whole = verify_packed(folder, manifest->files[at]); !whole)
+      return damaged_log(folder.name(), whole.error().what);
+  }
+  return {};
+}
+
+// Visits the file's messages from `from` on, and returns the offset after them, or `to` if `visit` wants no more.
+Result<Offset> visit_packed(PackedReader reader, Offset from, Offset to, const VisitEntry& visit) {
+  if (const auto usage = reader.usage()) {
+    const UsageLine* line = usage->find(messages_part);
+    if (line == nullptr || from < line->first || from >= line->next) return from;
+  }
+  for (std::uint64_t position = 0; position < reader.file().blocks_end;) {
+    const auto block = reader.block(position);
+    if (!block) return tl::unexpected(block.error());
+    position += block->bytes;
+    for (const StoredGroup& stored : block->batches) {
+      if (stored.part != messages_part || from < stored.offset || from >= stored.next()) continue;
+      Batch batch;
+      batch.groups.push_back({.count = stored.count,
+                              .bytes = static_cast<std::uint32_t>(stored.bytes.size()),
+                              .is_record_batch = stored.is_record_batch});
+      const EntryPtr entry = make_entry(stored.index, {}, stored.time_ms, std::move(batch), {stored.bytes});
+      from = stored.next();
+      if (!visit(stored.offset, *entry) || from >= to) return to;
+    }
+  }
+  return from;
+}
+
 }  // namespace
+
+Offset Inspection::first_offset() const {
+  const state::Part& messages = reading->state.decided_state().logs().messages();
+  const Offset cut =
+      archive ? offset_in(archive->cut.dropped, messages_part) : reading->map->base().next_offset;
+  return std::clamp(cut, messages.first, messages.next);
+}
 
 Inspection inspect_log(Folder& folder) {
   Inspection found;
@@ -116,6 +172,13 @@ Inspection inspect_log(Folder& folder) {
     found.checkpoints.push_back({index, read ? std::string() : read.error().what});
   }
   found.repairs = find_repairs(folder, found.segments);
+  const auto archive = Archive::open(folder, found.segments.front().header.log);
+  if (!archive) {
+    found.problem = archive.error().what;
+    return found;
+  }
+  found.archive = (*archive)->manifest();
+  found.are_manifests_equal = (*archive)->are_copies_equal();
   auto reading = read_log(folder, found.segments, {});
   if (!reading) {
     found.problem = reading.error().what;
@@ -150,6 +213,13 @@ Verification verify_log(Folder& folder, const Inspection& inspection,
     }
     if (progress) progress(segment);
   }
+  if (!inspection.archive) return found;
+  if (!inspection.are_manifests_equal)
+    found.repaired.emplace_back(
+        "one copy of the archive's manifest is old or damaged; the other one is used");
+  for (const PackedFile& file : inspection.archive->files) {
+    if (const auto whole = verify_packed(folder, file); !whole) note(whole.error().what);
+  }
   return found;
 }
 
@@ -169,11 +239,27 @@ Result<void> check_log(Folder& folder, const std::function<void(double)>& progre
     if (!whole && !is_repaired(folder, *reading, segment))
       return damaged_log(folder.name(), whole.error().what);
   }
-  return {};
+  return check_archive(folder, segments->front().header.log, progress);
 }
 
-Result<void> visit_messages(Folder& folder, const LogReading& reading, Offset from, Offset to,
+Result<void> visit_messages(Folder& folder, const Inspection& inspection, Offset from, Offset to,
                             const VisitEntry& visit) {
+  const LogReading& reading = *inspection.reading;
+  const Offset archived_to = std::min(to, reading.map->base().next_offset);
+  if (inspection.archive && from < archived_to) {
+    for (const PackedFile& file : inspection.archive->files) {
+      const auto next = visit_packed(PackedReader(folder, file), from, to, visit);
+      if (!next) return tl::unexpected(next.error());
+      from = *next;
+      if (from >= archived_to) break;
+    }
+    if (from < archived_to) {
+      return failure(std::errc::result_out_of_range,
+                     "message " + std::to_string(from) +
+                         " is not in the archive; the first message that is kept is " +
+                         std::to_string(inspection.first_offset()));
+    }
+  }
   EntryReader reader(folder, *reading.map, {});
   const Index end = reading.state.decided() + 1;
   while (from < to) {

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "base/result.hpp"
+#include "storage/archive/manifest.hpp"
 #include "storage/folder.hpp"
 #include "storage/recovery.hpp"
 #include "storage/segment_list.hpp"
@@ -41,24 +42,32 @@ struct Inspection {
   std::vector<RepairFound> repairs;          // in the segments' order
   std::optional<LogReading> reading;         // as a start would read it; none: it would refuse
   std::string problem;                       // what damage there is, though a start may go on after it
+  // The manifest is null if the log has no archive.
+  ManifestPtr archive;
+  bool are_manifests_equal = true;
+
+  // Returns the first offset that is kept of the topic `messages`. Requires `reading`.
+  Offset first_offset() const;
 };
 
 Inspection inspect_log(Folder& folder);
 
-// Reads every record of every segment, every index, every repair and every checkpoint. `progress`: each segment that is
-// done.
+// Reads every record of every segment, every index, repair, checkpoint and packed file. `progress` gets each
+// segment that is done.
 Verification verify_log(Folder& folder, const Inspection& inspection,
                         const std::function<void(const SegmentHeader&)>& progress);
 
 // Whether a start could read the log and every record of it is whole, or what it held can be read from a repair: a
 // start alone looks into its newest segments only. Indexes and checkpoints are made anew when they are not good, so they do not matter here.
+// The archive has to be whole, too.
 // `progress`: the share that is done, at least once for each segment.
 // Errors:  the first damage (bad_message), no log (no_such_file_or_directory), or what reading failed with.
 Result<void> check_log(Folder& folder, const std::function<void(double)>& progress = {});
 
 // The entries that bring messages [from, to) of a log that could be read, in order. False from `visit` ends it.
+// An archived batch comes as an entry of its own.
 using VisitEntry = std::function<bool(Offset first_message, const Entry& entry)>;
-Result<void> visit_messages(Folder& folder, const LogReading& reading, Offset from, Offset to,
+Result<void> visit_messages(Folder& folder, const Inspection& inspection, Offset from, Offset to,
                             const VisitEntry& visit);
 
 }  // namespace bellwether::storage

@@ -7,6 +7,7 @@
 #include "base/step_name.hpp"
 #include "node/report/refusals.hpp"
 #include "protocol/limits.hpp"
+#include "storage/archive/chunk.hpp"
 
 namespace bellwether::node {
 namespace {
@@ -40,26 +41,33 @@ void BackupSession::start() {
 void BackupSession::begin(Index upto) {
   upto_ = upto;
   // An older program would stop at the first entry that it does not know, or store a base that it cannot restore.
-  if (engine_.replica().decided_state().level() > client_level_) {
+  const std::uint32_t archive_level = engine_.replica().keeps_archive() ? state::retention_level : 0;
+  if (std::max(engine_.replica().decided_state().level(), archive_level) > client_level_) {
     return fail(refusal(ErrorCode::version,
                         "the log has what this release of bellwetherctl cannot read, such as named logs",
                         "upgrade bellwetherctl, which goes on with the same backup"));
   }
   const replication::BallotRuns& ballots = engine_.replica().ballots();
   const Index base = ballots.base().index;
-  const bool is_other_history =
-      last_sent_ > upto || (last_sent_ > 0 && last_sent_ >= base && !ballots.has(last_sent_, last_ballot_));
-  if (is_other_history) {
-    return fail(refusal(
-        ErrorCode::wrong_cluster,
-        "entry " + std::to_string(last_sent_) + " of this cluster is not the one that the backup ends with",
-        "begin another backup for this cluster"));
-  }
-  if (last_sent_ > 0 && last_sent_ < base) return fail_dropped();
+  const bool is_other_history = last_sent_ > upto || (knows_last_ballot() && last_sent_ >= base &&
+                                                      !ballots.has(last_sent_, last_ballot_));
+  if (is_other_history) return fail_other_history();
+  const bool lacks_dropped = last_sent_ < base && !has_archive();
+  if (lacks_dropped && last_sent_ > 0) return fail_dropped();
   reader_->add(Packet(BackupAnswer{upto}));
   is_started_ = true;
-  if (last_sent_ < base) return read_base();
+  if (lacks_dropped) return read_base();
   events.on_ready();
+}
+
+// The archive may come into being during the response to an older client.
+bool BackupSession::has_archive() const {
+  return client_level_ >= state::retention_level && engine_.store().archive() != nullptr;
+}
+
+// An archive forgets its oldest ballots, so a backup that ends inside a gap may have none.
+bool BackupSession::knows_last_ballot() const {
+  return last_sent_ > 0 && (last_ballot_ != Ballot() || client_level_ < state::retention_level);
 }
 
 // ---- reading
@@ -73,11 +81,34 @@ std::function<void(Result<Read>)> BackupSession::here(void (BackupSession::*on_r
       if (!self || is_done_) return;
       is_reading_ = false;
       if (read) return (this->*on_read)(*std::move(read));
-      if (read.error().code == storage::LogError::dropped) return fail_dropped();
+      if (read.error().code == storage::LogError::dropped && !has_archive()) return fail_dropped();
       fail(refusal(ErrorCode::retry, "this member cannot read its log: " + read.error().what,
                    "ask another member"));
     });
   };
+}
+
+void BackupSession::read_chunk() {
+  const auto encode = [](const storage::ArchiveChunk& chunk) {
+    return Chunk{.encoded = storage::encode_chunk(chunk),
+                 .to = chunk.to,
+                 .usable_at = std::max({chunk.to, chunk.cleaned_at, chunk.cut.index}),
+                 .previous_ballot = storage::ballot_in(chunk.ballots, chunk.from),
+                 .last_ballot = storage::ballot_in(chunk.ballots, chunk.to)};
+  };
+  auto done = [encode, on_read = here(&BackupSession::on_chunk)](const Result<storage::ArchiveChunk>& chunk) {
+    on_read(chunk.map(encode));
+  };
+  engine_.store().read_archive(last_sent_, engine_.replica().base(), std::move(done));
+}
+
+void BackupSession::on_chunk(Chunk chunk) {
+  if (knows_last_ballot() && chunk.previous_ballot.value_or(last_ballot_) != last_ballot_)
+    return fail_other_history();
+  if (chunk.usable_at > engine_.replica().decided())
+    return fail(refusal(ErrorCode::retry, "this member is still catching up", "ask another member"));
+  chunk_ = std::move(chunk);
+  wait_for_turn(chunk_->encoded.size());
 }
 
 void BackupSession::read_base() {
@@ -117,7 +148,10 @@ bool BackupSession::send_piece() {
   if (is_done_ || !is_started_ || is_reading_ || reader_->is_full()) return false;
   if (base_) return send_state();
   if (!entries_.empty()) return send_entries(std::exchange(entries_, {}));
-  if (last_sent_ >= upto_) return send_last(Packet(Done())), false;
+  if (chunk_) return send_chunk();
+  if (last_sent_ >= upto_ && !is_in_gap_) return send_last(Packet(Done())), false;
+  if (last_sent_ < engine_.replica().base() && has_archive()) return read_chunk(), false;
+  if (is_in_gap_) return read_base(), false;
   const EntryCache& cache = engine_.cache();
   const Index next = last_sent_ + 1;
   const Index end = std::min(upto_ + 1, next + entries_per_packet_max);
@@ -141,6 +175,22 @@ bool BackupSession::send_entries(std::vector<EntryPtr> entries) {
   return true;
 }
 
+// A backup can be restored only if it reaches the state by which its chunks were cleaned (RT20).
+bool BackupSession::send_chunk() {
+  Chunk chunk = *std::exchange(chunk_, std::nullopt);
+  reader_->hold(0);
+  if (chunk.usable_at > upto_) {
+    upto_ = chunk.usable_at;
+    reader_->add(Packet(BackupAnswer{upto_}));
+  }
+  sent_bytes_ += chunk.encoded.size();
+  last_sent_ = chunk.to;
+  last_ballot_ = chunk.last_ballot.value_or(Ballot());
+  is_in_gap_ = true;
+  reader_->add(Packet(Message(Archived{std::move(chunk.encoded)})));
+  return true;
+}
+
 bool BackupSession::send_state() {
   if (state_.empty()) {
     const std::uint64_t count = std::min<std::uint64_t>(piece_bytes_max(), base_->total - base_sent_);
@@ -159,6 +209,7 @@ bool BackupSession::send_state() {
     last_sent_ = base_->index;
     last_ballot_ = base_->last_ballot;
     base_.reset();
+    is_in_gap_ = false;
   }
   reader_->hold(0);
   reader_->add(Packet(Message(std::move(chunk))));
@@ -166,6 +217,13 @@ bool BackupSession::send_state() {
 }
 
 // ---- the end
+
+void BackupSession::fail_other_history() {
+  fail(refusal(
+      ErrorCode::wrong_cluster,
+      "entry " + std::to_string(last_sent_) + " of this cluster is not the one that the backup ends with",
+      "begin another backup for this cluster"));
+}
 
 void BackupSession::fail_dropped() {
   const Offset first = engine_.first_offset();
@@ -188,6 +246,7 @@ void BackupSession::abandon() {
   is_done_ = true;
   entries_.clear();
   state_ = {};
+  chunk_.reset();
   reader_->hold(0);
   read_index_->cancel();
 }

@@ -145,10 +145,11 @@ TEST_F(Backup, TheFirstFormatIsReadForEver) {
   auto reader = Reader::open(folder());
   ASSERT_TRUE(reader) << reader.error().what;
   std::string messages;
-  const auto read = reader->for_each_entry([&](Index, const EntryPtr& entry) -> Result<bool> {
-    messages += messages_of(*entry).text();
-    return true;
-  });
+  const auto read =
+      reader->for_each_entry({.last = reader->contents().last}, [&](Index, const EntryPtr& entry) {
+        messages += messages_of(*entry).text();
+        return Result<void>();
+      });
   ASSERT_TRUE(read) << read.error().what;
   EXPECT_EQ(messages, std::string("\5\0\0\0hello", 9));
   const auto state = check(*reader, {});

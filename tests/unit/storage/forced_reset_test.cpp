@@ -6,6 +6,11 @@
 #include <vector>
 
 #include "samples.hpp"
+#include "state/state_encoding.hpp"
+#include "storage/archive/after_reset.hpp"
+#include "storage/archive/packer.hpp"
+#include "storage/inspection.hpp"
+#include "storage/posix_folder.hpp"
 #include "storage/write_once.hpp"
 
 namespace bellwether::storage::forced_reset_test {
@@ -197,6 +202,75 @@ TEST_F(ForcedReset, IsRefusedWhileARejoinIsUnderWay) {
   ASSERT_TRUE(directory->begin_rejoin(
       {.token = "t", .old = n2, .cluster = "owls", .contacts = {}, .aside = "aside-2-1"}));
   expect_refused("joining again");
+}
+
+// The base is entry 12, and the log ends with entry 14, which is not decided.
+class ResetWithArchive : public ForcedReset {
+ protected:
+  void SetUp() override {
+    ForcedReset::SetUp();
+    state::State state = log().decided_state();
+    for (const auto& content :
+         std::vector<EntryContent>{Noop{}, Noop{}, RaiseLevel{state::logs_level}, SetLog{"orders"}})
+      state.apply(state.applied() + 1, *make_entry(state.applied() + 1, ballot, 0, content));
+    const replication::Snapshot base{12, ballot, Bytes::of(state::encode(state))};
+    const replication::Record install =
+        replication::InstallRecord{std::make_shared<replication::Snapshot>(base)};
+    ASSERT_TRUE(write_once(directory->log_path(), {}, [&](const auto&) { return std::vector{install}; }));
+    write({Noop{}, Noop{}}, 13);
+  }
+
+  StorageId id() { return list_segments(folder)->front().header.log; }
+
+  // Writes one file with a batch for each entry.
+  void archive(ArchiveChunk chunk) {
+    for (Index index = 1; index <= chunk.to; ++index)
+      chunk.batches.push_back({.offset = 100 + index, .count = 1, .index = index, .bytes = Bytes::of("m")});
+    const auto opened = Archive::open(folder, id()).value();
+    ASSERT_TRUE(opened->commit({}));
+    Packer packer(*opened, 0, 7);
+    ASSERT_TRUE(packer.add(chunk, {}) && packer.commit());
+  }
+
+  void expect_end(Index end) {
+    const ManifestPtr manifest = inspect_log(folder).archive;
+    EXPECT_EQ(manifest->end, end);
+    EXPECT_EQ(manifest->ballots.size(), 1u);
+    EXPECT_EQ(PackedReader(folder, manifest->files.at(0)).read(0, 99, 9'999).value().batches.size(), end);
+  }
+
+  PosixFolder folder{temporary.path() / "data" / "log"};
+};
+
+TEST_F(ResetWithArchive, AnArchiveWithinTheLogStaysAndRaisesTheLevel) {
+  archive({.to = 13, .cleaned_at = 13, .ballots = {{1, ballot}}});
+  EXPECT_FALSE(examine_survivor(*directory, "crows")->is_cleaned_beyond_log);
+  recover("crows", "key");
+  expect_end(13);
+  EXPECT_TRUE(log().decided_state().has_retention());
+}
+
+TEST_F(ResetWithArchive, AnArchiveOfOtherEntriesThanTheUndecidedOnesEndsAtTheBase) {
+  archive({.to = 14, .ballots = {{1, ballot}, {14, {5, 0, n3}}}});
+  recover("crows", "key");
+  expect_end(12);
+}
+
+TEST_F(ResetWithArchive, NothingInTheManifestStaysBeyondTheLog) {
+  archive({.to = 30,
+           .cleaned_at = 40,
+           .cut = {20, {{messages_part, 5}, {PartId{1}, 5}, {PartId{2}, 5}}},
+           .ballots = {{1, ballot}}});
+  EXPECT_TRUE(examine_survivor(*directory, "crows")->is_cleaned_beyond_log);
+  recover("crows", "key");
+  for (int attempt = 0; attempt < 2; ++attempt) {
+    expect_end(12);
+    const ManifestPtr manifest = inspect_log(folder).archive;
+    EXPECT_EQ(manifest->cleaned_at, 15u);
+    EXPECT_EQ(manifest->cut.index, 15u);
+    EXPECT_TRUE(manifest->cut.dropped.empty());
+    ASSERT_TRUE(fit_archive_after_reset(folder, id(), log(), 8));
+  }
 }
 
 }  // namespace

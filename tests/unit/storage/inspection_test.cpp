@@ -93,11 +93,11 @@ TEST(Inspection, VisitsTheDecidedMessagesThatAreAskedFor) {
     visited.push_back(offset);
     return true;
   };
-  ASSERT_TRUE(visit_messages(*folder, *found.reading, 3, 12, visit));
+  ASSERT_TRUE(visit_messages(*folder, found, 3, 12, visit));
   ASSERT_EQ(visited.size(), 9u);
   EXPECT_EQ(visited.front(), 3u);
   EXPECT_EQ(visited.back(), 11u);
-  EXPECT_FALSE(visit_messages(*folder, *found.reading, entries_count - 1, entries_count, visit))
+  EXPECT_FALSE(visit_messages(*folder, found, entries_count - 1, entries_count, visit))
       << "not decided";
 }
 

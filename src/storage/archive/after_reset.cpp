@@ -1,0 +1,69 @@
+#include "storage/archive/after_reset.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include "replication/reset.hpp"
+#include "storage/archive/archive.hpp"
+
+namespace bellwether::storage {
+
+namespace {
+
+// The reset has decided entries that the old cluster may have replaced, so only the ballot can tell.
+bool ends_within(const Manifest& manifest, const replication::BallotRuns& log) {
+  if (manifest.end <= log.base().index) return true;
+  const auto ballot = ballot_in(manifest.ballots, manifest.end);
+  return ballot && log.has(manifest.end, *ballot);
+}
+
+Result<void> end_archive_at(Index end, Archive& archive, Manifest& manifest, std::uint64_t seed) {
+  manifest.end = end;
+  std::erase_if(manifest.ballots, [end](const auto& run) { return run.first > end; });
+  std::erase_if(manifest.files, [end](const PackedFile& file) { return file.from >= end; });
+  if (manifest.files.empty() || manifest.files.back().to <= end) return {};
+
+  PackedReader reader(archive.folder(), manifest.files.back());
+  manifest.files.pop_back();
+  Index position = reader.file().from;
+  PackedWriter writer(archive.folder(), {.id = archive.new_file_id(), .seed = seed, .from = position},
+                      PackedWriter::usual_block_bytes);
+  while (position < end) {
+    const auto chunk = reader.read(position, end, limits::mib);
+    if (!chunk) return tl::unexpected(chunk.error());
+    for (const StoredGroup& batch : chunk->batches) {
+      if (auto added = writer.add(batch); !added) return added;
+    }
+    position = chunk->to;
+  }
+  if (writer.bytes() == 0) return {};
+  return writer.finish(end).map([&](const PackedFile& file) { manifest.files.push_back(file); });
+}
+
+void lower_cut(Cut& cut, const state::Tables& after) {
+  cut.index = std::min(cut.index, after.applied());
+  for (auto& [id, offset] : cut.dropped) {
+    const state::Part* part = after.logs().find(id);
+    const Offset skipped = id == messages_part ? 0 : state::offsets_passed_over;
+    offset = part == nullptr ? 0 : std::min(offset, part->next - skipped);
+  }
+  std::erase_if(cut.dropped, [](const auto& item) { return item.second == 0; });
+}
+
+}  // namespace
+
+Result<void> fit_archive_after_reset(Folder& folder, StorageId id, const replication::StableState& log,
+                                     std::uint64_t seed) {
+  const auto archive = Archive::open(folder, id);
+  if (!archive) return tl::unexpected(archive.error());
+  if (!(*archive)->manifest()) return {};
+  Manifest next = *(*archive)->manifest();
+  if (!ends_within(next, log.ballots())) {
+    if (auto ended = end_archive_at(log.ballots().base().index, **archive, next, seed); !ended) return ended;
+  }
+  next.cleaned_at = std::min(next.cleaned_at, log.last());
+  lower_cut(next.cut, replication::tail_state_of(log));
+  return (*archive)->commit(std::move(next));
+}
+
+}  // namespace bellwether::storage

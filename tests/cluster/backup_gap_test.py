@@ -1,0 +1,65 @@
+"""Backups of a cluster that cleans its log between two runs (docs/internals/backups.md, RT20)."""
+import json
+from typing import Any
+
+from archive_test import MIB, oldest_segment, values
+from backup_test import BackupTest
+from compaction_test import AT_ONCE, configure
+from harness.cluster import Node
+from harness.packets import Connection
+from harness.waiting import until
+from logs_restored_test import call
+
+
+def everything(node: Node) -> list[Any]:
+    topics = [call(node, "GET", f"logs/{topic}/messages") for topic in ("audit", "users", "metrics", "messages")]
+    return [*topics, call(node, "GET", "kv/?recurse")]
+
+
+def rest_of(stream: Connection) -> str:
+    """Returns the types of a response's remaining packets, and the code of an error."""
+    packets = [stream.receive()]
+    while packets[-1]["type"] not in ("done", "error"):
+        packets.append(stream.receive())
+    return " ".join(packet.get("code", packet["type"]) for packet in packets)
+
+
+class BackupAcrossAGap(BackupTest):
+    def write(self, node: Node, value: str) -> None:
+        for path in ("audit/messages", "messages/messages", "users/messages?key=last", f"users/messages?key={value}"):
+            call(node, "POST", f"logs/{path}", value)
+        call(node, "PUT", f"kv/{value}", value)
+        until(lambda: len(values(node, "users")) == len(values(node, "audit")) + 1, "the topic is compacted")
+
+    def test_a_continued_and_a_new_backup_restore_exactly(self) -> None:
+        self.cluster.flags = ["--quiet", "--replay-bytes", "0"]
+        [node] = self.cluster.start(1)
+        configure(node, "users", AT_ONCE)
+        call(node, "PUT", "logs/metrics", '{"retain_ms": 1000}')
+        self.write(node, "before")
+        self.back_up()
+        self.write(node, "within")
+        with Connection(node.address) as stream:
+            for count in range(36):
+                call(node, "POST", "logs/metrics/messages", "m" * 2 * MIB)
+                # The base passes this run, because nobody reads its response for now.
+                if count == 28:
+                    stream.request({"type": "backup", "level": 5})
+            until(lambda: oldest_segment(node) > 1 and not values(node, "metrics"), "the first segment is gone")
+            self.assertRegex(rest_of(stream), "^(entries )+backup (archived |backup )+snapshot (entries )*done$")
+            stream.request({"type": "backup", "level": 5, "after": 3, "ballot": {"round": 99, "priority": 0, "id": 1}})
+            self.assertEqual("wrong-cluster", rest_of(stream))
+        call(node, "POST", "messages", "after")
+        expected = everything(node)
+
+        for folder in (self.folder, self.cluster.directory / "new"):
+            self.back_up(node, folder=folder)
+            self.assertTrue(list(folder.glob("*.archive")))
+            self.assertEqual(0, json.loads(self.ctl("check", folder, "--json"))["first_offset"])
+            restored = self.restore("--no-retention", folder=folder)
+            self.assertEqual(expected, everything(restored))
+            self.assertFalse(call(restored, "GET", "logs/metrics")[0]["retain_ms"])
+            restored.stop()
+            self.assertIn(".packed", self.ctl("inspect", restored.data, "--verify"))
+            self.assertEqual("before\nwithin\nafter\n", self.ctl("inspect", restored.data, "--dump", "0", "3"))
+        self.assertEqual(["before"], values(self.restore("--to-offset", "1"), "audit"))
