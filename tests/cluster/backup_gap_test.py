@@ -63,3 +63,13 @@ class BackupAcrossAGap(BackupTest):
             self.assertIn(".packed", self.ctl("inspect", restored.data, "--verify"))
             self.assertEqual("before\nwithin\nafter\n", self.ctl("inspect", restored.data, "--dump", "0", "3"))
         self.assertEqual(["before"], values(self.restore("--to-offset", "1"), "audit"))
+
+    def test_a_first_run_can_restore_all_that_the_flags_have_left(self) -> None:
+        self.cluster.flags = ["--quiet", "--retain-bytes", "64M"]
+        [node] = self.cluster.start(1)
+        for count in range(100):
+            call(node, "POST", "logs/metrics/messages", "m" * 2 * MIB)
+            call(node, "POST", "messages", str(count))
+        until(lambda: oldest_segment(node) > 1, "the first segment is gone")
+        self.back_up()
+        self.assertEqual("79", values(self.restore("--to-offset", "80"), "messages")[-1])

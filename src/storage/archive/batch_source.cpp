@@ -41,11 +41,12 @@ Result<ArchiveChunk> BatchSource::read(const Manifest& manifest, const state::Li
   auto chunk = from < manifest.end ? read_archive(manifest, from, std::min(to, manifest.end))
                                    : read_log(manifest.cut, table, from, std::min(to, settled));
   if (!chunk) return chunk;
-  std::erase_if(chunk->batches, [&](const StoredGroup& batch) {
+  const std::size_t left_out = std::erase_if(chunk->batches, [&](const StoredGroup& batch) {
     return batch.next() <= first_live(table, manifest.cut, batch.part, batch.index);
   });
   chunk->ballots = ballots_between(from < manifest.end ? manifest.ballots : chunk->ballots, from, chunk->to);
-  chunk->cleaned_at = std::max(manifest.cleaned_at, table.index);
+  // A backup cannot be restored to an earlier entry, so the table counts only if it has mattered (RT20).
+  chunk->cleaned_at = std::max({chunk->cleaned_at, manifest.cleaned_at, left_out > 0 ? table.index : 0});
   if (manifest.cut.index > from) chunk->cut = manifest.cut;
   return chunk;
 }
@@ -73,7 +74,10 @@ Result<ArchiveChunk> BatchSource::read_log(const Cut& cut, const state::LiveTabl
   const auto is_dead = [&](const UsageLine& line) {
     return line.next <= first_live(table, cut, line.part, usage->to);
   };
-  if (usage && std::ranges::all_of(usage->lines, is_dead)) return chunk;
+  if (usage && std::ranges::all_of(usage->lines, is_dead)) {
+    if (!usage->lines.empty()) chunk.cleaned_at = table.index;
+    return chunk;
+  }
 
   auto read = read_entries(from, chunk.to);
   if (!read) return tl::unexpected(std::move(read.error()));

@@ -238,8 +238,10 @@ void Cleaner::cut_log(Manifest& next, std::span<const Extent> segments, std::uin
                   [this](const auto& item) { return is_spared(view_.table, item.first); });
     return next.cut.raise_to(emptied.cut);
   }
-  // Compacted copies that an older state points to may be among what goes (RT9).
-  emptied.cleaned_at = std::max(next.cleaned_at, view_.table.index);
+  // A topic that has been deleted since may have had compacted copies, to which an older state points (RT9).
+  const bool has_deleted = std::ranges::any_of(
+      emptied.cut.dropped, [this](const auto& item) { return view_.table.find(item.first) == nullptr; });
+  emptied.cleaned_at = has_deleted ? std::max(next.cleaned_at, view_.table.index) : 0;
   next = std::move(emptied);
 }
 

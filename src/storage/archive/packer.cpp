@@ -23,17 +23,19 @@ bool Packer::is_of_another_history(const ArchiveChunk& chunk) const {
 Result<void> Packer::add(const ArchiveChunk& chunk, const state::LiveTable& table) {
   BELLWETHER_ASSERT(chunk.from == position_);
   next_.cut.raise_to(chunk.cut);
-  next_.cleaned_at = std::max({next_.cleaned_at, chunk.cleaned_at, table.index});
+  std::size_t left_out = chunk.batches.size();
   for (const StoredGroup& batch : chunk.batches) {
     if (batch.next() <= first_live(table, next_.cut, batch.part, batch.index)) continue;
     if (auto added = writer_.add(batch); !added) return added;
+    --left_out;
   }
   if (chunk.to > next_.end) add_ballots(chunk);
   if (position_ == from_ && table.index >= std::max(next_.end, next_.cut.index)) {
     const auto is_removed = [&](const auto& item) { return table.find(item.first) == nullptr; };
-    std::erase_if(next_.next_offsets, is_removed);
-    std::erase_if(next_.cut.dropped, is_removed);
+    left_out += std::erase_if(next_.next_offsets, is_removed);
+    left_out += std::erase_if(next_.cut.dropped, is_removed);
   }
+  next_.cleaned_at = std::max({next_.cleaned_at, chunk.cleaned_at, left_out > 0 ? table.index : 0});
   position_ = chunk.to;
   next_.end = std::max(next_.end, chunk.to);
   return {};
