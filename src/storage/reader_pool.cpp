@@ -7,7 +7,11 @@ namespace bellwether::storage {
 
 ReaderPool::ReaderPool(Archive& archive, const LogMap& map, const SegmentIndexes::OnRebuilt& on_rebuilt,
                        const EntryReader::OnDamage& on_damage) {
-  while (readers_.size() < reader_threads) readers_.emplace_back(archive, map, on_rebuilt, on_damage);
+  const auto tell_both = [&archive, on_damage](const Damage& damage) {
+    archive.on_damaged_entry(damage.last);
+    if (on_damage) on_damage(damage);
+  };
+  while (readers_.size() < reader_threads) readers_.emplace_back(archive, map, on_rebuilt, tell_both);
 }
 
 void ReaderPool::read_parts(std::shared_ptr<GroupPicker> picker, Index end, std::function<void()> done) {
