@@ -62,6 +62,19 @@ TEST(Files, AreDamagedInEveryWay) {
   EXPECT_GT(totals.repaired, 0u);
 }
 
+TEST(Cleaners, DoEveryKindOfWork) {
+  Totals totals;
+  for (std::uint64_t seed = 1; seed <= 20; ++seed) totals += archives(life(seed)).totals;
+  EXPECT_GT(totals.packed, 0u);
+  EXPECT_GT(totals.rewritten, 0u);
+  EXPECT_GT(totals.cuts, 0u);
+  EXPECT_GT(totals.chunks_of_followers, 0u);
+  EXPECT_GT(totals.chunks_of_candidates, 0u);
+  EXPECT_GT(totals.repaired_files, 0u);
+  EXPECT_GT(totals.crashed_cleaners, 0u);
+  EXPECT_GT(totals.archived_reads, 0u);
+}
+
 INSTANTIATE_TEST_SUITE_P(All, Generators, testing::ValuesIn(generators),
                          [](const auto& instance) { return std::string(instance.param.name); });
 

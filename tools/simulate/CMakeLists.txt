@@ -14,6 +14,7 @@ add_library(simulation STATIC
   world/recovery.cpp world/stable_comparison.cpp world/store_clients.cpp world/story.cpp
   scenarios/sessions.cpp scenarios/large_commands.cpp world/session_clients.cpp
   checks/log_model.cpp scenarios/named_logs.cpp world/log_clients.cpp
+  checks/archive_checks.cpp scenarios/retention.cpp world/archive_threads.cpp world/archives.cpp world/topic_load.cpp
   child.cpp job.cpp plan.cpp shrink.cpp)
 target_include_directories(simulation PUBLIC ${CMAKE_CURRENT_SOURCE_DIR})
 target_link_libraries(simulation PUBLIC replication storage memory_folder node_hello client_attempts)

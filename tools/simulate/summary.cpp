@@ -121,6 +121,13 @@ void print_summary(const Sum& sum, std::uint64_t findings, double seconds) {
       grouped(totals.acknowledged).c_str(), grouped(totals.groups_run).c_str(), grouped(totals.reads).c_str(),
       grouped(totals.joins).c_str(), grouped(totals.removals).c_str(), grouped(totals.installations).c_str(),
       grouped(totals.salvaged).c_str(), grouped(totals.repaired).c_str());
+  std::printf(
+      "  archives: %s files packed, %s rewritten, %s repaired, %s cuts, %s crashes while cleaning,\n"
+      "    %s chunks fetched by followers and %s by candidates, %s archived batches read\n",
+      grouped(totals.packed).c_str(), grouped(totals.rewritten).c_str(),
+      grouped(totals.repaired_files).c_str(), grouped(totals.cuts).c_str(),
+      grouped(totals.crashed_cleaners).c_str(), grouped(totals.chunks_of_followers).c_str(),
+      grouped(totals.chunks_of_candidates).c_str(), grouped(totals.archived_reads).c_str());
   std::printf("  faults: %s\n", faults_by_kind(totals.faults).c_str());
 }
 

@@ -43,6 +43,17 @@ bool may_use_reserve(const Entry& entry) {
   return true;
 }
 
+// A change of settings may use the reserve, too, unless it adds a topic or partitions (RT12).
+bool only_changes_settings(const Entry& entry, const LogModel& at_base, const EntryLog& log) {
+  const auto* set = std::get_if<SetLog>(&entry.content);
+  if (set == nullptr) return false;
+  for (Index index = log.size(); index > log.base(); --index) {
+    const auto* earlier = std::get_if<SetLog>(&log[index - 1]->content);
+    if (earlier != nullptr && earlier->name == set->name) return earlier->parts == set->parts;
+  }
+  return at_base.part_of(set->name, set->parts - 1).has_value();
+}
+
 }  // namespace
 
 void Checkers::on_initial_log(const std::vector<EntryPtr>& log) {
@@ -122,7 +133,8 @@ void Checkers::check_room(const Machine& machine, Index index, const Entry& entr
   if (!replication::fills_disks(entry)) return;
   if (machine.room == Room::none) fail(machine, "S5: writes messages without room" + at(index));
   const bool is_own = machine.leads && entry.ballot == *machine.leads;
-  if (is_own && machine.room != Room::enough && !may_use_reserve(entry))
+  if (is_own && machine.room != Room::enough && !may_use_reserve(entry) &&
+      !only_changes_settings(entry, history_.logs_at(machine.memory.base()), machine.memory))
     fail(machine, "S5: begins messages with hardly any room" + at(index));
 }
 

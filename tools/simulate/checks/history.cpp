@@ -37,7 +37,7 @@ Bytes messages_with(Tag tag, std::uint32_t count) {
 std::vector<Tag> tags_of(const Entry& entry) {
   std::vector<Tag> tags;
   const auto* batch = std::get_if<Batch>(&entry.content);
-  if (batch == nullptr) return tags;
+  if (batch == nullptr || batch->step) return tags;
   const Bytes messages = messages_of(entry);
   std::size_t at = 0;
   for (const Group& group : batch->groups) {
@@ -85,6 +85,11 @@ bool History::has(Tag tag, const PlacedAppend& place) const {
          std::any_of(begin, end, [&](const auto& again) { return again.second == place; });
 }
 
+std::span<const StoredGroup> History::batches_of(PartId id) const {
+  const auto found = batches_.find(id);
+  return found == batches_.end() ? std::span<const StoredGroup>() : found->second;
+}
+
 void History::deny(Tag tag) {
   if (placed_.contains(tag))
     throw Violation("L12: an append was stored although its client was told that it was not");
@@ -98,7 +103,11 @@ void History::place_groups(Index index, const Entry& entry, LogModel& logs) {
   std::size_t at = 0;
   for (const Group& group : batch->groups) {
     const Tag tag = tag_of(messages.data() + at);
+    const Offset first = group.part == messages_part ? logs.next_of_messages() : group.offset;
+    batches_[group.part].emplace_back(stored_group_of(group, first, index, entry)).bytes =
+        messages.slice(at, group.bytes);
     at += group.bytes;
+    if (batch->step) continue;
     if (group.producer != no_producer && ++sequences_[group.producer] != group.sequence) {
       throw Violation("I7: producer " + std::to_string(number(group.producer)) + " has sequence " +
                       std::to_string(group.sequence) + " at index " + std::to_string(index) + " instead of " +

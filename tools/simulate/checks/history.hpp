@@ -8,6 +8,7 @@
 #include <memory>
 #include <optional>
 #include <set>
+#include <span>
 #include <string>
 #include <vector>
 
@@ -15,6 +16,7 @@
 #include "checks/log_model.hpp"
 #include "checks/producer_table.hpp"
 #include "protocol/entry.hpp"
+#include "protocol/stored_group.hpp"
 #include "state/state_machine.hpp"
 
 namespace bellwether::simulation {
@@ -66,6 +68,9 @@ class History {
   }  // ballot of the leader that decided it
 
   const LogModel& logs() const { return *after_.back().logs; }
+  const LogModel& logs_at(Index index) const { return *after_[index].logs; }
+  // Returns all batches that were ever decided for a partition or a generation.
+  std::span<const StoredGroup> batches_of(PartId id) const;
   bool is_numbered(Tag tag) const { return numbered_.contains(tag); }
   const KnownMembers& members() const { return *after_.back().members; }
   Index members_changed_at() const { return members_changed_at_; }
@@ -117,6 +122,7 @@ class History {
   std::multimap<Tag, PlacedAppend> placed_again_;
   // In which part each batch of a Kafka producer was stored last.
   std::map<Tag, PartId> numbered_;
+  std::map<PartId, std::vector<StoredGroup>> batches_;
   std::set<Tag> denied_;
   std::set<NodeId> removed_;
   Index members_changed_at_ = 0;

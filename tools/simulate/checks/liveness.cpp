@@ -4,6 +4,8 @@
 #include <utility>
 #include <variant>
 
+#include "checks/archive_checks.hpp"
+#include "world/byte_disk.hpp"
 #include "world/violation.hpp"
 
 namespace bellwether::simulation {
@@ -23,6 +25,7 @@ void stop_all_faults(Cluster& cluster) {
     machine.slowness = 1.0;
     cluster.fill_up(id, false);
     cluster.fail_next_sync(id, false);
+    if (machine.bytes) machine.bytes->cut_cleaner_off(std::nullopt);
     if (!machine.bytes) cluster.set_room(id, replication::Room::enough);
     if (!machine.is_running()) cluster.start(id);
     cluster.resume(id);
@@ -140,7 +143,12 @@ double rounds_to_catch_up(Cluster& cluster, Index from) {
   }
   const double chunks =
       static_cast<double>(base_bytes) / static_cast<double>(cluster.shape.snapshot_chunk_bytes);
-  return (backlog / static_cast<double>(cluster.shape.chunk_entries) + chunks) * 0.5;
+  // A chunk of an archive may have only one entry, and the cleaner may first wait for members that have failed.
+  const bool has_archive = std::ranges::any_of(cluster.running(), [&](NodeId id) {
+    return cluster.machine(id).bytes && cluster.machine(id).replica->keeps_archive();
+  });
+  const double for_archive = has_archive ? 15 + backlog * 0.25 : 0;
+  return for_archive + (backlog / static_cast<double>(cluster.shape.chunk_entries) + chunks) * 0.5;
 }
 
 Index least_decided(Cluster& cluster) {
@@ -188,12 +196,14 @@ void check_liveness(Cluster& cluster, Clients& clients) {
   const double to_lead = rounds_to_catch_up(cluster, least_decided(cluster));
   const Producer& fresh = clients.add_producer(4.0);
   if (!cluster.run_until([&] { return fresh.acknowledged >= 1; }, rounds(14 + to_lead))) {
+    if (has_lasting_damage(cluster)) return;
     cluster.fail("L-a: no new append is acknowledged within 14 rounds" + cluster.describe());
   }
   bring_back_what_nobody_has(cluster);  // a removal that was under way may have taken the last copy
   const Index target = cluster.history().last();
   const double to_join = rounds_to_catch_up(cluster, 0);  // some may have joined just now
   if (!cluster.run_until([&] { return all_members_have(cluster, target); }, rounds(25 + to_join))) {
+    if (has_lasting_damage(cluster)) return;
     cluster.fail("L-a: members don't catch up to " + std::to_string(target) + cluster.describe());
   }
   check_repairs(cluster);
@@ -202,6 +212,10 @@ void check_liveness(Cluster& cluster, Clients& clients) {
   clients.stop();
   cluster.run_for(rounds(15));
   cluster.check_all_answered();
+  for (const NodeId id : cluster.ids()) {
+    if (cluster.history().members().all.contains(id) && takes_part(cluster, id))
+      check_becomes_readable(cluster, cluster.machine(id));
+  }
 }
 
 }  // namespace bellwether::simulation

@@ -9,8 +9,7 @@ namespace bellwether::simulation {
 
 std::map<std::string, LogModel::Log>::iterator LogModel::log_with(LogId id) {
   const auto found = std::ranges::find(logs_, id, [](const auto& log) { return log.second.id; });
-  if (found == logs_.end() || id == messages_log)
-    throw Violation("LG5: an entry changes a log that is not there");
+  if (found == logs_.end()) throw Violation("LG5: an entry changes a log that is not there");
   return found;
 }
 
@@ -29,6 +28,7 @@ void LogModel::follow(const EntryContent& content, LogId new_id) {
       log.parts.push_back(PartId{parts_made_});
     }
   } else if (const auto* removal = std::get_if<RemoveLog>(&content)) {
+    if (removal->id == messages_log) throw Violation("LG5: an entry removes the topic `messages`");
     const auto log = log_with(removal->id);
     for (const PartId part : log->second.parts) parts_.erase(part);
     ++removals_[log->first];
@@ -39,6 +39,8 @@ void LogModel::follow(const EntryContent& content, LogId new_id) {
       Part& part = parts_.at(log.parts.at(at));
       part.first = std::max(part.first, std::min(trim->firsts[at], part.next));
     }
+  } else if (const auto* batch = std::get_if<Batch>(&content)) {
+    if (batch->step) follow(*batch->step);
   } else if (std::holds_alternative<ResetCluster>(content)) {
     leaderships_ += has_level_ ? 1'000 : 0;
     for (auto& [id, part] : parts_) {
@@ -47,6 +49,33 @@ void LogModel::follow(const EntryContent& content, LogId new_id) {
       total_ += passed;
     }
   }
+}
+
+void LogModel::follow(const PassStep& step) {
+  Part& part = parts_.at(step.partition);
+  if (step.begins()) {
+    if (part.pass_end) throw Violation("RT14: a pass begins during another one");
+    part.pass_end = step.to;
+    part.generations.emplace(part.generations.begin(), PartId{++parts_made_}, 0);
+    return;
+  }
+  if (!part.pass_end || part.generations.front() != std::pair(step.generation, step.from))
+    throw Violation("RT15: a copy does not go on at the cursor");
+  part.generations.front().second = step.to;
+  if (step.to < *part.pass_end) return;
+  part.pass_end.reset();
+  part.generations.resize(1);
+}
+
+std::map<PartId, Offset> LogModel::live_firsts() const {
+  std::map<PartId, Offset> firsts;
+  for (const auto& [id, part] : parts_) {
+    Offset first = part.first;
+    for (const auto& [generation, end] : part.generations)
+      firsts[generation] = std::exchange(first, std::max(first, end));
+    firsts[id] = first;
+  }
+  return firsts;
 }
 
 LogModel::Placed LogModel::place(const Group& group) {

@@ -34,6 +34,8 @@ class LogModel {
   std::uint64_t removals_of(const std::string& log) const;
   // Returns true if the producer has stored batches in the part, and this number follows on the last one.
   bool is_next(const BatchNumber& number, PartId part) const;
+  // Returns the first live offset of each partition and generation (RT1).
+  std::map<PartId, Offset> live_firsts() const;
   // Returns what the tables have otherwise, or an empty text.
   std::string difference(const state::Tables& tables) const;
 
@@ -43,6 +45,9 @@ class LogModel {
     Offset first = 0;
     Offset next = 0;
     std::uint64_t messages = 0;
+    // The newest generation comes first. Each replaces the offsets before its end.
+    std::vector<std::pair<PartId, Offset>> generations;
+    std::optional<Offset> pass_end;
   };
   struct Log {
     LogId id = no_log_id;
@@ -50,6 +55,7 @@ class LogModel {
     std::string configs = {};
   };
 
+  void follow(const PassStep& step);
   void count_on(const Group& group);
   std::map<std::string, Log>::iterator log_with(LogId id);
 

@@ -1,6 +1,7 @@
 // The storage code of a real node under each node: its process and its power end at any operation on its files, while
 // small segments fill up, checkpoints are written and the front of the log is dropped.
 #include "generators/theatre.hpp"
+#include "world/topic_load.hpp"
 
 namespace bellwether::simulation {
 
@@ -9,9 +10,9 @@ namespace {
 constexpr double files_seconds = 600;
 
 struct Files : Theatre {
-  explicit Files(const Life& life)
-      : Theatre(life, shape_of(life.seed), life.seed * 86028121 + 17),
-        calm(chance.one_of({6.0, 12.0, 25.0})),
+  Files(const Life& life, const Shape& shape, double calm_factor)
+      : Theatre(life, shape, life.seed * 86028121 + 17),
+        calm(calm_factor * chance.one_of({6.0, 12.0, 25.0})),
         keys(life.seed + 5),
         syncs(life.seed + 7) {
     cluster.sync_time = chance.one_of<SyncTime>({{0.2, 2.0}, {0.5, 3.0}, {2.0, 12.0}});
@@ -62,6 +63,15 @@ struct Files : Theatre {
     });
   }
 
+  Outcome play() {
+    cluster.on_refusal = [this](NodeId id) { rejoin(id); };
+    after(chance.between(10, 40), [this] { trouble(); });
+    fail_syncs_now_and_then();
+    cluster.run_to(units(files_seconds));
+    return finish();
+  }
+
+  bool harms = false;
   const double calm;  // between two troubles, on average, in units
 
  private:
@@ -85,7 +95,7 @@ struct Files : Theatre {
     add(&Files::stop_one, chance.one_of<std::uint64_t>({0, 1}));
     add(&Files::join_one, chance.one_of<std::uint64_t>({0, 1}));
     // Not both: a removal that was asked for before may leave too few.
-    const bool harms = chance.chance(0.6);
+    harms = chance.chance(0.6);
     add(&Files::leave_one, harms ? 0 : 1);
     add(&Files::flip_bytes_of_one, harms ? chance.one_of<std::uint64_t>({0, 1, 2}) : 0);
     add(&Files::misdirect_one, harms ? chance.one_of<std::uint64_t>({0, 1, 2}) : 0);
@@ -152,16 +162,69 @@ struct Files : Theatre {
   std::vector<std::uint64_t> weights;
 };
 
+struct FilesWithArchives : Files {
+  explicit FilesWithArchives(const Life& life) : Files(life, shape_with_retentions(life.seed), 4) {
+    clients.add_plain(5.0);
+    // The members have dropped entries without an archive if the first topic comes late.
+    after(aims.one_of({0.0, 0.0, 0.0, 150.0}), [this] { use_topics(); });
+    after(100, [this] { aim_at_cleaner(); });
+  }
+
+  static Shape shape_with_retentions(std::uint64_t seed) {
+    Random random(seed + 8);
+    Shape shape = shape_of(seed);
+    shape.chunk_entries = 8;
+    shape.segment_bytes = random.one_of<std::uint64_t>({4096, 8192});
+    shape.delay_min = 0.1;
+    shape.delay_max = 0.6;
+    const bool has_flags = random.chance(0.4);
+    shape.retentions.resize(3);
+    for (storage::Retention& retention : shape.retentions) {
+      retention.replay_bytes = shape.segment_bytes * random.one_of<std::uint64_t>({0, 0, 1, 4});
+      // A limit that is never reached still keeps more checkpoints, so the base moves in smaller steps.
+      if (random.chance(0.5)) retention.bytes = 1'000 * limits::mib;
+      if (has_flags && random.chance(0.4)) retention.bytes = shape.segment_bytes * (1 + random.below(4));
+      if (has_flags && random.chance(0.3)) retention.age_ms = rounds(random.between(3, 20));
+    }
+    return shape;
+  }
+
+ private:
+  void use_topics() {
+    if (cluster.now() >= units(files_seconds)) return;
+    load.do_something(compacts);
+    after(aims.between(0, 2), [this] { use_topics(); });
+  }
+
+  void aim_at_cleaner() {
+    if (cluster.now() >= units(files_seconds)) return;
+    const NodeId id = aims.pick(cluster.ids());
+    const double kind = aims.real();
+    if (kind < 0.1) {
+      bounce(id, aims.between(50, 200));
+    } else if (kind < 0.4) {
+      crash_cleaner(id, static_cast<int>(1 + aims.below(80)));
+    } else if (harms && kind < 0.5) {
+      break_base(id);
+    } else if (harms) {
+      damage_file(id, aims.one_of({".packed", ".packed", ".packed", ".packed", ".manifest", ".usage"}));
+    }
+    after(aims.waiting(25), [this] { aim_at_cleaner(); });
+  }
+
+  Random aims{cluster.shape.life.seed + 9};
+  TopicLoad load{cluster, aims.next()};
+  const bool compacts = aims.chance(0.6);
+};
+
 }  // namespace
 
 Outcome files(const Life& life) {
-  Files play(life);
-  play.add_clients();
-  play.cluster.on_refusal = [&](NodeId id) { play.rejoin(id); };
-  play.after(play.chance.between(10, 40), [&] { play.trouble(); });
-  play.fail_syncs_now_and_then();
-  play.cluster.run_to(units(files_seconds));
-  return play.finish();
+  Files theatre(life, Files::shape_of(life.seed), 1);
+  theatre.add_clients();
+  return theatre.play();
 }
+
+Outcome archives(const Life& life) { return FilesWithArchives(life).play(); }
 
 }  // namespace bellwether::simulation

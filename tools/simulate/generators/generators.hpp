@@ -26,6 +26,7 @@ Outcome copies(const Life& life);
 Outcome penta(const Life& life);
 Outcome graph(const Life& life);
 Outcome files(const Life& life);
+Outcome archives(const Life& life);
 
 struct Generator {
   std::string_view name;
@@ -44,6 +45,8 @@ inline constexpr Generator generators[] = {
     {"graph", "a random partial partition that stays: who can lead must, and go on leading", graph},
     {"files", "the storage code of a real node over disks whose power fails at any operation", files},
     {"copies", "a short campaign in which disks go back to old copies again and again", copies},
+    {"archives", "as files, with topics that expire and compact, and faults that are aimed at the cleaner",
+     archives},
 };
 
 }  // namespace bellwether::simulation

@@ -3,6 +3,7 @@
 #include <string>
 #include <utility>
 
+#include "world/byte_disk.hpp"
 #include "world/violation.hpp"
 
 namespace bellwether::simulation {
@@ -264,6 +265,24 @@ void Theatre::flip_bytes(NodeId id, double down_units, double read_after_units) 
   cluster.flip_bytes(id);
   after(down_units, [this, id] { cluster.start(id); });
   after(down_units + read_after_units, [this, id] { cluster.read_back(id); });
+}
+
+void Theatre::damage_file(NodeId id, std::string_view suffix) {
+  if (!happens(Fault::flipped_bytes) || !cluster.can_spare_files_of(id) || !cluster.machine(id).bytes) return;
+  if (suffix != storage::packed_suffix) cluster.crash(id);
+  cluster.machine(id).bytes->damage_file(suffix);
+  cluster.start(id);
+}
+
+void Theatre::break_base(NodeId id) {
+  if (!happens(Fault::rot) || !cluster.can_spare_files_of(id)) return;
+  if (Machine& machine = cluster.machine(id); machine.bytes && machine.is_running())
+    machine.bytes->break_base();
+}
+
+void Theatre::crash_cleaner(NodeId id, int after_operations) {
+  if (happens(Fault::crash) && cluster.machine(id).bytes)
+    cluster.machine(id).bytes->cut_cleaner_off(after_operations);
 }
 
 void Theatre::misdirect_write(NodeId id) {

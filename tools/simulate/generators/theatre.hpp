@@ -62,6 +62,10 @@ class Theatre {
   void set_back(NodeId id, double after_units, double down_units);
   // Of its files, where the cluster has such; later somebody reads what is in them.
   void flip_bytes(NodeId id, double down_units, double read_after_units);
+  // Damages a file with this suffix. The node restarts for that, unless it is a packed file.
+  void damage_file(NodeId id, std::string_view suffix);
+  void break_base(NodeId id);
+  void crash_cleaner(NodeId id, int after_operations);
   void misdirect_write(NodeId id);
   void fail_sync(NodeId id, double within_units);  // the next one until then, when the node is started again
   void fill_files(NodeId id, double for_units);

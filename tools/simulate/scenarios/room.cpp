@@ -149,6 +149,23 @@ void a_leader_begins_nothing_that_a_majority_has_no_room_for(const Life& life) {
   stage.expect_progress(6);
 }
 
+// Two followers once used up their reserves between two heartbeats, so that no trim could be decided any more.
+void a_leader_hears_of_full_followers_within_the_round(const Life& life) {
+  Stage stage(quick(shape_of(life, 3)), false);
+  const NodeId leader = stage.steady_leader();
+  stage.wait_for_next_round_of(leader);
+  stage.cluster.run_for(units(3));
+  const Ticks round_end = stage.replica(leader).deadline();
+  fill(stage, stage.others(leader), Room::low);
+  place_plain_entry(stage, leader);
+  stage.cluster.run_for(units(6));
+  Heard heard;
+  append_keyed(stage, leader, stage.cluster.next_tag(), heard);
+  stage.wait_until([&] { return heard.has_value(); }, 2, "the leader responds");
+  stage.expect(refusal(heard) == ErrorCode::disk_full && stage.cluster.now() < round_end,
+               "the leader refuses before its next heartbeat");
+}
+
 }  // namespace
 
 std::vector<Scenario> room_scenarios() {
@@ -163,6 +180,8 @@ std::vector<Scenario> room_scenarios() {
        full_nodes_elect_the_one_that_has_most},
       {"full-target", "T30", "the leadership goes to a node with room only",
        the_leadership_goes_to_a_node_with_room_only},
+      {"suddenly-full", "T30", "a leader hears of full followers within the round",
+       a_leader_hears_of_full_followers_within_the_round},
       {"full-majority", "T30", "a leader begins nothing that a majority has no room for",
        a_leader_begins_nothing_that_a_majority_has_no_room_for},
   };

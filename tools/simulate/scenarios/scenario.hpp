@@ -32,6 +32,7 @@ std::vector<Scenario> old_copy_scenarios();
 std::vector<Scenario> partition_scenarios();
 std::vector<Scenario> read_scenarios();
 std::vector<Scenario> recovery_scenarios();
+std::vector<Scenario> retention_scenarios();
 std::vector<Scenario> room_scenarios();
 std::vector<Scenario> rule_scenarios();
 std::vector<Scenario> session_scenarios();

@@ -3,12 +3,15 @@
 #include <algorithm>
 #include <utility>
 
+#include "storage/archive/after_reset.hpp"
 #include "storage/file_window.hpp"
 #include "storage/page_cache.hpp"
 #include "storage/record_reader.hpp"
 #include "storage/recovery.hpp"
 #include "storage/segment_list.hpp"
+#include "world/archive_threads.hpp"
 #include "world/violation.hpp"
+#include "world/watched_folder.hpp"
 
 namespace bellwether::simulation {
 
@@ -41,12 +44,29 @@ ByteDisk::ByteDisk(std::uint64_t seed, std::uint64_t segment_bytes, NodeId self)
   options_.reserve = {
       .small_records = segment_bytes / 8, .one_step = segment_bytes / 4, .begun = segment_bytes / 4};
   if (random_.chance(0.5)) options_.retention.bytes = segment_bytes;  // keeps a checkpoint of each segment
+  options_.retention.replay_bytes = 0;
   options_.self = self;
   options_.has_others = true;
   options_.draw_id = [this] { return random_.next(); };
 }
 
+ByteDisk::~ByteDisk() = default;
+
 // ---- starts
+
+void ByteDisk::retain(const storage::Retention& retention) {
+  options_.retention = retention;
+  tells_free_bytes_ = true;
+}
+
+Result<void> ByteDisk::reset(std::vector<Record> records) {
+  const auto state = format(std::move(records)).and_then([this] { return look(); });
+  if (!state) return tl::unexpected(state.error());
+  if (!has_file(".manifest")) return {};
+  const auto folder = files_->folder();
+  return storage::fit_archive_after_reset(*folder, storage::list_segments(*folder)->front().header.log,
+                                          *state, random_.next());
+}
 
 Result<void> ByteDisk::format(std::vector<Record> records) {
   if (auto begun = begin(); !begun) return tl::unexpected(std::move(begun.error()));
@@ -62,7 +82,13 @@ Result<void> ByteDisk::format(std::vector<Record> records) {
 Result<StableState> ByteDisk::open() { return begin(); }
 
 Result<StableState> ByteDisk::begin() {
-  auto opened = storage::open_log(files_->folder(), options_, {});
+  const auto free_bytes = [this]() -> std::optional<std::uint64_t> {
+    if (!tells_free_bytes_ || !capacity_) return std::nullopt;
+    return *capacity_ - std::min(*capacity_, used_bytes());
+  };
+  auto folder = std::make_unique<WatchedFolder>(
+      files_->folder(), [this] { interrupt_read(); }, free_bytes);
+  auto opened = storage::open_log(std::move(folder), options_, {});
   if (!opened) return tl::unexpected(std::move(opened.error()));
   auto state = std::move(opened->state);
   const Index base = opened->report.base;
@@ -151,7 +177,9 @@ Result<void> ByteDisk::sync(RecordNumber upto) {
   const bool shows_earlier_ones = misdirected_ == Misdirected::unnoticed;
   if (auto done = write_and_sync(std::move(records)); !done) return done;
   if (!log_->writer().is_all_durable()) {  // hints came last
-    if (auto synced = log_->sync(); !synced) return tl::unexpected(std::move(synced.error()));
+    auto synced = log_->sync();
+    has_failed_ = !synced;
+    if (!synced) return tl::unexpected(std::move(synced.error()));
   }
   if (shows_earlier_ones) misdirected_ = Misdirected::no;
   note_misdirected();
@@ -234,16 +262,63 @@ void ByteDisk::write_snapshot(const replication::SnapshotPtr& snapshot) {
   (void)log_->checkpoints().write_base(snapshot);
 }
 
+// ---- the archive
+
+bool ByteDisk::may_cut() const {
+  const storage::Retention& retention = options_.retention;
+  return retention.age_ms > 0 || (retention.bytes > 0 && retention.bytes < 100 * limits::mib);
+}
+
+void ByteDisk::start_threads(const storage::CleanerEvents& events) {
+  threads_ = std::make_unique<ArchiveThreads>(*log_, options_, events);
+}
+
+bool ByteDisk::clean() {
+  const std::uint64_t steps = 1 + random_.below(8);
+  if (!cleaner_operations_left_) return threads_->work(steps);
+  const int limit = files_->operations() + *cleaner_operations_left_;
+  files_->cut_power_at(limit);
+  const bool has_more = threads_->work(steps);
+  cleaner_operations_left_ = limit - files_->operations();
+  has_lost_power_ = files_->operations() == limit;
+  if (!has_lost_power_) files_->restart_process();
+  return has_more;
+}
+
+void ByteDisk::read_parts(std::shared_ptr<storage::GroupPicker> picker, Index end) {
+  const auto take_turn = threads_->begin_read(std::move(picker), end);
+  may_interrupt_ = true;
+  for (int turns_left = 1'000; !take_turn(); --turns_left) {
+    if (turns_left == 0) throw Violation("RT10: a read does not end");
+    interrupt_read();
+  }
+  may_interrupt_ = false;
+}
+
+void ByteDisk::interrupt_read() {
+  if (!may_interrupt_ || !random_.chance(0.3)) return;
+  may_interrupt_ = false;
+  threads_->work(random_.below(100));
+  // A write that fails would have to end the process in the middle of the read.
+  const bool may_fail = capacity_ || fails_syncs_ || is_harmed_ || misdirected_ != Misdirected::no;
+  if (!may_fail && !queue_.empty()) (void)write_and_sync(take(queue_.size()));
+  may_interrupt_ = true;
+}
+
 // ---- crashes
 
 void ByteDisk::crash(Crash kind) {
-  if (kind == Crash::keep_all) {
+  if (std::exchange(has_lost_power_, false)) {
+    cleaner_operations_left_.reset();
+    end_process();
+    if (random_.chance(0.7)) cut_power();
+  } else if (kind == Crash::keep_all) {
     const Records rest = take(queue_.size());
     if (!rest.empty()) (void)write_and_sync(rest);
     end_process();
   } else if (kind == Crash::lose_all) {
     end_process();
-    files_ = std::make_unique<MemoryFolder>(files_->durable());
+    replace_files(files_->durable());
   } else {
     die_while_writing();
     while (random_.chance(0.25)) die_while_starting();
@@ -278,6 +353,7 @@ void ByteDisk::end_process() {
   note_misdirected();
   if (misdirected_ == Misdirected::soon) misdirected_ = Misdirected::no;
   files_->misdirect_next_write(nullptr);
+  threads_.reset();
   log_.reset();
   jobs_.drop_all();
   queue_.clear();
@@ -291,10 +367,32 @@ void ByteDisk::end_process() {
 // ---- old copies
 
 void ByteDisk::go_back_to(const storage::memory::Image& copy, bool is_noticed) {
-  files_ = std::make_unique<MemoryFolder>(is_noticed ? copy.as_copied() : copy);
+  replace_files(is_noticed ? copy.as_copied() : copy);
 }
 
 // ---- damage
+
+std::vector<std::string> ByteDisk::files_with(std::string_view suffix) const {
+  std::vector<std::string> names = files_->folder()->list().value_or(std::vector<std::string>());
+  std::erase_if(names, [suffix](const std::string& name) { return !name.ends_with(suffix); });
+  return names;
+}
+
+bool ByteDisk::damage_file(std::string_view suffix) {
+  const auto names = files_with(suffix);
+  if (names.empty() || fails_syncs_ || is_about_to_be()) return false;
+  is_harmed_ = true;
+  const std::string name = random_.pick(names);
+  const auto folder = files_->folder();
+  storage::memory::Contents bytes = files_->written().at(name);
+  if (bytes.empty() || random_.chance(0.2)) return folder->remove(name) && folder->sync();
+  // Later bytes of a manifest's file may be spare.
+  if (name.ends_with(".manifest")) bytes.resize(60);
+  bytes[random_.below(bytes.size())] ^= std::byte{1};
+  const storage::Piece piece(bytes);
+  const auto disk = folder->open(name);
+  return (*disk)->write(0, {&piece, 1}) && (*disk)->sync();
+}
 
 bool ByteDisk::flip_bytes() {
   const auto folder = files_->folder();
@@ -303,6 +401,8 @@ bool ByteDisk::flip_bytes() {
   const auto reading = storage::read_log(*folder, *segments, {});
   if (!reading || reading->opening || reading->told_to <= reading->segment.records_start() + safe_tail_bytes)
     return false;
+  // The image would make a checkpoint readable again that break_base() has broken.
+  if (reading->chosen_base) return false;
   storage::memory::Image image = files_->written();
   const std::string newest = storage::segment_name(reading->segment.number);
   const std::string name = random_.chance(0.5) ? newest : random_.pick(image).first;
@@ -319,7 +419,7 @@ bool ByteDisk::flip_bytes() {
     std::fill(bytes.begin() + static_cast<std::ptrdiff_t>(block),
               bytes.begin() + static_cast<std::ptrdiff_t>(behind), std::byte{0});
   }
-  files_ = std::make_unique<MemoryFolder>(image);
+  replace_files(image);
   is_harmed_ = true;
   return true;
 }
@@ -330,7 +430,7 @@ bool ByteDisk::flip_in_an_entry(storage::memory::Image image, std::uint64_t befo
   if (entries.empty()) return false;
   const auto& [name, from, end] = random_.pick(entries);
   image.at(name)[from + random_.below(end - from)] ^= std::byte{1} << static_cast<int>(random_.below(8));
-  files_ = std::make_unique<MemoryFolder>(image);
+  replace_files(image);
   is_harmed_ = true;
   return true;
 }
@@ -363,6 +463,7 @@ bool ByteDisk::break_base() {
   const auto found = files.find(name);
   if (found == files.end()) return false;
   files_->give_up(name, found->second.size() - 1);  // of the state
+  is_harmed_ = true;
   return true;
 }
 
@@ -384,15 +485,28 @@ void ByteDisk::do_all_jobs() {
 
 // Now and then with something left that is less than a segment.
 void ByteDisk::fill_up(bool is_full) {
-  std::uint64_t used = 0;
-  for (const auto& [name, contents] : files_->written()) used += contents.size();
   const std::uint64_t left = random_.one_of<std::uint64_t>({0, 1'000, options_.segment_bytes / 2});
-  files_->set_capacity(is_full ? std::optional(used + left) : std::nullopt);
+  capacity_ = is_full ? std::optional(used_bytes() + left) : std::nullopt;
+  files_->set_capacity(capacity_);
+}
+
+std::uint64_t ByteDisk::used_bytes() const {
+  const auto folder = files_->folder();
+  std::uint64_t used = 0;
+  for (const std::string& name : files_with("")) {
+    if (const auto disk = folder->open(name)) used += (*disk)->size();
+  }
+  return used;
+}
+
+void ByteDisk::replace_files(const storage::memory::Image& image) {
+  files_ = std::make_unique<MemoryFolder>(image);
+  capacity_.reset();
 }
 
 void ByteDisk::cut_power() {
   const double kept = random_.one_of({0.0, 0.1, 0.5, 0.9});
-  files_ = std::make_unique<MemoryFolder>(files_->torn([&] { return random_.chance(kept); }));
+  replace_files(files_->torn([&] { return random_.chance(kept); }));
 }
 
 }  // namespace bellwether::simulation

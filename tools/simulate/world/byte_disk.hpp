@@ -28,13 +28,20 @@
 
 namespace bellwether::simulation {
 
+class ArchiveThreads;
+
 class ByteDisk {
  public:
   ByteDisk(std::uint64_t seed, std::uint64_t segment_bytes, NodeId self);
+  ~ByteDisk();
   ByteDisk(const ByteDisk&) = delete;
   ByteDisk& operator=(const ByteDisk&) = delete;
 
   // ---- starts
+  // Sets the node's flags. Only such a disk tells its free space, so the others test writes that fail unannounced.
+  void retain(const storage::Retention& retention);
+  // Does to a stopped node's files what `recover` does.
+  Result<void> reset(std::vector<replication::Record> records);
   Result<void> format(std::vector<replication::Record> records);  // an empty disk: a log that says so
   Result<replication::StableState> open();                        // as a process does that starts
   // What a start would find, or go on with after damage; nothing is changed.
@@ -60,7 +67,25 @@ class ByteDisk {
   void close_state_files();
   void write_snapshot(const replication::SnapshotPtr& snapshot);  // that was received, and may be installed
 
+  // ---- the archive of a process
+  storage::ManifestPtr manifest() const { return log_->archive().manifest(); }
+  bool has_damaged_archive() const { return !log_->archive().damage().empty(); }
+  // Returns false if the flags are out of any run's reach.
+  bool may_cut() const;
+  void start_threads(const storage::CleanerEvents& events);
+  ArchiveThreads* threads() { return threads_.get(); }
+  // Does some of the cleaner's steps, and returns true if work is left.
+  bool clean();
+  // The cleaner and the writer may go on between the read's turns, and whenever it opens a file.
+  void read_parts(std::shared_ptr<storage::GroupPicker> picker, Index end);
+
   // ---- faults
+  // The power fails after so many more operations of clean(), or never.
+  void cut_cleaner_off(std::optional<int> operations) { cleaner_operations_left_ = operations; }
+  bool has_lost_power() const { return has_lost_power_; }
+  bool has_file(std::string_view suffix) const { return !files_with(suffix).empty(); }
+  // Removes some file with this suffix, or changes one of its bytes. Returns false if there is none.
+  bool damage_file(std::string_view suffix);
   void crash(Crash kind);
   void stop();  // in good order
   // Of a stopped one: changes bytes that were durable, and are known to have been by what is behind them. False: there
@@ -112,12 +137,22 @@ class ByteDisk {
   void die_while_starting();
   void end_process();
   void cut_power();
+  void replace_files(const storage::memory::Image& image);
+  std::vector<std::string> files_with(std::string_view suffix) const;
+  std::uint64_t used_bytes() const;
+  void interrupt_read();
 
   Random random_;
   storage::LogOptions options_;
   std::unique_ptr<storage::memory::MemoryFolder> files_;
   JobQueue jobs_;
   std::unique_ptr<storage::LogFiles> log_;  // null: no process
+  std::unique_ptr<ArchiveThreads> threads_;
+  std::optional<std::uint64_t> capacity_;
+  bool tells_free_bytes_ = false;
+  std::optional<int> cleaner_operations_left_;
+  bool has_lost_power_ = false;
+  bool may_interrupt_ = false;
   std::deque<replication::NumberedRecord> queue_;
   bool has_failed_ = false;
   bool fails_syncs_ = false;

@@ -36,6 +36,14 @@ Totals& Totals::operator+=(const Totals& other) {
   recoveries += other.recoveries;
   groups_run += other.groups_run;
   salvaged += other.salvaged;
+  packed += other.packed;
+  rewritten += other.rewritten;
+  cuts += other.cuts;
+  chunks_of_followers += other.chunks_of_followers;
+  chunks_of_candidates += other.chunks_of_candidates;
+  repaired_files += other.repaired_files;
+  crashed_cleaners += other.crashed_cleaners;
+  archived_reads += other.archived_reads;
   faults += other.faults;
   return *this;
 }
@@ -115,7 +123,7 @@ Machine& Cluster::add_machine(NodeId id, std::uint32_t priority, Disk disk, std:
   machine.contacts = std::move(contacts);
   machine.rate = random.between(0.9, 1.1);
   machine.wall_ahead_ms = random.below(5'000);
-  if (has_bytes()) format(machine);
+  if (has_bytes() && !machine.bytes) format(machine);
   start(id);
   return machine;
 }
@@ -141,6 +149,7 @@ replication::Options Cluster::options_of(const Machine& machine) const {
   options.older_state_bytes_max = shape.older_state_bytes_max;
   // A node's segments hold the largest entry many times over. After a long pause a batch could be larger than these small ones.
   if (shape.segment_bytes > 0) options.batch_bytes_max = shape.segment_bytes / 2;
+  options.has_archive = machine.bytes && machine.bytes->manifest();
   options.contacts = machine.contacts;
   return options;
 }
@@ -170,6 +179,7 @@ void Cluster::start(NodeId id) {
   tell([&] { return "node " + text(id) + " starts: " + text(machine.disk); });
   machine.replica = std::make_unique<Replica>(options_of(machine), stable, now());
   machine.replica->on_room(machine.room);
+  archives_.on_start(machine);
   note(number(id));
   drain(machine, machine.replica->tail_state().members().voters());
   for (const auto& [other, peer] : machines_) {
@@ -382,6 +392,7 @@ void Cluster::drain_checked(Machine& machine, const std::vector<NodeId>& voters_
   }
   store_repaired(machine, output);
   checkers_.after_step(machine);
+  archives_.on_output(machine, output);
   if (on_output) on_output(machine, output);
   if (machine.bytes && machine.replica->decided() >= machine.bytes->checkpoint_due())
     write_checkpoint(machine);
@@ -531,6 +542,8 @@ std::string Cluster::describe() const {
     for (const NodeId voter : replica.tail_state().members().voters()) out << " " << text(voter);
     out << (replica.is_established() ? " established" : "") << (replica.is_suspended() ? " suspended" : "")
         << (replica.is_handing_over() ? " handing-over" : "") << (replica.is_removed() ? " removed" : "");
+    if (machine.bytes && machine.bytes->manifest()) out << ", " << text(*machine.bytes->manifest());
+    if (machine.bytes && machine.bytes->is_harmed()) out << " damaged";
     if (machine.paused) out << " paused";
     if (machine.slowness != 1.0) out << " slow disk x" << machine.slowness;
     if (machine.room != replication::Room::enough) out << " room: " << name_of(machine.room);

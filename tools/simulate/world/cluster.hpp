@@ -24,6 +24,8 @@
 
 #include "checks/checkers.hpp"
 #include "protocol/packets.hpp"
+#include "storage/retention.hpp"
+#include "world/archives.hpp"
 #include "world/disk_copy.hpp"
 #include "world/life.hpp"
 #include "world/machine.hpp"
@@ -63,6 +65,8 @@ struct Shape {
   Cost small_entry = replication::Options{}.small_entry;
   std::uint64_t waiting_commands_bytes_max = replication::Options{}.waiting_commands_bytes_max;
   std::uint64_t segment_bytes = 0;  // of logs in the real format (ByteDisk); 0: disks without bytes
+  // Machines with files take these in turn, by their ids. Without any, each disk draws its own.
+  std::vector<storage::Retention> retentions;
 };
 
 struct SyncTime {  // of one disk sync, in units
@@ -74,6 +78,8 @@ struct Totals {
   std::uint64_t elections = 0, decided = 0, acknowledged = 0, reads = 0, joins = 0, removals = 0, denied = 0,
                 dropped_ranges = 0, installations = 0, repaired = 0, salvaged = 0, strangers = 0,
                 recoveries = 0, groups_run = 0;
+  std::uint64_t packed = 0, rewritten = 0, cuts = 0, chunks_of_followers = 0, chunks_of_candidates = 0,
+                repaired_files = 0, crashed_cleaners = 0, archived_reads = 0;
   FaultCounts faults;
   Totals& operator+=(const Totals& other);
 };
@@ -133,6 +139,7 @@ class Cluster {
   void rot(NodeId id, Index first,
            Index last);       // its disk cannot give back these entries, which it has decided
   void read_back(NodeId id);  // all of its log, as a client that follows it from the start
+  void find_damage(Machine& machine) const;
   // Whether another member's disk has it.
   bool is_elsewhere(const Machine& machine, Index index) const;
   // Of one with bytes: it is stopped in good order, then bytes of its files change.
@@ -157,6 +164,7 @@ class Cluster {
   void step(NodeId id, std::function<void(replication::Replica&)> input);
   void finish_sync_now(NodeId id);
   void set_room(NodeId id, replication::Room room);  // on its disk
+  void follow_room(Machine& machine);
   Machine& machine(NodeId id) { return machines_.at(id); }
   Machines& machines() { return machines_; }
   std::vector<NodeId> ids() const;
@@ -166,6 +174,7 @@ class Cluster {
   Machine* settled_leader();  // the one with the greatest ballot; null: none
 
   // ---- links
+  void post(NodeId from, NodeId to, Message message);
   // Whatever is sent to that node's address reaches a machine of another cluster, until it leads nowhere else again.
   void lead_elsewhere(NodeId id, Cluster& cluster, NodeId there);
   void lead_home(NodeId id) { elsewhere_.erase(id); }
@@ -243,9 +252,7 @@ class Cluster {
   Result<replication::StableState> open(Machine& machine);
   void refuse(Machine& machine, const Error& error);
   void end_process(Machine& machine, const Error& error);
-  void follow_room(Machine& machine);
   void check_entries(const Machine& machine) const;
-  void find_damage(Machine& machine) const;
   void crash_disk(Machine& machine, Crash kind);
   void write_checkpoint(Machine& machine);
   replication::SnapshotPtr base_of(Machine& machine, Index limit) const;
@@ -268,7 +275,6 @@ class Cluster {
   static bool is_mended(const Machine& machine, Index first, Index last);
   void store_repaired(Machine& machine, const replication::Output& output);
   std::optional<Message> cut_somewhere(Message& message);  // what it leaves for a message of its own
-  void post(NodeId from, NodeId to, Message message);
   void deliver(NodeId from, NodeId to, const std::shared_ptr<const Message>& message,
                std::uint64_t incarnation = std::numeric_limits<std::uint64_t>::max());
   Hello hello_from(NodeId id, NodeId to) const;
@@ -287,6 +293,7 @@ class Cluster {
   Machines machines_;
   std::map<NodeId, Place> elsewhere_;  // where the addresses of some nodes lead
   Checkers checkers_;
+  Archives archives_{*this, shape.life.seed + 11};
   std::map<replication::RequestId, Asked> asked_;
   std::set<replication::RequestId> closed_;  // answered or forgotten
   std::uint64_t last_request_ = 0;

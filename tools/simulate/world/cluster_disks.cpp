@@ -19,6 +19,8 @@ bool Cluster::has_bytes() const { return shape.segment_bytes > 0 && shape.life.m
 // The log that the machine begins with.
 void Cluster::format(Machine& machine) {
   machine.bytes = std::make_unique<ByteDisk>(random.next(), shape.segment_bytes, machine.id);
+  if (!shape.retentions.empty())
+    machine.bytes->retain(shape.retentions[number(machine.id) % shape.retentions.size()]);
   const StableState& stable = machine.disk.stable();
   std::vector<replication::Record> records;
   if (stable.last() > 0) {

@@ -51,7 +51,7 @@ replication::SnapshotPtr Cluster::base_of(Machine& machine, Index limit) const {
 
 void Cluster::compact(NodeId id, Index at_most) {
   step(id, [this, id, at_most](Replica& replica) {
-    const Index limit = std::min({at_most, replica.decided(), replica.durable()});
+    const Index limit = std::min(at_most, Archives::base_max(machines_.at(id)));
     const auto base = base_of(machines_.at(id), limit);
     if (!base || base->index <= replica.base()) return;
     tell([&] { return "node " + text(id) + " drops entries up to " + std::to_string(base->index); });

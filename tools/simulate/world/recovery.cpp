@@ -2,6 +2,7 @@
 #include <utility>
 
 #include "replication/reset.hpp"
+#include "world/byte_disk.hpp"
 #include "world/cluster.hpp"
 #include "world/violation.hpp"
 
@@ -31,10 +32,11 @@ Cluster::Cluster(Cluster& former, NodeId survivor)
     return "node " + text(survivor) + " becomes cluster " + shape.identity.cluster + ": " + text(disk);
   });
   const auto reset =
-      replication::reset_for(disk.stable(), survivor, former.shape.identity.cluster, shape.identity.cluster);
+      replication::reset_for(disk.stable(), survivor, former.shape.identity.cluster, shape.identity.cluster,
+                             old.bytes && old.bytes->has_file(".manifest"));
   if (!reset) former.fail("F1: " + reset.error().what);
-  for (const auto& record : replication::reset_records(disk.stable(), *reset, wall_ms(old)))
-    disk.make_durable(record);
+  const auto records = replication::reset_records(disk.stable(), *reset, wall_ms(old));
+  for (const auto& record : records) disk.make_durable(record);
   checkers_.on_recovered(former.checkers_, old, disk.log());
   auto contacts = old.contacts;
   const state::Members members = old.members_in_force();
@@ -47,6 +49,9 @@ Cluster::Cluster(Cluster& former, NodeId survivor)
   former.lead_elsewhere(survivor, *this, survivor);
   ++totals.recoveries;
   Machine& machine = machines_[survivor];
+  machine.bytes = std::move(old.bytes);
+  if (const auto done = machine.bytes ? machine.bytes->reset(records) : Result<void>(); !done)
+    fail("F1: " + done.error().what);
   machine.rotten = old.rotten;
   machine.checkpoints = old.checkpoints;
   // Of what damage took since then: a real start would have gone on from there.

@@ -6,6 +6,7 @@
 #include <string>
 #include <variant>
 
+#include "storage/archive/manifest.hpp"
 #include "world/violation.hpp"
 
 namespace bellwether::simulation {
@@ -85,6 +86,12 @@ struct Words {
     return "fetch " + std::to_string(m.first) + " to " + std::to_string(m.last);
   }
   std::string operator()(const Entries& m) const { return range(m.entries).substr(1); }
+  std::string operator()(const FetchArchive& m) const {
+    return "fetch archive " + std::to_string(m.from) + " to " + std::to_string(m.to);
+  }
+  std::string operator()(const Archived& m) const {
+    return "archived, " + std::to_string(m.chunk.size()) + " bytes";
+  }
 };
 
 struct AnswerWords {
@@ -118,6 +125,12 @@ struct AnswerWords {
 std::string text(const Message& message) { return std::visit(Words{}, message); }
 
 std::string text(const replication::Answer& answer) { return std::visit(AnswerWords{}, answer); }
+
+std::string text(const storage::Manifest& manifest) {
+  return "an archive up to " + std::to_string(manifest.end) + " in " + std::to_string(manifest.files.size()) +
+         " files, cut at " + std::to_string(manifest.cut.index) + ", cleaned at " +
+         std::to_string(manifest.cleaned_at);
+}
 
 std::string text(const Disk& disk) {
   return "on disk promise " + text(disk.stable().promised()) + ", " + std::to_string(disk.stable().last()) +

@@ -9,10 +9,15 @@
 #include "world/disk.hpp"
 #include "world/timeline.hpp"
 
+namespace bellwether::storage {
+struct Manifest;
+}
+
 namespace bellwether::simulation {
 
 std::string text(const Message& message);
 std::string text(const replication::Answer& answer);
+std::string text(const storage::Manifest& manifest);
 std::string text(const Disk& disk);
 const char* name_of(replication::Role role);
 const char* name_of(replication::Room room);

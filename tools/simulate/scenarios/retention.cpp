@@ -1,0 +1,247 @@
+// The cleaner and the archive, under the storage code of a real node (docs/internals/retention.md).
+#include <algorithm>
+
+#include "checks/archive_checks.hpp"
+#include "scenarios/questions.hpp"
+#include "world/byte_disk.hpp"
+#include "world/topic_load.hpp"
+
+namespace bellwether::simulation {
+namespace {
+
+constexpr std::uint64_t an_hour_ms = 3'600'000;
+
+// Three members have a topic that keeps everything, and one that is trimmed.
+struct ArchiveStage : Stage {
+  explicit ArchiveStage(const Life& life, std::uint64_t age_ms = 0)
+      : Stage(shape_with_files(life, age_ms), false) {
+    write(1);
+  }
+
+  static Shape shape_with_files(const Life& life, std::uint64_t age_ms) {
+    Shape shape = quick(shape_of(life, 3));
+    shape.priorities = {{NodeId{1}, 9}, {NodeId{2}, 5}};
+    shape.segment_bytes = 8192;
+    shape.retentions = {{.age_ms = age_ms, .replay_bytes = 0}};
+    return shape;
+  }
+
+  ByteDisk& disk(NodeId id) { return *cluster.machine(id).bytes; }
+  Index archived(NodeId id) { return disk(id).manifest() ? disk(id).manifest()->end : 0; }
+
+  void write(int times) {
+    for (; times > 0; --times) {
+      load.append("long", 10);
+      load.append("short", 60);
+      load.trim("short", 0);
+      cluster.run_for(units(5));
+    }
+  }
+
+  // Writes until the running members have the next entries only in their archives.
+  void write_into_archives() {
+    write(20);
+    const auto has_passed = [this, last = cluster.history().last()](NodeId id) {
+      return replica(id).base() > last;
+    };
+    for (int left = 200; !std::ranges::all_of(cluster.running(), has_passed); --left) {
+      expect(left > 0, "the bases move on");
+      write(1);
+    }
+    cluster.run_for(rounds(2));
+  }
+
+  void leave_follower_behind() {
+    cluster.crash(follower);
+    write_into_archives();
+  }
+
+  void expect_everything_at(NodeId id) {
+    wait_until([&] { return replica(id).decided() >= cluster.history().last(); }, 60,
+               "the member catches up");
+    cluster.run_for(rounds(1));
+    check_becomes_readable(cluster, cluster.machine(id));
+    expect(check_read(cluster, cluster.machine(id)).empty() && disk(id).manifest()->cut.index == 0,
+           "the member has every live batch");
+  }
+
+  TopicLoad load{cluster, cluster.shape.life.seed};
+  const NodeId leader = steady_leader(12);
+  const NodeId follower{2};
+  const NodeId third{3};
+};
+
+void a_candidate_fetches_the_archive_before_it_leads(const Life& life) {
+  ArchiveStage stage(life);
+  stage.leave_follower_behind();
+  stage.cluster.crash(stage.leader, false);
+  stage.cluster.crash(stage.third, false);
+  stage.cluster.run_for(rounds(1));
+  stage.cluster.start(stage.follower);
+  // With longer rounds, the member that has everything stands for election too late.
+  stage.cluster.machine(stage.third).rate = 4;
+  stage.cluster.start(stage.third);
+  stage.expect(stage.next_leader(60) == stage.follower, "the preferred member leads");
+  stage.expect(stage.cluster.totals.chunks_of_candidates > 1, "it has fetched the archive as a candidate");
+  stage.expect_everything_at(stage.follower);
+}
+
+void a_catch_up_outlives_its_sender(const Life& life) {
+  ArchiveStage stage(life);
+  stage.leave_follower_behind();
+  stage.cluster.start(stage.follower);
+  stage.wait_until([&] { return stage.cluster.totals.chunks_of_followers > life.seed % 8; }, 20,
+                   "the catch-up begins");
+  stage.cluster.crash(stage.leader, life.seed % 3 != 0);
+  stage.expect_everything_at(stage.follower);
+}
+
+void one_whole_manifest_is_needed_and_enough(const Life& life) {
+  ArchiveStage stage(life);
+  stage.write_into_archives();
+  const auto restart_without = [&](std::initializer_list<const char*> copies) {
+    stage.cluster.crash(stage.follower);
+    for (const char* copy : copies)
+      stage.expect(stage.disk(stage.follower).damage_file(copy), "the copy exists");
+    stage.cluster.start(stage.follower);
+    return stage.cluster.machine(stage.follower).is_running();
+  };
+  for (const char* copy : {"a.manifest", "b.manifest", "a.manifest"}) {
+    stage.expect(restart_without({copy}), "the member starts with the other copy");
+    stage.expect_everything_at(stage.follower);
+  }
+  stage.expect(!restart_without({"a.manifest", "b.manifest"}), "the member refuses to start without a copy");
+}
+
+void a_damaged_packed_file_is_repaired(const Life& life) {
+  ArchiveStage stage(life);
+  stage.leave_follower_behind();
+  stage.expect(stage.disk(stage.leader).damage_file(".packed"), "there is a packed file");
+  stage.cluster.start(stage.follower);
+  stage.expect_everything_at(stage.follower);
+  stage.expect_everything_at(stage.leader);
+}
+
+// The core's repair needs a member that has the whole entry, so such damage once stayed for ever.
+void a_damaged_entry_is_replaced_from_other_archives(const Life& life) {
+  ArchiveStage stage(life);
+  stage.cluster.crash(stage.follower);
+  stage.disk(stage.follower).retain({});
+  stage.cluster.start(stage.follower);
+  stage.write(60);
+  stage.expect(stage.replica(stage.follower).base() == 0 && stage.replica(stage.leader).base() > 0,
+               "only one member keeps its whole log");
+  const Machine& machine = stage.cluster.machine(stage.follower);
+  for (int left = 10; left > 0 && machine.rotten.empty(); --left) {
+    stage.cluster.flip_bytes(stage.follower);
+    stage.cluster.start(stage.follower);
+  }
+  if (machine.is_running()) stage.expect_everything_at(stage.follower);
+}
+
+void segments_stay_until_the_archive_has_reached_the_base(const Life& life) {
+  ArchiveStage stage(life);
+  stage.write_into_archives();
+  // These segments are all live, so the cleaner leaves them alone.
+  for (int i = 0; i < 60; ++i) {
+    stage.load.append("long", 60);
+    stage.cluster.run_for(units(5));
+  }
+  stage.cut_all_of(stage.follower, true);
+  const Index base = stage.replica(stage.follower).base();
+  ByteDisk& disk = stage.disk(stage.follower);
+  stage.expect(disk.break_base() &&
+                   !disk.read_state(base, 0, stage.replica(stage.follower).base_snapshot()->state_bytes()),
+               "the base cannot be read");
+  stage.cluster.run_for(rounds(6));
+  stage.expect(stage.replica(stage.follower).base() > base, "the base moves on");
+  stage.expect(check_read(stage.cluster, stage.cluster.machine(stage.follower)).empty(),
+               "the member reads everything without help");
+}
+
+void a_full_member_borrows_the_table(const Life& life) {
+  ArchiveStage stage(life);
+  for (int i = 0; i < 50; ++i) {
+    stage.load.append("long", 60);
+    stage.write(1);
+  }
+  stage.write_into_archives();
+  const replication::Replica& full = stage.replica(stage.follower);
+  // The disk's space is fixed, and nothing dies until the member takes no more entries.
+  stage.cluster.fill_up(stage.follower, true);
+  for (int left = 400; full.last() + 5 > stage.cluster.history().last(); --left) {
+    stage.expect(left > 0, "the member's disk fills up");
+    stage.load.append("long", 40);
+    stage.cluster.run_for(units(5));
+    stage.expect(stage.cluster.machine(stage.follower).is_running(), "the full member keeps running");
+  }
+  stage.load.trim("long", 0);
+  const auto has_cleaned = [&] { return stage.disk(stage.follower).manifest()->cleaned_at > full.decided(); };
+  stage.wait_until(has_cleaned, 20, "the member deletes its dead files");
+  stage.expect(!check_read(stage.cluster, stage.cluster.machine(stage.follower)).empty(),
+               "it does not read by its old state");
+  stage.expect_everything_at(stage.follower);
+}
+
+void one_wrong_clock_deletes_nothing(const Life& life) {
+  ArchiveStage stage(life, an_hour_ms);
+  Cluster& cluster = stage.cluster;
+  const NodeId odd = life.seed % 2 == 0 ? stage.leader : stage.follower;
+  const bool is_ahead = life.seed % 4 < 2;
+  // A clock that is behind does its harm when entries are stamped, and one that is ahead does it later.
+  if (is_ahead) stage.write_into_archives();
+  cluster.machine(odd).wall_ahead_ms += is_ahead ? 2 * an_hour_ms : 0 - 2 * an_hour_ms;
+  cluster.run_for(rounds(70));
+  const Index first = cluster.history().last() + 1;
+  if (!is_ahead) {
+    stage.write_into_archives();
+    stage.expect(cluster.history().entry(first).time_ms > cluster.history().entry(first - 1).time_ms,
+                 "entries have the majority's time");
+  }
+  for (const NodeId id : cluster.ids()) stage.expect_everything_at(id);
+  for (const NodeId id : stage.others(odd)) cluster.machine(id).wall_ahead_ms += 2 * an_hour_ms;
+  stage.wait_until([&] { return stage.disk(odd).manifest()->cut.index > 0; }, 70,
+                   "data expires by the majority's time");
+}
+
+void a_survivor_forgets_the_archive_beyond_its_log(const Life& life) {
+  ArchiveStage stage(life);
+  stage.write_into_archives();
+  stage.leave_follower_behind();
+  const Index last = stage.cluster.machine(stage.follower).disk.stable().last();
+  stage.cluster.start(stage.follower);
+  stage.wait_until([&] { return stage.archived(stage.follower) > last; }, 40, "the archive passes the log");
+  Stage recovered(stage, stage.follower);
+  TopicLoad load(recovered.cluster, life.seed);
+  for (int i = 0; i < 40; ++i) {
+    load.append("long", 10);
+    recovered.cluster.run_for(units(5));
+  }
+  recovered.expect(check_read(recovered.cluster, recovered.cluster.machine(stage.follower)).empty(),
+                   "the survivor reads its own history");
+}
+
+}  // namespace
+
+std::vector<Scenario> retention_scenarios() {
+  return {
+      {"candidate-without-archive", "RT8", "a candidate fetches the archive before it leads",
+       a_candidate_fetches_the_archive_before_it_leads},
+      {"archive-sender-dies", "RT8", "a catch-up outlives its sender", a_catch_up_outlives_its_sender},
+      {"damaged-manifest", "RT6", "one whole manifest is needed and enough",
+       one_whole_manifest_is_needed_and_enough},
+      {"damaged-packed-file", "RT7", "a damaged packed file is repaired, and not passed on",
+       a_damaged_packed_file_is_repaired},
+      {"entry-only-in-archives", "RT7", "a damaged entry is replaced from other members' archives",
+       a_damaged_entry_is_replaced_from_other_archives},
+      {"base-beyond-archive", "RT4", "segments stay until the archive has reached the base",
+       segments_stay_until_the_archive_has_reached_the_base},
+      {"borrowed-table", "RT12", "a full member cleans by the leader's table",
+       a_full_member_borrows_the_table},
+      {"wrong-clock", "RT22", "one wrong clock deletes nothing", one_wrong_clock_deletes_nothing},
+      {"recovery-in-catch-up", "RT9", "a survivor forgets the archive beyond its log",
+       a_survivor_forgets_the_archive_beyond_its_log},
+  };
+}
+
+}  // namespace bellwether::simulation

@@ -1,0 +1,90 @@
+#include "world/topic_load.hpp"
+
+#include <algorithm>
+#include <utility>
+
+namespace bellwether::simulation {
+
+void TopicLoad::ask(Question question) {
+  const auto leaders = cluster_.leaders();
+  if (leaders.empty()) return;
+  const NodeId leader = random_.pick(leaders);
+  question.hear = [](const replication::Answer&) {};
+  if (cluster_.machine(leader).level >= state::retention_level) cluster_.ask(leader, std::move(question));
+}
+
+void TopicLoad::append(const std::string& topic, std::uint32_t messages) {
+  ask(append_to_question(cluster_, {.log = topic}, {.count = messages}, cluster_.next_tag(), {}));
+}
+
+void TopicLoad::change(ChangeLogRequest request) {
+  request.id = cluster_.history().logs().id_of(request.log);
+  if (request.id != no_log_id) ask(change_log_question(cluster_, request, {}));
+}
+
+void TopicLoad::trim(const std::string& topic, Offset kept) {
+  const auto part = cluster_.history().logs().part_of(topic, 0);
+  if (!part || cluster_.history().batches_of(*part).empty()) return;
+  const Offset next = cluster_.history().batches_of(*part).back().next();
+  change({.action = ChangeLogRequest::Action::trim, .log = topic, .firsts = {next - std::min(next, kept)}});
+}
+
+void TopicLoad::do_something(bool compacts) {
+  const double kind = random_.real();
+  if (kind < 0.3) {
+    append("short", static_cast<std::uint32_t>(1 + random_.below(40)));
+  } else if (kind < 0.65) {
+    const char* topic = random_.one_of({"long", "deleted", "compacted"});
+    append(topic, static_cast<std::uint32_t>(1 + random_.below(12)));
+  } else if (kind < 0.72) {
+    trim("short", random_.below(50));
+  } else if (kind < 0.74) {
+    const char* topic = random_.one_of({"long", "messages", "messages", "compacted"});
+    trim(topic, random_.below(100));
+  } else if (kind < 0.755) {
+    change({.action = ChangeLogRequest::Action::remove, .log = "deleted"});
+  } else if (compacts && kind < 0.8) {
+    change({.action = ChangeLogRequest::Action::set,
+            .log = "compacted",
+            .config_edits =
+                random_.chance(0.8) ? "cleanup.policy=compact,delete\n" : "cleanup.policy=delete\n"});
+  } else if (compacts) {
+    copy("compacted");
+  }
+}
+
+// A step may be outdated when it arrives, and the leader then has to ignore it (RT15).
+void TopicLoad::copy(const std::string& topic) {
+  const Machine* leader = cluster_.settled_leader();
+  if (leader == nullptr) return;
+  const state::Logs& logs = leader->replica->decided_state().logs();
+  const state::NamedLog* log = logs.find(topic);
+  if (log == nullptr || !log->policy.compacts) return;
+  Question question;
+  question.what = "copy";
+  question.ask = [step = next_step(*logs.find(log->parts.front()))](replication::Replica& replica,
+                                                                    replication::RequestId request) {
+    replica.copy(request, {step});
+  };
+  ask(std::move(question));
+}
+
+PassEntry TopicLoad::next_step(const state::Part& part) {
+  PassEntry entry;
+  PassStep& step =
+      entry.batch.step.emplace(PassStep{part.id, part.new_copy.id, part.old_copy.end, part.next});
+  if (step.begins()) return entry;
+  step.from = part.new_copy.end;
+  const state::StoredRange range = part.range_at(step.from);
+  step.to = std::min(range.end, part.pass_end);
+  for (const StoredGroup& batch : cluster_.history().batches_of(range.id)) {
+    if (batch.next() <= std::max(range.first, part.first) || batch.offset >= step.to || random_.chance(0.4))
+      continue;
+    entry.batch.groups.push_back(copy_of(batch, step.generation));
+    entry.messages.push_back(batch.bytes);
+    if (entry.messages.size() == 3) step.to = batch.next();
+  }
+  return entry;
+}
+
+}  // namespace bellwether::simulation
