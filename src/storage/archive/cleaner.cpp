@@ -241,7 +241,7 @@ void Cleaner::cut_log(Manifest& next, std::span<const Extent> segments, std::uin
   // A topic that has been deleted since may have had compacted copies, to which an older state points (RT9).
   const bool has_deleted = std::ranges::any_of(
       emptied.cut.dropped, [this](const auto& item) { return view_.table.find(item.first) == nullptr; });
-  emptied.cleaned_at = has_deleted ? std::max(next.cleaned_at, view_.table.index) : 0;
+  emptied.cleaned_at = std::max(next.cleaned_at, has_deleted ? view_.table.index : index);
   next = std::move(emptied);
 }
 
