@@ -117,7 +117,8 @@ class Archive(ClusterTest):
             node = self.cluster.new_node()
             self.addCleanup(SmallDisk(node.data, size).close)
             first = self.cluster.nodes[0]
-            node.start("--clusterip", first.address, *(("--makeMasterOnError", "--join-timeout", "1") * (node is first)))
+            founding = ("--makeMasterOnError", "--join-timeout", "1") if node is first else ()
+            node.start("--clusterip", first.address, *founding)
             self.addCleanup(processes.kill, node.process)
             until(lambda: self.cluster.is_voter(node), f"{node.name} votes")
         leader = self.cluster.wait_until_whole(3)

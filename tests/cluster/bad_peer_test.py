@@ -57,7 +57,7 @@ class Impostors(Siege):
                 ("a hello to another node", {"to": 99}, "wrong-node"),
                 ("a hello of node 0", {"from": 0}, "not-a-member"),
                 ("a hello of the node itself", {"from": self.leader.id}, "not-a-member"),
-                ("a hello of versions to come", {"version": [5, 9]}, "version"),
+                ("a hello of versions to come", {"version": [98, 99]}, "version"),
                 ("a hello in the name of a member that lives", {}, "id-in-use")):
             with self.attack(name):
                 self.refused(json.dumps(self.hello(**fields)).encode() + b"\n" + behind, code, closed=True)

@@ -26,7 +26,7 @@ from small_kafka_admin import log_in, logged_in
 TABLE = pathlib.Path(__file__).resolve().parents[2] / "docs" / "permissions.md"
 # The node counts its time under these names, too, and nobody can ask for them.
 NO_CALLS = {"other", "start", "packets", "HTTP", "TLS handshake", "closed connection", "commands", "disk", "checkpoint",
-            "checks", "watches", "freeing", "Kafka", "Kafka/groups"}
+            "checks", "watches", "freeing", "Kafka", "Kafka/groups", "cleaner", "compaction"}
 # DNS has no tokens. DnsSettings tests whom a node answers.
 NO_CALLS.add("DNS")
 

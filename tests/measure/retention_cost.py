@@ -51,9 +51,10 @@ def run(arguments: argparse.Namespace, replay: str) -> None:
         leader = cluster.wait_until_whole(3)
         for topic in range(arguments.topics):
             call(leader, "PUT", f"logs/passing-{topic}", '{"retain_ms": 1000, "parts": 250}')
-        step = PASSING_BYTES + KEPT_BYTES
+        per_mib = MIB / (PASSING_BYTES + KEPT_BYTES)
         with concurrent.futures.ThreadPoolExecutor() as pool:
-            load = pool.submit(produce, cluster, arguments.topics, arguments.mib * MIB // step, arguments.rate * MIB / step)
+            load = pool.submit(produce, cluster, arguments.topics, int(arguments.mib * per_mib),
+                               arguments.rate * per_mib)
             for _ in range(arguments.kills):
                 victim = random.choice([cluster.wait_for_leader(), *cluster.nodes])
                 victim.kill()
@@ -67,14 +68,14 @@ def run(arguments: argparse.Namespace, replay: str) -> None:
         time.sleep(3)
         sizes = {suffix: sum(file.stat().st_size for file in (leader.data / "log").glob(f"*.{suffix}")) / MIB
                  for suffix in ("packed", "segment")}
-        print(f"--replay-bytes {replay}: live {len(numbers) * KEPT_BYTES / MIB:.0f} MiB, archive {sizes['packed']:.0f}, "
+        print(f"replay {replay}: live {len(numbers) * KEPT_BYTES / MIB:.0f} MiB, archive {sizes['packed']:.0f}, "
               f"segments {sizes['segment']:.0f}; written/appended {before / MIB / arguments.mib:.2f}, when idle "
               f"{written_bytes(leader) - before} bytes; p99 {sorted(seconds)[len(seconds) * 99 // 100] * 1000:.1f} ms")
         for node in cluster.nodes:
             stored = [int(value) for value in values(node, "kept")]
             assert stored == sorted(set(stored)) and set(numbers) <= set(stored), f"{node.name} has lost messages"
-        print("  all members have all messages;", sum(node.said().count("from the archive of") for node in cluster.nodes),
-              "catch-ups by the archive", flush=True)
+        catch_ups = sum(node.said().count("from the archive of") for node in cluster.nodes)
+        print(f"  all members have all messages; {catch_ups} catch-ups by the archive", flush=True)
     finally:
         cluster.close()
 

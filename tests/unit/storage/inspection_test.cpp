@@ -97,8 +97,7 @@ TEST(Inspection, VisitsTheDecidedMessagesThatAreAskedFor) {
   ASSERT_EQ(visited.size(), 9u);
   EXPECT_EQ(visited.front(), 3u);
   EXPECT_EQ(visited.back(), 11u);
-  EXPECT_FALSE(visit_messages(*folder, found, entries_count - 1, entries_count, visit))
-      << "not decided";
+  EXPECT_FALSE(visit_messages(*folder, found, entries_count - 1, entries_count, visit)) << "not decided";
 }
 
 }  // namespace
