@@ -410,6 +410,8 @@ class DashboardOfAClosedCluster(dashboard_test.InBrowser):
         cls.page.call("Security.setIgnoreCertificateErrors", ignore=True)  # as a person does who goes on to the page
 
     def log_in(self, token):
+        # The form is hidden until the node has responded with 401, and a hidden field takes no keys.
+        until(lambda: self.page.value("document.getElementById('login').checkVisibility()"), "the form is shown")
         self.page.value("document.getElementById('login-token').focus()")
         self.page.type(token)
         self.page.press(*dashboard_test.ENTER)
