@@ -84,13 +84,13 @@ std::uint64_t sum_of(Index index, std::span<const std::byte> entry) {
 
 // What follows the headers of the groups.
 Bytes payload_behind(const Entry& entry, std::size_t head_bytes) {
-  const std::size_t payload_bytes = entry.encoded_bytes - head_bytes;
+  const std::size_t payload_bytes = payload_bytes_of(entry.content);
   if (payload_bytes == 0) return {};
   if (entry.encoded.size() == 1) return entry.encoded.front().slice(head_bytes, payload_bytes);
-  if (entry.encoded.size() == 2) return entry.encoded.back();
+  if (entry.encoded[1].size() == payload_bytes) return entry.encoded[1];
   std::string joined;
   joined.reserve(payload_bytes);
-  for (std::size_t i = 1; i < entry.encoded.size(); ++i) joined += entry.encoded[i].text();
+  for (std::size_t i = 1; joined.size() < payload_bytes; ++i) joined += entry.encoded[i].text();
   return Bytes::copy_of(joined);
 }
 
@@ -117,8 +117,10 @@ std::size_t messages_position(const Batch& batch) {
 
 EntryPtr make_entry(Index index, Ballot ballot, std::uint64_t time_ms, EntryContent content,
                     std::vector<Bytes> messages) {
-  const std::size_t message_bytes = size_of(messages);
+  std::size_t message_bytes = size_of(messages);
   BELLWETHER_ASSERT(message_bytes == payload_bytes_of(content));
+  if (const auto* batch = std::get_if<Batch>(&content); batch != nullptr && !batch->operations.empty())
+    message_bytes += messages.emplace_back(Bytes::of(write_operations(batch->operations))).size();
 
   FieldWriter head;
   const auto kind = static_cast<std::uint8_t>(content.index());

@@ -18,6 +18,8 @@
 // it, and `sequence` is its epoch times 2^32 plus the number of its first message. Parts and these flags need level 3.
 // Flag 8: compaction has copied the group (level 5). Such groups stand only in a batch with a PassStep, which
 // docs/internals/compaction.md describes.
+// Flag 16, only with flag 4: the batch is part of a transaction. Flag 32: the group marks the end of one. The operations of
+// transactions follow the messages. All three need level 5, and docs/internals/transactions.md describes them.
 //
 // The sum is XXH3-64, seeded with the entry's index, over header (with sum = 0) and body: an entry at the wrong place
 // fails. The leader makes it once; every receiver and reader checks it.
@@ -38,6 +40,7 @@
 #include "protocol/append_key.hpp"
 #include "protocol/ballot.hpp"
 #include "protocol/ids.hpp"
+#include "protocol/kafka_transaction.hpp"
 
 namespace bellwether {
 
@@ -48,6 +51,8 @@ struct BatchNumber {
   // The number of the first message, which is less than 2^31.
   std::uint32_t first = 0;
   std::uint16_t epoch = 0;
+  // In a transaction, `producer` is the producer's id itself.
+  bool is_transactional = false;
 
   friend bool operator==(const BatchNumber&, const BatchNumber&) = default;
 };
@@ -65,6 +70,8 @@ struct Group {
   // Compaction has copied the group. Then `part` names a generation, `count` counts offsets rather than messages,
   // and `producer` and `sequence` hold the two times below.
   bool is_copy = false;
+  // The group ends the transaction of `number`: it is a control batch in a partition, or an item of an abort list.
+  bool is_marker = false;
   // The first message has this offset in its part. It stays 0 in `messages`, whose offsets follow from the entries before.
   Offset offset = 0;
   BatchNumber number = {};
@@ -98,6 +105,7 @@ struct PassStep {
 struct Batch {
   std::vector<Group> groups;
   std::optional<PassStep> step = {};
+  std::vector<txn::PlacedOperation> operations = {};
   friend bool operator==(const Batch&, const Batch&) = default;
 };
 // This is an entry of compaction before the leader appends it: a batch with a step, and its groups' bytes.

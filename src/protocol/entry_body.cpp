@@ -17,6 +17,8 @@ constexpr std::uint8_t key_flag = 1;
 constexpr std::uint8_t record_batch_flag = 2;
 constexpr std::uint8_t number_flag = 4;
 constexpr std::uint8_t copy_flag = 8;
+constexpr std::uint8_t transactional_flag = 16;
+constexpr std::uint8_t marker_flag = 32;
 // A batch with a step begins with this marker, where others have their number of groups.
 constexpr std::uint32_t pass_step_marker = 0xffff'ffff;
 constexpr unsigned epoch_shift = 32;
@@ -56,6 +58,8 @@ void fields(Io& io, Is<Group> auto& group) {
     low = group.key.low;
   } else if (!Io::reads && group.number.producer != 0) {
     flags |= number_flag;
+    if (group.number.is_transactional) flags |= transactional_flag;
+    if (group.is_marker) flags |= marker_flag;
     high = group.number.producer;
     low = std::uint64_t{group.number.epoch} << epoch_shift | group.number.first;
   }
@@ -74,9 +78,12 @@ void fields(Io& io, Is<Group> auto& group) {
     } else if (naming == key_flag) {
       group.key = {high, low};
       io.require(group.key != no_key);
-    } else if (naming == number_flag) {
-      group.number = {high, static_cast<std::uint32_t>(low), static_cast<std::uint16_t>(low >> epoch_shift)};
-      io.require(group.is_record_batch && high != 0 && (low & ~std::uint64_t{0xffff'7fff'ffff}) == 0);
+    } else if (naming == number_flag || (naming & ~marker_flag) == (number_flag | transactional_flag)) {
+      group.is_marker = (naming & marker_flag) != 0;
+      group.number = {high, static_cast<std::uint32_t>(low), static_cast<std::uint16_t>(low >> epoch_shift),
+                      naming != number_flag};
+      io.require((group.is_record_batch || group.is_marker) && high != 0 &&
+                 (low & ~std::uint64_t{0xffff'7fff'ffff}) == 0);
     } else {
       io.require(false);
     }
@@ -157,6 +164,65 @@ void fields(Io& io, Is<TrimLog> auto& trim) {
   for (auto& first : trim.firsts) io.numbers(first);
 }
 
+void fields(auto& io, Is<txn::SetEpoch> auto& set) {
+  io.text(set.id);
+  io.numbers(set.current.id, set.current.epoch, set.previous.id, set.previous.epoch, set.timeout_ms);
+  io.flag(set.previous_has_committed);
+}
+
+template <typename Io>
+void fields(Io& io, Is<txn::Add> auto& add) {
+  auto count = static_cast<std::uint16_t>(add.partitions.size());
+  io.text(add.id);
+  io.flag(add.is_version_2);
+  io.numbers(add.clock_ms, add.wall_ms, count);
+  if constexpr (Io::reads) add.partitions.resize(count);
+  for (auto& partition : add.partitions) io.numbers(partition);
+}
+
+template <typename Io>
+void fields(Io& io, Is<txn::Stage> auto& stage) {
+  io.numbers(stage.producer);
+  io.long_text(stage.offsets);
+  if constexpr (Io::reads) {
+    const auto commands = command::read(std::as_bytes(std::span(stage.offsets)), 1);
+    io.require(commands && std::holds_alternative<command::SetPlaces>(commands->front()));
+  }
+}
+
+void fields(auto& io, Is<txn::End> auto& end) {
+  io.numbers(end.producer, end.cause);
+  io.options(end.raises_epoch, end.has_offsets);
+  io.require(end.cause <= txn::EndCause::recovery);
+}
+
+void fields(auto& io, Is<txn::Clock> auto& clock) { io.numbers(clock.clock_ms); }
+
+void fields(auto& io, Is<txn::PlacedOperation> auto& placed) {
+  auto kind = static_cast<std::uint8_t>(placed.operation.index());
+  io.numbers(placed.position, kind);
+  io.alternative(kind, placed.operation);
+}
+
+namespace {
+
+bool read_operations(std::span<const std::byte> bytes, Batch& batch) {
+  FieldReader in(bytes);
+  ByteReader io(in);
+  io.list(batch.operations);
+  return !io.has_refused() && in.complete() && !batch.step && !batch.operations.empty() &&
+         std::ranges::is_sorted(batch.operations, {}, &txn::PlacedOperation::position) &&
+         batch.operations.back().position <= batch.groups.size();
+}
+
+}  // namespace
+
+std::string write_operations(const std::vector<txn::PlacedOperation>& operations) {
+  FieldWriter out;
+  ByteWriter(out).list(operations);
+  return out.take();
+}
+
 std::size_t payload_bytes_of(const EntryContent& content) {
   if (const auto* batch = std::get_if<Batch>(&content)) return bytes_of(batch->groups);
   if (const auto* commands = std::get_if<Commands>(&content)) return bytes_of(commands->groups);
@@ -181,7 +247,13 @@ std::optional<EntryContent> read_entry_body(std::uint8_t kind, std::span<const s
   } else {
     io.alternative(kind, content);
   }
-  if (io.has_refused() || in.has_run_over() || in.left() != payload_bytes_of(content)) return std::nullopt;
+  const std::size_t payload_bytes = payload_bytes_of(content);
+  if (io.has_refused() || in.has_run_over() || in.left() < payload_bytes) return std::nullopt;
+  if (in.left() > payload_bytes) {
+    auto* batch = std::get_if<Batch>(&content);
+    if (batch == nullptr || !read_operations(body.last(in.left() - payload_bytes), *batch))
+      return std::nullopt;
+  }
   const auto* commands = std::get_if<Commands>(&content);
   if (commands != nullptr && !has_its_commands(*commands, body.last(in.left()))) return std::nullopt;
   return content;

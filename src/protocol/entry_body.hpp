@@ -39,6 +39,8 @@ std::size_t payload_bytes_of(const EntryContent& content);
 
 // Without the messages or commands, which the caller puts behind it.
 void write_entry_body(FieldWriter& out, const EntryContent& content);
+// Returns the bytes that follow the messages of a batch that has operations.
+std::string write_operations(const std::vector<txn::PlacedOperation>& operations);
 
 // `body` is the whole body, messages or commands included.
 std::optional<EntryContent> read_entry_body(std::uint8_t kind, std::span<const std::byte> body);

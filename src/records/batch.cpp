@@ -11,9 +11,6 @@
 namespace bellwether::records {
 namespace {
 
-constexpr unsigned transactional_bit = 16;
-constexpr unsigned control_bit = 32;
-
 auto corrupt_batch(const std::string& why) { return failure(std::errc::bad_message, why); }
 
 auto wrong_last_offset(std::int64_t count, std::int64_t last) {

@@ -67,8 +67,9 @@ Bytes BatchBuilder::finish(Offset first, const BatchHeader& like) && {
   char* const header = batch_.data();
   std::memcpy(header, fetch_head(first, batch_.size()).data(), fetch_head_bytes);
   header[at::format] = batch_format;
-  const unsigned attributes =
-      static_cast<unsigned>(like.compression) | (like.has_one_time ? one_time_bit : 0);
+  const unsigned attributes = static_cast<unsigned>(like.compression) |
+                              (like.has_one_time ? one_time_bit : 0) |
+                              (like.is_control ? transactional_bit | control_bit : 0);
   store_big_endian<std::uint16_t>(header + at::attributes, static_cast<std::uint16_t>(attributes));
   store_big_endian<std::uint32_t>(header + at::last_offset, offsets_ - 1);
   store_big_endian<std::int64_t>(header + at::base_time, base_time_ms_);

@@ -30,6 +30,7 @@ class BatchBuilder {
   // Returns the batch, with `first` as its base offset. At least one message must have been added. A batch
   // that will be stored needs no offset, because `fetch_head` supplies the offset when the batch is read.
   // The batch takes its compression, its producer's fields and its kind of timestamps from `like`.
+  // It is transactional only if it is a control batch.
   Bytes finish(Offset first = 0, const BatchHeader& like = {}) &&;
 
  private:

@@ -33,6 +33,8 @@ constexpr std::size_t count = 57;
 constexpr std::int8_t batch_format = 2;
 constexpr unsigned compression_bits = 7;
 constexpr unsigned one_time_bit = 8;
+constexpr unsigned transactional_bit = 16;
+constexpr unsigned control_bit = 32;
 // In the smallest message, seven fields take one byte each: the length, the attributes, the timestamp and
 // offset deltas, the key and value lengths, and the header count.
 constexpr std::size_t message_bytes_min = 7;

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <optional>
+#include <string_view>
 
 #include "protocol/append_key.hpp"
 #include "protocol/ids.hpp"
@@ -22,6 +23,9 @@ struct AppendTerms {
   const Destination* to = nullptr;
   // The leader makes a log that is not there, unless its options forbid that (LG5).
   bool may_make_log = true;
+  // A transactional batch of version 2 adds its partition by itself (TX4).
+  bool adds_partition = false;
+  std::string_view transactional_id = {};
 };
 
 }  // namespace bellwether::replication

@@ -9,7 +9,7 @@
 namespace bellwether::replication {
 namespace {
 
-// A queued entry that has no commands is a forced recovery.
+// A queued entry has commands or the offsets of transactions, or is a forced recovery.
 std::optional<Cost> run_entry(state::Store& store, const std::optional<Cost>& limit, Index index,
                               const Entry& entry, state::Store::Outcomes* outcomes) {
   if (const auto* commands = std::get_if<Commands>(&entry.content)) {
@@ -17,6 +17,11 @@ std::optional<Cost> run_entry(state::Store& store, const std::optional<Cost>& li
     if (limit) return store.run_within(*limit, index, *commands, bytes.span(), outcomes);
     store.run(index, *commands, bytes.span(), outcomes);
     return Cost{};
+  }
+  if (const auto* batch = std::get_if<Batch>(&entry.content)) {
+    const auto cost = limit ? store.cost_within(*limit, *batch) : Cost{};
+    if (cost) store.run(*batch, outcomes);
+    return cost;
   }
   const Cost cost = store.history().cost_upto(store.revision());
   if (limit && !cost.is_within(*limit)) return std::nullopt;
@@ -42,7 +47,7 @@ void LargeRun::run() {
 // ---- what happens to the log
 
 void CommandQueue::add(Index index, const EntryPtr& entry) {
-  if (!std::holds_alternative<Commands>(entry->content)) return;
+  if (!state::runs_on_store(entry->content)) return;
   entries_.push_back({index, entry});
   bytes_ += entry->encoded_bytes;
 }
@@ -58,7 +63,7 @@ void CommandQueue::on_decided(Index index, const EntryPtr& entry, bool has_store
     entries_.insert(entries_.begin() + static_cast<std::ptrdiff_t>(decided_), {index, entry});
     bytes_ += entry->encoded_bytes;
     tail_.reset();
-  } else if (!std::holds_alternative<Commands>(entry->content)) {
+  } else if (!state::runs_on_store(entry->content)) {
     return;
   }
   BELLWETHER_ASSERT(decided_ < entries_.size() && entries_[decided_].index == index);

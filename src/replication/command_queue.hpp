@@ -29,7 +29,7 @@ class CommandQueue {
   explicit CommandQueue(state::Store store) : store_(std::move(store)) {}
 
   // ---- what happens to the log
-  // The entry is the log's last one. Entries without commands are passed over.
+  // The entry is the log's last one. Entries that do not run on the store are passed over.
   void add(Index index, const EntryPtr& entry);
   void drop_undecided();
   void on_decided(Index index, const EntryPtr& entry, bool has_store);

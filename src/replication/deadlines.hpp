@@ -36,6 +36,9 @@ class Deadlines {
   void follow(const state::Store& store);
   // Returns true if follow() had more than set_at_once to do, and has to be called again. Nothing may be ended meanwhile.
   bool is_behind() const { return pass_.has_value(); }
+  // A timeout begins by the first of these two readings, and ends by the second, so it is never early.
+  Ticks clock() const { return clock_; }
+  Ticks vouched_clock() const { return vouched_; }
   bool has_due() const { return sessions_.is_due(vouched_) || delays_.is_due(vouched_); }
   void renew(const Session& session);  // its full time, from now on
   // Returns how much of its TTL the session has left. It ends when nothing is left: the grace (SE6) comes first.

@@ -303,10 +303,10 @@ bool Leader::raise_level(RequestId request, std::uint32_t level) {
   }
   core_.refuse(
       request, ErrorCode::version,
-      (level == state::store_level       ? "the store is used once every member runs a release that has it: "
-       : level >= state::retention_level ? "compaction, retention.bytes and a retention of the topic "
-                                           "messages work once every member runs a "
-                                           "release that has them: "
+      (level == state::store_level ? "the store is used once every member runs a release that has it: "
+       : level >= state::retention_level
+           ? "transactions, compaction, retention.bytes and a retention of the topic messages "
+             "work once every member runs a release that has them: "
        : level >= state::configs_level
            ? "topic configs are stored once every member runs a release that has them: "
            : "named logs, readers, Kafka's producers and a store of more than 256 MiB are "
@@ -356,6 +356,7 @@ void Leader::on_time() {
 
 void Leader::end_what_is_over() {
   if (!may_end_sessions()) return;
+  expire_transactions();
   if (!deadlines_.has_due()) return deadlines_.follow(core_.store());
   append_due_ends();
 }

@@ -30,6 +30,7 @@
 #include "replication/read_rounds.hpp"
 #include "replication/replicator.hpp"
 #include "replication/reserve_share.hpp"
+#include "replication/transaction_rules.hpp"
 
 namespace bellwether::replication {
 
@@ -64,6 +65,7 @@ class Leader {
   void append_to(RequestId request, Group group, Bytes messages, AppendTerms terms);
   void change_log(RequestId request, const ChangeLogRequest& change);
   void copy(RequestId request, std::vector<PassEntry> entries);
+  void transact(RequestId request, const txn::Request& call);
   void enable_retention();
   void run(RequestId request, const CommandGroup& group, const Bytes& commands);
   void renew(RequestId request, std::vector<SessionId> sessions, bool only_asks) {
@@ -125,6 +127,15 @@ class Leader {
   bool answer_out_of_turn(RequestId request, const Group& group);
   void answer_once_confirmed(RequestId request, Answer answer);
   void give_verdict(RequestId request, const Verdict& verdict, Ticks since);
+  void refuse_gap(RequestId request);
+
+  TransactionRules transaction_rules() const;
+  bool admit_to_transaction(RequestId request, const Group& group, const AppendTerms& terms);
+  bool take_room_for(const txn::Operation& first);
+  Index append_operations(std::vector<txn::Operation> operations);
+  void append_markers(const txn::End& end);
+  std::optional<txn::Clock> due_clock() const;
+  void expire_transactions();
 
   void try_decide();
   void tell_removed(std::size_t first_decided);
@@ -150,6 +161,8 @@ class Leader {
   // While postponed groups are appended, this is when the first of them came. The time for their answers counts from then (L12).
   std::optional<Ticks> taken_since_;
   Deadlines deadlines_;
+  // The clock of transactions is this value plus the lease clock (TX8).
+  const std::uint64_t inherited_clock_ms_ = core_.log.tail_state().transactions().clock_ms();
   ConfirmedQuestions questions_{core_, deadlines_};
   // The time of some sessions or lock delays is over, and their ends wait for the store at the end of the log.
   bool are_ends_due_ = false;

@@ -29,9 +29,12 @@ void Leader::append_to(RequestId request, Group group, Bytes messages, AppendTer
   group.key = key_in_log(group.key, log->id);
   terms.former_key = key_in_log(terms.former_key, log->id);
   if (*part != messages_part) group.offset = core_.log.tail_state().logs().find(*part)->next;
-  if (group.number.producer != 0)
+  if (group.number.is_transactional) {
+    if (!admit_to_transaction(request, group, terms)) return;
+  } else if (group.number.producer != 0) {
     group.number.producer = producer_after_recoveries(core_.log.tail_state(), group);
-  if (group.number.producer != 0 && answer_out_of_turn(request, group)) return;
+    if (answer_out_of_turn(request, group)) return;
+  }
   const bool is_full = batch_.bytes_with(group.bytes + sizeof(Offset)) > core_.options.batch_bytes_max;
   if (is_full || batch_.count() > entry_messages_max) seal();
   append(request, group, std::move(messages), terms);
@@ -68,14 +71,18 @@ bool Leader::answer_out_of_turn(RequestId request, const Group& group) {
     const AppendDone done{.index = core_.log.last(), .offset = std::nullopt, .count = group.count};
     answer_placed(request, done, {}, core_.now);
   } else if (verdict == gap) {
-    Refused refused;
-    refused.code = ErrorCode::sequence_gap;
-    answer_once_confirmed(request, std::move(refused));
+    refuse_gap(request);
   } else if (verdict == stale_epoch) {
     // The producer itself has raised its epoch, so this holds whatever becomes of the entry that shows it.
     core_.refuse(request, ErrorCode::stale_epoch);
   }
   return verdict != next;
+}
+
+void Leader::refuse_gap(RequestId request) {
+  Refused refused;
+  refused.code = ErrorCode::sequence_gap;
+  answer_once_confirmed(request, std::move(refused));
 }
 
 // A full disk does not keep an operator from deleting messages or shortening a retention (S5, RT12). Removals
@@ -134,6 +141,8 @@ void Leader::copy(RequestId request, std::vector<PassEntry> entries) {
 // A leader that was deposed without knowing may lack logs and batches, and what it has appended may still be undone (KA11).
 void Leader::answer_once_confirmed(RequestId request, Answer answer) {
   if (reads_.doubtful() >= doubtful_appends_max) return core_.refuse(request, ErrorCode::busy);
+  // The response may rest on an operation of the open batch.
+  if (batch_.operation_count() > 0) seal();
   reads_.doubt(
       {.request = request, .since = core_.now, .verdict = Verdict{std::move(answer), core_.log.last()}});
 }

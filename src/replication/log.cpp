@@ -51,6 +51,7 @@ void Log::append_batch(const EntryPtr& entry) {
   const RecordNumber record = journal_.write(AppendRecord{.first = last() + 1, .entries = {entry}});
   remember(entry, record);
   tail_state_.close_batch();
+  commands_.add(last(), entry);
   BELLWETHER_ASSERT(tail_state_.applied() == last());
 }
 

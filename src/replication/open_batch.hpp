@@ -18,7 +18,7 @@ namespace bellwether::replication {
 
 class OpenBatch {
  public:
-  bool is_empty() const { return groups_.empty(); }
+  bool is_empty() const { return groups_.empty() && operations_.empty(); }
   // That the entry would have with one more group of so many bytes: the limit of an entry is checked by it.
   std::size_t bytes_with(std::size_t more) const { return bytes_ + group_header_bytes + more; }
   std::size_t bytes() const { return bytes_; }
@@ -36,16 +36,29 @@ class OpenBatch {
     }
   }
 
+  // `bytes` is at least the encoded size of the operation, and `work` is about the number of its partitions (TX17).
+  void add(txn::Operation operation, std::size_t bytes, std::size_t work) {
+    bytes_ += bytes;
+    transaction_work_ += work;
+    operations_.push_back({static_cast<std::uint32_t>(groups_.size()), std::move(operation)});
+  }
+  std::size_t operation_count() const { return operations_.size(); }
+  std::size_t transaction_work() const { return transaction_work_; }
+
   EntryPtr take(Index index, Ballot ballot, std::uint64_t wall_ms) {
+    transaction_work_ = 0;
     bytes_ = empty_batch_bytes;
     count_ = 0;
     close_copied();
-    return make_entry(index, ballot, wall_ms, Batch{std::exchange(groups_, {})},
+    return make_entry(index, ballot, wall_ms,
+                      Batch{std::exchange(groups_, {}), {}, std::exchange(operations_, {})},
                       std::exchange(messages_, {}));
   }
 
   void discard() {
     groups_.clear();
+    operations_.clear();
+    transaction_work_ = 0;
     messages_.clear();
     copied_.clear();
     bytes_ = empty_batch_bytes;
@@ -63,6 +76,8 @@ class OpenBatch {
   static constexpr std::size_t copied_bytes_max = 16 * 1024;
 
   std::vector<Group> groups_;
+  std::vector<txn::PlacedOperation> operations_;
+  std::size_t transaction_work_ = 0;
   std::vector<Bytes> messages_;
   std::string copied_;
   static constexpr std::size_t empty_batch_bytes =

@@ -53,14 +53,21 @@ struct JoinDone {
   NodeId id = nobody;
 };
 struct AdminDone {};
+
+// Responds to a txn::Request, or refuses a transactional batch.
+struct TransactionDone {
+  txn::Status status = txn::Status::ok;
+  // With `ok` the client goes on as this producer.
+  txn::Producer producer = {};
+};
 struct Refused {
   ErrorCode code = ErrorCode::retry;
   NodeId leader = nobody;            // not_leader
   std::optional<Sequence> expected;  // sequence_gap
   std::string reason;                // refused: why, for a person
 };
-using Answer =
-    std::variant<AppendDone, RunDone, RenewDone, RegisterDone, ReadDone, JoinDone, AdminDone, Refused>;
+using Answer = std::variant<AppendDone, RunDone, RenewDone, RegisterDone, ReadDone, JoinDone, AdminDone,
+                            Refused, TransactionDone>;
 
 struct ClientAnswer {
   RequestId request{};

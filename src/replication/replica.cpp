@@ -141,6 +141,10 @@ void Replica::copy(RequestId request, std::vector<PassEntry> entries) {
   if (impl_->may_serve(request)) impl_->leader->copy(request, std::move(entries));
 }
 
+void Replica::transact(RequestId request, const txn::Request& call) {
+  if (impl_->may_serve(request)) impl_->leader->transact(request, call);
+}
+
 void Replica::run(RequestId request, const CommandGroup& group, const Bytes& commands) {
   if (impl_->may_serve(request)) impl_->leader->run(request, group, commands);
 }

@@ -82,6 +82,9 @@ class Replica {
   // Appends those entries of compaction that fit the tail state (RT15), and answers AdminDone when they are
   // decided. The caller learns from the decided state which ones have fitted.
   void copy(RequestId request, std::vector<PassEntry> entries);
+  // Answers TransactionDone or Refused. A `stage` that the transaction allows answers RunDone with the outcome of its
+  // SetPlaces instead.
+  void transact(RequestId request, const txn::Request& call);
   // Gives sessions their full time again, or only asks how much they have left.
   void renew(RequestId request, std::vector<SessionId> sessions, bool only_asks = false);
   void register_producer(RequestId request, std::string owner = {});

@@ -22,8 +22,16 @@ inline bool fills_disks(const Entry& entry) {
     return std::ranges::any_of(commands->groups,
                                [](const CommandGroup& group) { return group.caller != no_caller; });
   }
-  return std::holds_alternative<Batch>(entry.content) ||
-         std::holds_alternative<RegisterProducer>(entry.content) ||
+  // Transactions have to end even on a full disk (TX15). The leader bounds the other operations that pass here.
+  if (const auto* batch = std::get_if<Batch>(&entry.content)) {
+    const auto extends_a_transaction = [](const txn::PlacedOperation& placed) {
+      return std::holds_alternative<txn::Add>(placed.operation) ||
+             std::holds_alternative<txn::Stage>(placed.operation);
+    };
+    return batch->operations.empty() || !std::ranges::all_of(batch->groups, &Group::is_marker) ||
+           std::ranges::any_of(batch->operations, extends_a_transaction);
+  }
+  return std::holds_alternative<RegisterProducer>(entry.content) ||
          std::holds_alternative<SetLog>(entry.content) || std::holds_alternative<RemoveLog>(entry.content) ||
          std::holds_alternative<TrimLog>(entry.content);
 }

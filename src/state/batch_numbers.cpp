@@ -11,11 +11,16 @@ namespace {
 
 constexpr std::uint32_t known_numbers_max = batch_numbers_end / 2;
 
+// Other producers have an odd hash or a number up to 2^63, so none of them shares a transaction's sequence numbers.
+std::uint64_t table_name_of(const BatchNumber& number) {
+  return number.is_transactional ? std::uint64_t{1} << 63U | number.producer << 1U : number.producer;
+}
+
 }  // namespace
 
 BatchNumbers::Judged BatchNumbers::judge(const BatchNumber& number, PartId part, std::uint32_t count) const {
   using enum Judged::Verdict;
-  const Pair* pair = pairs_.find({number.producer, part});
+  const Pair* pair = pairs_.find({table_name_of(number), part});
   if (pair == nullptr) return {next};
   const PlacedBatch& last = pair->batches[pair->size - 1];
   if (number.epoch < pair->epoch) return {stale_epoch, last};
@@ -33,7 +38,7 @@ BatchNumbers::Judged BatchNumbers::judge(const BatchNumber& number, PartId part,
 // more than ten minutes.
 [[gnu::noinline]] bool BatchNumbers::place(const Group& group, Index index, Offset offset) {
   if (judge(group.number, group.part, group.count).verdict != Judged::Verdict::next) return false;
-  const PairName name{group.number.producer, group.part};
+  const PairName name{table_name_of(group.number), group.part};
   const Pair* known = pairs_.find(name);
   const bool goes_on = known != nullptr && known->epoch == group.number.epoch;
   Pair pair = goes_on ? *known : Pair{.name = name, .epoch = group.number.epoch};
@@ -43,10 +48,21 @@ BatchNumbers::Judged BatchNumbers::judge(const BatchNumber& number, PartId part,
   }
   pair.batches[pair.size++] = {group.number.first, group.count, index, offset};
   pair.known = std::min(pair.known + group.count, known_numbers_max);
+  pair.turn = group.number.is_transactional ? pinned_turn : ++turns_;
+  pairs_.put(pair);
+  if (pairs_.summary().unpinned > pairs_max_) forget_oldest();
+  return true;
+}
+
+void BatchNumbers::unpin(std::uint64_t producer, PartId part, bool forgets) {
+  const PairName name{table_name_of({.producer = producer, .is_transactional = true}), part};
+  if (forgets) return pairs_.erase(name);
+  const Pair* pinned = pairs_.find(name);
+  if (pinned == nullptr) return;
+  Pair pair = *pinned;
   pair.turn = ++turns_;
   pairs_.put(pair);
-  if (pairs_.size() > pairs_max_) forget_oldest();
-  return true;
+  if (pairs_.summary().unpinned > pairs_max_) forget_oldest();
 }
 
 void BatchNumbers::forget_oldest() {
@@ -74,7 +90,7 @@ void BatchNumbers::encode(FieldWriter& out) const {
 bool BatchNumbers::decode(FieldReader& in, Index applied) {
   turns_ = in.take<std::uint64_t>();
   const auto count = in.take<std::uint32_t>();
-  if (count > pairs_max_) return false;
+
   PairName before{0, messages_part};
   for (std::uint32_t i = 0; i < count; ++i) {
     Pair pair;
@@ -84,8 +100,9 @@ bool BatchNumbers::decode(FieldReader& in, Index applied) {
     pair.epoch = in.take<std::uint16_t>();
     pair.known = in.take<std::uint32_t>();
     pair.size = in.take<std::uint8_t>();
-    const bool fits = pair.name.first != 0 && pair.name > before && pair.turn <= turns_ &&
-                      pair.known <= known_numbers_max && pair.size > 0 && pair.size <= batches_remembered;
+    const bool fits = pair.name.first != 0 && pair.name > before &&
+                      (pair.turn <= turns_ || pair.turn == pinned_turn) && pair.known <= known_numbers_max &&
+                      pair.size > 0 && pair.size <= batches_remembered;
     if (!fits) return false;
     for (PlacedBatch& batch : std::span(pair.batches).first(pair.size)) {
       batch.first = in.take<std::uint32_t>();
@@ -97,7 +114,7 @@ bool BatchNumbers::decode(FieldReader& in, Index applied) {
     before = pair.name;
     pairs_.put(pair);
   }
-  return true;
+  return pairs_.summary().unpinned <= pairs_max_;
 }
 
 }  // namespace bellwether::state

@@ -1,10 +1,12 @@
 // state/batch_numbers.hpp: the last record batches of each pair of a Kafka producer and a part, so that a batch that is sent again
 // is stored once (docs/internals/kafka.md, KA6).
 // Bounds:  pairs_max pairs; the pair whose last batch is the oldest goes first. Only the log's order decides, no clock.
+//          The pairs of open transactions are pinned: they stay, and do not count (TX4).
 // Cost:    logarithmic for a batch; a copy costs nothing.
 // Threads: none, no lock.
 #pragma once
 
+#include <algorithm>
 #include <array>
 #include <cstddef>
 #include <cstdint>
@@ -53,6 +55,8 @@ class BatchNumbers {
   Judged judge(const BatchNumber& number, PartId part, std::uint32_t count) const;
   // Returns false, and changes nothing, unless the group's verdict is `next`.
   bool place(const Group& group, Index index, Offset offset);
+  // Ends the pinning of a transactional producer's pair, and forgets the pair if it is of no further use.
+  void unpin(std::uint64_t producer, PartId part, bool forgets);
   std::size_t size() const { return pairs_.size(); }
 
   // state_encoding.hpp has the format. decode() is for an empty table, and returns false for what encode() does not write.
@@ -72,17 +76,19 @@ class BatchNumbers {
     // The oldest batch stands first.
     std::array<PlacedBatch, batches_remembered> batches = {};
   };
+  static constexpr std::uint64_t pinned_turn = ~std::uint64_t{0};
   struct OldestTurn {
-    std::uint64_t turn = ~std::uint64_t{0};
+    std::uint64_t turn = pinned_turn;
+    std::size_t unpinned = 0;
   };
   struct Order {
     using Item = Pair;
     using Key = PairName;
     using Summary = OldestTurn;
     static const Key& key_of(const Pair& pair) { return pair.name; }
-    static Summary summary_of(const Pair& pair) { return {pair.turn}; }
+    static Summary summary_of(const Pair& pair) { return {pair.turn, pair.turn == pinned_turn ? 0U : 1U}; }
     static Summary join(const Summary& left, const Summary& right) {
-      return left.turn < right.turn ? left : right;
+      return {std::min(left.turn, right.turn), left.unpinned + right.unpinned};
     }
   };
 

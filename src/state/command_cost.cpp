@@ -22,6 +22,16 @@ void CommandCost::add_recall(const command::Command& command, Revision earlier) 
   add(command);
 }
 
+// Unlike a committed offset, a staged one is always new.
+void CommandCost::add_staging(const command::SetPlaces& offsets) {
+  new_places_.records += offsets.places.size();
+  count(offsets);
+}
+
+void CommandCost::add_settling(std::uint64_t producer) {
+  sum_.records += 2 * records_per_change * store_.readers().staged_by(producer);
+}
+
 void CommandCost::count(const command::Transaction& transaction) {
   for (const command::Compare& compare : transaction.compares) {
     if (!is_within_limit()) return;

@@ -23,6 +23,8 @@ class CommandCost {
   void add(const command::Command& command);
   // A command that has run already is run again on the keys of an earlier revision, if its outcome tells records (KV5).
   void add_recall(const command::Command& command, Revision earlier);
+  void add_staging(const command::SetPlaces& offsets);
+  void add_settling(std::uint64_t producer);
 
   const Cost& sum() const { return sum_; }
   bool is_within_limit() const { return sum_.is_within(limit_); }

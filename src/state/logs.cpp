@@ -12,7 +12,7 @@ namespace bellwether::state {
 namespace {
 
 // Generations take their ids from the same counter as partitions, and leave the last ones to new topics.
-constexpr std::uint32_t generation_ids_end = 0xff00'0000;
+constexpr std::uint32_t generation_ids_end = txn::abort_list_bit - 0x100'0000;
 
 }  // namespace
 
@@ -38,6 +38,11 @@ const Part* Logs::find(PartId id) const {
   return found == parts_.end() ? nullptr : &found->second;
 }
 
+Part* Logs::find_for_transactions(PartId id) {
+  const auto found = parts_.find(id);
+  return found == parts_.end() ? nullptr : &found->second;
+}
+
 NextOffsets Logs::next_offsets() const {
   NextOffsets offsets;
   offsets.reserve(parts_.size());
@@ -48,8 +53,7 @@ NextOffsets Logs::next_offsets() const {
 
 bool Logs::has_room_for(std::size_t more_logs, std::size_t more_parts) const {
   return by_name_.size() - 1 + more_logs <= limits::logs_max &&
-         parts_.size() + more_parts <= limits::parts_max &&
-         more_parts <= std::numeric_limits<std::uint32_t>::max() - next_part_;
+         parts_.size() + more_parts <= limits::parts_max && next_part_ + more_parts <= txn::abort_list_bit;
 }
 
 bool Logs::set(const SetLog& change, LogId id_if_new, std::uint64_t origin_if_new, std::uint64_t time_ms) {
@@ -118,6 +122,7 @@ const Part* Logs::place(const Group& group, bool counts_bytes) {
     const auto found = parts_.find(group.part);
     if (found == parts_.end() || found->second.next != group.offset) return nullptr;
     part = &found->second;
+    part->uncommitted_tail = group.number.is_transactional ? part->uncommitted_tail + group.count : 0;
   }
   part->next += group.count;
   if (counts_bytes) part->bytes += group.bytes;
@@ -129,6 +134,7 @@ void Logs::pass_over_lost_offsets(bool records_gaps) {
   for (auto& [id, part] : parts_) {
     if (records_gaps) part.gaps.add(part.next, part.next + offsets_passed_over);
     part.next += offsets_passed_over;
+    if (part.uncommitted_tail > 0) part.uncommitted_tail += offsets_passed_over;
   }
   total_ += parts_.size() * offsets_passed_over;
 }
@@ -204,6 +210,29 @@ bool Logs::decode_copies(FieldReader& in) {
     }
   }
   return messages_.first <= messages_.next;
+}
+
+void Logs::encode_transaction_ends(FieldWriter& out) const {
+  for (const auto& [name, log] : by_name_) {
+    if (log.id == messages_log) continue;
+    for (const PartId id : log.parts) {
+      const Part& part = parts_.at(id);
+      out.put_all(part.aborts_end, part.uncommitted_tail);
+    }
+  }
+}
+
+bool Logs::decode_transaction_ends(FieldReader& in) {
+  for (const auto& [name, log] : by_name_) {
+    if (log.id == messages_log) continue;
+    for (const PartId id : log.parts) {
+      Part& part = parts_.at(id);
+      part.aborts_end = in.take<Offset>();
+      part.uncommitted_tail = in.take<Offset>();
+      if (std::max(part.aborts_end, part.uncommitted_tail) > part.next) return false;
+    }
+  }
+  return true;
 }
 
 bool Logs::decode_log(FieldReader& in, const std::string& name) {

@@ -76,6 +76,8 @@ class Logs {
   // Returns the part as it is behind the group, or null if the group does not stand at the end of a part.
   const Part* place(const Group& group, bool counts_bytes);
   void pass_over_lost_offsets(bool records_gaps);
+  // Lets Transactions keep its three fields of a partition. Returns null if the topic was deleted.
+  Part* find_for_transactions(PartId id);
 
   // state_encoding.hpp has the format. Both decode functions are for a table that has only an empty `messages`.
   void encode(FieldWriter& out) const;
@@ -87,6 +89,9 @@ class Logs {
   // These two handle what retention_level adds.
   void encode_copies(FieldWriter& out) const;
   bool decode_copies(FieldReader& in);
+  // These two handle what transactions add.
+  void encode_transaction_ends(FieldWriter& out) const;
+  bool decode_transaction_ends(FieldReader& in);
 
  private:
   bool decode_log(FieldReader& in, const std::string& name);

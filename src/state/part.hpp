@@ -9,6 +9,7 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <optional>
 
 #include "protocol/entry.hpp"
 #include "protocol/ids.hpp"
@@ -60,6 +61,18 @@ struct Part {
   std::uint64_t passed_ms = 0;
   // About this many of `bytes` lie before copied_end().
   std::uint64_t passed_bytes = 0;
+
+  // The oldest open transaction has its first record at this offset.
+  std::optional<Offset> held_from = {};
+  // The last abort marker ends at this offset, and so does the abort list (TX11). It is 0 without any.
+  Offset aborts_end = 0;
+  // So many offsets at the end hold only markers and the records of open or aborted transactions.
+  Offset uncommitted_tail = 0;
+
+  // Returns the last stable offset, at which committed reads end (TX9).
+  Offset stable() const { return std::max(first, held_from.value_or(next)); }
+  // Returns the end of the last record that is committed or in no transaction. Lag counts up to here (TX12).
+  Offset committed_end() const { return next - uncommitted_tail; }
 
   // From this offset on, the batches are those that the producers sent.
   Offset copied_end() const { return std::max(new_copy.end, old_copy.end); }

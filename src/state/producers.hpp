@@ -27,12 +27,21 @@ class FieldWriter;
 
 namespace bellwether::state {
 
+// These are the bounds of TX13 (docs/internals/transactions.md). The simulator lowers them.
+struct TransactionLimits {
+  std::size_t open_max = 10'000;
+  std::size_t open_partitions_max = 100'000;
+  std::size_t ids_of_a_kind_max = 50'000;
+  std::uint16_t epoch_max = 32'766;
+};
+
 struct ProducerLimits {  // of all that is remembered of appends
   std::size_t producers_max = 10'000;
   std::size_t groups_per_producer_max = 1'024;
   std::size_t groups_max = 262'144;
   std::size_t keys_max = 65'536;   // keys.hpp
   std::size_t pairs_max = 65'536;  // batch_numbers.hpp
+  TransactionLimits transactions = {};
 };
 
 struct PlacedGroup {

@@ -9,20 +9,35 @@ namespace {
 
 Readers::Failure refused_for(FailedOperation::Why why) { return FailedOperation{.why = why}; }
 
+Place stored_place_of(const command::Place& place) {
+  return {place.part, place.next,
+          place.text.empty() ? nullptr : std::make_shared<const std::string>(place.text)};
+}
+
 }  // namespace
 
 std::uint64_t Reader::bytes() const {
   const std::uint64_t agreed = agreement_ ? agreement_->kind.size() + agreement_->terms.size() : 0;
-  return name_.size() + places_.summary().text_bytes + agreed;
+  return name_.size() + places_.summary().text_bytes + staged_.summary().text_bytes + agreed;
+}
+
+std::vector<PartId> Reader::staged_partitions() const {
+  std::vector<PartId> partitions;
+  staged_.visit({}, [&](const StagedOrder::Item& staged) {
+    partitions.push_back(staged.place.part);
+    return true;
+  });
+  std::ranges::sort(partitions);
+  return partitions;
 }
 
 Readers::Order::Summary Readers::Order::summary_of(const Item& reader) {
   const bool has_members = reader->members() > 0;
-  return {.places = reader->place_count(),
+  return {.places = reader->place_count() + reader->staged_count(),
           .bytes = reader->bytes(),
           .last_change = reader->changed_,
           .has_members = has_members,
-          .first_to_go = has_members ? nullptr : reader.get()};
+          .first_to_go = has_members || reader->staged_count() > 0 ? nullptr : reader.get()};
 }
 
 // Tools make a group with a random name for each look at a log. Readers without places go first, so that these groups do not
@@ -71,7 +86,7 @@ Readers::Failure Readers::admit(Reader& reader, const command::ReaderTerms& term
 Readers::Failure Readers::store(Reader reader) {
   reader.changed_ = tree_.summary().last_change + 1;
   const auto stored = std::make_shared<const Reader>(std::move(reader));
-  if (has_room_for(1, stored->place_count(), stored->bytes())) {
+  if (has_room_for(1, stored->place_count() + stored->staged_count(), stored->bytes())) {
     tree_.put(stored);
     return std::nullopt;
   }
@@ -90,7 +105,8 @@ Readers::Failure Readers::store(Reader reader) {
 
 // A group stays without places, because its clients go on from its generation.
 void Readers::store_shrunk(Reader reader) {
-  if (reader.place_count() == 0 && !reader.agreement_) return tree_.erase(reader.name());
+  if (reader.place_count() + reader.staged_count() == 0 && !reader.agreement_)
+    return tree_.erase(reader.name());
   tree_.put(std::make_shared<const Reader>(std::move(reader)));
 }
 
@@ -103,10 +119,53 @@ Readers::Failure Readers::run(const command::SetPlaces& command) {
     const Place* old = reader.find(place.part);
     if (old != nullptr && place.next < old->next && !command.back)
       return FailedOperation{.operation = i, .why = FailedOperation::Why::behind, .modified = old->next};
-    auto text = place.text.empty() ? nullptr : std::make_shared<const std::string>(place.text);
-    reader.places_.put({place.part, place.next, std::move(text)});
+    reader.places_.put(stored_place_of(place));
   }
   return store(std::move(reader));
+}
+
+Readers::Failure Readers::stage(std::uint64_t producer, const command::SetPlaces& command) {
+  Reader reader = copy_of(command.reader);
+  const command::ReaderTerms terms{command.terms.generation.value_or(reader.generation()),
+                                   command.terms.epoch};
+  if (auto failure = admit(reader, terms)) return failure;
+  if (command.places.empty()) return std::nullopt;
+  const std::size_t staged_before = reader.staged_count();
+  for (const command::Place& place : command.places) reader.staged_.put({producer, stored_place_of(place)});
+  const std::size_t more = reader.staged_count() - staged_before;
+  if (auto failure = store(std::move(reader))) return failure;
+  count_staged(producer, command.reader, more);
+  return std::nullopt;
+}
+
+void Readers::count_staged(std::uint64_t producer, std::string_view group, std::uint64_t more) {
+  const auto* known = stagings_.find({producer, group});
+  stagings_.put({producer, std::string(group), more + (known == nullptr ? 0 : known->offsets)});
+}
+
+std::uint64_t Readers::staged_by(std::uint64_t producer) const {
+  const StagingOrder::Key first{producer, {}};
+  const StagingOrder::Key end{producer + 1, {}};
+  return stagings_.summary({&first, &end});
+}
+
+// Both walks are over copies, because they change the trees.
+void Readers::settle(std::uint64_t producer, bool commits) {
+  const StagingOrder::Key first_group{producer, {}};
+  const Reader::StagedOrder::Key first_offset{producer, {}};
+  Tree(stagings_).visit({.first = &first_group}, [&](const StagingOrder::Item& staging) {
+    if (staging.producer != producer) return false;
+    Reader reader = copy_of(staging.group);
+    Tree(reader.staged_).visit({.first = &first_offset}, [&](const Reader::StagedOrder::Item& staged) {
+      if (staged.producer != producer) return false;
+      if (commits) reader.places_.put(staged.place);
+      reader.staged_.erase({producer, staged.place.part});
+      return true;
+    });
+    store_shrunk(std::move(reader));
+    stagings_.erase({producer, staging.group});
+    return true;
+  });
 }
 
 Readers::Failure Readers::run(const command::RemovePlaces& command) {
@@ -121,7 +180,8 @@ Readers::Failure Readers::run(const command::RemovePlaces& command) {
 Readers::Failure Readers::run(const command::RemoveReader& command) {
   const Reader* reader = find(command.reader);
   if (reader == nullptr) return refused_for(FailedOperation::Why::reader_absent);
-  if (reader->members() > 0) return refused_for(FailedOperation::Why::has_members);
+  if (reader->members() > 0 || reader->staged_count() > 0)
+    return refused_for(FailedOperation::Why::has_members);
   tree_.erase(command.reader);
   return std::nullopt;
 }

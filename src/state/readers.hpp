@@ -11,6 +11,8 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
+#include <vector>
 
 #include "protocol/command.hpp"
 #include "protocol/ids.hpp"
@@ -58,6 +60,9 @@ class Reader {
   // Returns null if the reader has no place in the part.
   const Place* find(PartId part) const { return places_.find(part); }
   std::size_t place_count() const { return places_.size(); }
+  // Returns how many offsets open transactions have staged, and for which partitions, ascending (TX7).
+  std::size_t staged_count() const { return staged_.size(); }
+  std::vector<PartId> staged_partitions() const;
   // Returns what the name, the texts and the agreement count for the limit.
   std::uint64_t bytes() const;
   // Calls `visit` with each place, in the order of the parts' ids.
@@ -87,6 +92,16 @@ class Reader {
     }
   };
 
+  struct StagedOrder : Order {
+    struct Item {
+      std::uint64_t producer = 0;
+      Place place;
+    };
+    using Key = std::pair<std::uint64_t, PartId>;
+    static Key key_of(const Item& staged) { return {staged.producer, staged.place.part}; }
+    static Summary summary_of(const Item& staged) { return Order::summary_of(staged.place); }
+  };
+
   std::string name_;
   // The reader that was changed last has the greatest number.
   std::uint64_t changed_ = 0;
@@ -94,6 +109,7 @@ class Reader {
   std::uint32_t epoch_ = 0;
   std::shared_ptr<const Agreement> agreement_;
   Tree<Order> places_;
+  Tree<StagedOrder> staged_;
 };
 
 struct ReaderLimits {
@@ -115,6 +131,12 @@ class Readers {
   Failure run(const command::RemoveReader& command);
   Failure run(const command::SetAgreement& command);
   Failure run(const command::ForgetParts& command);
+  // Keeps the offsets beside the committed ones until the producer's transaction ends (TX7). Without a generation
+  // this works even if the group has members.
+  Failure stage(std::uint64_t producer, const command::SetPlaces& command);
+  // Commits or drops all offsets that the producer has staged. They count for the limits already, so this cannot fail.
+  void settle(std::uint64_t producer, bool commits);
+  std::uint64_t staged_by(std::uint64_t producer) const;
 
   // Returns null if there is no such reader. The pointer is good for as long as this copy does not change.
   const Reader* find(std::string_view name) const;
@@ -158,7 +180,7 @@ class Readers {
       std::uint64_t bytes = 0;
       std::uint64_t last_change = 0;
       bool has_members = false;
-      // The reader without members that is forgotten first, or null.
+      // The reader without members and staged offsets that is forgotten first, or null.
       const Reader* first_to_go = nullptr;
     };
     static Key key_of(const Item& reader) { return reader->name(); }
@@ -166,6 +188,22 @@ class Readers {
     static Summary join(const Summary& left, const Summary& right);
   };
 
+  // Says how many offsets a producer has staged in a group.
+  struct StagingOrder {
+    struct Item {
+      std::uint64_t producer = 0;
+      std::string group;
+      std::uint64_t offsets = 0;
+    };
+    using Key = std::pair<std::uint64_t, std::string_view>;
+    using Summary = std::uint64_t;
+    static Key key_of(const Item& staging) { return {staging.producer, staging.group}; }
+    static Summary summary_of(const Item& staging) { return staging.offsets; }
+    static Summary join(Summary left, Summary right) { return left + right; }
+  };
+
+  void count_staged(std::uint64_t producer, std::string_view group, std::uint64_t more);
+  bool decode_staged(FieldReader& in, Reader& reader);
   Reader copy_of(std::string_view name) const;
   static Failure admit(Reader& reader, const command::ReaderTerms& terms);
   Failure store(Reader reader);
@@ -173,6 +211,7 @@ class Readers {
 
   ReaderLimits limits_;
   Tree<Order> tree_;
+  Tree<StagingOrder> stagings_;
 };
 
 }  // namespace bellwether::state

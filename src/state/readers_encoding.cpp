@@ -2,9 +2,11 @@
 // bytes, so that older releases read it.
 //
 //   u32 count, not 0, then each reader, ascending by name:
-//     text name, u64 number of its last change, u32 epoch of its coordinator, u8 1 if it has an agreement,
+//     text name, u64 number of its last change, u32 epoch of its coordinator, u8 flags (1: it has an agreement,
+//     2: staged offsets),
 //     [u32 generation, u32 members, text kind, u32 length and terms,]
 //     u32 places, then each, ascending by part: u32 part, u64 next offset, text
+//     [u32 staged offsets, not 0, then each, ascending by producer and part: u64 producer, and the fields of a place]
 #include <utility>
 #include <vector>
 
@@ -13,6 +15,9 @@
 
 namespace bellwether::state {
 namespace {
+
+constexpr unsigned agreement_flag = 1;
+constexpr unsigned staged_flag = 2;
 
 std::shared_ptr<const Agreement> read_agreement(FieldReader& in) {
   Agreement agreement;
@@ -23,18 +28,27 @@ std::shared_ptr<const Agreement> read_agreement(FieldReader& in) {
   return std::make_shared<const Agreement>(std::move(agreement));
 }
 
+void write_place(FieldWriter& out, const Place& place) {
+  out.put_all(number(place.part), place.next);
+  out.put(place.text());
+}
+
+std::optional<Place> read_place(FieldReader& in) {
+  Place place;
+  place.part = PartId{in.take<std::uint32_t>()};
+  place.next = in.take<std::uint64_t>();
+  if (std::string text = in.take_text(); !text.empty())
+    place.shared_text = std::make_shared<const std::string>(std::move(text));
+  if (place.text().size() > command::place_text_bytes_max || in.has_run_over()) return std::nullopt;
+  return place;
+}
+
 std::optional<std::vector<Place>> read_places(FieldReader& in) {
   std::vector<Place> places;
   for (auto left = in.take<std::uint32_t>(); left > 0; --left) {
-    Place place;
-    place.part = PartId{in.take<std::uint32_t>()};
-    place.next = in.take<std::uint64_t>();
-    if (std::string text = in.take_text(); !text.empty())
-      place.shared_text = std::make_shared<const std::string>(std::move(text));
-    const bool follows = places.empty() || places.back().part < place.part;
-    if (!follows || place.text().size() > command::place_text_bytes_max || in.has_run_over())
-      return std::nullopt;
-    places.push_back(std::move(place));
+    auto place = read_place(in);
+    if (!place || (!places.empty() && places.back().part >= place->part)) return std::nullopt;
+    places.push_back(*std::move(place));
   }
   return places;
 }
@@ -46,18 +60,36 @@ void Readers::encode(FieldWriter& out) const {
   out.put(static_cast<std::uint32_t>(size()));
   visit([&](const Reader& reader) {
     out.put(std::string_view(reader.name_));
-    out.put_all(reader.changed_, reader.epoch_, static_cast<std::uint8_t>(reader.agreement_ != nullptr));
+    const unsigned flags =
+        (reader.agreement_ ? agreement_flag : 0) | (reader.staged_count() > 0 ? staged_flag : 0);
+    out.put_all(reader.changed_, reader.epoch_, static_cast<std::uint8_t>(flags));
     if (const auto& agreement = reader.agreement_) {
       out.put_all(agreement->generation, agreement->members);
       out.put(std::string_view(agreement->kind));
       out.put_long(agreement->terms);
     }
     out.put(static_cast<std::uint32_t>(reader.place_count()));
-    reader.visit_places([&](const Place& place) {
-      out.put_all(static_cast<std::uint32_t>(place.part), place.next);
-      out.put(place.text());
+    reader.visit_places([&](const Place& place) { write_place(out, place); });
+    if (reader.staged_count() > 0) out.put(static_cast<std::uint32_t>(reader.staged_count()));
+    reader.staged_.visit({}, [&](const Reader::StagedOrder::Item& staged) {
+      out.put(staged.producer);
+      write_place(out, staged.place);
+      return true;
     });
   });
+}
+
+bool Readers::decode_staged(FieldReader& in, Reader& reader) {
+  Reader::StagedOrder::Key before{};
+  for (auto left = in.take<std::uint32_t>(); left > 0; --left) {
+    const auto producer = in.take<std::uint64_t>();
+    auto place = read_place(in);
+    if (!place || std::pair(producer, place->part) <= before) return false;
+    before = {producer, place->part};
+    reader.staged_.put({producer, *std::move(place)});
+    count_staged(producer, reader.name_, 1);
+  }
+  return reader.staged_count() > 0;
 }
 
 bool Readers::decode(FieldReader& in) {
@@ -69,11 +101,14 @@ bool Readers::decode(FieldReader& in) {
     Reader reader(in.take_text());
     reader.changed_ = in.take<std::uint64_t>();
     reader.epoch_ = in.take<std::uint32_t>();
-    const auto has_agreement = in.take<std::uint8_t>();
-    if (has_agreement == 1) reader.agreement_ = read_agreement(in);
+    const auto flags = in.take<std::uint8_t>();
+    if ((flags & agreement_flag) != 0) reader.agreement_ = read_agreement(in);
     const auto places = read_places(in);
     const bool follows = readers.empty() || readers.back()->name_ < reader.name_;
-    if (!places || !follows || has_agreement > 1 || !command::is_reader_name(reader.name_)) return false;
+    if (!places || !follows || flags > (agreement_flag | staged_flag) ||
+        !command::is_reader_name(reader.name_))
+      return false;
+    if ((flags & staged_flag) != 0 && !decode_staged(in, reader)) return false;
     reader.places_ = Tree<Reader::Order>::of(*places);
     readers.push_back(std::make_shared<const Reader>(std::move(reader)));
   }

@@ -21,6 +21,7 @@ constexpr std::uint32_t owners_flag = 8;
 constexpr std::uint32_t logs_flag = 16;
 constexpr std::uint32_t configs_flag = 32;
 constexpr std::uint32_t retention_flag = 64;
+constexpr std::uint32_t transactions_flag = 128;
 constexpr std::uint8_t votes_flag = 1;
 constexpr std::uint8_t stays_learner_flag = 2;
 
@@ -159,13 +160,14 @@ void Tables::encode_front(FieldWriter& out) const {
   out.put((former_.empty() ? 0 : recovered_flag) | (keys_.size() == 0 ? 0 : keys_flag) |
           (has_store() ? store_flag : 0) | (producers_.has_owners() ? owners_flag : 0) |
           (has_logs() ? logs_flag : 0) | (has_configs() ? configs_flag : 0) |
-          (has_retention() ? retention_flag : 0));
+          (has_retention() ? retention_flag : 0) | (transactions_.was_ever_used() ? transactions_flag : 0));
   out.put(applied_);
   out.put(next_offset());
   out.put(epoch_);
   out.put(std::string_view(cluster_));
   if (!has_logs()) return;
   logs_.encode(out);
+  if (transactions_.was_ever_used()) logs_.encode_transaction_ends(out);
   out.put(leaderships_);
 }
 
@@ -187,17 +189,20 @@ void Tables::encode_back(FieldWriter& out) const {
 bool Tables::decode(FieldReader& in) {
   const auto flags = in.take<std::uint32_t>();
   if ((flags & ~(recovered_flag | keys_flag | store_flag | owners_flag | logs_flag | configs_flag |
-                 retention_flag)) != 0)
+                 retention_flag | transactions_flag)) != 0)
     return false;
   applied_ = in.take<std::uint64_t>();
   logs_.decode_messages(in.take<std::uint64_t>());
   epoch_ = in.take<std::uint64_t>();
   cluster_ = in.take_text();
   const bool with_logs = (flags & logs_flag) != 0;
+  const bool with_transactions = (flags & transactions_flag) != 0;
+  if (with_transactions && (flags & retention_flag) == 0) return false;
   if (with_logs) {
-    if (!logs_.decode(in)) return false;
+    if (!logs_.decode(in) || (with_transactions && !logs_.decode_transaction_ends(in))) return false;
     leaderships_ = in.take<std::uint64_t>();
     if (!batch_numbers_.decode(in, applied_)) return false;
+    if (with_transactions && !transactions_.decode(in, logs_)) return false;
   }
   if ((flags & recovered_flag) != 0 && !decode_former(in)) return false;
   const bool has_members = members_.decode(in) && members_.changed_at() <= applied_;
@@ -234,6 +239,7 @@ std::string encode_tables(const Tables& tables) {
   FieldWriter out;
   tables.encode_front(out);
   if (tables.has_logs()) tables.batch_numbers().encode(out);
+  if (tables.transactions().was_ever_used()) tables.transactions().encode(out);
   tables.encode_back(out);
   return out.take();
 }
@@ -244,9 +250,12 @@ BegunTables begin_encoding_tables(const Tables& tables) {
   FieldWriter back;
   tables.encode_front(front);
   tables.encode_back(back);
-  return {.front = front.take(), .encode_rest = [numbers = tables.batch_numbers(), back = back.take()] {
+  return {.front = front.take(),
+          .encode_rest = [numbers = tables.batch_numbers(), transactions = tables.transactions(),
+                          back = back.take()] {
             FieldWriter out;
             numbers.encode(out);
+            if (transactions.was_ever_used()) transactions.encode(out);
             return out.take() + back;
           }};
 }

@@ -3,13 +3,16 @@
 //
 // Format, version 1, little-endian; a text is a u16 length and its bytes:
 //   u32 version, u32 flags (1: it was recovered, 2: it has keys, 4: it has a store, 8: producers have
-//              owners, 16: it has level 3, 32: level 4, 64: level 5), u64 applied, u64 next offset, u64 epoch, text cluster
+//              owners, 16: it has level 3, 32: level 4, 64: level 5, 128: it has had transactions),
+//              u64 applied, u64 next offset, u64 epoch, text cluster
 //   logs, only with flag 16: u64 offsets used by all parts, u64 bytes of `messages`, u32 next id of a part,
 //              u32 count of the logs beside `messages`, then each, ascending by name:
 //                text name, u64 id, u64 retain_ms, u32 parts, then each: u32 id, u64 first offset, u64 next offset, u64 bytes
+//              only with flag 128, for each part in that order: u64 aborts_end, u64 uncommitted_tail (part.hpp)
 //              u64 leaderships, u64 numbered batches so far, u32 count of pairs, then each, ascending:
 //                u64 producer, u32 part, u64 turn, u16 epoch, u32 known, u8 batches, then each: u32 first, u32 count, u64 index, u64 offset
-//              With that flag each group of a producer and each key below ends with: u32 part, u64 elsewhere
+//              only with flag 128: the transactions, as kafka_transactions_encoding.cpp has them
+//              With flag 16 each group of a producer and each key below ends with: u32 part, u64 elsewhere
 //   former clusters, only with that flag: u32 count, not 0, then each, the newest last: text cluster
 //   members:   u64 next id, u64 index of the last change, u32 count, then each, ascending by id:
 //              u64 id, u8 flags (1 votes, 2 stays a learner), u32 priority, text token, text address
@@ -56,7 +59,8 @@ namespace bellwether::state {
 std::string encode(const State& state);
 // The same without the store, which stands behind it if the state has one (store_encoding.hpp).
 std::string encode_tables(const Tables& tables);
-// The batch numbers may have 9 MiB, and their copy costs nothing. So the I/O thread leaves them to another thread (CA1).
+// The batch numbers and the transactions may have many megabytes, and their copy costs nothing.
+// So the I/O thread leaves them to another thread (CA1).
 struct BegunTables {
   std::string front;
   // Returns the bytes of encode_tables() that stand behind `front`, on any thread. It is null if there are none.

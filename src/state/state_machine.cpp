@@ -18,6 +18,8 @@ bool State::follow(Index index, const Entry& entry) {
 void State::run(Index index, const Entry& entry, Store::Outcomes* outcomes) {
   if (const auto* commands = std::get_if<Commands>(&entry.content)) {
     store_.run(index, *commands, commands_of(entry).span(), outcomes);
+  } else if (runs_on_store(entry.content)) {
+    store_.run(std::get<Batch>(entry.content), outcomes);
   } else if (std::holds_alternative<ResetCluster>(entry.content) && has_store()) {
     store_.pass_over_lost_revisions();
   }

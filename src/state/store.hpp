@@ -27,6 +27,9 @@ namespace bellwether::state {
 
 class CommandCost;
 
+// Returns true if the entry has commands, or stages or settles the offsets of a transaction.
+bool runs_on_store(const EntryContent& content);
+
 class Store {
  public:
   using Outcomes = std::vector<std::vector<Outcome>>;  // of each group, of each of its commands
@@ -38,6 +41,11 @@ class Store {
   // Does the same, and returns how much work it was. Returns nullopt, and changes nothing, if it would be more than `limit`.
   std::optional<Cost> run_within(const Cost& limit, Index index, const Commands& commands,
                                  std::span<const std::byte> bytes, Outcomes* outcomes = nullptr);
+  // Stages and settles the offsets of the batch's transactions (TX7). In the outcomes each operation counts as a
+  // group, and only a txn::Stage has a command.
+  void run(const Batch& batch, Outcomes* outcomes = nullptr);
+  // Returns how much work that is, or nullopt if it is more than `limit`.
+  std::optional<Cost> cost_within(const Cost& limit, const Batch& batch) const;
   // KV13: clients may have seen changes that a forced recovery has lost. No revision of theirs is used again.
   void pass_over_lost_revisions();
 

@@ -29,6 +29,7 @@ bool Tables::follow(Index index, const Entry& entry) {
   if (const auto* batch = std::get_if<Batch>(&entry.content)) {
     // The loop has place() inlined, which saves a call for each group.
     const auto place_all = [&]() __attribute__((flatten)) {
+      if (!batch->operations.empty()) return place_with_operations(*batch);
       return std::ranges::all_of(batch->groups, [this](const Group& group) { return place(group); });
     };
     if (!(batch->step ? has_retention() && logs_.copy(*batch) : place_all())) return false;
@@ -83,9 +84,31 @@ Offset Tables::place_group(const Group& group) {
   return offset;
 }
 
+void Tables::place_operation(const txn::Operation& operation) {
+  const bool is_placed = place(operation);
+  BELLWETHER_ASSERT(is_placed);
+}
+
+bool Tables::place(const txn::Operation& operation) {
+  return level_ >= transactions_level &&
+         transactions_.apply(operation, {applied_ + 1, logs_, batch_numbers_});
+}
+
+[[gnu::noinline]] bool Tables::place_with_operations(const Batch& batch) {
+  auto next = batch.operations.begin();
+  for (std::size_t position = 0;; ++position) {
+    for (; next != batch.operations.end() && next->position == position; ++next) {
+      if (!place(next->operation)) return false;
+    }
+    if (position == batch.groups.size()) return true;
+    if (!place(batch.groups[position])) return false;
+  }
+}
+
 // Every group comes through here twice at each member, and the calls would cost as much as the work.
 [[gnu::flatten]] bool Tables::place(const Group& group) {
   if (group.is_copy || (group.is_record_batch && !has_logs())) return false;
+  if (group.number.is_transactional) return transactions_.place(group, {applied_ + 1, logs_, batch_numbers_});
   const Part* part = logs_.place(group, has_logs());
   if (part == nullptr) return false;
   const Index index = applied_ + 1;

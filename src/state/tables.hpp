@@ -11,6 +11,7 @@
 #include "protocol/entry.hpp"
 #include "protocol/ids.hpp"
 #include "state/batch_numbers.hpp"
+#include "state/kafka_transactions.hpp"
 #include "state/keys.hpp"
 #include "state/logs.hpp"
 #include "state/members.hpp"
@@ -31,6 +32,8 @@ constexpr std::uint32_t logs_level = 3;
 constexpr std::uint32_t configs_level = 4;
 // At this level members keep an archive, and topics may be compacted (docs/internals/retention.md).
 constexpr std::uint32_t retention_level = 5;
+// The same level allows Kafka's transactions (docs/internals/transactions.md).
+constexpr std::uint32_t transactions_level = retention_level;
 // This release understands all levels up to this one.
 constexpr std::uint32_t newest_level = retention_level;
 
@@ -42,7 +45,10 @@ class Tables {
  public:
   Tables() = default;
   explicit Tables(ProducerLimits limits)
-      : producers_(limits), keys_(limits.keys_max), batch_numbers_(limits.pairs_max) {}
+      : producers_(limits),
+        keys_(limits.keys_max),
+        batch_numbers_(limits.pairs_max),
+        transactions_(limits.transactions) {}
 
   void apply(Index index, const Entry& entry);  // index == applied() + 1
   // Returns false if the entry belongs to another history: it has a group of an unknown producer, say, or a key that is known
@@ -51,12 +57,14 @@ class Tables {
 
   // For the batch that is being put together: its groups count before their entry, applied() + 1, exists.
   Offset place_group(const Group& group);  // the offset of its first message
-  void close_batch() { ++applied_; }       // the entry exists now
+  void place_operation(const txn::Operation& operation);
+  void close_batch() { ++applied_; }  // the entry exists now
 
   Index applied() const { return applied_; }
   Offset next_offset() const { return logs_.messages().next; }
   const Logs& logs() const { return logs_; }
   const BatchNumbers& batch_numbers() const { return batch_numbers_; }
+  const Transactions& transactions() const { return transactions_; }
   // Counts the leaders since the log has logs_level, and 1,000 more for each forced recovery (docs/internals/kafka.md, KA2).
   std::uint64_t leaderships() const { return leaderships_; }
   const Members& members() const { return members_; }
@@ -75,13 +83,15 @@ class Tables {
   const std::vector<std::string>& former() const { return former_; }
 
   // state_encoding.hpp; decode() into empty ones, false: not as it is written.
-  // The batch numbers stand between the front and the back, if the tables have logs.
+  // The batch numbers and the transactions stand between the front and the back, if the tables have logs.
   void encode_front(FieldWriter& out) const;
   void encode_back(FieldWriter& out) const;
   bool decode(FieldReader& in);
 
  private:
   bool place(const Group& group);
+  bool place(const txn::Operation& operation);
+  bool place_with_operations(const Batch& batch);
   bool follow_logs(Index index, const Entry& entry);
   void reset(const ResetCluster& reset);
   bool decode_former(FieldReader& in);
@@ -97,6 +107,7 @@ class Tables {
   Producers producers_;
   Keys keys_{ProducerLimits{}.keys_max};
   BatchNumbers batch_numbers_{ProducerLimits{}.pairs_max};
+  Transactions transactions_;
   std::uint32_t level_ = 1;
 };
 

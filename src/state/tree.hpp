@@ -67,6 +67,11 @@ class Tree {
   bool visit(Range range, const IsWanted& is_wanted, const Visit& visit) const {
     return visit_in(root_, range, is_wanted, visit);
   }
+  template <typename Visit>
+  bool visit(Range range, const Visit& visit) const {
+    const auto all = [](const Summary&) { return true; };
+    return visit_in(root_, range, all, visit);
+  }
 
   // Puts what `change` returns in the place of each item of the range, in their order. The key has to stay.
   template <typename IsWanted, typename Change>

@@ -17,7 +17,7 @@ MAY_INCLUDE = {
     "election": {"base", "protocol"},
     "state": {"base", "protocol"},
     "compaction": {"base", "protocol", "records", "state"},
-    "replication": {"base", "protocol", "election", "state"},
+    "replication": {"base", "protocol", "records", "election", "state"},
     "storage": {"base", "protocol", "state", "replication"},
     "backup": {"base", "protocol", "state", "replication", "storage"},
     "transport": {"base", "access", "protocol", "codec"},

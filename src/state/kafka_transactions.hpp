@@ -1,0 +1,182 @@
+// state/kafka_transactions.hpp: the transactional ids, the open transactions and their partitions
+// (docs/internals/transactions.md). The store has their staged offsets (readers.hpp).
+// Bounds:  TransactionLimits.
+// Threads: none, no lock. A copy costs nothing, and may go to another thread. A pointer into the table is good
+//          until the next change.
+#pragma once
+
+#include <algorithm>
+#include <array>
+#include <cstdint>
+#include <functional>
+#include <limits>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "protocol/entry.hpp"
+#include "state/batch_numbers.hpp"
+#include "state/logs.hpp"
+#include "state/producers.hpp"
+#include "state/tree.hpp"
+
+namespace bellwether::state {
+
+struct TransactionalId {
+  enum class LastEnd : std::uint8_t { none, commit, abort };
+
+  std::string name;
+  txn::Producer current = {};
+  // This producer may repeat the request that has raised the epoch (TX3, TX5).
+  txn::Producer previous = {};
+  bool previous_has_committed = false;
+  std::uint32_t timeout_ms = 0;
+  bool is_open = false;
+  // These three fields begin anew with each epoch. The entries are 0 until then (TX6).
+  LastEnd last_end = LastEnd::none;
+  Index ended_at = 0;
+  Index staged_at = 0;
+  // The count of ended transactions stops at 2, which tells the two kinds of ids apart (TX13).
+  std::uint8_t ends = 0;
+  // The id that was changed last has the greatest turn.
+  std::uint64_t turn = 0;
+};
+
+struct OpenTransaction {
+  std::string id;
+  txn::Producer producer = {};
+  Index opened_at = 0;
+  // The transaction times out when Transactions::clock_ms() reaches the deadline. The wall clock is only shown.
+  std::uint64_t deadline_ms = 0;
+  std::uint64_t opened_wall_ms = 0;
+  bool is_version_2 = false;
+  bool has_offsets = false;
+};
+
+// A partition of an open transaction. Its topic may have been deleted since it was added.
+struct AddedPartition {
+  std::uint64_t producer = 0;
+  PartId partition{};
+  // The transaction's records lie within [first, end).
+  Offset first = 0;
+  Offset end = 0;
+
+  bool has_records() const { return end > 0; }
+};
+
+class Transactions {
+ public:
+  // An operation changes these other tables, too. `index` is that of its entry.
+  struct Scope {
+    Index index;
+    Logs& logs;
+    BatchNumbers& numbers;
+  };
+
+  explicit Transactions(const TransactionLimits& limits = {}) : limits_(limits) {}
+
+  // These two functions return false for what no leader would have appended here.
+  bool apply(const txn::Operation& operation, const Scope& scope);
+  // Places a transactional batch, a marker or an item of an abort list.
+  bool place(const Group& group, const Scope& scope);
+
+  // These functions return null if there is no such item.
+  const TransactionalId* find(std::string_view id) const { return ids_.find(id); }
+  const OpenTransaction* find_open(std::uint64_t producer) const { return open_.find(producer); }
+  const AddedPartition* find_added(std::uint64_t producer, PartId partition) const {
+    return added_.find({producer, partition});
+  }
+  const OpenTransaction* first_to_expire() const;
+
+  std::vector<AddedPartition> partitions_of(std::uint64_t producer) const;
+  std::size_t partition_count_of(std::uint64_t producer) const;
+  // These functions call `visit` until it returns false: by name, by producer id, and by first offset.
+  void visit_ids(const std::function<bool(const TransactionalId&)>& visit) const;
+  void visit_open(const std::function<bool(const OpenTransaction&)>& visit) const;
+  void visit_holders(PartId partition,
+                     const std::function<bool(std::uint64_t producer, Offset first)>& visit) const;
+
+  const TransactionLimits& limits() const { return limits_; }
+  std::size_t id_count() const { return ids_.size(); }
+  std::size_t open_count() const { return open_.size(); }
+  std::size_t open_partition_count() const { return added_.size(); }
+  // Returns when the oldest open transaction began. There has to be one.
+  std::uint64_t oldest_wall_ms() const { return open_.summary().opened_wall_ms; }
+  std::uint64_t last_producer_id() const { return last_producer_id_; }
+  std::uint64_t clock_ms() const { return clock_ms_; }
+  bool was_ever_used() const { return last_producer_id_ != 0; }
+
+  // kafka_transactions_encoding.cpp has the format. decode() fills an empty table, and Part::held_from.
+  void encode(FieldWriter& out) const;
+  bool decode(FieldReader& in, Logs& logs);
+
+ private:
+  static constexpr std::uint64_t never = std::numeric_limits<std::uint64_t>::max();
+
+  struct IdOrder {
+    using Item = TransactionalId;
+    using Key = std::string_view;
+    struct OfKind {
+      std::size_t count = 0;
+      // Ids with an open transaction are never forgotten, so their turns do not count.
+      std::uint64_t oldest_turn = never;
+    };
+    using Summary = std::array<OfKind, 2>;
+    static Key key_of(const Item& id) { return id.name; }
+    static Summary summary_of(const Item& id);
+    static Summary join(const Summary& left, const Summary& right);
+  };
+
+  struct OpenOrder {
+    using Item = OpenTransaction;
+    using Key = std::uint64_t;
+    // The summary has the earliest of each time.
+    struct Summary {
+      std::uint64_t deadline_ms = never;
+      std::uint64_t opened_wall_ms = never;
+    };
+    static Key key_of(const Item& open) { return open.producer.id; }
+    static Summary summary_of(const Item& open) { return {open.deadline_ms, open.opened_wall_ms}; }
+    static Summary join(const Summary& left, const Summary& right) {
+      return {std::min(left.deadline_ms, right.deadline_ms),
+              std::min(left.opened_wall_ms, right.opened_wall_ms)};
+    }
+  };
+
+  struct CountedPartitions {
+    using Item = AddedPartition;
+    using Summary = std::size_t;
+    static Summary summary_of(const Item& /*added*/) { return 1; }
+    static Summary join(Summary left, Summary right) { return left + right; }
+  };
+  struct ByProducer : CountedPartitions {
+    using Key = std::pair<std::uint64_t, PartId>;
+    static Key key_of(const Item& added) { return {added.producer, added.partition}; }
+  };
+  struct ByFirstOffset : CountedPartitions {
+    using Key = std::pair<PartId, Offset>;
+    static Key key_of(const Item& added) { return {added.partition, added.first}; }
+  };
+
+  bool run(const txn::SetEpoch& set, const Scope& scope);
+  bool run(const txn::Add& add, const Scope& scope);
+  bool run(const txn::Stage& stage, const Scope& scope);
+  bool run(const txn::End& end, const Scope& scope);
+  bool run(const txn::Clock& clock, const Scope& scope);
+  void store(TransactionalId id);
+  void hold(const AddedPartition& added, Part& partition);
+  bool release(const AddedPartition& added, Part* partition);
+
+  TransactionLimits limits_;
+  std::uint64_t last_producer_id_ = 0;
+  std::uint64_t clock_ms_ = 0;
+  std::uint64_t turns_ = 0;
+  Tree<IdOrder> ids_;
+  Tree<OpenOrder> open_;
+  Tree<ByProducer> added_;
+  // These partitions have records and no marker yet. Only `added_` has their current `end`.
+  Tree<ByFirstOffset> holds_;
+};
+
+}  // namespace bellwether::state
