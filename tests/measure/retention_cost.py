@@ -50,7 +50,7 @@ def run(arguments: argparse.Namespace, replay: str) -> None:
         cluster.start(3)
         leader = cluster.wait_until_whole(3)
         for topic in range(arguments.topics):
-            call(leader, "PUT", f"logs/passing-{topic}", '{"retain_ms": 1000, "parts": 250}')
+            call(leader, "PUT", f"logs/passing-{topic}", f'{{"retain_ms": {arguments.retain_ms}, "parts": 250}}')
         per_mib = MIB / (PASSING_BYTES + KEPT_BYTES)
         with concurrent.futures.ThreadPoolExecutor() as pool:
             load = pool.submit(produce, cluster, arguments.topics, int(arguments.mib * per_mib),
@@ -86,6 +86,7 @@ def main() -> None:
     parser.add_argument("--mib", type=int, default=1000, help="how much to append")
     parser.add_argument("--rate", type=int, default=50, help="MiB per second")
     parser.add_argument("--topics", type=int, default=1, help="passing topics, of 250 partitions each")
+    parser.add_argument("--retain-ms", type=int, default=4000, help="the retention of the passing topics")
     parser.add_argument("--kills", type=int, default=0)
     arguments = parser.parse_args()
     for replay in ["0"] if arguments.kills else ["1000G", "0"] * 2:

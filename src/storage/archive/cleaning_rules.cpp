@@ -65,6 +65,12 @@ CleaningRules::Choice CleaningRules::choose_cut(std::uint64_t now_ms) const {
 // The live batches of all older segments are copied, too. Without pressure, the dead bytes have to pay for that.
 std::span<const Extent> CleaningRules::segments_to_pack(Index cut) const {
   const std::size_t old_enough = segments_before_replay();
+  // Retention moves through the segments in their order. Packing the one that it has reached would copy what expires next.
+  const auto is_expiring = [this](std::size_t at) {
+    const std::span<const Extent> rest = std::span(layout_.segments).subspan(at);
+    return rest.size() > 1 && rest[0].live_bytes() > rest[0].bytes / 16 &&
+           !is_worth_it(rest[1].dead_bytes, rest[1].bytes);
+  };
   std::size_t count = 0;
   std::uint64_t dead_bytes = 0;
   std::uint64_t bytes = 0;
@@ -72,8 +78,8 @@ std::span<const Extent> CleaningRules::segments_to_pack(Index cut) const {
     const Extent& segment = layout_.segments[at];
     dead_bytes += segment.dead_bytes;
     bytes += segment.bytes;
-    const bool pays =
-        is_pressed_ ? is_worth_it(segment.dead_bytes, segment.bytes) : is_worth_it(dead_bytes, bytes);
+    const bool pays = is_pressed_ ? is_worth_it(segment.dead_bytes, segment.bytes)
+                                  : is_worth_it(dead_bytes, bytes) && !is_expiring(at);
     if (segment.to > cut && !(pays && at < old_enough)) continue;
     count = at + 1;
     dead_bytes = bytes = 0;

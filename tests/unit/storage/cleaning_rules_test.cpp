@@ -44,6 +44,13 @@ TEST(CleaningRules, TheDeadBytesPayForCopyingTheLiveSegmentsBeforeThem) {
   EXPECT_EQ(packed({whole, whole, 0, 400}), 2u);
 }
 
+// With many partitions, each segment was packed as soon as a third of it had expired.
+TEST(CleaningRules, ASegmentWaitsUntilRetentionHasPassedThroughIt) {
+  EXPECT_EQ(packed({1000, 500, 0}), 1u);
+  EXPECT_EQ(packed({1000, 1000, 400, 0}), 2u);
+  EXPECT_EQ(packed({1000, 500, 0}, 0, true), 2u);
+}
+
 TEST(CleaningRules, TheNewestSegmentsStayUnlessSpaceIsShortOrTheFlagsCutThem) {
   EXPECT_EQ(packed({whole, whole, whole}, whole + 1), 1u);
   EXPECT_EQ(packed({0, 0, 150, 149}, 10 * whole, true), 3u);
