@@ -5,7 +5,8 @@ from damage_test import changed, end_of, flip, zero
 from harness import packets, processes
 from harness.waiting import until
 from kafka_test import STORAGE_ERROR, Client
-from small_kafka import messages_in
+from logs_restored_test import call
+from small_kafka import PRODUCE, batch, messages_in
 
 LINES, SIZE = 8_000, 10_000  # more than a segment of 64 MiB
 
@@ -60,6 +61,41 @@ class Repair(ClusterTest):
         self.assertEqual(0, found.returncode, found.stdout + found.stderr)
         self.assertIn("repaired: " + self.oldest_segment(node).name, found.stdout)
         self.assertNotIn("problem: ", found.stdout)
+
+    @thorough("fills a segment at three nodes")
+    def test_damage_in_a_batch_an_entry_header_and_the_index_of_a_topic_is_repaired(self):
+        self.cluster.flags = ["--quiet", "--heartbeat", "500"]
+        self.cluster.start(3)
+        leader = self.cluster.wait_until_whole(3)
+        node = next(node for node in self.cluster.nodes if node is not leader)
+        call(leader, "PUT", "logs/orders", '{"parts": 10}')
+        # The index lists the single batches of an entry that has large ones of several partitions. An idle leader
+        # appends the first batches of a request one by one, and the last ones together.
+        values = [f"order-{number}.".ljust(2000) for number in range(20)]
+        with Client(leader, "orders") as client:
+            for value in values:
+                parts = [{"index": index, "records": batch([f"{index}-{value}".encode()])} for index in range(10)]
+                client.ask(PRODUCE, 9, topics=[{"name": "orders", "parts": parts}])
+        for _ in range(35):
+            call(leader, "POST", "messages", "m" * (2 << 20))
+        until(lambda: any((node.data / "log").glob("*.checkpoint")), "a start skips the first segment")
+        index = until(lambda: next((node.data / "log").glob("*.index"), None), "that segment has its index")
+
+        segment = self.oldest_segment(node)
+        # The header of an entry with one batch lies 130 bytes before the value.
+        for path, partition, place in ((index, 9, lambda data: 0),
+                                       (segment, 9, lambda data: data.find(b"9-order-5.")),
+                                       (segment, 0, lambda data: data.find(b"0-order-10.") - 130)):
+            node.stop()
+            changed(path, lambda data: flip(data, place(data)))
+            self.assertEqual(1, self.verify(node).returncode)
+            self.start_again(node, leader)
+            lines = call(node, "GET", f"logs/orders/messages?part={partition}")
+            self.assertEqual(values, [line["message"][2:] for line in lines])
+        node.stop()
+        found = self.verify(node)
+        self.assertEqual(0, found.returncode, found.stdout)
+        self.assertIn("repair of segment 1: 2 entries", found.stdout)
 
     def test_a_tail_at_the_damaged_node_gets_every_message(self):
         self.fill(3)
