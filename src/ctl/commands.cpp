@@ -152,6 +152,7 @@ constexpr CommandEntry command_table[] = {
     {Command::log, "topic", run_log},
     {Command::readers, "groups", run_readers},
     {Command::reader, "group", run_reader},
+    {Command::transactions, "transactions", run_transactions},
     {Command::get, "get", run_get},
     {Command::put, "put", run_put},
     {Command::erase, "delete", run_delete},

@@ -24,6 +24,7 @@ int run_logs(const Options& options);
 int run_log(const Options& options);
 int run_readers(const Options& options);
 int run_reader(const Options& options);
+int run_transactions(const Options& options);
 int run_get(const Options& options);
 int run_put(const Options& options);
 int run_delete(const Options& options);

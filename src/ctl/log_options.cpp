@@ -166,6 +166,20 @@ settings::Command define_reader(Options& options) {
   return reader;
 }
 
+settings::Command define_transactions(Options& options) {
+  auto command = talking(Command::transactions, "list open Kafka transactions, or abort one", options);
+  command.flags.push_back({.names = "ACTION",
+                           .help = "end a transaction as its timeout would",
+                           .reader = settings::into_choice(options.log.transaction_action, {"abort"}),
+                           .needs = "ID"});
+  command.flags.push_back({.names = "ID",
+                           .help = "its transactional id",
+                           .reader = settings::into_text(options.log.transactional_id)});
+  command.flags.push_back(yes_flag(options, "do not ask"));
+  command.footer = "  bellwetherctl transactions abort billing-1";
+  return command;
+}
+
 std::string log_name_in(const Options& options) {
   return options.log.name.empty() ? std::string(messages_log_name) : options.log.name;
 }

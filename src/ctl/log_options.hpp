@@ -14,5 +14,6 @@ settings::Reader into_reader(Options& options);
 
 settings::Command define_log(Options& options);
 settings::Command define_reader(Options& options);
+settings::Command define_transactions(Options& options);
 
 }  // namespace bellwether::ctl

@@ -107,6 +107,9 @@ settings::Command define_tail(Options& options) {
   tail.flags.push_back({.names = "--local",
                         .help = "read the member's own copy without asking the leader",
                         .reader = settings::into_switch(options.local)});
+  tail.flags.push_back({.names = "--uncommitted",
+                        .help = "include open and aborted transactions",
+                        .reader = settings::into_switch(options.uncommitted)});
   return tail;
 }
 
@@ -394,7 +397,8 @@ settings::Command formerly(std::string older_name, settings::Command command) {
 }
 
 std::vector<settings::HelpSection> help_sections() {
-  return {{"Topics and consumer groups", {"append", "tail", "topics", "topic", "groups", "group"}},
+  return {{"Topics and consumer groups",
+           {"append", "tail", "topics", "topic", "groups", "group", "transactions"}},
           {"Key-value store", {"get", "put", "delete", "keys", "export", "import"}},
           {"Locks and cron jobs", {"lock", "locks", "jobs"}},
           {"Service discovery", {"services", "register", "deregister"}},
@@ -419,6 +423,7 @@ settings::Command define(Options& options) {
                formerly("log", define_log(options)),
                formerly("readers", talking(Command::readers, "list consumer groups and their lag", options)),
                formerly("reader", define_reader(options)),
+               define_transactions(options),
                define_get(options),
                define_put(options),
                define_delete(options),

@@ -28,6 +28,7 @@ enum class Command {
   log,
   readers,
   reader,
+  transactions,
   get,
   put,
   erase,  // delete: a word of C++
@@ -99,6 +100,9 @@ struct LogOptions {
   std::optional<std::chrono::milliseconds> compact_within;
   std::optional<NewPlace> to;
   bool removes = false;
+  // These are the two arguments of `transactions abort ID`.
+  std::string transaction_action;
+  std::string transactional_id;
 
   // Returns false for a tail that older releases serve, too, and whose lines name no part.
   bool is_by_name() const { return !name.empty() || part || !reader.empty(); }
@@ -120,6 +124,7 @@ struct Options {
   std::optional<ReadFrom> from;  // tail
   std::optional<std::uint64_t> limit;
   bool follow = false;
+  bool uncommitted = false;
   bool offsets = false;
   bool local = false;
 

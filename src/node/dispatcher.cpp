@@ -41,6 +41,7 @@ auto steps_of_packets() {
   name(RegisterRequest{}, "register");
   name(AppendRequest{}, "append");
   name(RunRequest{}, "run");
+  name(AbortTransactionRequest{}, "abort-transaction");
   name(RenewRequest{}, "renew");
   name(ChangeLogRequest{}, "change-log");
   name(TailRequest{}, "tail");
@@ -236,6 +237,10 @@ void Dispatcher::take(const Asker& asker, const RunRequest& request) {
 
 void Dispatcher::take(const Asker& asker, const ChangeLogRequest& request) {
   engine_.step()->change_log(engine_.requests().add(asker), request);
+}
+
+void Dispatcher::take(const Asker& asker, const AbortTransactionRequest& request) {
+  engine_.transact(asker, request);
 }
 
 void Dispatcher::take(const Asker& asker, RenewRequest request) {

@@ -42,6 +42,7 @@ class Dispatcher : public transport::PacketHandler {
   void take(const Asker& asker, AppendRequest&& request);
   void take(const Asker& asker, const RunRequest& request);
   void take(const Asker& asker, const ChangeLogRequest& request);
+  void take(const Asker& asker, const AbortTransactionRequest& request);
   void take(const Asker& asker, RenewRequest request);
   void take(const Asker& asker, const RegisterRequest& request);
   void take(const Asker& asker, Join join);

@@ -24,6 +24,15 @@ Packet outcome_of_making(const ChangeLogRequest& request, const state::NamedLog&
   return refusal(ErrorCode::log_exists, "there is a topic " + log.name + " already");
 }
 
+std::optional<ErrorAnswer> refuse_batch(const service::LogService::RecordBatch& batch) {
+  if (batch.bytes.size() > limits::client_body_bytes_max || batch.count > limits::record_batch_messages_max)
+    return refusal(ErrorCode::too_large, "the batch is too large", "send smaller batches");
+  if (batch.count == 0 || batch.number.first >= state::batch_numbers_end)
+    return refusal(ErrorCode::bad_packet, "the batch has no messages, or a negative number");
+  if (!is_log_name(batch.log)) return refusal(ErrorCode::no_log, std::string(log_name_rule));
+  return std::nullopt;
+}
+
 }  // namespace
 
 service::TopicUsage MemberLogs::usage_of(const state::NamedLog& log) const {
@@ -87,18 +96,25 @@ void MemberLogs::confirm(OnAnswered done) {
   });
 }
 
+std::optional<ErrorAnswer> MemberLogs::refuse_level(std::uint32_t level, const std::string& feature) const {
+  const replication::Replica& replica = engine_.replica();
+  if (replica.decided_state().level() >= level) return std::nullopt;
+  for (const auto& [id, member] : replica.decided_state().members().all()) {
+    if (replica.level_of(id).value_or(level) >= level) continue;
+    return refusal(ErrorCode::version,
+                   name_of(id) + " (" + member.address + ") runs an older release, which cannot " + feature,
+                   "finish the upgrade first");
+  }
+  return std::nullopt;
+}
+
 void MemberLogs::change(ChangeLogRequest request, OnAnswered done) {
   // A leader of an older release would ignore the configs, and report success.
-  const replication::Replica& replica = engine_.replica();
   const std::uint32_t level = replication::level_for(request);
-  for (const auto& [id, member] : replica.decided_state().members().all()) {
-    if (level < state::configs_level || replica.decided_state().level() >= level) break;
-    if (replica.level_of(id).value_or(level) >= level) continue;
-    return done(refusal(
-        ErrorCode::version,
-        name_of(id) + " (" + member.address + ") runs an older release, which cannot " +
-            (level == state::configs_level ? "store topic configs" : "apply this retention or compaction"),
-        "finish the upgrade first"));
+  if (level >= state::configs_level) {
+    const char* feature =
+        level == state::configs_level ? "store topic configs" : "apply this retention or compaction";
+    if (auto refused = refuse_level(level, feature)) return done(*std::move(refused));
   }
   relay_.change_log(request, [this, request, level, done = std::move(done)](const Packet& answer) {
     const auto* error = std::get_if<ErrorAnswer>(&answer);
@@ -125,22 +141,38 @@ void MemberLogs::change(ChangeLogRequest request, OnAnswered done) {
   });
 }
 
-void MemberLogs::append(RecordBatch batch, OnAnswered done) {
-  if (batch.bytes.size() > limits::client_body_bytes_max || batch.count > limits::record_batch_messages_max)
-    return done(refusal(ErrorCode::too_large, "the batch is too large", "send smaller batches"));
-  if (batch.count == 0 || batch.number.first >= state::batch_numbers_end)
-    return done(refusal(ErrorCode::bad_packet, "the batch has no messages, or a negative number"));
-  if (!is_log_name(batch.log)) return done(refusal(ErrorCode::no_log, std::string(log_name_rule)));
+void MemberLogs::append(RecordBatch batch, OnAppended done) {
+  if (auto refused = refuse_batch(batch)) return done(*std::move(refused), txn::Status::ok);
   Asker asker;
   asker.callback = [this, done = std::move(done)](const replication::Answer& answer) {
-    done(packet_for(answer, engine_.replica()));
+    const auto* judged = std::get_if<replication::TransactionDone>(&answer);
+    done(packet_for(answer, engine_.replica()), judged == nullptr ? txn::Status::ok : judged->status);
   };
   const Group group{.count = batch.count,
                     .bytes = static_cast<std::uint32_t>(batch.bytes.size()),
                     .is_record_batch = true,
                     .number = batch.number};
   const Destination to{.log = std::move(batch.log), .part = batch.part};
-  engine_.append(std::move(asker), group, std::move(batch.bytes), {.to = &to, .may_make_log = false});
+  engine_.append(std::move(asker), group, std::move(batch.bytes),
+                 {.to = &to,
+                  .may_make_log = false,
+                  .adds_partition = batch.adds_partition,
+                  .transactional_id = batch.transactional_id});
+}
+
+void MemberLogs::transact(const txn::Request& request, OnTransacted done) {
+  Asker asker;
+  asker.callback = [this, done = std::move(done)](const replication::Answer& answer) {
+    if (const auto* judged = std::get_if<replication::TransactionDone>(&answer))
+      return done(service::TransactionResult{judged->status, judged->producer});
+    if (const auto* refused = std::get_if<replication::Refused>(&answer))
+      return done(tl::unexpected(explain(*refused, engine_.replica())));
+    const auto outcomes = read_outcomes(std::get<replication::RunDone>(answer).outcomes.span(), 1);
+    if (!outcomes || outcomes->front().verdict == Outcome::Verdict::forgotten)
+      return done(tl::unexpected(unknown_fate(client::Attempts::Kind::commands)));
+    done(service::TransactionResult{.staging = outcomes->front()});
+  };
+  engine_.transact(std::move(asker), request);
 }
 
 std::unique_ptr<service::MessageStream> MemberLogs::begin_stream(const service::StreamRequest& request,

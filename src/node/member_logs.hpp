@@ -55,6 +55,13 @@ class MemberLogs : public service::LogService {
     engine_.append_queue().wait({bytes, std::move(go_on), std::move(is_gone)});
   }
   bool is_out_of_space() const override { return engine_.replica().lacks_room_for_messages(); }
+  const state::Transactions& transactions() const override {
+    return engine_.replica().decided_state().transactions();
+  }
+  Index decided() const override { return engine_.replica().decided(); }
+  std::optional<ErrorAnswer> refuse_transactions() const override {
+    return refuse_level(state::transactions_level, "take part in transactions");
+  }
 
  private:
   void change(ChangeLogRequest request, OnAnswered done) override;
@@ -64,7 +71,11 @@ class MemberLogs : public service::LogService {
   void register_producer(ClientName client, OnAnswered done) override {
     relay_.register_producer(std::move(client), std::move(done));
   }
-  void append(RecordBatch batch, OnAnswered done) override;
+  void append(RecordBatch batch, OnAppended done) override;
+  void transact(const txn::Request& request, OnTransacted done) override;
+  void abort_transaction(AbortTransactionRequest request, OnAnswered done) override {
+    relay_.abort_transaction(request, std::move(done));
+  }
   std::optional<service::PartSpan> span(PartId part) const override { return parts_.span(part); }
   void read(std::vector<service::PartFrom> parts, const service::ReadLimits& limits, OnRead done) override {
     parts_.read(std::move(parts), limits, std::move(done));
@@ -79,6 +90,8 @@ class MemberLogs : public service::LogService {
   std::unique_ptr<service::MessageStream> begin_stream(const service::StreamRequest& request,
                                                        const service::GrantPtr& grant,
                                                        std::function<void()> on_more) override;
+  // Returns an error if a member is known not to speak the level. `feature` says what that member cannot do.
+  std::optional<ErrorAnswer> refuse_level(std::uint32_t level, const std::string& feature) const;
   void tell_watchers();
 
   asio::io_context& io_;

@@ -249,6 +249,7 @@ void Node::tell_metrics(metrics::Exposition& exposition) {
   add_member(exposition, service_.standing(), holdings);
   service_.tell_cleaning(exposition);
   add_store(exposition, replica.store(), service_.store_watches());
+  add_transactions(exposition, replica.decided_state().transactions());
 }
 
 // ---- members

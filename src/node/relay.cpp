@@ -25,6 +25,10 @@ void Relay::change_log(ChangeLogRequest request, Done done) {
   lanes_.add({std::move(request), std::move(done)});
 }
 
+void Relay::abort_transaction(AbortTransactionRequest request, Done done) {
+  lanes_.add({request, std::move(done)});
+}
+
 asio::awaitable<void> Relay::carry_next(LeaderLine::Pointer lane, std::deque<Call>& waiting) {
   Call call = std::move(waiting.front());
   waiting.pop_front();

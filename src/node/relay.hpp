@@ -34,6 +34,7 @@ class Relay {
   void append(AppendRequest request, Done done);         // one group, stored whole or not at all
   void register_producer(ClientName client, Done done);  // Registered; asked again it gives another one
   void change_log(ChangeLogRequest request, Done done);
+  void abort_transaction(AbortTransactionRequest request, Done done);
   void on_step() { lanes_.on_step(); }
 
  private:

@@ -227,6 +227,11 @@ void fields(auto& io, Is<RenewRequest> auto& renew) {
   io.optional("only_asks", renew.only_asks);
 }
 
+void fields(auto& io, Is<AbortTransactionRequest> auto& request) {
+  io.field("producer", request.producer);
+  io.field("opened_at", request.opened_at);
+}
+
 void fields(auto& io, Is<TailRequest> auto& tail) {
   io.defaulted("from", tail.from);
   io.optional("limit", tail.limit);
@@ -249,6 +254,7 @@ void fields(auto& io, Is<ReadRequest> auto& read) {
   io.optional("limit", read.limit);
   io.optional("follow", read.follow);
   io.optional("local", read.local);
+  io.optional("uncommitted", read.uncommitted);
 }
 
 void fields(auto& io, Is<RemoveRequest, MoveLeaderRequest> auto& request) {
@@ -297,6 +303,7 @@ std::span<const PacketRow> request_rows() {
       packet_row<ChangeLogRequest>("change-log"),
       packet_row<RunRequest>("run", {.takes_body = true}),
       packet_row<RenewRequest>("renew"),
+      packet_row<AbortTransactionRequest>("abort-transaction"),
       packet_row<TailRequest>("tail"),
       packet_row<ReadRequest>("read"),
       packet_row<RemoveRequest>("remove"),

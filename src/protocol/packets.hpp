@@ -105,6 +105,12 @@ struct RenewRequest {  // from a member whose clients renew their sessions
   std::vector<SessionId> sessions;
   bool only_asks = false;  // how much time they have left, which stays as it is
 };
+// A member forwards an operator's abort of a Kafka transaction (TX18). The index of the entry that opened the
+// transaction keeps a retry from aborting a later one.
+struct AbortTransactionRequest {
+  std::uint64_t producer = 0;
+  Index opened_at = 0;
+};
 struct TailRequest {
   ReadFrom from;
   std::optional<std::uint64_t> limit = {};
@@ -130,6 +136,8 @@ struct ReadRequest {
   std::optional<std::uint64_t> limit = {};
   bool follow = false;
   bool local = false;
+  // The client also wants the messages of open and aborted transactions (TX12).
+  bool uncommitted = false;
 };
 struct RemoveRequest {
   NodeId member = nobody;
@@ -286,7 +294,8 @@ using PacketVariant =
                  RenewRequest, ChangeLogRequest, TailRequest, RemoveRequest, MoveLeaderRequest, RevokeRequest,
                  SnapshotRequest, BackupRequest, StatusRequest, MembersRequest, ArticlePacket, LeaderAnswer,
                  Registered, Appended, Ran, Renewed, Messages, TextMessage, End, Done, BackupAnswer,
-                 StatusAnswer, MembersAnswer, ErrorAnswer, ReadRequest, LogMessages, ReadPlace, Message>;
+                 StatusAnswer, MembersAnswer, ErrorAnswer, ReadRequest, LogMessages, ReadPlace,
+                 AbortTransactionRequest, Message>;
 
 // The functions that copy, move and destroy a variant of so many types take the compiler about four seconds, so they are
 // compiled once, in packets.cpp, and not in every file that handles a packet.

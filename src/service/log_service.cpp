@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "access/fingerprint.hpp"
+#include "base/assert.hpp"
 #include "base/little_endian.hpp"
 #include "protocol/error_answer.hpp"
 #include "settings/suggestion.hpp"
@@ -58,11 +59,37 @@ void LogService::new_producer(const GrantPtr& grant, OnAnswered done) {
   register_producer(grant ? ClientName(grant->name()) : std::nullopt, std::move(done));
 }
 
-void LogService::append(RecordBatch batch, const GrantPtr& grant, OnAnswered done) {
-  if (auto refusal = refuse(grant, OfLog{access::Right::append, batch.log})) return done(*std::move(refusal));
-  if (grant && batch.number.producer != 0)
+void LogService::append(RecordBatch batch, const GrantPtr& grant, OnAppended done) {
+  auto refusal = refuse(grant, OfLog{access::Right::append, batch.log});
+  if (!refusal && batch.number.is_transactional)
+    refusal = refuse_transactional_id(grant, batch.transactional_id);
+  if (refusal) return done(*std::move(refusal), txn::Status::ok);
+  if (grant && batch.number.producer != 0 && !batch.number.is_transactional)
     batch.number.producer = producer_of_name(batch.number.producer, grant->name());
   append(std::move(batch), std::move(done));
+}
+
+// An added partition is neither held back nor marked until it has a batch, and append() checks its topic.
+void LogService::transact(const txn::Request& request, const GrantPtr& grant, OnTransacted done) {
+  BELLWETHER_ASSERT(request.action != txn::Request::Action::stage);
+  if (auto refusal = refuse_transactional_id(grant, request.id))
+    return done(tl::unexpected(*std::move(refusal)));
+  transact(request, std::move(done));
+}
+
+void LogService::stage(txn::Request request, const command::SetPlaces& offsets, const GrantPtr& grant,
+                       OnTransacted done) {
+  auto refusal = refuse_transactional_id(grant, request.id);
+  if (!refusal) refusal = refuse_read(grant, offsets.places);
+  if (refusal) return done(tl::unexpected(*std::move(refusal)));
+  command::write(request.offsets, offsets);
+  transact(request, std::move(done));
+}
+
+void LogService::abort_transaction(const state::OpenTransaction& open, const GrantPtr& grant,
+                                   OnAnswered done) {
+  if (auto refusal = refuse_transactional_id(grant, open.id)) return done(*std::move(refusal));
+  abort_transaction({open.producer.id, open.opened_at}, std::move(done));
 }
 
 ErrorAnswer LogService::no_such_log(std::string_view name, const GrantPtr& grant) const {

@@ -23,9 +23,11 @@
 #include "base/bytes.hpp"
 #include "protocol/entry.hpp"
 #include "protocol/log_change.hpp"
+#include "protocol/outcome.hpp"
 #include "protocol/packets.hpp"
 #include "service/part_reads.hpp"
 #include "service/rights.hpp"
+#include "state/kafka_transactions.hpp"
 #include "state/logs.hpp"
 
 namespace bellwether::service {
@@ -57,9 +59,20 @@ struct NodeRetention {
   std::uint64_t bytes = 0;
 };
 
+struct TransactionResult {
+  txn::Status status = txn::Status::ok;
+  // With `ok` the client goes on as this producer.
+  txn::Producer producer = {};
+  // After stage() with `ok`, this says whether the consumer group has accepted the offsets.
+  Outcome staging = {};
+};
+
 class LogService {
  public:
   using OnAnswered = std::function<void(const Packet&)>;
+  // If the batch's transaction does not allow it, the packet is an error, and the status says why.
+  using OnAppended = std::function<void(const Packet&, txn::Status)>;
+  using OnTransacted = std::function<void(const tl::expected<TransactionResult, ErrorAnswer>&)>;
   using OnRead = std::function<void(tl::expected<PartsRead, ErrorAnswer>)>;
   using OnTimes = std::function<void(tl::expected<std::vector<PartTime>, ErrorAnswer>)>;
 
@@ -93,8 +106,11 @@ class LogService {
     std::uint32_t count = 0;
     Bytes bytes;
     // Here `producer` is the client's producer id plus one, or 0 for none. The node binds it to the name in
-    // the grant.
+    // the grant. In a transaction it is the producer id itself, which the transactional id protects.
     BatchNumber number = {};
+    std::string_view transactional_id = {};
+    // A transactional batch of version 2 adds its partition by itself (TX4).
+    bool adds_partition = false;
   };
 
   virtual ~LogService() = default;
@@ -143,7 +159,7 @@ class LogService {
   // creates a topic nor forwards to the leader. An Appended without an offset means that the batch was stored
   // long ago (KA6). The additional errors are `no_log` (topic or partition), `sequence_gap`, `stale_epoch`
   // and `version`. The first two come only after a confirmation, during which later batches may be accepted.
-  void append(RecordBatch batch, const GrantPtr& grant, OnAnswered done);
+  void append(RecordBatch batch, const GrantPtr& grant, OnAppended done);
   // Returns false if a batch of this size has to wait, because the disks do not keep up (KA14).
   virtual bool has_capacity_for(std::size_t) const { return true; }
   // Calls `go_on` once, later: when it is the caller's turn, or soon after `is_gone` begins to return true.
@@ -151,6 +167,22 @@ class LogService {
                                  std::function<bool()> is_gone) = 0;
   // Returns true while the leader refuses all messages for lack of free disk space.
   virtual bool is_out_of_space() const { return false; }
+
+  // ---- Kafka's transactions
+
+  // The caller shows only the ids that refuse_transactional_id() allows.
+  virtual const state::Transactions& transactions() const = 0;
+  // Returns the index of the last entry that this member knows to be decided (TX6).
+  virtual Index decided() const = 0;
+  // Returns the error `version` if a member is known to run a release without transactions.
+  virtual std::optional<ErrorAnswer> refuse_transactions() const = 0;
+  // These two give the request to this node's core, and never forward it (TX2). Only stage() takes offsets.
+  void transact(const txn::Request& request, const GrantPtr& grant, OnTransacted done);
+  void stage(txn::Request request, const command::SetPlaces& offsets, const GrantPtr& grant,
+             OnTransacted done);
+  // Has the leader abort the transaction as a timeout does, and responds with Done. The error `no_log` means
+  // that the transaction has ended already.
+  void abort_transaction(const state::OpenTransaction& open, const GrantPtr& grant, OnAnswered done);
 
   // ---- reading
 
@@ -176,7 +208,9 @@ class LogService {
   virtual void change(ChangeLogRequest request, OnAnswered done) = 0;
   virtual void append(AppendRequest request, OnAnswered done) = 0;
   virtual void register_producer(ClientName client, OnAnswered done) = 0;
-  virtual void append(RecordBatch batch, OnAnswered done) = 0;
+  virtual void append(RecordBatch batch, OnAppended done) = 0;
+  virtual void transact(const txn::Request& request, OnTransacted done) = 0;
+  virtual void abort_transaction(AbortTransactionRequest request, OnAnswered done) = 0;
   virtual std::optional<PartSpan> span(PartId part) const = 0;
   virtual void read(std::vector<PartFrom> parts, const ReadLimits& limits, OnRead done) = 0;
   virtual void find_times(std::vector<PartSince> parts, OnTimes done) = 0;

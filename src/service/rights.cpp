@@ -132,7 +132,9 @@ std::optional<ErrorAnswer> refuse_change_for(const Grant* grant, const ChangeLog
   if (change.action == prepare)
     return grant->has(Right::read) ? std::nullopt : refuse_for(grant, Need(Right::append));
   const bool makes = change.action == ensure || change.action == make;
-  return refuse_for(grant, makes ? Need(OfLog{Right::append, change.log}) : Need(Right::operate));
+  // Kafka Streams deletes the records of its repartition topics once it has processed them.
+  const bool purges = change.action == trim && change.log.ends_with("-repartition");
+  return refuse_for(grant, makes || purges ? Need(OfLog{Right::append, change.log}) : Need(Right::operate));
 }
 
 // The front ends check sizes and sessions before they build a command. A packet has not passed them, so a
@@ -227,6 +229,11 @@ std::optional<ErrorAnswer> refuse_append(const GrantPtr& grant, const AppendRequ
 
 std::optional<ErrorAnswer> refuse_change(const GrantPtr& grant, const ChangeLogRequest& change) {
   return refuse_change_for(grant.get(), change);
+}
+
+std::optional<ErrorAnswer> refuse_transactional_id(const GrantPtr& grant, std::string_view id) {
+  if (!grant || grant->has(Right::operate)) return std::nullopt;
+  return refuse(grant, OfLog{Right::append, id});
 }
 
 std::optional<ErrorAnswer> refuse_packet(const transport::Standing& standing, const Packet& packet) {

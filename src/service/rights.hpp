@@ -45,6 +45,8 @@ std::optional<ErrorAnswer> refuse(const GrantPtr& grant, const Need& need);
 std::optional<ErrorAnswer> refuse_command(const GrantPtr& grant, const command::Command& command);
 std::optional<ErrorAnswer> refuse_append(const GrantPtr& grant, const AppendRequest& append);
 std::optional<ErrorAnswer> refuse_change(const GrantPtr& grant, const ChangeLogRequest& change);
+// A transactional id needs `append` as if it were a topic's name, or `operate` (TX14).
+std::optional<ErrorAnswer> refuse_transactional_id(const GrantPtr& grant, std::string_view id);
 std::optional<ErrorAnswer> refuse_packet(const transport::Standing& standing, const Packet& packet);
 
 // Returns the sessions and leases that the grant must own to run this command, each once.

@@ -43,6 +43,7 @@ struct Newcomer {
   explicit Newcomer(tcp::socket accepted) : stream(std::move(accepted)) {}
   Stream stream;
   std::shared_ptr<void> place;
+  std::uint64_t accepted_at = 0;
 };
 
 // What has arrived first, without taking it; empty if nothing does for a while.
@@ -192,6 +193,7 @@ asio::awaitable<void> Listener::Impl::accept_at(tcp::acceptor& acceptor, void (I
 void Listener::Impl::admit(tcp::socket socket) {
   if (places_.size() >= limits_.connections_max && !make_room()) return turn_away(std::move(socket));
   auto newcomer = std::make_shared<Newcomer>(std::move(socket));
+  if (kafka_) newcomer->accepted_at = kafka_->now();
   auto close_it = [weak = std::weak_ptr<Newcomer>(newcomer)] {
     std::error_code ignored;
     if (const auto still_there = weak.lock()) still_there->stream.close(ignored);
@@ -418,6 +420,7 @@ void Listener::Impl::become_session(Newcomer& newcomer, Standing standing, Sessi
     if (place.principals.size() > principals_of_one_connection_max)
       asio::post(self->acceptor_.get_executor(), place.close);
   };
+  session->accepted_at = newcomer.accepted_at;
   session->start();
 }
 

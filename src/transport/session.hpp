@@ -3,6 +3,7 @@
 // Threads: the I/O thread.
 #pragma once
 
+#include <cstdint>
 #include <functional>
 #include <memory>
 
@@ -19,6 +20,8 @@ class Session {
   virtual void start() = 0;
   virtual void close() = 0;
   std::shared_ptr<void> place;  // released when it closes: how the listener counts
+  // This is what now() of Kafka's SessionMaker returned when the connection was accepted. It is set before start().
+  std::uint64_t accepted_at = 0;
   // The session calls it when a request shows that somebody else is there than before.
   std::function<void(RecentLogins::Principal principal)> on_known;
 };
@@ -30,6 +33,8 @@ class SessionMaker {
   // lives until it closes. What it holds counts in the budget.
   virtual std::shared_ptr<Session> make(Stream stream, Standing standing,
                                         std::shared_ptr<MemoryBudget> memory) = 0;
+  // Returns a logical time. The listener notes it at each accept, because the first bytes may come much later (TX6).
+  virtual std::uint64_t now() const { return 0; }
   // The node stops soon: the sessions tell their clients, if their language has a word for that.
   virtual void stop() {}
 };

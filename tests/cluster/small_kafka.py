@@ -120,7 +120,9 @@ class Wire:
                     continue
                 count = self.read_length(source, ">i")
                 found[field.name] = None if count < 0 else [self.read(field.kind, source) for _ in range(count)]
-            assert not self.is_flexible or read_varint(source) == 0, "a node writes no tagged fields"
+            for _ in range(read_varint(source) if self.is_flexible else 0):
+                tag = read_varint(source)
+                found.setdefault("tagged", {})[tag] = source.read(read_varint(source))
             return found
         if kind in NUMBERS:
             return read_number(source, NUMBERS[kind])

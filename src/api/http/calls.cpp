@@ -18,6 +18,7 @@
 #include "api/http/query_names.hpp"
 #include "api/http/reader_calls.hpp"
 #include "api/http/tokens_text.hpp"
+#include "api/http/transaction_calls.hpp"
 #include "service/service.hpp"
 
 namespace bellwether::http {
@@ -119,6 +120,8 @@ const std::vector<Route> all = with_older_paths({
     Route{"/", Method::get, Right::none, page},
     Route{"/dashboard/{file}", Method::get, Right::none, page},
     Route{"/v1/producers", Method::post, Right::append, register_producer, {.needs_body = false}},
+    Route{"/v1/transactions", Method::get, Right::token, list_transactions, {.judges_grant = true}},
+    Route{"/v1/transactions/{id}", Method::remove, Right::token, abort_transaction, {.judges_grant = true}},
     Route{"/v1/topics", Method::get, Right::token, list_logs, {.judges_grant = true}},
     Route{"/v1/topics/{topic}", Method::get, Right::token, show_log, {.judges_grant = true}},
     Route{"/v1/topics/{topic}",

@@ -101,8 +101,9 @@ ApiError api_error_of(const ErrorAnswer& error) {
 ApiError invalid_topic_name() { return {Code::invalid_topic_exception, std::string(log_name_rule)}; }
 
 tl::expected<const state::NamedLog*, ApiError> topic_to_change(const RequestContext& context,
-                                                               std::string_view name) {
-  if (const auto refusal = service::refuse(context.grant(), access::Right::operate))
+                                                               std::string_view name,
+                                                               ChangeLogRequest::Action action) {
+  if (const auto refusal = service::refuse_change(context.grant(), {action, std::string(name)}))
     return tl::unexpected(api_error_of(*refusal));
   if (!is_log_name(name)) return tl::unexpected(invalid_topic_name());
   const service::LogService& logs = *context.service().logs();

@@ -67,7 +67,8 @@ ApiError invalid_topic_name();
 // Returns the error for an attempt to change the topic `messages`.
 ApiError default_topic_is_fixed();
 // Looks up a topic to be changed. A client without the permission does not learn which topics exist.
-tl::expected<const state::NamedLog*, ApiError> topic_to_change(const RequestContext& context,
-                                                               std::string_view name);
+tl::expected<const state::NamedLog*, ApiError> topic_to_change(
+    const RequestContext& context, std::string_view name,
+    ChangeLogRequest::Action action = ChangeLogRequest::Action::set);
 
 }  // namespace bellwether::kafka

@@ -295,7 +295,7 @@ struct DeleteRecordsPartition {
 
 struct DeleteRecordsTopic : TopicPartitions<DeleteRecordsPartition> {
   Plan plan(const RequestContext& context) {
-    const auto found = topic_to_change(context, name);
+    const auto found = topic_to_change(context, name, LogAction::trim);
     if (!found) return found.error();
     const state::NamedLog& topic = **found;
     if (partitions.size() > bellwether::limits::log_parts_max) return ApiError{Code::invalid_request};

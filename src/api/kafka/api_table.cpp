@@ -34,6 +34,29 @@ struct ApiVersionsResponse {
   }
 };
 
+// A supported feature has its lowest level first, and a finalized feature its highest.
+struct TransactionFeature {
+  std::int16_t first_level = 2;
+  std::int16_t second_level = 2;
+  void fields(Wire& io) {
+    io.constant(std::string_view("transaction.version"));  // name
+    io.field(first_level);
+    io.field(second_level);
+  }
+};
+
+// Clients follow KIP-890 only if its feature is finalized, and Java also wants an epoch for that.
+Encoded encode_with_features(ApiVersionsResponse& response, Version version) {
+  if (!version.is_flexible) return encode(response, version);
+  // Older Java clients fail on a lowest level of 0 (KAFKA-17011).
+  const TransactionFeature supported{static_cast<std::int16_t>(version.number >= 4 ? 0 : 1)};
+  constexpr std::int64_t finalized_features_epoch = 1;
+  Wire io = Wire::writing(version);
+  response.fields(io);
+  io.write_tagged_fields(std::vector{supported}, finalized_features_epoch, std::vector{TransactionFeature()});
+  return {io.take_output()};
+}
+
 }  // namespace
 
 void ApiTable::add_entry(const Api& api, std::function<Dispatch(Wire&)> decode) {
@@ -56,7 +79,8 @@ void add_api_versions(ApiTable& apis) {
   apis.add<ApiVersionsRequest>(api, [&apis](const ContextPtr& context, ApiVersionsRequest) {
     ApiVersionsResponse response;
     for (const auto& [api_key, entry] : apis.all()) response.api_keys.push_back({entry.api});
-    if (context->version().number <= api.max_version) return context->respond(std::move(response));
+    if (context->version().number <= api.max_version)
+      return context->send(encode_with_features(response, context->version()));
     // A newer client gets a version 0 response, which tells it the version to retry with (KIP-511).
     response.error_code = Code::unsupported_version;
     context->send(encode(response, Version()));

@@ -35,6 +35,8 @@ struct Api {
   bool allows_unauthenticated = false;
   // A request may start while earlier requests of the same API are in flight.
   bool is_pipelined = false;
+  // Each response, even a refusal, updates Client::seen (TX6).
+  bool updates_seen = false;
 };
 
 class ApiTable {

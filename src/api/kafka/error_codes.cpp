@@ -22,6 +22,8 @@ std::string_view name_of(Code code) {
       return "MESSAGE_TOO_LARGE";
     case Code::offset_metadata_too_large:
       return "OFFSET_METADATA_TOO_LARGE";
+    case Code::coordinator_load_in_progress:
+      return "COORDINATOR_LOAD_IN_PROGRESS";
     case Code::coordinator_not_available:
       return "COORDINATOR_NOT_AVAILABLE";
     case Code::not_coordinator:
@@ -84,10 +86,18 @@ std::string_view name_of(Code code) {
       return "DUPLICATE_SEQUENCE_NUMBER";
     case Code::invalid_producer_epoch:
       return "INVALID_PRODUCER_EPOCH";
+    case Code::invalid_txn_state:
+      return "INVALID_TXN_STATE";
+    case Code::invalid_producer_id_mapping:
+      return "INVALID_PRODUCER_ID_MAPPING";
+    case Code::invalid_transaction_timeout:
+      return "INVALID_TRANSACTION_TIMEOUT";
     case Code::transactional_id_authorization_failed:
       return "TRANSACTIONAL_ID_AUTHORIZATION_FAILED";
     case Code::security_disabled:
       return "SECURITY_DISABLED";
+    case Code::operation_not_attempted:
+      return "OPERATION_NOT_ATTEMPTED";
     case Code::kafka_storage_error:
       return "KAFKA_STORAGE_ERROR";
     case Code::sasl_authentication_failed:
@@ -110,8 +120,14 @@ std::string_view name_of(Code code) {
       return "GROUP_SUBSCRIBED_TO_TOPIC";
     case Code::invalid_record:
       return "INVALID_RECORD";
+    case Code::unstable_offset_commit:
+      return "UNSTABLE_OFFSET_COMMIT";
+    case Code::producer_fenced:
+      return "PRODUCER_FENCED";
     case Code::unknown_topic_id:
       return "UNKNOWN_TOPIC_ID";
+    case Code::transactional_id_not_found:
+      return "TRANSACTIONAL_ID_NOT_FOUND";
     case Code::unknown_server_error:
       break;
   }

@@ -18,6 +18,7 @@ enum class Code : std::int16_t {
   request_timed_out = 7,
   message_too_large = 10,
   offset_metadata_too_large = 12,
+  coordinator_load_in_progress = 14,
   coordinator_not_available = 15,
   not_coordinator = 16,
   invalid_topic_exception = 17,
@@ -49,8 +50,12 @@ enum class Code : std::int16_t {
   out_of_order_sequence_number = 45,
   duplicate_sequence_number = 46,
   invalid_producer_epoch = 47,
+  invalid_txn_state = 48,
+  invalid_producer_id_mapping = 49,
+  invalid_transaction_timeout = 50,
   transactional_id_authorization_failed = 53,
   security_disabled = 54,
+  operation_not_attempted = 55,
   kafka_storage_error = 56,
   sasl_authentication_failed = 58,
   non_empty_group = 68,
@@ -62,7 +67,10 @@ enum class Code : std::int16_t {
   fenced_instance_id = 82,
   group_subscribed_to_topic = 86,
   invalid_record = 87,
+  unstable_offset_commit = 88,
+  producer_fenced = 90,
   unknown_topic_id = 100,
+  transactional_id_not_found = 105,
 };
 
 // Returns Kafka's spelling of the name, such as NOT_LEADER_OR_FOLLOWER.

@@ -9,6 +9,7 @@
 
 #include "api/kafka/cluster_view.hpp"
 #include "api/kafka/limits.hpp"
+#include "api/kafka/transaction_apis.hpp"
 #include "service/log_service.hpp"
 
 namespace bellwether::kafka {
@@ -24,6 +25,7 @@ struct FindCoordinatorRequest {
   std::int8_t key_type = group_key_type;
   std::vector<std::string_view> coordinator_keys;
 
+  bool is_for_transactions() const { return key_type == transaction_key_type; }
   void fields(Wire& io) {
     if (io.upto(3)) io.field(coordinator_keys.emplace_back());  // key
     if (io.from(1)) io.field(key_type);
@@ -31,7 +33,7 @@ struct FindCoordinatorRequest {
   }
 };
 
-// All groups have the same coordinator, so all keys of a request share one result.
+// The leader coordinates all groups and transactions, so all permitted keys of a request share one result.
 struct FoundCoordinator {
   Code error_code = Code::none;
   std::optional<std::string> error_message = {};
@@ -41,27 +43,35 @@ struct FoundCoordinator {
 struct FindCoordinatorResponse {
   struct Entry {
     std::string_view key;
-    FoundCoordinator* found = nullptr;
+    const FindCoordinatorResponse* response = nullptr;
 
     void fields(Wire& io) {
+      FoundCoordinator result = response->result_for(key);
       io.field(key);
-      io.field(found->broker.node_id);
-      io.field(found->broker.host);
-      io.field(found->broker.port);
-      io.field(found->error_code);
-      io.field(found->error_message);
+      io.field(result.broker.node_id);
+      io.field(result.broker.host);
+      io.field(result.broker.port);
+      io.field(result.error_code);
+      io.field(result.error_message);
     }
   };
   std::shared_ptr<const FindCoordinatorRequest> request;
+  service::GrantPtr grant;
   FoundCoordinator found;
+
+  FoundCoordinator result_for(std::string_view key) const {
+    const auto why = request->is_for_transactions() ? why_id_is_refused(grant, key) : std::nullopt;
+    return why ? FoundCoordinator{Code::transactional_id_authorization_failed, why} : found;
+  }
 
   void fields(Wire& io) {
     if (io.from(1)) io.constant(std::int32_t{0});  // throttle_time_ms
     if (io.from(4)) {
       std::vector<Entry> coordinators;
-      for (const std::string_view key : request->coordinator_keys) coordinators.push_back({key, &found});
+      for (const std::string_view key : request->coordinator_keys) coordinators.push_back({key, this});
       return io.field(coordinators);
     }
+    found = result_for(request->coordinator_keys.front());
     io.field(found.error_code);
     if (io.from(1)) io.field(found.error_message);
     io.field(found.broker.node_id);
@@ -70,35 +80,40 @@ struct FindCoordinatorResponse {
   }
 };
 
-// Groups need level 3. Only this group API has an error_message that can name the nodes that are too old.
+FoundCoordinator leader_unless(const RequestContext& context, const ErrorAnswer* error) {
+  if (error != nullptr) return {Code::coordinator_not_available, error->message};
+  const Broker leader = view_of(context).leader;
+  if (leader.node_id == no_broker) return {Code::coordinator_not_available, std::string(no_leader_text)};
+  return {.broker = leader};
+}
+
+// Groups and transactions need their levels, and only this API has an error_message that can name the nodes that
+// are too old. InitProducerId raises the level of transactions.
 void find_coordinator(const ContextPtr& context, FindCoordinatorRequest decoded) {
   const auto request = std::make_shared<const FindCoordinatorRequest>(std::move(decoded));
-  auto respond = [context, request](FoundCoordinator found) {
-    context->respond(FindCoordinatorResponse{request, std::move(found)},
+  auto respond = [context, request, step = StepName::current()](FoundCoordinator found) {
+    step.begin();
+    context->respond(FindCoordinatorResponse{request, context->grant(), std::move(found)},
                      {.records = request->coordinator_keys.size(), .bytes = context->request_bytes()});
   };
-  // librdkafka would retry forever after most other error codes.
-  if (request->key_type == FindCoordinatorRequest::transaction_key_type)
-    return respond({Code::transactional_id_authorization_failed,
-                    "Bellwether has no transactions: use enable.idempotence"});
-  if (request->key_type != FindCoordinatorRequest::group_key_type)
-    return respond({Code::invalid_request, "Bellwether coordinates only groups of consumers"});
-  if (const auto refusal = service::refuse(context->grant(), access::Right::read))
-    return respond({Code::group_authorization_failed, refusal->message});
-  with_leader(context,
-              [context, respond = std::move(respond), step = StepName::current()](bool is_confirmed) {
-                if (!is_confirmed)
-                  return respond({Code::coordinator_not_available, std::string(no_leader_text)});
-                context->service().logs()->prepare([context, respond, step](const Packet& response) {
-                  step.begin();
-                  if (const auto* error = std::get_if<ErrorAnswer>(&response))
-                    return respond({Code::coordinator_not_available, error->message});
-                  const Broker leader = view_of(*context).leader;
-                  if (leader.node_id == no_broker)
-                    return respond({Code::coordinator_not_available, std::string(no_leader_text)});
-                  respond({.broker = leader});
-                });
-              });
+  if (request->key_type == FindCoordinatorRequest::group_key_type) {
+    if (const auto refusal = service::refuse(context->grant(), access::Right::read))
+      return respond({Code::group_authorization_failed, refusal->message});
+  } else if (!request->is_for_transactions()) {
+    return respond({Code::invalid_request, "Bellwether coordinates only consumer groups and transactions"});
+  }
+  with_leader(context, [context, request, respond = std::move(respond)](bool is_confirmed) {
+    if (!is_confirmed) return respond({Code::coordinator_not_available, std::string(no_leader_text)});
+    service::LogService& logs = *context->service().logs();
+    if (request->is_for_transactions()) {
+      const auto error = logs.refuse_transactions();
+      if (error) context->warn("cannot use transactions yet: " + error->message);
+      return respond(leader_unless(*context, error ? &*error : nullptr));
+    }
+    logs.prepare([context, respond](const Packet& response) {
+      respond(leader_unless(*context, std::get_if<ErrorAnswer>(&response)));
+    });
+  });
 }
 
 template <typename Response>

@@ -4,12 +4,18 @@
 // Threads: the I/O thread.
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
+#include <functional>
 #include <memory>
 #include <string_view>
+#include <vector>
 
 #include "api/kafka/api_table.hpp"
+#include "api/kafka/cluster_view.hpp"
 #include "api/kafka/coordinator_runtime.hpp"
+#include "api/kafka/shared_messages.hpp"
+#include "service/log_service.hpp"
 #include "state/logs.hpp"
 #include "state/readers.hpp"
 
@@ -19,7 +25,7 @@ using RuntimePtr = std::shared_ptr<CoordinatorRuntime>;
 
 // Adds FindCoordinator, JoinGroup, SyncGroup, Heartbeat and LeaveGroup.
 void add_group_apis(ApiTable& apis, const RuntimePtr& runtime);
-// Adds OffsetCommit, OffsetFetch and OffsetDelete.
+// Adds OffsetCommit, TxnOffsetCommit, OffsetFetch and OffsetDelete.
 void add_offset_apis(ApiTable& apis, const RuntimePtr& runtime);
 // Adds ListGroups, DescribeGroups and DeleteGroups.
 void add_group_admin_apis(ApiTable& apis, const RuntimePtr& runtime);
@@ -36,6 +42,25 @@ Code check_group_access(const RequestContext& context, std::string_view group_id
 bool may_use_group(const service::GrantPtr& grant, const state::Reader* stored, const state::Logs& logs);
 // Translates the failure of a store command into Kafka's error code.
 Code group_code_of(const ErrorAnswer& error);
+
+// A partition is reported as unknown only after a majority has confirmed this node's topic table (KA11).
+// `done` receives Code::none, or the error if the confirmation has failed.
+template <typename Partition>
+void confirm_partitions(const ContextPtr& context, const std::vector<TopicPartitions<Partition>>& topics,
+                        std::function<void(Code)> done) {
+  service::LogService& service = *context->service().logs();
+  const auto is_known = [&](const TopicPartitions<Partition>& requested) {
+    const state::NamedLog* topic = service.logs().find(requested.name);
+    return std::ranges::all_of(requested.partitions, [&](const Partition& partition) {
+      return find_partition(topic, partition.partition_index).has_value();
+    });
+  };
+  if (std::ranges::all_of(topics, is_known)) return done(Code::none);
+  service.confirm([done = std::move(done), step = StepName::current()](const Packet& response) {
+    step.begin();
+    done(std::holds_alternative<Done>(response) ? Code::none : Code::not_coordinator);
+  });
+}
 
 // Sends the result of `encode_response(logs)`. If a worker runs it, it gets a copy of the topic table (CA1).
 template <typename Encode>

@@ -13,17 +13,20 @@ namespace bellwether::kafka {
 // Adds SaslHandshake and SaslAuthenticate. `keyring` is null if the cluster is not secured.
 void add_sasl_apis(ApiTable& apis, std::shared_ptr<const access::Keyring> keyring);
 void add_metadata(ApiTable& apis);
-// Adds Produce and InitProducerId.
 void add_produce(ApiTable& apis);
 void add_fetch(ApiTable& apis, const asio::any_io_executor& executor);
 void add_list_offsets(ApiTable& apis);
+// Adds InitProducerId, AddPartitionsToTxn, AddOffsetsToTxn and EndTxn.
+void add_transaction_apis(ApiTable& apis);
 
 // Every node serves the following admin APIs, and forwards changes to the leader.
 // Adds CreateTopics, DeleteTopics, CreatePartitions and DeleteRecords.
 void add_topic_apis(ApiTable& apis);
 // Adds DescribeConfigs, AlterConfigs and IncrementalAlterConfigs.
 void add_config_apis(ApiTable& apis);
-// Adds DescribeCluster and DescribeLogDirs.
+// Adds DescribeCluster, DescribeLogDirs and DescribeAcls.
 void add_cluster_apis(ApiTable& apis);
+// Adds DescribeProducers, DescribeTransactions and ListTransactions.
+void add_transaction_admin_apis(ApiTable& apis);
 
 }  // namespace bellwether::kafka

@@ -1,4 +1,4 @@
-// Handles OffsetCommit, OffsetDelete and OffsetFetch. A committed offset is stored as a state::Place (LG9).
+// Handles OffsetCommit, TxnOffsetCommit, OffsetDelete and OffsetFetch. A committed offset is a state::Place (LG9).
 #include <algorithm>
 #include <deque>
 #include <functional>
@@ -21,13 +21,6 @@ namespace {
 
 bool may_read_topic(const service::GrantPtr& grant, std::string_view name) {
   return !grant || (!name.empty() && grant->may_use_log(access::Right::read, name));
-}
-
-template <typename Partition>
-std::size_t count_partitions(const std::vector<TopicPartitions<Partition>>& topics) {
-  std::size_t count = 0;
-  for (const auto& topic : topics) count += topic.partitions.size();
-  return count;
 }
 
 // ---- shared by OffsetCommit and OffsetDelete
@@ -57,25 +50,6 @@ TopicErrors check_partitions(const RequestContext& context,
   return codes;
 }
 
-// A partition is reported as unknown only after a majority has confirmed this node's topic table (KA11).
-// `done` receives Code::none, or the error if the confirmation has failed.
-template <typename Partition>
-void confirm_partitions(const ContextPtr& context, const std::vector<TopicPartitions<Partition>>& topics,
-                        std::function<void(Code)> done) {
-  service::LogService& service = *context->service().logs();
-  const auto is_known = [&](const TopicPartitions<Partition>& requested) {
-    const state::NamedLog* topic = service.logs().find(requested.name);
-    return std::ranges::all_of(requested.partitions, [&](const Partition& partition) {
-      return find_partition(topic, partition.partition_index).has_value();
-    });
-  };
-  if (std::ranges::all_of(topics, is_known)) return done(Code::none);
-  service.confirm([done = std::move(done), step = StepName::current()](const Packet& response) {
-    step.begin();
-    done(std::holds_alternative<Done>(response) ? Code::none : Code::not_coordinator);
-  });
-}
-
 using OnRemoved = std::function<void(const tl::expected<Outcome, ErrorAnswer>&)>;
 
 // The store deletes a group without metadata along with its last offset, but Kafka keeps a group until
@@ -93,23 +67,19 @@ void remove_offsets(const ContextPtr& context, command::RemovePlaces removal, bo
 
 bool lacks_metadata(const state::Reader* stored) { return stored != nullptr && !stored->agreement(); }
 
-// ---- OffsetCommit
+// ---- OffsetCommit and TxnOffsetCommit
 
-using CommitPtr = std::shared_ptr<const OffsetCommitRequest>;
-
-// Gives `code` to the partitions that passed their checks.
+template <typename Request = OffsetCommitRequest>
 void respond_to_commit(const ContextPtr& context, TopicErrors topics, Code code) {
-  for (auto& topic : topics) {
-    for (PartitionError& partition : topic.partitions)
-      partition.error_code = partition.error_code == Code::none ? code : partition.error_code;
-  }
+  fill_in(topics, code);
   const Cost cost{.records = topics.size() + count_partitions(topics), .bytes = context->request_bytes()};
-  context->respond(OffsetCommitResponse{std::move(topics)}, cost);
+  context->respond(typename Request::Response{std::move(topics)}, cost);
 }
 
-void refuse_commit(const ContextPtr& context, const CommitPtr& request, Code code) {
+template <typename Request>
+void refuse_commit(const ContextPtr& context, const std::shared_ptr<const Request>& request, Code code) {
   auto refusal = [request, code, version = context->version()] {
-    OffsetCommitResponse response;
+    typename Request::Response response;
     for (const auto& [name, partitions] : request->topics) {
       auto& refused = response.results.emplace_back(TopicPartitions<PartitionError>{name}).partitions;
       for (const auto& partition : partitions) refused.push_back({partition.partition_index, code});
@@ -145,29 +115,44 @@ Offset oldest_offset_in(const RequestContext& context, PartId partition) {
   return logs == nullptr ? 0 : logs->span(partition, context.grant()).value_or(service::PartSpan()).first;
 }
 
-// Kafka lets a commit move backward. It returns -1 for "no committed offset", so a plain -1 is a deletion.
-void store_commit(const ContextPtr& context, const OffsetCommitRequest& request,
-                  const command::ReaderTerms& terms, const state::Reader* stored) {
-  command::SetPlaces commit{.reader = request.group_id, .places = {}, .back = true, .terms = terms};
-  command::RemovePlaces removal{.reader = request.group_id, .parts = {}, .terms = terms};
+// Collects the offsets of a request. The command has views into this object and into the request.
+struct CommitBuilder {
+  // Kafka lets a commit move backward.
+  CommitBuilder(std::string_view group_id, const command::ReaderTerms& terms)
+      : commit{.reader = group_id, .places = {}, .back = true, .terms = terms} {}
+
+  Code add(const RequestContext& context, PartId id, std::int64_t offset, std::string_view metadata) {
+    if (metadata.size() > command::place_text_bytes_max) return Code::offset_metadata_too_large;
+    command::Place committed{id, offset < 0 ? oldest_offset_in(context, id) : static_cast<Offset>(offset),
+                             metadata};
+    if (auto text = encode_negative_offset({offset, metadata}))
+      committed.text = encoded_metadata.emplace_back(*std::move(text));
+    if (committed.text.size() > command::place_text_bytes_max) return Code::offset_metadata_too_large;
+    metadata_bytes += metadata.size();
+    commit.places.push_back(committed);
+    return Code::none;
+  }
+  bool is_too_large() const { return metadata_bytes > limits::commit_metadata_bytes_max; }
+
+  command::SetPlaces commit;
   std::deque<std::string> encoded_metadata;
   std::size_t metadata_bytes = 0;
+};
+
+// Kafka returns -1 for "no committed offset", so a plain -1 is a deletion.
+void store_commit(const ContextPtr& context, const OffsetCommitRequest& request,
+                  const command::ReaderTerms& terms, const state::Reader* stored) {
+  CommitBuilder builder(request.group_id, terms);
+  command::RemovePlaces removal{.reader = request.group_id, .parts = {}, .terms = terms};
   auto codes =
       check_partitions(*context, request.topics, [&](std::string_view, const auto& partition, PartId id) {
         const auto& [index, offset, metadata] = partition;
-        if (metadata.size() > command::place_text_bytes_max) return Code::offset_metadata_too_large;
         if (offset == -1 && metadata.empty()) return removal.parts.push_back(id), Code::none;
-        command::Place committed{
-            id, offset < 0 ? oldest_offset_in(*context, id) : static_cast<Offset>(offset), metadata};
-        if (auto text = encode_negative_offset({offset, metadata}))
-          committed.text = encoded_metadata.emplace_back(*std::move(text));
-        if (committed.text.size() > command::place_text_bytes_max) return Code::offset_metadata_too_large;
-        metadata_bytes += metadata.size();
-        commit.places.push_back(committed);
-        return Code::none;
+        return builder.add(*context, id, offset, metadata);
       });
-  if (metadata_bytes > limits::commit_metadata_bytes_max)
+  if (builder.is_too_large())
     return respond_to_commit(context, std::move(codes), Code::invalid_commit_offset_size);
+  const command::SetPlaces& commit = builder.commit;
   const bool needs_metadata = commit.places.empty() && (stored == nullptr || lacks_metadata(stored));
   auto finish = [context, codes = std::move(codes), removal = std::move(removal),
                  needs_metadata](Code code) mutable {
@@ -184,8 +169,51 @@ void store_commit(const ContextPtr& context, const OffsetCommitRequest& request,
       [finish = std::move(finish)](const auto& outcome) mutable { finish(code_of_commit(outcome)); });
 }
 
-void commit_offsets(const RuntimePtr& runtime, const ContextPtr& context, OffsetCommitRequest decoded) {
-  const auto request = std::make_shared<const OffsetCommitRequest>(std::move(decoded));
+// The offsets are staged, and count once the transaction commits (TX7).
+void store_commit(const ContextPtr& context, const TxnOffsetCommitRequest& request,
+                  const command::ReaderTerms& terms, const state::Reader*) {
+  CommitBuilder builder(request.group_id, terms);
+  auto codes =
+      check_partitions(*context, request.topics, [&](std::string_view, const auto& partition, PartId id) {
+        return builder.add(*context, id, partition.committed_offset, partition.committed_metadata);
+      });
+  if (builder.is_too_large())
+    return respond_to_commit<TxnOffsetCommitRequest>(context, std::move(codes),
+                                                     Code::invalid_commit_offset_size);
+  txn::Request staging = request.producer.request_to(txn::Request::Action::stage, *context);
+  staging.is_version_2 = context->version().number >= 5;
+  auto respond = [context, codes = std::move(codes)](const Transacted& result) mutable {
+    const Code code = transaction_code_of(result, false);
+    respond_to_commit<TxnOffsetCommitRequest>(context, std::move(codes),
+                                              code == Code::none ? code_of_commit(result->staging) : code);
+  };
+  context->service().logs()->stage(std::move(staging), builder.commit, context->grant(), std::move(respond));
+}
+
+using Admitted = tl::expected<command::ReaderTerms, Code>;
+
+Admitted admit(const OffsetCommitRequest& request, Coordinator& coordinator,
+               const state::Readers& group_store) {
+  return coordinator.admit_commit(group_store, request.group_id, request.generation_id, request.member);
+}
+
+// A producer from before KIP-447 names no member, even if the group has members.
+Admitted admit(const TxnOffsetCommitRequest& request, Coordinator& coordinator,
+               const state::Readers& group_store) {
+  if (request.generation_id < 0 && request.member.member_id.empty() && !request.member.group_instance_id)
+    return command::ReaderTerms{.epoch = coordinator.epoch()};
+  auto terms = coordinator.admit_commit(group_store, request.group_id, request.generation_id, request.member);
+  if (!terms && terms.error() == Code::rebalance_in_progress) return tl::unexpected(Code::not_coordinator);
+  return terms;
+}
+
+template <typename Request>
+void commit_offsets(const RuntimePtr& runtime, const ContextPtr& context, Request decoded) {
+  const auto request = std::make_shared<const Request>(std::move(decoded));
+  if constexpr (std::is_same_v<Request, TxnOffsetCommitRequest>) {
+    if (why_id_is_refused(context->grant(), request->producer.transactional_id))
+      return refuse_commit(context, request, Code::transactional_id_authorization_failed);
+  }
   if (exceeds_cluster_size(request->topics))
     return refuse_commit(context, request, Code::invalid_commit_offset_size);
   confirm_partitions(context, request->topics, [runtime, context, request](Code known) {
@@ -193,8 +221,7 @@ void commit_offsets(const RuntimePtr& runtime, const ContextPtr& context, Offset
     runtime->run([context, request](Coordinator* coordinator, const state::Readers& group_store) {
       const Code code = check_group_request(*context, request->group_id, coordinator);
       if (code != Code::none) return refuse_commit(context, request, code);
-      const auto terms =
-          coordinator->admit_commit(group_store, request->group_id, request->generation_id, request->member);
+      const auto terms = admit(*request, *coordinator, group_store);
       terms ? store_commit(context, *request, *terms, group_store.find(request->group_id))
             : refuse_commit(context, request, terms.error());
     });
@@ -323,6 +350,20 @@ FetchedOffsets requested_offsets_of(const OffsetFetchRequest::Group& group, Code
   return offsets;
 }
 
+// A partition's new owner has to wait for a staged offset, or it would repeat the transaction's input (TX7).
+void withhold_unstable(FetchedOffsets& offsets, const state::Reader& stored, const state::Logs& logs) {
+  const std::vector<PartId> staged = stored.staged_partitions();
+  for (auto& [name, partitions] : offsets) {
+    const state::NamedLog* topic = logs.find(name);
+    for (OffsetFetchResponse::Partition& partition : partitions) {
+      const auto id = find_partition(topic, partition.partition_index);
+      if (partition.error_code == Code::none && id && std::ranges::binary_search(staged, *id))
+        partition = {.partition_index = partition.partition_index,
+                     .error_code = Code::unstable_offset_commit};
+    }
+  }
+}
+
 Cost cost_to_fetch(const OffsetFetchRequest& request, const state::Readers& group_store) {
   constexpr std::size_t looked_up_max = 100;
   if (request.groups.size() > looked_up_max)
@@ -333,6 +374,7 @@ Cost cost_to_fetch(const OffsetFetchRequest& request, const state::Readers& grou
     const std::size_t offsets = stored == nullptr ? 0 : stored->place_count();
     cost += {.records = 1 + (topics ? topics->size() + count_partitions(*topics) : offsets),
              .bytes = stored == nullptr ? 0 : stored->bytes()};
+    if (request.require_stable && stored != nullptr) cost.records += stored->staged_count();
   }
   return cost;
 }
@@ -352,6 +394,7 @@ void respond_with_offsets(const ContextPtr& context, OffsetFetchRequest request,
       FetchedOffsets offsets = group.topics ? requested_offsets_of(group, group_error, stored, logs, grant)
                                : stored     ? all_offsets_of(*stored, logs, grant)
                                             : FetchedOffsets();
+      if (request.require_stable && stored != nullptr) withhold_unstable(offsets, *stored, logs);
       response.groups.push_back({group.group_id, std::move(offsets), group_error});
     }
     return encode(response, version);
@@ -378,7 +421,10 @@ void fetch_offsets(const ContextPtr& context, OffsetFetchRequest request) {
 void add_offset_apis(ApiTable& apis, const RuntimePtr& runtime) {
   apis.add<OffsetCommitRequest>(
       {.api_key = 8, .name = "OffsetCommit", .min_version = 1, .max_version = 8, .flexible_from = 8},
-      std::bind_front(&commit_offsets, runtime));
+      std::bind_front(&commit_offsets<OffsetCommitRequest>, runtime));
+  apis.add<TxnOffsetCommitRequest>(
+      {.api_key = 28, .name = "TxnOffsetCommit", .max_version = 5, .flexible_from = 3, .updates_seen = true},
+      std::bind_front(&commit_offsets<TxnOffsetCommitRequest>, runtime));
   apis.add<OffsetFetchRequest>(
       {.api_key = 9, .name = "OffsetFetch", .min_version = 1, .max_version = 8, .flexible_from = 6},
       &fetch_offsets);

@@ -1,5 +1,5 @@
 // api/kafka/offset_messages.hpp: the requests and responses that commit, fetch and delete a group's offsets.
-// Source:  the definitions of OffsetCommit, OffsetFetch and OffsetDelete in Apache Kafka.
+// Source:  the definitions of OffsetCommit, TxnOffsetCommit, OffsetFetch and OffsetDelete in Apache Kafka.
 // Threads: values. The views of a request point into its frame.
 #pragma once
 
@@ -10,10 +10,12 @@
 
 #include "api/kafka/group_messages.hpp"
 #include "api/kafka/shared_messages.hpp"
+#include "api/kafka/transaction_apis.hpp"
 
 namespace bellwether::kafka {
 
 struct OffsetCommitRequest {
+  using Response = ResultsResponse<TopicPartitions<PartitionError>, 3>;
   struct Partition {
     std::int32_t partition_index = 0;
     std::int64_t committed_offset = 0;
@@ -43,6 +45,38 @@ struct OffsetCommitRequest {
   }
 };
 
+struct TxnOffsetCommitRequest {
+  using Response = ResultsResponse<TopicPartitions<PartitionError>>;
+  struct Partition {
+    std::int32_t partition_index = 0;
+    std::int64_t committed_offset = 0;
+    std::string_view committed_metadata;
+
+    void fields(Wire& io) {
+      io.field(partition_index);
+      io.field(committed_offset);
+      if (io.from(2)) io.constant(std::int32_t{-1});  // committed_leader_epoch
+      io.field(committed_metadata);
+    }
+  };
+  TransactionalProducer producer;
+  std::string_view group_id;
+  std::int32_t generation_id = -1;
+  MemberIdentity member;
+  std::vector<TopicPartitions<Partition>> topics;
+
+  void fields(Wire& io) {
+    io.field(producer.transactional_id);
+    io.field(group_id);
+    io.field(producer.producer_id);
+    io.field(producer.producer_epoch);
+    if (io.from(3)) io.field(generation_id);
+    if (io.from(3)) io.field(member.member_id);
+    if (io.from(3)) io.field(member.group_instance_id);
+    io.field(topics);
+  }
+};
+
 struct OffsetDeleteRequest {
   struct Partition {
     std::int32_t partition_index = 0;
@@ -56,19 +90,6 @@ struct OffsetDeleteRequest {
     io.field(topics);
   }
 };
-
-struct PartitionError {
-  std::int32_t partition_index = 0;
-  Code error_code = Code::none;
-
-  void fields(Wire& io) {
-    io.field(partition_index);
-    io.field(error_code);
-  }
-};
-using TopicErrors = std::vector<TopicPartitions<PartitionError>>;
-
-using OffsetCommitResponse = ResultsResponse<TopicPartitions<PartitionError>, 3>;
 
 struct OffsetDeleteResponse {
   Code error_code = Code::none;
@@ -94,10 +115,11 @@ struct OffsetFetchRequest {
     }
   };
   std::vector<Group> groups;
+  bool require_stable = false;
 
   void fields(Wire& io) {
     io.upto(7) ? groups.emplace_back().fields(io) : io.field(groups);
-    if (io.from(7)) io.constant(false);  // require_stable
+    if (io.from(7)) io.field(require_stable);
   }
 };
 

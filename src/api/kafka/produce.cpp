@@ -1,4 +1,4 @@
-// Handles Produce, which appends record batches in order of arrival (KA3, KA4, KA6), and InitProducerId.
+// Handles Produce, which appends record batches in order of arrival (KA3, KA4, KA6).
 #include <asio/post.hpp>
 #include <functional>
 #include <memory>
@@ -11,7 +11,7 @@
 #include "api/kafka/cluster_view.hpp"
 #include "api/kafka/handlers.hpp"
 #include "api/kafka/produce_messages.hpp"
-#include "base/random_name.hpp"
+#include "api/kafka/transaction_apis.hpp"
 #include "base/wall_clock.hpp"
 #include "service/log_service.hpp"
 
@@ -22,6 +22,8 @@ namespace {
 constexpr Cost appended_per_step{.records = 255, .bytes = 2 * 1024 * 1024};
 // Workers check this many compressed requests of one connection at a time.
 constexpr int checked_at_once_max = 4;
+// From this version on, a transactional batch adds its partition by itself (KIP-890).
+constexpr int adds_partitions_from = 12;
 
 // Clients take errors 6, 19 and 56 to mean "not stored" and retry, so an unknown outcome becomes 7 (KA3).
 Code code_of_append(ErrorCode code, Version version) {
@@ -52,6 +54,24 @@ Code code_of_append(ErrorCode code, Version version) {
       return Code::message_too_large;
     default:
       return Code::request_timed_out;
+  }
+}
+
+std::pair<Code, std::string_view> error_of_transaction(txn::Status status) {
+  switch (status) {
+    case txn::Status::unknown_id:
+      return {Code::invalid_producer_id_mapping,
+              "the transactional id is unknown: initialize the producer again"};
+    case txn::Status::fenced:
+      return {Code::invalid_producer_epoch,
+              "the transaction has ended or timed out, or a newer producer has its id"};
+    case txn::Status::not_allowed:
+      return {Code::policy_violation,
+              "a transaction may have 2,048 partitions, and not that of the topic messages"};
+    case txn::Status::tables_full:
+      return {Code::not_enough_replicas, "too many transactions are open in the cluster"};
+    default:
+      return {Code::invalid_txn_state, "the partition was not added to an open transaction"};
   }
 }
 
@@ -216,22 +236,38 @@ class Produce : public std::enable_shared_from_this<Produce> {
     if (const auto refusal =
             service::refuse(context_->grant(), service::OfLog{access::Right::append, target.topic}))
       return partition.refuse(Code::topic_authorization_failed, refusal->message);
+    if (partition.header.is_transactional) {
+      if (const auto why = why_id_is_refused(context_->grant(), request_.transactional_id))
+        return partition.refuse(Code::transactional_id_authorization_failed, *why);
+    } else if (!request_.transactional_id.empty() && partition.error_code == Code::none) {
+      // The sender expects that it can abort this batch.
+      partition.refuse(Code::invalid_txn_state,
+                       "the request has a transactional id, but the batch is not transactional");
+    }
     if (refuse_locally(target)) return;
     if (needs_copy(partition)) partition.records = partition.copy_to_store();
     ++awaited_;
     ++context_->client().batches_in_flight;
-    service::LogService::RecordBatch batch{
-        std::string(target.topic), static_cast<std::uint32_t>(partition.index), partition.header.count,
-        std::move(partition.records), partition.batch_number()};
-    logs_.append(
-        std::move(batch), context_->grant(),
-        [self = shared_from_this(), target](const Packet& response) { self->on_appended(target, response); });
+    service::LogService::RecordBatch batch{std::string(target.topic),
+                                           static_cast<std::uint32_t>(partition.index),
+                                           partition.header.count,
+                                           std::move(partition.records),
+                                           partition.batch_number(),
+                                           request_.transactional_id,
+                                           context_->version().number >= adds_partitions_from};
+    logs_.append(std::move(batch), context_->grant(),
+                 [self = shared_from_this(), target](const Packet& response, txn::Status status) {
+                   self->on_appended(target, response, status);
+                 });
   }
 
-  void on_appended(const Target& target, const Packet& response) {
+  void on_appended(const Target& target, const Packet& response, txn::Status status) {
     ProducePartition& partition = *target.partition;
     --context_->client().batches_in_flight;
-    if (const auto* error = std::get_if<ErrorAnswer>(&response)) {
+    if (status != txn::Status::ok) {
+      const auto [code, message] = error_of_transaction(status);
+      refuse(target, code, message);
+    } else if (const auto* error = std::get_if<ErrorAnswer>(&response)) {
       if (error->code == ErrorCode::version) context_->warn("cannot write yet: " + error->message);
       refuse(target, code_of_append(error->code, context_->version()), error->message);
     } else if (const auto offset = std::get<Appended>(response).offset) {
@@ -312,54 +348,15 @@ class Produce : public std::enable_shared_from_this<Produce> {
   std::size_t awaited_ = 1;
 };
 
-namespace {
-
-struct InitProducerIdRequest {
-  std::string_view transactional_id;
-  void fields(Wire& io) {
-    io.field(transactional_id);
-    io.constant(std::int32_t{0});  // transaction_timeout_ms
-    // As in Kafka, a producer that sends its former id and epoch gets a new id.
-    if (io.from(3)) io.constant(std::int64_t{0});  // producer_id
-    if (io.from(3)) io.constant(std::int16_t{0});  // producer_epoch
-  }
-};
-
-struct InitProducerIdResponse {
-  Code error_code = Code::none;
-  std::int64_t producer_id = -1;
-  std::int16_t producer_epoch = -1;
-  void fields(Wire& io) {
-    io.constant(std::int32_t{0});  // throttle_time_ms
-    io.field(error_code);
-    io.field(producer_id);
-    io.field(producer_epoch);
-  }
-};
-
-// The producer id is random, so any node can issue one and nothing is stored (KA6).
-InitProducerIdResponse new_producer_id(const RequestContext& context, const InitProducerIdRequest& request) {
-  // librdkafka would retry forever after most other error codes.
-  if (!request.transactional_id.empty()) return {Code::transactional_id_authorization_failed};
-  if (service::refuse(context.grant(), access::Right::append)) return {Code::cluster_authorization_failed};
-  return {Code::none, static_cast<std::int64_t>(random_number() >> 1), 0};
-}
-
-}  // namespace
-
 void add_produce(ApiTable& apis) {
-  apis.add<ProduceRequest>(
-      {.api_key = produce_key, .name = "Produce", .max_version = 9, .flexible_from = 9, .is_pipelined = true},
-      [](const ContextPtr& context, ProduceRequest request) {
-        std::make_shared<Produce>(context, std::move(request))->start();
-      });
-  apis.add<InitProducerIdRequest>(
-      {.api_key = 22, .name = "InitProducerId", .max_version = 4, .flexible_from = 2},
-      [](const ContextPtr& context, InitProducerIdRequest request) {
-        if (!request.transactional_id.empty())
-          context->warn("wants a transaction, but " + std::string(no_transactions));
-        context->respond(new_producer_id(*context, request));
-      });
+  apis.add<ProduceRequest>({.api_key = produce_key,
+                            .name = "Produce",
+                            .max_version = 12,
+                            .flexible_from = 9,
+                            .is_pipelined = true},
+                           [](const ContextPtr& context, ProduceRequest request) {
+                             std::make_shared<Produce>(context, std::move(request))->start();
+                           });
 }
 
 }  // namespace bellwether::kafka

@@ -19,9 +19,6 @@
 
 namespace bellwether::kafka {
 
-constexpr std::string_view no_transactions =
-    "this cluster has no transactions: leave transactional.id out, and use enable.idempotence=true";
-
 // The response has the shape of the request, so one struct serves both.
 struct ProducePartition {
   std::int32_t index = 0;
@@ -65,7 +62,9 @@ struct ProducePartition {
     if (records.size() > limits::batch_bytes_max ||
         header.count > bellwether::limits::record_batch_messages_max)
       return refuse(Code::message_too_large, "a batch may have 8 MiB, and 8,388,608 messages");
-    if (header.is_transactional) return refuse(Code::transactional_id_authorization_failed, no_transactions);
+    if (header.is_transactional && (header.producer_id <= 0 || header.producer_epoch < 0))
+      return refuse(Code::invalid_record,
+                    "a transactional batch needs the producer id and epoch from InitProducerId");
     if (header.producer_id >= 0 && header.base_sequence < 0)
       return refuse(Code::invalid_record, "a batch with a producer id needs a sequence number");
     if (header.is_control) refuse(Code::invalid_record, "a client may not send the marker of a transaction");
@@ -116,9 +115,9 @@ struct ProducePartition {
 
   BatchNumber batch_number() const {
     if (header.producer_id < 0 || header.producer_epoch < 0 || header.base_sequence < 0) return {};
-    return {static_cast<std::uint64_t>(header.producer_id) + 1,
+    return {static_cast<std::uint64_t>(header.producer_id) + (header.is_transactional ? 0 : 1),
             static_cast<std::uint32_t>(header.base_sequence),
-            static_cast<std::uint16_t>(header.producer_epoch)};
+            static_cast<std::uint16_t>(header.producer_epoch), header.is_transactional};
   }
 };
 
@@ -147,8 +146,6 @@ struct ProduceRequest {
       for (ProducePartition& partition : topic.partitions) {
         if (acks < -1 || acks > 1) {
           partition.refuse(Code::invalid_required_acks, "acks has to be 0, 1 or all");
-        } else if (!transactional_id.empty()) {
-          partition.refuse(Code::transactional_id_authorization_failed, no_transactions);
         } else if (records::is_message_set(partition.records.span())) {
           has_message_sets = true;
           decompression_cost =

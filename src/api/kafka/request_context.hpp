@@ -47,6 +47,9 @@ struct Client {
   std::int32_t epoch_in_flight = -1;
   // This is the latest Produce request, as long as it has not appended all its batches.
   std::weak_ptr<Produce> last_produce;
+  // This entry was decided when the connection was accepted, or got its last response about a transaction. So
+  // its next request was sent after that (TX6).
+  Index seen = 0;
   // The first Fetch request creates this state.
   std::shared_ptr<Consumer> consumer;
 };

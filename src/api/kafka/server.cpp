@@ -26,6 +26,8 @@ Server::Server(service::Service& service, const asio::any_io_executor& executor,
   add_cluster_apis(apis);
   add_metadata(apis);
   add_produce(apis);
+  add_transaction_apis(apis);
+  add_transaction_admin_apis(apis);
   add_fetch(apis, executor);
   add_list_offsets(apis);
   add_group_apis(apis, runtime_);
@@ -40,6 +42,8 @@ std::shared_ptr<transport::Session> Server::make(transport::Stream stream, trans
                                                  std::shared_ptr<transport::MemoryBudget> memory) {
   return std::make_shared<Session>(std::move(stream), std::move(standing), std::move(memory), shared_);
 }
+
+std::uint64_t Server::now() const { return shared_->decided(); }
 
 const ApiTable& Server::apis() const { return shared_->apis; }
 

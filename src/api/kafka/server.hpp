@@ -35,6 +35,7 @@ class Server : public transport::SessionMaker {
 
   std::shared_ptr<transport::Session> make(transport::Stream stream, transport::Standing standing,
                                            std::shared_ptr<transport::MemoryBudget> memory) override;
+  std::uint64_t now() const override;
   // Completes all long-polling requests at once.
   void stop() override;
   const ApiTable& apis() const;

@@ -64,6 +64,11 @@ void SharedState::warn(const std::string& line) {
   if (warned.size() < warnings_max && warned.emplace(line, now).second) service.warn(line);
 }
 
+Index SharedState::decided() const {
+  const service::LogService* logs = service.logs();
+  return logs == nullptr ? 0 : logs->decided();
+}
+
 void SharedState::stop() {
   is_stopping = true;
   std::vector<std::shared_ptr<Session>> all;
@@ -99,6 +104,7 @@ Session::~Session() {
 
 void Session::start() {
   is_open_ = true;
+  client_->seen = accepted_at;
   transport::set_stream_options(socket_.socket());
   shared_->sessions.insert(this);
   shared_->service.on_kafka_connection(true);
@@ -381,6 +387,7 @@ void Session::complete(const RequestContext& context, Chunks frame, Code outcome
   if (!is_open_) return;
   shared_->service.on_kafka_call(context.name(), name_of(outcome));
   in_flight_bytes_ -= context.request_bytes() + request_overhead_bytes;
+  if (last_api_ != nullptr && last_api_->updates_seen) client_->seen = shared_->decided();
   if (has_sent_more(outcome)) client_->refused_batches.on_pipelining();
   if (context.request_bytes() > limits::request_bytes_max) release_on_worker(context.frame());
   if (output_.is_empty()) last_output_ = Clock::now();

@@ -36,6 +36,8 @@ struct SharedState {
       : service(node), limits(connection_limits), admission(executor, limits.clients_bytes_max / 4) {}
   // Logs the line unless it was logged within the last minute, because clients retry at once.
   void warn(const std::string& line);
+  // Returns 0 at a node that is no member.
+  Index decided() const;
   void stop();
   // Closes all connections when this node is isolated, because some clients try no other broker while they
   // are connected (KA2).

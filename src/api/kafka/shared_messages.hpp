@@ -23,6 +23,32 @@ struct TopicPartitions {
   }
 };
 
+template <typename Partition>
+std::size_t count_partitions(const std::vector<TopicPartitions<Partition>>& topics) {
+  std::size_t count = 0;
+  for (const auto& topic : topics) count += topic.partitions.size();
+  return count;
+}
+
+struct PartitionError {
+  std::int32_t partition_index = 0;
+  Code error_code = Code::none;
+
+  void fields(Wire& io) {
+    io.field(partition_index);
+    io.field(error_code);
+  }
+};
+using TopicErrors = std::vector<TopicPartitions<PartitionError>>;
+
+// Gives `code` to the partitions that have passed their checks.
+inline void fill_in(TopicErrors& topics, Code code) {
+  for (auto& topic : topics) {
+    for (PartitionError& partition : topic.partitions)
+      partition.error_code = partition.error_code == Code::none ? code : partition.error_code;
+  }
+}
+
 // A response that consists of one array, which Kafka calls `results`, `responses` or `topics`.
 template <typename Result, int first_version_with_throttle = 0>
 struct ResultsResponse {

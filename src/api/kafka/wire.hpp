@@ -11,8 +11,8 @@
 //   };
 //
 // A field that a version lacks keeps its default. In flexible versions (KIP-482) lengths are varints, and
-// every struct ends with tagged fields, which Wire skips when reading and never writes. One class handles
-// both directions, so each description is compiled once.
+// every struct ends with tagged fields, which Wire skips when reading. One class handles both directions,
+// so each description is compiled once.
 // Source:  Apache Kafka's protocol guide, "Protocol Primitive Types".
 // Bounds:  each length and count is checked against the remaining bytes, and all arrays of a request together
 //          have at most limits::request_elements_max elements.
@@ -103,6 +103,13 @@ class Wire {
   }
   void empty_array() { count(0); }
   void tagged_fields();
+  // Writes the values as the tagged fields 0, 1, 2 and so on, in the place of tagged_fields().
+  template <typename... Values>
+  void write_tagged_fields(Values... values) {
+    varint(sizeof...(values));
+    std::uint32_t tag = 0;
+    (write_tagged_field(tag++, values), ...);
+  }
   // A topic costs more work than other elements, so more than limits::request_topics_max is an error.
   void limit_topics(std::size_t count);
 
@@ -128,6 +135,14 @@ class Wire {
   template <typename Fixed>
   Length length(Length size);
   Length count(Length size);
+  template <typename Value>
+  void write_tagged_field(std::uint32_t tag, Value& value) {
+    Wire measured = writing(version_);
+    measured.field(value);
+    varint(tag);
+    varint(static_cast<std::uint32_t>(measured.take_output().size()));
+    field(value);
+  }
   void write_bytes(const Bytes& bytes);
   // Returns the place for the next `bytes` bytes of the output.
   char* extend(std::size_t bytes);

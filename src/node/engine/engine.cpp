@@ -132,6 +132,29 @@ std::optional<replication::RequestId> Engine::run(Asker asker, const RunRequest&
   return id;
 }
 
+std::optional<replication::RequestId> Engine::transact(Asker asker, const txn::Request& request) {
+  const auto core = step();
+  // The request may end a transaction, which takes up to this many bytes for each of its partitions.
+  constexpr std::size_t partition_bytes_max = 200;
+  const state::Transactions& table = replica_.tail_state().transactions();
+  std::size_t partitions = request.partitions.size();
+  if (const state::TransactionalId* known = table.find(request.id))
+    partitions += table.partition_count_of(known->current.id);
+  if (!admit(asker, request.id.size() + request.offsets.size() + partitions * partition_bytes_max))
+    return std::nullopt;
+  const auto id = requests_.add(std::move(asker));
+  core->transact(id, request);
+  return id;
+}
+
+// Only a confirmed leader may say that the transaction is over (TX2). It does so for the empty id, which nobody has.
+std::optional<replication::RequestId> Engine::transact(Asker asker, const AbortTransactionRequest& request) {
+  const state::OpenTransaction* open = replica_.tail_state().transactions().find_open(request.producer);
+  const bool is_open = open != nullptr && open->opened_at == request.opened_at;
+  return transact(std::move(asker),
+                  txn::Request{.action = txn::Request::Action::evict, .id = is_open ? open->id : ""});
+}
+
 // A member that does not lead lets every append pass, since its client should hear the refusal at once. The bound is above one half,
 // at which a leader with a slow disk hands over (H3).
 bool Engine::has_capacity_for(std::uint64_t bytes) const {

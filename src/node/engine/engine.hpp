@@ -75,6 +75,8 @@ class Engine {
                                                const AppendRequest* traced = nullptr);
   std::optional<replication::RequestId> append(Asker asker, const AppendRequest& request);
   std::optional<replication::RequestId> run(Asker asker, const RunRequest& request);
+  std::optional<replication::RequestId> transact(Asker asker, const txn::Request& request);
+  std::optional<replication::RequestId> transact(Asker asker, const AbortTransactionRequest& request);
   // Producers wait in this queue well before append() fails, which leaves headroom for commands and for HTTP.
   AppendQueue& append_queue() { return append_queue_; }
 

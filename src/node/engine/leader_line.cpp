@@ -25,20 +25,25 @@ std::size_t body_bytes(const Packet& request) {
   return 0;
 }
 
+bool is_change(const Packet& request) {
+  return std::holds_alternative<ChangeLogRequest>(request) ||
+         std::holds_alternative<AbortTransactionRequest>(request);
+}
+
 Attempts::Kind kind_of_request(const Packet& request) {
   using enum Attempts::Kind;
   if (const auto* group = std::get_if<AppendRequest>(&request))
     return group->producer == no_producer && group->key.empty() ? append : named_append;
   if (std::holds_alternative<RunRequest>(request)) return commands;
-  // A change of a log can be repeated as it is, like an append with a name.
-  if (std::holds_alternative<ChangeLogRequest>(request)) return named_append;
+  // A change of a topic or a transaction can be retried as it is, like an append with a name.
+  if (is_change(request)) return named_append;
   return std::holds_alternative<RenewRequest>(request) ? renewal : registration;
 }
 
 bool belongs_to(const Packet& answer, const Packet& request) {
   if (std::holds_alternative<AppendRequest>(request)) return std::holds_alternative<Appended>(answer);
   if (std::holds_alternative<RunRequest>(request)) return std::holds_alternative<Ran>(answer);
-  if (std::holds_alternative<ChangeLogRequest>(request)) return std::holds_alternative<Done>(answer);
+  if (is_change(request)) return std::holds_alternative<Done>(answer);
   const auto* renew = std::get_if<RenewRequest>(&request);
   if (renew == nullptr) return std::holds_alternative<Registered>(answer);
   const auto* renewed = std::get_if<Renewed>(&answer);
@@ -213,6 +218,8 @@ std::optional<replication::RequestId> LeaderLine::submit(Asker asker, const Pack
   if (const auto* append = std::get_if<AppendRequest>(&request))
     return engine_.append(std::move(asker), *append);
   if (const auto* run = std::get_if<RunRequest>(&request)) return engine_.run(std::move(asker), *run);
+  if (const auto* abort = std::get_if<AbortTransactionRequest>(&request))
+    return engine_.transact(std::move(asker), *abort);
   const auto step = engine_.step();
   const auto id = engine_.requests().add(std::move(asker));
   if (const auto* registration = std::get_if<RegisterRequest>(&request)) {

@@ -63,6 +63,9 @@ Packet packet_for(const replication::Answer& answer, const replication::Replica&
     return Renewed{done->are_alive, done->left_ms};
   if (const auto* done = std::get_if<replication::RegisterDone>(&answer)) return Registered{done->producer};
   if (const auto* refused = std::get_if<replication::Refused>(&answer)) return explain(*refused, replica);
+  if (const auto* done = std::get_if<replication::TransactionDone>(&answer);
+      done && done->status != txn::Status::ok)
+    return refusal(ErrorCode::no_log, "the transaction is not open");
   return Done{};
 }
 

@@ -38,7 +38,7 @@ LogCensus::LogCensus(const state::Logs& logs, state::Readers readers, const View
 
 // A series takes as long to write as ten records take to look at.
 Cost LogCensus::cost() const {
-  constexpr std::uint64_t series_of_log = 6, series_of_place = 2, records_of_series = 10;
+  constexpr std::uint64_t series_of_log = 7, series_of_place = 2, records_of_series = 10;
   const std::uint64_t series = series_of_log * view_.logs().size() + series_of_place * readers_.place_count();
   return {.records = view_.part_count() + readers_.size() + records_of_series * series};
 }
@@ -78,11 +78,12 @@ std::vector<LogCensus::Lag> LogCensus::greatest_lags(Measure measure) const {
 
 void LogCensus::add_stored(metrics::Exposition& exposition, const std::vector<const Log*>& busiest) const {
   const std::vector<Log>& logs = view_.logs();
-  std::vector<metrics::Exposition::Sample> live, on_disk, cut;
+  std::vector<metrics::Exposition::Sample> live, on_disk, held_back, cut;
   for (const Log* log : busiest) {
     const Stored& stored = stored_[static_cast<std::size_t>(log - logs.data())];
     live.push_back({{{"log", log->name}}, static_cast<double>(stored.live_bytes)});
     on_disk.push_back({{{"log", log->name}}, static_cast<double>(stored.disk_bytes)});
+    held_back.push_back({{{"log", log->name}}, static_cast<double>(log->held_back)});
   }
   bool hides_one = false;
   for (std::size_t at = 0; at < logs.size() && cut.size() < series_by_name_max; ++at) {
@@ -92,6 +93,8 @@ void LogCensus::add_stored(metrics::Exposition& exposition, const std::vector<co
   exposition.gauges("bellwether_log_live_bytes", "Bytes that each topic retains on this member.", live);
   exposition.gauges("bellwether_log_disk_bytes", "Live and dead bytes of each topic on this member.",
                     on_disk);
+  exposition.gauges("bellwether_log_held_back_messages",
+                    "Messages of each topic that open transactions keep from committed reads.", held_back);
   exposition.gauges("bellwether_log_retention_cut",
                     "1 for each topic whose retention the nodes' flags have cut short.", cut);
 }

@@ -1,9 +1,12 @@
 #include "node/report/member_metrics.hpp"
 
+#include <algorithm>
 #include <array>
 #include <string>
 #include <utility>
 #include <vector>
+
+#include "base/wall_clock.hpp"
 
 namespace bellwether::node {
 namespace {
@@ -100,6 +103,18 @@ void add_store(metrics::Exposition& exposition, const state::Store& store, std::
                    value(store.compacted()));
   exposition.gauge("bellwether_store_watches", "Queries of this member's clients that wait for a change.",
                    value(static_cast<std::uint64_t>(watches)));
+}
+
+void add_transactions(metrics::Exposition& exposition, const state::Transactions& transactions) {
+  const std::uint64_t now_ms = wall_clock_ms();
+  const std::uint64_t oldest_ms =
+      transactions.open_count() == 0 ? now_ms : std::min(now_ms, transactions.oldest_wall_ms());
+  exposition.gauge("bellwether_transactional_ids", "Transactional ids that the cluster remembers.",
+                   static_cast<double>(transactions.id_count()));
+  exposition.gauge("bellwether_transactions_open", "Open Kafka transactions.",
+                   static_cast<double>(transactions.open_count()));
+  exposition.gauge("bellwether_transactions_oldest_seconds", "Age of the oldest open transaction, or 0.",
+                   value(now_ms - oldest_ms) / 1000);
 }
 
 }  // namespace bellwether::node

@@ -7,6 +7,7 @@
 
 #include "metrics/exposition.hpp"
 #include "protocol/packets.hpp"
+#include "state/kafka_transactions.hpp"
 #include "state/store.hpp"
 
 namespace bellwether::node {
@@ -18,6 +19,7 @@ struct Holdings {  // what its log has, and what it holds in memory for disks th
 };
 
 void add_store(metrics::Exposition& exposition, const state::Store& store, std::size_t watches);
+void add_transactions(metrics::Exposition& exposition, const state::Transactions& transactions);
 void add_member(metrics::Exposition& exposition, const StatusAnswer& status, const Holdings& holdings);
 
 }  // namespace bellwether::node

@@ -10,6 +10,8 @@ namespace {
 using metrics::exponential_bounds;
 
 constexpr std::array<const char*, 3> protocol_names = {"packets", "http", "syslog"};
+// The names are in the order of txn::EndCause.
+constexpr std::array end_cause_names = {"commit", "abort", "timeout", "new-producer", "operator", "recovery"};
 
 double seconds(Metrics::Duration duration) { return std::chrono::duration<double>(duration).count(); }
 double as_double(std::uint64_t count) { return static_cast<double>(count); }
@@ -70,8 +72,12 @@ void Metrics::on_decided(const Entry& entry) {
   const auto* batch = std::get_if<Batch>(&entry.content);
   // The copies that compaction makes are no appends.
   if (batch == nullptr || batch->step) return;
+  for (const txn::PlacedOperation& placed : batch->operations) {
+    if (const auto* end = std::get_if<txn::End>(&placed.operation))
+      ++transactions_ended_[static_cast<std::size_t>(end->cause)];
+  }
   std::uint64_t messages = 0;
-  for (const Group& group : batch->groups) messages += group.count;
+  for (const Group& group : batch->groups) messages += group.is_marker ? 0 : group.count;
   if (messages == 0) return;
   appended_messages_ += messages;
   appended_bytes_ += entry.encoded_bytes;
@@ -130,6 +136,11 @@ void Metrics::add_counts(metrics::Exposition& exposition) const {
                        "From an append request's arrival at this node, as leader, to its acknowledgement.",
                        acknowledgement_seconds_);
   exposition.histogram("bellwether_log_sync_seconds", "Duration of an fdatasync of the log.", sync_seconds_);
+  std::vector<metrics::Exposition::Sample> ended;
+  for (std::size_t cause = 0; cause < transactions_ended_.size(); ++cause)
+    ended.push_back({{{"cause", end_cause_names.at(cause)}}, as_double(transactions_ended_[cause])});
+  exposition.counters("bellwether_transactions_ended_total",
+                      "Kafka transactions that have ended since this member was started.", ended);
 }
 
 void Metrics::add_requests(metrics::Exposition& exposition) const {

@@ -74,6 +74,7 @@ class Metrics {
   std::uint64_t leader_changes_ = 0;
   std::uint64_t appended_messages_ = 0;
   std::uint64_t appended_bytes_ = 0;
+  std::array<std::uint64_t, static_cast<std::size_t>(txn::EndCause::recovery) + 1> transactions_ended_{};
   std::optional<NodeId> last_leader_;
   metrics::Histogram sync_seconds_;
   metrics::Histogram acknowledgement_seconds_;

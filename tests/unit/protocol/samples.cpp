@@ -148,6 +148,8 @@ void add_sessions(std::vector<Sample>& all) {
   fenced.lock = HeldLock{"service/leader", session};
   all.push_back({fenced, R"({"type":"append","lock":{"key":"service/leader",)"
                          R"("session":"8f1c6c52-4d3a-4e17-9a0b-1c2d3e4f5061"},"count":1,"bytes":5})"});
+  all.push_back(
+      {AbortTransactionRequest{7, 41}, R"({"type":"abort-transaction","producer":7,"opened_at":41})"});
   all.push_back({RenewRequest{{session}, false},
                  R"({"type":"renew","sessions":["8f1c6c52-4d3a-4e17-9a0b-1c2d3e4f5061"]})"});
   all.push_back({RenewRequest{{session_of(7)}, true},

@@ -33,7 +33,12 @@ struct IdleLogs : LogService {
   void change(ChangeLogRequest, OnAnswered) override {}
   void append(AppendRequest, OnAnswered) override {}
   void register_producer(ClientName, OnAnswered) override {}
-  void append(RecordBatch, OnAnswered) override {}
+  void append(RecordBatch, OnAppended) override {}
+  const state::Transactions& transactions() const override { return transaction_table; }
+  Index decided() const override { return 0; }
+  std::optional<ErrorAnswer> refuse_transactions() const override { return std::nullopt; }
+  void transact(const txn::Request&, OnTransacted) override {}
+  void abort_transaction(AbortTransactionRequest, OnAnswered) override {}
   std::optional<PartSpan> span(PartId) const override { return PartSpan{}; }
   void read(std::vector<PartFrom>, const ReadLimits&, OnRead) override {}
   void find_times(std::vector<PartSince>, OnTimes) override {}
@@ -44,6 +49,7 @@ struct IdleLogs : LogService {
   }
 
   state::Logs table;
+  state::Transactions transaction_table = state::Transactions();
 };
 
 }  // namespace bellwether::service

@@ -67,9 +67,9 @@ struct FakeLogs : service::IdleLogs {
   bool is_out_of_space() const override { return is_full; }
   void confirm(OnAnswered done) override { confirmations.push_back(std::move(done)); }
   using IdleLogs::append;
-  void append(RecordBatch batch, OnAnswered done) override {
+  void append(RecordBatch batch, OnAppended done) override {
     batches.push_back(std::move(batch));
-    appends.push_back(std::move(done));
+    appends.emplace_back([done = std::move(done)](const Packet& packet) { done(packet, txn::Status::ok); });
   }
   std::optional<service::PartSpan> span(PartId) const override { return service::PartSpan{0, next}; }
   void read(std::vector<service::PartFrom> parts, const service::ReadLimits& limits, OnRead done) override {
