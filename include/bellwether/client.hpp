@@ -107,6 +107,8 @@ class BELLWETHER_API Client {
   }
   /// Reads a log as the options say. Errors come from Following::next().
   Following follow(std::string_view log, const FollowOptions& options = {});
+  /// Is follow(), but includes the messages of open and aborted Kafka transactions.
+  Following follow_uncommitted(std::string_view log, const FollowOptions& options = {});
 
   /// Waits until this process leads among all that name this key.
   [[nodiscard]] Lead lead(std::string_view key, const LeadOptions& options = {}) {

@@ -14,18 +14,27 @@ EntryPtr within(const LogLimit& limit, PartId part, Index index, const EntryPtr&
   const auto* batch = std::get_if<Batch>(&entry->content);
   if (!limit.offset || batch == nullptr) return entry;
   Batch kept;
-  std::size_t bytes = 0;
   for (const Group& group : batch->groups) {
     if (group.part == part) {
       next = (part == messages_part ? next : group.offset) + group.count;
       if (next > *limit.offset) break;
     }
     kept.groups.push_back(group);
-    bytes += group.bytes;
   }
   if (kept.groups.size() == batch->groups.size()) return entry;
-  if (kept.groups.empty()) return nullptr;
-  std::vector<Bytes> messages{messages_of(*entry).slice(0, bytes)};
+  // The markers of a transaction stay or go together (TX1).
+  const Group& cut = batch->groups[kept.groups.size()];
+  while (cut.is_marker && !kept.groups.empty() && kept.groups.back().is_marker &&
+         kept.groups.back().number.producer == cut.number.producer)
+    kept.groups.pop_back();
+  for (const txn::PlacedOperation& placed : batch->operations) {
+    if (placed.position <= kept.groups.size()) kept.operations.push_back(placed);
+  }
+  if (kept.groups.empty() && kept.operations.empty()) return nullptr;
+  std::size_t bytes = 0;
+  for (const Group& group : kept.groups) bytes += group.bytes;
+  std::vector<Bytes> messages;
+  if (bytes > 0) messages.push_back(messages_of(*entry).slice(0, bytes));
   return make_entry(index, entry->ballot, entry->time_ms, std::move(kept), std::move(messages));
 }
 

@@ -8,14 +8,19 @@
 namespace bellwether::client {
 
 // From the first place on, offsets say where to go on. "The last ten" or a reader's places may mean others by the next request.
-void LogReading::on_place(const ReadPlace& place) {
+LogReading::Passed LogReading::on_place(const ReadPlace& place) {
   request_.log_id = place.log_id;
   request_.from.reset();
   request_.reader.clear();
   std::vector<Offset>& next = request_.offsets;
+  Passed passed;
+  for (std::uint32_t i = 0; i < std::min(next.size(), place.next.size()); ++i) {
+    if (place.next[i] > next[i]) passed.emplace_back(request_.part.value_or(i), place.next[i]);
+  }
   next.resize(std::max(next.size(), place.next.size()));
   // A member that lags may tell a smaller offset than the one that it was asked for.
   for (std::size_t i = 0; i < place.next.size(); ++i) next[i] = std::max(next[i], place.next[i]);
+  return passed;
 }
 
 Result<void> LogReading::on_messages(const LogMessages& messages) {

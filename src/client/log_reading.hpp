@@ -14,6 +14,9 @@ namespace bellwether::client {
 
 class LogReading {
  public:
+  // Each item has the number of a partition, and its next offset.
+  using Passed = std::vector<std::pair<std::uint32_t, Offset>>;
+
   explicit LogReading(ReadRequest first) : request_(std::move(first)) {}
 
   // Returns the request for what has not come yet.
@@ -22,7 +25,8 @@ class LogReading {
   const std::vector<Offset>& next() const { return request_.offsets; }
   bool has_reached_limit() const { return request_.limit == std::uint64_t{0}; }
 
-  void on_place(const ReadPlace& place);
+  // Returns the positions that have moved on without a message, as they do over the markers of transactions (TX12).
+  Passed on_place(const ReadPlace& place);
   // Errors: the messages have come before, or belong to a part that was not asked for. Nothing has changed then.
   Result<void> on_messages(const LogMessages& messages);
 

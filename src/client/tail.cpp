@@ -35,7 +35,8 @@ Tail::Tail(Members members, TailOptions options, std::uint64_t seed, Events even
                                  .reader = options_.log->reader,
                                  .limit = options_.limit,
                                  .follow = options_.follow,
-                                 .local = options_.local});
+                                 .local = options_.local,
+                                 .uncommitted = options_.log->uncommitted});
   } else if (options_.from.kind == ReadFrom::Kind::offset) {
     next_ = options_.from.value;
   }
@@ -158,8 +159,8 @@ Result<std::optional<Tail::Step>> Tail::on_log_messages(const MemberConnection& 
 }
 
 Result<std::optional<Tail::Step>> Tail::on_place(const MemberConnection& member, const ReadPlace& place) {
-  reading_->on_place(place);
-  if (events_.on_place) events_.on_place();
+  const LogReading::Passed passed = reading_->on_place(place);
+  if (events_.on_place) events_.on_place(passed);
   if (!place.end.empty()) return on_end(member, place.end);
   // Each answer begins with a place, also one that fails right behind it. Only a later place says that there is nothing new.
   if (std::exchange(has_place_, true)) on_progress();

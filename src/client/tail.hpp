@@ -28,6 +28,7 @@ struct LogToRead {
   std::optional<std::uint32_t> part = {};
   std::optional<ReadFrom> from = {};
   std::string reader = {};
+  bool uncommitted = false;
 };
 
 struct TailOptions {
@@ -47,7 +48,7 @@ class Tail {
     // Takes the place of on_messages if the options name a log.
     std::function<bool(const LogMessages&)> on_log_messages;
     // A member has told where the reading of a named log stands.
-    std::function<void()> on_place;
+    std::function<void(const LogReading::Passed&)> on_place;
     // A member has told the addresses of all members.
     std::function<void(const std::vector<std::string>& addresses)> on_members;
     std::function<void(const std::string& reason)> on_waiting;

@@ -4,6 +4,7 @@
 #include <limits>
 
 #include "compaction/thinning.hpp"
+#include "records/abort_filter.hpp"
 
 namespace bellwether::compaction {
 
@@ -86,6 +87,7 @@ Job::Pass* Job::advance(PartId partition, Offset offset) {
 std::size_t Job::take_batch(Pass& pass, const StoredGroup& stored) {
   const auto skipped = static_cast<std::uint32_t>(pass.position - stored.offset);
   pass.position = stored.next();
+  if (!records::has_messages(stored)) return 0;
   pass.last_record = std::max(pass.last_record, stored.next() - 1);
   const auto batch =
       stored.is_record_batch ? std::optional(records::Unpacked(stored.bytes, stored.count)) : std::nullopt;

@@ -49,7 +49,7 @@ class Job {
   bool is_done() const { return passes_.empty(); }
   // Returns where to read next, which may be nowhere. Ends the passes that cannot go on in this state.
   std::vector<Position> wants(const state::Logs& decided);
-  // Takes a read that has passed the check of RT10. The batches name their partitions, not their generations.
+  // Takes a committed read that has passed the check of RT10. The batches name their partitions, not their generations.
   // `nexts` says how far the read has come. Returns the entries to append, in their order.
   std::vector<PassEntry> take(std::span<const StoredGroup> batches, std::span<const Position> nexts,
                               std::uint64_t now_ms);

@@ -7,6 +7,7 @@ namespace bellwether::compaction {
 bool is_due(const state::Part& part, const TopicPolicy& policy, Offset end, std::uint64_t now_ms) {
   if (!policy.compacts) return false;
   if (part.new_copy.exists()) return true;
+  end = std::min(end, part.stable());
   const std::uint64_t idle_ms = now_ms - std::min(now_ms, part.passed_ms);
   const Offset first_new = std::max(part.first, part.copied_end());
   if (part.gaps.count(first_new, end) == 0)
@@ -19,6 +20,7 @@ bool is_due(const state::Part& part, const TopicPolicy& policy, Offset end, std:
 }
 
 PassEntry begin_pass(const state::Part& part, Offset end, std::uint64_t now_ms) {
+  end = std::min(end, part.stable());
   const Offset from = part.old_copy.end;
   // A pass has to end between two batches, and a trim may have put the first offset inside of one.
   const Offset to = end > part.first ? std::max(from, end) : from;

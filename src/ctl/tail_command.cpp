@@ -79,7 +79,8 @@ class TailCommand {
     tail.local = options_.local;
     tail.details = options_.json;
     if (options_.log.is_by_name())
-      tail.log = {log_name_in(options_), options_.log.part, options_.from, options_.log.reader};
+      tail.log = {log_name_in(options_), options_.log.part, options_.from, options_.log.reader,
+                  options_.uncommitted};
     return tail;
   }
 
@@ -89,6 +90,9 @@ class TailCommand {
       return printer_.print(messages, messages.count);
     };
     events.on_log_messages = [this](const LogMessages& messages) { return on_log_messages(messages); };
+    events.on_place = [this](const client::LogReading::Passed& passed) {
+      if (!passed.empty() && !is_refused_) note_position();
+    };
     if (options_.follow) {
       events.on_waiting = [](const std::string& reason) {
         std::fprintf(stderr, "bellwetherctl: %s; going on elsewhere\n", reason.c_str());
@@ -101,14 +105,18 @@ class TailCommand {
     std::uint64_t count = 0;
     for (const MessageRun& run : messages.runs) count += run.count;
     if (is_refused_ || !printer_.print(messages, count)) return false;
-    if (options_.log.reader.empty()) return true;
+    note_position();
+    return true;
+  }
+
+  void note_position() {
+    if (options_.log.reader.empty()) return;
     // Offsets are committed only after their messages are printed. So a tail that is killed repeats its last
     // messages at the next start, and leaves none out (LG10).
     const std::vector<Offset>& next = tail_.reading().next();
     unsaved_.assign(options_.log.part.value_or(0), std::nullopt);
     unsaved_.insert(unsaved_.end(), next.begin(), next.end());
     save_soon();
-    return true;
   }
 
   Result<void> save() {

@@ -56,10 +56,11 @@ StoredMessage as_stored(const Stamp& stamp, const LogMessage& message) {
 
 class Following::State {
  public:
-  State(std::shared_ptr<library::Runtime> runtime, std::string_view log, const FollowOptions& options)
+  State(std::shared_ptr<library::Runtime> runtime, std::string_view log, const FollowOptions& options,
+        bool uncommitted)
       : runtime_(std::move(runtime)), invalid_(refuse_following(log, options)) {
     client::TailOptions reading;
-    reading.log = {std::string(log), options.part, beginning_of(options), options.reader};
+    reading.log = {std::string(log), options.part, beginning_of(options), options.reader, uncommitted};
     reading.follow = !options.stops_at_end;
     prefetcher_ = std::make_shared<library::Prefetcher>(*runtime_, std::move(reading));
     if (!options.reader.empty())
@@ -95,6 +96,7 @@ class Following::State {
       if (!delivery) return delivery.error();
       if (!*delivery) return nullptr;
       unpack(std::move(**delivery));
+      if (Expected<void> marked = mark_passed(); !marked) return marked.error();
     }
     current_ = &messages_[taken_++];
     return current_;
@@ -125,6 +127,15 @@ class Following::State {
     return marked;
   }
 
+  // A group that stayed before a transaction's marker would seem to have lost a message when the marker expires.
+  Expected<void> mark_passed() {
+    if (!committer_) return {};
+    for (const auto& [part, next] : delivery_.passed) {
+      if (Expected<void> marked = committer_->mark(delivery_.log_id, part, next); !marked) return marked;
+    }
+    return {};
+  }
+
   void unpack(library::Prefetcher::Delivery delivery) {
     delivery_ = std::move(delivery);
     messages_.clear();
@@ -148,7 +159,11 @@ class Following::State {
 };
 
 Following Client::follow(std::string_view log, const FollowOptions& options) {
-  return Following(std::make_unique<Following::State>(state_->runtime, log, options));
+  return Following(std::make_unique<Following::State>(state_->runtime, log, options, false));
+}
+
+Following Client::follow_uncommitted(std::string_view log, const FollowOptions& options) {
+  return Following(std::make_unique<Following::State>(state_->runtime, log, options, true));
 }
 
 Following::Following(std::unique_ptr<State> state) : state_(std::move(state)) {}

@@ -89,7 +89,10 @@ asio::awaitable<Result<Offset>> Prefetcher::read_once_there_is_a_log() {
 void Prefetcher::make_tail() {
   client::Tail::Events events;
   events.on_log_messages = [this](const LogMessages& messages) { return put(messages); };
-  events.on_place = [this] { on_position(); };
+  events.on_place = [this](const client::LogReading::Passed& passed) {
+    if (!passed.empty()) put(passed);
+    on_position();
+  };
   events.on_members = [this](const std::vector<std::string>& all) { runtime_.members().learn_all(all); };
   events.on_waiting = [this](const std::string& why) { runtime_.report_waiting(why); };
   tail_.emplace(runtime_.members(), options_, runtime_.next_seed(), std::move(events));
@@ -102,6 +105,15 @@ bool Prefetcher::put(const LogMessages& messages) {
   changed_.notify_all();
   is_paused_ = bytes_ >= prefetch_bytes_max;
   return !is_paused_;
+}
+
+// A position cannot pause the reading, so it is left out if the buffer is full.
+void Prefetcher::put(const client::LogReading::Passed& passed) {
+  const std::lock_guard lock(mutex_);
+  if (bytes_ >= prefetch_bytes_max) return;
+  deliveries_.push_back({{}, *tail_->reading().request().log_id, passed});
+  bytes_ += weight_of({});
+  changed_.notify_all();
 }
 
 void Prefetcher::on_position() {

@@ -19,7 +19,7 @@ bellwether_layer(node
     engine/state_attacher.cpp engine/workers.cpp
     store/member_store.cpp store/renewals.cpp store/revocations.cpp store/store_reads.cpp store/store_relay.cpp store/watches.cpp
     reading/backup_session.cpp reading/read_index.cpp reading/printer.cpp reading/reading.cpp
-    reading/tail_adapter.cpp reading/tails.cpp
+    reading/abort_search.cpp reading/tail_adapter.cpp reading/tails.cpp
     reading/log_retention.cpp reading/member_parts.cpp reading/part_search.cpp reading/part_waiters.cpp
     reading/message_forms.cpp reading/group_queue.cpp reading/read_budget.cpp reading/read_session.cpp
     joining/bootstrap.cpp joining/data_places.cpp joining/inquiry.cpp joining/introduction.cpp joining/join_plan.cpp

@@ -1,6 +1,7 @@
 // service/part_reads.hpp: the requests and results of LogService's reads of partitions.
 #pragma once
 
+#include <algorithm>
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
@@ -16,11 +17,18 @@
 
 namespace bellwether::service {
 
+// A committed read ends at the last stable offset, and omits the records of aborted transactions (TX9, TX10).
+enum class Isolation : std::uint8_t { committed, uncommitted };
+
 // This member can read the offsets [first, next) of a partition. Offsets within a gap (LG13) have no message.
 struct PartSpan {
   Offset first = 0;
   Offset next = 0;
+  // An open transaction holds committed reads back from this offset on.
+  Offset held_from = std::numeric_limits<Offset>::max();
 
+  Offset stable() const { return std::min(held_from, next); }
+  Offset end(Isolation isolation) const { return isolation == Isolation::committed ? stable() : next; }
   friend bool operator==(const PartSpan&, const PartSpan&) = default;
 };
 
@@ -40,6 +48,7 @@ struct PartFrom {
   Offset offset = 0;
   // The partition's first batch is returned even if it is larger.
   std::size_t bytes_max = std::numeric_limits<std::size_t>::max();
+  Isolation isolation = Isolation::committed;
 };
 
 // A read returns its first batch whatever the limits say, and it may return less than they allow.
@@ -73,7 +82,8 @@ struct PartRead {
 struct PartsRead {
   // The batches are in the order of the log. Each partition begins with the batch that contains its offset,
   // or with the first batch after the gap that contains it. There is at least one batch if a partition
-  // without a fault has anything to read.
+  // without a fault has anything to read. Markers are among the batches, and a committed read returns aborted
+  // batches without their bytes. records::has_messages() is false for both.
   std::vector<StoredGroup> groups;
   // The partitions are in the order of the request.
   std::vector<PartRead> parts;

@@ -7,6 +7,7 @@
 namespace bellwether::state {
 
 const LiveRange* LiveTable::find(PartId id) const {
+  id = txn::partition_of(id);
   const auto found = std::ranges::lower_bound(ranges, id, {}, &LiveRange::id);
   return found != ranges.end() && found->id == id ? &*found : nullptr;
 }

@@ -32,7 +32,8 @@ struct LiveTable {
   Index index = 0;
   std::vector<LiveRange> ranges;  // ascending by id
 
-  // Returns null if nothing with this id is live.
+  // Returns null if nothing with this id is live. An abort list has the range of its partition, so each of its items
+  // lives exactly as long as the marker at the same offset (TX11).
   const LiveRange* find(PartId id) const;
 };
 

@@ -16,17 +16,19 @@ LogView::LogView(const Logs& logs, const Viewer& viewer) {
     for (const PartId id : named.parts) {
       const state::Part& part = *logs.find(id);
       const Offset first = std::min(viewer.first_kept(id), part.next);
-      parts_.push_back({id, logs_.size(), first, part.next, part.gaps});
+      parts_.push_back({id, logs_.size(), first, part.next, part.gaps, part.committed_end()});
       log.messages += part.gaps.count(0, part.next);
       log.kept_messages += part.gaps.count(first, part.next);
       log.bytes += part.bytes;
+      log.lag_max += parts_.back().kept_from(first);
+      log.held_back += part.gaps.count(part.stable(), part.next);
     }
     logs_.push_back(std::move(log));
   }
 }
 
 std::uint64_t LogView::Part::kept_from(Offset place) const {
-  return gaps.count(std::max(place, first), next);
+  return gaps.count(std::max(place, first), committed_end);
 }
 
 LogView::Lags::Lags(const LogView& view) : view_(view) {
@@ -39,7 +41,7 @@ std::map<std::size_t, std::uint64_t> LogView::Lags::of(const Reader& reader) con
     const auto found = by_id_.find(place.part);
     if (found == by_id_.end()) return;
     const Part& part = *found->second;
-    const auto behind = by_log.try_emplace(part.log, view_.logs_[part.log].kept_messages).first;
+    const auto behind = by_log.try_emplace(part.log, view_.logs_[part.log].lag_max).first;
     behind->second -= part.kept_from(part.first) - part.kept_from(place.next);
   });
   return by_log;
@@ -51,7 +53,8 @@ std::map<std::size_t, std::uint64_t> LogView::Lags::lost_by(const Reader& reader
     const auto found = by_id_.find(place.part);
     if (found == by_id_.end()) return;
     const Part& part = *found->second;
-    if (const std::uint64_t lost = part.gaps.count(place.next, part.first)) by_log[part.log] += lost;
+    const std::uint64_t lost = part.gaps.count(place.next, std::min(part.first, part.committed_end));
+    if (lost > 0) by_log[part.log] += lost;
   });
   return by_log;
 }

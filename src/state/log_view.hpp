@@ -36,6 +36,10 @@ class LogView {
     std::uint64_t messages = 0;
     std::uint64_t kept_messages = 0;
     std::uint64_t bytes = 0;
+    // A consumer group that has read nothing has this lag.
+    std::uint64_t lag_max = 0;
+    // So many offsets lie beyond the last stable offsets (TX9).
+    std::uint64_t held_back = 0;
   };
   struct Part {
     PartId id{};
@@ -44,6 +48,8 @@ class LogView {
     Offset first = 0;
     Offset next = 0;
     OffsetGaps gaps = {};
+    // Only markers and uncommitted records follow this offset, and they count for no lag (TX12).
+    Offset committed_end = 0;
 
     // Returns how many kept messages a reader with this place has still to read.
     std::uint64_t kept_from(Offset place) const;

@@ -84,6 +84,11 @@ bool GroupPicker::continues_run(const StoredGroup& group, std::size_t run_bytes)
 
 bool GroupPicker::admits(PartWant& want, const StoredGroup& group, std::size_t bytes) {
   if (!want.wants_more() || group.next() <= want.offset || group.count == 0) return false;
+  // A gap may end at the last stable offset, and the batch after it must not be read (TX9).
+  if (group.offset >= want.until) {
+    want.offset = want.until;
+    return false;
+  }
   if (group.time_ms < want.since_ms) {
     want.offset = group.next();
     return false;

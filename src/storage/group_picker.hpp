@@ -20,7 +20,7 @@ struct PartWant {
 
   PartId part{};
   Offset offset = 0;           // of the first message that is still wanted
-  Offset until = 0;            // the source that is being read has nothing from this offset on
+  Offset until = 0;            // no group that begins here or later is wanted
   std::uint64_t since_ms = 0;  // groups of older entries are passed over
   std::size_t bytes_left = 0;  // the part's first group may be larger
   std::size_t request = 0;     // the reader's own number for it
@@ -60,6 +60,8 @@ class GroupPicker {
 
   const Limits& limits() const { return limits_; }
   bool is_full() const { return is_full_; }
+  // Returns the size of all groups that were picked.
+  std::size_t bytes() const { return bytes_; }
   // Counts what take() has done so far. A unit takes some nanoseconds.
   std::uint64_t work() const { return work_; }
   std::vector<PartWant>& wants() { return wants_; }  // ascending by part

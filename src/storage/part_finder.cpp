@@ -1,15 +1,17 @@
 #include "storage/part_finder.hpp"
 
 #include <algorithm>
+#include <bit>
 #include <utility>
 
 namespace bellwether::storage {
 namespace {
 
-constexpr std::size_t part_bits_max = 16'384;
+constexpr std::size_t part_bits_max = 32'768;
 constexpr std::size_t new_segments_per_turn = 8;
 
-std::size_t bit_of(PartId part) { return number(part) % part_bits_max; }
+// The rotation gives an abort list a bit of its own, so that a search passes over the segments without aborts.
+std::size_t bit_of(PartId part) { return std::rotl(number(part), 1) % part_bits_max; }
 
 EntryRun live_among(const SegmentPlace& place, const EntryRun& entries) {
   return {std::max(entries.first, place.first.index), std::min(entries.end, place.live_end)};

@@ -9,6 +9,8 @@ from case import ClusterTest
 from closed import Access
 from harness import processes
 from harness.cluster import Node
+from small_kafka import Connection
+from small_kafka_transactions import Transactor
 
 # A case that hangs is ended after this time, and fails.
 SECONDS_MAX = 240
@@ -82,6 +84,11 @@ class LibraryStage(ClusterTest):
     def order_put(self, target: str) -> None:
         request = urllib.request.Request(f"http://{self.cluster.running()[0].address}{target}", method="PUT")
         urllib.request.build_opener(urllib.request.ProxyHandler({})).open(request, timeout=60).close()
+
+    def order_abort(self, topic: str, value: str) -> None:
+        with Connection(self.cluster.wait_for_leader().port) as kafka:
+            producer = Transactor(kafka, topic)
+            self.assertEqual((0, 0), (producer.produce(topic, [value.encode()]), producer.end(False)))
 
     def order_unused_address(self) -> str:
         return f"127.0.0.1:{processes.free_port()}"

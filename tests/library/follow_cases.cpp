@@ -27,6 +27,16 @@ std::vector<std::string> rest_of(Client& client, FollowOptions options) {
   return texts;
 }
 
+TEST(Following, AGroupPassesAnAbortedTransactionThatOnlyAnUncommittedReadShows) {
+  Client client;
+  fill(client, 1);
+  order({"abort", own_name(), "aborted"});
+  EXPECT_EQ(rest_of(client, {.reader = own_name()}), numbers(0, 1));
+  EXPECT_EQ(client.follow_uncommitted(own_name(), {.offset = 1}).next()->text, "aborted");
+  EXPECT_EQ(client.follow_uncommitted(own_name(), {.reader = own_name(), .stops_at_end = true}).next(),
+            nullptr);
+}
+
 TEST(Following, AReaderGoesOnWithTheMessageThatItHasNotFinished) {
   Client client;
   fill(client, 10);

@@ -18,9 +18,9 @@ namespace bellwether::http {
 namespace {
 
 constexpr std::array<std::string_view, 5> names = {"offset", "from", "since", "limit", "follow"};
-constexpr std::array<std::string_view, 12> names_for_logs = {"offset", "partition", "group",  "topic_id",
-                                                             "from",   "since",     "limit",  "follow",
-                                                             "part",   "reader",    "log_id", "local"};
+constexpr std::array<std::string_view, 13> names_for_logs = {
+    "offset", "partition", "group",  "topic_id", "from",  "since",      "limit",
+    "follow", "part",      "reader", "log_id",   "local", "uncommitted"};
 
 // Returns the spelling in which the query has a parameter. The older one wins, as it did when the other was unknown.
 std::string_view spelling_in(std::string_view query, std::string_view name, std::string_view older_name) {
@@ -179,6 +179,9 @@ std::variant<MessageQuery, Refusal> read_log_query(const Request& request, std::
   const auto local = flag_of(query_value(query, "local").value_or("false"));
   if (!local) return wrong("local", "true or false");
   read.local = *local;
+  const auto uncommitted = flag_of(query_value(query, "uncommitted").value_or("false"));
+  if (!uncommitted) return wrong("uncommitted", "true or false");
+  read.uncommitted = *uncommitted;
   const auto id_name = spelling_in(query, "topic_id", "log_id");
   if (const auto text = query_value(query, id_name)) {
     const auto id = number_of(*text);

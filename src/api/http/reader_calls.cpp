@@ -175,7 +175,7 @@ void find_places(const LogCall::Ptr& call, Moving moving) {
         call->service().logs()->span(part, call->grant()).value_or(service::PartSpan{});
     const Offset next = move.to == ReaderMove::To::offsets ? move.offsets[at]
                         : move.to == ReaderMove::To::start ? span.first
-                                                           : span.next;
+                                                           : span.stable();
     // Nobody has read so far, and the reader would leave out the messages that are still to come.
     if (next > span.next) {
       return call->refuse(refuse(400, ErrorCode::bad_packet,

@@ -15,13 +15,13 @@
 #include <memory>
 #include <optional>
 #include <unordered_map>
-#include <unordered_set>
 #include <utility>
 #include <variant>
 #include <vector>
 
 #include "api/kafka/cluster_view.hpp"
 #include "api/kafka/fetch_fairness.hpp"
+#include "api/kafka/fetch_markers.hpp"
 #include "api/kafka/fetch_messages.hpp"
 #include "api/kafka/fetch_reads.hpp"
 #include "api/kafka/fetch_records.hpp"
@@ -135,6 +135,9 @@ class Fetch : public std::enable_shared_from_this<Fetch> {
   enum class Confirmation { none, confirmed, failed };
 
   bool is_by_id() const { return context_->version().number >= 13; }
+  service::Isolation isolation() const {
+    return request_.isolation_level == 0 ? service::Isolation::uncommitted : service::Isolation::committed;
+  }
 
   // A change of a quiet partition is noticed a moment later, so a request that never waits looks at all of them.
   bool skips_quiet() const {
@@ -227,18 +230,23 @@ class Fetch : public std::enable_shared_from_this<Fetch> {
       redirected_.push_back(*id);
       return redirect(partition, preferred_follower_);
     }
-    if (skips_quiet() && std::cmp_equal(partition.fetch_offset, span->next) &&
+    if (skips_quiet() && std::cmp_equal(partition.fetch_offset, span->next) && span->stable() == span->next &&
         consumer_.quiet.add(*id, partition, all_.quiet_memory)) {
       has_quiet_ = true;
       return Code::none;
     }
     // If a partition is listed twice, only its first entry gets records.
     if (!readable_.emplace(*id, &partition).second) return Code::none;
-    const auto counted = counted_upto_.find(*id);
-    from_.push_back({*id, counted == counted_upto_.end() ? offset : counted->second,
-                     static_cast<std::size_t>(std::max(partition.partition_max_bytes, 0))});
-    if (from_.back().offset < span->next) with_unread_.push_back(from_.size() - 1);
+    from_.push_back({*id, resumed_at(*id, offset),
+                     static_cast<std::size_t>(std::max(partition.partition_max_bytes, 0)), isolation()});
+    if (from_.back().offset < span->end(isolation())) with_unread_.push_back(from_.size() - 1);
     return Code::none;
+  }
+
+  Offset resumed_at(PartId id, Offset requested) const {
+    if (const auto counted = counted_upto_.find(id); counted != counted_upto_.end()) return counted->second;
+    const auto passed = markers_upto_.find(id);
+    return passed == markers_upto_.end() ? requested : passed->second;
   }
 
   void set_offsets(FetchPartition& partition, PartId id, const service::PartSpan& span) const {
@@ -247,6 +255,8 @@ class Fetch : public std::enable_shared_from_this<Fetch> {
     partition.high_watermark =
         std::max(shown_offset(logs_.logs(), id, span.next),
                  std::min(partition.fetch_offset, static_cast<std::int64_t>(span.next)));
+    partition.last_stable_offset =
+        std::min(partition.high_watermark, static_cast<std::int64_t>(span.stable()));
   }
 
   void confirm() {
@@ -303,17 +313,35 @@ class Fetch : public std::enable_shared_from_this<Fetch> {
     std::vector<service::PartFrom> next;
     std::vector<std::size_t> all;
     for (std::size_t at = 0; at < from_.size(); ++at) {
-      if (current.parts[at].next >= current.parts[at].span.next) continue;
+      if (current.parts[at].next >= current.parts[at].span.end(isolation())) continue;
       all.push_back(next.size());
-      next.push_back({from_[at].part, current.parts[at].next, from_[at].bytes_max});
+      next.push_back({from_[at].part, current.parts[at].next, from_[at].bytes_max, isolation()});
     }
     if (next.empty() || !consumer_.ahead.is_worthwhile()) return;
     if (auto share = all_.reads_ahead.take(1))
       consumer_.ahead.start(plan_read(std::move(next), all), std::move(share));
   }
 
+  // An old consumer would ask for the same offset for ever if a partition's response had room only for markers.
+  // Returns true if the read is repeated after them.
+  bool reads_past_markers(service::PartsRead& read) {
+    const std::vector<std::size_t> passed = remove_markers(from_, read);
+    if (passed.empty() || counted_bytes_ > 0) return false;
+    for (const std::size_t at : passed) markers_upto_[from_[at].part] = read.parts[at].next;
+    asio::post(context_->executor(), [self = shared_from_this()] {
+      self->step_.begin();
+      self->validate();
+    });
+    return true;
+  }
+
   void on_read(service::PartsRead read) {
     if (context_->is_gone()) return;
+    if (context_->version().number >= first_version_with_batches) {
+      gaps_ = bridge_omitted(from_, logs_.logs(), read);
+    } else if (reads_past_markers(read)) {
+      return;
+    }
     const std::size_t bytes = counted_bytes_ + bytes_read(read);
     bool has_more = false;
     std::vector<service::PartFrom> awaited;
@@ -323,8 +351,8 @@ class Fetch : public std::enable_shared_from_this<Fetch> {
       has_more = has_more || partition.fault == service::PartFault::unknown ||
                  partition.fault == service::PartFault::dropped;
       if (partition.fault != service::PartFault::none) continue;
-      has_more = has_more || partition.next < partition.span.next;
-      awaited.push_back({from_[at].part, partition.next});
+      has_more = has_more || partition.next < partition.span.end(isolation());
+      awaited.push_back({.part = from_[at].part, .offset = partition.next, .isolation = isolation()});
     }
     const bool has_enough = bytes >= static_cast<std::size_t>(std::max(request_.min_bytes, 0));
     is_due_ = is_due_ || has_enough || has_more || has_error_ || has_leader_changed() ||
@@ -359,15 +387,8 @@ class Fetch : public std::enable_shared_from_this<Fetch> {
   // A partition may end in a gap that an older release has left unrecorded (LG13). Only an empty batch across
   // the gap lets a consumer reach the end.
   void skip_gaps(const service::PartsRead& read) {
-    std::unordered_set<PartId> with_batches;
-    for (const StoredGroup& batch : read.groups) with_batches.insert(batch.part);
-    for (std::size_t at = 0; at < from_.size(); ++at) {
-      const service::PartFrom& from = from_[at];
-      const service::PartRead& partition = read.parts[at];
-      if (partition.fault == service::PartFault::none && partition.next > from.offset &&
-          !with_batches.contains(from.part))
-        readable_.at(from.part)->records.all = {empty_batch(from.offset, partition.next)};
-    }
+    for (const std::size_t at : gaps_)
+      readable_.at(from_[at].part)->records.all = {empty_batch(from_[at].offset, read.parts[at].next)};
   }
 
   void respond(service::PartsRead read) {
@@ -437,6 +458,10 @@ class Fetch : public std::enable_shared_from_this<Fetch> {
 
   std::size_t counted_bytes_ = 0;
   std::unordered_map<PartId, Offset> counted_upto_;
+  // These partitions have only markers from their fetch_offset up to this offset.
+  std::unordered_map<PartId, Offset> markers_upto_;
+  // The indexes into `from_` of the partitions in which the last read has found only a gap.
+  std::vector<std::size_t> gaps_;
   bool is_due_ = false;
   // These two are set while the fetch waits.
   std::optional<DelayedFetches::Queue::iterator> position_;

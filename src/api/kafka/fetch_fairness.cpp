@@ -51,14 +51,14 @@ std::optional<PlannedRead> FetchFairness::first_read(std::span<const service::Pa
   for (service::PartFrom& partition : read.partitions) partition.offset = beyond_any_end;
   for (const std::size_t at : chosen)
     read.partitions[at] = {all[at].part, all[at].offset,
-                           std::min(all[at].bytes_max, bytes_max / chosen.size())};
+                           std::min(all[at].bytes_max, bytes_max / chosen.size()), all[at].isolation};
   return read;
 }
 
 void FetchFairness::on_response(std::span<const service::PartFrom> all, const service::PartsRead& read) {
   has_responded_ = true;
-  const auto has_more = [](const service::PartRead& partition) {
-    return partition.next < partition.span.next;
+  const auto has_more = [all](const service::PartRead& partition) {
+    return partition.next < partition.span.end(all.front().isolation);
   };
   if (std::ranges::none_of(read.parts, has_more)) return round_.clear();
   const std::vector<bool> served = served_by(all, read);

@@ -23,6 +23,7 @@ struct FetchPartition {
   bool is_unchanged = false;
   std::int64_t log_start_offset = -1;
   std::int64_t high_watermark = -1;
+  std::int64_t last_stable_offset = -1;
   std::int32_t preferred_read_replica = -1;
   Chunks records = {};
 
@@ -37,7 +38,7 @@ struct FetchPartition {
     }
     io.field(error_code);
     io.field(high_watermark);
-    if (io.from(4)) io.field(high_watermark);  // last_stable_offset
+    if (io.from(4)) io.field(last_stable_offset);
     if (io.from(5)) io.field(log_start_offset);
     if (io.from(4)) io.empty_array();  // aborted_transactions
     if (io.from(11)) io.field(preferred_read_replica);
@@ -69,6 +70,7 @@ struct FetchRequest {
   std::vector<FetchTopic> topics;
   std::vector<ForgottenTopic> forgotten_topics_data;
   std::string_view rack_id;
+  std::int8_t isolation_level = 0;
 
   // With a session_epoch of -1 or 0 the request lists all its partitions, whatever its session_id (KIP-227).
   bool continues_session() const { return session_id != 0 && session_epoch != -1 && session_epoch != 0; }
@@ -78,7 +80,7 @@ struct FetchRequest {
     io.field(max_wait_ms);
     io.field(min_bytes);
     if (io.from(3)) io.field(max_bytes);
-    if (io.from(4)) io.constant(std::int8_t{0});  // isolation_level
+    if (io.from(4)) io.field(isolation_level);
     if (io.from(7)) io.field(session_id);
     if (io.from(7)) io.field(session_epoch);
     io.field(topics);

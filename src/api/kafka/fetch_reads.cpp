@@ -115,7 +115,8 @@ std::optional<service::PartsRead> ReadAhead::take(std::span<const service::PartF
     const auto found = unused.find(from.part);
     if (found == unused.end()) continue;
     const service::PartFrom& guess = pending->partitions[found->second];
-    if (guess.offset != from.offset || guess.bytes_max != from.bytes_max) continue;
+    if (guess.offset != from.offset || guess.bytes_max != from.bytes_max || guess.isolation != from.isolation)
+      continue;
     read.parts.back().next = guessed[found->second].next;
     unused.erase(found);
   }

@@ -99,9 +99,11 @@ void FetchSession::mark_unchanged(std::vector<FetchTopic>& topics) {
       const bool has_error = result.error_code != Code::none;
       result.is_unchanged = !is_full && !has_error && result.preferred_read_replica < 0 &&
                             result.high_watermark == told.high_watermark &&
+                            result.last_stable_offset == told.last_stable_offset &&
                             result.log_start_offset == told.log_start_offset;
       // The client also has to learn when an error is over.
       told.high_watermark = has_error ? -1 : result.high_watermark;
+      told.last_stable_offset = result.last_stable_offset;
       told.log_start_offset = result.log_start_offset;
     }
   }

@@ -31,9 +31,10 @@ class FetchSession {
     std::int32_t index = 0;
     std::int32_t max_bytes = 0;
     std::int64_t fetch_offset = 0;
-    // The client was last told these two offsets.
+    // The client was last told these three offsets.
     std::int64_t log_start_offset = -1;
     std::int64_t high_watermark = -1;
+    std::int64_t last_stable_offset = -1;
   };
   using TopicKey = std::pair<std::string, Uuid>;
 

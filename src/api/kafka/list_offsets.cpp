@@ -58,9 +58,12 @@ using ListOffsetsTopic = TopicPartitions<ListOffsetsPartition>;
 
 struct ListOffsetsRequest {
   std::vector<ListOffsetsTopic> topics;
+  std::int8_t isolation_level = 0;
+
+  bool reads_committed() const { return isolation_level != 0; }
   void fields(Wire& io) {
-    io.constant(std::int32_t{0});                 // replica_id
-    if (io.from(2)) io.constant(std::int8_t{0});  // isolation_level
+    io.constant(std::int32_t{0});  // replica_id
+    if (io.from(2)) io.field(isolation_level);
     io.field(topics);
     merge_topics(topics, &ListOffsetsTopic::name);
     io.limit_topics(topics.size());
@@ -133,11 +136,18 @@ class ListOffsets : public std::enable_shared_from_this<ListOffsets> {
       queries_.push_back({*id, *span, target >= 0 ? std::optional(target) : std::nullopt});
       searched_.push_back(&partition);
     } else if (target == latest_timestamp) {
-      partition.offset = shown_offset(logs_.logs(), *id, span->next);
+      partition.offset =
+          shown_offset(logs_.logs(), *id, request_.reads_committed() ? span->stable() : span->next);
     } else if (target == earliest_timestamp || target == earliest_local_timestamp) {
       partition.offset = shown_offset(logs_.logs(), *id, span->first);
     }
     return Code::none;
+  }
+
+  // As in Kafka, a search looks at all records, and a committed one has no result beyond the last stable offset.
+  bool is_held_back(PartId id, std::int64_t offset) const {
+    const auto span = request_.reads_committed() ? logs_.span(id, context_->grant()) : std::nullopt;
+    return span && std::cmp_greater_equal(offset, span->stable());
   }
 
   // If no record is recent enough, version 0 returns the high watermark, and later versions return no offset.
@@ -148,6 +158,7 @@ class ListOffsets : public std::enable_shared_from_this<ListOffsets> {
         partition.error_code = code_of_search(results[at].fault);
         continue;
       }
+      if (is_held_back(queries_[first + at].partition, results[at].offset)) continue;
       partition.offset = results[at].offset;
       partition.timestamp = results[at].time_ms;
       if (partition.offset < 0 && partition.target_timestamp >= 0 && context_->version().number == 0)

@@ -27,7 +27,7 @@ bool QuietPartitions::fill(PartId id, FetchPartition& partition) {
   const Offsets& known = block->partitions[number(id) % block_partitions];
   if (known.end < 0 || known.end != partition.fetch_offset) return false;
   partition.log_start_offset = known.start;
-  partition.high_watermark = known.end;
+  partition.high_watermark = partition.last_stable_offset = known.end;
   return true;
 }
 
@@ -54,7 +54,10 @@ void QuietPartitions::watch(service::LogService& logs, const service::GrantPtr& 
     ends.clear();
     for (std::uint32_t at = 0; at < block_partitions; ++at) {
       const std::int64_t end = block.partitions[at].end;
-      if (end >= 0) ends.push_back({PartId{key * block_partitions + at}, static_cast<Offset>(end)});
+      if (end < 0) continue;
+      ends.push_back({.part = PartId{key * block_partitions + at},
+                      .offset = static_cast<Offset>(end),
+                      .isolation = service::Isolation::uncommitted});
     }
     block.is_watched = true;
     block.wait = logs.wait(ends, grant, [this, key] {

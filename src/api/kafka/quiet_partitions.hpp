@@ -29,7 +29,8 @@ class QuietPartitions {
   void begin(std::chrono::steady_clock::time_point now);
   // Sets the partition's offsets and returns true if it is known to end at its fetch_offset.
   bool fill(PartId id, FetchPartition& partition);
-  // Takes a partition that ends at its fetch_offset. Returns false if there is no memory for it.
+  // Takes a partition that ends at its fetch_offset, and has no open transaction.
+  // Returns false if there is no memory for it.
   bool add(PartId id, const FetchPartition& partition, Quota& memory);
   void watch(service::LogService& logs, const service::GrantPtr& grant);
 

@@ -181,7 +181,8 @@ class TimeSearch : public std::enable_shared_from_this<TimeSearch> {
     ++reads_;
     std::vector<service::PartFrom> partitions;
     for (const TimeCursor& cursor : cursors_)
-      partitions.push_back({cursor.partition, cursor.offset, cursor.bytes_max});
+      partitions.push_back(
+          {cursor.partition, cursor.offset, cursor.bytes_max, service::Isolation::uncommitted});
     const service::ReadLimits bounds{.bytes_max = searched_at_once_bytes,
                                      .is_gone = context_->requester().is_gone};
     auto done = [self = shared_from_this()](auto read) {

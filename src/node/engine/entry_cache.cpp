@@ -5,6 +5,7 @@
 #include <variant>
 
 #include "base/assert.hpp"
+#include "protocol/entry_body.hpp"
 
 namespace bellwether::node {
 namespace {
@@ -15,8 +16,14 @@ constexpr std::size_t entry_bytes_beside = 400;
 // The decoded groups count, too, because that of a short message is larger than its bytes.
 std::size_t bytes_in_memory(const EntryPtr& entry) {
   const auto* batch = std::get_if<Batch>(&entry->content);
-  const std::size_t groups = batch == nullptr ? 0 : batch->groups.size();
-  return entry_bytes_beside + groups * sizeof(Group) + entry->encoded_bytes;
+  std::size_t bytes = entry_bytes_beside + entry->encoded_bytes;
+  if (batch == nullptr) return bytes;
+  bytes += batch->groups.size() * sizeof(Group);
+  if (batch->operations.empty()) return bytes;
+  // Decoded operations have their own copies of ids, partitions and offsets.
+  const std::size_t copied =
+      entry->encoded_bytes - messages_position(*batch) - payload_bytes_of(entry->content);
+  return bytes + batch->operations.size() * sizeof(txn::PlacedOperation) + copied;
 }
 
 }  // namespace
@@ -64,7 +71,8 @@ std::optional<Offset> EntryCache::offset_of(Index index) const {
 
 std::optional<Offset> EntryCache::first_offset(PartId part) const {
   if (part == messages_part) return offset_of(offsets_first_);
-  const auto found = parts_.find(part);
+  // An abort list is complete here wherever its partition is, so the gap before its first item needs no disk read.
+  const auto found = parts_.find(txn::partition_of(part));
   return found == parts_.end() ? std::nullopt : std::optional(found->second.front().offset);
 }
 

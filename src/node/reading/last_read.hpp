@@ -13,11 +13,14 @@ namespace bellwether::node {
 
 class LastRead {
  public:
-  // `read` began at `offset` and has `bytes` in its batches.
-  void remember(Offset offset, bool has_runs, const service::PartsRead& read, std::size_t bytes) {
+  // `read` began at `from` and has `bytes` in its batches.
+  void remember(const service::PartFrom& from, bool has_runs, const service::PartsRead& read,
+                std::size_t bytes) {
     const service::PartRead& part = read.parts.front();
-    if (read.groups.empty() || part.fault != service::PartFault::none || part.next != part.span.next) return;
-    offset_ = offset;
+    if (read.groups.empty() || part.fault != service::PartFault::none ||
+        part.next != part.span.end(from.isolation))
+      return;
+    from_ = from;
     has_runs_ = has_runs;
     bytes_ = bytes;
     read_.groups = read.groups;
@@ -28,15 +31,15 @@ class LastRead {
   const service::PartsRead* find(const service::PartFrom& from, const service::ReadLimits& limits,
                                  const service::PartSpan& span) const {
     const bool is_same = !read_.groups.empty() && from.part == read_.groups.front().part &&
-                         from.offset == offset_ && span == read_.parts.front().span &&
-                         limits.wants_runs == has_runs_;
+                         from.offset == from_.offset && from.isolation == from_.isolation &&
+                         span == read_.parts.front().span && limits.wants_runs == has_runs_;
     const bool fits =
         bytes_ <= std::min(from.bytes_max, limits.bytes_max) && read_.groups.size() <= limits.groups_max;
     return is_same && fits ? &read_ : nullptr;
   }
 
  private:
-  Offset offset_ = 0;
+  service::PartFrom from_;
   bool has_runs_ = false;
   std::size_t bytes_ = 0;
   service::PartsRead read_;

@@ -79,7 +79,9 @@ service::PartSpan MemberParts::span_of(const state::Part& part) const {
   // The node's flags drop nothing of a copy (RT11).
   const Offset first = dropped > part.copied_end() ? std::max(part.first, dropped) : part.first;
   // A consumer that rests before a gap has missed nothing when retention passes the gap.
-  return {.first = part.gaps.lowest(first), .next = part.next};
+  service::PartSpan span{.first = part.gaps.lowest(first), .next = part.next};
+  if (part.held_from) span.held_from = std::max(first, *part.held_from);
+  return span;
 }
 
 std::shared_ptr<void> MemberParts::wait(const std::vector<service::PartFrom>& parts,
@@ -102,12 +104,35 @@ void MemberParts::after_step(std::function<void()> again) {
 }
 
 void MemberParts::search(std::vector<storage::PartWant> wants, const storage::GroupPicker::Limits& limits,
-                         std::function<void(storage::GroupPicker&)> done) {
+                         OnPicked done) {
   const auto search = std::make_shared<PartSearch>(io_, engine_, std::move(wants), limits);
   const auto kept = searches_.insert(searches_.end(), search);
   search->start([this, kept, done = std::move(done)](storage::GroupPicker& picker) {
     searches_.erase(kept);
     done(picker);
+  });
+}
+
+void MemberParts::search_and_filter(std::vector<storage::PartWant> wants, AbortSearch::Filters filters,
+                                    const storage::GroupPicker::Limits& limits, OnPicked done) {
+  if (filters.empty()) return search(std::move(wants), limits, std::move(done));
+  search(std::move(wants), limits,
+         [this, filters = std::move(filters), done = std::move(done)](storage::GroupPicker& batches) mutable {
+           search_aborts(std::make_shared<AbortSearch>(std::move(batches), std::move(filters)),
+                         std::move(done));
+         });
+}
+
+// Each round has a step of its own (CA1). The check of RT10 follows the last one, so a list that was trimmed or
+// compacted away in the meantime does not count as damage.
+void MemberParts::search_aborts(const std::shared_ptr<AbortSearch>& aborts, OnPicked done) {
+  if (aborts->is_done()) return done(aborts->finish());
+  after_step([this, aborts, done = std::move(done)]() mutable {
+    search(aborts->next_round(), AbortSearch::round_limits,
+           [this, aborts, done = std::move(done)](storage::GroupPicker& items) mutable {
+             aborts->take(items);
+             search_aborts(aborts, std::move(done));
+           });
   });
 }
 
@@ -146,8 +171,11 @@ MemberParts::Plan MemberParts::plan_of(const std::vector<service::PartFrom>& par
                                      : from.offset < kept.first ? service::PartFault::dropped
                                                                 : service::PartFault::none;
     plan.parts.push_back({.fault = fault, .span = kept, .next = from.offset});
-    if (fault != service::PartFault::none || from.offset >= kept.next) continue;
-    const auto [id, first, end] = plan.ranges[at] = part->range_at(from.offset);
+    if (fault != service::PartFault::none || from.offset >= kept.end(from.isolation)) continue;
+    auto& [id, first, end] = plan.ranges[at] = part->range_at(from.offset);
+    end = std::min(end, kept.end(from.isolation));
+    if (first < part->aborts_end && id == part->id && from.isolation == service::Isolation::committed)
+      plan.filters.emplace(id, part->aborts_end);
     plan.wants.push_back(
         {.part = id, .offset = first, .until = end, .bytes_left = from.bytes_max, .request = at});
     plan.needs_disk = plan.needs_disk || first < engine_.cache().first_offset(id).value_or(end);
@@ -159,20 +187,22 @@ void MemberParts::read_within(ReadBudget& budget, Request request, Plan plan) {
   auto lease = budget.begin_read(request.limits.bytes_max);
   const auto limits = picker_limits(request.limits, lease->bytes());
   auto wants = std::exchange(plan.wants, {});
-  search(std::move(wants), limits,
-         [this, &budget, lease = std::move(lease), plan = std::move(plan),
-          request = std::move(request)](storage::GroupPicker& picker) mutable {
-           auto read = finish_read(request, std::move(plan), picker);
-           lease->resize(read ? bytes_of_groups(read->groups) : 0);
-           budget.end_read();
-           request.has_waited = true;
-           if (!read) return admit(std::move(request));
-           if (read->parts.size() == 1 && lease->bytes() <= little_bytes_)
-             last_read_.remember(request.parts.front().offset, picker.limits().wants_runs, *read,
-                                 lease->bytes());
-           read->lease = std::move(lease);
-           request.done(*std::move(read));
-         });
+  auto filters = std::exchange(plan.filters, {});
+  search_and_filter(std::move(wants), std::move(filters), limits,
+                    [this, &budget, lease = std::move(lease), plan = std::move(plan),
+                     request = std::move(request)](storage::GroupPicker& picker) mutable {
+                      auto read = finish_read(request, std::move(plan), picker);
+                      // Omitted batches count, because they may share their buffers with the others.
+                      lease->resize(read && !read->groups.empty() ? picker.bytes() : 0);
+                      budget.end_read();
+                      request.has_waited = true;
+                      if (!read) return admit(std::move(request));
+                      if (read->parts.size() == 1 && lease->bytes() <= little_bytes_)
+                        last_read_.remember(request.parts.front(), picker.limits().wants_runs, *read,
+                                            lease->bytes());
+                      read->lease = std::move(lease);
+                      request.done(*std::move(read));
+                    });
 }
 
 // A read from the cache is cheap, so it is tried even if the budget is full. Then slow clients do not delay a
@@ -180,13 +210,15 @@ void MemberParts::read_within(ReadBudget& budget, Request request, Plan plan) {
 void MemberParts::read_little_or_wait(Request request, Plan plan) {
   const auto limits = picker_limits(request.limits, std::min(request.limits.bytes_max, little_bytes_));
   auto wants = std::exchange(plan.wants, {});
-  search(std::move(wants), limits,
-         [this, request = std::move(request), plan = std::move(plan)](storage::GroupPicker& picker) mutable {
-           auto read = finish_read(request, std::move(plan), picker);
-           if (!read) return admit(std::move(request));
-           if (bytes_of_groups(read->groups) <= little_bytes_) return request.done(*std::move(read));
-           wait_for(*cache_budget_, std::move(request));
-         });
+  auto filters = std::exchange(plan.filters, {});
+  search_and_filter(
+      std::move(wants), std::move(filters), limits,
+      [this, request = std::move(request), plan = std::move(plan)](storage::GroupPicker& picker) mutable {
+        auto read = finish_read(request, std::move(plan), picker);
+        if (!read) return admit(std::move(request));
+        if (bytes_of_groups(read->groups) <= little_bytes_) return request.done(*std::move(read));
+        wait_for(*cache_budget_, std::move(request));
+      });
 }
 
 void MemberParts::wait_for(ReadBudget& budget, Request request) {

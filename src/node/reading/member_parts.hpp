@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "node/engine/engine.hpp"
+#include "node/reading/abort_search.hpp"
 #include "node/reading/last_read.hpp"
 #include "node/reading/part_search.hpp"
 #include "node/reading/part_waiters.hpp"
@@ -39,6 +40,8 @@ class MemberParts {
   void end();
 
  private:
+  using OnPicked = std::function<void(storage::GroupPicker&)>;
+
   // This is the oldest message of a partition, as long as the partition begins at `first`.
   struct Oldest {
     Offset first = 0;
@@ -59,6 +62,8 @@ class MemberParts {
     std::vector<storage::PartWant> wants;
     // Each partition is read from one range (RT13).
     std::vector<state::StoredRange> ranges;
+    // These partitions are read committed, and have an abort after their offset.
+    AbortSearch::Filters filters;
     bool needs_disk = false;
   };
 
@@ -66,7 +71,10 @@ class MemberParts {
   service::PartSpan span_of(const state::Part& part) const;
   void after_step(std::function<void()> again);
   void search(std::vector<storage::PartWant> wants, const storage::GroupPicker::Limits& limits,
-              std::function<void(storage::GroupPicker&)> done);
+              OnPicked done);
+  void search_and_filter(std::vector<storage::PartWant> wants, AbortSearch::Filters filters,
+                         const storage::GroupPicker::Limits& limits, OnPicked done);
+  void search_aborts(const std::shared_ptr<AbortSearch>& aborts, OnPicked done);
   void admit(Request request);
   Plan plan_of(const std::vector<service::PartFrom>& parts) const;
   void read_within(ReadBudget& budget, Request request, Plan plan);

@@ -12,12 +12,17 @@ namespace {
 
 constexpr std::chrono::milliseconds waking_turn{1};
 
+Offset readable_end(const state::Part& part, service::Isolation isolation) {
+  return isolation == service::Isolation::committed ? part.stable() : part.next;
+}
+
 }  // namespace
 
 struct PartWaiters::Link {
   Waiter* waiter = nullptr;
   WaitList* list = nullptr;
-  std::size_t position = 0;
+  std::uint32_t position = 0;
+  service::Isolation isolation{};
   Offset offset = 0;
 };
 
@@ -52,12 +57,13 @@ std::shared_ptr<void> PartWaiters::add(const std::vector<service::PartFrom>& par
   const state::Logs& logs = logs_();
   for (const service::PartFrom& from : parts) {
     const state::Part* const part = logs.find(from.part);
-    if (part == nullptr || part->next > from.offset) {
+    if (part == nullptr || readable_end(*part, from.isolation) > from.offset) {
       queue(*waiter);
       break;
     }
     WaitList& list = lists_[from.part];
-    waiter->links.push_back({waiter.get(), &list, list.links.size(), from.offset});
+    waiter->links.push_back(
+        {waiter.get(), &list, static_cast<std::uint32_t>(list.links.size()), from.isolation, from.offset});
     list.links.push_back(&waiter->links.back());
   }
   return waiter;
@@ -143,7 +149,7 @@ void PartWaiters::look_at(PartId part) {
   const state::Part* const decided = logs_().find(part);
   const bool wakes_all = std::exchange(list.wakes_all, false) || decided == nullptr;
   for (const Link* link : list.links) {
-    if (wakes_all || decided->next > link->offset) queue(*link->waiter);
+    if (wakes_all || readable_end(*decided, link->isolation) > link->offset) queue(*link->waiter);
   }
 }
 

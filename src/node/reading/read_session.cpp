@@ -7,6 +7,7 @@
 #include "base/step_name.hpp"
 #include "node/report/refusals.hpp"
 #include "protocol/limits.hpp"
+#include "records/abort_filter.hpp"
 #include "service/store_service.hpp"
 
 namespace bellwether::node {
@@ -102,7 +103,7 @@ void ReadSession::begin(const state::Reader* committed) {
     if (!named) continue;
     const Offset oldest = std::exchange(cursor.next, *named);
     cursor.is_named = true;
-    if (cursor.next < oldest) return fail_dropped(cursor, oldest);
+    if (cursor.next < oldest && !has_missed_nothing(cursor)) return fail_dropped(cursor, oldest);
   }
   begin_sending();
 }
@@ -135,32 +136,63 @@ std::optional<ErrorAnswer> ReadSession::refuse_log(const state::NamedLog* log) c
   return std::nullopt;
 }
 
+// Returns true if only markers and aborted records follow the cursor, so that it does not matter if they were dropped.
+bool ReadSession::has_missed_nothing(const Cursor& cursor) const {
+  const state::Part* part = service_.logs()->logs().find(cursor.part);
+  return !request_.uncommitted && part != nullptr && part->uncommitted_tail > 0 && !part->held_from &&
+         cursor.next >= part->committed_end();
+}
+
 // Adds a cursor at the oldest message of each requested partition that has none yet.
 void ReadSession::add_cursors(const state::NamedLog& log) {
   const std::size_t end = request_.part ? *request_.part + 1 : log.parts.size();
   for (std::size_t number = request_.part.value_or(0) + cursors_.size(); number < end; ++number) {
     const service::PartSpan span =
         service_.logs()->span(log.parts[number], grant_).value_or(service::PartSpan{});
-    cursors_.push_back({log.parts[number], static_cast<std::uint32_t>(number), span.first, span.next});
+    cursors_.push_back(
+        {log.parts[number], static_cast<std::uint32_t>(number), span.first, span.end(isolation())});
   }
 }
 
 void ReadSession::begin_with_last(std::uint64_t count) {
-  go_to_last(count);
+  bool has_transactions = false;
+  for (Cursor& cursor : cursors_) {
+    cursor.reach = count;
+    const state::Part& part = *service_.logs()->logs().find(cursor.part);
+    cursor.last_end = request_.uncommitted ? cursor.end : std::min(cursor.end, part.committed_end());
+    has_transactions = has_transactions || part.uncommitted_tail > 0 || part.aborts_end > cursor.next;
+  }
+  go_to_last();
   std::uint64_t offsets = 0;
   for (const Cursor& cursor : cursors_) offsets += cursor.end - cursor.next;
-  if (offsets <= count) return begin_sending();
+  if (offsets <= count && !has_transactions) return begin_sending();
   phase_ = Phase::counting;
   go_on();
 }
 
-void ReadSession::go_to_last(std::uint64_t count) {
+void ReadSession::go_to_last() {
   for (Cursor& cursor : cursors_) {
     const Offset oldest = service_.logs()->span(cursor.part, grant_).value_or(service::PartSpan{}).first;
     // The next read reports a topic that has been removed.
-    if (const state::Part* part = service_.logs()->logs().find(cursor.part))
-      cursor.next = std::max(oldest, part->gaps.go_back(cursor.end, count));
+    const state::Part* part = service_.logs()->logs().find(cursor.part);
+    if (part != nullptr) cursor.next = std::max(oldest, part->gaps.go_back(cursor.last_end, cursor.reach));
   }
+}
+
+void ReadSession::on_counted() {
+  const std::uint64_t wanted = request_.from->value;
+  bool counts_again = false;
+  for (Cursor& cursor : cursors_) {
+    const std::uint64_t hidden = std::exchange(cursor.hidden, 0);
+    if (cursor.reach >= cursor.last_end || cursor.reach - wanted >= hidden) continue;
+    cursor.reach *= 2;
+    counts_again = true;
+  }
+  go_to_last();
+  counted_ = counts_again ? 0 : counted_ - std::min(counted_, wanted);
+  if (counts_again) return go_on();
+  phase_ = Phase::skipping;
+  counted_ > 0 ? go_on() : begin_sending();
 }
 
 // The client learns its position at once. If this member dies before the first message, the client can resume
@@ -235,12 +267,7 @@ bool ReadSession::has_unread() const {
 }
 
 void ReadSession::on_all_read() {
-  if (phase_ == Phase::counting) {
-    go_to_last(request_.from->value);
-    counted_ -= std::min(counted_, request_.from->value);
-    phase_ = Phase::skipping;
-    return counted_ > 0 ? go_on() : begin_sending();
-  }
+  if (phase_ == Phase::counting) return on_counted();
   if (phase_ == Phase::skipping) return begin_sending();
   if (!request_.follow) return end("caught-up");
   wait_for_messages();
@@ -274,7 +301,8 @@ bool ReadSession::notice_changes() {
 void ReadSession::list_parts_to_read() {
   to_read_.clear();
   for (const Cursor& cursor : cursors_) {
-    if (is_following() || cursor.next < cursor.end) to_read_.push_back({cursor.part, cursor.next});
+    if (is_following() || cursor.next < cursor.end)
+      to_read_.push_back({.part = cursor.part, .offset = cursor.next, .isolation = isolation()});
   }
 }
 
@@ -305,10 +333,12 @@ void ReadSession::on_read(service::PartsRead read) {
     const service::PartRead& part = read.parts[at];
     Cursor& cursor = cursor_of(to_read_[at].part);
     if (part.fault == service::PartFault::unknown) return fail_removed();
-    if (is_following()) cursor.end = part.span.next;
+    if (is_following()) cursor.end = part.span.end(isolation());
     if (part.fault == service::PartFault::dropped) {
-      if (cursor.is_named || sent_count_ > 0) return fail_dropped(cursor, part.span.first);
+      if ((cursor.is_named || sent_count_ > 0) && !has_missed_nothing(cursor))
+        return fail_dropped(cursor, part.span.first);
       cursor.next = part.span.first;
+      has_passed_ = has_passed_ || cursor.is_named;
       return go_on();
     }
     is_damaged = is_damaged || part.fault == service::PartFault::unreadable;
@@ -336,6 +366,14 @@ void ReadSession::take(StoredGroup group) {
     // The batch was appended after the session began. Every earlier offset of the partition is in the queue,
     // or in a gap.
     if (groups_.empty()) cursor.next = std::max(cursor.next, cursor.end);
+    return;
+  }
+  if (!records::has_messages(group)) {
+    if (first < cursor.last_end) cursor.hidden += group.next() - first;
+    // The cursor must not overtake queued messages. If no later message moves it, the next read does.
+    if (!groups_.empty()) return;
+    cursor.next = group.next();
+    has_passed_ = true;
     return;
   }
   if (phase_ == Phase::sending) return groups_.add(std::move(group), cursor.number, first);
@@ -406,7 +444,8 @@ void ReadSession::send(LogMessages messages) {
 
 void ReadSession::keep_alive() {
   on_readable();
-  if (is_following() && Clock::now() - last_sent_ >= keep_alive_every && !reader_->is_full()) send_place();
+  const bool is_due = has_passed_ || Clock::now() - last_sent_ >= keep_alive_every;
+  if (is_following() && is_due && !reader_->is_full()) send_place();
 }
 
 ReadPlace ReadSession::place() const {
@@ -418,6 +457,7 @@ ReadPlace ReadSession::place() const {
 }
 
 void ReadSession::send_place() {
+  has_passed_ = false;
   last_sent_ = Clock::now();
   reader_->add(Packet(place()));
 }

@@ -8,7 +8,8 @@
 //            └──▶ counting ──▶ skipping ──┘
 //
 // The last N messages of several partitions are among the last N offsets of each. The session counts the
-// messages there, because a gap (LG13) has none, and then skips all but N.
+// messages there, because a gap (LG13) has none, and then skips all but N. If markers and aborted records
+// have taken too many of these offsets, it counts again from twice as far back.
 // Threads: the I/O thread. A worker decompresses record batches.
 #pragma once
 
@@ -56,20 +57,29 @@ class ReadSession : public LogSession, public std::enable_shared_from_this<ReadS
     // The request or its consumer group has named the first offset, so it is an error if that offset was
     // dropped. Otherwise the cursor begins with the oldest message that the first read finds.
     bool is_named = false;
+    // The last messages are looked for in `reach` offsets before `last_end`, of which `hidden` are markers or aborted.
+    Offset last_end = 0;
+    std::uint64_t reach = 0;
+    std::uint64_t hidden = 0;
   };
 
   // Returns a callback that does nothing once the session is over.
   template <typename Function>
   auto while_running(Function function);
 
+  service::Isolation isolation() const {
+    return request_.uncommitted ? service::Isolation::uncommitted : service::Isolation::committed;
+  }
   bool needs_leader() const;
   void fetch_committed_offsets();
   // `committed` is null unless the request names a consumer group that exists.
   void begin(const state::Reader* committed);
   std::optional<ErrorAnswer> refuse_log(const state::NamedLog* log) const;
+  bool has_missed_nothing(const Cursor& cursor) const;
   void add_cursors(const state::NamedLog& log);
   void begin_with_last(std::uint64_t count);
-  void go_to_last(std::uint64_t count);
+  void go_to_last();
+  void on_counted();
   void begin_sending();
   void find_time();
   void on_times(const std::vector<service::PartTime>& times);
@@ -115,6 +125,8 @@ class ReadSession : public LogSession, public std::enable_shared_from_this<ReadS
   std::shared_ptr<void> waiting_;
   // A partition has woken the session, which has not read since.
   bool was_woken_ = false;
+  // A cursor has passed markers or aborted records since the client was last told its position.
+  bool has_passed_ = false;
   bool is_in_turn_ = false;
   // This number grows while the session counts, and falls to 0 while it skips.
   std::uint64_t counted_ = 0;

@@ -1,6 +1,7 @@
 #include "storage/archive/archive_read.hpp"
 
 #include <algorithm>
+#include <bit>
 
 namespace bellwether::storage {
 
@@ -15,7 +16,8 @@ constexpr std::size_t listed_blocks_max = 4096;
 }  // namespace
 
 Result<std::optional<UsageLine>> PackedUsages::find(Folder& folder, const PackedFile& file, PartId part) {
-  const auto bit_of_part = [](PartId id) { return number(id) % bits_max; };
+  // The rotation gives each partition a second bit, for its abort list.
+  const auto bit_of_part = [](PartId id) { return std::rotl(number(id), 1) % (2 * bits_max); };
   if (const auto known = bits_.find(file.id); known != bits_.end()) {
     if (bit_of_part(part) >= known->second.size() || !known->second[bit_of_part(part)]) return std::nullopt;
   }

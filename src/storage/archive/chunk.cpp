@@ -61,7 +61,7 @@ void raise_offsets(state::NextOffsets& offsets, const state::NextOffsets& others
 }
 
 Offset first_live(const state::LiveTable& table, const Cut& cut, PartId part, Index index) {
-  const Offset dropped = offset_in(cut.dropped, part);
+  const Offset dropped = offset_in(cut.dropped, txn::partition_of(part));
   if (const state::LiveRange* range = table.find(part)) return std::max(range->first, dropped);
   // The partition may have been created after the table was made.
   if (index > table.index) return dropped;

@@ -201,7 +201,9 @@ bool Cleaner::apply_cut(const DiskLayout& layout, const CleaningRules& rules) {
     Cut cut{.index = file.to};
     const Usage usage = PackedReader(files_.folder(), file).usage().value_or(Usage());
     for (const UsageLine& line : usage.lines) {
-      if (!is_spared(view_.table, line.part)) cut.dropped.emplace_back(line.part, line.next);
+      // The cut of a partition also applies to its abort list.
+      if (!txn::is_abort_list(line.part) && !is_spared(view_.table, line.part))
+        cut.dropped.emplace_back(line.part, line.next);
     }
     next.cut.raise_to(cut);
   }

@@ -93,7 +93,7 @@ void Survey::add_to_report(const Usage& usage, const Terms& terms) {
     partition.disk_bytes += line.stored_bytes;
     partition.live_bytes +=
         stored_between(line, first_live(terms.table, terms.manifest.cut, line.part, usage.to), next);
-    if (!range->retain_bytes || !usage.is_exact) continue;
+    if (!range->retain_bytes || !usage.is_exact || txn::is_abort_list(line.part)) continue;
     met.bytes = line.next <= next ? met.bytes + line.bytes : std::max(met.bytes, line.bytes);
     if (met.bytes < *range->retain_bytes) continue;
     partition.trim_to = std::max(partition.trim_to, met.first);

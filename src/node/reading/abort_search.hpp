@@ -1,0 +1,41 @@
+// node/reading/abort_search.hpp: holds the batches of a committed read while the abort lists of its partitions are
+// searched, in rounds of bounded size (docs/internals/transactions.md, TX11).
+// Threads: the I/O thread.
+#pragma once
+
+#include <cstddef>
+#include <map>
+#include <string>
+#include <vector>
+
+#include "records/abort_filter.hpp"
+#include "storage/group_picker.hpp"
+
+namespace bellwether::node {
+
+class AbortSearch {
+ public:
+  // Only these partitions of the read are filtered.
+  using Filters = std::map<PartId, records::AbortFilter>;
+
+  static constexpr storage::GroupPicker::Limits round_limits{.bytes_max = 32 * 1024, .groups_max = 1024};
+
+  AbortSearch(storage::GroupPicker batches, Filters filters);
+
+  bool is_done() const { return unfinished_.empty(); }
+  std::vector<storage::PartWant> next_round();
+  void take(storage::GroupPicker& items);
+  // Omits the aborted batches. A partition whose list could not be followed is unreadable, and has no batches.
+  storage::GroupPicker& finish();
+
+ private:
+  void give_up(PartId partition, const std::string& why);
+
+  storage::GroupPicker batches_;
+  Filters filters_;
+  std::vector<PartId> unfinished_;
+  // Each item may cost a read of its entry, and the first one often suffices. So the rounds begin small.
+  std::size_t list_bytes_max_ = 32;
+};
+
+}  // namespace bellwether::node

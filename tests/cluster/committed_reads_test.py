@@ -1,0 +1,167 @@
+"""What readers see of open and aborted transactions, wherever the records are stored (TX9 to TX12)."""
+import struct
+
+from archive_test import MIB, files, oldest_segment
+from backup_test import BackupTest
+from compaction_test import AT_ONCE, configure
+from harness.cluster import Node
+from harness.waiting import until
+from kafka_clients_test import WithPrograms, needs_kcat
+from kafka_test import FOR_EVER_MS, WithClients, one_part, part_in
+from logs_restored_test import call
+from small_kafka import FETCH, LIST_OFFSETS, batch, crc32c, messages_in
+from small_kafka_transactions import TRANSACTIONAL, Transactor
+
+MARKER = bytes(6)
+
+
+def read(node: Node, query: str = "") -> str:
+    return "".join(line["message"] for line in call(node, "GET", f"topics/orders/messages?{query}"))
+
+
+@needs_kcat
+class CommittedReads(WithPrograms, WithClients, BackupTest):
+    """Each message is one letter, and those that are never committed are capitals."""
+
+    def start(self, nodes: int = 1, partitions: int = 1) -> Node:
+        self.cluster.start(nodes)
+        leader: Node = self.cluster.wait_until_whole(nodes)
+        call(leader, "PUT", "topics/orders", f'{{"partitions": {partitions}}}')
+        self.client = self.connect(leader, "orders")
+        self.one, self.other = (Transactor(self.connect(leader), name) for name in ("one", "other"))
+        return leader
+
+    def write(self, producer: Transactor, letters: str, *partitions: int, ends: bool = True) -> None:
+        self.assertEqual(0, producer.produce("orders", [letter.encode() for letter in letters], partitions or (0,)))
+        if ends:
+            self.assertEqual(0, producer.end(letters.islower()))
+
+    def assert_reads(self, node: Node, committed: str, uncommitted: str) -> None:
+        tail = ("tail", "--topic", "orders", "--clusterip", node.address)
+        for expected, query, flags, level in ((committed, "", (), "read_committed"),
+                                              (uncommitted, "uncommitted", ("--uncommitted",), "read_uncommitted")):
+            self.assertEqual(expected, read(node, query))
+            self.assertEqual(list(expected), self.ctl(*tail, *flags).split())
+            self.assertEqual(list(expected), self.read_by_kcat("orders", "-X", f"isolation.level={level}"))
+
+    def test_every_front_end_reads_over_aborts_and_stops_at_an_open_transaction(self) -> None:
+        node = self.start()
+        self.write(self.one, "AB", ends=False)
+        self.write(self.other, "cd")
+        self.assert_reads(node, "", "ABcd")
+        self.write(self.one, "E")
+        self.write(self.one, "f")
+        self.write(self.one, "GH")
+        self.write(self.other, "I", ends=False)
+        self.assert_reads(node, "cdf", "ABcdEfGHI")
+        self.assertEqual(["f", "df", "cdf", "cdf"], [read(node, f"offset=-{count}") for count in (1, 2, 3, 99)])
+        # Each of these responses has room for one batch.
+        self.assertEqual([(1, MARKER)], messages_in(self.client.fetch(0, isolation=1, part_bytes=1)["records"]))
+        old = self.client.fetch(4, version=3, part_bytes=1)["records"]
+        self.assertEqual((5, b"E"), (int.from_bytes(old[:8], "big"), old[-1:]))
+
+    def test_fetches_and_offsets_follow_the_last_stable_offset(self) -> None:
+        node = self.start(partitions=40)
+        self.write(self.one, "ab", ends=False)
+
+        def listed(time: int) -> list[int]:
+            return [part_in(self.client.ask(LIST_OFFSETS, 7, isolation=level,
+                                            topics=one_part("orders", time=time)))["offset"] for level in (0, 1)]
+        self.assertEqual(([2, 0], [0, -1]), (listed(-1), listed(0)))
+        # So many partitions are watched as quiet ones (KA15).
+        topics = [{"name": "orders", "parts": [{"offset": 2}] + [{"index": index} for index in range(1, 40)]}]
+        for _ in range(2):
+            response = self.client.ask(FETCH, 12, isolation=1, max_wait_ms=1, session_epoch=0, topics=topics)
+            self.assertEqual([(0, 2, 0)] + [(0, 0, 0)] * 39,
+                             [(part["error"], part["next"], part["stable"]) for part in response["topics"][0]["parts"]])
+        self.client.send(FETCH, 12, isolation=1, max_wait_ms=FOR_EVER_MS, session=response["session"], session_epoch=1)
+        self.assertEqual(0, self.connect(node, "orders").produce(batch([b"c"]))["error"])
+        self.assertEqual(0, self.one.end(True))
+        part = part_in(self.client.receive())
+        self.assertEqual((4, [(2, b"c"), (3, MARKER)]), (part["stable"], messages_in(part["records"])))
+
+    def test_a_group_that_has_read_all_messages_has_no_lag_and_loses_nothing_with_the_markers(self) -> None:
+        node = self.start()
+        self.write(self.one, "ab")
+        self.write(self.one, "C")
+        tail = ("tail", "--topic", "orders", "--group", "tail", "--clusterip", node.address)
+        self.assertEqual("a\nb\n", self.ctl(*tail))
+        call(node, "PUT", "groups/http/orders", '{"offset": 2}')
+
+        def assert_no_lag() -> None:
+            groups = call(node, "GET", "groups")[0]["groups"]
+            self.assertEqual([[{"topic": "orders", "lag": 0}]] * 2, [group["topics"] for group in groups])
+        assert_no_lag()
+        [topic] = call(node, "GET", "topics/orders")
+        trim = {"type": "change-log", "action": "trim", "log": "orders", "log_id": topic["id"], "firsts": [5]}
+        self.assertEqual("done", node.ask(trim)["type"])
+        assert_no_lag()
+        self.assertEqual("", read(node, "group=http"))
+        self.write(self.one, "d")
+        self.assertEqual("d\n", self.ctl(*tail))
+
+    def write_with_key(self, letter: str) -> None:
+        name = self.one.name
+        checked = batch([b""], name["producer"], name["epoch"], 0, attributes=TRANSACTIONAL)[21:61]
+        checked += b"\x10\0\0\0\2k\2" + letter.encode() + b"\0"
+        records = struct.pack(">qiibI", 0, len(checked) + 9, -1, 2, crc32c(checked)) + checked
+        self.assertEqual(0, self.client.produce(records, 12, transaction="one")["error"])
+
+    def test_compaction_keeps_the_last_committed_value_and_consumers_reach_the_end(self) -> None:
+        node = self.start()
+        for letter in "abC":
+            self.write_with_key(letter)
+            self.assertEqual(0, self.one.end(letter.islower()))
+        self.write_with_key("D")
+        configure(node, "orders", AT_ONCE)
+        until(lambda: read(node, "uncommitted") == "bD", "the pass has reached the open transaction")
+        self.assert_reads(node, "b", "bD")
+        self.assertEqual(0, self.one.end(False))
+        until(lambda: read(node, "uncommitted") == "b", "the aborted record is gone")
+        self.assert_reads(node, "b", "b")
+        self.assertEqual("b", read(node, "offset=-1"))
+        self.assertEqual([(7, MARKER)], messages_in(self.client.fetch(3, max_wait_ms=FOR_EVER_MS)["records"]))
+
+    def test_aborts_outlast_the_archive_a_catch_up_a_repair_a_restore_and_a_recovery(self) -> None:
+        self.cluster.flags = ["--quiet", "--heartbeat", "500", "--replay-bytes", "0"]
+        first = self.start()
+        self.write(self.one, "A")
+        self.write(self.one, "b")
+        self.write(self.other, "C", ends=False)
+        for _ in range(36):
+            call(first, "POST", "topics/metrics/messages", "m" * 2 * MIB)
+        call(first, "DELETE", "topics/metrics")
+        until(lambda: oldest_segment(first) > 1, "the first segment is gone")
+        self.write(self.other, "D")
+        self.write(self.other, "E", ends=False)
+        self.write(self.one, "f")
+        self.assert_reads(first, "b", "AbCDEf")
+        new = self.cluster.add_node()
+        self.cluster.wait_until_whole(2)
+        with open(files(new, "packed")[0], "r+b") as file:
+            file.write(b"damage")
+        self.assertEqual("b", read(new))
+        self.back_up()
+        cluster = first.status()["cluster"]
+        first.kill()
+        new.kill()
+
+        def assert_aborts_what_was_open(node: Node) -> None:
+            until(lambda: node.leader_id() and read(node) != "b", "the open transaction has ended")
+            self.assert_reads(node, "bf", "AbCDEf")
+            node.kill()
+        assert_aborts_what_was_open(self.restore())
+        self.ctl("inspect", new.data)
+        self.ctl("recover", "--data-dir", new.data, "--accept-loss", "--confirm", cluster[:8])
+        new.start("--join-timeout", "1")
+        assert_aborts_what_was_open(new)
+
+    def test_a_restore_up_to_a_marker_aborts_the_transaction_in_all_partitions(self) -> None:
+        self.start(partitions=2)
+        self.write(self.one, "a", 0, 1)
+        self.write(self.one, "b", 0, 1)
+        self.back_up()
+        node = self.restore("--topic", "orders", "--partition", "1", "--to-offset", "3")
+        call(node, "POST", "topics/orders/messages?partition=0", "c")
+        until(lambda: "c" in read(node), "the open transaction has ended")
+        self.assertEqual(("aac", "aabbc"), (read(node), read(node, "uncommitted")))
