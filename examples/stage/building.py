@@ -7,8 +7,10 @@ import sys
 
 EXAMPLES = pathlib.Path(__file__).resolve().parents[1]
 CHECKOUT = EXAMPLES.parent if (EXAMPLES.parent / "src/library").is_dir() else None
-OTHER_LANGUAGE = {"orders": "node", "worker": "python", "job": "go", "config": "go", "peers": "python"}
-PYTHON_CLIENTS = {"worker": ("confluent_kafka", "python3-confluent-kafka"), "peers": ("consul", "python3-consul")}
+LANGUAGES = {"orders": ["c++", "node"], "worker": ["c++", "python"], "invoices": ["python"], "job": ["c++", "go"],
+             "config": ["c++", "go"], "peers": ["c++", "python"]}
+KAFKA_CLIENT = ("confluent_kafka", "python3-confluent-kafka")
+PYTHON_CLIENTS = {"worker": KAFKA_CLIENT, "invoices": KAFKA_CLIENT, "peers": ("consul", "python3-consul")}
 DEBIANS_GO_PACKAGES = pathlib.Path("/usr/share/gocode")
 
 

@@ -88,5 +88,6 @@ class Cluster:
     def get(self, path: str) -> Any:
         return json.loads(self.call("GET", path))
 
-    def messages(self, log: str) -> list[str]:
-        return [json.loads(line)["message"] for line in self.call("GET", f"/v1/logs/{log}/messages").splitlines()]
+    def messages(self, log: str, query: str = "") -> list[str]:
+        lines = self.call("GET", f"/v1/logs/{log}/messages{query}").splitlines()
+        return [json.loads(line)["message"] for line in lines]

@@ -125,6 +125,31 @@ class Worker(Scene):
         return "Each order was billed once, also the one during which the worker was killed."
 
 
+class Invoices(Worker):
+    def begin(self) -> None:
+        self.cluster.call("PUT", "/v1/logs/invoices")
+        super().begin()
+
+    def invoiced(self, query: str = "") -> list[str]:
+        return [invoice.removeprefix("invoice for").strip() for invoice in self.cluster.messages("invoices", query)]
+
+    def until_billed(self, number: int) -> None:
+        self.worker.until(lambda: f"order {number}" in self.invoiced(), f"has committed the invoice for order {number}")
+
+    def end(self, steps: int) -> str:
+        # The second of these orders does not fit into the worker's pipe, so the worker stalls within its transaction.
+        stalls_at = f"order {steps + 2}"
+        self.worker.is_read.clear()
+        self.append(f"order {steps + 1}", stalls_at + " " * 200_000, f"order {steps + 3}")
+        self.worker.until(lambda: stalls_at in self.invoiced("?uncommitted=true"), f"has written for {stalls_at}")
+        self.worker.kill()
+        self.tell(f"The worker is killed between writing and committing the invoice for {stalls_at}, and starts again.")
+        self.worker = self.start("worker")
+        self.until_billed(steps + 3)
+        demand_equal("the invoices", [f"order {number}" for number in range(steps + 4)], self.invoiced())
+        return "Each order has one invoice, also the order whose invoice was written twice."
+
+
 class Job(Scene):
     steps_are = "reports"
     rest_s = 0
@@ -247,4 +272,5 @@ class Peers(Scene):
         return "Each instance saw every change, and never missed a living peer or found one twice."
 
 
-SCENES: dict[str, type[Scene]] = {"orders": Orders, "worker": Worker, "job": Job, "config": Config, "peers": Peers}
+SCENES: dict[str, type[Scene]] = {"orders": Orders, "worker": Worker, "invoices": Invoices, "job": Job,
+                                  "config": Config, "peers": Peers}

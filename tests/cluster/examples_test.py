@@ -57,6 +57,9 @@ class Examples(ExampleTest):
     def test_worker_in_python(self) -> None:
         self.holds("worker", "python")
 
+    def test_invoices_in_python(self) -> None:
+        self.holds("invoices", "python")
+
     def test_job_in_cpp(self) -> None:
         self.holds("job", "c++")
 
@@ -78,7 +81,7 @@ class Examples(ExampleTest):
         self.holds("peers", "python")
 
 
-@thorough("twenty kills under each of ten programs")
+@thorough("twenty kills under each of eleven programs")
 class ExamplesThroughTwentyKills(Examples):
     kills = 20
     flags = ("--wait-for-ttl",)
@@ -101,6 +104,10 @@ class SpoiltExamples(ExampleTest):
     def test_a_worker_that_commits_early_loses_an_order(self) -> None:
         changes = {'offset.store": False': 'offset.store": True', "consumer.store_offsets(message)": "pass"}
         self.fails("worker/worker.py", "python", changes, "the billed orders 1 are lost")
+
+    def test_a_transaction_without_the_offset_doubles_invoices(self) -> None:
+        self.fails("invoices/invoices.py", "python", {"producer.send_offsets_to_transaction": "# "},
+                   r"the invoices \d+ are doubled")
 
     def test_a_job_without_a_fence_works_beside_its_successor(self) -> None:
         self.fails("job/job.go", "go", {".If(lock.IsOwner())": ""}, "Two machines have worked at once")
