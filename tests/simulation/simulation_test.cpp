@@ -75,6 +75,13 @@ TEST(Cleaners, DoEveryKindOfWork) {
   EXPECT_GT(totals.archived_reads, 0u);
 }
 
+TEST(SimulatedTransactions, EndForEveryCause) {
+  Totals totals;
+  for (std::uint64_t seed = 1; seed <= 40; ++seed) totals += transactions(life(seed)).totals;
+  for (const std::uint64_t ends : totals.transaction_ends) EXPECT_GT(ends, 0u);
+  EXPECT_GT(totals.transaction_ends.front(), 200u);
+}
+
 INSTANTIATE_TEST_SUITE_P(All, Generators, testing::ValuesIn(generators),
                          [](const auto& instance) { return std::string(instance.param.name); });
 
@@ -97,7 +104,7 @@ TEST_P(Mutants, AreCaught) {
   const Prey prey = GetParam();
   for (std::uint64_t seed = 1; seed <= prey.seeds_max; ++seed) {
     Job job;
-    job.generator = &generators[seed % std::size(generators)];
+    job.generator = &generators[seed % generators_in_turn];
     job.life = life(seed);
     job.life.mutant = prey.mutant;
     job.life.strict = prey.strict;

@@ -15,6 +15,7 @@ add_library(simulation STATIC
   scenarios/sessions.cpp scenarios/large_commands.cpp world/session_clients.cpp
   checks/log_model.cpp scenarios/named_logs.cpp world/log_clients.cpp
   checks/archive_checks.cpp scenarios/retention.cpp world/archive_threads.cpp world/archives.cpp world/topic_load.cpp
+  checks/transaction_checks.cpp world/transaction_clients.cpp
   child.cpp job.cpp plan.cpp shrink.cpp)
 target_include_directories(simulation PUBLIC ${CMAKE_CURRENT_SOURCE_DIR})
 target_link_libraries(simulation PUBLIC replication storage memory_folder node_hello client_attempts)

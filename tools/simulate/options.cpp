@@ -128,7 +128,7 @@ class Parser {
              .reader = into(plan.seeds, seeds_from), .excludes = {"--seed"}},
             {.names = "--minutes", .value = "FLOAT:POSITIVE", .help = "begin no new run after that",
              .reader = settings::into_number(plan.minutes, minutes_min, minutes_max)},
-            {.names = "--generator", .value = "NAME", .help = "one generator of trouble; else all in turn",
+            {.names = "--generator", .value = "NAME", .help = "one generator of trouble; else the general ones in turn",
              .reader = into_text(generator_), .excludes = no_scenario},
             {.names = "--scenario", .value = "NAME", .help = "a fixed situation, or `all` of them",
              .reader = into_text(scenario_), .excludes = {"--generator", "--nodes", "--off", "--only", "--fingerprints"}},
@@ -167,7 +167,8 @@ class Parser {
       }
     } else {
       for (const Generator& generator : generators) {
-        const bool wanted = generator_.empty() || generator_ == generator.name;
+        const bool wanted =
+            generator_.empty() ? kinds.size() < generators_in_turn : generator_ == generator.name;
         if (wanted) kinds.push_back({.generator = &generator, .life = life_});
       }
     }

@@ -128,6 +128,11 @@ void print_summary(const Sum& sum, std::uint64_t findings, double seconds) {
       grouped(totals.repaired_files).c_str(), grouped(totals.cuts).c_str(),
       grouped(totals.crashed_cleaners).c_str(), grouped(totals.chunks_of_followers).c_str(),
       grouped(totals.chunks_of_candidates).c_str(), grouped(totals.archived_reads).c_str());
+  if (const auto [commits, aborts, timeouts, replaced, evicted, recovered] = totals.transaction_ends;
+      commits > 0)
+    std::printf("  transactions: %s committed, %s aborted, %s timed out, %s fenced, %s ended by a recovery\n",
+                grouped(commits).c_str(), grouped(aborts).c_str(), grouped(timeouts).c_str(),
+                grouped(replaced + evicted).c_str(), grouped(recovered).c_str());
   std::printf("  faults: %s\n", faults_by_kind(totals.faults).c_str());
 }
 

@@ -19,20 +19,12 @@ storage::Manifest archive_of(const Machine& machine) {
   return stored ? *stored : storage::manifest_after(machine.replica->base_snapshot());
 }
 
-// Returns the decided batches that have an offset within [first, end).
-std::span<const StoredGroup> batches_within(const History& history, PartId id, Offset first, Offset end) {
-  if (first >= end) return {};
-  const auto all = history.batches_of(id);
-  return {std::ranges::upper_bound(all, first, {}, &StoredGroup::next),
-          std::ranges::lower_bound(all, end, {}, &StoredGroup::offset)};
-}
-
 std::vector<PartWant> live_wants(const History& history, const Machine& machine, Index settled,
                                  Random* random) {
   const storage::Cut cut = archive_of(machine).cut;
   std::vector<PartWant> wants;
   for (const auto& [id, first] : history.logs_at(machine.replica->decided()).live_firsts()) {
-    const Offset dropped = storage::offset_in(cut.dropped, id);
+    const Offset dropped = storage::offset_in(cut.dropped, txn::partition_of(id));
     if (const auto lost = batches_within(history, id, 0, dropped);
         !lost.empty() && lost.back().index > cut.index)
       fail(machine, "RT11: has dropped a batch after its cut" + at(lost.back().index));
@@ -83,6 +75,13 @@ bool can_be_helped(Cluster& cluster, const Machine& machine) {
 
 }  // namespace
 
+std::span<const StoredGroup> batches_within(const History& history, PartId id, Offset first, Offset end) {
+  if (first >= end) return {};
+  const auto all = history.batches_of(id);
+  return {std::ranges::upper_bound(all, first, {}, &StoredGroup::next),
+          std::ranges::lower_bound(all, end, {}, &StoredGroup::offset)};
+}
+
 std::string check_read(Cluster& cluster, Machine& machine, Random* random) {
   const replication::Replica& replica = *machine.replica;
   const Index settled = std::min(replica.decided(), replica.durable());
@@ -100,7 +99,7 @@ std::string check_read(Cluster& cluster, Machine& machine, Random* random) {
   auto start = starts.begin();
   for (const PartWant& want : picker->wants()) {
     const Offset first = (start++)->offset;
-    if (first < storage::offset_in(archive.cut.dropped, want.part)) continue;
+    if (first < storage::offset_in(archive.cut.dropped, txn::partition_of(want.part))) continue;
     if (want.state == PartWant::State::unreadable && !cluster.is_harmed(machine.id))
       fail(machine, "RT4: cannot read from an undamaged disk: " + picker->damage());
     std::vector<StoredGroup> found;

@@ -8,6 +8,7 @@
 #include <variant>
 
 #include "base/little_endian.hpp"
+#include "records/builder.hpp"
 #include "world/violation.hpp"
 
 namespace bellwether::simulation {
@@ -16,13 +17,26 @@ namespace {
 
 constexpr std::size_t tag_at = 4;  // behind the length of the first message
 
-Tag tag_of(const std::byte* messages) {
+}  // namespace
+
+Tag tag_of(const Group& group, const Bytes& messages) {
+  if (group.number.is_transactional)
+    return static_cast<Tag>(records::read_header(messages.span())->base_time_ms);
   Tag tag = 0;
-  std::memcpy(&tag, messages + tag_at, sizeof tag);
+  std::memcpy(&tag, messages.data() + tag_at, sizeof tag);
   return tag;
 }
 
-}  // namespace
+Bytes transactional_batch_with(Tag tag, const Group& group) {
+  records::BatchBuilder builder;
+  for (std::uint32_t i = 0; i < group.count; ++i) builder.add({.time_ms = static_cast<std::int64_t>(tag)});
+  std::string batch(
+      std::move(builder).finish(0, {.producer_id = static_cast<std::int64_t>(group.number.producer)}).text());
+  // The builder sets this attribute only in control batches. Nothing here verifies the CRC.
+  constexpr std::size_t attributes_at = 22;
+  batch[attributes_at] = 0x10;
+  return Bytes::copy_of(batch);
+}
 
 Bytes messages_with(Tag tag, std::uint32_t count) {
   std::string text;
@@ -41,7 +55,7 @@ std::vector<Tag> tags_of(const Entry& entry) {
   const Bytes messages = messages_of(entry);
   std::size_t at = 0;
   for (const Group& group : batch->groups) {
-    tags.push_back(tag_of(messages.data() + at));
+    if (!group.is_marker) tags.push_back(tag_of(group, messages.slice(at, group.bytes)));
     at += group.bytes;
   }
   return tags;
@@ -102,18 +116,19 @@ void History::place_groups(Index index, const Entry& entry, LogModel& logs) {
   const Bytes messages = messages_of(entry);
   std::size_t at = 0;
   for (const Group& group : batch->groups) {
-    const Tag tag = tag_of(messages.data() + at);
+    const Bytes bytes = messages.slice(at, group.bytes);
     const Offset first = group.part == messages_part ? logs.next_of_messages() : group.offset;
-    batches_[group.part].emplace_back(stored_group_of(group, first, index, entry)).bytes =
-        messages.slice(at, group.bytes);
+    batches_[group.part].emplace_back(stored_group_of(group, first, index, entry)).bytes = bytes;
     at += group.bytes;
-    if (batch->step) continue;
+    if (batch->step || txn::is_abort_list(group.part)) continue;
     if (group.producer != no_producer && ++sequences_[group.producer] != group.sequence) {
       throw Violation("I7: producer " + std::to_string(number(group.producer)) + " has sequence " +
                       std::to_string(group.sequence) + " at index " + std::to_string(index) + " instead of " +
                       std::to_string(sequences_[group.producer]));
     }
     const LogModel::Placed placed = logs.place(group);
+    if (group.is_marker) continue;
+    const Tag tag = tag_of(group, bytes);
     if (group.producer != no_producer) place_of_producer(index, placed, group);
     if (denied_.contains(tag)) throw Violation("L12: stored after its client was told that it is not");
     place_tag(tag, group, {index, placed.offset, group.count, placed.part});

@@ -26,6 +26,9 @@ using Tag =
 
 Bytes messages_with(Tag tag, std::uint32_t count);  // as a client sends them
 std::vector<Tag> tags_of(const Entry& entry);       // of its groups
+// Readers look into the header of a transactional batch, so this is a real record batch. The tag is its timestamp.
+Bytes transactional_batch_with(Tag tag, const Group& group);
+Tag tag_of(const Group& group, const Bytes& messages);
 
 struct KnownMember {
   bool votes = false;

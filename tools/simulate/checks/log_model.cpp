@@ -73,7 +73,7 @@ std::map<PartId, Offset> LogModel::live_firsts() const {
     Offset first = part.first;
     for (const auto& [generation, end] : part.generations)
       firsts[generation] = std::exchange(first, std::max(first, end));
-    firsts[id] = first;
+    firsts[id] = firsts[txn::abort_list_of(id)] = first;
   }
   return firsts;
 }
@@ -86,7 +86,7 @@ LogModel::Placed LogModel::place(const Group& group) {
   Part& part = found->second;
   if (group.part != messages_part && group.offset != part.next)
     throw Violation("LG2: the offsets of a part have a gap, or are used twice");
-  if (group.number.producer != 0) count_on(group);
+  if (group.number.producer != 0 && !group.number.is_transactional) count_on(group);
   const Placed placed{part.next, part.number, total_ - part.next};
   part.next += group.count;
   part.messages += group.count;

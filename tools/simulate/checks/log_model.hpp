@@ -34,7 +34,7 @@ class LogModel {
   std::uint64_t removals_of(const std::string& log) const;
   // Returns true if the producer has stored batches in the part, and this number follows on the last one.
   bool is_next(const BatchNumber& number, PartId part) const;
-  // Returns the first live offset of each partition and generation (RT1).
+  // Returns the first live offset of each partition, generation and abort list (RT1).
   std::map<PartId, Offset> live_firsts() const;
   // Returns what the tables have otherwise, or an empty text.
   std::string difference(const state::Tables& tables) const;

@@ -1,5 +1,6 @@
 #include "checks/reader_model.hpp"
 
+#include <span>
 #include <utility>
 #include <variant>
 
@@ -55,6 +56,24 @@ std::optional<FailedOperation> ReaderModel::run(const command::Command& command)
   return std::nullopt;
 }
 
+void ReaderModel::run(const txn::Operation& operation) {
+  if (const auto* stage = std::get_if<txn::Stage>(&operation)) {
+    const auto commands = command::read(std::as_bytes(std::span(stage->offsets)), 1);
+    const auto& setting = std::get<command::SetPlaces>(commands->front());
+    const auto group = readers_.find(std::string(setting.reader));
+    if (group == readers_.end() || admit(group->second, setting.terms)) return;
+    for (const auto& [part, next, text] : setting.places)
+      group->second.staged[{stage->producer, part}] = {next, std::string(text)};
+  } else if (const auto* end = std::get_if<txn::End>(&operation)) {
+    for (auto& [name, group] : readers_) {
+      for (const auto& [key, place] : group.staged) {
+        if (key.first == end->producer && end->commits()) group.places[key.second] = place;
+      }
+      std::erase_if(group.staged, [end](const auto& staged) { return staged.first.first == end->producer; });
+    }
+  }
+}
+
 std::string ReaderModel::difference(const state::Readers& readers) const {
   for (const auto& [name, right] : readers_) {
     const state::Reader* reader = readers.find(name);
@@ -66,7 +85,8 @@ std::string ReaderModel::difference(const state::Readers& readers) const {
         return "one history: another place of the reader " + name;
     }
     if (reader == nullptr || reader->place_count() != right.places.size() ||
-        reader->generation() != right.generation || reader->members() != right.members)
+        reader->staged_count() != right.staged.size() || reader->generation() != right.generation ||
+        reader->members() != right.members)
       return "one history: another reader " + name;
   }
   return readers.size() == readers_.size() ? "" : "one history: other readers";

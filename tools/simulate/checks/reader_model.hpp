@@ -6,8 +6,10 @@
 #include <map>
 #include <optional>
 #include <string>
+#include <utility>
 
 #include "protocol/command.hpp"
+#include "protocol/kafka_transaction.hpp"
 #include "protocol/outcome.hpp"
 #include "state/readers.hpp"
 
@@ -17,6 +19,8 @@ class ReaderModel {
  public:
   // The command has to be one for readers. Returns why it has failed, or nullopt.
   std::optional<FailedOperation> run(const command::Command& command);
+  // Stages or settles the offsets of a transaction (TX7), and ignores the other operations.
+  void run(const txn::Operation& operation);
   // Returns in which way the product's readers differ, or an empty text.
   std::string difference(const state::Readers& readers) const;
 
@@ -27,6 +31,7 @@ class ReaderModel {
   };
   struct Reader {
     std::map<PartId, Place> places;
+    std::map<std::pair<std::uint64_t, PartId>, Place> staged;
     bool is_group = false;
     std::uint32_t generation = 0;
     std::uint32_t members = 0;

@@ -38,7 +38,9 @@ void StoreChecks::on_entry(Index index, Ballot previous, const Entry& entry) {
   const auto* raise = std::get_if<RaiseLevel>(&entry.content);
   const bool is_reset = std::holds_alternative<ResetCluster>(entry.content);
   const bool has_commands = std::holds_alternative<Commands>(entry.content);
-  if (raise == nullptr && !is_reset && !has_commands) return;
+  const auto* batch = std::get_if<Batch>(&entry.content);
+  const bool has_operations = batch != nullptr && !batch->operations.empty();
+  if (raise == nullptr && !is_reset && !has_commands && !has_operations) return;
   if (has_commands && before->level < state::store_level)
     throw Violation("KV11: commands stand in the log before its level is raised" + at(index));
   if (has_commands && before->level < state::logs_level &&
@@ -50,6 +52,7 @@ void StoreChecks::on_entry(Index index, Ballot previous, const Entry& entry) {
   next->level = std::max(next->level, level_raised_by(entry.content));
   if (is_reset && next->level >= state::store_level) next->store.pass_over_lost_revisions();
   if (has_commands) next->results = next->store.run(entry);
+  if (has_operations) next->store.run(*batch);
   check_growth(before->store, next->store);
   after = std::move(next);
 }

@@ -28,6 +28,9 @@ class StoreModel {
   };
 
   std::vector<Result> run(const Entry& entry);
+  void run(const Batch& batch) {
+    for (const txn::PlacedOperation& placed : batch.operations) readers_.run(placed.operation);
+  }
   void pass_over_lost_revisions();  // KV13
 
   // Returns in which way the product's store differs, or an empty text.

@@ -17,8 +17,9 @@ std::map<NodeId, std::uint32_t> some_priorities(Random& random) {
 }
 
 struct Campaign : Theatre {
-  explicit Campaign(const Life& life)
-      : Theatre(life, shape_of(life.seed), life.seed * 7919 + 13),
+  explicit Campaign(const Life& life) : Campaign(life, shape_of(life.seed)) {}
+  Campaign(const Life& life, const Shape& shape)
+      : Theatre(life, shape, life.seed * 7919 + 13),
         length(chance.one_of({600.0, 1000.0, 1600.0})),
         calm(chance.one_of({10.0, 20.0, 40.0, 80.0})),
         recoveries(life.seed + 3),
@@ -330,6 +331,27 @@ Outcome copies(const Life& life) {
   play.length = 600;
   play.set_back_now_and_then(50);
   return play.live();
+}
+
+Outcome transactions(const Life& life) {
+  Random random(life.seed + 19);
+  if (random.chance(0.15)) return archives_with_transactions(life);
+  Shape shape = Campaign::shape_of(life.seed);
+  // A transaction takes many round trips, so these have to be short.
+  shape.delay_min = 0.1;
+  shape.delay_max = 0.8;
+  shape.chunk_entries = 8;
+  state::TransactionLimits& limits = shape.producer_limits.transactions;
+  if (random.chance(0.2)) limits = {.open_max = 3, .open_partitions_max = 5};
+  if (random.chance(0.3)) limits.ids_of_a_kind_max = 2 + random.below(4);
+  if (random.chance(0.5)) limits.epoch_max = 3;
+  if (random.chance(0.15)) shape.producer_limits.pairs_max = 1;
+  Campaign play(life, shape);
+  play.add_transactions();
+  play.after(60, [&play] { play.trouble(); });
+  play.clients.add_producer(20.0);
+  play.cluster.run_to(units(play.length));
+  return play.finish();
 }
 
 }  // namespace bellwether::simulation

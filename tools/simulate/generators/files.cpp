@@ -227,4 +227,10 @@ Outcome files(const Life& life) {
 
 Outcome archives(const Life& life) { return FilesWithArchives(life).play(); }
 
+Outcome archives_with_transactions(const Life& life) {
+  FilesWithArchives theatre(life);
+  theatre.add_transactions();
+  return theatre.play();
+}
+
 }  // namespace bellwether::simulation

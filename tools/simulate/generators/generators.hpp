@@ -2,6 +2,7 @@
 // phase in which liveness is checked. Each generator favours another kind of trouble.
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <ostream>
 #include <string_view>
@@ -27,6 +28,9 @@ Outcome penta(const Life& life);
 Outcome graph(const Life& life);
 Outcome files(const Life& life);
 Outcome archives(const Life& life);
+Outcome transactions(const Life& life);
+// Some lives of transactions() are of this kind.
+Outcome archives_with_transactions(const Life& life);
 
 struct Generator {
   std::string_view name;
@@ -47,6 +51,10 @@ inline constexpr Generator generators[] = {
     {"copies", "a short campaign in which disks go back to old copies again and again", copies},
     {"archives", "as files, with topics that expire and compact, and faults that are aimed at the cleaner",
      archives},
+    {"transactions", "a campaign or archives, with transactional producers; it runs only if it is named",
+     transactions},
 };
+// The first so many generators take the seeds in turn. With another count, other seeds would have to catch the mutants.
+constexpr std::size_t generators_in_turn = 9;
 
 }  // namespace bellwether::simulation

@@ -58,6 +58,11 @@ Theatre::Theatre(Theatre& former, NodeId survivor, std::uint64_t plan_seed)
       removed_before_(cluster.history().removed().size()) {
   begin();
   use_store(Random(plan_seed + 3));
+  if (former.transaction_clients_) add_transactions(&*former.transaction_clients_);
+}
+
+void Theatre::add_transactions(const TransactionClients* former) {
+  if (transaction_clients_.emplace(cluster, chance.next(), former).forgets_sequences()) log_clients.stop();
 }
 
 void Theatre::begin() {
@@ -379,11 +384,13 @@ void Theatre::check_calm(Outcome& outcome) {
   place_clients.stop();
   log_clients.stop();
   session_clients.stop();
+  if (transaction_clients_) transaction_clients_->stop();
   if (can_live(cluster)) {
     check_liveness(cluster, clients);
     store_clients.check_liveness();
     log_clients.check_liveness();
     session_clients.check_ends();
+    if (transaction_clients_) transaction_clients_->check_ends();
   } else {
     check_answers(cluster, clients);
   }

@@ -5,6 +5,7 @@
 
 #include <functional>
 #include <memory>
+#include <optional>
 #include <set>
 #include <vector>
 
@@ -15,6 +16,7 @@
 #include "world/log_clients.hpp"
 #include "world/session_clients.hpp"
 #include "world/store_clients.hpp"
+#include "world/transaction_clients.hpp"
 
 namespace bellwether::simulation {
 
@@ -35,6 +37,7 @@ class Theatre {
   LogClients log_clients;
   StoreClients place_clients;
 
+  void add_transactions(const TransactionClients* former = nullptr);
   void after(double delay_units, std::function<void()> action) {
     cluster.after(units(delay_units), std::move(action));
   }
@@ -108,6 +111,7 @@ class Theatre {
 
   Random compactions_;  // apart from the plan: each life has the other faults that it would have without them
   Random copies_;       // likewise
+  std::optional<TransactionClients> transaction_clients_;
   std::shared_ptr<Plan> plan_;
   std::size_t removed_before_ = 0;  // what the history begins with
   std::vector<std::unique_ptr<Theatre>> successors_;

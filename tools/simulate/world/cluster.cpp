@@ -44,6 +44,8 @@ Totals& Totals::operator+=(const Totals& other) {
   repaired_files += other.repaired_files;
   crashed_cleaners += other.crashed_cleaners;
   archived_reads += other.archived_reads;
+  for (std::size_t i = 0; i < transaction_ends.size(); ++i)
+    transaction_ends.at(i) += other.transaction_ends.at(i);
   faults += other.faults;
   return *this;
 }

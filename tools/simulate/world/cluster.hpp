@@ -12,6 +12,7 @@
 // Errors:  a broken invariant throws Violation.
 #pragma once
 
+#include <array>
 #include <cstdint>
 #include <functional>
 #include <limits>
@@ -80,6 +81,8 @@ struct Totals {
                 recoveries = 0, groups_run = 0;
   std::uint64_t packed = 0, rewritten = 0, cuts = 0, chunks_of_followers = 0, chunks_of_candidates = 0,
                 repaired_files = 0, crashed_cleaners = 0, archived_reads = 0;
+  // The index is a txn::EndCause.
+  std::array<std::uint64_t, 6> transaction_ends = {};
   FaultCounts faults;
   Totals& operator+=(const Totals& other);
 };

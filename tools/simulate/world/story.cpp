@@ -1,6 +1,7 @@
 #include "world/story.hpp"
 
 #include <algorithm>
+#include <array>
 #include <cstdio>
 #include <optional>
 #include <string>
@@ -94,7 +95,16 @@ struct Words {
   }
 };
 
+std::string words_of(const txn::Producer& producer) {
+  return "producer " + std::to_string(producer.id) + " epoch " + std::to_string(producer.epoch);
+}
+
 struct AnswerWords {
+  std::string operator()(const replication::TransactionDone& done) const {
+    constexpr std::array statuses{"ok",   "unknown id",  "fenced",     "invalid state",
+                                  "late", "not allowed", "tables full"};
+    return statuses.at(static_cast<std::size_t>(done.status)) + (", " + words_of(done.producer));
+  }
   std::string operator()(const replication::AppendDone& done) const {
     return "appended at index " + std::to_string(done.index) +
            (done.offset ? " offset " + std::to_string(*done.offset) : " at a forgotten place");
@@ -125,6 +135,13 @@ struct AnswerWords {
 std::string text(const Message& message) { return std::visit(Words{}, message); }
 
 std::string text(const replication::Answer& answer) { return std::visit(AnswerWords{}, answer); }
+
+std::string text(const txn::Request& request) {
+  constexpr std::array actions{"init", "add", "stage", "commit", "abort", "evict"};
+  return actions.at(static_cast<std::size_t>(request.action)) + (" for id " + request.id) + ", " +
+         words_of(request.producer) + (request.is_version_2 ? ", version 2" : "") + ", note " +
+         std::to_string(request.seen);
+}
 
 std::string text(const storage::Manifest& manifest) {
   return "an archive up to " + std::to_string(manifest.end) + " in " + std::to_string(manifest.files.size()) +

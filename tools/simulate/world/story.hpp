@@ -16,6 +16,7 @@ struct Manifest;
 namespace bellwether::simulation {
 
 std::string text(const Message& message);
+std::string text(const txn::Request& request);
 std::string text(const replication::Answer& answer);
 std::string text(const storage::Manifest& manifest);
 std::string text(const Disk& disk);

@@ -72,7 +72,7 @@ void TopicLoad::copy(const std::string& topic) {
 PassEntry TopicLoad::next_step(const state::Part& part) {
   PassEntry entry;
   PassStep& step =
-      entry.batch.step.emplace(PassStep{part.id, part.new_copy.id, part.old_copy.end, part.next});
+      entry.batch.step.emplace(PassStep{part.id, part.new_copy.id, part.old_copy.end, part.stable()});
   if (step.begins()) return entry;
   step.from = part.new_copy.end;
   const state::StoredRange range = part.range_at(step.from);
