@@ -46,9 +46,10 @@ Result<std::string> make_client_certificate(const Keys& keys, std::string_view t
   const auto grant = Grant::read(text);
   if (!grant) return tl::unexpected(grant.error());
   if (!is_for_certificate(*grant))
-    return failure(std::errc::invalid_argument,
-                   "a certificate is for syslog and for clients of Kafka and etcd: it needs append, read, "
-                   "get or put, and may have operate beside these; other programs log in with a token");
+    return failure(
+        std::errc::invalid_argument,
+        "a certificate is for syslog and for clients of Kafka and etcd: it needs append, read, "
+        "get or put, and may have manage or operate beside these; other programs log in with a token");
   const PrivateKey key = new_node_key();
   const Certificate certificate =
       certificate_of_client(*key, uri_of(text), keys.client_authority(), grant->ends_ms());

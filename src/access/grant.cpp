@@ -15,16 +15,20 @@ struct RightName {
   std::string_view word;
 };
 // In a grant stand those from `read` on.
-constexpr std::array<RightName, 9> right_names = {{{Right::none, "none"},
-                                                   {Right::token, "token"},
-                                                   {Right::read, "read"},
-                                                   {Right::append, "append"},
-                                                   {Right::keys, "get"},
-                                                   {Right::services, "services"},
-                                                   {Right::backup, "backup"},
-                                                   {Right::operate, "operate"},
-                                                   {Right::member, "member"}}};
+constexpr std::array<RightName, 10> right_names = {{{Right::none, "none"},
+                                                    {Right::token, "token"},
+                                                    {Right::read, "read"},
+                                                    {Right::append, "append"},
+                                                    {Right::manage, "manage"},
+                                                    {Right::keys, "get"},
+                                                    {Right::services, "services"},
+                                                    {Right::backup, "backup"},
+                                                    {Right::operate, "operate"},
+                                                    {Right::member, "member"}}};
 constexpr std::array plain_rights = {Right::services, Right::backup, Right::operate};
+constexpr std::array topic_rights = {Right::read, Right::append, Right::manage};
+// An older release knows no word with this ending, so it refuses the token instead of taking the name for a prefix.
+constexpr std::string_view exact_ending = "-topic";
 
 bool is_letter_of_name(char c) {
   return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '.' || c == '_' ||
@@ -123,8 +127,7 @@ Result<void> Grant::add(std::string_view word) {
   if (word == "all") {
     rights_.insert(plain_rights.begin(), plain_rights.end());
     writable_.emplace_back();
-    readable_logs_.emplace_back();
-    appendable_logs_.emplace_back();
+    for (const Right right : topic_rights) topics_[right].emplace_back("*");
     return {};
   }
   const auto plain = std::ranges::find(right_names, word, &RightName::word);
@@ -132,17 +135,21 @@ Result<void> Grant::add(std::string_view word) {
       plain != right_names.end() && std::ranges::find(plain_rights, plain->right) != plain_rights.end();
   if (is_plain) {
     rights_.insert(plain->right);
+    if (plain->right == Right::operate) topics_[Right::manage].emplace_back("*");
     return {};
   }
   const auto equals = std::min(word.find('='), word.size());
   const auto verb = word.substr(0, equals);
-  for (const Right right : {Right::read, Right::append}) {
-    if (verb == to_string(right)) return add_logs(right, word);
+  for (const Right right : topic_rights) {
+    if (verb == to_string(right) || verb == std::string(to_string(right)).append(exact_ending))
+      return add_logs(right, verb, word);
   }
   if (verb != get && verb != put) {
-    return bad_grant("'" + printable(word) +
-                     "' is no right: there are read, append, get and put, each alone or with =PREFIX, and "
-                     "services, backup, operate and all");
+    return bad_grant(
+        "'" + printable(word) +
+        "' is no right: there are read, append, manage, get and put, each alone or with =PREFIX, "
+        "read-topic, append-topic and manage-topic with =NAME, and "
+        "services, backup, operate and all");
   }
   const auto prefix = read_prefix(word.substr(std::min(equals + 1, word.size())));
   if (equals < word.size() && (!prefix || prefix->empty())) {
@@ -154,33 +161,38 @@ Result<void> Grant::add(std::string_view word) {
   return {};
 }
 
-Result<void> Grant::add_logs(Right right, std::string_view word) {
-  const std::string verb(to_string(right));
-  const auto prefix = word.substr(std::min(verb.size() + 1, word.size()));
+Result<void> Grant::add_logs(Right right, std::string_view verb, std::string_view word) {
+  const std::string plain(to_string(right));
+  const std::string name(word.substr(std::min(verb.size() + 1, word.size())));
   const auto is_letter_of_log = [](char c) { return is_letter_of_name(c) && c != '@'; };
-  if (word != verb && (prefix.empty() || !std::ranges::all_of(prefix, is_letter_of_log))) {
-    return bad_grant("'" + printable(word) + "' names no topics: write " + verb +
-                     "=PREFIX, with the letters, digits and . _ - that their names begin with; or " + verb +
-                     " alone for all topics");
+  if (word != plain && (name.empty() || !std::ranges::all_of(name, is_letter_of_log))) {
+    return bad_grant("'" + printable(word) + "' names no topics: write " + plain +
+                     "=PREFIX, with the letters, digits and . _ - that their names begin with; " + plain +
+                     "-topic=NAME for one topic; or " + plain + " alone for all topics");
   }
-  (right == Right::read ? readable_logs_ : appendable_logs_).emplace_back(prefix);
+  topics_[right].push_back(verb == plain ? name + '*' : name);
   return {};
 }
 
 bool Grant::has(Right right) const {
   if (right == Right::none || right == Right::token) return true;
-  if (right == Right::read) return !readable_logs_.empty();
-  if (right == Right::append) return !appendable_logs_.empty();
   if (right == Right::keys) return !readable_.empty() || !writable_.empty();
-  return rights_.contains(right);
+  return rights_.contains(right) || topics_.contains(right);
 }
 
 bool Grant::may_get(std::string_view keys) const { return covers(readable_, keys) || may_put(keys); }
 bool Grant::may_put(std::string_view keys) const { return covers(writable_, keys); }
 
 bool Grant::may_use_log(Right right, std::string_view name) const {
-  if (right == Right::read) return covers(readable_logs_, name);
-  return right == Right::append && covers(appendable_logs_, name);
+  return std::ranges::any_of(topics(right), [name](std::string_view pattern) {
+    return pattern.ends_with('*') ? name.starts_with(pattern.substr(0, pattern.size() - 1)) : name == pattern;
+  });
+}
+
+const std::vector<std::string>& Grant::topics(Right right) const {
+  static const std::vector<std::string> none;
+  const auto found = topics_.find(right);
+  return found == topics_.end() ? none : found->second;
 }
 
 std::string as_name(std::string_view text) {

@@ -5,6 +5,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <set>
 #include <string>
@@ -20,9 +21,10 @@ namespace bellwether::access {
 enum class Right {
   none,   // not even a token
   token,  // any token
-  // These two are for some log. Grant::may_use_log() says for which.
+  // These three are for some topic. Grant::may_use_log() says for which.
   read,
   append,
+  manage,
   // For some key of the store. Grant::may_get() and may_put() say for which.
   keys,
   // To change services, and to see what their checks have said.
@@ -54,12 +56,16 @@ class Grant {
   bool may_get(std::string_view keys) const;
   bool may_put(std::string_view keys) const;
   bool may_put_some() const { return !writable_.empty(); }
-  // `right` is `read` or `append`. The empty name stands for all logs (LG8).
+  // `right` is `read`, `append` or `manage`. The empty name stands for all logs (LG8).
   bool may_use_log(Right right, std::string_view name) const;
+  // Returns the topics of such a permission: exact names, and prefixes with a * after them.
+  const std::vector<std::string>& topics(Right right) const;
+  const std::vector<std::string>& readable_keys() const { return readable_; }
+  const std::vector<std::string>& writable_keys() const { return writable_; }
 
  private:
   Result<void> add(std::string_view word);
-  Result<void> add_logs(Right right, std::string_view word);
+  Result<void> add_logs(Right right, std::string_view verb, std::string_view word);
 
   std::string name_;
   std::string text_of_rights_;
@@ -69,9 +75,7 @@ class Grant {
   // Prefixes of keys. An empty prefix stands for all keys.
   std::vector<std::string> readable_;
   std::vector<std::string> writable_;
-  // Prefixes of the names of logs. An empty prefix stands for all logs.
-  std::vector<std::string> readable_logs_;
-  std::vector<std::string> appendable_logs_;
+  std::map<Right, std::vector<std::string>> topics_;
 };
 
 constexpr std::size_t grant_bytes_max = 256;

@@ -56,7 +56,9 @@ settings::Command define_token(Options& options) {
           .what = "create a token, offline: token NAME PERMISSION... > FILE",
           .flags = {{.names = "NAME", .help = "the client's name", .reader = add_word, .is_required = true},
                     {.names = "PERMISSIONS",
-                     .help = "read[=PREFIX], append[=PREFIX] (topics), get[=PREFIX], put[=PREFIX] (keys), "
+                     .help = "read[=PREFIX], append[=PREFIX], manage[=PREFIX] (topics; "
+                             "read-topic=NAME and so on for exactly one), "
+                             "get[=PREFIX], put[=PREFIX] (keys), "
                              "services, backup, operate or all; with none, only status and metrics. End with "
                              "until=2027-06-30 to set its last day (UTC)",
                      .reader = add_word,
@@ -71,7 +73,8 @@ settings::Command define_certificate(Options& options) {
       .flags = {
           {.names = "NAME", .help = "the client's name", .reader = into_grant(options), .is_required = true},
           {.names = "PERMISSIONS",
-           .help = "append, read, get, put or operate. End with until=2027-06-30 to set its last day (UTC)",
+           .help = "append, read, get or put; also manage or operate. "
+                   "End with until=2027-06-30 to set its last day (UTC)",
            .reader = into_grant(options),
            .may_repeat = true},
           keyring_flag(options)}};
@@ -109,7 +112,8 @@ settings::Command define_proxy(Options& options) {
                          .value = "N",
                          .usual = "8001",
                          .help = "the port to listen on; 0: any free one",
-                         .reader = settings::into_whole_number(options.port)});
+                         .reader = settings::into_whole_number(options.port),
+                         .older_name = "--myport"});
   return proxy;
 }
 

@@ -3,13 +3,11 @@
 #include <algorithm>
 #include <chrono>
 #include <cstdio>
-#include <random>
 #include <utility>
 
 #include "base/assert.hpp"
-#include "client/request.hpp"
-#include "ctl/complete.hpp"
 #include "ctl/confirmation.hpp"
+#include "ctl/http_calls.hpp"
 #include "ctl/member_choice.hpp"
 #include "ctl/member_status.hpp"
 #include "ctl/output.hpp"
@@ -20,9 +18,10 @@ namespace bellwether::ctl {
 namespace {
 
 // Questions go to exactly the members that were named, the first that answers; nobody is redirected.
-Result<Packet> ask_any(const Options& options, const Packet& question) {
+Result<Packet> ask_any(const Options& options, const Packet& question, std::string* asked = nullptr) {
   Result<Packet> answer = failure(std::errc::invalid_argument, "no member is named");
   for (const std::string& address : options.members) {
+    if (asked != nullptr) *asked = address;
     answer = ask_one(address, question, options.timeout);
     if (answer) return answer;
     if (options.members.size() > 1) std::fprintf(stderr, "bellwetherctl: %s\n", answer.error().what.c_str());
@@ -31,8 +30,8 @@ Result<Packet> ask_any(const Options& options, const Packet& question) {
 }
 
 template <typename Answer, typename Show>
-int ask_and_show(const Options& options, const Packet& question, Show show) {
-  const Result<Packet> packet = ask_any(options, question);
+int ask_and_show(const Options& options, const Packet& question, Show show, std::string* asked = nullptr) {
+  const Result<Packet> packet = ask_any(options, question, asked);
   if (!packet) return not_done(packet.error().what);
   const auto* answer = std::get_if<Answer>(&*packet);
   if (answer == nullptr) return not_done("the member gave an answer that fits no such question");
@@ -41,9 +40,13 @@ int ask_and_show(const Options& options, const Packet& question, Show show) {
 }
 
 int run_status(const Options& options) {
-  return ask_and_show<StatusAnswer>(options, StatusRequest(), [&](const StatusAnswer& answer) {
-    return show_status(answer, viewer_of(options));
-  });
+  std::string asked;
+  const auto show = [&](const StatusAnswer& answer) {
+    // The status matters most when the cluster is in trouble, so it does not wait long for the topics.
+    const auto topics = ask_http({asked}, std::chrono::seconds(1), {.target = "/v1/topics?local&brief"});
+    return show_status(answer, viewer_of(options), topics ? summarize_topics(topics->body) : "");
+  };
+  return ask_and_show<StatusAnswer>(options, StatusRequest(), show, &asked);
 }
 
 int run_members(const Options& options) {
@@ -66,16 +69,6 @@ int run_leader(const Options& options) {
   });
   if (status != 0 || is_known || options.json) return status;
   return not_done("nobody leads; bellwetherctl status says more");
-}
-
-Result<Packet> ask_the_leader(const Options& options, Packet request) {
-  asio::io_context io(1);
-  client::Members members(options.members);
-  client::LeaderFinder finder(members, std::random_device{}(), nullptr);
-  client::Patience patience;
-  patience.finish_by = std::chrono::steady_clock::now() + options.timeout;
-  patience.ends_when_refused = true;
-  return complete(io, client::ask_leader(finder, std::move(request), patience));
 }
 
 int show_done(const Options& options, const Result<Packet>& answer, const std::string& success) {
@@ -205,8 +198,10 @@ int print_done(const Options& options, const std::string& words) {
   return print(options.json ? "{\"done\":true}\n" : words + "\n");
 }
 
+void warn(const std::string& text) { std::fprintf(stderr, "bellwetherctl: %s\n", text.c_str()); }
+
 int not_done(const std::string& why) {
-  std::fprintf(stderr, "bellwetherctl: %s\n", why.c_str());
+  warn(why);
   return 1;
 }
 

@@ -4,6 +4,7 @@
 #include <array>
 #include <cstddef>
 #include <cstdint>
+#include <nlohmann/json.hpp>
 
 #include "access/grant.hpp"
 #include "base/printable.hpp"
@@ -40,9 +41,15 @@ TableRow row_of(const MemberStatus& member) {
   std::string reachable = member.reachable ? "yes" : "no";
   if (!member.reachable && silent_s > 0) reachable += ", for " + std::to_string(silent_s) + " s";
   const char* const votes = member.vote ? "yes" : member.learner ? "never" : "not yet";
-  return {std::to_string(number(member.id)), member.address, votes,
-          member.leads ? "yes" : "",         reachable,      member.lag ? std::to_string(*member.lag) : "-",
-          member.room ? "" : "full"};
+  return {std::to_string(number(member.id)),
+          member.address,
+          votes,
+          member.leads ? "yes" : "",
+          reachable,
+          member.lag ? std::to_string(*member.lag) : "-",
+          !member.room       ? "full"
+          : member.reachable ? "ok"
+                             : "-"};
 }
 
 const char* paint_of(const MemberStatus& member) {
@@ -101,6 +108,13 @@ std::string under_way(const StatusAnswer& status, const Viewer& viewer) {
   return text;
 }
 
+std::string refused_clients(const StatusAnswer& status) {
+  std::string text =
+      status.refused.empty() ? "" : "\nclients that this member has refused within the last hour:\n";
+  for (const std::string& client : status.refused) text += "  " + printable(client) + "\n";
+  return text;
+}
+
 // These stand below the table, since scripts cut its columns by their places.
 std::string round_trips(const StatusAnswer& status) {
   std::string text;
@@ -114,9 +128,9 @@ std::string round_trips(const StatusAnswer& status) {
 }
 
 std::string readable(const StatusAnswer& status) {
-  if (status.next_offset == status.first_offset) return "no message is readable here yet";
+  if (status.next_offset == status.first_offset) return "the topic \"messages\" is empty here";
   return "messages " + std::to_string(status.first_offset) + " to " + std::to_string(status.next_offset - 1) +
-         " are readable here";
+         " are readable here in the topic \"messages\"";
 }
 
 }  // namespace
@@ -126,6 +140,26 @@ Viewer viewer_of(const Options& options) {
   return {.has_colour = stdout_has_colour(),
           .login = options.login,
           .name = has_secret ? access::as_name(settings::user_and_host()) : std::string()};
+}
+
+std::string summarize_topics(std::string_view listing) {
+  constexpr std::size_t named_max = 3;
+  const auto json = nlohmann::json::parse(listing, nullptr, false);
+  if (!json.contains("topics")) return {};
+  std::vector<std::pair<std::uint64_t, std::string>> topics;
+  std::uint64_t total = 0;
+  for (const auto& topic : json.at("topics"))
+    total +=
+        topics.emplace_back(topic.at("messages").get<std::uint64_t>(), topic.at("name").get<std::string>())
+            .first;
+  if (std::ranges::all_of(topics, [](const auto& topic) { return topic.second == messages_log_name; }))
+    return {};
+  std::ranges::stable_sort(topics, std::greater(), [](const auto& topic) { return topic.first; });
+  std::string text = std::to_string(total) + (total == 1 ? " message in " : " messages in ") +
+                     std::to_string(topics.size()) + (topics.size() == 1 ? " topic" : " topics");
+  for (std::size_t at = 0; at < std::min(topics.size(), named_max); ++at)
+    text += (at == 0 ? " (" : ", ") + printable(topics[at].second) + ": " + std::to_string(topics[at].first);
+  return text + (topics.size() > named_max ? ", ...)" : ")");
 }
 
 std::string show_members_and_advice(const StatusAnswer& status, const Viewer& viewer) {
@@ -150,7 +184,7 @@ std::string show_members(const std::vector<MemberStatus>& members, bool colour) 
   return table;
 }
 
-std::string show_status(const StatusAnswer& status, const Viewer& viewer) {
+std::string show_status(const StatusAnswer& status, const Viewer& viewer, const std::string& topics) {
   std::string text = "cluster " + status.cluster + ", as member " + std::to_string(number(status.id)) + " (" +
                      role_name(status.role) + ") sees it\n";
   if (status.leader) {
@@ -160,9 +194,10 @@ std::string show_status(const StatusAnswer& status, const Viewer& viewer) {
     text += painted("nobody leads: " + client::describe_no_leader(status), red, viewer.has_colour) +
             "\nmessages are refused until somebody does, so that none is lost\n";
   }
-  text += readable(status) + "; the log is final up to entry " + std::to_string(status.decided) + "\n\n";
+  text += (topics.empty() ? readable(status) : topics) + "; the log is final up to entry " +
+          std::to_string(status.decided) + "\n\n";
   return text + show_members(status.members, viewer.has_colour) + round_trips(status) +
-         under_way(status, viewer) + advice(status, viewer);
+         under_way(status, viewer) + refused_clients(status) + advice(status, viewer);
 }
 
 }  // namespace bellwether::ctl

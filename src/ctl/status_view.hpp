@@ -19,7 +19,10 @@ struct Viewer {
 
 Viewer viewer_of(const Options& options);
 
-std::string show_status(const StatusAnswer& status, const Viewer& viewer);
+// Sums up the response to GET /v1/topics. Returns an empty text if it lists no topic but `messages`.
+std::string summarize_topics(std::string_view listing);
+// `topics` is such a summary.
+std::string show_status(const StatusAnswer& status, const Viewer& viewer, const std::string& topics = {});
 // The members, and what to do about those that are silent for long.
 std::string show_members_and_advice(const StatusAnswer& status, const Viewer& viewer);
 std::string show_members(const std::vector<MemberStatus>& members, bool colour);

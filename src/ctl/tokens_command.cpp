@@ -79,7 +79,9 @@ int run_tokens(const Options& options) {
     for (const auto& token : told.at("tokens")) {
       InUse& in_use = by_name[token.at("name").get<std::string>()];
       const auto& last_day = token.at("last_day");
-      in_use.last_days.insert(last_day.is_null() ? "no end" : last_day.get<std::string>());
+      in_use.last_days.insert(token.value("revoked", false) ? "revoked"
+                              : last_day.is_null()          ? "no end"
+                                                            : last_day.get<std::string>());
       if (token.contains("rights")) in_use.rights.insert(token.at("rights").get<std::string>());
       const std::string id = std::to_string(number(member.id));
       if (!in_use.members.ends_with(id)) in_use.members += (in_use.members.empty() ? "" : ", ") + id;

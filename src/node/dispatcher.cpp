@@ -10,6 +10,7 @@
 #include "node/report/log.hpp"
 #include "node/report/refusals.hpp"
 #include "records/unpacked.hpp"
+#include "service/audit.hpp"
 #include "transport/address.hpp"
 
 namespace bellwether::node {
@@ -234,8 +235,18 @@ void Dispatcher::take(const Asker& asker, const RunRequest& request) {
   engine_.run(asker, request);
 }
 
+// The request outlives its connection, so a client cannot avoid the audit line by disconnecting.
 void Dispatcher::take(const Asker& asker, const ChangeLogRequest& request) {
-  engine_.step()->change_log(engine_.requests().add(asker), request);
+  Asker auditing;
+  auditing.callback = [this, asker, request](const replication::Answer& given) {
+    const Packet response = packet_for(given, engine_.replica());
+    const auto& grant = asker.connection->standing().grant;
+    const std::string what = service::audit_of(request, response);
+    if (!what.empty() && (grant || !request.is_forwarded))
+      log::info(service::audit_line(grant ? &*grant : nullptr, asker.connection->remote(), "packets", what));
+    answer(asker, response);
+  };
+  engine_.step()->change_log(engine_.requests().add(std::move(auditing)), request);
 }
 
 void Dispatcher::take(const Asker& asker, RenewRequest request) {

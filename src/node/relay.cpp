@@ -22,6 +22,7 @@ void Relay::register_producer(ClientName client, Done done) {
 }
 
 void Relay::change_log(ChangeLogRequest request, Done done) {
+  request.is_forwarded = true;
   lanes_.add({std::move(request), std::move(done)});
 }
 

@@ -179,6 +179,7 @@ void fields(Io& io, Is<StatusAnswer> auto& answer) {
   io.optional("no_leader", answer.no_leader);
   io.optional("changes", answer.changes);
   io.optional("secrets", answer.secrets);
+  io.optional("refused", answer.refused);
 }
 
 void fields(auto& io, Is<MembersAnswer> auto& answer) { io.field("members", answer.members); }

@@ -178,6 +178,7 @@ void fields(auto& io, Is<ChangeLogRequest> auto& change) {
   io.optional("retain_ms", change.retain_ms);
   io.optional("firsts", change.firsts, rule::Numbers{"a list of offsets"});
   io.optional("configs", change.config_edits, rule::AtMost{2 * limits::topic_configs_bytes_max});
+  io.optional("forwarded", change.is_forwarded);
 }
 
 void fields(auto& io, Is<RegisterRequest> auto& registration) {

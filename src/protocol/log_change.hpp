@@ -54,6 +54,8 @@ struct ChangeLogRequest {
   std::vector<Offset> firsts = {};
   // The leader applies these edits (topic_configs.hpp), so concurrent changes of different configs all hold.
   std::string config_edits = {};
+  // A member forwards the request for its client, and writes the audit line itself.
+  bool is_forwarded = false;
 };
 
 // Where an append goes. The leader chooses the part, since only its table of logs is certain to be up to date (LG3).

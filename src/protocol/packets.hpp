@@ -130,6 +130,8 @@ struct ReadRequest {
   std::optional<std::uint64_t> limit = {};
   bool follow = false;
   bool local = false;
+  // Each partition is read as if it ended at this offset. Only HTTP sets it, and packets do not carry it.
+  std::vector<Offset> before = {};
 };
 struct RemoveRequest {
   NodeId member = nobody;
@@ -264,6 +266,8 @@ struct StatusAnswer {
   std::string no_leader;             // why nobody leads, in words; empty while somebody does
   std::vector<std::string> changes;  // under way, in words
   std::vector<std::string> secrets;  // of a closed node: their marks, the newest first
+  // Each text describes a client that this member has lately refused for lack of TLS or of a token.
+  std::vector<std::string> refused = {};
 };
 struct MembersAnswer {
   std::vector<MemberStatus> members;

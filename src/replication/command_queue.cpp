@@ -12,6 +12,7 @@ namespace {
 // A queued entry that has no commands is a forced recovery.
 std::optional<Cost> run_entry(state::Store& store, const std::optional<Cost>& limit, Index index,
                               const Entry& entry, state::Store::Outcomes* outcomes) {
+  store.set_commit_time(entry.time_ms);
   if (const auto* commands = std::get_if<Commands>(&entry.content)) {
     const Bytes bytes = commands_of(entry);
     if (limit) return store.run_within(*limit, index, *commands, bytes.span(), outcomes);

@@ -36,11 +36,13 @@ struct Missing {
   Text to_put(std::string_view front) const { return grant.may_put(front) ? Text() : of_keys("put", front); }
 
   Text operator()(Right right) const {
+    if (right == Right::manage) return unless(grant.has(right), "the right operate or manage=PREFIX");
     return grant.has(right) ? Text() : "the right " + std::string(to_string(right));
   }
   Text operator()(const OfLog& log) const {
     constexpr std::size_t shown_bytes_max = 256;
-    if (!grant.has(log.right) && log.name == messages_log_name) return (*this)(log.right);
+    if (!grant.has(log.right) && (log.name == messages_log_name || log.right == Right::manage))
+      return (*this)(log.right);
     if (grant.may_use_log(log.right, log.name)) return std::nullopt;
     const std::string verb(to_string(log.right));
     return log.name.empty() ? verb + " for all topics"
@@ -128,11 +130,12 @@ std::optional<ErrorAnswer> refuse_append_for(const Grant* grant, const AppendReq
 // that.
 std::optional<ErrorAnswer> refuse_change_for(const Grant* grant, const ChangeLogRequest& change) {
   using enum ChangeLogRequest::Action;
-  if (grant == nullptr || grant->has(Right::operate)) return std::nullopt;
+  if (grant == nullptr || grant->may_use_log(Right::manage, change.log)) return std::nullopt;
   if (change.action == prepare)
-    return grant->has(Right::read) ? std::nullopt : refuse_for(grant, Need(Right::append));
+    return grant->has(Right::read) || grant->has(Right::manage) ? std::nullopt
+                                                                : refuse_for(grant, Need(Right::append));
   const bool makes = change.action == ensure || change.action == make;
-  return refuse_for(grant, makes ? Need(OfLog{Right::append, change.log}) : Need(Right::operate));
+  return refuse_for(grant, Need(OfLog{makes ? Right::append : Right::manage, change.log}));
 }
 
 // The front ends check sizes and sessions before they build a command. A packet has not passed them, so a
@@ -318,7 +321,7 @@ bool may_see_outputs(const GrantPtr& grant) { return !grant || grant->has(Right:
 
 bool may_use_log(const GrantPtr& grant, std::string_view name) {
   return !grant || grant->may_use_log(Right::read, name) || grant->may_use_log(Right::append, name) ||
-         grant->has(Right::operate);
+         grant->may_use_log(Right::manage, name);
 }
 
 // The keys share the common prefix of both limits. They share more if the range ends with a prefix: [app/b,

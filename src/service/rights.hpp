@@ -29,8 +29,8 @@ inline const GrantPtr own_work;
 
 // These actions in the key-value store name no keys.
 enum class Deed { see_sessions, hold_sessions, end_sessions, transact, change_services, hash_keys };
-// This is the permission `read` or `append` for the topic of that name, whether it exists or not (LG8). A
-// token for any topic has the bare permission, so that is not enough where a topic is touched.
+// This is the permission `read`, `append` or `manage` for the topic of that name, whether it exists or not
+// (LG8). A token for any topic has the bare permission, so that is not enough where a topic is touched.
 struct OfLog {
   access::Right right;
   std::string_view name;
@@ -71,8 +71,7 @@ std::vector<PartId> parts_read_by(const state::Reader* reader);
 // These two filter responses that contain keys which the client did not name, or the output of health checks.
 bool may_see_key(const GrantPtr& grant, std::string_view key);
 bool may_see_outputs(const GrantPtr& grant);
-// Lists and suggestions show a topic only to a token that may read it, append to it, or change it by
-// `operate` (LG8).
+// Lists and suggestions show a topic only to a token that may read it, append to it, or manage it (LG8).
 bool may_use_log(const GrantPtr& grant, std::string_view name);
 
 // Returns the prefix that all keys of the range share. A grant must cover that prefix, because a list with

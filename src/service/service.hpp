@@ -20,6 +20,7 @@
 
 namespace bellwether::service {
 
+class GroupMembers;
 class LogService;
 class StoreService;
 
@@ -48,6 +49,7 @@ class Service {
     std::string secret;    // the mark of the secret that it was made with
     std::string last_day;  // UTC, as 2027-06-30; empty: it has no end
     std::string rights;    // as Grant::rights()
+    bool is_revoked = false;
   };
 
   using OnAnswered = std::function<void(const Packet&)>;  // what was asked for, or an ErrorAnswer
@@ -84,6 +86,8 @@ class Service {
   virtual void on_kafka_connection(bool /*has_begun*/) {}
   // Writes a line for the operator into the node's log.
   virtual void warn(const std::string& /*text*/) {}
+  // Writes a line of service/audit.hpp into the node's log.
+  virtual void audit(const std::string& /*line*/) {}
   // Calls `done` with Done once this node knows whose tokens were revoked while it was away, or with an ErrorAnswer.
   virtual void learn_revoked(OnAnswered done) { done(Done{}); }
   // Hands the leadership from this member to another one.
@@ -98,6 +102,9 @@ class Service {
     joined();
     return nullptr;
   }
+  // The Kafka front end offers what it knows of consumers to the other front ends. Without it the result is null.
+  void offer_group_members(std::weak_ptr<GroupMembers> members) { group_members_ = std::move(members); }
+  std::shared_ptr<GroupMembers> group_members() const { return group_members_.lock(); }
 
  protected:
   // This function runs after the permission check. Front ends cannot call it, so none can skip the check.
@@ -105,6 +112,7 @@ class Service {
 
  private:
   WorkService at_once_;
+  std::weak_ptr<GroupMembers> group_members_;
 };
 
 }  // namespace bellwether::service

@@ -104,7 +104,7 @@ Readers::Failure Readers::run(const command::SetPlaces& command) {
     if (old != nullptr && place.next < old->next && !command.back)
       return FailedOperation{.operation = i, .why = FailedOperation::Why::behind, .modified = old->next};
     auto text = place.text.empty() ? nullptr : std::make_shared<const std::string>(place.text);
-    reader.places_.put({place.part, place.next, std::move(text)});
+    reader.places_.put({place.part, place.next, std::move(text), time_ms_});
   }
   return store(std::move(reader));
 }

@@ -31,6 +31,8 @@ struct Place {
   Offset next = 0;
   // The text that the reader has stored beside the offset, or null for an empty one.
   std::shared_ptr<const std::string> shared_text;
+  // The time of the last commit is only for display. It is not encoded, so it is 0 after a checkpoint was loaded.
+  std::uint64_t committed_ms = 0;
 
   std::string_view text() const { return shared_text ? std::string_view(*shared_text) : std::string_view(); }
 };
@@ -110,6 +112,9 @@ class Readers {
   Readers() = default;
   explicit Readers(const ReaderLimits& limits) : limits_(limits) {}
 
+  // Sets Place::committed_ms for the commits that follow.
+  void set_time(std::uint64_t time_ms) { time_ms_ = time_ms; }
+
   Failure run(const command::SetPlaces& command);
   Failure run(const command::RemovePlaces& command);
   Failure run(const command::RemoveReader& command);
@@ -171,6 +176,7 @@ class Readers {
   Failure store(Reader reader);
   void store_shrunk(Reader reader);
 
+  std::uint64_t time_ms_ = 0;
   ReaderLimits limits_;
   Tree<Order> tree_;
 };

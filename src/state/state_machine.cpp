@@ -16,6 +16,7 @@ bool State::follow(Index index, const Entry& entry) {
 }
 
 void State::run(Index index, const Entry& entry, Store::Outcomes* outcomes) {
+  store_.set_commit_time(entry.time_ms);
   if (const auto* commands = std::get_if<Commands>(&entry.content)) {
     store_.run(index, *commands, commands_of(entry).span(), outcomes);
   } else if (std::holds_alternative<ResetCluster>(entry.content) && has_store()) {

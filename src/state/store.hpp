@@ -55,6 +55,7 @@ class Store {
   const Sessions& sessions() const { return sessions_; }
   const Revoked& revoked() const { return revoked_; }
   const Readers& readers() const { return readers_; }
+  void set_commit_time(std::uint64_t time_ms) { readers_.set_time(time_ms); }
   Revision sessions_index() const { return sessions_index_; }  // the last time that one was opened or ended
   // Returns how many keys clients have.
   std::uint64_t key_count() const { return keys_.summary_of_range(keys_with_prefix({})).keys; }

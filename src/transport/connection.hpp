@@ -42,6 +42,8 @@ class PacketHandler {
   virtual void on_refused(ErrorCode reason) { static_cast<void>(reason); }
   // A client asks by TLS for a host that this node's certificate does not name, and will refuse it. Once for each name.
   virtual void on_missing_name(const std::string& name) { static_cast<void>(name); }
+  // A client was refused for lack of TLS or of a token. RecentLogins::refuse() bounds how often this is called.
+  virtual void on_locked_out(const std::string& /*client*/) {}
 };
 
 class Connection : public std::enable_shared_from_this<Connection> {

@@ -40,8 +40,9 @@ constexpr std::string_view first_words_of_member = R"({"type":"hello")";
 
 // A socket whose language is not known yet.
 struct Newcomer {
-  explicit Newcomer(tcp::socket accepted) : stream(std::move(accepted)) {}
+  explicit Newcomer(tcp::socket accepted) : stream(std::move(accepted)), address(peer_address(stream)) {}
   Stream stream;
+  asio::ip::address address;
   std::shared_ptr<void> place;
 };
 
@@ -139,6 +140,7 @@ struct Listener::Impl : std::enable_shared_from_this<Impl> {
   };
   std::shared_ptr<void> take_place(std::function<void()> close_it, const Standing& standing);
   bool make_room();
+  void note_refused(const std::string& client, std::string_view lacks);
   enum class Arrival { instead, beside };  // of the principal who was there before
   void note(Place& place, RecentLogins::Principal principal, Arrival arrival);
   void forget_principals(Place& place);
@@ -231,6 +233,11 @@ void Listener::Impl::note(Place& place, RecentLogins::Principal principal, Arriv
   place.principals.insert(std::move(principal));
 }
 
+void Listener::Impl::note_refused(const std::string& client, std::string_view lacks) {
+  const std::string text = client + " without " + std::string(lacks);
+  if (principals_.refuse(text, Clock::now())) handler_.on_locked_out(text);
+}
+
 void Listener::Impl::forget_principals(Place& place) {
   for (const RecentLogins::Principal& principal : place.principals) principals_.went(principal, Clock::now());
   place.principals.clear();
@@ -285,9 +292,11 @@ asio::awaitable<void> Listener::Impl::greet(std::shared_ptr<Newcomer> newcomer) 
   if (speech == Speech::syslog) standing = standing_of_syslog(socket).value_or(standing);
   if (standing.kind == Standing::Kind::program)
     co_return co_await serve(newcomer, std::move(standing), *speech);
+  const std::string client =
+      describe_client(newcomer->address, speech.value_or(Speech::unknown),
+                      speech == Speech::kafka ? peek_kafka_client_id(newcomer->stream) : "");
   if (door_.allows_plain) {
-    std::error_code unknown;
-    standing.plain_from = socket.remote_endpoint(unknown).address().to_string();
+    standing.plain_from = speech == Speech::kafka ? client : newcomer->address.to_string();
     co_return co_await serve(newcomer, std::move(standing), speech.value_or(Speech::unknown));
   }
   // HTTP has answers of its own: a few calls are open to everybody.
@@ -295,6 +304,7 @@ asio::awaitable<void> Listener::Impl::greet(std::shared_ptr<Newcomer> newcomer) 
   if (speech == Speech::http || speech == Speech::dns)
     co_return co_await serve(newcomer, std::move(standing), *speech);
   handler_.on_refused(ErrorCode::refused);
+  note_refused(client, "TLS");
   if (speech == Speech::syslog) co_return;
   co_await refuse_plain(newcomer->stream, speech.value_or(Speech::unknown), limits_);
 }
@@ -306,6 +316,7 @@ asio::awaitable<void> Listener::Impl::greet_by_tls(std::shared_ptr<Newcomer> new
   auto* refused = std::get_if<ErrorAnswer>(&verdict);
   if (refused == nullptr) co_return;
   handler_.on_refused(refused->code);
+  note_refused(describe_client(newcomer->address, Speech::packets, {}), "a valid token");
   co_await refuse_by_packet(newcomer->stream, std::move(*refused), limits_);
 }
 
@@ -323,6 +334,7 @@ asio::awaitable<void> Listener::Impl::serve(std::shared_ptr<Newcomer> newcomer, 
     standing = standing_of_syslog(newcomer->stream.socket()).value_or(std::move(standing));
   if (!standing.is_known()) {  // HTTP, gRPC and Kafka bring their tokens later; others log in first
     handler_.on_refused(ErrorCode::refused);
+    note_refused(describe_client(newcomer->address, speech, {}), "a valid token");
     if (speech != Speech::packets) co_return;
     ErrorAnswer why = needs_login();
     co_return co_await refuse_by_packet(newcomer->stream, std::move(why), limits_);
@@ -417,6 +429,13 @@ void Listener::Impl::become_session(Newcomer& newcomer, Standing standing, Sessi
     self->note(place, std::move(principal), arrival);
     if (place.principals.size() > principals_of_one_connection_max)
       asio::post(self->acceptor_.get_executor(), place.close);
+  };
+  const Speech speech = &maker == http_.get()    ? Speech::http
+                        : &maker == http2_.get() ? Speech::http2
+                                                 : Speech::kafka;
+  session->on_locked_out = [weak = weak_from_this(), address = newcomer.address, speech](
+                               std::string_view lacks, std::string_view client_id) {
+    if (const auto self = weak.lock()) self->note_refused(describe_client(address, speech, client_id), lacks);
   };
   session->start();
 }

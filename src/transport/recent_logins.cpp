@@ -1,5 +1,7 @@
 #include "transport/recent_logins.hpp"
 
+#include <algorithm>
+
 namespace bellwether::transport {
 
 void RecentLogins::came(const Principal& principal, Clock::time_point now) {
@@ -23,6 +25,28 @@ std::vector<RecentLogins::Principal> RecentLogins::all(Clock::time_point now) co
   for (const auto& [principal, stay] : principals_)
     if (!stay.is_over(now)) principals.push_back(principal);
   return principals;
+}
+
+bool RecentLogins::refuse(const std::string& client, Clock::time_point now) {
+  std::erase_if(refused_, [now](const auto& known) { return now - known.second.last > kept; });
+  const bool displaces = refused_.size() >= refused_max && !refused_.contains(client);
+  if (displaces)
+    refused_.erase(
+        std::ranges::min_element(refused_, {}, [](const auto& known) { return known.second.last; }));
+  Refusals& refusals = refused_[client];
+  refusals.last = now;
+  return ++refusals.count == 1 && !displaces;
+}
+
+std::vector<std::string> RecentLogins::refused(Clock::time_point now) const {
+  std::vector<std::string> texts;
+  for (const auto& [client, refusals] : refused_) {
+    const auto ago = std::chrono::duration_cast<std::chrono::seconds>(now - refusals.last);
+    const std::string times =
+        refusals.count == 1 ? "once, " : std::to_string(refusals.count) + " times, last ";
+    if (ago <= kept) texts.push_back(client + ": " + times + std::to_string(ago.count()) + " s ago");
+  }
+  return texts;
 }
 
 }  // namespace bellwether::transport

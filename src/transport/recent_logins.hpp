@@ -22,6 +22,7 @@ class RecentLogins {
   // A principal is remembered for that long after its last connection has ended.
   static constexpr std::chrono::hours kept{1};
   static constexpr std::size_t principals_max = 1'000;
+  static constexpr std::size_t refused_max = 20;
 
   struct Principal {
     std::optional<access::Mark> secret;    // none: it speaks without TLS
@@ -35,6 +36,12 @@ class RecentLogins {
   void went(const Principal& principal, Clock::time_point now);
   std::vector<Principal> all(Clock::time_point now) const;
 
+  // Counts a refusal of the client that the text describes. Returns true if the client is new and has displaced
+  // no other, so at most refused_max times an hour.
+  bool refuse(const std::string& client, Clock::time_point now);
+  // Describes each client that was refused within the last hour.
+  std::vector<std::string> refused(Clock::time_point now) const;
+
  private:
   struct Stay {
     std::size_t connections = 0;
@@ -42,6 +49,11 @@ class RecentLogins {
     bool is_over(Clock::time_point now) const { return connections == 0 && now - last > kept; }
   };
   std::map<Principal, Stay> principals_;
+  struct Refusals {
+    std::uint64_t count = 0;
+    Clock::time_point last;
+  };
+  std::map<std::string, Refusals> refused_;
 };
 
 }  // namespace bellwether::transport

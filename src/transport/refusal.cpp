@@ -4,12 +4,14 @@
 #include <string>
 #include <utility>
 
+#include "access/grant.hpp"
 #include "protocol/codec.hpp"
 #include "protocol/error_answer.hpp"
 #include "protocol/limits.hpp"
 #include "protocol/plain_json.hpp"
 #include "transport/coroutine.hpp"
 #include "transport/discard.hpp"
+#include "transport/network.hpp"
 
 namespace bellwether::transport {
 namespace {
@@ -111,6 +113,32 @@ asio::awaitable<void> refuse_plain(Stream& stream, Speech speech, ConnectionLimi
   std::string text =
       speech == Speech::http2 ? go_away(Http2Error::inadequate_security, why.message) : encode(packet).header;
   co_await say_and_end(stream, std::move(text), limits);
+}
+
+asio::ip::address peer_address(Stream& stream) {
+  std::error_code unknown;
+  return plain(stream.socket().remote_endpoint(unknown).address());
+}
+
+// The id follows the request's length, API key, version and correlation id, and its own length of two bytes.
+std::string peek_kafka_client_id(Stream& stream) {
+  constexpr std::size_t id_at = 14;
+  std::string start(stream.seen());
+  std::array<char, id_at + access::name_bytes_max> more{};
+  std::error_code ignored;
+  if (stream.socket().available(ignored) > 0)
+    start.append(more.data(),
+                 stream.socket().receive(asio::buffer(more), Stream::Socket::message_peek, ignored));
+  if (start.size() <= id_at || start[id_at - 2] != 0) return {};
+  return start.substr(id_at, static_cast<unsigned char>(start[id_at - 1]));
+}
+
+std::string describe_client(const asio::ip::address& address, Speech speech, std::string_view client_id) {
+  // The names are in the order of Speech.
+  constexpr std::array protocols = {"packets", "HTTP", "gRPC", "syslog",
+                                    "Kafka",   "DNS",  "TLS",  "unknown protocol"};
+  return address.to_string() + " (" + protocols.at(static_cast<std::size_t>(speech)) +
+         (client_id.empty() ? "" : " client " + access::as_name(client_id)) + ")";
 }
 
 ErrorAnswer needs_tls() {

@@ -22,6 +22,13 @@ asio::awaitable<void> refuse_busy(Stream& stream, std::string first_words, Conne
 asio::awaitable<void> refuse_by_packet(Stream& stream, ErrorAnswer why, ConnectionLimits limits);
 // A closed node takes nothing on a connection without TLS.
 asio::awaitable<void> refuse_plain(Stream& stream, Speech speech, ConnectionLimits limits);
+// Returns the other side's IP address, or the unspecified one if the connection has ended.
+asio::ip::address peer_address(Stream& stream);
+// Returns the client id in the first Kafka request of a connection without TLS, as far as it has arrived.
+std::string peek_kafka_client_id(Stream& stream);
+// Returns a text such as "10.0.0.5 (Kafka client billing)". The client id may be empty.
+std::string describe_client(const asio::ip::address& address, Speech speech, std::string_view client_id);
+
 ErrorAnswer needs_tls();    // why a closed node takes nothing on a connection without TLS,
 ErrorAnswer needs_login();  // and no packet on one without a login
 

@@ -5,6 +5,7 @@
 
 #include <functional>
 #include <memory>
+#include <string_view>
 
 #include "transport/memory_budget.hpp"
 #include "transport/recent_logins.hpp"
@@ -21,6 +22,9 @@ class Session {
   std::shared_ptr<void> place;  // released when it closes: how the listener counts
   // The session calls it when a request shows that somebody else is there than before.
   std::function<void(RecentLogins::Principal principal)> on_known;
+  // The session calls it when it refuses a client that lacks TLS or a valid token. The client id may be empty.
+  std::function<void(std::string_view lacks, std::string_view client_id)> on_locked_out =
+      [](std::string_view, std::string_view) {};
 };
 
 class SessionMaker {

@@ -200,7 +200,7 @@ def heads_and_chunks(store: FullStore) -> None:
 SMALL_CALLS = ("GET /metrics", "GET /healthz", "GET /readyz", "GET /v1/members", "GET /v1/leader", "GET /v1/elections",
                "GET /v1/openapi.json", "GET /v1/tokens", "GET /", "POST /v1/producers", "GET /v1/status/leader",
                "GET /v1/status/peers", "GET /v1/agent/self", "GET /v1/agent/members", "GET /v1/catalog/datacenters",
-               "GET /v1/catalog/nodes")
+               "GET /v1/catalog/nodes", "GET /v1/token")
 
 
 @case(*SMALL_CALLS, "GET /dashboard/")

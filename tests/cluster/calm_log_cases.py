@@ -40,7 +40,7 @@ def lists_of_the_most_logs_and_places(store: FullStore) -> None:
     remove_logs(store)
 
 
-@case("read", "change-log", "GET /v1/logs/*/messages", "POST /v1/logs/*/messages")
+@case("read", "change-log", "GET /v1/logs/*/messages", "POST /v1/logs/*/messages", "POST /v1/topics/*/records")
 def named_log_with_the_most_and_the_longest_messages(store: FullStore) -> None:
     path, count = "/v1/logs/large/messages", BODY_BYTES // 4
     ask(store.leader, "done", {"type": "change-log", "action": "set", "log": "large", "parts": PARTS})
@@ -56,6 +56,10 @@ def named_log_with_the_most_and_the_longest_messages(store: FullStore) -> None:
     for query in (f"part=0&from={count // 2}", "part=1", "part=2", "from=-5000", "since=1h"):
         for headers in (GZIP, EVENTS):
             store.call("GET", f"{path}?{query}&limit=5000&follow=false", headers=headers)
+    store.call("POST", "/v1/topics/large/records?partition=3", b'{"message":""}\n' * (64 * KIB))
+    store.call("POST", "/v1/topics/large/records", b"[" * (BODY_BYTES - KIB), status=400)
+    for partition in range(3):
+        store.call("GET", f"/v1/topics/large/messages?partition={partition}&key=absent")
     store.call("DELETE", "/v1/logs/large")
 
 

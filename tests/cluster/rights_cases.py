@@ -120,6 +120,7 @@ class Cases:
             "DELETE /v1/logs/*": [REMOVE_LOG._replace(before=(MAKE_LOG,))],
             "GET /v1/logs/*/messages": [Http(method, "/v1/logs/app-log/messages")],
             "POST /v1/logs/*/messages": [Http(way, "/v1/logs/app-log/messages", "hello") for way in ("POST", "PUT")],
+            "POST /v1/topics/*/records": [Http(method, "/v1/topics/app-log/records", {"message": "hello"})],
             "PUT /v1/readers/*/*": [SET_READER],
             "GET /v1/readers/*": [Http(method, "/v1/readers/app-reader", before=(SET_READER,), is_hidden=True)],
             "DELETE /v1/readers/*": [Http(method, "/v1/readers/app-reader", before=(SET_READER,))],

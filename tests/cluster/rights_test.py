@@ -34,16 +34,18 @@ STRANGER = "no token"
 # The rights of each token that is tried, and the words of the table for which it is enough.
 GET_KEY, PUT_KEY = {"get=KEY", "get=ANY"}, {"get=KEY", "get=ANY", "put=KEY", "put=ANY"}
 READ, APPEND = ({f"{right}={logs}" for logs in ("messages", "TOPIC", "ANY")} for right in ("read", "append"))
+MANAGE = {"manage=TOPIC", "manage=ANY"}
 PLAIN = ("services", "backup", "operate")
 TOKENS: dict[str, set[str]] = {
-    "": set(), **{right: {right} for right in PLAIN},
+    "": set(), **{right: {right} for right in PLAIN}, "operate": MANAGE | {"operate"},
+    "manage=app": MANAGE, "read-topic=app append-topic=app manage-topic=app": {"read=ANY", "append=ANY", "manage=ANY"},
     "get=app/": GET_KEY, "put=app/": PUT_KEY, "get": GET_KEY | {"get"}, "put": PUT_KEY | {"get"},
     "append get=app/": GET_KEY | APPEND,
     "append get=other/": APPEND | {"get=ANY"}, "put=apq": {"get=ANY", "put=ANY"},
     "read": READ, "read=app": {"read=TOPIC", "read=ANY"},
     "append": APPEND, "append=app": {"append=TOPIC", "append=ANY"},
     "read=mess append=messages": (READ | APPEND) - {"read=TOPIC", "append=TOPIC"},
-    "all": PUT_KEY | READ | APPEND | {"get", *PLAIN},
+    "all": PUT_KEY | READ | APPEND | MANAGE | {"get", *PLAIN},
 }
 
 
@@ -51,7 +53,8 @@ def rows() -> Iterator[tuple[str, str, str]]:
     """Returns protocol, need and name of each call. The name is the one in the metrics, which have the older paths."""
     for protocol, need, calls in re.findall(r"^\| (\w+) \| (.*) \| (`.*) \|$", TABLE.read_text(), re.MULTILINE):
         for call in calls.split(", "):
-            call = call.replace("/v1/topics", "/v1/logs").replace("/v1/groups", "/v1/readers")
+            if "/records" not in call:
+                call = call.replace("/v1/topics", "/v1/logs").replace("/v1/groups", "/v1/readers")
             yield protocol, need, call.replace("`", "`Kafka/", 1) if protocol == "Kafka" else call
 
 

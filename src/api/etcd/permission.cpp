@@ -50,9 +50,11 @@ tl::expected<GrantPtr, Status> Permission::judge(grpc::Call& call, access::Right
     return nullptr;
   } else {
     const std::string token = token_of(call.request().metadata);
-    if (token.empty()) return tl::unexpected(Status(errors::no_user));
     grant = known_.grant_of(*keyring_, token, wall_clock_ms()).value_or(nullptr);
-    if (!grant) return tl::unexpected(Status(errors::invalid_token));
+    if (!grant) {
+      call.note_missing_token();
+      return tl::unexpected(Status(token.empty() ? errors::no_user : errors::invalid_token));
+    }
     call.introduce({*access::mark_in(token), grant->name(), grant->ends_ms(), grant->rights()});
   }
   if (service::refuse(grant, right)) return tl::unexpected(Status(errors::permission_denied));

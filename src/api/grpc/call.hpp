@@ -119,6 +119,8 @@ class Call {
   // The call has shown a valid token. From now on its connection is no stranger's, and it is closed if the token's secret is
   // dropped.
   virtual void introduce(transport::RecentLogins::Principal principal) = 0;
+  // Lists the client among those that `status` shows as refused.
+  virtual void note_missing_token() {}
   // Gives the call a span if its metadata has a `traceparent`. A service says this within open(), once it knows that the method
   // exists and that the client is no stranger.
   virtual void begin_span() {}

@@ -237,6 +237,8 @@ void StreamCall::drop_handler() {
   count_input();
 }
 
+void StreamCall::note_missing_token() { connection_.on_missing_token(); }
+
 void StreamCall::introduce(transport::RecentLogins::Principal principal) {
   connection_.on_known(std::move(principal));
 }

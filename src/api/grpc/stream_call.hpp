@@ -39,6 +39,7 @@ class StreamCall final : public Call {
   void pause() override { is_paused_ = true; }
   void resume() override;
   void introduce(transport::RecentLogins::Principal principal) override;
+  void note_missing_token() override;
   void begin_span() override;
 
   // ---- what the client sends

@@ -18,6 +18,7 @@
 #include "api/http/message_query.hpp"
 #include "api/http/ndjson.hpp"
 #include "api/http/query_names.hpp"
+#include "api/http/record_lines.hpp"
 #include "base/wall_clock.hpp"
 #include "protocol/entry_fields.hpp"
 #include "protocol/limits.hpp"
@@ -28,6 +29,8 @@
 
 namespace bellwether::http {
 namespace {
+
+bool names_topic(AppendCall call) { return call == AppendCall::named_log || call == AppendCall::records; }
 
 std::optional<std::uint64_t> positive(std::string_view text) {
   std::uint64_t value = 0;
@@ -135,7 +138,7 @@ std::string_view media_type_of(const Request& request) {
 std::optional<Refusal> refuse_form(const Request& request, AppendCall append_call) {
   if (!is_same_word(media_type_of(request), "multipart/form-data")) return std::nullopt;
   const std::string host(request.header("host"));
-  const std::string path(append_call == AppendCall::named_log ? target_of(request).path : "/v1/messages");
+  const std::string path(names_topic(append_call) ? target_of(request).path : "/v1/messages");
   const std::string call = "curl --data-binary @FILE 'http://" + (host.empty() ? "HOST:PORT" : host) + path;
   return refuse(415, ErrorCode::bad_packet, "the body is a form (multipart/form-data), not messages",
                 "send the file itself, each line as a message: " + call +
@@ -197,7 +200,7 @@ asio::awaitable<Response> append_as(AppendCall call, Request request, Exchange& 
     logs->append(std::move(std::get<AppendRequest>(*read)), exchange.grant(), std::move(done));
   };
   const Packet answer = co_await exchange.ask(std::move(question));
-  const auto* appended = call == AppendCall::named_log ? std::get_if<Appended>(&answer) : nullptr;
+  const auto* appended = names_topic(call) ? std::get_if<Appended>(&answer) : nullptr;
   Response response = appended != nullptr
                           ? Response{200, "application/json", json_with_part(*appended, words), {}}
                           : response_of(answer);
@@ -211,6 +214,7 @@ asio::awaitable<Response> append_as(AppendCall call, Request request, Exchange& 
 }  // namespace
 
 std::optional<ReadAppend> read_small_append(Request& request, AppendCall call) {
+  if (call == AppendCall::records) return std::nullopt;
   const auto coding = coding_of(request);
   if (const auto* known = std::get_if<Coding>(&coding); known != nullptr && *known == Coding::gzip) {
     if (request.body().size() > unpacked_at_once_bytes_max) return std::nullopt;
@@ -230,7 +234,7 @@ std::optional<ReadAppend> read_small_append(Request& request, AppendCall call) {
 
 ReadAppend read_append(Request request, AppendCall call) {
   if (auto refusal = unpack_whole(request)) return *std::move(refusal);
-  const bool is_named = call == AppendCall::named_log;
+  const bool is_named = names_topic(call);
   AppendRequest append;
   append.trace = request.trace;
   if (auto refusal = refuse_form(request, call)) return *std::move(refusal);
@@ -240,6 +244,10 @@ ReadAppend read_append(Request request, AppendCall call) {
   if (auto refusal = is_named ? read_destination(request, append.to) : std::nullopt)
     return *std::move(refusal);
   if (const auto why = service::refuse_append(request.grant, append)) return Refusal{403, *why};
+  if (call == AppendCall::records) {
+    auto refusal = read_record_lines(request.body(), wall_clock_ms(), append);
+    return refusal ? ReadAppend(*std::move(refusal)) : ReadAppend(std::move(append));
+  }
   append.messages = std::move(request.message);
   if (call != AppendCall::log_line && is_lines(request)) {
     auto split = split_lines(append.messages.text().substr(limits::message_prefix_bytes));
@@ -254,6 +262,10 @@ ReadAppend read_append(Request request, AppendCall call) {
 
 asio::awaitable<Response> append_to_log(Request request, Manner& /*manner*/, Exchange& exchange) {
   return append_as(AppendCall::named_log, std::move(request), exchange);
+}
+
+asio::awaitable<Response> append_records(Request request, Manner& /*manner*/, Exchange& exchange) {
+  return append_as(AppendCall::records, std::move(request), exchange);
 }
 
 asio::awaitable<Response> append_messages(Request request, Manner& /*manner*/, Exchange& exchange) {

@@ -15,8 +15,8 @@
 namespace bellwether::http {
 
 // The original logger's call takes every body as one message, and answers a plain OK. The call for a named log also takes a part
-// and a key in its query.
-enum class AppendCall { messages, log_line, named_log };
+// and a key in its query. The call for records takes whole messages as JSON lines (record_lines.hpp).
+enum class AppendCall { messages, log_line, named_log, records };
 
 // Unpacks the body if it is gzip, and splits it if it is lines.
 ReadAppend read_append(Request request, AppendCall call);
@@ -26,6 +26,7 @@ std::optional<ReadAppend> read_small_append(Request& request, AppendCall call);
 
 asio::awaitable<Response> append_messages(Request request, Manner& manner, Exchange& exchange);
 asio::awaitable<Response> append_to_log(Request request, Manner& manner, Exchange& exchange);
+asio::awaitable<Response> append_records(Request request, Manner& manner, Exchange& exchange);
 asio::awaitable<Response> append_log_line(Request request, Manner& manner, Exchange& exchange);
 asio::awaitable<Response> register_producer(Request request, Manner& manner, Exchange& exchange);
 

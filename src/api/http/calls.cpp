@@ -38,6 +38,10 @@ Response elections(const Target&, Service& service) { return json_response(json_
 Response tokens(const Target&, Service& service) { return json_response(json_of(service.tokens())); }
 Response description(const Target&, Service&) { return json_response(std::string(openapi())); }
 
+asio::awaitable<Response> own_token(Request request, Manner& /*manner*/, Exchange& /*exchange*/) {
+  co_return json_response(permissions_json(request.grant));
+}
+
 asio::awaitable<Response> scrape(Request, Manner&, Exchange& exchange) {
   Service& service = exchange.service();
   Response response{200, "text/plain; version=0.0.4; charset=utf-8", service.metrics(), {}};
@@ -92,6 +96,10 @@ const std::map<std::string_view, std::string_view> older_paths = {
     {"/v1/groups/{group}/{topic}", "/v1/readers/{reader}/{log}"},
 };
 
+const std::string log_read_parameters =
+    "offset,from,since,limit,follow,partition,part,group,reader,topic_id,log_id,local";
+const std::string topic_read_parameters = log_read_parameters + ",key,before,value_bytes";
+
 // Adds a copy of each route that has an older path, so that both paths have the same handler and permission.
 std::vector<Route> with_older_paths(std::vector<Route> table) {
   for (std::size_t at = 0; at < table.size(); ++at) {
@@ -99,6 +107,8 @@ std::vector<Route> with_older_paths(std::vector<Route> table) {
     if (older == older_paths.end()) continue;
     table.push_back(table[at]);
     table.back().path = older->second;
+    if (table.back().traits.parameters == topic_read_parameters.c_str())
+      table.back().traits.parameters = log_read_parameters.c_str();
   }
   return table;
 }
@@ -110,29 +120,60 @@ const std::vector<Route> all = with_older_paths({
     Route{"/v1/status", Method::get, Right::token, status},
     Route{"/v1/members", Method::get, Right::token, members},
     Route{"/v1/leader", Method::get, Right::token, leader},
-    Route{"/v1/messages", Method::get, Right::read, read_messages},
-    Route{"/v1/messages", Method::post, Right::append, append_messages},
-    Route{"/api/v1/log", Method::post, Right::append, append_log_line},
+    Route{"/v1/messages",
+          Method::get,
+          Right::read,
+          read_messages,
+          {.parameters = "offset,from,since,limit,follow,partition"}},
+    Route{"/v1/messages", Method::post, Right::append, append_messages, {.parameters = "lines"}},
+    Route{"/api/v1/log", Method::post, Right::append, append_log_line, {.parameters = ""}},
     Route{"/v1/openapi.json", Method::get, Right::token, description},
     Route{"/v1/elections", Method::get, Right::token, elections},
     Route{"/v1/tokens", Method::get, Right::operate, tokens},
+    Route{"/v1/token", Method::get, Right::token, own_token},
     Route{"/", Method::get, Right::none, page},
     Route{"/dashboard/{file}", Method::get, Right::none, page},
     Route{"/v1/producers", Method::post, Right::append, register_producer, {.needs_body = false}},
-    Route{"/v1/topics", Method::get, Right::token, list_logs, {.judges_grant = true}},
-    Route{"/v1/topics/{topic}", Method::get, Right::token, show_log, {.judges_grant = true}},
+    Route{"/v1/topics",
+          Method::get,
+          Right::token,
+          list_logs,
+          {.judges_grant = true, .parameters = "local,brief"}},
+    Route{"/v1/topics/{topic}",
+          Method::get,
+          Right::token,
+          show_log,
+          {.judges_grant = true, .parameters = "local,brief"}},
     Route{"/v1/topics/{topic}",
           Method::put,
           Right::token,
           put_log,
-          {.needs_body = false, .judges_grant = true}},
-    Route{"/v1/topics/{topic}", Method::remove, Right::operate, remove_log},
-    Route{"/v1/topics/{topic}/messages", Method::get, Right::read, read_log_messages},
-    Route{"/v1/topics/{topic}/messages", Method::post, Right::append, append_to_log},
-    Route{"/v1/groups", Method::get, Right::token, list_readers, {.judges_grant = true}},
-    Route{"/v1/groups/{group}", Method::get, Right::token, show_reader, {.judges_grant = true}},
-    Route{"/v1/groups/{group}", Method::remove, Right::read, remove_reader},
-    Route{"/v1/groups/{group}/{topic}", Method::put, Right::read, move_reader},
+          {.needs_body = false, .judges_grant = true, .parameters = "brief"}},
+    Route{"/v1/topics/{topic}", Method::remove, Right::manage, remove_log, {.parameters = ""}},
+    Route{"/v1/topics/{topic}/messages",
+          Method::get,
+          Right::read,
+          read_log_messages,
+          {.parameters = topic_read_parameters.c_str()}},
+    Route{"/v1/topics/{topic}/messages",
+          Method::post,
+          Right::append,
+          append_to_log,
+          {.parameters = "lines,partition,part,key"}},
+    Route{"/v1/topics/{topic}/records",
+          Method::post,
+          Right::append,
+          append_records,
+          {.parameters = "partition,part"}},
+    Route{
+        "/v1/groups", Method::get, Right::token, list_readers, {.judges_grant = true, .parameters = "local"}},
+    Route{"/v1/groups/{group}",
+          Method::get,
+          Right::token,
+          show_reader,
+          {.judges_grant = true, .parameters = "local"}},
+    Route{"/v1/groups/{group}", Method::remove, Right::read, remove_reader, {.parameters = ""}},
+    Route{"/v1/groups/{group}/{topic}", Method::put, Right::read, move_reader, {.parameters = ""}},
 });
 
 // A word in braces stands for any one name, an empty one too. Whether there is such a thing is looked up when the call is answered.

@@ -40,6 +40,8 @@ struct Route {
     bool needs_body = true;    // if it is a POST or a PUT
     // Every token may ask, and the handler looks at what it allows.
     bool judges_grant = false;
+    // Query parameters that are not in this list are reported (ignored_parameters.hpp), unless it is null.
+    const char* parameters = nullptr;
   };
 
   std::string_view path;  // a word in braces stands for one name

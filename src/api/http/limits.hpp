@@ -1,6 +1,7 @@
 // api/http/limits.hpp: what one HTTP request may be. docs/internals/limits.md says which status answers each.
 #pragma once
 
+#include <chrono>
 #include <cstddef>
 
 #include "protocol/limits.hpp"
@@ -19,6 +20,10 @@ constexpr std::size_t json_body_bytes_max = 16 * bellwether::limits::kib;
 
 // In front of a line, from a stream of lines that was idle. Many readers take no line of more than 64 KiB.
 constexpr std::size_t blanks_per_line_max = 32 * bellwether::limits::kib;
+
+// One request searches for a key until it reaches either limit, and then tells where to continue.
+constexpr std::uint64_t searched_messages_max = 1'000'000;
+constexpr std::chrono::milliseconds search_time_max{500};
 
 constexpr std::size_t gzip_bytes_min = 1024;  // shorter answers stay as they are
 

@@ -133,6 +133,20 @@ bool read_next(const Json& next, ReaderMove& move) {
   return true;
 }
 
+// Returns false for any other field, and for a value that the field does not take.
+bool read_reset_field(std::string_view name, const Json& value, ReaderMove& move) {
+  if (name == "shift") {
+    if (value.is_number_unsigned() ? !is_number_up_to(value, INT64_MAX) : !value.is_number_integer())
+      return false;
+    move.to = ReaderMove::To::shift;
+    move.shift = value.get<std::int64_t>();
+    return true;
+  }
+  if (!value.is_boolean() || (name != "back" && name != "dry_run" && name != "create")) return false;
+  (name == "back" ? move.back : name == "dry_run" ? move.is_dry_run : move.may_create) = value.get<bool>();
+  return true;
+}
+
 }  // namespace
 
 const Vocabulary& vocabulary_of(const Request& request) {
@@ -198,13 +212,21 @@ tl::expected<ChangeLogRequest, Refusal> read_log_settings(std::string_view body)
 tl::expected<ReaderMove, Refusal> read_reader_move(std::string_view body, std::uint64_t now_ms) {
   constexpr std::string_view example =
       R"(send {"offset":18}, {"partition":2,"offset":18}, {"offset":[18,5,0]}, {"offset":"earliest"}, {"offset":"latest"} or {"since":"2h"})";
-  const auto object = parse_object(
-      body, {{"offset", "next"}, {"since"}, {"partition", "part"}, {"topic_id", "log_id"}, {"back"}},
-      example);
+  const auto object = parse_object(body,
+                                   {{"offset", "next"},
+                                    {"since"},
+                                    {"partition", "part"},
+                                    {"topic_id", "log_id"},
+                                    {"back"},
+                                    {"shift"},
+                                    {"dry_run"},
+                                    {"create"}},
+                                   example);
   if (!object) return tl::unexpected(object.error());
-  if (object->contains("offset") == object->contains("since"))
-    return not_understood(R"(the body has not exactly one of "offset" and "since")", example);
+  if (object->count("offset") + object->count("since") + object->count("shift") != 1)
+    return not_understood(R"(the body has not exactly one of "offset", "since" and "shift")", example);
   ReaderMove move;
+  move.is_reset = object->contains("shift") || object->contains("dry_run") || object->contains("create");
   for (const auto& [name, value] : object->get_ref<const Json::object_t&>()) {
     if (name == "offset" && read_next(value, move)) continue;
     if (name == "since" && value.is_string()) {
@@ -217,12 +239,11 @@ tl::expected<ReaderMove, Refusal> read_reader_move(std::string_view body, std::u
       move.part = value.get<std::uint32_t>();
     } else if (name == "topic_id" && value.is_number_unsigned()) {
       move.log_id = LogId{value.get<std::uint64_t>()};
-    } else if (name == "back" && value.is_boolean()) {
-      move.back = value.get<bool>();
-    } else {
+    } else if (!read_reset_field(name, value, move)) {
       return not_understood('"' + name + "\" has a value that it does not take", example);
     }
   }
+  move.back = move.back || move.shift < 0;
   return move;
 }
 

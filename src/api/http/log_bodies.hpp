@@ -40,7 +40,7 @@ inline constexpr PolicyDuration policy_durations[] = {
 tl::expected<ChangeLogRequest, Refusal> read_log_settings(std::string_view body);
 
 struct ReaderMove {
-  enum class To { offsets, start, end, time };
+  enum class To { offsets, start, end, time, shift };
   To to = To::offsets;
   // One for each part that is moved.
   std::vector<Offset> offsets = {};
@@ -49,6 +49,11 @@ struct ReaderMove {
   std::optional<std::uint32_t> part = {};
   std::optional<LogId> log_id = {};
   bool back = false;
+  std::int64_t shift = 0;
+  bool is_dry_run = false;
+  bool may_create = true;
+  // The body has "shift", "dry_run" or "create", which no consumer sends with a commit.
+  bool is_reset = false;
 };
 // `now_ms` is what a time such as 2h counts from.
 tl::expected<ReaderMove, Refusal> read_reader_move(std::string_view body, std::uint64_t now_ms);

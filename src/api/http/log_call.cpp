@@ -4,6 +4,7 @@
 
 #include "api/http/calls.hpp"
 #include "api/http/query_names.hpp"
+#include "service/audit.hpp"
 
 namespace bellwether::http {
 
@@ -35,6 +36,18 @@ service::Service::OnAnswered LogCall::then(Step next) {
 
 void LogCall::confirm(Step next) {
   is_local() ? next(shared_from_this()) : service_.logs()->confirm(then(std::move(next)));
+}
+
+void LogCall::audit(const std::string& what) const {
+  if (!what.empty()) service_.audit(service::audit_line(grant().get(), request_.client, "HTTP", what));
+}
+
+void LogCall::change(const ChangeLogRequest& change, service::Service::OnAnswered done) {
+  service_.logs()->change(
+      change, grant(), [self = shared_from_this(), change, done = std::move(done)](const Packet& response) {
+        self->audit(service::audit_of(change, response));
+        done(response);
+      });
 }
 
 void LogCall::answer(std::string json) { finish({200, "application/json", std::move(json), {}}); }

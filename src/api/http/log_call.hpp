@@ -42,6 +42,10 @@ class LogCall : public std::enable_shared_from_this<LogCall> {
   void confirm(Step next);
   // A step that the node calls back says this first, so that its time counts for the call (CA20).
   void resume() const { step_.begin(); }
+  // Logs that the client has done `what` (service/audit.hpp), unless the text is empty.
+  void audit(const std::string& what) const;
+  // Changes a topic for the client, and logs that.
+  void change(const ChangeLogRequest& change, service::Service::OnAnswered done);
 
   // These functions answer the call.
   void answer(std::string json);

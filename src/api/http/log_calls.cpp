@@ -7,8 +7,10 @@
 #include <variant>
 #include <vector>
 
+#include "api/http/calls.hpp"
 #include "api/http/log_bodies.hpp"
 #include "api/http/log_call.hpp"
+#include "api/http/query_names.hpp"
 #include "protocol/json_writer.hpp"
 #include "protocol/plain_json.hpp"
 
@@ -80,7 +82,8 @@ void gather_facts(const LogCall::Ptr& call, const std::vector<const state::Named
     }
     search->facts->push_back(std::move(facts));
   }
-  find_oldest(call, search);
+  const auto brief = query_value(target_of(call->request()).query, "brief");
+  brief&& flag_of(*brief).value_or(false) ? search->done(search->facts) : find_oldest(call, search);
 }
 
 void write_facts(JsonWriter& out, const LogFacts& log, const Vocabulary& words) {
@@ -161,7 +164,7 @@ void apply_settings(const LogCall::Ptr& call, ChangeLogRequest change) {
   change.id = log == nullptr ? no_log_id : log->id;
   const auto show =
       call->then([name = change.log](const LogCall::Ptr& same) { answer_with_log(same, name); });
-  call->service().logs()->change(change, call->grant(), [call, change, show](const Packet& answer) {
+  call->change(change, [call, change, show](const Packet& answer) {
     const auto* error = std::get_if<ErrorAnswer>(&answer);
     if (error == nullptr || error->code != ErrorCode::log_exists) return show(answer);
     // Somebody else has made the log meanwhile.
@@ -186,13 +189,15 @@ void begin_to_put_log(const LogCall::Ptr& call) {
 }
 
 void begin_to_remove_log(const LogCall::Ptr& call) {
-  const auto name = usable_log(call);
-  if (!name) return;
+  const auto name = log_in_path(call->request());
+  if (!name) return call->refuse(name.error());
+  if (const auto why = service::refuse(call->grant(), service::OfLog{access::Right::manage, *name}))
+    return call->refuse(*why);
   call->confirm([name = *name](const LogCall::Ptr& same) {
     const state::NamedLog* log = same->find_or_refuse(name);
     if (log == nullptr) return;
-    same->service().logs()->change({ChangeLogRequest::Action::remove, name, log->id}, same->grant(),
-                                   same->then([](const LogCall::Ptr& done) { done->answer("{}\n"); }));
+    same->change({ChangeLogRequest::Action::remove, name, log->id},
+                 same->then([](const LogCall::Ptr& done) { done->answer("{}\n"); }));
   });
 }
 

@@ -1,5 +1,6 @@
 #include "api/http/message_pieces.hpp"
 
+#include <chrono>
 #include <memory>
 #include <optional>
 #include <string>
@@ -25,6 +26,7 @@ constexpr std::size_t compressor_bytes = 268 * bellwether::limits::kib;
 // The offset, the time and the names of the fields make a message about this much longer.
 constexpr std::size_t bytes_around_a_message = 64;
 constexpr std::size_t bytes_of_an_offset = 12;
+constexpr std::chrono::seconds idle_text_every{5};
 
 std::size_t count_of(const Messages& messages) { return messages.count; }
 std::size_t count_of(const LogMessages& messages) {
@@ -35,7 +37,8 @@ std::size_t count_of(const LogMessages& messages) {
 
 // This part of a stream moves to a worker with a large piece, and comes back with the text.
 struct TextMaker {
-  explicit TextMaker(const MessageQuery& query) : text(query.as_events, query.tail.from, *query.words) {}
+  explicit TextMaker(const MessageQuery& query)
+      : text(query.as_events, query.tail.from, *query.words, query.selection) {}
 
   std::string pack(std::string plain, bool is_end = false) {
     if (!compressor || (plain.empty() && !is_end)) return plain;
@@ -85,7 +88,9 @@ class MessagePieces final : public Pieces, public std::enable_shared_from_this<M
   std::size_t kept_bytes() const override { return (is_compressed_ ? compressor_bytes : 0) + held_bytes_; }
 
   Piece take() override {
-    while (made_.empty() && !is_ordered_ && may_read_ && fetch()) {
+    while (made_.empty() && !is_ordered_ && may_read_) {
+      if (const auto end = early_end()) return last_piece(*end);
+      if (!fetch()) break;
       Packet packet = *std::exchange(next_, std::nullopt);
       if (auto* messages = std::get_if<Messages>(&packet)) {
         make(std::move(*messages));
@@ -98,11 +103,34 @@ class MessagePieces final : public Pieces, public std::enable_shared_from_this<M
         return last_piece(packet);
       }
     }
+    keep_alive();
     if (!is_ordered_) held_bytes_ = made_.empty() ? 0 : stream_->held_bytes();
     return {.text = std::exchange(made_, {})};
   }
 
  private:
+  using Clock = std::chrono::steady_clock;
+
+  // Returns the last position if the selection has ended before the node's stream.
+  std::optional<ReadPlace> early_end() const {
+    const StreamText& text = maker_.text;
+    const bool has_searched_enough =
+        query_.is_search() && text.scanned() > 0 &&
+        (text.scanned() >= limits::searched_messages_max || Clock::now() - began_ >= limits::search_time_max);
+    if (text.place().next.empty() || (!text.is_at_limit() && !has_searched_enough)) return std::nullopt;
+    ReadPlace place = text.place();
+    place.end = text.is_at_limit() ? "limit" : "scan-limit";
+    return place;
+  }
+
+  // The node takes a stream for busy even if none of its messages has the key.
+  void keep_alive() {
+    if (!query_.selection.key || is_ordered_ || maker_.text.scanned() == 0 || Clock::now() < idle_text_at_)
+      return;
+    idle_text_at_ = Clock::now() + idle_text_every;
+    if (made_.empty()) made_ = maker_.pack(maker_.text.idle());
+  }
+
   // Returns whether the node's next packet is there.
   bool fetch() {
     if (next_) return true;
@@ -157,10 +185,11 @@ class MessagePieces final : public Pieces, public std::enable_shared_from_this<M
     if (const auto* error = std::get_if<ErrorAnswer>(&last))
       exchange_.service().on_refused(service::Service::Speaker::http, error->code);
     if (query_.as_events) return {.text = event_of(reason.empty() ? "error" : "end", last), .is_last = true};
-    const bool is_whole = reason == "limit" || reason == "caught-up";
+    const bool is_whole = reason == "limit" || reason == "caught-up" || reason == "scan-limit";
+    const std::string last_line = query_.is_search() ? maker_.text.end_of_search(reason) : "";
     // The compressor is freed here, since the budget does not count it during the last write.
     TextMaker maker = std::move(maker_);
-    return {.text = maker.pack(is_whole ? "" : json_of(last), is_whole),
+    return {.text = maker.pack(is_whole ? last_line : json_of(last), is_whole),
             .is_last = true,
             .breaks_off = !is_whole};
   }
@@ -169,6 +198,8 @@ class MessagePieces final : public Pieces, public std::enable_shared_from_this<M
   const MessageQuery query_;
   const bool is_compressed_;
   TextMaker maker_;
+  const Clock::time_point began_ = Clock::now();
+  Clock::time_point idle_text_at_ = began_ + idle_text_every;
   bool may_read_ = false;
   bool is_ordered_ = false;
   std::optional<Packet> next_;

@@ -130,6 +130,22 @@ std::optional<Refusal> go_on_behind(std::string_view event_id, ReadRequest& read
   return std::nullopt;
 }
 
+std::optional<Refusal> read_selection(std::string_view query, ReadRequest& read, Selection& selection) {
+  if (const auto key = query_value(query, "key")) selection.key = decoded(*key);
+  if (const auto list = query_value(query, "before")) {
+    read.before = selection.before = offsets_in(decoded(*list), number_of);
+    if (read.before.empty() || read.follow)
+      return wrong("before", "an offset for each partition, as in 18,5,0, and without follow");
+  }
+  if (const auto text = query_value(query, "value_bytes")) {
+    selection.value_bytes = number_of(*text);
+    if (!selection.value_bytes) return wrong("value_bytes", "a number");
+  }
+  // The node would also count the messages that are not sent.
+  if (selection.key || !selection.before.empty()) selection.limit = std::exchange(read.limit, std::nullopt);
+  return std::nullopt;
+}
+
 }  // namespace
 
 Result<ReadFrom> read_since(const std::string& text, std::uint64_t now_ms) {
@@ -188,8 +204,12 @@ std::variant<MessageQuery, Refusal> read_log_query(const Request& request, std::
   if (const auto last_seen = request.header("last-event-id"); asked.as_events && !last_seen.empty()) {
     if (auto refusal = go_on_behind(last_seen, read)) return *std::move(refusal);
   }
-  asked.of_log = std::move(read);
   asked.words = &vocabulary_of(request);
+  // Earlier releases ignored these parameters at /v1/logs, and programs may rely on that.
+  if (asked.words == &standard_words) {
+    if (auto refusal = read_selection(query, read, asked.selection)) return *std::move(refusal);
+  }
+  asked.of_log = std::move(read);
   return asked;
 }
 

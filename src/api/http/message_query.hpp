@@ -9,6 +9,7 @@
 #include <string_view>
 #include <variant>
 
+#include "api/http/message_text.hpp"
 #include "api/http/request.hpp"
 #include "base/result.hpp"
 #include "protocol/vocabulary.hpp"
@@ -21,6 +22,9 @@ struct MessageQuery {
   // A query for a named log has its request here, and of `tail` only `follow` counts then.
   std::optional<ReadRequest> of_log;
   const Vocabulary* words = &standard_words;
+  Selection selection = {};
+
+  bool is_search() const { return selection.key && !as_events && !tail.follow; }
 };
 
 // `now_ms` is what a time such as since=10m counts from.

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "api/http/limits.hpp"
+#include "protocol/json_writer.hpp"
 #include "protocol/log_message.hpp"
 #include "protocol/plain_json.hpp"
 
@@ -13,6 +14,16 @@ namespace bellwether::http {
 namespace {
 
 std::string offset_before(Offset next) { return next == 0 ? "-1" : std::to_string(next - 1); }
+
+// Text is cut between two characters of UTF-8, so that it stays text.
+LogMessage with_short_value(LogMessage message, std::size_t bytes) {
+  const std::string_view value = message.value.value();
+  for (int back = 0; back < 3 && bytes > 0 && (static_cast<unsigned char>(value[bytes]) & 0xc0U) == 0x80U;
+       ++back)
+    --bytes;
+  message.value = value.substr(0, bytes);
+  return message;
+}
 
 }  // namespace
 
@@ -50,23 +61,45 @@ std::string StreamText::of(const Messages& messages) {
 std::string StreamText::of(const ReadPlace& place) {
   const bool is_first = place_.next.empty();
   place_ = place;
-  if (as_events_) return ":\n" + id_line() + "\n";
-  return is_first ? std::string() : blank();
+  return is_first && !as_events_ ? std::string() : idle();
+}
+
+std::string StreamText::idle() { return as_events_ ? ":\n" + id_line() + "\n" : blank(); }
+
+bool StreamText::select(const Stamp& stamp, const LogMessage& message) {
+  const std::size_t at = place_.next.size() == 1 ? 0 : stamp.part;
+  if (is_at_limit() || (at < selection_.before.size() && stamp.offset >= selection_.before[at])) return false;
+  if (at < place_.next.size()) place_.next[at] = stamp.offset + 1;
+  ++scanned_;
+  if (selection_.key && message.key != *selection_.key) return false;
+  ++selected_;
+  return true;
 }
 
 std::string StreamText::of(const LogMessages& messages) {
-  blanks_ = 0;
   std::string text;
   MessageLines lines;
   for_each_log_message(messages, [&](const Stamp& stamp, const LogMessage& message) {
-    if (as_events_) {
-      place_.next[place_.next.size() == 1 ? 0 : stamp.part] = stamp.offset + 1;
-      text.append(id_line()).append("data: ");
+    if (!select(stamp, message)) return;
+    blanks_ = 0;
+    if (as_events_) text.append(id_line()).append("data: ");
+    const std::size_t size = message.value.value_or("").size();
+    if (size > selection_.value_bytes.value_or(size)) {
+      lines.add_of_part(text, stamp, with_short_value(message, *selection_.value_bytes), *words_);
+      text.insert(text.rfind('}'), ",\"size\":" + std::to_string(size));
+    } else {
+      lines.add_of_part(text, stamp, message, *words_);
     }
-    lines.add_of_part(text, stamp, message, *words_);
     if (as_events_) text += '\n';
   });
   return text;
+}
+
+std::string StreamText::end_of_search(std::string_view reason) const {
+  JsonWriter out;
+  out.open_object().open_list("next");
+  for (const Offset next : place_.next) out.item(next);
+  return out.close_list().number("scanned", scanned_).word("end", reason).close_object().take_line();
 }
 
 std::string StreamText::id_line() const {

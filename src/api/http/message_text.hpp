@@ -3,8 +3,12 @@
 #pragma once
 
 #include <cstddef>
+#include <optional>
 #include <string>
+#include <utility>
+#include <vector>
 
+#include "protocol/log_message.hpp"
 #include "protocol/packets.hpp"
 #include "protocol/vocabulary.hpp"
 
@@ -16,6 +20,15 @@ std::string lines_of(const Messages& messages);
 // An event each; a comment, which keeps the connection alive, where there is none. The id is the message's offset.
 std::string events_of(const Messages& messages);
 
+// Says which of the messages that the node reads are sent, and how much of each.
+struct Selection {
+  std::optional<std::string> key = {};
+  // The node stops at these offsets too, but only after a whole batch.
+  std::vector<Offset> before = {};
+  std::optional<std::uint64_t> limit = {};
+  std::optional<std::uint64_t> value_bytes = {};
+};
+
 // What a reader of one stream gets for each piece, also for an empty one, which comes while there is nothing new: programs on
 // the way close a connection on which nothing moves. Events get a comment. Lines have none, and programs that parse each line
 // would stumble over an empty one; so the next line begins with a blank more, which JSON allows.
@@ -23,8 +36,10 @@ std::string events_of(const Messages& messages);
 // goes on there. In front of message 0 that is -1.
 class StreamText {
  public:
-  StreamText(bool as_events, const ReadFrom& from, const Vocabulary& words = older_words)
-      : words_(&words),
+  StreamText(bool as_events, const ReadFrom& from, const Vocabulary& words = older_words,
+             Selection selection = {})
+      : selection_(std::move(selection)),
+        words_(&words),
         as_events_(as_events),
         names_place_(as_events && from.kind != ReadFrom::Kind::offset) {}
   std::string of(const Messages& messages);
@@ -34,11 +49,23 @@ class StreamText {
   std::string of(const LogMessages& messages);
   // Returns how many offsets the id of an event has beside its own.
   std::size_t offsets_in_id() const { return as_events_ ? place_.next.size() : 0; }
+  // Returns the text that keeps a topic's stream alive while no message is sent.
+  std::string idle();
+  bool is_at_limit() const { return selection_.limit && selected_ >= *selection_.limit; }
+  std::uint64_t scanned() const { return scanned_; }
+  const ReadPlace& place() const { return place_; }
+  // Returns the last line of a search by key, which tells where to continue.
+  std::string end_of_search(std::string_view reason) const;
 
  private:
+  // Moves the position past the message, unless the selection has ended, and returns true if the message is sent.
+  bool select(const Stamp& stamp, const LogMessage& message);
   std::string id_line() const;
   std::string blank();
 
+  Selection selection_;
+  std::uint64_t scanned_ = 0;
+  std::uint64_t selected_ = 0;
   const Vocabulary* words_;
   bool as_events_;
   bool names_place_;        // in the next piece

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <charconv>
 #include <cstddef>
+#include <vector>
 
 namespace bellwether::http {
 namespace {
@@ -83,6 +84,20 @@ std::optional<Refusal> refuse_misspelt(std::string_view query, std::span<const s
     return !refusal;
   });
   return refusal;
+}
+
+std::string ignored_names(std::string_view query, std::string_view known) {
+  constexpr std::size_t name_bytes_max = 24;
+  constexpr std::size_t list_bytes_max = 200;
+  std::vector<std::string_view> unused;
+  for_each_item(known, [&](std::string_view name) { unused.push_back(name); });
+  std::string list;
+  for_each_part(query, [&](std::string_view name, std::string_view) {
+    if (!name.empty() && std::erase(unused, name) == 0)
+      list += (list.empty() ? "" : ", ") + access::as_name(name.substr(0, name_bytes_max));
+    return list.size() < list_bytes_max;
+  });
+  return list;
 }
 
 }  // namespace bellwether::http

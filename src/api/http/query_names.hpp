@@ -27,4 +27,8 @@ std::optional<bool> flag_of(std::string_view value);
 // is ignored, since clients and proxies add names of their own.
 std::optional<Refusal> refuse_misspelt(std::string_view query, std::span<const std::string_view> known);
 
+// Returns the first few names in `query` that have no effect, because they are repeated or not in `known`. Both
+// `known` and the result are lists with commas, and the result is safe for a header or a log line.
+std::string ignored_names(std::string_view query, std::string_view known);
+
 }  // namespace bellwether::http

@@ -1,5 +1,6 @@
 #include "api/http/reader_calls.hpp"
 
+#include <algorithm>
 #include <optional>
 #include <string>
 #include <utility>
@@ -11,7 +12,9 @@
 #include "base/printable.hpp"
 #include "base/wall_clock.hpp"
 #include "protocol/json_writer.hpp"
+#include "service/audit.hpp"
 #include "service/store_service.hpp"
+#include "settings/suggestion.hpp"
 
 namespace bellwether::http {
 namespace {
@@ -23,20 +26,42 @@ Refusal no_such_reader(std::string_view name) {
                 "a group is created by its first commit; GET /v1/groups lists the groups");
 }
 
-// ---- showing
-
-// The places come first and the ends of the parts after them, so that no place lies beyond an end that is shown.
-void with_readers(const LogCall::Ptr& call, std::function<void(const state::Readers&, ReadersText)> done) {
+// A read of the latest store confirms the topics, too.
+void with_groups(const LogCall::Ptr& call, std::function<void(const state::Readers&)> done) {
   auto look = [](const state::Store& store) { return store.readers(); };
   auto found = [call, done = std::move(done)](const tl::expected<state::Readers, ErrorAnswer>& readers) {
-    if (!readers) return call->refuse(readers.error());
-    done(*readers,
-         ReadersText(call->logs(), *call->service().logs(), call->grant(), vocabulary_of(call->request())));
+    readers ? done(*readers) : call->refuse(readers.error());
   };
   const auto freshness =
       call->is_local() ? StoreService::Freshness::present : StoreService::Freshness::latest;
   call->service().store()->ask(freshness, call->grant(), access::Right::token, StoreService::glance, look,
                                std::move(found));
+}
+
+// As with Kafka's DescribeGroups, a token sees the members only if it may read all topics of the group. An operator sees them, too.
+service::GroupMembers::Decode visible_members(const LogCall& call, const state::Reader* group) {
+  const auto log_of = [&logs = call.logs()](PartId id) {
+    const state::Part* part = logs.find(id);
+    return part == nullptr ? std::nullopt : std::optional<std::string_view>(logs.find(part->log)->name);
+  };
+  const auto may_see = [&] {
+    if (!service::refuse(call.grant(), access::Right::operate)) return true;
+    return !service::refuse(call.grant(), access::Right::read) &&
+           !service::refuse_parts(call.grant(), service::parts_read_by(group), log_of);
+  };
+  const auto source = call.service().group_members();
+  if (source && group != nullptr && group->members() > 0 && may_see()) return source->members_of(*group);
+  return [] { return std::vector<service::GroupMember>(); };
+}
+
+// ---- showing
+
+// The places come first and the ends of the parts after them, so that no place lies beyond an end that is shown.
+void with_readers(const LogCall::Ptr& call, std::function<void(const state::Readers&, ReadersText)> done) {
+  with_groups(call, [call, done = std::move(done)](const state::Readers& readers) {
+    done(readers,
+         ReadersText(call->logs(), *call->service().logs(), call->grant(), vocabulary_of(call->request())));
+  });
 }
 
 void begin_to_list_readers(const LogCall::Ptr& call) {
@@ -54,8 +79,11 @@ void begin_to_show_reader(const LogCall::Ptr& call) {
   with_readers(call, [call, name = *name](const state::Readers& readers, ReadersText text) {
     const state::Reader* reader = readers.find(name);
     if (reader == nullptr) return call->refuse(no_such_reader(name));
-    const Cost cost{.records = reader->place_count() + text.parts()};
-    auto write = [reader = *reader, text = std::move(text)] { return text.of_one(reader); };
+    const Cost cost{.records = reader->place_count() + reader->members() + text.parts(),
+                    .bytes = reader->bytes()};
+    auto write = [reader = *reader, text = std::move(text), members = visible_members(*call, reader)] {
+      return text.of_one(reader, members());
+    };
     call->service().workers().run(cost, std::move(write), [call, name](std::optional<std::string> json) {
       json ? call->answer(*std::move(json)) : call->refuse(no_such_reader(name));
     });
@@ -69,7 +97,12 @@ struct Moving {
   std::string log;
   ReaderMove move;
   std::vector<command::Place> places = {};
+  // This is the group before the move. It is not looked up for a commit that can only go forward.
+  std::shared_ptr<const state::Reader> before = {};
+  std::vector<Offset> ends = {};
 
+  const state::Place* previous(PartId part) const { return before ? before->find(part) : nullptr; }
+  bool is_commit() const { return !move.is_reset && move.to == ReaderMove::To::offsets; }
   std::uint32_t part_number(std::size_t place) const {
     return move.part.value_or(0) + static_cast<std::uint32_t>(place);
   }
@@ -91,6 +124,39 @@ Refusal refusal_of(const FailedOperation& failure, std::string_view reader) {
       "stop them first");
 }
 
+void refuse_change(const LogCall::Ptr& call, const FailedOperation& failure, const std::string& name) {
+  const Refusal refusal = refusal_of(failure, name);
+  if (failure.why != FailedOperation::Why::has_members) return call->refuse(refusal);
+  with_groups(call, [call, refusal, name](const state::Readers& groups) {
+    auto explain = [explained = refusal, members = visible_members(*call, groups.find(name))]() mutable {
+      explained.why.hint += describe_members(members());
+      return explained;
+    };
+    call->service().workers().put_aside(std::move(explain),
+                                        [call](const Refusal& why) { call->refuse(why); });
+  });
+}
+
+// Only the groups of the topic are suggested, because the token may not know of others.
+void refuse_unknown_group(const LogCall::Ptr& call, const state::Readers& groups, const Moving& moving) {
+  const state::NamedLog* log = call->find_or_refuse(moving.log);
+  if (log == nullptr) return;
+  auto explain = [groups, typed = moving.reader, parts = log->parts] {
+    constexpr std::size_t compared_max = 1000;
+    std::vector<std::string> known;
+    groups.visit([&](const state::Reader& group) {
+      const auto has_offset = [&group](PartId part) { return group.find(part) != nullptr; };
+      if (known.size() < compared_max && std::ranges::any_of(parts, has_offset))
+        known.push_back(group.name());
+    });
+    Refusal refusal = no_such_reader(typed);
+    if (const std::string meant = settings::nearest(typed, known); !meant.empty())
+      refusal.why.hint = "did you mean " + printable(meant) + "?";
+    return refusal;
+  };
+  call->service().workers().put_aside(std::move(explain), [call](const Refusal& why) { call->refuse(why); });
+}
+
 Refusal would_go_back(const FailedOperation& failure, const Moving& moving) {
   return refuse(409, ErrorCode::refused,
                 "the group " + printable(moving.reader) + " is at " + std::to_string(failure.modified) +
@@ -101,27 +167,46 @@ Refusal would_go_back(const FailedOperation& failure, const Moving& moving) {
 
 std::string json_of_move(const Moving& moving, const Vocabulary& words) {
   JsonWriter out;
-  out.open_object().text(words.group, moving.reader).word(words.topic, moving.log).open_list(words.offsets);
-  for (std::size_t at = 0; at < moving.places.size(); ++at)
-    out.open_object()
-        .number(words.partition, moving.part_number(at))
-        .number(words.offset, moving.places[at].next)
-        .close_object();
+  out.open_object().text(words.group, moving.reader).word(words.topic, moving.log);
+  if (moving.move.is_reset) out.number("members", moving.before ? moving.before->members() : 0);
+  out.open_list(words.offsets);
+  for (std::size_t at = 0; at < moving.places.size(); ++at) {
+    out.open_object().number(words.partition, moving.part_number(at));
+    out.number(words.offset, moving.places[at].next);
+    if (moving.move.is_reset) {
+      const state::Place* old = moving.previous(moving.places[at].part);
+      out.raw("previous", old != nullptr ? std::to_string(old->next) : "null").number("end", moving.ends[at]);
+    }
+    out.close_object();
+  }
   return out.close_list().close_object().take_line();
 }
 
+void preview(const LogCall::Ptr& call, const Moving& moving) {
+  for (std::uint32_t at = 0; at < moving.places.size() && !moving.move.back; ++at) {
+    const state::Place* old = moving.previous(moving.places[at].part);
+    if (old != nullptr && moving.places[at].next < old->next)
+      return call->refuse(would_go_back({.operation = at, .modified = old->next}, moving));
+  }
+  call->answer(json_of_move(moving, vocabulary_of(call->request())));
+}
+
 void set_places(const LogCall::Ptr& call, const Moving& moving) {
-  auto ran = [call, moving](const tl::expected<Outcome, ErrorAnswer>& outcome) {
+  if (moving.move.is_dry_run) return preview(call, moving);
+  const command::SetPlaces commit{moving.reader, moving.places, moving.move.back};
+  const bool is_audited = !moving.is_commit() || service::rewinds(commit, moving.before.get());
+  const std::string what = is_audited ? service::describe(commit, moving.before.get(), call->logs()) : "";
+  auto ran = [call, moving, what](const tl::expected<Outcome, ErrorAnswer>& outcome) {
     call->resume();
+    call->audit(service::audit_of(what, outcome));
     if (!outcome) return call->refuse(outcome.error());
     if (outcome->verdict == Outcome::Verdict::done)
       return call->answer(json_of_move(moving, vocabulary_of(call->request())));
     const FailedOperation failure = failure_of(*outcome);
     const bool goes_back = failure.why == FailedOperation::Why::behind;
-    call->refuse(goes_back ? would_go_back(failure, moving) : refusal_of(failure, moving.reader));
+    goes_back ? call->refuse(would_go_back(failure, moving)) : refuse_change(call, failure, moving.reader);
   };
-  call->service().store()->run(command::SetPlaces{moving.reader, moving.places, moving.move.back},
-                               call->grant(), std::move(ran), {.trace = call->request().trace});
+  call->service().store()->run(commit, call->grant(), std::move(ran), {.trace = call->request().trace});
 }
 
 void find_places_by_time(const LogCall::Ptr& call, Moving moving) {
@@ -164,6 +249,12 @@ std::optional<Refusal> refuse_move(const ReaderMove& move, const state::NamedLog
   return std::nullopt;
 }
 
+Offset shifted(Offset offset, std::int64_t shift, const service::PartSpan& span) {
+  const auto distance = static_cast<Offset>(shift);
+  const Offset moved = shift < 0 ? offset - std::min(offset, 0 - distance) : offset + distance;
+  return std::min(std::max(moved, span.first), span.next);
+}
+
 void find_places(const LogCall::Ptr& call, Moving moving) {
   const state::NamedLog* log = call->find_or_refuse(moving.log);
   if (log == nullptr) return;
@@ -173,7 +264,16 @@ void find_places(const LogCall::Ptr& call, Moving moving) {
     const PartId part = log->parts[moving.part_number(at)];
     const service::PartSpan span =
         call->service().logs()->span(part, call->grant()).value_or(service::PartSpan{});
+    const state::Place* old = moving.previous(part);
+    if (move.to == ReaderMove::To::shift && old == nullptr) {
+      return call->refuse(refuse(409, ErrorCode::refused,
+                                 "the group " + printable(moving.reader) +
+                                     " has no offset to shift in partition " +
+                                     std::to_string(moving.part_number(at)) + " of " + moving.log,
+                                 "name another partition, or set an offset"));
+    }
     const Offset next = move.to == ReaderMove::To::offsets ? move.offsets[at]
+                        : move.to == ReaderMove::To::shift ? shifted(old->next, move.shift, span)
                         : move.to == ReaderMove::To::start ? span.first
                                                            : span.next;
     // Nobody has read so far, and the reader would leave out the messages that are still to come.
@@ -185,6 +285,7 @@ void find_places(const LogCall::Ptr& call, Moving moving) {
                                  "\"offset\" is the offset of the last message that was handled, plus one"));
     }
     moving.places.push_back({part, next});
+    moving.ends.push_back(span.next);
   }
   move.to == ReaderMove::To::time ? find_places_by_time(call, std::move(moving)) : set_places(call, moving);
 }
@@ -198,8 +299,15 @@ void begin_to_move_reader(const LogCall::Ptr& call) {
     return call->refuse(*why);
   const auto move = read_reader_move(call->request().body(), wall_clock_ms());
   if (!move) return call->refuse(move.error());
-  call->confirm(
-      [moving = Moving{*reader, *log, *move}](const LogCall::Ptr& same) { find_places(same, moving); });
+  Moving moving{*reader, *log, *move};
+  if (moving.is_commit() && !move->back)
+    return call->confirm([moving](const LogCall::Ptr& same) { find_places(same, moving); });
+  with_groups(call, [call, moving](const state::Readers& groups) mutable {
+    if (const state::Reader* group = groups.find(moving.reader))
+      moving.before = std::make_shared<const state::Reader>(*group);
+    moving.before || moving.move.may_create ? find_places(call, moving)
+                                            : refuse_unknown_group(call, groups, moving);
+  });
 }
 
 void begin_to_remove_reader(const LogCall::Ptr& call) {
@@ -209,9 +317,11 @@ void begin_to_remove_reader(const LogCall::Ptr& call) {
   call->confirm([name = *name](const LogCall::Ptr& same) {
     if (!same->service().logs()->is_prepared()) return same->refuse(no_such_reader(name));
     auto ran = [same, name](const tl::expected<Outcome, ErrorAnswer>& outcome) {
+      same->resume();
+      same->audit(service::audit_of(service::describe(command::RemoveReader{name}), outcome));
       if (!outcome) return same->refuse(outcome.error());
       if (outcome->verdict == Outcome::Verdict::done) return same->answer("{}\n");
-      same->refuse(refusal_of(failure_of(*outcome), name));
+      refuse_change(same, failure_of(*outcome), name);
     };
     same->service().store()->run(command::RemoveReader{name}, same->grant(), std::move(ran),
                                  {.trace = same->request().trace});

@@ -1,9 +1,12 @@
 #include "api/http/readers_text.hpp"
 
+#include <algorithm>
 #include <cstdint>
 #include <map>
 
+#include "base/printable.hpp"
 #include "protocol/json_writer.hpp"
+#include "protocol/plain_json.hpp"
 
 namespace bellwether::http {
 
@@ -11,8 +14,8 @@ class ReadersText::Writer {
  public:
   explicit Writer(const ReadersText& text) : text_(text), words_(*text.words_), lags_(text.view_) {}
 
-  // Returns false, and writes nothing, if the reader is not shown.
-  bool add(const state::Reader& reader, bool with_places) {
+  // Returns false, and writes nothing, if the reader is not shown. A listing passes no members, and gets no offsets.
+  bool add(const state::Reader& reader, const std::vector<service::GroupMember>* members) {
     const auto& logs = text_.view_.logs();
     auto behind_by_log = lags_.of(reader);
     std::erase_if(behind_by_log, [&logs](const auto& behind) { return !logs[behind.first].may_be_named; });
@@ -20,12 +23,13 @@ class ReadersText::Writer {
     std::uint64_t behind_in_all = 0;
     for (const auto& [log, behind] : behind_by_log) behind_in_all += behind;
     out.open_object().text("name", reader.name()).number("members", reader.members());
+    if (members != nullptr && shows_consumers()) add_members(*members);
     out.number(words_.lag, behind_in_all).open_list(words_.topics);
     const auto lost_by_log = lags_.lost_by(reader);
     for (const auto& [log, behind] : behind_by_log) {
       out.open_object().word(words_.topic, logs[log].name).number(words_.lag, behind);
       if (lost_by_log.contains(log)) out.number("lost", lost_by_log.at(log));
-      if (with_places) add_places(reader, logs[log]);
+      if (members != nullptr) add_places(reader, logs[log]);
       out.close_object();
     }
     out.close_list().close_object();
@@ -35,6 +39,51 @@ class ReadersText::Writer {
   JsonWriter out;
 
  private:
+  // The responses at /v1/readers stay as they were.
+  bool shows_consumers() const { return &words_ == &standard_words; }
+
+  void add_identity(const service::GroupMember& member) {
+    out.text("id", member.id).text("client_id", member.client_id).text("host", member.host);
+  }
+
+  void add_members(const std::vector<service::GroupMember>& members) {
+    out.open_list("consumers");
+    for (const service::GroupMember& member : members) {
+      out.open_object();
+      add_identity(member);
+      if (member.instance_id) out.text("instance_id", *member.instance_id);
+      out.number("session_timeout_ms", member.session_timeout_ms);
+      out.raw("expires_in_ms", member.expires_in_ms ? std::to_string(*member.expires_in_ms) : "null");
+      out.open_list("assigned");
+      for (const auto& topic : member.assigned) add_assigned(member, topic);
+      out.close_list().close_object();
+    }
+    out.close_list();
+  }
+
+  // Clients write the assignments, which may therefore name any topic and partition.
+  void add_assigned(const service::GroupMember& member, const service::GroupMember::Topic& topic) {
+    const auto& logs = text_.view_.logs();
+    const auto log = std::ranges::lower_bound(logs, topic.name, {}, &state::LogView::Log::name);
+    if (log == logs.end() || log->name != topic.name || !log->may_be_named) return;
+    out.open_object().word(words_.topic, topic.name).open_list(words_.partitions);
+    for (const std::int32_t partition : topic.partitions) {
+      const auto number = static_cast<std::size_t>(partition);
+      if (number >= log->parts) continue;
+      out.item(number);
+      owners_[text_.view_.parts_of(*log)[number].id] = &member;
+    }
+    out.close_list().close_object();
+  }
+
+  void add_owner(PartId part) {
+    const auto owner = owners_.find(part);
+    if (owner == owners_.end()) return void(out.raw("owner", "null"));
+    out.open_object("owner");
+    add_identity(*owner->second);
+    out.close_object();
+  }
+
   void add_places(const state::Reader& reader, const state::LogView::Log& log) {
     out.open_list(words_.offsets);
     const auto parts = text_.view_.parts_of(log);
@@ -45,7 +94,12 @@ class ReadersText::Writer {
           .number(words_.partition, number)
           .number(words_.offset, place->next)
           .number("end", parts[number].next);
-      out.number(words_.lag, parts[number].kept_from(place->next)).close_object();
+      out.number(words_.lag, parts[number].kept_from(place->next));
+      if (shows_consumers()) {
+        out.raw("committed", place->committed_ms > 0 ? '"' + rfc3339(place->committed_ms) + '"' : "null");
+        add_owner(place->part);
+      }
+      out.close_object();
     }
     out.close_list();
   }
@@ -53,6 +107,7 @@ class ReadersText::Writer {
   const ReadersText& text_;
   const Vocabulary& words_;
   const state::LogView::Lags lags_;
+  std::map<PartId, const service::GroupMember*> owners_;
 };
 
 ReadersText::ReadersText(const state::Logs& logs, const service::LogService& parts,
@@ -68,14 +123,30 @@ ReadersText::ReadersText(const state::Logs& logs, const service::LogService& par
 std::string ReadersText::of_all(const state::Readers& readers) const {
   Writer writer(*this);
   writer.out.open_object().open_list(words_->groups);
-  readers.visit([&writer](const state::Reader& reader) { writer.add(reader, false); });
+  readers.visit([&writer](const state::Reader& reader) { writer.add(reader, nullptr); });
   return writer.out.close_list().close_object().take_line();
 }
 
-std::optional<std::string> ReadersText::of_one(const state::Reader& reader) const {
+std::optional<std::string> ReadersText::of_one(const state::Reader& reader,
+                                               const std::vector<service::GroupMember>& members) const {
   Writer writer(*this);
-  if (!writer.add(reader, true)) return std::nullopt;
+  if (!writer.add(reader, &members)) return std::nullopt;
   return writer.out.take_line();
+}
+
+std::string describe_members(const std::vector<service::GroupMember>& members) {
+  constexpr std::size_t named_max = 3;
+  if (members.empty()) return {};
+  std::string text;
+  std::uint64_t left_ms = 0;
+  for (std::size_t at = 0; at < members.size(); ++at) {
+    const service::GroupMember& member = members[at];
+    if (at < named_max) text += (at == 0 ? ": " : ", ") + printable(member.client_id) + " at " + member.host;
+    left_ms = std::max(left_ms, member.expires_in_ms.value_or(member.session_timeout_ms));
+  }
+  if (members.size() > named_max) text += " and " + std::to_string(members.size() - named_max) + " more";
+  return text + "; if they were killed, they time out within " + std::to_string((left_ms + 999) / 1000) +
+         " s";
 }
 
 }  // namespace bellwether::http

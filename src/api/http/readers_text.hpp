@@ -5,8 +5,10 @@
 #include <cstddef>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "protocol/vocabulary.hpp"
+#include "service/group_members.hpp"
 #include "service/log_service.hpp"
 #include "service/rights.hpp"
 #include "state/log_view.hpp"
@@ -24,7 +26,8 @@ class ReadersText {
   std::size_t parts() const { return view_.part_count(); }
   std::string of_all(const state::Readers& readers) const;
   // Returns nullopt if the reader is not shown.
-  std::optional<std::string> of_one(const state::Reader& reader) const;
+  std::optional<std::string> of_one(const state::Reader& reader,
+                                    const std::vector<service::GroupMember>& members = {}) const;
 
  private:
   class Writer;
@@ -33,5 +36,8 @@ class ReadersText {
   bool sees_all_ = false;
   const Vocabulary* words_;
 };
+
+// Names some of the members, and says when the last one times out if they have stopped.
+std::string describe_members(const std::vector<service::GroupMember>& members);
 
 }  // namespace bellwether::http

@@ -7,6 +7,7 @@
 
 #include "access/keyring.hpp"
 #include "api/http/front_end.hpp"
+#include "api/http/ignored_parameters.hpp"
 #include "service/service.hpp"
 #include "transport/admission.hpp"
 #include "transport/limits.hpp"
@@ -31,6 +32,7 @@ class Server : public transport::SessionMaker {
   std::shared_ptr<FrontEnd> front_end_;
   std::shared_ptr<const access::Keyring> keyring_;
   std::shared_ptr<transport::Admission> admission_;
+  std::shared_ptr<IgnoredParameters> ignored_ = std::make_shared<IgnoredParameters>();
 };
 
 }  // namespace bellwether::http

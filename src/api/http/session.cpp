@@ -71,7 +71,7 @@ std::size_t bytes_to_admit(const Request& head) {
 Session::Session(transport::Stream stream, service::Service& service,
                  const transport::ConnectionLimits& limits, std::shared_ptr<transport::MemoryBudget> memory,
                  std::shared_ptr<FrontEnd> front_end, Permission permission,
-                 std::shared_ptr<transport::Admission> admission)
+                 std::shared_ptr<transport::Admission> admission, std::shared_ptr<IgnoredParameters> ignored)
     : socket_(std::move(stream)),
       service_(service),
       front_end_(std::move(front_end)),
@@ -82,10 +82,13 @@ Session::Session(transport::Stream stream, service::Service& service,
       read_deadline_(socket_.get_executor(), [this] { on_late(); }),
       request_began_(Clock::now()),
       memory_(std::move(memory), [this] { give_way(); }),
-      admission_(std::move(admission)) {}
+      admission_(std::move(admission)),
+      ignored_(std::move(ignored)) {}
 
 void Session::start() {
   transport::set_stream_options(socket_.socket());
+  // The address is not available after the client has reset the connection, but the audit line needs it.
+  client();
   std::error_code ignored;
   socket_.non_blocking(true, ignored);
   const auto executor = socket_.get_executor();
@@ -228,6 +231,8 @@ std::optional<Refusal> Session::refuse_stranger(const Request& request) {
   const bool is_of_front_end = front_end_ && front_end_->has(path);
   const auto right = is_of_front_end ? std::optional(front_end_->right_for(path)) : std::nullopt;
   auto refusal = permission_.refuse(request, right, wall_clock_ms());
+  if (refusal && socket_.tls() == nullptr) on_locked_out("TLS", {});
+  if (refusal && refusal->status == 401) on_locked_out("a valid token", {});
   if (refusal && refusal->status == 401 && is_of_front_end) front_end_->reword(request, *refusal);
   if (auto principal = permission_.take_principal(); principal && on_known) on_known(*std::move(principal));
   if (permission_.take_exposed_token()) {
@@ -282,7 +287,10 @@ asio::awaitable<bool> Session::serve(Request request) {
     // A front end's pieces are never compressed: most are small, and each is wanted at once.
     if (response.pieces) manner.gzip = false;
   } else if (const auto* later = std::get_if<Route::Later>(&own->handler)) {
+    request.client = client();
+    std::string ignored = ignored_->report(*own, request, service_);
     response = co_await (*later)(std::move(request), manner, *this);
+    if (!ignored.empty()) response.headers.push_back({"Bellwether-Ignored", std::move(ignored)});
   } else {
     response = std::get<Route::AtOnce>(own->handler)(target_of(request), service_);
   }

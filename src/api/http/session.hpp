@@ -19,6 +19,7 @@
 #include "api/http/calls.hpp"
 #include "api/http/exchange.hpp"
 #include "api/http/front_end.hpp"
+#include "api/http/ignored_parameters.hpp"
 #include "api/http/permission.hpp"
 #include "api/http/read_deadline.hpp"
 #include "api/http/request_parser.hpp"
@@ -40,7 +41,8 @@ class Session : public transport::Session, private Exchange, public std::enable_
  public:
   Session(transport::Stream stream, service::Service& service, const transport::ConnectionLimits& limits,
           std::shared_ptr<transport::MemoryBudget> memory, std::shared_ptr<FrontEnd> front_end,
-          Permission permission, std::shared_ptr<transport::Admission> admission);
+          Permission permission, std::shared_ptr<transport::Admission> admission,
+          std::shared_ptr<IgnoredParameters> ignored);
   void start() override;
   void close() override;
 
@@ -100,6 +102,7 @@ class Session : public transport::Session, private Exchange, public std::enable_
   std::chrono::steady_clock::time_point request_began_;
   transport::MemoryBudget::Part memory_;
   const std::shared_ptr<transport::Admission> admission_;
+  const std::shared_ptr<IgnoredParameters> ignored_;
   transport::Admission::Share share_{*admission_, [this] { wakeup_.notify(); }};
   // A large append keeps its share until its response is ready.
   bool has_share_ = false;

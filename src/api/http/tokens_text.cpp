@@ -12,9 +12,26 @@ std::string json_of(const std::vector<service::Service::TokenInUse>& tokens) {
     ordered_json object = {
         {"name", token.name}, {"secret", token.secret}, {"last_day", nullptr}, {"rights", token.rights}};
     if (!token.last_day.empty()) object["last_day"] = token.last_day;
+    if (token.is_revoked) object["revoked"] = true;
     list.push_back(std::move(object));
   }
   return ordered_json{{"tokens", std::move(list)}}.dump() + "\n";
+}
+
+std::string permissions_json(const service::GrantPtr& grant) {
+  using access::Right;
+  using nlohmann::ordered_json;
+  const access::Grant allowed = grant ? *grant : access::Grant::read("anybody all").value();
+  ordered_json object = {{"name", grant ? ordered_json(grant->name()) : ordered_json()}};
+  for (const Right right : {Right::read, Right::append, Right::manage})
+    object[std::string(to_string(right))] = allowed.topics(right);
+  object["get"] = allowed.readable_keys();
+  for (const std::string& prefix : allowed.writable_keys()) object["get"].push_back(prefix);
+  object["put"] = allowed.writable_keys();
+  for (const Right right : {Right::services, Right::backup, Right::operate})
+    object[std::string(to_string(right))] = allowed.has(right);
+  // A key prefix need not be UTF-8.
+  return object.dump(-1, ' ', false, ordered_json::error_handler_t::replace) + "\n";
 }
 
 }  // namespace bellwether::http

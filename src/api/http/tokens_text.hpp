@@ -10,5 +10,7 @@
 namespace bellwether::http {
 
 std::string json_of(const std::vector<service::Service::TokenInUse>& tokens);  // one line
+// Returns what the grant allows. A null grant allows everything.
+std::string permissions_json(const service::GrantPtr& grant);
 
 }  // namespace bellwether::http

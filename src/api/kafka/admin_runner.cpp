@@ -4,6 +4,7 @@
 
 #include "api/kafka/cluster_view.hpp"
 #include "base/step_name.hpp"
+#include "service/audit.hpp"
 #include "service/log_service.hpp"
 
 namespace bellwether::kafka {
@@ -63,8 +64,11 @@ class AdminRunner : public std::enable_shared_from_this<AdminRunner> {
     Plan plan = job_.plan(at_);
     if (auto* error = std::get_if<ApiError>(&plan)) return on_result(std::move(*error));
     if (job_.validate_only) return on_result({});
-    logs->change(std::get<ChangeLogRequest>(std::move(plan)), context_->grant(),
-                 [self = shared_from_this()](const Packet& response) { self->on_changed(response); });
+    const auto& change = std::get<ChangeLogRequest>(plan);
+    logs->change(change, context_->grant(), [self = shared_from_this(), change](const Packet& response) {
+      self->context_->audit(service::audit_of(change, response));
+      self->on_changed(response);
+    });
   }
 
   void on_changed(const Packet& response) {
@@ -102,7 +106,7 @@ ApiError invalid_topic_name() { return {Code::invalid_topic_exception, std::stri
 
 tl::expected<const state::NamedLog*, ApiError> topic_to_change(const RequestContext& context,
                                                                std::string_view name) {
-  if (const auto refusal = service::refuse(context.grant(), access::Right::operate))
+  if (const auto refusal = service::refuse(context.grant(), service::OfLog{access::Right::manage, name}))
     return tl::unexpected(api_error_of(*refusal));
   if (!is_log_name(name)) return tl::unexpected(invalid_topic_name());
   const service::LogService& logs = *context.service().logs();

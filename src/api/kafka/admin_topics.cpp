@@ -173,11 +173,12 @@ struct DeleteTopicState {
     if (is_duplicate) return duplicate_topic();
     if (name && topic_id != Uuid())
       return ApiError{Code::invalid_request, "name a topic either by its name or by its id"};
-    if (const auto refusal = service::refuse(context.grant(), access::Right::operate))
+    if (const auto refusal = service::refuse(context.grant(), access::Right::manage))
       return api_error_of(*refusal);
     if (!name) {
       const state::NamedLog* topic = find_topic(context.service().logs()->logs(), topic_id);
-      if (topic == nullptr) return ApiError{Code::unknown_topic_id, "no topic has this id"};
+      if (topic == nullptr || !service::may_use_log(context.grant(), topic->name))
+        return ApiError{Code::unknown_topic_id, "no topic has this id"};
       name = topic->name;
     }
     const auto topic = topic_to_change(context, *name);

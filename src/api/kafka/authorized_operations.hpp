@@ -32,14 +32,15 @@ inline std::int32_t on_topic(const service::GrantPtr& grant, std::string_view na
   std::int32_t allowed = describe | describe_configs;
   if (!service::refuse(grant, service::OfLog{access::Right::read, name})) allowed |= read;
   if (!service::refuse(grant, service::OfLog{access::Right::append, name})) allowed |= write | create;
-  if (!service::refuse(grant, access::Right::operate)) allowed |= create | remove | alter | alter_configs;
+  if (!service::refuse(grant, service::OfLog{access::Right::manage, name}))
+    allowed |= create | remove | alter | alter_configs;
   return allowed;
 }
 
 inline std::int32_t on_cluster(const service::GrantPtr& grant) {
   std::int32_t allowed = describe | describe_configs;
   if (!service::refuse(grant, access::Right::append)) allowed |= idempotent_write;
-  if (!service::refuse(grant, access::Right::operate)) allowed |= create;
+  if (!service::refuse(grant, service::OfLog{access::Right::manage, {}})) allowed |= create;
   return allowed;
 }
 

@@ -519,6 +519,16 @@ GroupMetadata ConsumerGroup::metadata() const {
   return group;
 }
 
+std::map<std::string, std::uint64_t> ConsumerGroup::sessions_left_ms() const {
+  std::map<std::string, std::uint64_t> left_ms;
+  for (const auto& [id, member] : members_) {
+    // A session does not run while its member waits for a response.
+    if (!member.join && !member.sync)
+      left_ms.emplace_hint(left_ms.end(), id, member.deadline - std::min(member.deadline, environment_.now));
+  }
+  return left_ms;
+}
+
 void ConsumerGroup::write() {
   last_generation_ = static_cast<std::uint32_t>(generation_id_);
   liveness_.on_rebalanced(metadata());

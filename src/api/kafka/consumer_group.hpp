@@ -106,6 +106,8 @@ class ConsumerGroup {
   std::uint64_t liveness_due() const { return is_writing() ? MemberLiveness::never : liveness_.due(); }
   std::size_t bytes() const;
   GroupMetadata metadata() const;
+  // Returns the rest of each session, by member id.
+  std::map<std::string, std::uint64_t> sessions_left_ms() const;
 
  private:
   struct Protocol {

@@ -53,6 +53,11 @@ class Coordinator {
                                                         const MemberIdentity& member);
   // Returns null if the group has no members. The pointer is valid until the next call.
   const ConsumerGroup* find_with_members(const state::Readers& group_store, std::string_view group_id);
+  // Returns null unless the group is in memory.
+  const ConsumerGroup* find_loaded(std::string_view group_id) const {
+    const auto loaded = groups_.find(group_id);
+    return loaded == groups_.end() ? nullptr : &loaded->second.group;
+  }
   // Calls `visit` with the id and the ConsumerGroup of each loaded group.
   template <typename Visit>
   void visit(const Visit& visit) const {

@@ -1,10 +1,12 @@
 #include "api/kafka/coordinator_runtime.hpp"
 
+#include <algorithm>
 #include <asio/post.hpp>
 #include <utility>
 #include <variant>
 
 #include "api/kafka/member_ids.hpp"
+#include "api/kafka/shared_messages.hpp"
 #include "base/printable.hpp"
 #include "base/random_name.hpp"
 #include "service/log_service.hpp"
@@ -23,11 +25,44 @@ void read_group_store(service::StoreService& store, service::StoreService::Fresh
       [](const state::Store& seen) { return seen.readers(); }, std::move(done));
 }
 
+// Every version of a consumer's assignment starts with its number and the topics.
+std::vector<service::GroupMember::Topic> topics_assigned_by(const Bytes& assignment) {
+  Wire io = Wire::reading(assignment, {});
+  std::vector<TopicPartitions<std::int32_t>> decoded;
+  io.constant(std::int16_t{0});
+  io.field(decoded);
+  if (!io.error().empty()) return {};
+  std::vector<service::GroupMember::Topic> topics;
+  topics.reserve(decoded.size());
+  for (auto& [name, partitions] : decoded) topics.push_back({std::string(name), std::move(partitions)});
+  return topics;
+}
+
 }  // namespace
 
 CoordinatorRuntime::CoordinatorRuntime(service::Service& service, const asio::any_io_executor& executor,
                                        std::chrono::milliseconds initial_rebalance_delay)
     : service_(service), initial_rebalance_delay_(initial_rebalance_delay), timer_(executor) {}
+
+CoordinatorRuntime::Decode CoordinatorRuntime::members_of(const state::Reader& group) const {
+  const ConsumerGroup* loaded = coordinator_ ? coordinator_->find_loaded(group.name()) : nullptr;
+  auto left_ms = loaded != nullptr ? loaded->sessions_left_ms() : std::map<std::string, std::uint64_t>();
+  return [agreement = group.agreement(), left_ms = std::move(left_ms)] {
+    std::vector<service::GroupMember> members;
+    const auto metadata = agreement ? decode_group_metadata(agreement->terms) : std::nullopt;
+    if (!metadata) return members;
+    for (const MemberMetadata& stored : metadata->members) {
+      if (stored.silent_ms == MemberMetadata::removed) continue;
+      service::GroupMember member{stored.member_id, stored.group_instance_id, stored.client_id,
+                                  stored.client_host, static_cast<std::uint64_t>(stored.session_timeout_ms)};
+      if (const auto left = left_ms.find(member.id); left != left_ms.end())
+        member.expires_in_ms = std::min(left->second, member.session_timeout_ms);
+      if (agreement->kind == "consumer") member.assigned = topics_assigned_by(stored.assignment);
+      members.push_back(std::move(member));
+    }
+    return members;
+  };
+}
 
 void CoordinatorRuntime::start() {
   membership_ = service_.when_member([this] {

@@ -14,12 +14,14 @@
 
 #include "api/kafka/coordinator.hpp"
 #include "base/step_name.hpp"
+#include "service/group_members.hpp"
 #include "service/service.hpp"
 #include "state/readers.hpp"
 
 namespace bellwether::kafka {
 
-class CoordinatorRuntime : public std::enable_shared_from_this<CoordinatorRuntime> {
+class CoordinatorRuntime : public service::GroupMembers,
+                           public std::enable_shared_from_this<CoordinatorRuntime> {
  public:
   // The coordinator is null if this node is not the coordinator. A task must not keep either argument.
   using Task = std::function<void(Coordinator*, const state::Readers&)>;
@@ -36,6 +38,8 @@ class CoordinatorRuntime : public std::enable_shared_from_this<CoordinatorRuntim
   void run(Task task);
   // Runs the task in a later turn. This is for requests that do their work in small steps.
   void post(Task task);
+
+  Decode members_of(const state::Reader& group) const override;
 
  private:
   using Clock = std::chrono::steady_clock;

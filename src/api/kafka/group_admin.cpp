@@ -12,6 +12,7 @@
 #include "api/kafka/authorized_operations.hpp"
 #include "api/kafka/group_apis.hpp"
 #include "api/kafka/shared_messages.hpp"
+#include "service/audit.hpp"
 #include "service/log_service.hpp"
 #include "service/store_service.hpp"
 
@@ -312,8 +313,11 @@ void delete_next(const RuntimePtr& runtime, const std::shared_ptr<DeleteGroupsJo
   if (const Code code = check_group_access(context, group_id, coordinator, group_store); code != Code::none)
     return finish(code);
   if (coordinator->find_with_members(group_store, group_id) != nullptr) return finish(Code::non_empty_group);
-  context.service().store()->run(command::RemoveReader{group_id}, context.grant(),
-                                 [finish](const auto& outcome) { finish(code_of_deletion(outcome)); });
+  const command::RemoveReader removal{group_id};
+  context.service().store()->run(removal, context.grant(), [finish, job, removal](const auto& outcome) {
+    job->context->audit(service::audit_of(service::describe(removal), outcome));
+    finish(code_of_deletion(outcome));
+  });
 }
 
 void delete_groups(const RuntimePtr& runtime, const ContextPtr& context, const DeleteGroupsRequest& request) {

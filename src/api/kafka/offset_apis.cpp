@@ -13,6 +13,7 @@
 #include "api/kafka/negative_offsets.hpp"
 #include "api/kafka/offset_messages.hpp"
 #include "protocol/limits.hpp"
+#include "service/audit.hpp"
 #include "service/log_service.hpp"
 #include "service/store_service.hpp"
 
@@ -83,6 +84,11 @@ using OnRemoved = std::function<void(const tl::expected<Outcome, ErrorAnswer>&)>
 void remove_offsets(const ContextPtr& context, command::RemovePlaces removal, bool needs_metadata,
                     OnRemoved done) {
   service::StoreService& store = *context->service().store();
+  done = [context, what = service::describe(removal, context->service().logs()->logs()),
+          done = std::move(done)](const auto& outcome) {
+    context->audit(service::audit_of(what, outcome));
+    done(outcome);
+  };
   if (!needs_metadata) return store.run(removal, context->grant(), std::move(done));
   const command::SetAgreement keep_group{.reader = removal.reader, .terms = {0, removal.terms.epoch}};
   store.run(keep_group, service::own_work,
@@ -145,6 +151,16 @@ Offset oldest_offset_in(const RequestContext& context, PartId partition) {
   return logs == nullptr ? 0 : logs->span(partition, context.grant()).value_or(service::PartSpan()).first;
 }
 
+// An admin tool resets offsets by the same request with which a consumer that assigns its own partitions commits
+// all day. So only a rewind is logged, and a connection's first commit for a group.
+std::string describe_reset(const RequestContext& context, const command::SetPlaces& commit,
+                           const state::Reader* stored) {
+  const bool is_first = context.client().group_set_from_outside != commit.reader;
+  if (commit.terms.generation || (!is_first && !service::rewinds(commit, stored))) return {};
+  context.client().group_set_from_outside = commit.reader;
+  return service::describe(commit, stored, context.service().logs()->logs());
+}
+
 // Kafka lets a commit move backward. It returns -1 for "no committed offset", so a plain -1 is a deletion.
 void store_commit(const ContextPtr& context, const OffsetCommitRequest& request,
                   const command::ReaderTerms& terms, const state::Reader* stored) {
@@ -179,9 +195,12 @@ void store_commit(const ContextPtr& context, const OffsetCommitRequest& request,
                    });
   };
   if (commit.places.empty()) return finish(Code::none);
-  context->service().store()->run(
-      commit, context->grant(),
-      [finish = std::move(finish)](const auto& outcome) mutable { finish(code_of_commit(outcome)); });
+  context->service().store()->run(commit, context->grant(),
+                                  [context, what = describe_reset(*context, commit, stored),
+                                   finish = std::move(finish)](const auto& outcome) mutable {
+                                    context->audit(service::audit_of(what, outcome));
+                                    finish(code_of_commit(outcome));
+                                  });
 }
 
 void commit_offsets(const RuntimePtr& runtime, const ContextPtr& context, OffsetCommitRequest decoded) {

@@ -1,5 +1,7 @@
 #include "api/kafka/request_context.hpp"
 
+#include "service/audit.hpp"
+
 namespace bellwether::kafka {
 
 RequestContext::RequestContext(service::Service& service, asio::any_io_executor executor,
@@ -75,6 +77,14 @@ std::shared_ptr<void> RequestContext::pause_requests() {
 
 void RequestContext::warn(const std::string& what) {
   if (const auto connection = connection_.lock()) connection->warn(header_.client_id, what);
+}
+
+void RequestContext::audit(const std::string& what) const {
+  if (!what.empty()) service_.audit(service::audit_line(grant().get(), client_->host, "Kafka", what));
+}
+
+void RequestContext::note_missing_token() {
+  if (const auto connection = connection_.lock()) connection->note_missing_token(header_.client_id);
 }
 
 void RequestContext::interrupt() {

@@ -49,6 +49,8 @@ struct Client {
   std::weak_ptr<Produce> last_produce;
   // The first Fetch request creates this state.
   std::shared_ptr<Consumer> consumer;
+  // The client has last committed offsets for this group without being a member.
+  std::string group_set_from_outside;
 };
 
 // A request reaches its connection through this interface. RequestContext documents the functions.
@@ -63,6 +65,7 @@ class Connection {
   virtual void close_after_responses() = 0;
   virtual void authenticate(transport::Standing standing) = 0;
   virtual std::shared_ptr<void> pause_requests() = 0;
+  virtual void note_missing_token(std::string_view /*client_id*/) {}
   virtual void warn(std::string_view client_id, const std::string& what) = 0;
 };
 
@@ -144,6 +147,10 @@ class RequestContext : public std::enable_shared_from_this<RequestContext> {
   [[nodiscard]] std::shared_ptr<void> pause_requests();
   // Logs what the client cannot be told or would not display. `what` follows the client's name in the line.
   void warn(const std::string& what);
+  // Logs that this client has done `what` (service/audit.hpp), unless the text is empty.
+  void audit(const std::string& what) const;
+  // Lists the client among those that `status` shows as refused.
+  void note_missing_token();
   // Gives the connection the grant of `standing`. The connection closes when the grant expires or is revoked.
   void authenticate(transport::Standing standing);
 

@@ -82,6 +82,7 @@ void authenticate_plain(const KeyringPtr& keyring, const ContextPtr& context, co
                         Framing framing) {
   auto standing = check_plain(*keyring, auth_bytes.text());
   if (!standing) {
+    context->note_missing_token();
     return fail_authentication(
         context, framing, Code::sasl_authentication_failed,
         standing.error().what + "; the password is a token, which bellwetherctl token makes");
@@ -108,6 +109,7 @@ void handshake(const KeyringPtr& keyring, const ContextPtr& context, std::string
     return context->disconnect();
   }
   if (mechanism != plain_mechanism) {
+    context->note_missing_token();
     context->respond(SaslHandshakeResponse{Code::unsupported_sasl_mechanism, {plain_mechanism}});
     return context->disconnect();
   }

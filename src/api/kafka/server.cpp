@@ -31,6 +31,7 @@ Server::Server(service::Service& service, const asio::any_io_executor& executor,
   add_group_apis(apis, runtime_);
   add_offset_apis(apis, runtime_);
   add_group_admin_apis(apis, runtime_);
+  service.offer_group_members(runtime_);
   runtime_->start();
 }
 

@@ -284,10 +284,12 @@ void Session::start_request(const Bytes& frame) {
                                         ", which a node does not answer (docs/kafka.md has the list)");
   }
   const Api& api = entry->api;
-  if (!api.allows_unauthenticated && !client_->standing.is_known())
+  if (!api.allows_unauthenticated && !client_->standing.is_known()) {
+    note_missing_token(header.client_id);
     return refuse(header.client_id, "asks for " + std::string(api.name) +
                                         " without a login: give it security.protocol=SASL_SSL, "
                                         "sasl.mechanism=PLAIN and a token as its password");
+  }
   if (api_key != produce_key && frame.size() > limits::request_bytes_max)
     return refuse(header.client_id, "sends " + std::to_string(frame.size()) + " bytes for " +
                                         std::string(api.name) + ", which is more than a node takes");

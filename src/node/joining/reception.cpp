@@ -85,6 +85,10 @@ ErrorAnswer Reception::refusal_of(const Packet& packet) const {
   return refusal(ErrorCode::not_a_member, "that node has not joined a cluster itself yet");
 }
 
+void Reception::on_locked_out(const std::string& client) {
+  log::warn("refused " + client + "; bellwetherctl status counts further attempts");
+}
+
 void Reception::on_missing_name(const std::string& name) {
   log::warn("a client asks for the host " + name +
             ", which this node's certificate does not name, so that it may refuse the certificate; if this "

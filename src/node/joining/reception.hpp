@@ -35,6 +35,7 @@ class Reception : public transport::PacketHandler {
   void on_packet(const ConnectionPtr& connection, std::uint64_t slot, Packet&& packet) override;
   void on_batch_end() override;
   void on_closed(const ConnectionPtr& connection) override;
+  void on_locked_out(const std::string& client) override;
   void on_missing_name(const std::string& name) override;
   void on_refused(ErrorCode reason) override { metrics_.on_refused(Metrics::Protocol::packets, reason); }
 

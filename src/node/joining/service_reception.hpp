@@ -47,6 +47,7 @@ class ServiceReception : public service::Service {
   }
   void on_kafka_connection(bool has_begun) override { metrics_.on_kafka_connection(has_begun); }
   void warn(const std::string& text) override { log::warn(text); }
+  void audit(const std::string& line) override { log::info(line); }
   void learn_revoked(OnAnswered done) override;
   void move_leader(NodeId member, OnAnswered done) override;
   service::WorkService& workers() override {

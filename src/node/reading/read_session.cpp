@@ -128,6 +128,10 @@ std::optional<ErrorAnswer> ReadSession::refuse_log(const state::NamedLog* log) c
                        " partitions, and each has offsets of its own",
                    "name the partition that the offset is of, or give an offset for each partition");
   }
+  if (!request_.before.empty() && request_.before.size() != (request_.part ? 1 : parts)) {
+    return refusal(ErrorCode::bad_packet, "before has the wrong number of offsets",
+                   "send one offset for each partition that is read");
+  }
   if (request_.offsets.size() > (request_.part ? 1 : parts)) {
     return refusal(ErrorCode::bad_packet, "there are more offsets than partitions to read",
                    "send one offset for each partition that is read");
@@ -141,7 +145,10 @@ void ReadSession::add_cursors(const state::NamedLog& log) {
   for (std::size_t number = request_.part.value_or(0) + cursors_.size(); number < end; ++number) {
     const service::PartSpan span =
         service_.logs()->span(log.parts[number], grant_).value_or(service::PartSpan{});
-    cursors_.push_back({log.parts[number], static_cast<std::uint32_t>(number), span.first, span.next});
+    Offset upto = span.next;
+    if (cursors_.size() < request_.before.size())
+      upto = std::min(upto, std::max(span.first, request_.before[cursors_.size()]));
+    cursors_.push_back({log.parts[number], static_cast<std::uint32_t>(number), span.first, upto});
   }
 }
 
@@ -340,7 +347,7 @@ void ReadSession::take(StoredGroup group) {
   }
   if (phase_ == Phase::sending) return groups_.add(std::move(group), cursor.number, first);
   sent_bytes_ += group.bytes.size();
-  const std::uint64_t count = group.next() - first;
+  const std::uint64_t count = std::min(group.next(), cursor.end) - first;
   const std::uint64_t passed = phase_ == Phase::counting ? count : std::min(count, counted_);
   counted_ = phase_ == Phase::counting ? counted_ + passed : counted_ - passed;
   cursor.next = first + passed;

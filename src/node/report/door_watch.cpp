@@ -69,7 +69,8 @@ std::vector<service::Service::TokenInUse> DoorWatch::tokens() const {
   for (const auto& principal : principals()) {
     if (principal.secret)
       tokens.push_back({principal.name, access::to_string(*principal.secret),
-                        principal.ends_ms ? day_of(*principal.ends_ms) : "", principal.rights});
+                        principal.ends_ms ? day_of(*principal.ends_ms) : "", principal.rights,
+                        keyring_->is_revoked(*principal.secret, principal.name)});
   }
   return tokens;
 }

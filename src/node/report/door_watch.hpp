@@ -33,6 +33,7 @@ class DoorWatch {
   std::vector<std::string> in_words() const;  // for the status
   std::vector<std::string> secrets() const;   // their marks, the newest first; empty at an open node
   std::vector<service::Service::TokenInUse> tokens() const;
+  std::vector<std::string> refused() const { return principals_.refused(Clock::now()); }
   void tell_metrics(metrics::Exposition& exposition) const;
 
  private:

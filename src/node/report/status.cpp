@@ -95,6 +95,7 @@ StatusAnswer status_of(const StatusSource& source, Offset first_offset) {
   if (source.door == nullptr) return answer;
   std::ranges::move(source.door->in_words(), std::back_inserter(answer.changes));
   answer.secrets = source.door->secrets();
+  answer.refused = source.door->refused();
   return answer;
 }
 

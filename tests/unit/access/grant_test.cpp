@@ -42,6 +42,18 @@ TEST(Grant, HasEachRightThatItNamesAndNoOther) {
   EXPECT_FALSE(grant.has(Right::operate));
 }
 
+TEST(Grant, OfOneTopicCoversNoOtherName) {
+  for (const Right right : {Right::read, Right::append, Right::manage}) {
+    const std::string front = "team " + std::string(to_string(right));
+    const Grant grant = grant_of(front + "-topic=orders");
+    EXPECT_TRUE(grant.may_use_log(right, "orders"));
+    for (const char* other : {"orders-payroll", "order", ""}) EXPECT_FALSE(grant.may_use_log(right, other));
+    EXPECT_TRUE(grant_of(front + "=orders").may_use_log(right, "orders-payroll"));
+    for (const char* wrong : {"-topic", "-topic=", "-topic=orders*", "=*"})
+      EXPECT_FALSE(Grant::read(front + wrong));
+  }
+}
+
 TEST(Grant, OfAPrefixIsForItsKeysAlone) {
   const Grant grant = grant_of("billing get=shared/ put=billing/ put=a%20b%2A");
   EXPECT_TRUE(grant.may_get("shared/limit"));

@@ -21,6 +21,18 @@ TEST(RecentLoginsTest, KnowsWhoIsThereAndForAWhileWhoWas) {
   EXPECT_TRUE(book.all(begin + minutes(561)).empty());
 }
 
+TEST(RecentLoginsTest, KeepsTheLatestRefusedClientsAndReportsFewAsNew) {
+  RecentLogins book;
+  const RecentLogins::Clock::time_point begin{};
+  for (std::size_t at = 0; at < 100; ++at)
+    EXPECT_EQ(book.refuse(std::to_string(at), begin), at < RecentLogins::refused_max);
+  EXPECT_FALSE(book.refuse("late", begin + minutes(30)));
+  EXPECT_FALSE(book.refuse("late", begin + minutes(60)));
+  EXPECT_EQ(book.refused(begin + minutes(60)).size(), RecentLogins::refused_max);
+  EXPECT_EQ(book.refused(begin + minutes(61)), std::vector<std::string>{"late: 2 times, last 60 s ago"});
+  EXPECT_TRUE(book.refuse("next", begin + minutes(61)));
+}
+
 TEST(RecentLoginsTest, HasRoomForNewOnesWhenOldOnesAreLongGone) {
   RecentLogins book;
   const RecentLogins::Clock::time_point begin{};

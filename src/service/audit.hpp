@@ -1,0 +1,32 @@
+// service/audit.hpp: the log lines that say who has changed a topic or a consumer group (docs/security.md). The
+// member that the client talks to writes them, because only that member knows the client's address.
+// Threads: no state.
+#pragma once
+
+#include <string>
+#include <string_view>
+#include <tl/expected.hpp>
+
+#include "access/grant.hpp"
+#include "protocol/outcome.hpp"
+#include "protocol/packets.hpp"
+#include "state/logs.hpp"
+#include "state/readers.hpp"
+
+namespace bellwether::service {
+
+// The grant is null for a client without a token.
+std::string audit_line(const access::Grant* grant, std::string_view address, std::string_view protocol,
+                       std::string_view what);
+
+// These two return what the client has done or may have done, or an empty text if there is nothing to log.
+std::string audit_of(const ChangeLogRequest& change, const Packet& response);
+std::string audit_of(std::string what, const tl::expected<Outcome, ErrorAnswer>& outcome);
+
+// `before` is null for a new group.
+bool rewinds(const command::SetPlaces& commit, const state::Reader* before);
+std::string describe(const command::SetPlaces& commit, const state::Reader* before, const state::Logs& logs);
+std::string describe(const command::RemovePlaces& removal, const state::Logs& logs);
+std::string describe(const command::RemoveReader& removal);
+
+}  // namespace bellwether::service
