@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "backup/entry_file.hpp"
+#include "storage/archive/manifest.hpp"
 #include "storage/checkpoint_file.hpp"
 #include "storage/file_handle.hpp"
 
@@ -106,14 +107,35 @@ Result<state::State> state_of(const replication::SnapshotPtr& base) {
   return replication::decoded_state_of(*base);
 }
 
-Result<state::State> check(Reader& reader, const Progress& progress) {
+Offset first_kept(const state::Part& part, const storage::Cut& cut) {
+  return std::max(part.first, storage::offset_in(cut.dropped, part.id));
+}
+
+std::uint64_t count_kept(const state::Logs& logs, const state::NamedLog& topic, const storage::Cut& cut) {
+  std::uint64_t count = 0;
+  for (const PartId id : topic.parts) {
+    const state::Part& part = *logs.find(id);
+    count += part.gaps.count(first_kept(part, cut), part.next);
+  }
+  return count;
+}
+
+Result<state::State> check(Reader& reader, const Progress& progress, storage::Cut* cut) {
   const Contents& contents = reader.contents();
   if (const auto usable = usable_stretches(contents); !usable) return tl::unexpected(usable.error());
   const Index base = stretches_of(contents).back().base;
   auto state = reader.snapshot(base).and_then(state_of);
   if (!state) return state;
   Reader::Visitor visitor;
-  visitor.on_snapshot = [](const replication::SnapshotPtr&) { return Result<void>(); };
+  visitor.on_chunk = [cut](const storage::ArchiveChunk& chunk) {
+    if (cut != nullptr) cut->raise_to(chunk.cut);
+    return Result<void>();
+  };
+  visitor.on_snapshot = [&](const replication::SnapshotPtr& snapshot) {
+    if (cut != nullptr && snapshot->index == contents.base)
+      cut->raise_to(storage::manifest_after(snapshot).cut);
+    return Result<void>();
+  };
   visitor.on_entry = [&](Index index, const EntryPtr& entry) {
     if (index > base) state->apply(index, *entry);
     return Result<void>();

@@ -52,8 +52,14 @@ class Reader {
 // Returns the size of the entries, archive files and snapshots.
 std::uint64_t stored_bytes(const std::filesystem::path& path, const Contents& contents);
 
-// The state behind the last entry of a backup that is whole.
-Result<state::State> check(Reader& reader, const Progress& progress);
+// Verifies the backup, and returns the state after its last entry. Sets `*cut` to what the nodes' retention had
+// deleted before the backup began.
+Result<state::State> check(Reader& reader, const Progress& progress, storage::Cut* cut = nullptr);
+
+// Returns the first offset of the partition that a backup with this cut holds.
+Offset first_kept(const state::Part& part, const storage::Cut& cut);
+// Returns the number of the topic's messages from there on. Those that compaction has removed count, too.
+std::uint64_t count_kept(const state::Logs& logs, const state::NamedLog& topic, const storage::Cut& cut);
 
 // The state that a base stands for.
 Result<state::State> state_of(const replication::SnapshotPtr& base);

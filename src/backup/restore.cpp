@@ -167,6 +167,13 @@ Result<LaterRevocations> replay(Reader& from, const RestorePoint& point, const L
                                 Restoration& restoration, Restored& restored, const Progress& progress) {
   LaterRevocations revocations;
   bool is_over = false;
+  bool is_limit_reached = false;
+  // The end is noted after every entry, because the topic may be deleted later.
+  Offset part_end = 0;
+  const auto note_part_end = [&] {
+    if (const state::Part* part = restoration.state().logs().find(point.part)) part_end = part->next;
+  };
+  note_part_end();
   Reader::Visitor visitor;
   visitor.on_snapshot = [&](const replication::SnapshotPtr& snapshot) -> Result<void> {
     if (snapshot->index <= point.stretch.base) return {};
@@ -179,16 +186,18 @@ Result<LaterRevocations> replay(Reader& from, const RestorePoint& point, const L
     if (index <= point.stretch.base) return {};
     const EntryPtr kept =
         is_over ? nullptr : within(limit, point.part, index, entry, restoration.state().next_offset());
+    if (!is_over && kept != entry) is_limit_reached = index <= limit.last_entry.value_or(index);
     is_over = is_over || kept != entry;
     if (is_over) revocations.collect(*entry);
     if (!kept) return {};
     restored.last_time_ms = kept->time_ms;
-    return restoration.add(kept);
+    return restoration.add(kept).map(note_part_end);
   };
   auto read = from.read(from.contents().last, visitor, progress);
   if (!read) return tl::unexpected(std::move(read.error()));
   if (restoration.state().applied() == 0)
     return failure(std::errc::invalid_argument, "nothing was stored as early as that");
+  if (!is_limit_reached && limit.offset > part_end) restored.end_before_limit = part_end;
   return revocations;
 }
 
@@ -256,8 +265,8 @@ Result<Restored> restore(Reader& from, const fs::path& data_directory, const Log
   if (auto ended = end_restore(*directory, *identity); !ended)
     return tl::unexpected(std::move(ended.error()));
   restored.cluster = identity->cluster;
-  restored.first_offset =
-      std::max(storage::offset_in(cut->dropped, messages_part), restoration.state().logs().messages().first);
+  restored.cut = *cut;
+  restored.first_offset = first_kept(restoration.state().logs().messages(), *cut);
   restored.next_offset = restoration.state().next_offset();
   restored.named_logs = restoration.state().logs().all().size() - 1;
   restored.later_revocations = revocations->count();

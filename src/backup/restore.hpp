@@ -10,6 +10,7 @@
 
 #include <cstddef>
 #include <filesystem>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -30,6 +31,9 @@ struct Restored {
   // These topics have messages that expire as soon as the node runs.
   std::vector<std::string> expired_topics;
   std::vector<std::string> removed_retentions;
+  storage::Cut cut;
+  // If the limit's offset lies beyond the end of its partition, this is that end.
+  std::optional<Offset> end_before_limit;
 };
 
 enum class TopicRetention { keep, remove };

@@ -126,8 +126,9 @@ class WindowSearch {
 }  // namespace
 
 Result<RestorePoint> find_restore_point(Reader& from, const LogLimit& limit) {
-  const auto usable = usable_stretches(from.contents());
+  auto usable = usable_stretches(from.contents());
   if (!usable) return tl::unexpected(usable.error());
+  while (limit.last_entry && usable->back().base > *limit.last_entry) usable->pop_back();
   const bool needs_no_search = usable->back().base == 0 && limit.log.empty() && limit.part == 0;
   if (needs_no_search || (!limit.offset && !limit.time_ms)) return RestorePoint{usable->back()};
   WindowSearch search(limit);

@@ -22,6 +22,8 @@ struct LogLimit {
   // The offset counts in this part of this log. No name means `messages`.
   std::string log = {};
   std::uint32_t part = 0;
+  // The log ends with this entry at the latest. The entry must be restorable (RT20).
+  std::optional<Index> last_entry = {};
 };
 
 // Returns what of this entry stays: all of it, its first groups, or nothing (null). The limit's offset counts in `part`, and `next` is the

@@ -296,10 +296,10 @@ AppendRequest Appender::request_for(const PendingGroup& group) const {
   request.lock = options_.lock;
   if (!group.traceparent.empty()) request.trace = read_traceparent(group.traceparent);
   request.to.log = options_.log;
-  request.to.part = options_.part;
-  request.is_record_batch = key.has_value();
+  request.to.part = group.part ? group.part : options_.part;
+  request.is_record_batch = group.is_record_batch || key.has_value();
   request.messages = key ? keyed_group(group.messages, *key) : group.messages;
-  if (key && !options_.part) request.to.hash = records::hash_of_key(*key);
+  if (key && !request.to.part) request.to.hash = records::hash_of_key(*key);
   return request;
 }
 

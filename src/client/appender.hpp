@@ -169,6 +169,7 @@ class Appender : public std::enable_shared_from_this<Appender> {
   std::uint64_t appended() const { return outbox_.appended(); }
   std::uint64_t unacknowledged() const { return outbox_.unacknowledged(); }
   const Outbox& outbox() const { return outbox_; }
+  const Members& members() const { return members_; }
 
  private:
   // Why a connection to a leader has ended, and what follows from it.

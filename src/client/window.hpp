@@ -28,6 +28,10 @@ struct PendingGroup {
   bool fate_unknown = false;                    // it was sent and no answer said whether it is stored
   // The caller's W3C `traceparent`, which goes along with the group (docs/monitoring.md). An empty or malformed one is left out.
   std::string traceparent = {};
+  // The group goes to this partition instead of the appender's.
+  std::optional<std::uint32_t> part = {};
+  // `messages` is a finished record batch, which takes no key.
+  bool is_record_batch = false;
 };
 
 class Window {

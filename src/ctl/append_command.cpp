@@ -22,6 +22,14 @@ namespace {
 // If no member can be reached, that error says more than a timeout, and so gets a head start.
 constexpr std::chrono::milliseconds head_start{50};
 
+// Only a file can be examined without consuming it.
+bool begins_like_exported_messages(int input) {
+  std::string head(512, '\0');
+  if (::pread(input, head.data(), head.size(), 0) <= 0 || !head.starts_with('{')) return false;
+  const auto offset = head.find(R"("offset":)");
+  return offset != std::string::npos && head.find(R"(,"time":")", offset) != std::string::npos;
+}
+
 class Append {
  public:
   Append(const Options& options, int input)
@@ -59,6 +67,10 @@ class Append {
       appender_->append(*options_.message);
       appender_->finish();
     } else {
+      if (begins_like_exported_messages(input_))
+        warn(
+            "each JSON line becomes the value of a message; to copy messages with their keys and headers, "
+            "use import --topic");
       lines_.emplace(io_, input_, std::nullopt, *appender_);
       lines_->start();
     }

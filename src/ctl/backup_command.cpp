@@ -198,6 +198,16 @@ class Run {
   ProgressLine line_{"fetching what is new"};
 };
 
+// Counting the messages takes a read of the whole backup, which must not slow down an incremental run much.
+Result<std::string> list_topics_if_small(const std::string& path, const backup::Contents& contents) {
+  constexpr std::uint64_t listed_bytes_max = 512 * limits::mib;
+  if (contents.version == 1) return "";
+  if (backup::stored_bytes(path, contents) > listed_bytes_max)
+    return "bellwetherctl check lists its topics\n";
+  return backup::Reader::open(path).and_then(
+      [&](backup::Reader reader) { return check_and_list_topics(reader, path); });
+}
+
 }  // namespace
 
 int run_backup(const Options& options) {
@@ -213,8 +223,10 @@ int run_backup(const Options& options) {
   if (!done) return not_done(done.error().what);
   const backup::Contents& contents = writer->contents();
   if (options.json) return print(backup_json(options.backup, contents, fetched));
-  return print(show_backup(options.backup, contents, wall_clock_ms()) + size_in_words(fetched) +
-               " were new\n");
+  const auto topics = list_topics_if_small(options.backup, contents);
+  if (!topics) warn(topics.error().what);
+  return print(show_backup(options.backup, contents, wall_clock_ms()) + topics.value_or("") +
+               size_in_words(fetched) + " were new\n");
 }
 
 }  // namespace bellwether::ctl

@@ -4,7 +4,9 @@
 #include <nlohmann/json.hpp>
 
 #include "backup/reader.hpp"
+#include "ctl/commands.hpp"
 #include "ctl/progress_line.hpp"
+#include "ctl/table.hpp"
 
 namespace bellwether::ctl {
 
@@ -16,9 +18,9 @@ std::string messages_in_words(Offset first, Offset next) {
 
 std::string show_backup(const std::string& path, const backup::Contents& contents, std::uint64_t now_ms) {
   std::string text =
-      path + " holds " + messages_in_words(contents.first_offset, contents.next_offset) +
-      (contents.version > 1 ? " in the log `messages`" : "") + " of cluster " + contents.cluster +
-      ", with its " + (contents.version > 1 ? "other topics, groups, " : "") +
+      path + " holds " +
+      (contents.version > 1 ? "the topics" : messages_in_words(contents.first_offset, contents.next_offset)) +
+      " of cluster " + contents.cluster + ", with its " + (contents.version > 1 ? "groups, " : "") +
       "keys, locks, services and producers: " + size_in_words(backup::stored_bytes(path, contents)) + "\n";
   if (contents.complete_to_ms == 0)
     return text + "its first run has not come to its end: run bellwetherctl backup again\n";
@@ -37,6 +39,31 @@ std::string backup_json(const std::string& path, const backup::Contents& content
                                          {"fetched_bytes", fetched_bytes},
                                          {"complete_to_ms", contents.complete_to_ms}};
   return object.dump() + "\n";
+}
+
+Result<std::string> check_and_list_topics(backup::Reader& reader, const std::string& path) {
+  ProgressLine line("checking " + path);
+  storage::Cut cut;
+  const auto state = backup::check(
+      reader, [&line](double share) { line.show(share); }, &cut);
+  if (!state) return tl::unexpected(state.error());
+  // The first version has only `messages`, which show_backup() describes.
+  if (reader.contents().version == 1) return "";
+  std::vector<TableRow> rows = {{"topic", "partitions", "messages"}};
+  for (const auto& [name, topic] : state->logs().all()) {
+    rows.push_back({name, std::to_string(topic.parts.size()),
+                    (topic.policy.compacts ? "up to " : "") +
+                        std::to_string(backup::count_kept(state->logs(), topic, cut))});
+  }
+  return as_table(rows);
+}
+
+void warn_of_unreached_limit(const backup::LogLimit& limit, const backup::Restored& restored) {
+  if (!restored.end_before_limit) return;
+  warn("--to-offset " + std::to_string(*limit.offset) + " leaves nothing out: in this backup, partition " +
+       std::to_string(limit.part) + " of " +
+       (limit.log.empty() ? std::string(messages_log_name) : limit.log) + " ends at offset " +
+       std::to_string(*restored.end_before_limit));
 }
 
 }  // namespace bellwether::ctl

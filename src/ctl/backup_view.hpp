@@ -6,6 +6,7 @@
 #include <string>
 
 #include "backup/contents.hpp"
+#include "backup/restore.hpp"
 
 namespace bellwether::ctl {
 
@@ -13,6 +14,11 @@ namespace bellwether::ctl {
 std::string show_backup(const std::string& path, const backup::Contents& contents, std::uint64_t now_ms);
 std::string backup_json(const std::string& path, const backup::Contents& contents,
                         std::uint64_t fetched_bytes);
+
+// Verifies the backup, and returns a table of its topics.
+Result<std::string> check_and_list_topics(backup::Reader& reader, const std::string& path);
+
+void warn_of_unreached_limit(const backup::LogLimit& limit, const backup::Restored& restored);
 
 // "messages 0 to 41", or "no message"
 std::string messages_in_words(Offset first, Offset next);

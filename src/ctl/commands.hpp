@@ -24,6 +24,10 @@ int run_logs(const Options& options);
 int run_log(const Options& options);
 int run_readers(const Options& options);
 int run_reader(const Options& options);
+int run_group_reset(const Options& options);
+int run_topic_export(const Options& options);
+int run_topic_import(const Options& options);
+int run_topic_restore(const Options& options);
 int run_get(const Options& options);
 int run_put(const Options& options);
 int run_delete(const Options& options);
@@ -52,6 +56,7 @@ int run_proxy(const Options& options);
 
 int print(const std::string& text);    // returns 0, or 1 if stdout cannot be written
 int not_done(const std::string& why);  // says why on stderr, and is 1
+void warn(const std::string& text);
 // Prints a line with these words, or the JSON that says that the command has succeeded.
 int print_done(const Options& options, const std::string& words);
 // Escapes the text for a terminal, so that nothing in it moves the cursor. A program gets it byte for byte.

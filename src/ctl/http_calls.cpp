@@ -62,4 +62,25 @@ client::HttpTerms terms_about_logs() {
   }};
 }
 
+std::string path_in(const Vocabulary& words, std::string path) {
+  const char* collection = path.starts_with("/v1/logs") ? words.topics : words.groups;
+  return path.replace(0, path.find('/', std::string_view("/v1/").size()), std::string("/v1/") + collection);
+}
+
+Result<TopicFacts> ask_about_topic(const Options& options, const std::string& name,
+                                   const std::string& settings) {
+  const client::HttpCall call{settings.empty() ? "GET" : "PUT", "/v1/logs/" + name, settings};
+  const auto response =
+      ask_http(options.members, options.timeout, call, terms_about_logs(), Retry::writes_too);
+  const auto json = response.and_then(json_about_logs);
+  if (!json) {
+    const bool is_missing =
+        response && response->status == 404 && json.error().code == std::errc::operation_not_permitted;
+    return failure(is_missing ? no_such_topic : std::errc::io_error, json.error().what);
+  }
+  const auto topic = nlohmann::json::parse(*json);
+  return TopicFacts{LogId{topic.at("id").get<std::uint64_t>()}, topic.at("parts"), topic.at("messages"),
+                    topic.at("next"), *json};
+}
+
 }  // namespace bellwether::ctl

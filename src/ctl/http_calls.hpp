@@ -39,4 +39,20 @@ Result<std::string> json_about_logs(const client::MemberResponse& response);
 // Returns terms that pass over a member of an older release, and a server that is no member.
 client::HttpTerms terms_about_logs();
 
+// Takes a path with the older names, and returns the one whose responses use these words.
+std::string path_in(const Vocabulary& words, std::string path);
+
+struct TopicFacts {
+  LogId id = no_log_id;
+  std::uint32_t partitions = 0;
+  std::uint64_t messages = 0;
+  // This is the sum of the end offsets.
+  std::uint64_t next = 0;
+  std::string json;
+};
+constexpr std::errc no_such_topic = std::errc::no_such_file_or_directory;
+// With `settings`, the topic is created or changed first.
+Result<TopicFacts> ask_about_topic(const Options& options, const std::string& name,
+                                   const std::string& settings = {});
+
 }  // namespace bellwether::ctl

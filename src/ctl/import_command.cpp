@@ -1,4 +1,4 @@
-// bellwetherctl import: stores the keys of a text that `export` has printed (docs/store.md).
+// bellwetherctl import: stores the keys of a text that `export`, Consul or etcd has printed (docs/store.md).
 #include <unistd.h>
 
 #include <algorithm>
@@ -182,9 +182,7 @@ class Import {
   }
 
   int stopped(Batch batch, const std::string& why) const {
-    const std::string first = std::to_string(batch.front().line);
-    const std::string last = std::to_string(batch.back().line);
-    const std::string where = first == last ? "line " + first : "lines " + first + " to " + last;
+    const std::string where = batch.front().place + (batch.size() == 1 ? "" : " to " + batch.back().place);
     return not_done("stopped at " + where + ": " + why + ". " + counted(stored_) +
                     (stored_ == 1 ? " is" : " are") + " stored; the same command may be run again");
   }
@@ -226,13 +224,15 @@ class Import {
 }  // namespace
 
 int run_import(const Options& options) {
+  if (options.log.is_named) return run_topic_import(options);
   const auto text = read_input(options.file);
   if (!text) return not_done(text.error().what);
-  const auto lines = read_key_lines(*text);
-  if (!lines)
-    return not_done((options.file.empty() ? "" : options.file + ", ") + lines.error().what +
+  const auto file = read_key_file(*text, options.key_format);
+  if (!file)
+    return not_done((options.file.empty() ? "" : options.file + ", ") + file.error().what +
                     ". Nothing was stored");
-  return Import(options).run(*lines);
+  for (const std::string& warning : file->warnings) warn(warning);
+  return Import(options).run(file->keys);
 }
 
 }  // namespace bellwether::ctl

@@ -1,9 +1,9 @@
-// ctl/key_lines.hpp: keys as lines of JSON, as `export` prints them and as a person has edited them since.
-// Errors:  name the line and what is wrong in it.
+// ctl/key_lines.hpp: reads the keys that `export`, `consul kv export` or `etcdctl get -w json` has printed, also after
+// a person or jq has edited them.
+// Errors:  name the line or entry and what is wrong in it.
 // Threads: no state.
 #pragma once
 
-#include <cstddef>
 #include <cstdint>
 #include <string>
 #include <string_view>
@@ -17,10 +17,16 @@ struct KeyLine {
   std::string key;
   std::string value;
   std::uint64_t flags = 0;
-  std::size_t line = 0;  // counted from 1
+  // This is "line 3", or "entry 3" within a JSON list.
+  std::string place = {};
 };
 
-// Takes a text with the line ends of any system, with a byte order mark, and with empty lines.
-Result<std::vector<KeyLine>> read_key_lines(std::string_view text);
+struct KeyFile {
+  std::vector<KeyLine> keys;
+  std::vector<std::string> warnings;
+};
+
+// `format` is bellwether, consul or etcd. If it is empty, the format is recognized, and an ambiguous text is refused.
+Result<KeyFile> read_key_file(std::string_view text, std::string_view format);
 
 }  // namespace bellwether::ctl

@@ -28,20 +28,15 @@ Result<Json> ask_for_json(const Options& options, const client::HttpCall& call) 
 }
 
 std::string cell(const Json& object, const char* name) {
+  if (!object.contains(name) || object.at(name).is_null()) return "-";
   const Json& value = object.at(name);
-  if (value.is_null()) return "-";
   return value.is_string() ? printable(value.get<std::string>()) : value.dump();
 }
 
 // Prints the answer as it is for programs, or else the words that `show` makes of it.
 template <typename Show>
 int print_answer(const Options& options, client::HttpCall call, Show show) {
-  if (options.json) {
-    const char* collection =
-        call.target.starts_with("/v1/logs") ? options.words().topics : options.words().groups;
-    call.target.replace(0, call.target.find('/', std::string_view("/v1/").size()),
-                        std::string("/v1/") + collection);
-  }
+  if (options.json) call.target = path_in(options.words(), call.target);
   const auto answer = ask_for_json(options, call);
   if (!answer) return not_done(answer.error().what);
   return print(options.json ? answer->dump(-1, ' ', true) + "\n" : show(*answer, options));
@@ -198,12 +193,12 @@ std::string show_log(const Json& log, const Options& options) {
 
 // ---- readers
 
-std::string losses_of(const Json& reader) {
+std::string losses_of(const Json& reader, const Vocabulary& fields = older_words) {
   std::string text;
-  for (const Json& log : reader.at("logs")) {
+  for (const Json& log : reader.at(fields.topics)) {
     if (log.contains("lost"))
       text += cell(reader, "name") + " has lost " + cell(log, "lost") + " of the messages of " +
-              cell(log, "log") + ", which were deleted unread\n";
+              cell(log, fields.topic) + ", which were deleted unread\n";
   }
   return text;
 }
@@ -221,42 +216,40 @@ std::string show_readers(const Json& answer, const Options& options) {
   return rows.size() == 1 ? std::string("there are no ") + words.groups + "\n" : as_table(rows) + losses;
 }
 
+std::string consumers_table(const Json& group) {
+  std::vector<TableRow> rows = {{"client", "host", "times out", "owns"}};
+  for (const Json& consumer : group.value("consumers", Json::array())) {
+    std::string owned;
+    for (const Json& topic : consumer.at("assigned"))
+      owned += (owned.empty() ? "" : ", ") + cell(topic, "topic") + " " + cell(topic, "partitions");
+    // Only the leader knows when a consumer sent its last heartbeat.
+    const std::string expiry = number_at(consumer, "expires_in_ms")
+                                   ? "in " + duration_cell(consumer, "expires_in_ms")
+                                   : "within " + duration_cell(consumer, "session_timeout_ms");
+    rows.push_back(
+        {cell(consumer, "client_id"), cell(consumer, "host"), expiry, owned.empty() ? "-" : owned});
+  }
+  return rows.size() == 1 ? "" : "\n" + as_table(rows);
+}
+
 std::string show_reader(const Json& reader, const Options& options) {
   const Vocabulary& words = options.words();
   std::vector<TableRow> rows = {{words.topic, words.partition, words.offset, "end", words.lag}};
-  for (const Json& log : reader.at("logs")) {
-    for (const Json& place : log.at("places"))
-      rows.push_back({cell(log, "log"), cell(place, "part"), cell(place, "next"), cell(place, "end"),
-                      cell(place, "behind")});
+  if (!options.has_older_name) rows.back().insert(rows.back().end(), {"last commit", "client", "host"});
+  const Vocabulary& fields = reader.contains(older_words.topics) ? older_words : standard_words;
+  for (const Json& log : reader.at(fields.topics)) {
+    for (const Json& place : log.at(fields.offsets)) {
+      rows.push_back({cell(log, fields.topic), cell(place, fields.partition), cell(place, fields.offset),
+                      cell(place, "end"), cell(place, fields.lag)});
+      if (options.has_older_name) continue;
+      const Json owner = place.value("owner", Json());
+      rows.back().insert(rows.back().end(),
+                         {cell(place, "committed"), cell(owner, "client_id"), cell(owner, "host")});
+    }
   }
   return as_table({{words.group, "members", words.lag},
-                   {cell(reader, "name"), cell(reader, "members"), cell(reader, "behind")}}) +
-         "\n" + as_table(rows) + losses_of(reader);
-}
-
-std::string show_move(const Json& answer, const Options& options) {
-  std::string text;
-  for (const Json& place : answer.at("places")) {
-    text += cell(answer, "reader") +
-            (options.has_older_name ? " goes on with offset " : " resumes at offset ") + cell(place, "next") +
-            " in " + options.words().partition + " " + cell(place, "part") + " of " + cell(answer, "log") +
-            "\n";
-  }
-  return text;
-}
-
-std::string body_of_move(const LogOptions& log) {
-  using Kind = NewPlace::Kind;
-  Json body = {{"back", true}};
-  if (log.part) body["part"] = *log.part;
-  if (log.to->kind == Kind::time) {
-    body["since"] = rfc3339(log.to->value);
-  } else if (log.to->kind == Kind::offset) {
-    body["next"] = log.to->value;
-  } else {
-    body["next"] = log.to->kind == Kind::start ? "start" : "end";
-  }
-  return body.dump();
+                   {cell(reader, "name"), cell(reader, "members"), cell(reader, fields.lag)}}) +
+         "\n" + as_table(rows) + losses_of(reader, fields) + consumers_table(reader);
 }
 
 }  // namespace
@@ -299,18 +292,14 @@ int run_reader(const Options& options) {
           return "its offsets in " + std::to_string(found.at("logs").size()) + " of the topics";
         });
   }
-  if (!log.to) return print_answer(options, {.target = path}, show_reader);
-  if (log.to->kind == NewPlace::Kind::offset && !log.part) {
-    // The cluster would refuse that, too, but in the words of its JSON.
-    const auto found = ask_for_json(options, {.target = "/v1/logs/" + log_name_in(options)});
-    if (found && found->at("parts") != 1) {
-      return not_done(
-          "the topic " + log_name_in(options) + " has " + cell(*found, "parts") +
-          " partitions, and each has offsets of its own: --partition N names the one that is meant");
-    }
+  if (log.to || log.shift) return run_group_reset(options);
+  if (!options.has_older_name && !options.json) {
+    // Only the newer path tells the consumers.
+    const auto group = ask_for_json(options, {.target = path_in(standard_words, path)});
+    if (group) return print(show_reader(*group, options));
+    if (group.error().code != std::errc::not_supported) return not_done(group.error().what);
   }
-  const client::HttpCall move{"PUT", path + "/" + log_name_in(options), body_of_move(log)};
-  return print_answer(options, move, show_move);
+  return print_answer(options, {.target = path}, show_reader);
 }
 
 }  // namespace bellwether::ctl

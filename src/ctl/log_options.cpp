@@ -61,6 +61,10 @@ void add_policy_flags(settings::Command& command, LogOptions& log) {
 settings::Reader into_new_place(std::optional<NewPlace>& to) {
   return {[&to](std::string_view text) -> Result<void> {
     using Kind = NewPlace::Kind;
+    if (text.starts_with('+') || text.starts_with('-'))
+      return failure(
+          std::errc::invalid_argument,
+          "a position has no sign; to move by a number of messages, use --shift " + std::string(text));
     if (text == "earliest" || text == "start") {
       to = NewPlace{Kind::start};
     } else if (text == "latest" || text == "end") {
@@ -77,6 +81,17 @@ settings::Reader into_new_place(std::optional<NewPlace>& to) {
   }};
 }
 
+settings::Reader into_shift(std::optional<std::int64_t>& to) {
+  return {[&to](std::string_view text) -> Result<void> {
+    const bool is_back = text.starts_with('-');
+    const auto count = settings::read_whole_number(text.substr(is_back ? 1 : 0));
+    if (!count || *count > INT64_MAX)
+      return failure(std::errc::invalid_argument, "write a whole number, such as +1 or -100");
+    to = static_cast<std::int64_t>(*count) * (is_back ? -1 : 1);
+    return {};
+  }};
+}
+
 }  // namespace
 
 settings::Flag log_flag(Options& options, std::string help) {
@@ -84,7 +99,10 @@ settings::Flag log_flag(Options& options, std::string help) {
           .value = "NAME",
           .usual = std::string(messages_log_name),
           .help = std::move(help),
-          .reader = settings::into_log(options.log.name),
+          .reader = {[&options](std::string_view text) {
+            options.log.is_named = true;
+            return settings::into_log(options.log.name).take(text);
+          }},
           .older_name = "--log"};
 }
 
@@ -150,19 +168,33 @@ settings::Command define_reader(Options& options) {
            "reset the group to an offset, earliest, latest, or a time such as 2h (ago) or 2026-12-18T10:00Z",
        .reader = into_new_place(options.log.to),
        .needs = "--topic"});
+  reader.flags.push_back({.names = "--shift",
+                          .value = "N",
+                          .help = "move the offsets by N: +1 skips a message, and -100 reads a hundred again",
+                          .reader = into_shift(options.log.shift),
+                          .excludes = {"--to"},
+                          .needs = "--topic"});
   reader.flags.push_back(log_flag(options, "the topic whose offsets are reset"));
   reader.flags.back().usual.clear();
-  reader.flags.back().needs = "--to";
   reader.flags.push_back(part_flag(options, "reset only this partition"));
-  reader.flags.back().needs = "--to";
+  reader.flags.back().needs = "--topic";
+  reader.flags.push_back({.names = "--dry-run",
+                          .help = "print the old and new offsets, but change nothing",
+                          .reader = settings::into_switch(options.log.dry_run),
+                          .needs = "--topic"});
+  reader.flags.push_back({.names = "--create",
+                          .help = "create the group if it does not exist",
+                          .reader = settings::into_switch(options.log.creates),
+                          .needs = "--to"});
   reader.flags.push_back({.names = "--remove",
                           .help = "remove the group and all its committed offsets",
                           .reader = settings::into_switch(options.log.removes),
-                          .excludes = {"--to"}});
+                          .excludes = {"--to", "--shift"}});
   reader.flags.push_back(yes_flag(options, "do not ask"));
   reader.footer =
       "Stop a group's Kafka consumers before you reset or remove it.\n"
-      "  bellwetherctl group billing --topic orders --to earliest";
+      "  bellwetherctl group billing --topic orders --to earliest\n"
+      "  bellwetherctl group billing --topic orders --partition 1 --shift +1 --dry-run";
   return reader;
 }
 

@@ -1,6 +1,7 @@
 #include "ctl/member_status.hpp"
 
 #include <asio/io_context.hpp>
+#include <random>
 #include <system_error>
 #include <variant>
 
@@ -29,6 +30,16 @@ Result<StatusAnswer> status_of_any(const Options& options) {
     if (status) break;
   }
   return status;
+}
+
+Result<Packet> ask_the_leader(const Options& options, Packet request) {
+  asio::io_context io(1);
+  client::Members members(options.members);
+  client::LeaderFinder finder(members, std::random_device{}(), nullptr);
+  client::Patience patience;
+  patience.finish_by = std::chrono::steady_clock::now() + options.timeout;
+  patience.ends_when_refused = true;
+  return complete(io, client::ask_leader(finder, std::move(request), patience));
 }
 
 }  // namespace bellwether::ctl

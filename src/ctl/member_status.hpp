@@ -19,4 +19,7 @@ Result<StatusAnswer> status_of(const std::string& address, std::chrono::millisec
 // Returns the status of the first named member that responds.
 Result<StatusAnswer> status_of_any(const Options& options);
 
+// Finds the leader and retries until the timeout, so the request must be safe to repeat.
+Result<Packet> ask_the_leader(const Options& options, Packet request);
+
 }  // namespace bellwether::ctl

@@ -200,19 +200,34 @@ settings::Command define_list(Command command, const std::string& what, Options&
 }
 
 settings::Command define_export(Options& options) {
-  auto exported = talking(Command::export_keys, "print keys and values as JSON lines, for import", options);
+  auto exported =
+      talking(Command::export_keys, "print keys, or a --topic, as JSON lines for import", options);
   exported.flags.push_back(optional_key(options, "PREFIX", "export only the keys with this prefix"));
+  exported.flags.push_back(log_flag(options, "export this topic's settings and messages instead of keys"));
+  exported.flags.back().usual.clear();
+  exported.flags.back().excludes = {"PREFIX"};
   return exported;
 }
 
 settings::Command define_import(Options& options) {
-  auto imported = talking(Command::import_keys, "store the keys that export has printed", options);
+  auto imported =
+      talking(Command::import_keys, "store exported keys, also from Consul or etcd, or a --topic", options);
   imported.flags.push_back({.names = "FILE",
                             .help = "the lines of export; without it, or with -, the standard input",
                             .reader = {[&options](std::string_view text) -> Result<void> {
                               if (text == "-") return {};
                               return settings::into_path(options.file).take(text);
                             }}});
+  imported.flags.push_back(
+      log_flag(options, "append the messages of export --topic or tail --json to this topic"));
+  imported.flags.back().usual.clear();
+  imported.flags.push_back(
+      {.names = "--format",
+       .value = "FORMAT",
+       .help = "the keys come from export, consul kv export or etcdctl get -w json (default: recognized)",
+       .reader = settings::into_choice(options.key_format, {"bellwether", "consul", "etcd"}),
+       .excludes = {"--topic"}});
+  imported.flags.push_back(yes_flag(options, "append although the topic already has messages"));
   return imported;
 }
 
@@ -352,40 +367,54 @@ settings::Command define_restore(Options& options) {
   const auto add_time = [&options](std::string_view text) -> Result<void> {
     return read_since_now(text).map([&](const ReadFrom& place) { options.log_limit.time_ms = place.value; });
   };
-  return {.name = name_of(Command::restore),
-          .what = "create a new one-node cluster from a backup",
-          .flags = {backup_path(options, "the folder of the backup"),
-                    {.names = "--data-dir",
-                     .value = "DIR",
-                     .help = "a new directory, for the --data-dir of the new member",
-                     .reader = into_local_folder(options.directory),
-                     .is_required = true},
-                    {.names = "--to-offset",
-                     .value = "N",
-                     .help = "restore up to, but not including, offset N",
-                     .reader = settings::into_whole_number(options.log_limit.offset)},
-                    {.names = "--topic",
-                     .value = "NAME",
-                     .help = "the topic that --to-offset refers to (default: messages); other topics end at "
-                             "the same moment",
-                     .reader = settings::into_text(options.log_limit.log),
-                     .is_never_empty = true,
-                     .needs = "--to-offset",
-                     .older_name = "--log"},
-                    {.names = "--partition",
-                     .value = "N",
-                     .help = "the partition that --to-offset refers to (default: 0)",
-                     .reader = settings::into_whole_number(options.log_limit.part),
-                     .needs = "--to-offset",
-                     .older_name = "--part"},
-                    {.names = "--to-time",
-                     .value = "TIME",
-                     .help = "restore up to, but not including, this time, such as 10m (ago) or "
-                             "2026-12-18T10:00Z; local time if it has no zone",
-                     .reader = {add_time}},
-                    {.names = "--no-retention",
-                     .help = "remove the retention of all topics, so that no restored message expires",
-                     .reader = settings::into_switch(options.no_retention)}}};
+  auto restore =
+      talking(Command::restore, "create a new cluster from a backup, or bring one --topic back", options);
+  restore.footer =
+      "  bellwetherctl restore /backup/bw --data-dir restored    a new cluster of one node\n"
+      "  bellwetherctl restore /backup/bw --topic orders         into the running cluster, with its groups' "
+      "offsets";
+  restore.flags.insert(
+      restore.flags.begin(),
+      {backup_path(options, "the folder of the backup"),
+       {.names = "--data-dir",
+        .value = "DIR",
+        .help = "a new directory, for the --data-dir of the new member",
+        .reader = into_local_folder(options.directory),
+        .is_never_empty = true,
+        // This also ignores the environment's credentials, whose files may be lost with the cluster.
+        .excludes = {"--as", "--json", "--clusterip", "--token", "--secret"}},
+       {.names = "--to-offset",
+        .value = "N",
+        .help = "restore up to, but not including, offset N",
+        .reader = settings::into_whole_number(options.log_limit.offset)},
+       {.names = "--topic",
+        .value = "NAME",
+        .help = "the topic to restore into the running cluster; with --data-dir, the one "
+                "that --to-offset refers to (default: messages)",
+        .reader = settings::into_text(options.log_limit.log),
+        .is_never_empty = true,
+        .older_name = "--log"},
+       {.names = "--as",
+        .value = "NAME",
+        .help = "restore the topic under this name",
+        .reader = settings::into_text(options.restore_as),
+        .is_never_empty = true,
+        .needs = "--topic"},
+       {.names = "--partition",
+        .value = "N",
+        .help = "the partition that --to-offset refers to (default: 0)",
+        .reader = settings::into_whole_number(options.log_limit.part),
+        .needs = "--to-offset",
+        .older_name = "--part"},
+       {.names = "--to-time",
+        .value = "TIME",
+        .help = "restore up to, but not including, this time, such as 10m (ago) or "
+                "2026-12-18T10:00Z; local time if it has no zone",
+        .reader = {add_time}},
+       {.names = "--no-retention",
+        .help = "remove the retention of all topics, so that no restored message expires",
+        .reader = settings::into_switch(options.no_retention)}});
+  return restore;
 }
 
 settings::Command formerly(std::string older_name, settings::Command command) {
@@ -406,50 +435,53 @@ std::vector<settings::HelpSection> help_sections() {
 
 settings::Command define(Options& options) {
   return {.name = "bellwetherctl",
-          .what = "The command-line client and administration tool for a Bellwether cluster.",
-          .commands =
-              {talking(Command::status, "show the cluster as the contacted member sees it", options),
-               talking(Command::members, "list the members", options),
-               talking(Command::leader, "show the leader", options),
-               define_watch(options),
-               define_tail(options),
-               define_append(options),
-               formerly("logs", talking(Command::logs,
-                                        "list topics with their sizes and the lag of their groups", options)),
-               formerly("log", define_log(options)),
-               formerly("readers", talking(Command::readers, "list consumer groups and their lag", options)),
-               formerly("reader", define_reader(options)),
-               define_get(options),
-               define_put(options),
-               define_delete(options),
-               define_list(Command::keys, "list the keys", options),
-               define_export(options),
-               define_import(options),
-               define_services(options),
-               define_register(options),
-               define_deregister(options),
-               define_lock(options),
-               define_list(Command::locks, "list locks and their holders", options),
-               define_list(Command::jobs, "list the commands that lock has run, with their results", options),
-               define_remove(options),
-               define_move_leader(options),
-               talking(Command::snapshot, "make a member write a checkpoint, which speeds up its next start",
-                       options),
-               {.name = name_of(Command::bench),
-                .what = "run the load generator, bellwether-bench",
-                .passes_arguments_on = true},
-               define_inspect(options),
-               define_recover(options),
-               define_backup(options),
-               define_check(options),
-               define_restore(options),
-               define_secret(options),
-               define_token(options),
-               define_certificate(options),
-               define_authority(options),
-               define_tokens(options),
-               define_revoke(options),
-               define_proxy(options)},
+          .what =
+              "The command-line tool for a Bellwether cluster: its Kafka topics, etcd and Consul keys, and "
+              "members.",
+          .commands = {talking(Command::status, "show the cluster as the contacted member sees it", options),
+                       talking(Command::members, "list the members", options),
+                       talking(Command::leader, "show the leader", options),
+                       define_watch(options),
+                       define_tail(options),
+                       define_append(options),
+                       formerly("logs", talking(Command::logs,
+                                                "list topics with their partitions, sizes and lag", options)),
+                       formerly("log", define_log(options)),
+                       formerly("readers",
+                                talking(Command::readers, "list consumer groups and their lag", options)),
+                       formerly("reader", define_reader(options)),
+                       define_get(options),
+                       define_put(options),
+                       define_delete(options),
+                       define_list(Command::keys, "list the keys", options),
+                       define_export(options),
+                       define_import(options),
+                       define_services(options),
+                       define_register(options),
+                       define_deregister(options),
+                       define_lock(options),
+                       define_list(Command::locks, "list locks and their holders", options),
+                       define_list(Command::jobs, "list the commands that lock has run, with their results",
+                                   options),
+                       define_remove(options),
+                       define_move_leader(options),
+                       talking(Command::snapshot,
+                               "make a member write a checkpoint, which speeds up its next start", options),
+                       {.name = name_of(Command::bench),
+                        .what = "run the load generator, bellwether-bench",
+                        .passes_arguments_on = true},
+                       define_inspect(options),
+                       define_recover(options),
+                       define_backup(options),
+                       define_check(options),
+                       define_restore(options),
+                       define_secret(options),
+                       define_token(options),
+                       define_certificate(options),
+                       define_authority(options),
+                       define_tokens(options),
+                       define_revoke(options),
+                       define_proxy(options)},
           .footer =
               "bellwetherctl COMMAND --help shows a command's flags. Exit status: 0 success, 1 failure, 2 "
               "usage error.\n"
@@ -463,6 +495,20 @@ bool talks_to_cluster(Command command) {
   constexpr std::array others = {Command::bench, Command::inspect,     Command::recover,  Command::secret,
                                  Command::token, Command::certificate, Command::authority};
   return std::ranges::find(others, command) == others.end();
+}
+
+// Returns what is wrong with a combination of flags that the flags' own rules cannot express, or an empty text.
+std::string mistake_among_flags(const Options& options) {
+  if (options.command == Command::reader && options.log.is_named && !options.log.to && !options.log.shift)
+    return "--topic needs --to or --shift";
+  if (options.command != Command::restore) return mistake_in(options.service);
+  const bool has_topic = !options.log_limit.log.empty();
+  if (options.directory.empty())
+    return has_topic
+               ? ""
+               : "--data-dir has to be given for a new cluster, or --topic to restore into a running one";
+  if (!has_topic || options.log_limit.offset) return "";
+  return "--data-dir restores all topics; leave it out to restore one --topic into a running cluster";
 }
 
 // Of `lock KEY -- COMMAND` and `watch KEY -- COMMAND`, where the -- stands. For all else it is argc.
@@ -500,7 +546,7 @@ ParsedOptions parse_options(int argc, char** argv) {
     std::fputs("bellwetherctl: a command has to be given: bellwetherctl lock KEY -- COMMAND\n", stderr);
     parsed.exit_status = 2;
   }
-  if (const std::string mistake = mistake_in(options.service); !mistake.empty()) {
+  if (const std::string mistake = mistake_among_flags(options); !mistake.empty()) {
     std::fprintf(stderr, "bellwetherctl: %s\n", mistake.c_str());
     parsed.exit_status = 2;
   }

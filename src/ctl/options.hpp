@@ -98,7 +98,12 @@ struct LogOptions {
   std::optional<std::chrono::milliseconds> compact_after;
   std::optional<std::chrono::milliseconds> compact_within;
   std::optional<NewPlace> to;
+  std::optional<std::int64_t> shift;
+  bool dry_run = false;
+  bool creates = false;
   bool removes = false;
+  // `name` cannot tell this, because it is empty for `messages`.
+  bool is_named = false;
 
   // Returns false for a tail that older releases serve, too, and whose lines name no part.
   bool is_by_name() const { return !name.empty() || part || !reader.empty(); }
@@ -154,6 +159,8 @@ struct Options {
 
   std::string backup;          // backup, check, restore
   backup::LogLimit log_limit;  // restore
+  std::optional<std::string> restore_as;
+  std::string key_format;  // import
 
   std::string secret_file;  // secret
   bool adds_next = false;

@@ -42,6 +42,15 @@ void ProgressLine::show(double share, const std::string& more) {
                more.c_str());
 }
 
+void ProgressLine::show_messages(std::uint64_t done, std::uint64_t expected) {
+  if (is_seen_ && expected > 0)
+    show(static_cast<double>(done) / static_cast<double>(expected), count_of_messages(done));
+}
+
+std::string count_of_messages(std::uint64_t count) {
+  return std::to_string(count) + (count == 1 ? " message" : " messages");
+}
+
 std::string size_in_words(std::uint64_t bytes) {
   constexpr std::array<const char*, 5> units = {"bytes", "KiB", "MiB", "GiB", "TiB"};
   if (bytes < 1024) return std::to_string(bytes) + " bytes";

@@ -17,6 +17,7 @@ class ProgressLine {
 
   // `share`: 0 to 1. `more`: what else is worth a word, such as "1.2 GiB".
   void show(double share, const std::string& more = {});
+  void show_messages(std::uint64_t done, std::uint64_t expected);
 
  private:
   const std::string what_;
@@ -24,8 +25,9 @@ class ProgressLine {
   std::chrono::steady_clock::time_point next_;
 };
 
-std::string size_in_words(std::uint64_t bytes);   // 1.2 GiB
-std::string duration_in_words(std::uint64_t ms);  // 0.4 s, 12 s, 3 min, 5 h, 2 days
-std::string utc_time_in_words(std::uint64_t ms);  // 2026-12-18 10:00:00 UTC
+std::string count_of_messages(std::uint64_t count);  // 1 message
+std::string size_in_words(std::uint64_t bytes);      // 1.2 GiB
+std::string duration_in_words(std::uint64_t ms);     // 0.4 s, 12 s, 3 min, 5 h, 2 days
+std::string utc_time_in_words(std::uint64_t ms);     // 2026-12-18 10:00:00 UTC
 
 }  // namespace bellwether::ctl

@@ -54,17 +54,15 @@ std::string what_was_restored(const Options& options, const backup::Contents& co
 int run_check(const Options& options) {
   auto reader = backup::Reader::open(options.backup);
   if (!reader) return not_done(reader.error().what);
-  const auto state = [&] {
-    ProgressLine line("checking " + options.backup);
-    return backup::check(*reader, [&line](double share) { line.show(share); });
-  }();
-  if (!state) return not_done(state.error().what);
+  const auto topics = check_and_list_topics(*reader, options.backup);
+  if (!topics) return not_done(topics.error().what);
   if (options.json) return print(backup_json(options.backup, reader->contents(), 0));
-  return print(show_backup(options.backup, reader->contents(), wall_clock_ms()) +
+  return print(show_backup(options.backup, reader->contents(), wall_clock_ms()) + *topics +
                "every byte of it is as it was written\n");
 }
 
 int run_restore(const Options& options) {
+  if (options.directory.empty()) return run_topic_restore(options);
   auto reader = backup::Reader::open(options.backup);
   if (!reader) return not_done(reader.error().what);
   std::error_code error;
@@ -83,6 +81,7 @@ int run_restore(const Options& options) {
     return not_done("the backup is restored, but what was written in " + options.directory +
                     " is root's: give it to the node's user by chown -R");
   }
+  warn_of_unreached_limit(options.log_limit, *restored);
   return print(what_was_restored(options, reader->contents(), *restored));
 }
 

@@ -46,6 +46,7 @@ int run_keys(const Options& options) {
 
 // Prints keys as lines that a person can read, compare and edit (docs/store.md).
 int run_export(const Options& options) {
+  if (options.log.is_named) return run_topic_export(options);
   const auto answer = ask_store(options, {.target = path_of_key(options.key) + "?recurse&lines"}, {404});
   if (!answer) return not_done(answer.error().what);
   if (answer->status == 404) return not_done("there is no key that begins with " + options.key);

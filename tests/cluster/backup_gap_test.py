@@ -62,6 +62,11 @@ class BackupAcrossAGap(BackupTest):
             restored.stop()
             self.assertIn(".packed", self.ctl("inspect", restored.data, "--verify"))
             self.assertEqual("before\nwithin\nafter\n", self.ctl("inspect", restored.data, "--dump", "0", "3"))
+            for topic in ("audit", "users", "metrics", "messages"):
+                copy = f"{topic}-{folder.name}"
+                self.ctl("restore", folder, "--topic", topic, "--as", copy, "--no-retention",
+                         "--clusterip", node.address)
+                self.assertEqual(values(node, topic), values(node, copy))
         self.assertEqual(["before"], values(self.restore("--to-offset", "1"), "audit"))
 
     def test_a_first_run_can_restore_all_that_the_flags_have_left(self) -> None:
@@ -73,3 +78,7 @@ class BackupAcrossAGap(BackupTest):
         until(lambda: oldest_segment(node) > 1, "the first segment is gone")
         self.back_up()
         self.assertEqual("79", values(self.restore("--to-offset", "80"), "messages")[-1])
+        self.ctl("restore", self.folder, "--topic", "messages", "--as", "copy", "--clusterip", node.address)
+        copied = values(node, "copy")
+        self.assertEqual([str(count) for count in range(int(copied[0]), 100)], copied)
+        self.assertRegex(self.ctl("check", self.folder), rf" messages +1 +{len(copied)}\n")

@@ -74,6 +74,41 @@ class KeysAsText(SharedClusterTest):
         self.assertEqual(b"", self.export())
         self.assertIn(b"there is no key that begins with nosuch/", self.cluster.ctl("export", "nosuch/").stderr)
 
+    def test_the_export_of_consul_is_decoded(self):
+        """Through `jq -c '.[]'`, the value 5 was once stored as NQ==."""
+        entries = [{"key": "a/", "flags": 0, "value": ""}, {"key": "a/b", "flags": 7, "value": "NQ=="},
+                   {"key": "a/c", "flags": 0, "value": "/wD+"}]
+        whole = json.dumps(entries, indent="\t")
+        for text in (whole, "\ufeff" + whole.replace("\n", "\r\n"), "\n".join(map(json.dumps, entries))):
+            call(self.leader, "DELETE", "/v1/kv/?recurse")
+            self.assertEqual("3 keys are stored\n", self.read_in(text.encode()))
+            self.assertEqual(b'{"key":"a/","value":""}\n{"key":"a/b","value":"5","flags":7}\n'
+                             b'{"key":"a/c","base64":"/wD+"}\n', self.export())
+        self.assertIn('entry 2: "value" is no base64', self.read_in(whole.replace("NQ==", "6").encode(), 1))
+        self.assertIn("line 10: it is no JSON", self.read_in(whole.replace("7,", "7").encode(), 1))
+
+    def test_the_json_of_etcdctl_is_decoded_without_leased_keys(self):
+        revisions = {"create_revision": 2, "mod_revision": 2, "version": 1}
+        entries = [{"key": "L2EvYg==", **revisions, "value": "NQ=="}, {"key": "L2Uv", **revisions},
+                   {"key": "bG9jaw==", **revisions, "value": "NQ==", "lease": 7587848943239472389}]
+        whole = json.dumps({"header": {"revision": 2}, "kvs": entries, "count": 3})
+        for text in (whole, "\n".join(json.dumps(entry, indent=2) for entry in entries)):
+            call(self.leader, "DELETE", "/v1/kv/?recurse")
+            self.assertIn(b"left out: 1", self.cluster.ctl("import", stdin=text.encode()).stderr)
+            self.assertEqual(b'{"key":"/a/b","value":"5"}\n{"key":"/e/","value":""}\n', self.export())
+        self.assertEqual("0 keys are stored\n", self.read_in(b'{"header":{"revision":2}}'))
+        self.assertIn("--keys-only", self.read_in(json.dumps(entries[1]).encode(), 1))
+
+    def test_a_value_that_may_be_text_or_base64_needs_a_format(self):
+        line = b'{"key":"a","flags":0,"value":"dHdv"}'
+        self.assertIn("--format", self.read_in(line, 1))
+        for name, value in (("consul", b"two"), ("bellwether", b"dHdv")):
+            self.cluster.ctl("import", "--format", name, stdin=line)
+            self.assertEqual(value, self.cluster.ctl("get", "a").stdout)
+        own = b'{"key":"a","value":"NQ==","flags":7}\n'
+        self.read_in(own)
+        self.assertEqual(own, self.export())
+
     def test_a_key_that_is_locked_is_left_to_its_holder(self):
         session = json.loads(call(self.leader, "PUT", "/v1/session/create", '{"TTL":"60s"}')[1])["ID"]
         self.put("leader", "web1", f"?acquire={session}")

@@ -145,7 +145,7 @@ class LogTools(WithCtl, SharedClusterTest):
         assert tail.stdout is not None
         self.assertEqual(b"x", tail.stdout.read(1))
         self.refusal(1, "reader", "twice")
-        self.ctl("reader", "twice", "--log", "race", "--to", "end")
+        self.ctl("reader", "twice", "--log", "race", "--to", "end", "--create")
         _, said = tail.communicate(timeout=60)
         self.assertEqual(1, tail.returncode)
         self.assertIn(b"is at 2 in partition 0 of race already", said)

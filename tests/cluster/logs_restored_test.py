@@ -74,7 +74,7 @@ class LogsRestored(BackupTest):
         self.assertNotIn("readers", self.back_up())
         self.fill(leader)
         self.assert_error("version", leader.ask({"type": "backup"}))
-        self.assertIn("other topics, groups", self.back_up())
+        self.assertRegex(self.back_up(), r" messages +1 +1\n +orders +2 +4\n")
         self.ctl("check", self.folder)
         restored = self.restore()
         self.goes_on(restored)

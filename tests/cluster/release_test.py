@@ -127,6 +127,18 @@ class Release(ClusterTest):
         self.assertEqual(expected["sha256_of_tail"], hashlib.sha256(self.cluster.ctl("tail").stdout).hexdigest())
         self.check_topics(node, expected)
 
+    @unittest.skipUnless(shutil.which("kcat"), "kcat is not installed")
+    def test_backup_of_c5dbd229_is_restored_topic_by_topic(self):
+        expected = self.unpack("c5dbd229")
+        [node] = self.cluster.start(1)
+        for topic in ("messages", *expected["topics"]):
+            ctl("restore", self.data / "backup", "--topic", topic, "--clusterip", node.address)
+        self.assertEqual(expected["sha256_of_tail"], hashlib.sha256(self.cluster.ctl("tail").stdout).hexdigest())
+        self.check_topics(node, expected)
+        for group, offsets in expected["groups"].items():
+            [topic] = curl(node, f"/v1/readers/{group}").json()["logs"]
+            self.assertEqual([one["next"] for one in offsets], [one["next"] for one in topic["places"]])
+
     # ---- secured clusters
 
     def test_of_0ea03a2_that_was_closed_stays_closed_and_knows_its_tokens(self):

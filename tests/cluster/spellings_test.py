@@ -28,7 +28,7 @@ class Spellings(WithCtl, SharedClusterTest):
         self.assertEqual(1, self.objects("tail", "--log", "orders")[0]["part"])
         self.assertEqual("", self.ctl("tail", "--topic", "orders", "--from", "latest"))
         for position, printed in (("latest", ""), ("earliest", "a\n")):
-            self.ctl("group", "billing", "--topic", "orders", "--to", position)
+            self.ctl("group", "billing", "--topic", "orders", "--to", position, "--create")
             self.assertEqual(printed, self.ctl("tail", "--topic", "orders", "--group", "billing"))
         self.assertEqual("group members topic lag".split(), cells(self.ctl("groups"))[0])
         for command in ("topics", "logs", "groups", "readers"):
