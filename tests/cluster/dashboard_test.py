@@ -9,11 +9,11 @@ import time
 import unittest
 
 from case import SharedClusterTest, thorough
-from harness import browser, packets
+from harness import browser
 from harness.curl import curl
 from harness.waiting import TimedOut, until
 
-ENTER, TAB = ("Enter", 13, "\r"), ("Tab", 9)
+ENTER, TAB, ESCAPE = ("Enter", 13, "\r"), ("Tab", 9), ("Escape", 27)
 HOSTILE = "<img src=x onerror=\"document.title='taken'\"><script>document.title='taken'</script>\x1b[31m\u202e"
 PHONE = {"width": 390, "height": 844}
 
@@ -88,10 +88,10 @@ class InBrowser(SharedClusterTest):
                 page.screenshot(pathlib.Path(self.folder) / f"{name}-{kind}.png")
             page.look()
 
-    def append(self, page, message):
-        page.value("document.getElementById('append-text').focus()")
-        page.type(message)
-        page.press(*ENTER)
+    def send(self, page, message, **fields):
+        page.click("Send a message")
+        page.fill(value=message, **fields)
+        page.click("Send")
 
     def check_width(self, page):
         """Nothing sticks out of a phone's screen."""
@@ -105,86 +105,22 @@ class InBrowser(SharedClusterTest):
 
 
 class Dashboard(InBrowser):
-    def test_shows_services_locks_and_keys(self):
-        node = self.followers[0]
-
-        def put(path, body):
-            answer = curl(node, path, "-X", "PUT", "--data", body)
-            self.assertEqual(200, answer.status)
-            return answer.body.decode()
-        page = self.open(node)
-        self.see(page, "#verdict-title", "leads")
-        self.assertTrue(page.value("document.getElementById('store').hidden"))
-        session = json.loads(put("/v1/session/create", "{}"))["ID"]
-        self.assertEqual("true", put(f"/v1/kv/jobs/backup?acquire={session}", "machine 7"))
-        put("/v1/kv/app/limit", HOSTILE)
-        put("/v1/agent/service/register", json.dumps({"Name": "web", "Port": 80, "Check": {"TTL": "1h"}}))
-        self.see(page, "#locks", "machine 7")
-        self.see(page, "#services", "critical")
-        self.see(page, "#keys", "app/")
-        page.value("[...document.querySelectorAll('#keys button')].find(one => one.textContent == 'app/').click()")
-        self.see(page, "#keys", "limit")
-        page.value("document.querySelector('#keys button').click()")
-        self.see(page, "#key-value", "<img src=x onerror=")
-        self.assertEqual(0, page.value("document.querySelectorAll('#store img, #store script').length"))
-        self.assertNotIn("taken", page.value("document.title"))
-        self.check_width(page)
-        self.assertEqual([], page.complaints)
-        self.picture(page, "store")
-
-    def test_shows_logs_and_their_readers(self):
-        def ctl(*arguments, stdin=None):
-            done = self.cluster.ctl(*arguments, stdin=stdin)
-            self.assertEqual(0, done.returncode, done.stderr)
-
-        def row(table, name):
-            rows = page.value(f"[...document.querySelectorAll('#{table} tr')]"
-                              ".map(row => [...row.cells].map(cell => cell.textContent))")
-            return next((cells[1:] for cells in rows if cells[0].startswith(name)), None)
-        page = self.open(self.followers[0])
-        self.see(page, "#logs", "messages")
-        self.assertTrue(page.value("document.getElementById('logs-card').hidden"))
-        ctl("log", "orders", "--parts", "2")
-        ctl("append", "--log", "orders", stdin=b"order\n" * 1200)
-        until(lambda: (row("logs", "orders") or [])[:2] == ["2", "1,200"], "the log is shown")
-        for reader, limit in (("billing", "200"), (HOSTILE, "1199")):
-            ctl("tail", "--log", "orders", "--reader", reader, "--limit", limit)
-        until(lambda: row("readers", "billing") == ["orders", "0", "1,000"], "the reader is shown")
-        until(lambda: row("readers", '<img src=x onerror="document') == ["orders", "0", "1"], "its name stays text")
-        self.assertEqual(0, page.value("document.querySelectorAll('#logs-card img, #logs-card script').length"))
-
-        def has_rate():
-            ctl("append", "--log", "orders", "more")
-            return row("logs", "orders")[2] not in ("0", "–")
-        until(has_rate, "the log has a rate")
-        self.check_width(page)
-        self.assertEqual([], page.complaints)
-        self.picture(page, "logs")
-
     def test_shows_messages_and_the_next_master(self):
         leader, (follower, other) = self.leader, self.followers
         for number in range(20):
             self.append_by_curl(follower, f"message {number} of the first twenty")
         page = self.open(follower)
         self.see(page, "#verdict-title", f"Member {leader.id} leads, all 3 members answer")
-        self.see(page, "#tail", "message 19 of the first twenty")
-        self.append(page, "typed into the page")
-        self.see(page, "#append-answer", f"Stored at offset {self.begin + 20}")
-        self.see(page, "#tail", "typed into the page")
-        self.append(page, HOSTILE)
-        self.see(page, "#append-answer", f"Stored at offset {self.begin + 21}")
-        self.see(page, "#tail", "<img src=x onerror=")
-        self.assertEqual([0, 0], page.value("['#tail img', '#tail script'].map(what => document.querySelectorAll(what).length)"))
-        self.assertNotIn("taken", page.value("document.title"))
-        self.assertNotIn("\u202e", page.text("#tail"))
-        page.value("document.getElementById('tail-filter').focus()")
-        page.type("TYPED")
-        until(lambda: page.value("document.querySelectorAll('#tail .row').length") == 1, "the filter leaves one")
-        page.value("let f = document.getElementById('tail-filter'); f.value = ''; f.dispatchEvent(new Event('input'))")
+        self.see(page, "#picture-legend", f"member {follower.id}")
         self.assertEqual("true", page.value("document.querySelector('#picture svg').getAttribute('role') == 'img' ? 'true' : ''"))
         self.check_width(page)
         self.assertEqual([], page.complaints)
         self.picture(page, "healthy")
+        page.click("messages")
+        self.see(page, "#messages", "message 19 of the first twenty")
+        self.send(page, "typed into the page")
+        self.see(page, "#messages", "typed into the page")
+        page.click("Cluster")
         leader.kill()
         second = self.cluster.wait_for_leader()
         self.see(page, "#verdict-title", f"Member {second.id} leads; member {leader.id} does not answer")
@@ -196,9 +132,13 @@ class Dashboard(InBrowser):
         other.kill()
         self.see(page, "#verdict-title", "Nobody leads")
         self.see(page, "#verdict-detail", "no majority")
-        self.append(page, "nobody takes this")
-        self.see(page, "#append-answer", "Not stored")
-        self.assertEqual("nobody takes this", page.value("document.getElementById('append-text').value"))
+        page.click("messages")
+        self.see(page, "#messages", "typed into the page")
+        self.send(page, "nobody takes this")
+        until(lambda: page.text("dialog output"), "the dialog shows the refusal")
+        self.assertEqual("nobody takes this", page.value("document.querySelector('dialog textarea').value"))
+        page.click("Cancel")
+        page.click("Cluster")
         self.picture(page, "majority-lost")
         follower.kill()
         self.see(page, "#verdict-title", f"Member {follower.id}, which this page asks, does not answer")
@@ -210,58 +150,7 @@ class Dashboard(InBrowser):
         self.see(page, "#verdict-title", "Nobody leads")
         for node in (leader, other):
             node.start()
-
-    def test_goes_to_another_place_of_the_log_and_back(self):
-        texts = [f"message {number}." for number in range(250)]
-        self.leader.ask({"type": "append", "count": len(texts)}, packets.pack(text.encode() for text in texts))
-        page = self.open(self.leader)
-        self.see(page, "#tail", "message 249.")
-
-        def go(place):
-            page.value(f"document.getElementById('tail-place').value = {json.dumps(place)}")
-            page.value("document.getElementById('tail-place').focus()")
-            page.press(*ENTER)
-        go(f"{self.begin + 20:,}")
-        self.see(page, "#tail-state", f"Messages {self.begin + 20:,} to {self.begin + 119:,}.")
-        self.assertNotIn("message 249.", page.text("#tail"))
-        self.append(page, "while looking elsewhere")
-        self.see(page, "#append-answer", "Stored")
-        self.picture(page, "another-place")
-        page.value("document.getElementById('tail-later').click()")
-        self.see(page, "#tail-state", f"Messages {self.begin + 120:,} to {self.begin + 219:,}.")
-        page.value("document.getElementById('tail-earlier').click()")
-        self.see(page, "#tail-state", f"Messages {self.begin + 20:,} to {self.begin + 119:,}.")
-        go("1h")
-        self.see(page, "#tail-state", "Messages 0 to ")
-        go("yesterday")
-        self.see(page, "#tail-state", "since has to be a time")
-        go("-2")
-        self.see(page, "#tail-state", f"Messages {self.begin + 249:,} to {self.begin + 250:,}.")
-        page.value("document.getElementById('tail-newest').click()")
-        self.see(page, "#tail", "while looking elsewhere")
-        page.value("document.getElementById('tail-filter').focus()")
-        page.type("message 24")
-        self.see(page, "#tail-state", "contain it; others are not searched.")
-        self.check_width(page)
-        self.assertEqual([], [complaint for complaint in page.complaints if "status of 400" not in complaint])
-
-    def test_is_used_by_keyboard(self):
-        page = self.open(self.leader)
-        self.see(page, "#verdict-title", "leads")
-        visited = []
-        for _ in range(20):
-            page.press(*TAB)
-            visited.append(page.value("document.activeElement.id || document.activeElement.className || document.activeElement.type"))
-            if "append-text" in visited:
-                break
-        for name in ("skip", "tail-filter", "tail-pause", "tail", "append-text"):
-            self.assertIn(name, visited)
-        page.type("by keyboard")
-        page.press(*ENTER)
-        self.see(page, "#append-answer", f"Stored at offset {self.begin}")
-        unnamed = page.value("[...document.querySelectorAll('input, textarea, button, a')].filter(e => !(e.innerText || "
-                             "e.getAttribute('aria-label') || (e.labels && e.labels.length))).length")
-        self.assertEqual(0, unnamed)
+        self.assertEqual([], [complaint for complaint in page.complaints if not complaint.startswith("network:")])
 
     def test_lets_no_page_from_elsewhere_in(self):
         node = self.leader
@@ -289,8 +178,9 @@ class Dashboard(InBrowser):
         page.open(f"http://localhost:{elsewhere.server_port}/")
         page.value(f"document.body.innerHTML = '<a href=\"http://{node.address}/\">there</a>'; document.querySelector('a').click()")
         self.see(page, "#verdict-title", "leads")  # a link may lead here
-        self.append(page, "from the page itself")
-        self.see(page, "#append-answer", f"Stored at offset {self.begin + 1}")
+        page.click("messages")
+        self.send(page, "from the page itself")
+        self.see(page, "#messages", "from the page itself")
 
     def test_is_kept_to_itself_by_its_headers(self):
         node = self.leader

@@ -411,14 +411,51 @@ class DashboardOfAClosedCluster(dashboard_test.InBrowser):
 
     def log_in(self, token):
         # The form is hidden until the node has responded with 401, and a hidden field takes no keys.
-        until(lambda: self.page.value("document.getElementById('login').checkVisibility()"), "the form is shown")
+        until(lambda: self.page.value("document.getElementById('login')?.checkVisibility()"), "the form is shown")
         self.page.value("document.getElementById('login-token').focus()")
         self.page.type(token)
         self.page.press(*dashboard_test.ENTER)
 
+    def open_logged_out(self):
+        self.page.open(f"https://{self.leader.address}/dashboard/icon.svg")
+        self.page.value("sessionStorage.clear()")
+        self.page.open(f"https://{self.leader.address}/")
+        return self.page
+
+    def test_offers_in_each_view_only_what_the_token_may_do(self):
+        page = self.open_logged_out()
+        headers = {"Authorization": f"Bearer {self.access.token('anna', 'all')}"}
+        for path, body in {"topics/orders": {}, "topics/orders-pay": {}, "topics/team-a": {},
+                           "groups/billing/orders": {"offset": 0}, "groups/audit/team-a": {"offset": 0},
+                           "kv/app/own/a": 1, "kv/app/b": 2, "kv/other": 3,
+                           "agent/service/register": {"Name": "web"}}.items():
+            request = json.dumps({"method": "PUT", "headers": headers, "body": json.dumps(body)})
+            self.assertEqual(200, page.value(f"fetch('/v1/{path}', {request}).then(response => response.status)"), path)
+        self.log_in(self.access.token("team", "read-topic=orders", "append=team-", "manage=team-",
+                                      "get=app/", "put=app/own/"))
+        self.see(page, "#sections", "Topics")
+        for view, shown, absent in (
+                ("topics", ["orders", "team-a", "Create topic"], ["orders-pay"]),
+                ("topics/orders", ["no messages here"], ["Send a message"]),
+                ("topics/orders?tab=settings", ["Retention time"], ["Change", "Delete topic"]),
+                ("topics/team-a", ["Send a message", "End offset"], ["Follow"]),
+                ("topics/team-a?tab=settings", ["Change", "Delete topic"], []),
+                ("groups", ["billing", "audit"], []),
+                ("groups/billing", ["Reset offsets", "Delete group"], []),
+                ("groups/audit", ["Last commit"], ["Reset offsets", "Delete group"]),
+                ("keys", ["app/"], ["other"]),
+                ("keys/app/b", ["Revision"], ["Edit", "Delete key"]),
+                ("keys/app/own/a", ["Edit", "Delete key"], []),
+                ("services", ["web"], []),
+                ("services/web", ["Checks"], [])):
+            page.go(f"#/{view}")
+            for words in shown:
+                self.see(page, "#view", words)
+            self.assertEqual([], [words for words in absent if words in page.text("#view")], view)
+        self.assertEqual([], [complaint for complaint in page.complaints if "status of 403" in complaint])
+
     def test_asks_for_a_token_and_then_shows_what_others_show(self):
-        page = self.page
-        page.open(f"https://{self.leader.address}/")
+        page = self.open_logged_out()
         self.see(page, "#verdict-title", "requires authentication")
         self.picture(page, "closed")
         self.check_width(page)
@@ -428,15 +465,16 @@ class DashboardOfAClosedCluster(dashboard_test.InBrowser):
         self.log_in(self.access.token("anna", "all"))
         self.see(page, "#whereabouts", "member 1 (leader)")
         self.assertFalse(page.value("document.getElementById('login').checkVisibility()"))
-        self.append(page, "by somebody who is known")
-        self.see(page, "#tail", "by somebody who is known")
-        page.open(f"https://{self.leader.address}/")  # the token stays in the tab
-        self.see(page, "#whereabouts", "member 1 (leader)")
-        self.see(page, "#tail", "by somebody who is known")
-        page.value("sessionStorage.clear()")
-        page.open(f"https://{self.leader.address}/")
+        page.click("messages")
+        self.send(page, "by somebody who is known")
+        self.see(page, "#messages", "by somebody who is known")
+        page.reload()  # the token stays in the tab
+        self.see(page, "#messages", "by somebody who is known")
+        page.click("Log out")
         self.log_in(self.access.token("writer", "append"))
-        self.see(page, "#tail-state", "This token may not read messages")
+        self.see(page, ".tabs [aria-current]", "Partitions")
+        self.assertNotIn("Messages", page.text(".tabs"))
+        self.assertNotIn("Keys", page.text("#sections"))
         self.leader.kill()
         self.see(page, "#verdict-help", f"bellwether-node --myport {self.leader.port} --secret cluster.secret")
         self.leader.start()

@@ -14,6 +14,17 @@ from harness.waiting import until
 NAMES = ("chromium", "chromium-browser", "google-chrome")
 TEXT, CLOSE, PING = 1, 8, 9
 REBOUND = "rebound.example"  # a stranger's name that leads the browser to this machine
+# A dialog blocks everything beneath it. Finding and using a control are one step, so no refresh comes between them.
+USE_CONTROL = """(async () => {
+  const top = [...document.querySelectorAll("dialog[open]")].at(-1) ?? document;
+  const control = [...top.querySelectorAll("a, button, input, select, textarea")].find(control =>
+    control.checkVisibility() && !control.disabled && !control.closest("[aria-busy=true]") && %s);
+  if (!control) return false;
+  const changesView = control.hash && control.hash !== location.hash;
+  %s;
+  if (changesView) await new Promise(resolve => addEventListener("hashchange", resolve, {once: true}));
+  return true;
+})()"""
 
 
 def find():
@@ -81,6 +92,8 @@ class Page:
         self.complaints = []  # what the page's console said that is an error, exceptions included
         for domain in ("Page", "Runtime", "Log"):
             self.call(f"{domain}.enable")
+        # The page keeps the keyboard even when Tab moves past its last control.
+        self.call("Emulation.setFocusEmulationEnabled", enabled=True)
 
     def call(self, method, **parameters):
         """The browser's answer. A refusal is an OSError, so that until() asks again: a page that is just being replaced
@@ -108,6 +121,15 @@ class Page:
         self.call("Page.navigate", url=url)
         until(lambda: self.value("document.readyState") == "complete", f"{url} is loaded")
 
+    def reload(self):
+        self.value("window.isOld = true")
+        self.call("Page.reload")
+        until(lambda: self.value("!window.isOld && document.readyState === 'complete'"), "the page is loaded again")
+
+    def go(self, fragment):
+        """Changes the address after #, and returns when the page has handled that."""
+        self.value(f"history.pushState(null, '', {json.dumps(fragment)}); dispatchEvent(new Event('hashchange'))")
+
     def value(self, expression):
         """What the expression gives, promises awaited, as JSON."""
         result = self.call("Runtime.evaluate", expression=expression, returnByValue=True, awaitPromise=True)
@@ -117,6 +139,25 @@ class Page:
 
     def text(self, selector):
         return self.value(f"document.querySelector({json.dumps(selector)})?.innerText ?? ''")
+
+    def rows(self, label):
+        """Returns the texts of the cells of the table with that label."""
+        selector = json.dumps(f"[aria-label={json.dumps(label)}] tbody tr")
+        return self.value(f"[...document.querySelectorAll({selector})]"
+                          ".map(row => [...row.cells].map(cell => cell.textContent))")
+
+    def click(self, label):
+        """Waits until a user could click the button or link with that label, and clicks it."""
+        self.use(f"(control.ariaLabel ?? control.textContent) === {json.dumps(label)}", "control.click()")
+
+    def fill(self, **values):
+        """Sets the fields with these names. The last one keeps the focus."""
+        for name, value in values.items():
+            self.use(f"control.name === {json.dumps(name)}", f"control.focus(); control.value = {json.dumps(value)};"
+                     "for (const type of ['input', 'change']) control.dispatchEvent(new Event(type, {bubbles: true}))")
+
+    def use(self, condition, action):
+        until(lambda: self.value(USE_CONTROL % (condition, action)), f"there is a usable control with {condition}")
 
     def press(self, key, code, text=""):
         for kind in ("keyDown", "keyUp"):

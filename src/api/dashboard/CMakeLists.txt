@@ -1,5 +1,10 @@
 # The page's files become string literals of one source file, whenever one of them changes.
-set(page index.html style.css icon.svg main.js ask.js dom.js words.js picture.js plot.js rates.js history.js login.js logs.js place.js store.js tail.js append.js)
+set(page index.html style.css icon.svg
+  main.js router.js address.js ask.js login.js permissions.js
+  dom.js widgets.js forms.js words.js bytes.js place.js plot.js samples.js
+  picture.js rates.js history.js busiest.js
+  topics.js settings.js send.js messages.js message_pages.js message_table.js
+  groups.js reset.js keys.js services.js)
 list(TRANSFORM page PREPEND ${CMAKE_CURRENT_SOURCE_DIR}/page/ OUTPUT_VARIABLE page_paths)
 set(embedded ${CMAKE_CURRENT_BINARY_DIR}/embedded.cpp)
 add_custom_command(OUTPUT ${embedded}

@@ -14,12 +14,20 @@ export function askForToken(why) {
     byId("login-token").focus();
   }
   setText(byId("login-answer"), token === "" ? "" : `${why}`);
-  document.querySelector("footer").hidden = true;  // a link cannot send a token
+  byId("account").hidden = true;
 }
 
 export function onWelcome() {
   byId("login").hidden = true;
+  byId("account").hidden = token === "";
+  // The footer's links cannot send a token.
+  document.querySelector("footer").hidden = token !== "";
 }
+
+byId("logout").addEventListener("click", () => {
+  sessionStorage.removeItem(place);
+  location.reload();
+});
 
 byId("login").addEventListener("submit", (event) => {
   event.preventDefault();

@@ -1,15 +1,14 @@
 // The page: asks the member that served it once a second, and shows what it says. Everything here is as that member sees
 // it; when it does not answer any more the page says so, and where the others are.
-import "./append.js";
-import { ask, readMetrics } from "./ask.js";
+import { ask, get, onLeader, pause, readMetrics } from "./ask.js";
+import { showBusiest } from "./busiest.js";
 import { byId, html, memberLink, setText } from "./dom.js";
 import { drawStrip, onElections } from "./history.js";
 import { askForToken, onWelcome } from "./login.js";
-import { onLogMetrics } from "./logs.js";
+import { loadPermissions } from "./permissions.js";
 import { drawPicture, fillTable } from "./picture.js";
 import { addGap, drawRates, messagesPerSecond, onLeaderChange, onMetrics } from "./rates.js";
-import { onRevision } from "./store.js";
-import * as tail from "./tail.js";
+import { closeViews, isOpen, openViews, setVerdictTitle } from "./router.js";
 import { duration, verdict, waysToStart } from "./words.js";
 
 const everyMs = 1000;
@@ -29,22 +28,20 @@ function showVerdict({ level, title, detail, help = [] }, changes = []) {
   const helpers = byId("verdict-help");
   if (helpers.textContent !== help.map(({ words, command }) => words + command).join("")) helpers.replaceChildren(...help.map(helpLine));
   const mark = { good: "", warn: "△ ", bad: "▲ " }[level] ?? "";
-  document.title = `${mark}${title} – Bellwether`;
+  setVerdictTitle(mark, title);
 }
 
 function onStatus(status) {
-  const isBack = !isAnswering;
   isAnswering = true;
   last = status;
   answeredAt = Date.now();
   setText(byId("whereabouts"), `member ${status.id} (${status.role}) of cluster ${status.cluster.slice(0, 8)}`);
-  showVerdict(verdict(status), status.changes ?? []);
+  showVerdict(verdict(status), [...status.changes ?? [], ...status.refused ?? []]);
   fillTable(status, false);
-  tail.onStatus(status);
+  onLeader(status.leader);
   const now = status.leader?.id ?? null;
   if (leader !== undefined && now !== null && now !== leader) onLeaderChange(Date.now());
   if (now !== null) leader = now;
-  return isBack;
 }
 
 // The last that it said, but that it does not answer now.
@@ -56,7 +53,6 @@ function withoutAnswer(status) {
 function onSilence() {
   if (isAnswering) {
     isAnswering = false;
-    tail.onGone();
     addGap();
   }
   if (last !== null) fillTable(withoutAnswer(last), true);
@@ -79,7 +75,7 @@ function onRefusal(body) {
 
 function onStranger(body) {
   answeredAt = Date.now();
-  tail.onGone();
+  closeViews();
   askForToken(body?.message);
   showVerdict({ level: "warn", title: "This cluster requires authentication",
     detail: "Log in with a token. Whoever has the cluster's secret makes one:",
@@ -92,33 +88,40 @@ async function look() {
     if (status === 401) return onStranger(body);
     onWelcome();
     if (status !== 200) return onRefusal(body);
-    const isGap = onStatus(body);
-    const [metrics, elections] = await Promise.all([ask("/metrics"), ask("/v1/elections")]);
-    const values = readMetrics(metrics.body);
-    onMetrics(values, body.leader?.id === body.id, isGap);
-    onLogMetrics(values);
-    await onRevision(values.get("bellwether_store_revision"));
-    onElections(elections.body.elections);
+    onStatus(body);
+    if (isOpen()) return;
+    await loadPermissions();
+    openViews(overview);
   } catch {
     onSilence();
   }
 }
 
 function draw() {
+  if (byId("overview").hidden) return;
   drawRates(last);
   drawStrip();
   if (last !== null) drawPicture(isAnswering ? last : withoutAnswer(last), messagesPerSecond() > 0, !isAnswering);
 }
 
-// Nobody looks: nobody is asked.
-const isSeen = () => (document.hidden ? new Promise((resolve) => document.addEventListener("visibilitychange", resolve, { once: true })) : true);
+// The first page is part of index.html. Only this view needs the metrics, which are large with many topics.
+function overview() {
+  async function refresh() {
+    const [metrics, elections] = await Promise.all([get("/metrics"), get("/v1/elections")]);
+    const values = readMetrics(metrics);
+    onMetrics(values, last.leader?.id === last.id);
+    showBusiest(values);
+    onElections(elections.elections);
+    draw();
+  }
+  return { content: [], refresh };
+}
 
 async function run() {
   for (;;) {
-    await isSeen();
     await look();
     draw();
-    await new Promise((resolve) => { setTimeout(resolve, everyMs); });
+    await pause(everyMs);
   }
 }
 

@@ -16,13 +16,14 @@ function timeOf(text, now) {
   return date ? new Date(`${date[1]}T${date[2] ?? "00:00"}`) : null;
 }
 
-// "1000", "-50" and "end" are offsets, and so is "1,000", as the page writes it. Everything else is a time: "10m", "10:30",
+// "1000", "-50" and "earliest" are offsets, and so is "1,000", as the page writes it. Everything else is a time: "10m", "10:30",
 // "2026-12-18 10:30". The member says what is wrong with it.
-export function queryOf(typed, now = Date.now()) {
+// Returns {offset} or {since}.
+export function placeOf(typed) {
   const text = typed.trim();
   const number = text.replace(/(\d),(?=\d{3}\b)/g, "$1");
-  if (/^-?\d+$/.test(number) || /^end$/i.test(text)) return `from=${number.toLowerCase()}`;
-  const time = timeOf(text, now);
+  if (/^(-?\d+|earliest|latest)$/.test(number)) return { offset: number };
+  const time = timeOf(text, Date.now());
   const isTime = time !== null && !Number.isNaN(time.getTime());
-  return `since=${encodeURIComponent(isTime ? time.toISOString() : text)}`;
+  return { since: isTime ? time.toISOString() : text };
 }

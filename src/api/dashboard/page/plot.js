@@ -1,4 +1,4 @@
-// A live plot: the last two minutes, one or two lines, marks where the leader changed.
+// A live plot: by default the last two minutes, one or two lines, marks where the leader changed.
 import { svg } from "./dom.js";
 import { duration } from "./words.js";
 
@@ -24,10 +24,10 @@ function pathOf(samples, which, x, y) {
 }
 
 // samples: [{at, values: [..]}], oldest first; marks: times.
-export function drawPlot(holder, { samples, marks, format, smallest, label }) {
+export function drawPlot(holder, { samples, marks = [], format, smallest, label, spanMsMax = spanMs }) {
   const width = Math.max(holder.clientWidth, 200);
   const now = Date.now();
-  const span = Math.min(Math.max(now - (samples[0]?.at ?? now), 30_000), spanMs);  // wider while it fills
+  const span = Math.min(Math.max(now - (samples[0]?.at ?? now), 30_000), spanMsMax);  // wider while it fills
   const values = samples.flatMap((sample) => sample.values).filter((value) => typeof value === "number");
   const ceiling = niceCeiling(Math.max(smallest, ...values));
   const x = (at) => left + (width - left) * (1 - (now - at) / span);

@@ -4,6 +4,7 @@ import { drawPlot, spanMs } from "./plot.js";
 import { count, duration, unbroken } from "./words.js";
 
 const windowMs = 5_000;  // for the percentiles: a second alone may have no acknowledgement in it
+const gapMs = 15_000;
 const scrapes = [];      // {at, values}
 const rate = [], latency = [], marks = [];
 let title = "";
@@ -36,13 +37,14 @@ function forgetOld(list, now) {
   while (list.length > 0 && now - (list[0].at ?? list[0]) > spanMs + 2_000) list.shift();
 }
 
-export function onMetrics(values, isLeader, isGap) {
+export function onMetrics(values, isLeader) {
   const now = Date.now();
   const last = scrapes.at(-1);
   const name = "bellwether_appended_messages_total";
   // Another process counts from 0 again.
   const hasStartedAnew = last && values.get("process_start_time_seconds") !== last.values.get("process_start_time_seconds");
-  if (isGap || hasStartedAnew) scrapes.length = 0;
+  // There are no scrapes while another view is shown.
+  if (hasStartedAnew || (last && now - last.at > gapMs)) addGap(now);
   if (scrapes.length > 0) {
     const seconds = (now - last.at) / 1000;
     rate.push({ at: now, values: [Math.max(values.get(name) - last.values.get(name), 0) / seconds] });
@@ -51,11 +53,10 @@ export function onMetrics(values, isLeader, isGap) {
     if (of !== title) latency.length = 0;  // another quantity
     title = of;
     latency.push({ at: now, values: [percentile(of, old.values, values, 0.5), percentile(of, old.values, values, 0.99)] });
-  } else if (isGap) {
-    addGap(now);
   }
   scrapes.push({ at: now, values });
-  for (const list of [scrapes, rate, latency, marks]) forgetOld(list, now);
+  while (now - scrapes[0].at > gapMs) scrapes.shift();
+  for (const list of [rate, latency, marks]) forgetOld(list, now);
 }
 
 export function addGap(at = Date.now()) {

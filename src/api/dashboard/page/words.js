@@ -9,8 +9,19 @@ export function duration(ms) {
   if (ms < 60_000) return `${(ms / 1000).toFixed(ms < 10_000 ? 1 : 0)}${unbroken}s`;
   if (ms < 3_600_000) return `${Math.round(ms / 60_000)}${unbroken}min`;
   if (ms < 86_400_000) return `${Math.round(ms / 3_600_000)}${unbroken}h`;
-  return `${Math.round(ms / 86_400_000)}${unbroken}days`;
+  return plural(Math.round(ms / 86_400_000), "day").replace(" ", unbroken);
 }
+
+export function size(bytes) {
+  const power = Math.min(Math.floor(Math.log2(Math.max(bytes, 1)) / 10), 4);
+  return `${+(bytes / 1024 ** power).toFixed(1)}${unbroken}${["B", "KiB", "MiB", "GiB", "TiB"][power]}`;
+}
+
+export const brief = new Intl.NumberFormat("en", { notation: "compact" }).format;
+export const perSecond = (rate) => (rate === null ? "–" : rate > 0 && rate < 10 ? rate.toFixed(1) : count(rate));
+export const ago = (time) => (time ? `${duration(Math.max(Date.now() - new Date(time), 0))} ago` : "–");
+// Swedish dates have the order of ISO 8601, which the fields for a time accept.
+export const dateAndClock = (time) => new Date(time).toLocaleString("sv");
 
 // What would move the cursor, ring or turn the line around is shown, not done.
 export const visible = (text) => text.replace(/[\u0000-\u0008\u000b-\u001f\u007f-\u009f\u200e\u200f\u202a-\u202e\u2066-\u2069]/g,
@@ -18,7 +29,7 @@ export const visible = (text) => text.replace(/[\u0000-\u0008\u000b-\u001f\u007f
 
 export const clock = (time) => new Date(time).toLocaleTimeString("en-GB");
 const list = (members) => members.map((member) => member.id).join(", ");
-const plural = (number, word) => `${number} ${word}${number === 1 ? "" : "s"}`;
+export const plural = (number, word) => `${count(number)} ${word}${number === 1 ? "" : "s"}`;
 
 export function partOf(member) {
   if (member.leads) return "leads";

@@ -1,0 +1,81 @@
+// Shows users' bytes as indented JSON, text or hex, and reads them back from a field.
+import { html } from "./dom.js";
+import { choice } from "./forms.js";
+import { badge, button, quiet } from "./widgets.js";
+import { size, visible } from "./words.js";
+
+const shownBytesMax = 64 * 1024, excerptLengthMax = 200, indentMax = 32, bytesPerLine = 16;
+
+export const fromText = (text) => new TextEncoder().encode(text);
+export const toBase64 = (bytes) => btoa(Array.from(bytes, (byte) => String.fromCharCode(byte)).join(""));
+export const toHex = (bytes) => Array.from(bytes, (byte) => byte.toString(16).padStart(2, "0")).join(" ");
+
+export function fromBase64(base64) {
+  const text = atob(base64);
+  return new Uint8Array(text.length).map((_, i) => text.charCodeAt(i));
+}
+
+// Returns null for bytes that are not UTF-8, or that contain a NUL as binary formats do.
+export function toText(bytes) {
+  try {
+    return bytes.includes(0) ? null : new TextDecoder("utf-8", { fatal: true, ignoreBOM: true }).decode(bytes);
+  } catch {
+    return null;
+  }
+}
+
+export const formatChoice = (chosen) => choice("The value is written as", "format", [["text", "Text"], ["hex", "Hex"]], chosen);
+
+export function typedBytes({ value, format }) {
+  if (format === "text") return fromText(value);
+  const digits = value.replace(/\s/g, "");
+  if (digits.length % 2 !== 0 || /[^0-9a-f]/i.test(digits)) throw new Error("The value is not hex. Write two digits for each byte, as in 00 ff 1a.");
+  return Uint8Array.from(digits.match(/../g) ?? [], (pair) => parseInt(pair, 16));
+}
+
+function hexDump(bytes) {
+  return Array.from({ length: Math.ceil(bytes.length / bytesPerLine) }, (_, i) => {
+    const line = bytes.subarray(i * bytesPerLine, (i + 1) * bytesPerLine);
+    const letters = String.fromCharCode(...line).replace(/[^ -~]/g, ".");
+    return `${(i * bytesPerLine).toString(16).padStart(4, "0")}  ${toHex(line).padEnd(3 * bytesPerLine)} ${letters}`;
+  }).join("\n");
+}
+
+// Returns null if the text is not JSON. The tokens are kept as written, because parsing would round 64-bit numbers.
+function indented(text) {
+  try {
+    JSON.parse(text);
+  } catch {
+    return null;
+  }
+  let depth = 0;
+  const newLine = (step) => `\n${"  ".repeat(Math.min(depth += step, indentMax))}`;
+  return text.match(/"(?:[^"\\]|\\.)*"|\{\}|\[\]|[\w.+-]+|\S/g).map((token, i, tokens) => {
+    if (token === "{" || token === "[") return token + newLine(1);
+    if (token === "}" || token === "]") return newLine(-1) + token;
+    if (token === ",") return token + newLine(0);
+    if (token === ":") return ": ";
+    return html("span", { class: `json-${tokens[i + 1] === ":" ? "name" : token[0] === '"' ? "string" : "literal"}` }, visible(token));
+  });
+}
+
+// Returns the beginning of the bytes, for one line of a table.
+export function excerpt(bytes) {
+  if (bytes === null) return quiet("null");
+  const text = toText(bytes);
+  return text === null ? [badge("hex"), " ", toHex(bytes.subarray(0, excerptLengthMax / 3))] : visible(text.slice(0, excerptLengthMax));
+}
+
+export function showBytes(bytes, asHex = false) {
+  if (!bytes?.length) return quiet(bytes === null ? "null" : "empty");
+  const text = asHex ? null : toText(bytes);
+  const start = text?.slice(0, shownBytesMax);
+  return [html("pre", { class: text === null && "hex" }, text === null ? hexDump(bytes.subarray(0, shownBytesMax)) : indented(start) ?? visible(start)),
+    (text ?? bytes).length > shownBytesMax && quiet(`This is only the beginning of ${size(bytes.length)}.`)];
+}
+
+export const downloadButton = (bytes, name) => button("Download", () => {
+  const href = URL.createObjectURL(new Blob([bytes], { type: "application/octet-stream" }));
+  html("a", { href, download: name }).click();
+  URL.revokeObjectURL(href);
+});

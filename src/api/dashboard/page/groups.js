@@ -1,0 +1,112 @@
+// The list of consumer groups, and one group with its lag, its members and the owner of each partition.
+import { addressOf, go } from "./address.js";
+import { call, getLatest, path } from "./ask.js";
+import { html, patch } from "./dom.js";
+import { openDialog } from "./forms.js";
+import { may } from "./permissions.js";
+import { openReset } from "./reset.js";
+import { historyCard } from "./samples.js";
+import { badge, bar, button, card, facts, heading, link, listing, nameColumn, numberColumn, quiet, share, stack, sum, table, warning } from "./widgets.js";
+import { ago, count, duration, plural, visible } from "./words.js";
+
+const topicsInRowMax = 3, topicsInFullMax = 5;
+
+const stateOf = ({ members }) => (members > 0 ? badge("active", "good") : badge("no members"));
+const topicLinks = (topics) => [topics.slice(0, topicsInRowMax).map(({ topic }, i) => [i > 0 && ", ", link("topics", topic)]),
+  topics.length > topicsInRowMax && ` and ${count(topics.length - topicsInRowMax)} more`];
+
+const groupColumns = [
+  nameColumn("Group", "groups"),
+  { title: "State", kind: "text", cell: (group) => [stateOf(group), sum(group.topics, "lost") > 0 && [" ", badge(`${count(sum(group.topics, "lost"))} lost`, "bad")]] },
+  { title: "Topics", kind: "text minor", cell: ({ topics }) => topicLinks(topics) },
+  numberColumn("Members", ({ members }) => members, count, "minor"),
+  numberColumn("Lag", ({ topics }) => sum(topics, "lag")),
+];
+
+export function groupsView() {
+  const summary = stack(), list = listing("Consumer groups", groupColumns, "There are no groups. A group appears with its first commit.");
+  async function refresh() {
+    const { groups } = await getLatest("/v1/groups");
+    patch(summary, facts({ Groups: count(groups.length), Members: count(sum(groups, "members")), Lag: count(sum(groups, "lag")) }));
+    list.show(groups);
+  }
+  return { refresh, content: [heading(["Consumer groups"]), summary, list.element] };
+}
+
+export function groupsTab({ name }) {
+  const list = listing("Consumer groups", groupColumns, "No group has committed an offset in this topic.");
+  async function refresh() {
+    const { groups } = await getLatest("/v1/groups");
+    list.show(groups.map((group) => ({ ...group, topics: group.topics.filter(({ topic }) => topic === name) })).filter(({ topics }) => topics.length > 0));
+  }
+  return { refresh, content: list.element };
+}
+
+const remove = (name) => openDialog({
+  title: `Delete the group ${name}?`,
+  content: warning("This deletes its committed offsets for good. Its consumers will then repeat or skip messages."),
+  action: "Delete",
+  destroys: true,
+  async act() {
+    await call("DELETE", path`/v1/groups/${name}`);
+    go(addressOf("groups"));
+    return `Deleted ${name}.`;
+  },
+});
+
+// Adds the partitions that have an owner but no commit, because a consumer that is stuck at its first message looks like that.
+function topicsOf(group) {
+  const topics = new Map(group.topics.map((entry) => [entry.topic, entry]));
+  for (const owner of group.consumers) {
+    for (const { topic, partitions } of owner.assigned) {
+      if (!topics.has(topic)) topics.set(topic, { topic, offsets: [] });
+      const { offsets } = topics.get(topic);
+      offsets.push(...partitions.filter((number) => !offsets.some(({ partition }) => partition === number)).map((partition) => ({ partition, owner })));
+    }
+  }
+  return [...topics.values()];
+}
+
+function topicCard(group, { topic, lag, lost, offsets }) {
+  const largest = Math.max(...offsets.map((row) => row.lag ?? 0)), uncommitted = lag - sum(offsets, "lag");
+  const ifCommitted = (cell) => (row) => (row.offset === undefined ? "–" : cell(row));
+  return card(stack(bar(html("h2", {}, link("topics", topic)), may("read", topic) && button("Reset offsets", () => openReset(group, topic))),
+    lost > 0 && warning(`Retention deleted ${plural(lost, "message")} that this group had not read.`)),
+  table(`Offsets in ${topic}`, [
+    { title: "Partition", cell: ({ partition }) => partition },
+    { title: "Lag", kind: "number", cell: ifCommitted((row) => share(row.lag, largest)) },
+    { title: "Offset", kind: "number",
+      cell: ifCommitted(({ partition, offset }) => (may("read", topic) ? link("topics", topic, { partition, from: offset, open: offset }, count(offset)) : count(offset))) },
+    { title: "End", kind: "number minor", cell: ifCommitted(({ end }) => count(end)) },
+    { title: "Owner", cell: ({ owner }) => (owner ? [html("bdi", { title: visible(owner.id) }, visible(owner.client_id)), " ", quiet(owner.host)] : quiet("none")) },
+    { title: "Last commit", cell: ({ offset, committed }) => (committed ? ago(committed) : quiet(offset === undefined ? "never" : "unknown")) },
+  ], offsets.sort((a, b) => a.partition - b.partition)),
+  uncommitted > 0 && html("p", { class: "legend" }, `Partitions without a commit add ${count(uncommitted)} to the lag.`));
+}
+
+const memberColumns = [
+  { title: "Client", kind: "text", cell: ({ client_id }) => visible(client_id) },
+  { title: "Host", cell: ({ host }) => host },
+  { title: "Member id", kind: "text minor", cell: ({ id }) => quiet(visible(id)) },
+  numberColumn("Partitions", ({ assigned }) => assigned.flatMap(({ partitions }) => partitions).length),
+  numberColumn("Session timeout", ({ session_timeout_ms }) => session_timeout_ms, duration, "minor"),
+];
+
+export function groupView({ name, query }) {
+  const actions = bar(), summary = stack(), plot = historyCard("Lag", name), details = stack(), members = card();
+  // A group can have thousands of partitions. With many topics it lists them, and shows the partitions of the chosen one.
+  const list = listing("Topics", [{ ...nameColumn("Topic"), cell: ({ topic }) => link("groups", name, { topic }, topic) }, numberColumn("Lag", ({ lag }) => lag ?? 0)]);
+  list.element.hidden = true;
+  async function refresh() {
+    const group = await getLatest(path`/v1/groups/${name}`), topics = topicsOf(group);
+    const hasMany = topics.length > topicsInFullMax;
+    patch(actions, group.members === 0 && topics.every(({ topic }) => may("read", topic)) && button("Delete group", () => remove(name), { class: "danger" }));
+    patch(summary, facts({ Lag: count(group.lag), Members: count(group.members), Topics: count(topics.length) }));
+    plot.add(group.lag);
+    patch(details, topics.filter(({ topic }) => !hasMany || topic === query.topic).map((entry) => topicCard(name, entry)));
+    list.element.hidden = !hasMany;
+    if (hasMany) list.show(topics.map((entry) => ({ ...entry, name: entry.topic })));
+    patch(members, group.consumers.length > 0 && [html("h2", {}, "Members"), table("Members", memberColumns, group.consumers)]);
+  }
+  return { refresh, content: [heading([link("groups", "", {}, "Consumer groups"), visible(name)], actions), summary, plot.element, details, list.element, members] };
+}

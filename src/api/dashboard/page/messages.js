@@ -1,0 +1,101 @@
+// The message browser of a topic. It shows one page, searches by key, or follows the end.
+// Each of these three modes returns the function that refreshes it.
+import { addressOf, go } from "./address.js";
+import { html, patch } from "./dom.js";
+import { choice, field, options, partitionChoices, valuesOf } from "./forms.js";
+import { endOf, pageSize, readPage, searchStep } from "./message_pages.js";
+import { messageTable } from "./message_table.js";
+import { placeOf } from "./place.js";
+import { bar, button, card, stack } from "./widgets.js";
+import { plural } from "./words.js";
+
+const followedMatchesMax = 1000;
+
+function paging({ query, list, say, pageButton }) {
+  let isLoaded = false;
+  return async (topic) => {
+    if (isLoaded) return;
+    const { messages, older, newer } = await readPage(topic, query);
+    isLoaded = true;
+    list.add(topic, query.from ? messages : messages.reverse());
+    say(messages.length === 0 ? "There are no messages here." : `${plural(messages.length, "message")}, ${query.from ? "oldest" : "newest"} first.`,
+      pageButton("Older", "before", older), pageButton("Newer", "start", newer));
+  };
+}
+
+// Keys have no index. A search therefore reads a large topic to its end only if the user asks for that.
+function searching({ query, signal, list, say, pageButton }) {
+  let position = query.start, found = 0, scanned = 0, end = null, wantsAll = false, isRunning = false;
+
+  function report(topic, problem = "") {
+    const toggle = () => {
+      wantsAll = !wantsAll;
+      if (!isRunning) search(topic).catch((error) => { wantsAll = false; report(topic, error.message); });
+      report(topic);
+    };
+    say(`${plural(found, "message")} with this key among ${plural(scanned, "message")}${end === "caught-up" ? ", up to the end" : " so far"}. ${problem}`,
+      end === "scan-limit" ? button(wantsAll ? "Stop" : "Search the rest", toggle) : pageButton("Newer", "start", end === "limit" && position));
+  }
+
+  async function search(topic) {
+    do {
+      isRunning = true;
+      const step = await searchStep(topic, query, position, pageSize - found).finally(() => { isRunning = false; });
+      ({ next: position, end } = step);
+      found += step.messages.length;
+      scanned += step.scanned;
+      list.add(topic, step.messages);
+      report(topic);
+    } while (wantsAll && end === "scan-limit" && !signal.aborted);
+  }
+  return (topic) => end === null && search(topic);
+}
+
+// Following fetches the newest page at each refresh. Unlike a stream, that costs the same however busy the topic is.
+function following({ query, list, say }) {
+  let position = null, messages = [], isDrawn = true;
+  return async (topic) => {
+    const end = endOf(topic, query.partition);
+    if (`${end}` !== `${position}`) {
+      if (query.key) {
+        const step = await searchStep(topic, query, position?.length === end.length ? position : end, followedMatchesMax);
+        [messages, position] = [[...messages, ...step.messages].slice(-pageSize), step.next];
+      } else {
+        [messages, position] = [(await readPage(topic, { partition: query.partition })).messages, end];
+      }
+      isDrawn = false;
+    }
+    if (list.isInUse()) return say("Paused while you look at a message.");
+    say(query.key ? "Following new messages with this key." : `Following the newest ${pageSize} messages.`);
+    if (isDrawn) return;
+    list.clear();
+    list.add(topic, [...messages].reverse());
+    isDrawn = true;
+  };
+}
+
+// A clock time goes into the address with its date and zone, so that it means the same to a colleague elsewhere.
+function typedQuery(form) {
+  const typed = valuesOf(form), { offset, since } = placeOf(typed.from);
+  return { ...typed, from: offset ?? since };
+}
+
+export function messagesTab({ name, query, signal }) {
+  const { partition, from, key, follow } = query;
+  const show = (next) => go(addressOf("topics", name, next));
+  const form = html("form", { class: "bar", onsubmit(event) { event.preventDefault(); show(typedQuery(form)); } },
+    choice("Partition", "partition", []),
+    field("From offset or time", "from", { id: "from", value: from, placeholder: "earliest, 1000, 10:30, 2h" }),
+    field("Key", "key", { id: "key", value: key, placeholder: "any" }),
+    html("button", { id: "show" }, "Show"),
+    button("Follow", () => show({ ...valuesOf(form), from: null, follow: follow ? null : true }), { id: "follow", "aria-pressed": `${Boolean(follow)}` }));
+  const list = messageTable(query.open), state = bar();
+  const say = (text, ...buttons) => patch(state, html("p", { id: "messages-state", class: "legend", role: "status" }, text), buttons);
+  const pageButton = (label, cursor, position) => button(label, () => show({ partition, from, key, [cursor]: position }), { id: `page-${cursor}`, disabled: !position });
+  const refreshList = (follow ? following : key ? searching : paging)({ query, signal, list, say, pageButton });
+  function refresh(topic) {
+    patch(form.elements.partition, options(partitionChoices(topic.partitions, "All"), partition));
+    return refreshList(topic);
+  }
+  return { refresh, content: card(stack(form, state), list.element) };
+}

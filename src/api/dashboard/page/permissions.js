@@ -1,0 +1,20 @@
+// What the token may do, so that the page offers nothing that would be refused. The member still checks every request.
+import { get } from "./ask.js";
+import { byId, setText } from "./dom.js";
+
+let token = {};
+
+export async function loadPermissions() {
+  token = await get("/v1/token");
+  setText(byId("account-name"), token.name ?? "");
+}
+
+// Permissions for keys list prefixes. Those for topics list names, in which a final * makes a prefix.
+export function may(permission, name) {
+  if (permission === "get" || permission === "put") return token[permission].some((prefix) => name.startsWith(prefix));
+  return token[permission].some((pattern) => (pattern.endsWith("*") ? name.startsWith(pattern.slice(0, -1)) : name === pattern));
+}
+
+export const mayAny = (...permissions) => permissions.some((permission) => token[permission].length > 0);
+export const maySeeTopics = () => mayAny("read", "append", "manage");
+export const readablePrefixes = () => [...new Set(token.get)];

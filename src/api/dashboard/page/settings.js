@@ -1,0 +1,104 @@
+// A topic's settings, and its deletion. Any change can cost messages or their order, so each is confirmed with its consequence.
+import { addressOf, go } from "./address.js";
+import { call, path } from "./ask.js";
+import { html, patch } from "./dom.js";
+import { choice, field, openDialog } from "./forms.js";
+import { offsetsAt } from "./message_pages.js";
+import { may } from "./permissions.js";
+import { bar, button, card, quiet, stack, table, warning } from "./widgets.js";
+import { count, plural, size } from "./words.js";
+
+const partitionsMax = 256;
+const timeUnits = [[86_400_000, "day"], [3_600_000, "hour"], [60_000, "minute"], [1000, "second"], [1, "millisecond"]];
+const sizeUnits = [[2 ** 30, "GiB"], [2 ** 20, "MiB"], [1, "bytes"]];
+
+const unitOf = (value, units) => units.find(([factor]) => value % factor === 0);
+
+function exactDuration(ms) {
+  const [factor, word] = unitOf(ms, timeUnits);
+  return ms === 0 ? "0" : plural(ms / factor, word);
+}
+
+// The unit is chosen from a list, because a typed "12m" could mean months.
+const amountFields = (units) => (value) => {
+  const [factor] = unitOf(value, units);
+  return bar(field("Amount, or empty for the default", "amount", { type: "number", min: 1, value: value / factor || null }), choice("Unit", "unit", units, factor));
+};
+
+export const partitionsField = (value) => field("Partitions", "amount", { type: "number", value, min: value, max: partitionsMax, required: true });
+
+export const retentionOf = ({ cleanup, retention_ms: ms, retention_bytes: bytes }) =>
+  (cleanup === "compact" ? "by key" : [ms && exactDuration(ms), bytes && size(bytes)].filter(Boolean).join(", ") || "default");
+
+const asDuration = { format: exactDuration, fields: amountFields(timeUnits.map(([factor, word]) => [factor, `${word}s`])) };
+const settings = [
+  { id: "partitions", label: "Partitions", format: count, fields: partitionsField, effect: "Partitions cannot be removed, and adding some moves keys to other partitions." },
+  { id: "retention_ms", label: "Retention time", ...asDuration, effect: "Older messages are deleted for good." },
+  { id: "retention_bytes", label: "Retention size", format: size, fields: amountFields(sizeUnits), effect: "A larger partition loses its oldest messages for good." },
+  { id: "cleanup", label: "Cleanup", format: String, effect: "“delete” applies the retention; “compact” deletes all but the last message of each key.",
+    fields: (value) => choice("Policy", "policy", ["delete", "compact", "compact,delete"].map((policy) => [policy, policy]), value) },
+];
+const compactionSettings = [
+  { id: "keep_tombstones_ms", label: "Keep tombstones", ...asDuration, effect: "A consumer that lags by more than this can miss a deletion." },
+  { id: "compact_after_ms", label: "Compact after", ...asDuration, effect: "Only older messages are compacted." },
+  { id: "compact_within_ms", label: "Compact within", ...asDuration, effect: "Replaced messages are deleted within this time." },
+];
+
+const inWords = ({ format }, value) => (value === null ? "default" : format(value));
+
+async function lossByRetention(topic, ms) {
+  const kept = await offsetsAt(topic.name, { since: `${ms}ms` });
+  const lost = topic.offsets.reduce((total, { first }, i) => total + Math.max(kept[i] - first, 0), 0);
+  return ` That is now about ${count(Math.min(lost, topic.messages))} of ${plural(topic.messages, "message")}.`;
+}
+
+const change = (topic, setting) => openDialog({
+  title: `${setting.label} of ${topic.name}`,
+  content: setting.fields(topic[setting.id]),
+  action: "Review",
+  async act({ policy, amount, unit = 1 }) {
+    const value = policy ?? (amount === "" ? null : amount * unit);
+    const canCount = setting.id === "retention_ms" && value !== null && topic.cleanup !== "compact" && may("read", topic.name);
+    return openDialog({
+      title: `Change ${topic.name}?`,
+      content: [html("p", {}, `${setting.label}: from ${inWords(setting, topic[setting.id])} to ${inWords(setting, value)}`),
+        value !== null && warning(setting.effect, canCount && await lossByRetention(topic, value))],
+      action: "Apply",
+      destroys: true,
+      async act() {
+        await call("PUT", path`/v1/topics/${topic.name}`, { [setting.id]: value });
+        go();
+        return `Changed ${topic.name}.`;
+      },
+    });
+  },
+});
+
+const remove = ({ name, messages }) => openDialog({
+  title: `Delete the topic ${name}?`,
+  content: [warning(`This deletes ${plural(messages, "message")} and the groups' offsets for good.`), field("Type the topic's name to confirm", "topic")],
+  action: "Delete",
+  destroys: true,
+  async act({ topic }) {
+    if (topic !== name) throw new Error(`Type ${name} to delete this topic.`);
+    await call("DELETE", path`/v1/topics/${name}`);
+    go(addressOf("topics"));
+    return `Deleted ${name}.`;
+  },
+});
+
+export function settingsTab({ name }) {
+  const holder = stack();
+  // The built-in topic has one partition, and cannot be compacted or deleted.
+  const isBuiltIn = name === "messages";
+  const mayChange = ({ id }) => may("manage", name) && !(isBuiltIn && ["partitions", "cleanup"].includes(id));
+  const refresh = (topic) => patch(holder, card(table("Settings", [
+    { title: "Setting", cell: ({ label }) => label },
+    { title: "Value", cell: (setting) => inWords(setting, topic[setting.id]) },
+    { title: "Effect", kind: "text minor", cell: ({ effect }) => quiet(effect) },
+    { title: "", kind: "number", cell: (setting) => mayChange(setting) && button("Change", () => change(topic, setting), { "aria-label": `Change ${setting.label}` }) },
+  ], topic.cleanup === "delete" ? settings : [...settings, ...compactionSettings]),
+  html("p", { class: "legend" }, "By default, only the nodes' retention flags limit a topic.")),
+  may("manage", name) && !isBuiltIn && bar(button("Delete topic", () => remove(topic), { class: "danger" })));
+  return { refresh, content: holder };
+}
