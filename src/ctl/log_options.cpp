@@ -168,12 +168,13 @@ settings::Command define_reader(Options& options) {
            "reset the group to an offset, earliest, latest, or a time such as 2h (ago) or 2026-12-18T10:00Z",
        .reader = into_new_place(options.log.to),
        .needs = "--topic"});
-  reader.flags.push_back({.names = "--shift",
-                          .value = "N",
-                          .help = "move the offsets by N: +1 skips a message, and -100 reads a hundred again",
-                          .reader = into_shift(options.log.shift),
-                          .excludes = {"--to"},
-                          .needs = "--topic"});
+  reader.flags.push_back(
+      {.names = "--shift",
+       .value = "N",
+       .help = "move the offsets by N: +1 skips a message or a transaction's marker, and -100 goes back",
+       .reader = into_shift(options.log.shift),
+       .excludes = {"--to"},
+       .needs = "--topic"});
   reader.flags.push_back(log_flag(options, "the topic whose offsets are reset"));
   reader.flags.back().usual.clear();
   reader.flags.push_back(part_flag(options, "reset only this partition"));

@@ -1,4 +1,6 @@
 // bellwetherctl export --topic: prints a topic for `import` (docs/topics.md).
+#include <algorithm>
+#include <nlohmann/json.hpp>
 #include <random>
 #include <string>
 
@@ -24,7 +26,7 @@ bool is_placeholder(const LogMessage& message) {
 class TopicExport {
  public:
   TopicExport(const Options& options, const TopicFacts& topic)
-      : options_(options), expected_(topic.messages), text_(settings_line(topic.json)) {}
+      : options_(options), topic_(topic), text_(settings_line(topic.json)) {}
 
   Result<void> run() {
     client::TailOptions terms;
@@ -35,11 +37,21 @@ class TopicExport {
     client::Tail tail(client::Members(options_.members), terms, std::random_device{}(), events);
     const Result<Offset> end = complete(io, tail.run(options_.timeout));
     if (!end) return tl::unexpected(end.error());
-    if (outcome_) write();
+    if (outcome_ && is_read_ && write()) warn_if_held_back(tail.reading().next());
     return outcome_;
   }
 
  private:
+  // The export reads committed, so an open transaction hides all later messages of its partitions.
+  void warn_if_held_back(const std::vector<Offset>& reached) const {
+    const nlohmann::json partitions = nlohmann::json::parse(topic_.json).at("offsets");
+    for (std::size_t at = 0; at < std::min(reached.size(), partitions.size()); ++at) {
+      if (reached[at] >= partitions[at].at("next").get<Offset>()) continue;
+      warn("the export of partition " + std::to_string(at) + " ends before offset " +
+           std::to_string(reached[at]) + ", where a transaction is open; see bellwetherctl transactions");
+    }
+  }
+
   bool add(const LogMessages& messages) {
     auto run = messages.runs.begin();
     std::uint32_t taken = 0;
@@ -55,19 +67,22 @@ class TopicExport {
                         " is too large or unreadable; copy the topic with backup and restore --topic");
       }
     });
-    if (!Terminal::is_there()) progress_.show_messages(exported_, expected_);
+    if (!Terminal::is_there()) progress_.show_messages(exported_, topic_.messages);
     return outcome_ && write();
   }
 
   bool write() {
     const Written written = write_to_stdout(for_reader(std::exchange(text_, {})));
     if (written == Written::failed) outcome_ = failure(std::errc::io_error, "stdout cannot be written");
-    return written == Written::all;
+    is_read_ = written == Written::all;
+    return is_read_;
   }
 
   const Options& options_;
-  const std::uint64_t expected_;
+  const TopicFacts& topic_;
   std::uint64_t exported_ = 0;
+  // This becomes false when the reader of stdout exits, as `head` does.
+  bool is_read_ = true;
   std::string text_;
   MessageLines lines_;
   ProgressLine progress_{"exporting"};

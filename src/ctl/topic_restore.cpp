@@ -1,5 +1,6 @@
 // bellwetherctl restore --topic: appends one topic of a backup to a running cluster (docs/backup.md). The messages get
 // consecutive offsets from 0, so each committed offset becomes the number of restored messages before it.
+#include <algorithm>
 #include <map>
 #include <nlohmann/json.hpp>
 #include <string>
@@ -52,17 +53,27 @@ class TopicRestore {
  private:
   using Offsets = client::OffsetCommits::Offsets;
 
+  // Only Kafka's protocol can set the configs that are not part of the policy.
   Result<TopicFacts> create_topic() const {
     const state::NamedLog& topic = source_.topic();
-    ChangeLogRequest change{.action = ChangeLogRequest::Action::set,
-                            .log = name_,
-                            .parts = static_cast<std::uint32_t>(topic.parts.size()),
-                            .retain_ms = options_.no_retention ? 0 : topic.retain_ms};
-    change.config_edits = edit_configs(
-        topic.configs, options_.no_retention ? config_edit("retention.bytes", std::nullopt) : "");
-    return ask_the_leader(options_, change).and_then([this](const Packet&) {
-      return ask_about_topic(options_, name_);
-    });
+    nlohmann::json settings = {{"parts", topic.parts.size()},
+                               {"retain_ms", options_.no_retention ? 0 : topic.retain_ms}};
+    std::string others = topic.configs;
+    const auto copy = [&](const char* config, const char* field, const nlohmann::json& value) {
+      if (find_config(others, config)) settings[field] = value;
+      others = edit_configs(others, config_edit(config, std::nullopt));
+    };
+    const TopicPolicy& policy = topic.policy;
+    const char* compacting = policy.deletes ? "compact,delete" : "compact";
+    const bool limits_bytes = policy.retain_bytes.value_or(0) > 0 && !options_.no_retention;
+    copy("cleanup.policy", "cleanup", policy.compacts ? compacting : "delete");
+    copy("retention.bytes", "retention_bytes", limits_bytes ? nlohmann::json(*policy.retain_bytes) : nullptr);
+    copy("delete.retention.ms", "keep_tombstones_ms", policy.keep_tombstones_ms);
+    copy("min.compaction.lag.ms", "compact_after_ms", policy.compact_after_ms);
+    copy("max.compaction.lag.ms", "compact_within_ms", policy.compact_within_ms);
+    std::ranges::replace(others, '\n', ' ');
+    if (!others.empty()) warn("set these configs again with kafka-configs.sh: " + printable(others));
+    return ask_about_topic(options_, name_, settings.dump());
   }
 
   Result<void> copy_partitions() {
