@@ -69,6 +69,8 @@ class InBrowser(SharedClusterTest):
         cls.folder = os.environ.get("BELLWETHER_SCREENSHOTS")
 
     def open(self, node):
+        # The previous test's page keeps sending requests until it is left.
+        self.page.open("about:blank")
         self.page.complaints.clear()
         self.page.look()
         self.page.open(f"http://{node.address}/")
