@@ -16,5 +16,6 @@ export function may(permission, name) {
 }
 
 export const mayAny = (...permissions) => permissions.some((permission) => token[permission].length > 0);
+export const mayOperate = () => token.operate;
 export const maySeeTopics = () => mayAny("read", "append", "manage");
 export const readablePrefixes = () => [...new Set(token.get)];

@@ -8,6 +8,7 @@ import { keyView, keysView } from "./keys.js";
 import { mayAny, maySeeTopics } from "./permissions.js";
 import { serviceView, servicesView } from "./services.js";
 import { topicView, topicsView } from "./topics.js";
+import { transactionsView } from "./transactions.js";
 import { visible } from "./words.js";
 
 const refreshMsMin = 1000, refreshMsMax = 10_000;
@@ -18,6 +19,7 @@ const sections = [
   { id: "", label: "Cluster", icon: "M7 2h4v4H7zM2 12h4v4H2zM12 12h4v4h-4zM8 6l-4 6M10 6l4 6M6 14h6" },
   { id: "topics", label: "Topics", all: topicsView, one: topicView, isOffered: maySeeTopics, icon: "M2 5l7-3 7 3-7 3zM2 9l7 3 7-3M2 13l7 3 7-3" },
   { id: "groups", label: "Groups", all: groupsView, one: groupView, isOffered: maySeeTopics, icon: "M2 9h14M6 9l4-5h6M6 9l4 5h6" },
+  { id: "transactions", label: "Transactions", all: transactionsView, isOffered: maySeeTopics, icon: "M2 6h13l-3-3M16 12H3l3 3" },
   { id: "keys", label: "Keys", all: keysView, one: keyView, isOffered: () => mayAny("get"), icon: "M8 10a3.5 3.5 0 1 0 .01.01zl8-8M13 5l2.5 2.5" },
   { id: "services", label: "Services", all: servicesView, one: serviceView, icon: "M1 9h4l2-6 4 12 2-6h4" },
 ];

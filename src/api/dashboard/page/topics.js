@@ -9,6 +9,7 @@ import { may, mayAny } from "./permissions.js";
 import { Rates, historyCard } from "./samples.js";
 import { openSend } from "./send.js";
 import { partitionsField, retentionOf, settingsTab } from "./settings.js";
+import { heldBackIn, heldBackNote } from "./transactions.js";
 import { badge, bar, button, card, facts, heading, link, listing, nameColumn, numberColumn, share, stack, sum, table } from "./widgets.js";
 import { ago, count, perSecond, size, visible } from "./words.js";
 
@@ -52,13 +53,14 @@ export function topicsView() {
 
 function partitionsTab({ name }) {
   const plot = historyCard("Messages per second", name), holder = card();
-  function refresh({ offsets }, rates) {
+  function refresh({ offsets, heldBack }, rates) {
     const largest = Math.max(...offsets.map(({ first, next }) => next - first));
     plot.add(rates.of("all"));
     patch(holder, table("Partitions", [
       { title: "Partition", cell: ({ partition }) => (may("read", name) ? link("topics", name, { partition }, `${partition}`) : partition) },
       numberColumn("First offset", ({ first }) => first),
-      numberColumn("End offset", ({ next }) => next),
+      { title: "End offset", kind: "number",
+        cell: ({ partition, next }) => [heldBack.has(partition) && [badge(`held at ${count(heldBack.get(partition))}`, "warn"), " "], count(next)] },
       numberColumn("Per second", ({ partition }) => rates.of(partition), perSecond),
       numberColumn("Retained offsets", ({ first, next }) => next - first, (retained) => share(retained, largest), "minor"),
     ], offsets));
@@ -77,11 +79,12 @@ export function topicView(route) {
   const chosen = tabs.find(({ id }) => id === query.tab) ?? tabs[0], tab = chosen.view(route);
   const rates = new Rates(), actions = bar(), summary = stack();
   async function refresh() {
-    const topic = await getLatest(path`/v1/topics/${name}`);
+    const [topic, heldBack] = await Promise.all([getLatest(path`/v1/topics/${name}`), heldBackIn(name)]);
+    topic.heldBack = heldBack;
     rates.add([["all", topic.next], ...topic.offsets.map(({ partition, next }) => [partition, next])]);
     patch(actions, may("append", name) && button("Send a message", () => openSend(topic), { class: "primary" }));
     patch(summary, facts({ Messages: count(topic.messages), "Per second": perSecond(rates.of("all")), Size: size(topic.live_bytes),
-      Partitions: topic.partitions, Retention: retentionOf(topic), Oldest: ago(topic.oldest) }));
+      Partitions: topic.partitions, Retention: retentionOf(topic), Oldest: ago(topic.oldest) }), heldBackNote(topic));
     await tab.refresh(topic, rates);
   }
   return { refresh, content: [heading([link("topics", "", {}, "Topics"), visible(name)], actions), summary,
