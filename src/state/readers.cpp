@@ -119,7 +119,9 @@ Readers::Failure Readers::run(const command::SetPlaces& command) {
     const Place* old = reader.find(place.part);
     if (old != nullptr && place.next < old->next && !command.back)
       return FailedOperation{.operation = i, .why = FailedOperation::Why::behind, .modified = old->next};
-    reader.places_.put(stored_place_of(place));
+    Place committed = stored_place_of(place);
+    committed.committed_ms = time_ms_;
+    reader.places_.put(std::move(committed));
   }
   return store(std::move(reader));
 }
@@ -158,7 +160,8 @@ void Readers::settle(std::uint64_t producer, bool commits) {
     Reader reader = copy_of(staging.group);
     Tree(reader.staged_).visit({.first = &first_offset}, [&](const Reader::StagedOrder::Item& staged) {
       if (staged.producer != producer) return false;
-      if (commits) reader.places_.put(staged.place);
+      if (commits)
+        reader.places_.put({staged.place.part, staged.place.next, staged.place.shared_text, time_ms_});
       reader.staged_.erase({producer, staged.place.part});
       return true;
     });

@@ -4,6 +4,7 @@
 
 #include "api/kafka/cluster_view.hpp"
 #include "base/step_name.hpp"
+#include "service/audit.hpp"
 #include "service/log_service.hpp"
 
 namespace bellwether::kafka {
@@ -63,8 +64,11 @@ class AdminRunner : public std::enable_shared_from_this<AdminRunner> {
     Plan plan = job_.plan(at_);
     if (auto* error = std::get_if<ApiError>(&plan)) return on_result(std::move(*error));
     if (job_.validate_only) return on_result({});
-    logs->change(std::get<ChangeLogRequest>(std::move(plan)), context_->grant(),
-                 [self = shared_from_this()](const Packet& response) { self->on_changed(response); });
+    const auto& change = std::get<ChangeLogRequest>(plan);
+    logs->change(change, context_->grant(), [self = shared_from_this(), change](const Packet& response) {
+      self->context_->audit(service::audit_of(change, response));
+      self->on_changed(response);
+    });
   }
 
   void on_changed(const Packet& response) {
