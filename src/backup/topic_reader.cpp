@@ -4,6 +4,8 @@
 #include <future>
 #include <memory>
 
+#include "records/abort_filter.hpp"
+#include "records/batch.hpp"
 #include "storage/group_picker.hpp"
 
 namespace bellwether::backup {
@@ -83,12 +85,38 @@ Result<std::vector<StoredGroup>> TopicReader::read_some(state::StoredRange& rang
   return std::move(picker->groups());
 }
 
+// A restore aborts the open transactions (TX16), so their batches go, too.
+Result<void> TopicReader::keep_committed(const state::Part& part, std::vector<StoredGroup>& batches) const {
+  records::AbortFilter filter(part.aborts_end);
+  for (const StoredGroup& batch : batches) filter.add(batch);
+  while (const auto from = filter.wants()) {
+    state::StoredRange list{txn::abort_list_of(part.id), *from, part.aborts_end};
+    const auto items = read_some(list);
+    if (!items) return tl::unexpected(items.error());
+    const auto takes = [&filter](const StoredGroup& item) { return !filter.wants() || filter.take(item); };
+    if (items->empty() || !std::ranges::all_of(*items, takes))
+      return failure(std::errc::bad_message, "the abort of a transaction is missing from the backup");
+  }
+  for (StoredGroup& batch : batches) filter.apply(batch);
+  std::erase_if(batches, [&](const StoredGroup& batch) {
+    if (!records::has_messages(batch)) return true;
+    if (!batch.is_record_batch) return false;
+    const auto header = records::read_header(batch.bytes.span());
+    if (!header || !header->is_transactional) return false;
+    const state::AddedPartition* open =
+        state().transactions().find_added(static_cast<std::uint64_t>(header->producer_id), part.id);
+    return open != nullptr && open->has_records() && batch.offset >= open->first;
+  });
+  return {};
+}
+
 Result<void> TopicReader::read(const state::Part& part, const Visit& visit) const {
   for (Offset offset = first_kept(part, restored_.cut); offset < part.next;) {
     state::StoredRange range = part.range_at(offset);
     const Offset first = range.first;
     auto batches = read_some(range);
     if (!batches) return tl::unexpected(std::move(batches.error()));
+    if (auto kept = keep_committed(part, *batches); !kept) return kept;
     if (auto visited = visit(*batches, first); !visited) return visited;
     offset = range.first;
   }

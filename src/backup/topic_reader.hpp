@@ -38,6 +38,7 @@ class TopicReader {
 
   // Returns the first batches of the range, and moves its start past them.
   Result<std::vector<StoredGroup>> read_some(state::StoredRange& range) const;
+  Result<void> keep_committed(const state::Part& part, std::vector<StoredGroup>& batches) const;
 
   std::string name_;
   std::uint64_t namesake_ms_ = 0;

@@ -117,9 +117,6 @@ class TopicRestore {
                                                  " of partition " + std::to_string(partition) +
                                                  " cannot be read: " + batch.reason());
     }
-    // The reader cannot tell whether a transaction was aborted.
-    if (batch.header().is_transactional)
-      return failure(std::errc::not_supported, "the topic has transactions, so restore it with --data-dir");
     for (std::uint32_t position = 0; position < batch.count(); ++position) {
       const Offset offset = stored.offset + batch.offset_delta(position);
       if (offset < first) continue;

@@ -79,6 +79,9 @@ Readers::Failure Readers::admit(Reader& reader, const command::ReaderTerms& term
   if (terms.generation && *terms.generation != reader.generation())
     return refused_for(FailedOperation::Why::other_generation);
   if (!terms.generation && reader.members() > 0) return refused_for(FailedOperation::Why::has_members);
+  // The commit of an open transaction would undo an operator's reset.
+  if (!terms.generation && !terms.epoch && reader.staged_count() > 0)
+    return refused_for(FailedOperation::Why::has_members);
   reader.epoch_ = terms.epoch.value_or(reader.epoch_);
   return std::nullopt;
 }

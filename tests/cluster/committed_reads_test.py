@@ -1,5 +1,6 @@
 """What readers see of open and aborted transactions, wherever the records are stored (TX9 to TX12)."""
 import struct
+import subprocess
 
 from archive_test import MIB, files, oldest_segment
 from backup_test import BackupTest
@@ -165,3 +166,21 @@ class CommittedReads(WithPrograms, WithClients, BackupTest):
         call(node, "POST", "topics/orders/messages?partition=0", "c")
         until(lambda: "c" in read(node), "the open transaction has ended")
         self.assertEqual(("aac", "aabbc"), (read(node), read(node, "uncommitted")))
+
+    def test_copies_of_a_topic_have_only_committed_messages(self) -> None:
+        node = self.start()
+
+        def export() -> tuple[int, str]:
+            done = subprocess.run([self.cluster.program("bellwetherctl"), "export", "--topic", "orders", "--clusterip",
+                                   node.address], capture_output=True, text=True, timeout=120, check=True)
+            return done.stdout.count('"message"'), done.stderr
+        self.write(self.one, "a")
+        self.write(self.one, "B")
+        self.assertEqual((1, ""), export())
+        self.write(self.one, "C", ends=False)
+        self.write(self.other, "d")
+        self.assertIn("ends before offset 4, where a transaction is open", export()[1])
+        self.back_up()
+        call(node, "DELETE", "topics/orders")
+        self.ctl("restore", self.folder, "--topic", "orders", "--clusterip", node.address)
+        self.assertEqual("ad", read(node, "uncommitted"))

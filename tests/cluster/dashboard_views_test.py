@@ -11,6 +11,7 @@ from harness.curl import curl
 from harness.waiting import TimedOut, until
 from small_kafka import Connection
 from small_kafka_groups import SYNC_GROUP, Member, commit
+from small_kafka_transactions import Transactor
 
 MARKUP = "<img src=x onerror="
 UNLABELLED = """[...document.querySelectorAll("a, button, input, select, textarea")]
@@ -309,3 +310,19 @@ class DashboardViews(dashboard_test.InBrowser):
         tab_to("2")
         page.press(*ENTER)
         self.see(page, ".details", "by keyboard")
+
+    def test_shows_what_an_open_transaction_holds_back_and_aborts_it(self) -> None:
+        self.create("held", 2)
+        with Connection(self.leader.port) as kafka:
+            self.assertEqual(0, Transactor(kafka, MARKUP).produce("held", [b"never"], (0,)))
+        self.produce("held", 0, {"message": "later"})
+        self.see(self.show("topics/held?tab=partitions"), "#view", "held at 2")
+        page = self.show("transactions")
+        self.see_column("Transactions", 1, ["held/0 from 2"])
+        self.check_view("transactions")
+        page.click(f"Abort {MARKUP}")
+        page.click("Abort")
+        self.see(page, "#transactions", "No transaction is open.")
+        until(lambda: f"aborted the transaction {MARKUP}" in self.leader.said(), "the abort is audited")
+        self.show("topics/held")
+        self.see_column("Messages", 4, ["later", "0:1", "0:0"])

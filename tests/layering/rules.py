@@ -19,7 +19,7 @@ MAY_INCLUDE = {
     "compaction": {"base", "protocol", "records", "state"},
     "replication": {"base", "protocol", "records", "election", "state"},
     "storage": {"base", "protocol", "state", "replication"},
-    "backup": {"base", "protocol", "state", "replication", "storage"},
+    "backup": {"base", "protocol", "records", "state", "replication", "storage"},
     "transport": {"base", "access", "protocol", "codec"},
     "settings": {"base", "access", "protocol", "codec", "transport"},
     "tracing": {"base", "transport", "settings"},

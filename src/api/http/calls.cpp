@@ -98,7 +98,7 @@ const std::map<std::string_view, std::string_view> older_paths = {
 };
 
 const std::string log_read_parameters =
-    "offset,from,since,limit,follow,partition,part,group,reader,topic_id,log_id,local";
+    "offset,from,since,limit,follow,partition,part,group,reader,topic_id,log_id,local,uncommitted";
 const std::string topic_read_parameters = log_read_parameters + ",key,before,value_bytes";
 
 // Adds a copy of each route that has an older path, so that both paths have the same handler and permission.

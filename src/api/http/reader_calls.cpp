@@ -128,6 +128,12 @@ void refuse_change(const LogCall::Ptr& call, const FailedOperation& failure, con
   const Refusal refusal = refusal_of(failure, name);
   if (failure.why != FailedOperation::Why::has_members) return call->refuse(refusal);
   with_groups(call, [call, refusal, name](const state::Readers& groups) {
+    if (const state::Reader* group = groups.find(name);
+        group != nullptr && group->members() == 0 && group->staged_count() > 0) {
+      return call->refuse(refuse(409, ErrorCode::refused,
+                                 "an open transaction has offsets of the group " + printable(name),
+                                 "wait for its end, or abort it: bellwetherctl transactions"));
+    }
     auto explain = [explained = refusal, members = visible_members(*call, groups.find(name))]() mutable {
       explained.why.hint += describe_members(members());
       return explained;

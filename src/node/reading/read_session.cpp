@@ -161,17 +161,15 @@ void ReadSession::add_cursors(const state::NamedLog& log) {
 }
 
 void ReadSession::begin_with_last(std::uint64_t count) {
-  bool has_transactions = false;
   for (Cursor& cursor : cursors_) {
     cursor.reach = count;
     const state::Part& part = *service_.logs()->logs().find(cursor.part);
     cursor.last_end = request_.uncommitted ? cursor.end : std::min(cursor.end, part.committed_end());
-    has_transactions = has_transactions || part.uncommitted_tail > 0 || part.aborts_end > cursor.next;
   }
   go_to_last();
   std::uint64_t offsets = 0;
   for (const Cursor& cursor : cursors_) offsets += cursor.end - cursor.next;
-  if (offsets <= count && !has_transactions) return begin_sending();
+  if (offsets <= count && !service_.logs()->transactions().was_ever_used()) return begin_sending();
   phase_ = Phase::counting;
   go_on();
 }

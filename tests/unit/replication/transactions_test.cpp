@@ -326,7 +326,9 @@ TEST_F(Transactions, AGroupWithStagedOffsetsIsNeitherForgottenNorDeleted) {
   ASSERT_FALSE(groups.stage(1, {"billing", {{p0, 5}}}));
   EXPECT_TRUE(groups.run(command::RemoveReader{"billing"}));
   EXPECT_TRUE(groups.run(command::SetPlaces{"other", {{p0, 1}}}));
-  EXPECT_FALSE(groups.run(command::RemovePlaces{"billing", {p0}}));
+  EXPECT_EQ(groups.run(command::SetPlaces{"billing", {{p0, 1}}}).value().why,
+            FailedOperation::Why::has_members);
+  EXPECT_FALSE(groups.run(command::RemovePlaces{"billing", {p0}, {.epoch = 1}}));
   groups.settle(1, true);
   EXPECT_EQ(groups.find("billing")->find(p0)->next, 5U);
 }

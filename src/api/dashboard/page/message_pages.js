@@ -48,7 +48,9 @@ export async function readPage(topic, { partition, from, start, before }) {
   const skipped = isBackward && messages.length === 0 ? pageSize : 0;
   const older = shown.map((some, i) => some[0]?.offset ?? Math.max(position[i] - skipped, 0));
   const newer = shown.map((some, i) => (isBackward || some.length === 0 ? position[i] : some.at(-1).offset + 1));
-  return { messages, older: spans.some(({ first }, i) => older[i] > first) && older, newer: spans.some(({ next }, i) => newer[i] < next) && newer };
+  // A partition may end in offsets that a committed read does not show, so a short page is the last one.
+  const hasNewer = (isBackward || messages.length >= pageSize) && spans.some(({ next }, i) => newer[i] < next);
+  return { messages, older: spans.some(({ first }, i) => older[i] > first) && older, newer: hasNewer && newer };
 }
 
 // Runs one bounded step of a search by key. Returns {messages, next, scanned, end}.

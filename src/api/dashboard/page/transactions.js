@@ -42,7 +42,7 @@ function heldBy(transaction) {
   const held = written(transaction);
   if (held.length === 0) return quiet("nothing yet");
   return [held.slice(0, partitionsInRowMax).map(({ topic, partition, first_offset: from }) =>
-    html("div", {}, link("topics", topic, { partition, from }, `${topic}/${partition}`), quiet(` from ${count(from)}`))),
+    html("div", {}, link("topics", topic, { tab: "partitions" }, `${topic}/${partition}`), quiet(` from ${count(from)}`))),
   held.length > partitionsInRowMax && quiet(`… and ${count(held.length - partitionsInRowMax)} more`)];
 }
 
