@@ -132,6 +132,7 @@ void Session::close() {
 
 // disconnect() could wait 10 s for a batch in flight, if a later request already has its response.
 void Session::close_soon() {
+  if (!is_past_handshake_) reset_at_close(true);
   asio::post(socket_.get_executor(), [self = shared_from_this()] { self->close(); });
 }
 
@@ -297,6 +298,7 @@ void Session::start_request(const Bytes& frame) {
   if (api_key != produce_key && frame.size() > limits::request_bytes_max)
     return refuse(header.client_id, "sends " + std::to_string(frame.size()) + " bytes for " +
                                         std::string(api.name) + ", which is more than a node takes");
+  if (!api.allows_unauthenticated && !std::exchange(is_past_handshake_, true)) reset_at_close(true);
   // After a disconnect the client tries another broker, or this one again.
   if (!api.allows_unauthenticated && shared_->service.logs() == nullptr) return disconnect();
   if (!api.allows_unauthenticated && shared_->is_cut_off) close_after_responses();
@@ -367,6 +369,7 @@ void Session::warn(std::string_view client_id, const std::string& what) {
 
 void Session::refuse(std::string_view client_id, const std::string& what) {
   warn(client_id, what + "; its connection is closed");
+  reset_at_close(false);
   disconnect();
 }
 
@@ -383,10 +386,19 @@ void Session::close_after_responses() {
 
 // ---- output
 
+// If a connection ends cleanly before its first real response, franz-go concludes that SASL is missing, and fails a
+// transactional producer for good. It retries after a reset, which the kernel also sends if this process is killed.
+void Session::reset_at_close(bool resets) {
+  if (std::exchange(resets_at_close_, resets) == resets) return;
+  std::error_code ignored;
+  socket_.socket().set_option(asio::socket_base::linger(resets, 0), ignored);
+}
+
 void Session::complete(const RequestContext& context, Chunks frame, Code outcome) {
   if (!is_open_) return;
   shared_->service.on_kafka_call(context.name(), name_of(outcome));
   in_flight_bytes_ -= context.request_bytes() + request_overhead_bytes;
+  reset_at_close(false);
   if (last_api_ != nullptr && last_api_->updates_seen) client_->seen = shared_->decided();
   if (has_sent_more(outcome)) client_->refused_batches.on_pipelining();
   if (context.request_bytes() > limits::request_bytes_max) release_on_worker(context.frame());
@@ -429,6 +441,7 @@ asio::awaitable<void> Session::write_loop() {
     if (!input_.complete().empty()) start_requests_soon();
     update_state();
   }
+  if (resets_at_close_) close();
   if (is_open_) co_await socket_.end_output();
   is_flushed_ = true;
   last_output_ = Clock::now();

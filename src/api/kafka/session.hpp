@@ -92,6 +92,7 @@ class Session : public transport::Session, public Connection, public std::enable
   void decode_request(const ApiTable::Entry& entry, const ContextPtr& context, Bytes body);
   void refuse(std::string_view client_id, const std::string& what);
 
+  void reset_at_close(bool resets);
   bool has_sent_more(Code outcome);
   void release_on_worker(Bytes frame);
   asio::awaitable<void> write_loop();
@@ -122,6 +123,9 @@ class Session : public transport::Session, public Connection, public std::enable
   int pauses_ = 0;
 
   bool is_open_ = false;
+  // The connection has had a request beyond ApiVersions and SASL.
+  bool is_past_handshake_ = false;
+  bool resets_at_close_ = false;
   bool is_start_scheduled_ = false;
   // The client has closed its side. Its complete requests still run, since with acks=0 it awaits no response.
   bool is_input_over_ = false;
