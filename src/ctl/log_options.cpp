@@ -170,13 +170,14 @@ settings::Command define_transactions(Options& options) {
   auto command = talking(Command::transactions, "list open Kafka transactions, or abort one", options);
   command.flags.push_back({.names = "ACTION",
                            .help = "end a transaction as its timeout would",
-                           .reader = settings::into_choice(options.log.transaction_action, {"abort"}),
-                           .needs = "ID"});
+                           .reader = settings::into_choice(options.log.transaction_action, {"abort"})});
   command.flags.push_back({.names = "ID",
                            .help = "its transactional id",
                            .reader = settings::into_text(options.log.transactional_id)});
   command.flags.push_back(yes_flag(options, "do not ask"));
-  command.footer = "  bellwetherctl transactions abort billing-1";
+  command.footer =
+      "An open transaction holds back all later messages of its partitions.\n"
+      "  bellwetherctl transactions abort billing-1";
   return command;
 }
 

@@ -505,6 +505,11 @@ ParsedOptions parse_options(int argc, char** argv) {
     std::fputs("bellwetherctl: a command has to be given: bellwetherctl lock KEY -- COMMAND\n", stderr);
     parsed.exit_status = 2;
   }
+  if (!options.log.transaction_action.empty() && options.log.transactional_id.empty()) {
+    std::fputs("bellwetherctl: the transactional id is missing: bellwetherctl transactions abort ID\n",
+               stderr);
+    parsed.exit_status = 2;
+  }
   if (const std::string mistake = mistake_in(options.service); !mistake.empty()) {
     std::fprintf(stderr, "bellwetherctl: %s\n", mistake.c_str());
     parsed.exit_status = 2;
