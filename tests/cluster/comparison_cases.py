@@ -111,7 +111,7 @@ CALLS: dict[str, dict[str, Case]] = {
         "authorized operations": lambda k: k.ask(DESCRIBE_CLUSTER, 0, with_rights=True),
     },
     "Produce": {
-        **versions(3, 9, lambda k, v: [k.produce(ONE, v), k.produce(ONE, v), k.fetch()]),
+        **versions(3, 12, lambda k, v: [k.produce(ONE, v), k.produce(ONE, v), k.fetch()]),
         "in v2": lambda k: k.produce(ONE, 2),
         "acks 0": lambda k: after(
             k.connection.send(PRODUCE, 9, acks=0, topics=[{"name": k.topic, "parts": [{"records": ONE}]}]),
@@ -159,7 +159,7 @@ CALLS: dict[str, dict[str, Case]] = {
         "new epoch begins at 2": lambda k: k.numbered((0, 0), (1, 2)),
     },
     "InitProducerId": {
-        **versions(0, 4, lambda k, v: after(k.producer, k.ask(INIT_PRODUCER_ID, v))),
+        **versions(0, 5, lambda k, v: after(k.producer, k.ask(INIT_PRODUCER_ID, v))),
         "former id": lambda k: k.ask(INIT_PRODUCER_ID, 4, producer=k.producer, epoch=0),
         "empty transactional id": lambda k: k.ask(INIT_PRODUCER_ID, 4, transaction=""),
         "transactional id": lambda k: until(lambda: transactional(k), "a coordinator responds"),

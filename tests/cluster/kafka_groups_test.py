@@ -19,7 +19,7 @@ from small_kafka_groups import (DELETE_GROUPS, DESCRIBE_GROUPS, FIND_COORDINATOR
                                 OFFSET_DELETE, OFFSET_FETCH, Member, codes_in, commit, places, subscription)
 
 NO_LOG, TEXT_TOO_LARGE, NOT_COORDINATOR, ILLEGAL_GENERATION, INVALID_GROUP, UNKNOWN_MEMBER = 3, 12, 16, 22, 24, 25
-INVALID_TIMEOUT, REBALANCING, NO_TRANSACTIONS, NON_EMPTY, NO_GROUP, SUBSCRIBED = 26, 27, 53, 68, 69, 86
+INVALID_TIMEOUT, REBALANCING, NON_EMPTY, NO_GROUP, SUBSCRIBED = 26, 27, 68, 69, 86
 LOG_FORBIDDEN, GROUP_FORBIDDEN = 29, 30
 
 
@@ -40,13 +40,13 @@ class KafkaGroups(SharedClusterTest):
     def state_of(self, group: str) -> str:
         return str(self.connect().ask(DESCRIBE_GROUPS, 5, groups=[group])["groups"][0]["state"])
 
-    def test_every_member_names_the_leader_as_coordinator_and_refuses_transactions(self) -> None:
+    def test_every_member_names_the_leader_as_coordinator(self) -> None:
         kafka = self.connect(self.followers[0])
         for version in range(5):
             for kind in (0, 1) if version else (0,):
                 answer = kafka.ask(FIND_COORDINATOR, version, key="g", keys=["g", "h"], kind=kind)
                 for found in answer.get("coordinators", [answer]):
-                    self.assertEqual((NO_TRANSACTIONS, -1, -1) if kind else (0, self.leader.id, self.leader.port),
+                    self.assertEqual((0, self.leader.id, self.leader.port),
                                      (found["error"], found["id"], found["port"]))
         self.assertEqual(NOT_COORDINATOR, kafka.ask(JOIN_GROUP, 9, group="g")["error"])
         self.assertEqual(NOT_COORDINATOR, commit(kafka, "g", "orders", 1))

@@ -18,7 +18,7 @@ from small_kafka import (API_VERSIONS, FETCH, INIT_PRODUCER_ID, LIST_OFFSETS, ME
 from small_kafka_admin import ALTER_CONFIGS
 
 OUT_OF_RANGE, CORRUPT, UNKNOWN_LOG, NO_LEADER, NOT_LEADER, TOO_LARGE, BAD_NAME, NOT_ENOUGH = 1, 2, 3, 5, 6, 10, 17, 19
-OUT_OF_ORDER, DUPLICATE, OLD_EPOCH, NO_TRANSACTIONS, INVALID_RECORD, UNKNOWN_ID = 45, 46, 47, 53, 87, 100
+OUT_OF_ORDER, DUPLICATE, OLD_EPOCH, INVALID_RECORD, UNKNOWN_ID = 45, 46, 47, 87, 100
 POLICY, STORAGE_ERROR = 44, 56
 # No test waits so long, so an answer shows that something has ended the wait.
 FOR_EVER_MS = 1_000_000
@@ -86,7 +86,7 @@ class KafkaCalls(SharedClusterTest, WithClients):
             calls = self.client.ask(API_VERSIONS, version)["calls"]
             told = {call["key"]: (call["first"], call["last"]) for call in calls}
             # librdkafka compresses nothing unless Produce begins with 0. Sarama needs Metadata 10 and OffsetCommit 1.
-            wanted = {0: (0, 9), 1: (0, 13), 2: (0, 9), 3: (0, 12), 8: (1, 8), 18: (0, 4), 22: (0, 4)}
+            wanted = {0: (0, 12), 1: (0, 13), 2: (0, 9), 3: (0, 12), 8: (1, 8), 18: (0, 4), 22: (0, 5)}
             self.assertEqual(wanted, {key: told[key] for key in wanted})
         self.client.send_frame(small_kafka.request(API_VERSIONS, 5, 77) + b"fields of the future")
         self.client.awaited.append((API_VERSIONS, 0, 77))
@@ -174,7 +174,6 @@ class KafkaCalls(SharedClusterTest, WithClients):
         cases: list[tuple[int, bytes, Fields]] = [
             (CORRUPT, good[:-1] + b"?", {}), (CORRUPT, good[:-1], {}), (CORRUPT, good + good, {}), (CORRUPT, b"", {}),
             (CORRUPT, batch([b"a"], attributes=7), {}), (21, good, {"acks": 2}), (UNKNOWN_LOG, good, {"index": 1}),
-            (NO_TRANSACTIONS, good, {"transaction": "t"}), (NO_TRANSACTIONS, batch([b"a"], attributes=16), {}),
             (TOO_LARGE, old_message(bytes(8 << 20), 1), {}), (INVALID_RECORD, skipping, {}),
             (INVALID_RECORD, batch([b"a"], producer=7, epoch=0), {}),
             (INVALID_RECORD, with_gzip(skipping), {}), (INVALID_RECORD, with_gzip(good, b"no gzip"), {}),
@@ -201,7 +200,6 @@ class KafkaCalls(SharedClusterTest, WithClients):
     def test_a_numbered_batch_is_stored_once(self) -> None:
         ids = [self.connect(self.followers[0]).ask(INIT_PRODUCER_ID, version) for version in range(5)]
         self.assertEqual(5, len({one["producer"] for one in ids if one["producer"] >= 0 and one["epoch"] == 0}))
-        self.assertEqual(NO_TRANSACTIONS, self.client.ask(INIT_PRODUCER_ID, 4, transaction="t")["error"])
 
         def produce(sequence: int, epoch: int = 0) -> tuple[int, int]:
             answer = self.client.produce(batch([b"a", b"b"], ids[0]["producer"], epoch, sequence))

@@ -27,6 +27,8 @@ class Http(NamedTuple):
     before: tuple["Http", ...] = ()
     # Whoever lacks the right is told that there is no such thing.
     is_hidden: bool = False
+    # A request whose token is enough gets this status.
+    status: int = 200
 
 
 SET_READER = Http("PUT", "/v1/readers/app-reader/app-log", {"next": 0})
@@ -98,6 +100,7 @@ class Cases:
             "consensus": {"type": "hbreq", "r": 8},
             "run": {"type": "run", "caller": 1, "sequence": 1, "count": 1, "body": COMPACTION},
             "run that writes one key": {"type": "run", "caller": next(unique), "sequence": 1, "count": 1, "body": PUT},
+            "abort-transaction": {"type": "abort-transaction", "producer": 1, "opened_at": 1},
             "renew": {"type": "renew", "sessions": []},
         }.get(name, {"type": name})
 
@@ -114,6 +117,7 @@ class Cases:
             "GET /v1/messages": [Http("GET", path), Http("HEAD", path)],
             "POST /v1/messages": [Http("POST", path, "hello"), Http("PUT", path, "hello")],
             "POST /v1/messages with a lock": [Http("POST", path, "hello", lock)],
+            "DELETE /v1/transactions/*": [Http(method, "/v1/transactions/app-unknown", status=404)],
             "GET /v1/logs/*": [Http(method, "/v1/logs/app-log")],
             "PUT /v1/logs/*": [Http(method, MAKE_LOG.target, {"retain": "1h"}, before=(MAKE_LOG,))],
             "PUT /v1/logs/* that creates a topic": [MAKE_LOG._replace(before=(MAKE_LOG, REMOVE_LOG))],

@@ -4,11 +4,13 @@ from typing import Any, NamedTuple
 import small_kafka as log
 import small_kafka_admin as admin
 import small_kafka_groups as groups
-from rights_cases import MAKE_LOG, SET_READER, Cases, unique
+import small_kafka_transactions as transactions
+from rights_cases import MAKE_LOG, SET_READER, Cases, Http, unique
 
 NO_TOPIC, UNKNOWN_MEMBER = 3, 25
-# Kafka has a code for a missing right in a topic, in a group, and in the cluster.
-REFUSALS = frozenset({29, 30, 31})
+# Kafka has a code for a missing right in a topic, in a group, in the cluster, and for a transactional id.
+REFUSALS = frozenset({29, 30, 31, 53})
+UNKNOWN_ID, FENCED, ID_NOT_FOUND = 49, 90, 105
 SECURITY_DISABLED = 54
 
 
@@ -34,12 +36,15 @@ def of_part(name: str = "app-log", /, **fields: Any) -> log.Fields:
 class KafkaCases:
     def __init__(self, cases: Cases) -> None:
         self.call = cases.call
+        self.call(Http("PUT", "/v1/logs/app-repartition"))
 
     def case(self, name: str) -> Kafka:
         """Returns the request for one try, and makes what that may have used up."""
         brief, new = "app-brief", f"app-{next(unique)}"
         group = {"group": "app-reader"}
         member = {**group, "member": "nobody"}
+        unknown = {"transaction": "app-unknown"}
+        partitions = {"topics": [{"name": "app-log", "parts": [0]}]}
         protocols = [{"name": "range", "subscription": groups.subscription("app-log")}]
         if "Group" in name or name == "OffsetDelete":
             self.call(SET_READER)
@@ -53,6 +58,15 @@ class KafkaCases:
                                                    refusals=REFUSALS | {NO_TOPIC}),
             "Produce": Kafka(log.PRODUCE, 9, of_part(records=log.batch([b"hello"]))),
             "InitProducerId": Kafka(log.INIT_PRODUCER_ID, 4),
+            "InitProducerId with an id": Kafka(log.INIT_PRODUCER_ID, 5, {"transaction": "app-1", "timeout_ms": 1000}),
+            "AddPartitionsToTxn": Kafka(transactions.ADD_PARTITIONS_TO_TXN, 3, unknown | partitions, UNKNOWN_ID),
+            "AddOffsetsToTxn": Kafka(transactions.ADD_OFFSETS_TO_TXN, 4, unknown | group, UNKNOWN_ID),
+            "TxnOffsetCommit": Kafka(transactions.TXN_OFFSET_COMMIT, 5, unknown | group | of_part(), UNKNOWN_ID),
+            "EndTxn": Kafka(transactions.END_TXN, 5, unknown, FENCED),
+            "DescribeProducers": Kafka(transactions.DESCRIBE_PRODUCERS, 0, partitions),
+            "DescribeTransactions": Kafka(transactions.DESCRIBE_TRANSACTIONS, 0, {"ids": ["app-none"]}, ID_NOT_FOUND),
+            "ListTransactions": Kafka(transactions.LIST_TRANSACTIONS, 1),
+            "DeleteRecords in *-repartition": Kafka(admin.DELETE_RECORDS, 2, of_part("app-repartition")),
             "Fetch": Kafka(log.FETCH, 12, of_part()),
             "ListOffsets": Kafka(log.LIST_OFFSETS, 7, of_part(time=-1)),
             "ListOffsets by time": Kafka(log.LIST_OFFSETS, 7, of_part(time=1)),
@@ -85,6 +99,7 @@ class KafkaCases:
 
     def that_name_logs(self, misspelt: str, reader: str) -> dict[str, Kafka]:
         """Returns the requests whose answers have names of logs or readers that the request does not have."""
-        return {**{name: self.case(name) for name in ("Metadata", "DescribeLogDirs", "ListGroups")},
+        return {**{name: self.case(name) for name in ("Metadata", "DescribeLogDirs", "ListGroups", "ListTransactions")},
+                "DescribeTransactions": Kafka(transactions.DESCRIBE_TRANSACTIONS, 0, {"ids": ["app-open"]}),
                 "OffsetFetch": Kafka(groups.OFFSET_FETCH, 7, {"group": reader}),
                 "DescribeConfigs": Kafka(admin.DESCRIBE_CONFIGS, 4, {"resources": [{"name": misspelt}]})}

@@ -22,6 +22,8 @@ from rights_cases import PUT, Cases, Etcd, Http, as_json, as_protobuf
 from rights_kafka_cases import KafkaCases, errors_in
 from small_kafka import Connection
 from small_kafka_admin import log_in, logged_in
+from small_kafka_groups import FIND_COORDINATOR, places
+from small_kafka_transactions import Transactor
 
 TABLE = pathlib.Path(__file__).resolve().parents[2] / "docs" / "permissions.md"
 # The node counts its time under these names, too, and nobody can ask for them.
@@ -112,7 +114,7 @@ class Rights(ClusterTest):
         if status == 404 and request.is_hidden:
             return False
         is_cancelled_watch = request.target == "/v3/watch" and b"etcdserver: permission denied" in body
-        if status == 200:
+        if status == request.status:
             return not is_cancelled_watch
         wanted, words = {"HTTP": (403 if token else 401, b'"refused"'), "Consul": (403, b"Permission denied"),
                          "etcd": (403, b"permission denied") if token else (400, b"user name is empty")}[protocol]
@@ -157,7 +159,7 @@ class Rights(ClusterTest):
         return bool(self.node.status()["next_offset"] > before)
 
     def by_kafka(self, name: str, token: str) -> bool:
-        """A stranger is closed without an answer. A token is refused by one of Kafka's three codes for that."""
+        """A stranger is closed without an answer. A token is refused by one of Kafka's codes for that."""
         if name.startswith("Kafka/Sasl"):
             with Connection(self.node.port, tls=self.tls) as stranger:
                 return "error" in log_in(stranger, token)
@@ -189,6 +191,12 @@ class Rights(ClusterTest):
         return [("gRPC", partial(self.by_grpc, name.split()[0], method)),
                 *([("JSON", partial(self.by_json, method))] if method.json_path else [])]
 
+    def open_transaction(self, transactional_id: str, topic: str) -> Transactor:
+        kafka = self.enterContext(logged_in(self.node.port, self.tls, self.tokens["all"]))
+        producer = Transactor(kafka, transactional_id)
+        self.assertEqual(0, producer.produce(topic, [b"open"]))
+        return producer
+
     def steps(self) -> dict[str, float]:
         return steps_in(self.call(Http("GET", "/metrics")).decode())
 
@@ -219,12 +227,14 @@ class Rights(ClusterTest):
         self.call(Http("PUT", "/v1/readers/payroll-job/payroll", {"next": 1}))
         self.call(Http("PUT", "/v1/readers/both/payroll", {"next": 1}))
         self.call(Http("PUT", "/v1/readers/both/app-log", {"next": 0}))
+        self.open_transaction("payroll-open", "app-log")
+        self.open_transaction("app-open", "payroll")
         # This token may use the misspelt name, and not the log that would be suggested for it.
         narrow = self.access.token("app", "read=app", "append=app", "read=payrol1", "put", "services")
 
         def said_to(token: str) -> dict[str, bytes]:
             said = {path: self.send(Http("GET", path), token)[1] for path in (
-                "/metrics", "/v1/logs", "/v1/readers", "/v1/readers/both", "/v1/logs/payrol1",
+                "/metrics", "/v1/logs", "/v1/readers", "/v1/readers/both", "/v1/logs/payrol1", "/v1/transactions",
                 "/v1/logs/payrol1/messages", "/v1/topics", "/v1/groups", "/v1/groups/both", "/v1/topics/payrol1")}
             with self.log_in_and_say(b'{"type":"read","log":"payrol1"}\n', token) as connection:
                 said["read"] = connection.makefile("rb").readline()
@@ -234,6 +244,23 @@ class Rights(ClusterTest):
             return said
         self.assertEqual([], [call for call, words in said_to(self.tokens["all"]).items() if b"payroll" not in words])
         self.assertEqual([], [call for call, words in said_to(narrow).items() if b"payroll" in words])
+
+    def test_keep_a_token_out_of_other_transactions(self) -> None:
+        no_topic, no_id = 29, 53
+        self.call(Http("PUT", "/v1/logs/payroll"))
+        other = self.open_transaction("payroll-1", "app-log")
+        kafka = self.enterContext(logged_in(self.node.port, self.tls, self.access.token("b", "read=app", "append=app")))
+        found = kafka.ask(FIND_COORDINATOR, 4, kind=1, keys=["app-1", "payroll-1"])["coordinators"]
+        self.assertEqual([0, no_id], [one["error"] for one in found])
+        own = Transactor(kafka, "app-1")
+        self.assertEqual([0, 0, no_topic, no_topic, 0], [
+            own.produce("app-log", [b"a"]), own.stage("g", "app-log", 1), own.produce("payroll", [b"a"]),
+            own.stage("g", "payroll", 1), own.end(True)])
+        self.assertEqual({("app-log", 0): 1}, places(other.kafka, "g"))
+        for transactional_id, codes in (("payroll-1", [no_id] * 3), ("app-1", [47, 47, 90])):
+            own.name, own.sequences = {**other.name, "transaction": transactional_id}, other.sequences
+            self.assertEqual(codes, [own.produce("app-log", [b"a"]), own.stage("g", "app-log", 2), own.end(False)])
+        self.assertEqual(0, other.end(True))
 
     def test_are_those_of_the_table(self) -> None:
         with self.subTest("the table has every call of the node"):
@@ -252,6 +279,8 @@ class Rights(ClusterTest):
             self.addCleanup(at_learner.close)
             self.call(Http("PUT", "/v1/kv/app/other"), at_learner)
             self.call(Http("PUT", f"/v1/session/renew/{self.cases.session}"), at_learner)
+            self.open_transaction("app-open", "app-log")
+            self.call(Http("DELETE", "/v1/transactions/app-open"), at_learner)
             # The step of a packet begins only when the packet has been let in.
             steps = self.steps()
             of_members = [call.strip("`") for _, need, call in rows() if need == "the secret"]

@@ -8,6 +8,8 @@ from harness.curl import curl
 from harness.waiting import until
 from logs_restored_test import call
 from small_collector import Collector
+from small_kafka_groups import FIND_COORDINATOR
+from small_kafka_transactions import Transactor
 
 
 @with_older_release
@@ -53,6 +55,17 @@ class Upgrade(ClusterTest):
             self.assertEqual(200, stored.status, stored.body)
             self.assertEqual(0, self.produce()["error"])
             self.texts.append("by Kafka")
+
+    def check_that_transactions_wait_for(self, older, newer):
+        if curl(older, "/v1/transactions").status == 200:
+            return
+        self.move_leader(newer)
+        with small_kafka.Connection(newer.port) as kafka:
+            found = kafka.ask(FIND_COORDINATOR, 3, key="t", kind=1)
+            begun = kafka.ask(small_kafka.INIT_PRODUCER_ID, 4, transaction="t", timeout_ms=1000)
+        coordinator_not_available = 15
+        self.assertEqual([coordinator_not_available] * 2, [found["error"], begun["error"]])
+        self.assertIn(f"node {older.id}", found["message"])
 
     def test_an_older_leader_serves_traced_requests(self) -> None:
         collector = Collector()
@@ -106,6 +119,7 @@ class Upgrade(ClusterTest):
                     self.check_that_topics_work_under(nodes[2], nodes[0])
                 else:
                     self.check_that_logs_wait_for(nodes[2], nodes)
+                self.check_that_transactions_wait_for(nodes[2], nodes[0])
                 put = self.put(node)
                 self.assertEqual(200 if has_store else 501, put.status, put.body)
                 self.assertIn(b"true" if has_store else f"node {nodes[2].id}".encode(), put.body)
@@ -119,6 +133,11 @@ class Upgrade(ClusterTest):
         until(lambda: self.produce()["error"] == 0, "Kafka's clients can write")
         self.texts.append("by Kafka")
         self.assertEqual(200, curl(nodes[1], "/v1/logs/orders/messages", "-d", "order").status)
+        with small_kafka.Connection(self.cluster.wait_for_leader().port) as kafka:
+            producer = Transactor(kafka, "t")
+            for value, commits in ((b"aborted", False), (b"committed", True)):
+                self.assertEqual((0, 0), (producer.produce("orders", [value]), producer.end(commits)))
+        self.assertEqual(b"order\ncommitted\n", self.cluster.ctl("tail", "--topic", "orders").stdout)
         for node in nodes:
             told = self.cluster.ctl("tail", at=node).stdout.decode().splitlines()
             self.assertEqual(self.texts, told)
