@@ -504,6 +504,8 @@ bool talks_to_cluster(Command command) {
 
 // Returns what is wrong with a combination of flags that the flags' own rules cannot express, or an empty text.
 std::string mistake_among_flags(const Options& options) {
+  if (!options.log.transaction_action.empty() && options.log.transactional_id.empty())
+    return "the transactional id is missing: bellwetherctl transactions abort ID";
   if (options.command == Command::reader && options.log.is_named && !options.log.to && !options.log.shift)
     return "--topic needs --to or --shift";
   if (options.command != Command::restore) return mistake_in(options.service);
