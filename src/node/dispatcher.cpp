@@ -238,12 +238,16 @@ void Dispatcher::take(const Asker& asker, const RunRequest& request) {
 
 // The request outlives its connection, so a client cannot avoid the audit line by disconnecting.
 void Dispatcher::take(const Asker& asker, const ChangeLogRequest& request) {
+  // The removal of a topic that is gone succeeds, too.
+  const state::NamedLog* topic = engine_.replica().tail_state().logs().find(request.log);
+  const bool is_void =
+      request.action == ChangeLogRequest::Action::remove && (topic == nullptr || topic->id != request.id);
   Asker auditing;
-  auditing.callback = [this, asker, request](const replication::Answer& given) {
+  auditing.callback = [this, asker, request, is_void](const replication::Answer& given) {
     const Packet response = packet_for(given, engine_.replica());
     const auto& grant = asker.connection->standing().grant;
     const std::string what = service::audit_of(request, response);
-    if (!what.empty() && (grant || !request.is_forwarded))
+    if (!what.empty() && !is_void && (grant || !request.is_forwarded))
       log::info(service::audit_line(grant ? &*grant : nullptr, asker.connection->remote(), "packets", what));
     answer(asker, response);
   };

@@ -58,6 +58,11 @@ struct ChangeLogRequest {
   bool is_forwarded = false;
 };
 
+// Kafka Streams deletes the records of its repartition topics once it has processed them.
+inline bool is_purge(const ChangeLogRequest& change) {
+  return change.action == ChangeLogRequest::Action::trim && change.log.ends_with("-repartition");
+}
+
 // Where an append goes. The leader chooses the part, since only its table of logs is certain to be up to date (LG3).
 struct Destination {
   // An empty name stands for `messages`.

@@ -45,7 +45,7 @@ std::string describe_change(const ChangeLogRequest& change) {
   if (change.action == make) return "created the topic " + change.log + settings_in(change);
   if (change.action == set) return "changed the topic " + change.log + settings_in(change);
   if (change.action == remove) return "deleted the topic " + change.log;
-  if (change.action != trim) return {};
+  if (change.action != trim || is_purge(change)) return {};
   std::vector<std::size_t> trimmed;
   for (std::size_t at = 0; at < change.firsts.size(); ++at) {
     if (change.firsts[at] > 0) trimmed.push_back(at);

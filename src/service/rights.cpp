@@ -135,9 +135,9 @@ std::optional<ErrorAnswer> refuse_change_for(const Grant* grant, const ChangeLog
     return grant->has(Right::read) || grant->has(Right::manage) ? std::nullopt
                                                                 : refuse_for(grant, Need(Right::append));
   const bool makes = change.action == ensure || change.action == make;
-  // Kafka Streams deletes the records of its repartition topics once it has processed them.
-  const bool purges = change.action == trim && change.log.ends_with("-repartition");
-  return refuse_for(grant, Need(OfLog{makes || purges ? Right::append : Right::manage, change.log}));
+
+  return refuse_for(grant,
+                    Need(OfLog{makes || is_purge(change) ? Right::append : Right::manage, change.log}));
 }
 
 // The front ends check sizes and sessions before they build a command. A packet has not passed them, so a

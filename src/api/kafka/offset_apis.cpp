@@ -122,12 +122,18 @@ Offset oldest_offset_in(const RequestContext& context, PartId partition) {
 }
 
 // An admin tool resets offsets by the same request with which a consumer that assigns its own partitions commits
-// all day. So only a rewind is logged, and a connection's first commit for a group.
+// all day. So only a rewind is logged, and a connection's first commit for a group after a pause.
 std::string describe_reset(const RequestContext& context, const command::SetPlaces& commit,
                            const state::Reader* stored) {
-  const bool is_first = context.client().group_set_from_outside != commit.reader;
-  if (commit.terms.generation || (!is_first && !service::rewinds(commit, stored))) return {};
-  context.client().group_set_from_outside = commit.reader;
+  constexpr std::chrono::seconds pause{30};
+  constexpr std::size_t groups_max = 16;
+  if (commit.terms.generation) return {};
+  const auto now = std::chrono::steady_clock::now();
+  auto& recent = context.client().commits_from_outside;
+  std::erase_if(recent, [&](const auto& group) { return now - group.second > pause; });
+  if (recent.size() > groups_max) recent.erase(recent.begin());
+  const bool is_first = recent.insert_or_assign(std::string(commit.reader), now).second;
+  if (!is_first && !service::rewinds(commit, stored)) return {};
   return service::describe(commit, stored, context.service().logs()->logs());
 }
 
@@ -238,7 +244,12 @@ void commit_offsets(const RuntimePtr& runtime, const ContextPtr& context, Reques
   confirm_partitions(context, request->topics, [runtime, context, request](Code known) {
     if (known != Code::none) return refuse_commit(context, request, known);
     runtime->run([context, request](Coordinator* coordinator, const state::Readers& group_store) {
-      const Code code = check_group_request(*context, request->group_id, coordinator);
+      // A transaction needs no membership, so its offset of a foreign topic could lock a group's consumers out.
+      const bool is_from_outside =
+          std::is_same_v<Request, TxnOffsetCommitRequest> && request->generation_id < 0;
+      const Code code = is_from_outside
+                            ? check_group_access(*context, request->group_id, coordinator, group_store)
+                            : check_group_request(*context, request->group_id, coordinator);
       if (code != Code::none) return refuse_commit(context, request, code);
       const auto terms = admit(*request, *coordinator, group_store);
       terms ? store_commit(context, *request, *terms, group_store.find(request->group_id))

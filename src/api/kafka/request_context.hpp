@@ -6,8 +6,10 @@
 #pragma once
 
 #include <asio/any_io_executor.hpp>
+#include <chrono>
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -52,8 +54,8 @@ struct Client {
   Index seen = 0;
   // The first Fetch request creates this state.
   std::shared_ptr<Consumer> consumer;
-  // The client has last committed offsets for this group without being a member.
-  std::string group_set_from_outside;
+  // At these times the client has last committed offsets for groups of which it is no member.
+  std::map<std::string, std::chrono::steady_clock::time_point> commits_from_outside;
 };
 
 // A request reaches its connection through this interface. RequestContext documents the functions.
