@@ -41,6 +41,12 @@ def call(node: Node, method: str, path: str, body: Any = None, status: int = 200
     return json.loads(text)
 
 
+def listings(node: Node) -> list[Any]:
+    """Leaves out the disk usage, which a member reports some seconds late."""
+    topics = [topic | {"live_bytes": 0, "disk_bytes": 0} for topic in call(node, "GET", "/v1/logs")["logs"]]
+    return [topics, call(node, "GET", "/v1/readers")]
+
+
 def lines(node: Node, path: str) -> list[Any]:
     with opened(node, "GET", path) as answer:
         assert answer.status == 200, answer.read()
@@ -191,7 +197,7 @@ class NamedLogs(SharedClusterTest):
         call(node, "PUT", "/v1/logs/strict", {"parts": 2})
         sent = [post(node, "strict", "one", "part=1")]
         call(node, "PUT", "/v1/readers/careful/strict", {"part": 1, "next": 1})
-        before = [call(node, "GET", path) for path in ("/v1/logs", "/v1/readers")]
+        before = listings(node)
         messages, reader = "/v1/logs/strict/messages", "/v1/readers/careful/strict"
         wrong: list[tuple[str, str, Any, int, str]] = [
             ("GET", "/v1/logs/strcit/messages?follow=true", None, 404, "did you mean strict?"),
@@ -224,7 +230,7 @@ class NamedLogs(SharedClusterTest):
                 self.assertEqual(status, answer.status, (log, query))
         self.assert_error("no-log", read_by_packets(node, log="strcit")[1])
         self.assert_error("bad-packet", read_by_packets(node, log="..")[1])
-        self.assertEqual(before, [call(node, "GET", path) for path in ("/v1/logs", "/v1/readers")])
+        self.assertEqual(before, listings(node))
         self.assertEqual(sent, read(node, "strict"))
 
 
