@@ -1,0 +1,298 @@
+"""Other people's programs that process the topic `orders` exactly once, and the stage on which they run.
+
+The orders are the numbers from 0. Each program writes a topic of its own, whose values end with the order."""
+import collections
+import contextlib
+import functools
+import json
+import os
+import pathlib
+import subprocess
+import sys
+import time
+import urllib.request
+from collections.abc import Callable
+
+import apache_kafka
+from confluent_kafka import OFFSET_BEGINNING, Consumer, Producer, TopicPartition
+from confluent_kafka.admin import AdminClient, NewTopic
+from harness import processes
+from harness.waiting import until
+
+DRIVERS = pathlib.Path(__file__).resolve().with_name("transaction_drivers")
+CONNECT = [f"org.apache.kafka:connect-{name}:4.3.1" for name in ("runtime", "file", "mirror")]
+FLINK = ["org.apache.flink:flink-connector-kafka:5.0.0-2.2",
+         *(f"org.apache.flink:flink-{name}:2.2.1" for name in ("clients", "streaming-java", "connector-base"))]
+SPRING = ["org.springframework.kafka:spring-kafka:4.2.0"]
+PARTITIONS, KEYS, TIMEOUT_S = 3, 10, 400
+
+
+def settings_for(addresses: str) -> dict[str, object]:
+    return {"bootstrap.servers": addresses, "log_level": 0, "reconnect.backoff.max.ms": 200,
+            "topic.metadata.refresh.interval.ms": 5000}
+
+
+def make_topic(addresses: str, name: str, partitions: int = PARTITIONS, config: dict[str, str] = {}) -> None:
+    admin = AdminClient(settings_for(addresses))
+    admin.create_topics([NewTopic(name, partitions, len(addresses.split(",")), config=config)])[name].result()
+
+
+def java(artifacts: list[str], *words: object) -> list[object]:
+    return [*apache_kafka.JAVA, "-Dorg.slf4j.simpleLogger.showDateTime=true",
+            "-cp", apache_kafka.class_path([*artifacts, apache_kafka.LOGGER]), *words]
+
+
+@functools.cache
+def go_program(name: str) -> pathlib.Path:
+    program = apache_kafka.CACHE / f"franz-go-{name}"
+    subprocess.run(["go", "build", "-buildvcs=false", "-o", program, f"./{name}"], cwd=DRIVERS, check=True)
+    return program
+
+
+class Output:
+    """Follows a topic from its beginning."""
+
+    def __init__(self, addresses: str, topic: str, isolation: str = "read_committed") -> None:
+        self.consumer = Consumer({**settings_for(addresses), "group.id": "audit", "enable.auto.commit": False,
+                                  "isolation.level": isolation, "check.crcs": True, "fetch.error.backoff.ms": 50})
+        self.partitions = [TopicPartition(topic, number, OFFSET_BEGINNING) for number in range(PARTITIONS)]
+        self.consumer.assign(self.partitions)
+        self.values: list[str] = []
+        self.first_seen: dict[int, float] = {}
+        self.ends = [0] * PARTITIONS
+
+    def read(self) -> None:
+        while (message := self.consumer.poll(0)) is not None:
+            if not message.error():
+                self.values.append(message.value().decode())
+                self.first_seen.setdefault(int(self.values[-1].split()[-1]), time.monotonic())
+                self.ends[message.partition()] = message.offset() + 1
+
+
+class Stage(contextlib.ExitStack):
+    """Sends the orders and reads the outputs, whenever its user waits for something."""
+
+    def __init__(self, addresses: str, folder: pathlib.Path, rate: float) -> None:
+        super().__init__()
+        self.addresses, self.folder, self.rate = addresses, folder, rate
+        self.sent_at: list[float] = []
+        self.programs: list[Program] = []
+        self.producers: list[Producer] = []
+        self.outputs: list[Output] = []
+        self.file = self.enter_context(open(folder / "orders", "w"))
+        self.send_to(addresses)
+
+    def send_to(self, addresses: str) -> None:
+        make_topic(addresses, "orders")
+        self.producers.append(Producer({**settings_for(addresses), "enable.idempotence": True}))
+
+    def follow(self, output: Output) -> Output:
+        self.outputs.append(output)
+        self.callback(output.consumer.close)
+        return output
+
+    def until(self, condition: Callable[[], object], what: str) -> None:
+        def step() -> object:
+            order, now = len(self.sent_at), time.monotonic()
+            if not order or (now - self.sent_at[-1]) * self.rate >= 1:
+                self.sent_at.append(now)
+                print(order, file=self.file, flush=True)
+                for producer in self.producers:
+                    producer.produce("orders", str(order), str(order % KEYS), partition=order % KEYS % PARTITIONS)
+                    producer.poll(0)
+            for output in self.outputs:
+                output.read()
+            for program in self.programs:
+                assert program.process.poll() is None, f"{program.name} has exited"
+            return condition()
+        until(step, what, TIMEOUT_S)
+
+    def catch_up(self, more: int = KEYS) -> None:
+        """Waits until each program has committed an output for every order so far, and for `more` new ones."""
+        orders = set(range(len(self.sent_at) + more))
+        for program in self.programs:
+            self.until(lambda: orders <= program.committed.first_seen.keys(), f"{program.name} has caught up")
+
+
+class Program:
+    def __init__(self, stage: Stage, name: str, variant: str = "") -> None:
+        self.stage, self.name, self.variant = stage, name, variant
+        self.folder = stage.folder / name
+        self.folder.mkdir()
+        self.starts = 0
+        topic = self.prepare()
+        make_topic(stage.addresses, topic)
+        self.committed = stage.follow(Output(stage.addresses, topic))
+        self.written = stage.follow(Output(stage.addresses, topic, "read_uncommitted"))
+
+    def prepare(self) -> str:
+        """Returns the name of the output topic."""
+        return self.name
+
+    def command(self) -> list[object]:
+        raise NotImplementedError
+
+    def start(self, *more: str) -> None:
+        self.starts += 1
+        with open(self.folder / f"{self.starts}.log", "w") as log:
+            self.process = processes.start([*self.command(), *more], cwd=self.folder, stdout=log, stderr=log,
+                                           env={**os.environ, "BELLWETHER_CLUSTERIP": self.stage.addresses})
+        self.stage.programs.append(self)
+        self.stage.callback(processes.kill, self.process)
+
+    def kill(self) -> None:
+        """Kills the program just after it has written, so that a transaction is likely to be open."""
+        order = len(self.stage.sent_at)
+        self.stage.until(lambda: order in self.written.first_seen, f"{self.name} writes")
+        processes.kill(self.process)
+        self.stage.programs.remove(self)
+
+    def crash(self) -> None:
+        self.kill()
+        self.start()
+
+    def output_for(self, order: int) -> str:
+        return str(order)
+
+    def check(self, output: Output) -> None:
+        difference = collections.Counter(output.values)
+        difference.subtract(map(self.output_for, range(len(self.stage.sent_at))))
+        assert not any(difference.values()), f"{self.name} has lost {-difference} and added {+difference}"
+
+    def audit(self) -> None:
+        """Checks what a consumer saw during the run, and what a new one reads."""
+        again = self.stage.follow(Output(self.stage.addresses, self.committed.partitions[0].topic))
+        self.stage.until(lambda: again.ends == self.committed.ends, f"the output of {self.name} is read again")
+        self.check(self.committed)
+        self.check(again)
+
+
+class Librdkafka(Program):
+    def prepare(self) -> str:
+        return "invoices"
+
+    def command(self) -> list[object]:
+        return [sys.executable, DRIVERS.parents[2] / "examples/invoices/invoices.py"]
+
+    def output_for(self, order: int) -> str:
+        return f"invoice for {order}"
+
+
+class FranzGo(Program):
+    def command(self) -> list[object]:
+        return [go_program("copy"), self.stage.addresses, self.name, self.variant]
+
+
+class Spring(Program):
+    def command(self) -> list[object]:
+        return java(SPRING, DRIVERS / "Spring.java", self.stage.addresses, self.name)
+
+
+class Streams(Program):
+    """Each start has an empty state folder, so the counts are right only if the changelog restores the store."""
+
+    def command(self) -> list[object]:
+        return java([f"org.apache.kafka:kafka-streams:{self.variant}"], f"-Djava.io.tmpdir={self.folder}",
+                    DRIVERS / "Streams.java", self.stage.addresses, self.name, f"state{self.starts}")
+
+    def output_for(self, order: int) -> str:
+        return f"{order // KEYS + 1} {order}"
+
+
+class Flink(Program):
+    def command(self) -> list[object]:
+        checkpoints = sorted(self.folder.glob("*/chk-*/_metadata"), key=lambda path: int(path.parent.name[4:]))
+        return java(FLINK, f"-Djava.io.tmpdir={self.folder}", DRIVERS / "Flink.java", self.stage.addresses, self.name,
+                    self.variant, f"execution.checkpointing.dir=file://{self.folder}",
+                    "execution.checkpointing.interval=1s",
+                    *(f"execution.state-recovery.path=file://{path}" for path in checkpoints[-1:]))
+
+    def crash(self) -> None:
+        """Restores twice from one checkpoint, since the first of these runs writes but takes no checkpoint."""
+        self.kill()
+        self.start("execution.checkpointing.interval=1h", "execution.checkpointing.min-pause=1h")
+        super().crash()
+
+
+class Connect(Program):
+    """A distributed worker, whose source is the file of the orders."""
+
+    def prepare(self) -> str:
+        self.address = f"127.0.0.1:{processes.free_port()}"
+        (self.folder / "settings").write_text(f"""
+            bootstrap.servers={self.stage.addresses}
+            group.id=connect
+            listeners=http://{self.address}
+            exactly.once.source.support=enabled
+            plugin.discovery=service_load
+            scheduled.rebalance.max.delay.ms=0
+            key.converter=org.apache.kafka.connect.storage.StringConverter
+            value.converter=org.apache.kafka.connect.storage.StringConverter
+            """ + "".join(f"{kind}.storage.topic=connect-{kind}\n{kind}.storage.max.compaction.lag.ms=3000\n"
+                          for kind in ("config", "offset", "status")))
+        return self.name
+
+    def command(self) -> list[object]:
+        return java(CONNECT, "org.apache.kafka.connect.cli.ConnectDistributed", "settings")
+
+    def start(self, *more: str) -> None:
+        super().start(*more)
+        source = {"connector.class": "FileStreamSource", "file": self.stage.file.name, "topic": self.name,
+                  "exactly.once.support": "required", "transaction.boundary": "interval",
+                  "transaction.boundary.interval.ms": "1500"}
+        request = urllib.request.Request(f"http://{self.address}/connectors/orders/config", json.dumps(source).encode(),
+                                         {"Content-Type": "application/json"}, method="PUT")
+        if self.starts == 1:
+            direct = urllib.request.build_opener(urllib.request.ProxyHandler({}))
+            until(lambda: direct.open(request, timeout=TIMEOUT_S).read(), "Connect takes the connector", TIMEOUT_S)
+
+
+class MirrorMaker(Program):
+    """Copies the orders in from Apache Kafka, and copies that copy back out to it."""
+
+    def prepare(self) -> str:
+        self.kafka = f"127.0.0.1:{self.stage.enter_context(apache_kafka.broker())}"
+        self.stage.send_to(self.kafka)
+        # MirrorMaker never copies a topic to the cluster that it came from, so Kafka has the second name `back`.
+        clusters = {"kafka": self.kafka, "here": self.stage.addresses, "back": self.kafka}
+        (self.folder / "settings").write_text("""
+            clusters=kafka,here,back
+            kafka->here.enabled=true
+            kafka->here.topics=orders
+            here->back.enabled=true
+            here->back.topics=kafka.orders
+            groups=audit
+            dedicated.mode.enable.internal.rest=true
+            listeners=http://127.0.0.1:0
+            emit.heartbeats.enabled=false
+            sync.group.offsets.enabled=true
+            offset.lag.max=0
+            sync.group.offsets.interval.seconds=2
+            emit.checkpoints.interval.seconds=2
+            refresh.groups.interval.seconds=5
+            replication.factor=-1
+            """ + "".join(f"{topic}.replication.factor=-1\n" for topic in (
+            "checkpoints.topic", "heartbeats.topic", "offset-syncs.topic", "config.storage", "offset.storage",
+            "status.storage")) + "".join(f"""
+            {name}.bootstrap.servers={addresses}
+            {name}.exactly.once.source.support=enabled
+            {name}.consumer.isolation.level=read_committed
+            {name}.plugin.discovery=service_load
+            {name}.scheduled.rebalance.max.delay.ms=0
+            """ for name, addresses in clusters.items()))
+        return "kafka.orders"
+
+    def command(self) -> list[object]:
+        return java(CONNECT, "org.apache.kafka.connect.mirror.MirrorMaker", "settings")
+
+    def audit(self) -> None:
+        """A group commits the end of the original. Markers make that another offset in each of the copies."""
+        super().audit()
+        original, back = (self.stage.follow(Output(self.kafka, topic)) for topic in ("orders", "here.kafka.orders"))
+        self.stage.until(lambda: len(original.values) == len(back.first_seen) == len(self.stage.sent_at),
+                         "the orders are back in Kafka")
+        original.consumer.commit(asynchronous=False)
+        for copy in (self.committed, back):
+            self.stage.until(lambda: [each.offset for each in copy.consumer.committed(copy.partitions)] == copy.ends,
+                             f"the group's offsets in {copy.partitions[0].topic} are {copy.ends}")
+        self.check(back)
