@@ -5,7 +5,6 @@
 #include <utility>
 #include <variant>
 
-#include "checks/archive_checks.hpp"
 #include "world/store_clients.hpp"
 
 namespace bellwether::simulation {
@@ -20,7 +19,7 @@ using replication::TransactionDone;
 namespace {
 
 constexpr double request_timeout_units = 20;
-constexpr double lateness_units_max = 90;
+constexpr double lateness_units_max = 60;
 
 bool has_succeeded(const RunDone& done) {
   return read_outcomes(done.outcomes.span(), 1)->front().verdict == bellwether::Outcome::Verdict::done;
@@ -63,7 +62,7 @@ void TransactionClients::tick() {
 
 void TransactionClients::add_client() {
   Client& client = clients_.emplace_back(Client{.name = cluster_.next_tag(), .steps = {Step::init}});
-  client.kind = random_.one_of({Kind::worker, Kind::writer, Kind::sink, Kind::sink});
+  client.kind = random_.one_of({Kind::worker, Kind::worker, Kind::writer, Kind::sink, Kind::sink});
   client.is_version_2 = forgets_sequences() || random_.chance(0.5);
   client.id = client.kind == Kind::sink ? std::to_string(client.name) : random_.one_of({"a", "b", "c", "d"});
   if (client.kind == Kind::worker) client.steps = {Step::init, Step::join, Step::fetch_offset};
@@ -84,7 +83,7 @@ void TransactionClients::evict() {
 
 void TransactionClients::check_ends() {
   const auto have_ended = [this] { return !checks_.is_anything_open(); };
-  if (!cluster_.run_until(have_ended, timeout_ + rounds(100)) && !has_lasting_damage(cluster_))
+  if (!cluster_.run_until(have_ended, timeout_ + rounds(100)))
     cluster_.fail("TX8: a transaction hangs" + cluster_.describe());
   for (const NodeId id : cluster_.running()) checks_.check_member(cluster_.machine(id), random_);
 }
@@ -163,7 +162,9 @@ void TransactionClients::attempt(Client& client) {
 
 void TransactionClients::advance(Client& client) {
   client.steps.pop_front();
-  const double pause_units_max = random_.chance(0.03) ? 200 : random_.one_of({1.0, 1.0, 1.0, 20.0});
+  // A pause before the commit gives late requests and rival workers their chance.
+  const bool commits = !client.steps.empty() && client.steps.front() == Step::commit;
+  const double pause_units_max = random_.chance(0.03) ? 200 : random_.chance(commits ? 0.5 : 0.1) ? 40 : 1;
   attempt_after(client, random_.between(0, pause_units_max));
 }
 
