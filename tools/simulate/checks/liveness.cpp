@@ -186,7 +186,7 @@ void check_answers(Cluster& cluster, Clients& clients) {
   cluster.check_all_answered();
 }
 
-bool check_liveness(Cluster& cluster, Clients& clients) {
+void check_liveness(Cluster& cluster, Clients& clients) {
   clients.stop();
   stop_all_faults(cluster);
   bring_back_what_nobody_has(cluster);
@@ -196,14 +196,14 @@ bool check_liveness(Cluster& cluster, Clients& clients) {
   const double to_lead = rounds_to_catch_up(cluster, least_decided(cluster));
   const Producer& fresh = clients.add_producer(4.0);
   if (!cluster.run_until([&] { return fresh.acknowledged >= 1; }, rounds(14 + to_lead))) {
-    if (has_lasting_damage(cluster)) return false;
+    if (has_lasting_damage(cluster)) return;
     cluster.fail("L-a: no new append is acknowledged within 14 rounds" + cluster.describe());
   }
   bring_back_what_nobody_has(cluster);  // a removal that was under way may have taken the last copy
   const Index target = cluster.history().last();
   const double to_join = rounds_to_catch_up(cluster, 0);  // some may have joined just now
   if (!cluster.run_until([&] { return all_members_have(cluster, target); }, rounds(25 + to_join))) {
-    if (has_lasting_damage(cluster)) return false;
+    if (has_lasting_damage(cluster)) return;
     cluster.fail("L-a: members don't catch up to " + std::to_string(target) + cluster.describe());
   }
   check_repairs(cluster);
@@ -216,7 +216,6 @@ bool check_liveness(Cluster& cluster, Clients& clients) {
     if (cluster.history().members().all.contains(id) && takes_part(cluster, id))
       check_becomes_readable(cluster, cluster.machine(id));
   }
-  return true;
 }
 
 }  // namespace bellwether::simulation

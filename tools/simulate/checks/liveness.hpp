@@ -13,8 +13,7 @@ Index least_decided(Cluster& cluster);  // of the nodes that serve
 
 // Whether enough voters are left, in whatever configuration is in force somewhere; those that are gone never come back.
 bool can_live(Cluster& cluster);
-// Returns false if lasting damage keeps a member from catching up (RT7), which may also prevent an election.
-bool check_liveness(Cluster& cluster, Clients& clients);
+void check_liveness(Cluster& cluster, Clients& clients);
 // Of one that cannot go on: everybody is told so.
 void check_answers(Cluster& cluster, Clients& clients);
 
