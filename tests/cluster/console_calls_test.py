@@ -74,6 +74,10 @@ class ConsoleCalls(SharedClusterTest):
                                 for line in lines(self.leader, f"{path}/messages")])
         cut = lines(self.leader, f"{path}/messages?value_bytes=2")
         self.assertEqual(("a", [4, None, None]), (cut[0]["message"], [line.get("size") for line in cut]))
+        for own_time in (None, 5):
+            call(self.leader, "POST", f"{path}/records?partition=0", {"own_time": own_time, "message": ""})
+        self.assertEqual([None, "1970-01-01T00:00:00.005Z"],
+                         [line.get("own_time") for line in lines(self.leader, f"{path}/messages?partition=0")])
         for key in "abcd":
             self.assertEqual(call(self.leader, "POST", f"{path}/messages?key={key}", b"")["partition"],
                              call(self.leader, "POST", f"{path}/records", {"key": key, "message": ""})["partition"])

@@ -95,9 +95,15 @@ class RecordLine {
   }
 
   void read_time(std::uint64_t now_ms) {
-    const nlohmann::json& time = json_[json_.contains("own_time") ? "own_time" : "time"];
-    message.time_ms = static_cast<std::int64_t>(now_ms);
+    // An export has null for a message without a timestamp, and a number for one in the far future.
+    const bool has_own_time = json_.contains("own_time");
+    const nlohmann::json& time = json_[has_own_time ? "own_time" : "time"];
+    message.time_ms = has_own_time ? records::no_time : static_cast<std::int64_t>(now_ms);
     if (time.is_null()) return;
+    if (time.is_number_unsigned() && time.get<std::uint64_t>() <= INT64_MAX) {
+      message.time_ms = time.get<std::int64_t>();
+      return;
+    }
     const std::string text = time.is_string() ? time.get<std::string>() : "";
     // The parser counts nanoseconds, which overflow in 2262.
     const bool is_date = text.find('-') == 4 && text >= "1970" && text < "2262";
