@@ -323,6 +323,6 @@ class DashboardViews(dashboard_test.InBrowser):
         page.click(f"Abort {MARKUP}")
         page.click("Abort")
         self.see(page, "#transactions", "No transaction is open.")
-        until(lambda: f"aborted the transaction {MARKUP}" in self.leader.said(), "the abort is audited")
+        until(lambda: f"rolled back the transaction {MARKUP}" in self.leader.said(), "the abort is audited")
         self.show("topics/held")
         self.see_column("Messages", 4, ["later", "0:1", "0:0"])

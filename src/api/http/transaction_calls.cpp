@@ -129,7 +129,7 @@ void abort_open_transaction(const LogCall::Ptr& call, const std::string& name) {
   logs.abort_transaction(*open, call->grant(), [call, name](const Packet& response) {
     const auto* error = std::get_if<ErrorAnswer>(&response);
     if (error == nullptr || error->code == ErrorCode::unknown)
-      call->audit((error == nullptr ? "" : "may have ") + ("aborted the transaction " + printable(name)));
+      call->audit((error == nullptr ? "" : "may have ") + ("rolled back the transaction " + printable(name)));
     if (error == nullptr) return call->answer("{}\n");
     if (error->code == ErrorCode::no_log) return call->refuse(no_open_transaction(name));
     if (error->code != ErrorCode::unknown) return call->refuse(*error);
