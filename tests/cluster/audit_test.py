@@ -15,9 +15,10 @@ from harness.cluster import Node
 from harness.curl import curl
 from harness.waiting import until
 from small_kafka import METADATA, Connection
+from small_kafka_transactions import Transactor
 
 
-class Audit(SharedClusterTest):
+class SecuredCluster(SharedClusterTest):
     size = 2
     access: Access
 
@@ -39,6 +40,8 @@ class Audit(SharedClusterTest):
         self.assertEqual(status, response.status, text)
         return json.loads(text)
 
+
+class Audit(SecuredCluster):
     def assert_logged(self, node: Node, name: str, protocol: str, *wanted: str) -> None:
         until(lambda: wanted[-1] in node.said(), "the last line is logged")
         self.assertEqual(list(wanted), re.findall(rf"audit: {name} at 127.0.0.1\S* \({protocol}\) (.*)", node.said()))
@@ -106,3 +109,28 @@ class Audit(SharedClusterTest):
         self.call(self.access.token("former"), "GET", "token")
         self.assertEqual(0, self.cluster.ctl("revoke", "former", "--yes").returncode)
         until(lambda: re.search(rb"former +revoked ", self.cluster.ctl("tokens").stdout), "the name is marked")
+
+
+class TeamsOfASecuredCluster(SecuredCluster):
+    def test_a_compacted_topic_is_restored_with_its_policy(self) -> None:
+        """The restore once sent the policy in a packet, which only members may do."""
+        owner = self.access.token("owner", "all")
+        self.call(owner, "PUT", "topics/users", {"cleanup": "compact", "keep_tombstones_ms": 5})
+        folder = self.cluster.directory / "backup"
+        for words in (("backup", folder), ("restore", folder, "--topic", "users", "--as", "copy")):
+            done = self.cluster.ctl(*words)
+            self.assertEqual(0, done.returncode, done.stderr)
+        copy = self.call(owner, "GET", "topics/copy")
+        self.assertEqual(("compact", 5), (copy["cleanup"], copy["keep_tombstones_ms"]))
+
+    def test_a_transaction_stages_no_offset_in_the_group_of_another_team(self) -> None:
+        owner = self.access.token("owner", "all")
+        for topic in ("ours", "theirs"):
+            self.call(owner, "PUT", f"topics/{topic}", {"partitions": 1})
+            self.call(owner, "PUT", f"groups/{topic}/{topic}", {"offset": 0})
+        with admin.logged_in(self.leader.port, self.tls, self.access.token("we", "read=ours", "append=ours")) as kafka:
+            producer = Transactor(kafka, "ours-1")
+            group_authorization_failed = 30
+            self.assertEqual([0, group_authorization_failed],
+                             [producer.stage(group, "ours", 0) for group in ("ours", "theirs")])
+        self.assertIn("open transaction", self.call(owner, "PUT", "groups/ours/ours", {"offset": 0}, 409)["message"])
