@@ -373,6 +373,7 @@ settings::Command define_restore(Options& options) {
   auto restore =
       talking(Command::restore, "create a new cluster from a backup, or bring one --topic back", options);
   restore.footer =
+      "Without --data-dir, the topic goes into the cluster at --clusterip.\n\n"
       "  bellwetherctl restore /backup/bw --data-dir restored    a new cluster of one node\n"
       "  bellwetherctl restore /backup/bw --topic orders         into the running cluster, with its groups' "
       "offsets";
