@@ -91,6 +91,8 @@ class Archive(ClusterTest):
         files(node, "checkpoint")[0].write_bytes(b"damage")
         node.start()
         until(lambda: sum(file.stat().st_size for file in files(node, "packed")) > 50 * MIB, "the archive follows")
+        # Disk reads fail until the packed file is complete, and the archive has reached the new base (RT4).
+        until(lambda: self.cluster.ctl("tail", "--topic", "audit", "--timeout", "1").returncode == 0, "reads work")
         self.assert_kept(node)
         call(node, "DELETE", "logs/metrics")
         large = files(node, "packed")[-1]
