@@ -16,6 +16,8 @@ class ArchiveWait {
   // Another member may be able to send what the snapshot's sender cannot.
   static constexpr std::uint64_t idle_rounds_max = 100;
   static constexpr std::uint64_t silent_rounds_max = 2;
+  // A candidate waits less long, because the cluster has no leader meanwhile.
+  static constexpr std::uint64_t candidate_idle_rounds_max = 10;
 
   explicit ArchiveWait(Core& core) : core_(core) {}
 
@@ -27,6 +29,7 @@ class ArchiveWait {
   }
 
   bool is_waiting() const { return held_.has_value(); }
+  bool stalls_candidate() const { return held_ && idle_rounds_ > candidate_idle_rounds_max; }
 
   void hold(SnapshotAssembly::Whole snapshot) {
     held_ = std::move(snapshot);

@@ -63,7 +63,7 @@ Candidate::Outcome Candidate::end_round() {
     pull();
   }
   const Outcome outcome = try_establish();
-  if (outcome == Outcome::waiting && is_short_of_room() && !pulls_from_) return Outcome::out_of_room;
+  if (outcome == Outcome::waiting && is_short_of_room() && !pulls_from_) return Outcome::gives_way;
   if (pulls_from_) send_prepares();  // else they have been sent just now
   return outcome;
 }

@@ -23,7 +23,8 @@ class Candidate {
     waiting,
     established,
     gave_up,
-    out_of_room  // gave up, too: it cannot take over what others have, so another one should lead
+    // The candidate gives up because it cannot adopt what others have, so one of them should lead.
+    gives_way
   };
 
   Candidate(Core& core, RecordNumber own_promise) : core_(core), own_promise_(own_promise) {}

@@ -111,7 +111,7 @@ void Replica::Impl::do_round_duties() {
   if (leader) {
     if (leader->end_round()) raise_ballot("a member promised itself to a candidate that is gone");
   } else if (candidate) {
-    act_on(candidate->end_round());
+    act_on(archive_wait.stalls_candidate() ? Candidate::Outcome::gives_way : candidate->end_round());
   }
   if (!leader) reads.ask_again();
   repair.end_round();
@@ -243,9 +243,9 @@ void Replica::Impl::step_down() {
 }
 
 void Replica::Impl::act_on(Candidate::Outcome outcome) {
-  if (outcome == Candidate::Outcome::out_of_room)
+  if (outcome == Candidate::Outcome::gives_way)
     rounds_to_stand_back = turn_rounds * core.config().voters().size();
-  if (outcome == Candidate::Outcome::gave_up || outcome == Candidate::Outcome::out_of_room) step_down();
+  if (outcome == Candidate::Outcome::gave_up || outcome == Candidate::Outcome::gives_way) step_down();
   if (outcome != Candidate::Outcome::established) return;
   const Candidate::Promises promises = candidate->promises();
   candidate.reset();

@@ -86,6 +86,27 @@ void a_candidate_fetches_the_archive_before_it_leads(const Life& life) {
   stage.expect_everything_at(stage.follower);
 }
 
+// A candidate once waited for ever for an archive that nobody could send, and kept the other two from leading.
+void a_candidate_gives_way_if_the_archive_does_not_come(const Life& life) {
+  ArchiveStage stage(life);
+  stage.leave_follower_behind();
+  for (const NodeId id : stage.others(stage.follower)) {
+    // Some of the damage removes a file, so this loop ends when none is left.
+    while (stage.disk(id).damage_file(".packed")) {
+    }
+    stage.cluster.crash(id, false);
+  }
+  stage.cluster.run_for(rounds(1));
+  for (const NodeId id : stage.others(stage.follower)) stage.cluster.machine(id).rate = 4;
+  for (const NodeId id : stage.cluster.ids()) stage.cluster.start(id);
+  const replication::Replica& behind = stage.replica(stage.follower);
+  stage.wait_until(
+      [&] { return behind.role() == replication::Role::candidate && behind.awaited_archive().first > 0; }, 20,
+      "the candidate waits for the archive");
+  for (const NodeId id : stage.others(stage.follower)) stage.cluster.machine(id).rate = 1;
+  stage.expect(stage.next_leader(25) != stage.follower, "a member with the whole log leads");
+}
+
 void a_catch_up_outlives_its_sender(const Life& life) {
   ArchiveStage stage(life);
   stage.leave_follower_behind();
@@ -227,6 +248,8 @@ std::vector<Scenario> retention_scenarios() {
   return {
       {"candidate-without-archive", "RT8", "a candidate fetches the archive before it leads",
        a_candidate_fetches_the_archive_before_it_leads},
+      {"archive-does-not-come", "RT8", "a candidate gives way if the archive does not come",
+       a_candidate_gives_way_if_the_archive_does_not_come},
       {"archive-sender-dies", "RT8", "a catch-up outlives its sender", a_catch_up_outlives_its_sender},
       {"damaged-manifest", "RT6", "one whole manifest is needed and enough",
        one_whole_manifest_is_needed_and_enough},
