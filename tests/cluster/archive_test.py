@@ -1,9 +1,10 @@
 """The cleaner frees the disk, and live messages outlast it (docs/internals/retention.md)."""
 import os
 import pathlib
+import time
 
 from case import ClusterTest, thorough
-from compaction_test import configure
+from compaction_test import AT_ONCE, configure
 from full_disk_test import SmallDisk
 from harness import processes
 from harness.cluster import Node
@@ -110,6 +111,20 @@ class Archive(ClusterTest):
         left = values(node, "audit")
         self.assertTrue(32 <= len(left) < len(self.kept), len(left))
         self.assertEqual(self.kept[-len(left):], left)
+
+    @thorough("watches the disks for seconds")
+    def test_an_idle_cluster_writes_nothing(self) -> None:
+        nodes = self.cluster.start(3)
+        leader = self.cluster.wait_until_whole(3)
+        call(leader, "PUT", "logs/metrics", '{"retain_ms": 1000}')
+        configure(leader, "audit", AT_ONCE | {"delete.retention.ms": "1"})
+        self.fill(leader, 80)
+        until(lambda: min(map(oldest_segment, nodes)) > 1, "the first segment is gone")
+        until(lambda: values(leader, "audit") == self.kept[-1:], "the topic is compacted")
+
+        def last_write() -> float:
+            return max(path.stat().st_mtime for node in nodes for path in node.data.rglob("*"))
+        until(lambda: time.time() - last_write() > 6, "no file has changed for six seconds")
 
     @thorough("fills three disks")
     def test_full_disks_of_three_sizes_recover_when_a_retention_is_set(self) -> None:

@@ -1,11 +1,16 @@
 """A cluster that is upgraded member by member, from whichever release is in BELLWETHER_OLD_BIN."""
+import os
 import signal
 
 import small_kafka
-from archive_test import MIB, oldest_segment
+from archive_test import MIB, oldest_segment, values
 from case import OLD_PROGRAMS, ClusterTest, with_older_release
+from full_disk_test import SmallDisk
+from harness import packets
+from harness.cluster import Node
 from harness.curl import curl
 from harness.waiting import until
+from load import Load
 from logs_restored_test import call
 from small_collector import Collector
 from small_kafka_groups import FIND_COORDINATOR
@@ -33,6 +38,12 @@ class Upgrade(ClusterTest):
         topics = [{"name": "messages", "parts": [{"index": 0, "records": small_kafka.batch([b"by Kafka"])}]}]
         with small_kafka.Connection(self.cluster.wait_for_leader().port) as connection:
             return connection.ask(small_kafka.PRODUCE, 8, topics=topics)["topics"][0]["parts"][0]
+
+    def trim(self, node: Node, first: int) -> None:
+        [topic] = call(node, "GET", "logs/messages")
+        trim = {"type": "change-log", "action": "trim", "log": "messages", "log_id": topic["id"], "firsts": [first]}
+        answer = node.ask(trim)
+        self.assertEqual("done", answer["type"], answer)
 
     def check_that_logs_wait_for(self, older, nodes):
         self.move_leader(older)
@@ -92,12 +103,78 @@ class Upgrade(ClusterTest):
         self.cluster.programs = new
         node.start("--quiet", "--replay-bytes", "0")
         until(node.leader_id, "the node leads")
-        [topic] = call(node, "GET", "logs/messages")
-        trim = {"type": "change-log", "action": "trim", "log": "messages", "log_id": topic["id"], "firsts": [40]}
-        self.assertEqual("done", node.ask(trim)["type"])
+        self.trim(node, 40)
         until(lambda: oldest_segment(node) == 2, "the first segment is gone")
         [first] = call(node, "GET", "logs/messages/messages?limit=1")
         self.assertEqual((40, 2 * MIB), (first["offset"], len(first["message"])))
+
+    def test_old_data_opens_on_a_full_disk_and_a_trim_frees_it(self) -> None:
+        if os.geteuid() != 0:
+            self.skipTest("only root can mount a small file system")
+        new = self.cluster.programs
+        self.cluster.programs = OLD_PROGRAMS
+        node = self.cluster.new_node()
+        # Three segments fit, with hardly any space to spare.
+        disk = SmallDisk(node.data, "202m")
+        self.addCleanup(disk.close)
+        node.start("--quiet", "--makeMasterOnError", "--clusterip", node.address, "--join-timeout", "1")
+        until(lambda: self.cluster.is_voter(node), "the node leads")
+        stored: list[bytes] = []
+
+        def append() -> bool:
+            value = str(len(stored)).encode().ljust(MIB)
+            answer = node.ask({"type": "append", "count": 1}, packets.pack([value]))
+            if answer["type"] == "appended":
+                stored.append(value)
+            return bool(answer["type"] == "appended")
+        until(lambda: not append() and len(stored) > 130, "the last segment is full")
+        node.stop()
+        disk.fill()
+        self.cluster.programs = new
+        node.start()
+        until(node.leader_id, "the node leads")
+        self.assertTrue(stored == packets.tail(node.address))
+        self.assertFalse(append())
+        # The cleaner has only the space that the older release has left unused.
+        disk.ballast.unlink()
+        self.trim(node, 100)
+        for _ in range(40):
+            until(append, "a message is stored")
+        self.assertTrue(stored[100:] == packets.tail(node.address, 100))
+
+    def test_under_load_loses_nothing_and_frees_what_has_expired(self) -> None:
+        new = self.cluster.programs
+        self.cluster.programs = OLD_PROGRAMS
+        self.cluster.flags = ["--quiet", "--heartbeat", "1000"]
+        nodes = self.cluster.start(3)
+        load = Load(self.cluster, threads=2, pause_s=0.2)
+        self.addCleanup(load.stop)
+        audit = [str(number) for number in range(70)]
+
+        def fill_topics() -> None:
+            leader = self.cluster.wait_until_whole(3)
+            call(leader, "PUT", "logs/metrics", '{"retain_ms": 1000}')
+            for text in audit:
+                call(leader, "POST", "logs/audit/messages", text)
+                call(leader, "POST", "logs/metrics/messages", "m" * 2 * MIB)
+        has_topics = curl(nodes[0], "/v1/logs").status == 200
+        if has_topics:
+            fill_topics()
+        self.cluster.programs = new
+        for node in nodes:
+            load.wait_for(4)
+            self.assertEqual([1] * 3, [oldest_segment(member) for member in nodes])
+            node.stop()
+            load.wait_for(4)
+            node.start(*node.flags, "--replay-bytes", "0")
+            self.cluster.wait_until_whole(3)
+        if not has_topics:
+            fill_topics()
+        until(lambda: min(map(oldest_segment, nodes)) > 1, "the older release's first segment is gone")
+        load.wait_for(4)
+        load.stop()
+        for node in nodes:
+            self.assertEqual(([], audit), (load.missing(node), values(node, "audit")))
 
     def test_member_by_member_keeps_every_message_and_brings_what_is_new(self):
         new = self.cluster.programs
