@@ -13,6 +13,8 @@ namespace {
 constexpr std::uint64_t borrow_every_ms = 5'000;
 // The core has so long to fetch a damaged entry whole, which is much cheaper than packing up to it.
 constexpr std::uint64_t entry_repair_ms = 30'000;
+// After its last chunk of the archive, a member has so long to install the snapshot and to get ahead of the base.
+constexpr std::uint64_t catch_up_ms = 20'000;
 // A rest doubles with each failure, from a second up to four minutes, or four seconds if the work is urgent.
 constexpr unsigned doublings_max = 8;
 constexpr unsigned urgent_doublings_max = 2;
@@ -100,7 +102,13 @@ void Cleaner::respond(NodeId to, const FetchArchive& fetch) {
 }
 
 Result<ArchiveChunk> Cleaner::read(Index from, Index to) {
-  return source_.read(*manifest(), view_.table, view_.settled, from, to);
+  auto chunk = source_.read(*manifest(), view_.table, view_.settled, from, to);
+  // A member that retries the same range for ever must not keep the base from moving.
+  if (chunk && chunk->to > sent_upto_) {
+    sent_upto_ = chunk->to;
+    holds_base_until_ms_ = view_.now_ms + catch_up_ms;
+  }
+  return chunk;
 }
 
 // ---- choosing work
@@ -330,6 +338,10 @@ Index Cleaner::next_base(std::span<const Extent> segments, bool is_pressed) {
     if (chosen >= segments[last].to || map.position_behind(index) > limit) break;
     if (index >= segments.front().to) chosen = index;
   }
+  // The last attempt may have had no space for the live data between the segment's end and the checkpoint.
+  if (chosen > segments[last].to && is_short_ && rests_.contains(archive_end) &&
+      pays_for_checkpoint(segments))
+    make_checkpoint_(segments[last].to);
   if (chosen > 0) return files_.checkpoints().hold(chosen) ? chosen : 0;
   if (segments.size() * options_.segment_bytes >= slack && pays_for_checkpoint(segments))
     make_checkpoint_(segments[last].to);
@@ -390,9 +402,20 @@ bool Cleaner::commit(Manifest next) {
 // The base follows the archive as far as that frees a segment (RT4).
 void Cleaner::tell_base() {
   const ManifestPtr stored = archive_.manifest();
-  if (!stored || !archive_.are_copies_equal()) return;
+  if (!stored || !archive_.are_copies_equal() || holds_base(*stored)) return;
   const std::vector<Index> passed = checkpoints_upto(std::min(stored->end, view_.settled));
   if (!passed.empty() && files_.map().frees_a_segment(passed.back())) events_.on_base_due(passed.back());
+}
+
+// A member or backup that catches up needs the entries after its snapshot. Under load it would otherwise need one
+// snapshot after another (RT3). A short disk and the node's flags come first.
+bool Cleaner::holds_base(const Manifest& stored) const {
+  const LogMap& map = files_.map();
+  const Index base = map.base().index;
+  if (view_.now_ms >= holds_base_until_ms_ || is_urgent() || stored.cut.index > base) return false;
+  std::uint64_t bytes = map.durable_position() - map.segments().front().header.start;
+  for (const PackedFile& file : stored.files) bytes += file.bytes;
+  return options_.retention.bytes == 0 || bytes <= options_.retention.bytes;
 }
 
 std::vector<Index> Cleaner::checkpoints_upto(Index last) const {

@@ -63,6 +63,7 @@ class Cleaner {
   bool continue_job();
   bool commit(Manifest next);
   void tell_base();
+  bool holds_base(const Manifest& stored) const;
   std::vector<Index> checkpoints_upto(Index last) const;
   bool is_resting(std::uint64_t id) const;
   void on_failure(std::span<const std::uint64_t> ids, const Error& error);
@@ -92,6 +93,9 @@ class Cleaner {
   std::uint64_t next_borrow_ms_ = 0;
   // The awaited snapshot's sender has this cut.
   std::optional<Cut> senders_cut_;
+  // Other members and backups have read the archive up to this entry.
+  Index sent_upto_ = 0;
+  std::uint64_t holds_base_until_ms_ = 0;
   // A reader has failed at this entry of the log, unless it is 0.
   Index damaged_entry_ = 0;
   std::uint64_t damaged_since_ms_ = 0;

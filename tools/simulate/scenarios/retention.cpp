@@ -117,6 +117,36 @@ void a_catch_up_outlives_its_sender(const Life& life) {
   stage.expect_everything_at(stage.follower);
 }
 
+// The leader's base once passed each snapshot before the member had installed it, for as long as the load lasted.
+void a_slow_catch_up_ends_under_load(const Life& life) {
+  ArchiveStage stage(life);
+  stage.leave_follower_behind();
+  stage.cluster.decode_time = {100, 120};
+  stage.cluster.start(stage.follower);
+  for (int left = 120; stage.replica(stage.follower).decided() + 5 < stage.cluster.history().last(); --left) {
+    stage.expect(left > 0, "the member catches up while the load lasts");
+    for (int i = 0; i < 3; ++i) stage.load.append("short", 60);
+    stage.write(1);
+  }
+  stage.write_into_archives();
+  stage.expect_everything_at(stage.follower);
+}
+
+void a_catch_up_keeps_what_only_the_senders_flags_have_cut(const Life& life) {
+  ArchiveStage stage(life, an_hour_ms);
+  stage.cluster.crash(stage.follower);
+  stage.disk(stage.follower).retain({.replay_bytes = 0});
+  stage.cluster.start(stage.follower);
+  stage.write_into_archives();
+  for (const NodeId id : stage.cluster.ids()) stage.cluster.machine(id).wall_ahead_ms += 2 * an_hour_ms;
+  stage.wait_until([&] { return stage.disk(stage.leader).manifest()->cut.index > 0; }, 70,
+                   "the leader's flags cut");
+  stage.write_into_archives();
+  stage.leave_follower_behind();
+  stage.cluster.start(stage.follower);
+  stage.expect_everything_at(stage.follower);
+}
+
 void one_whole_manifest_is_needed_and_enough(const Life& life) {
   ArchiveStage stage(life);
   stage.write_into_archives();
@@ -204,6 +234,30 @@ void a_full_member_borrows_the_table(const Life& life) {
   stage.expect_everything_at(stage.follower);
 }
 
+// The cleaner once insisted on packing up to the next checkpoint, although the live data before it did not fit.
+void a_full_member_packs_only_up_to_the_end_of_a_dead_segment(const Life& life) {
+  ArchiveStage stage(life);
+  for (const NodeId id : stage.cluster.ids()) {
+    stage.cluster.crash(id);
+    stage.disk(id).retain({});
+  }
+  for (const NodeId id : stage.others(stage.follower)) stage.cluster.start(id);
+  stage.cluster.run_for(rounds(10));
+  stage.write(5);
+  // The member learns of the decisions at once, so its first checkpoint comes after this large batch.
+  stage.load.append("long", 500);
+  stage.cluster.run_for(rounds(1));
+  stage.cluster.start(stage.follower);
+  stage.expect_everything_at(stage.follower);
+  for (int left = 60; stage.replica(stage.follower).base() == 0; --left) {
+    stage.expect(left > 0, "the dead segment is deleted");
+    // Each call leaves another amount of free space, and half a segment at most.
+    stage.cluster.fill_up(stage.follower, true);
+    stage.cluster.run_for(rounds(10));
+  }
+  stage.expect_everything_at(stage.follower);
+}
+
 void one_wrong_clock_deletes_nothing(const Life& life) {
   ArchiveStage stage(life, an_hour_ms);
   Cluster& cluster = stage.cluster;
@@ -251,6 +305,9 @@ std::vector<Scenario> retention_scenarios() {
       {"archive-does-not-come", "RT8", "a candidate gives way if the archive does not come",
        a_candidate_gives_way_if_the_archive_does_not_come},
       {"archive-sender-dies", "RT8", "a catch-up outlives its sender", a_catch_up_outlives_its_sender},
+      {"slow-catch-up", "RT3", "a slow catch-up ends under load", a_slow_catch_up_ends_under_load},
+      {"sender-with-flags", "RT8", "a catch-up keeps what only the sender's flags have cut",
+       a_catch_up_keeps_what_only_the_senders_flags_have_cut},
       {"damaged-manifest", "RT6", "one whole manifest is needed and enough",
        one_whole_manifest_is_needed_and_enough},
       {"damaged-packed-file", "RT7", "a damaged packed file is repaired, and not passed on",
@@ -261,6 +318,8 @@ std::vector<Scenario> retention_scenarios() {
        segments_stay_until_the_archive_has_reached_the_base},
       {"borrowed-table", "RT12", "a full member cleans by the leader's table",
        a_full_member_borrows_the_table},
+      {"late-checkpoint", "RT12", "a full member packs only up to the end of a dead segment",
+       a_full_member_packs_only_up_to_the_end_of_a_dead_segment},
       {"wrong-clock", "RT22", "one wrong clock deletes nothing", one_wrong_clock_deletes_nothing},
       {"recovery-in-catch-up", "RT9", "a survivor forgets the archive beyond its log",
        a_survivor_forgets_the_archive_beyond_its_log},
