@@ -5,6 +5,7 @@
 #include <span>
 
 #include "protocol/entry_fields.hpp"
+#include "state/producers.hpp"
 
 namespace bellwether::state {
 namespace {
@@ -61,8 +62,9 @@ void BatchNumbers::unpin(std::uint64_t producer, PartId part, bool forgets) {
   if (pinned == nullptr) return;
   Pair pair = *pinned;
   pair.turn = ++turns_;
+  // An end would take twice as long if it forgot a pair for each partition (TX17). The next batches forget one each
+  // instead, so the table is never larger than it was with the pinned pairs.
   pairs_.put(pair);
-  if (pairs_.summary().unpinned > pairs_max_) forget_oldest();
 }
 
 void BatchNumbers::forget_oldest() {
@@ -114,7 +116,7 @@ bool BatchNumbers::decode(FieldReader& in, Index applied) {
     before = pair.name;
     pairs_.put(pair);
   }
-  return pairs_.summary().unpinned <= pairs_max_;
+  return pairs_.size() <= pairs_max_ + TransactionLimits{}.open_partitions_max;
 }
 
 }  // namespace bellwether::state

@@ -160,6 +160,17 @@ TEST_F(LogsTest, ThePairThatWasQuietForLongestIsForgotten) {
   EXPECT_EQ(verdict({3, 0, 0}), Verdict::remembered);
 }
 
+TEST(BatchNumbersTest, AnEndLeavesTheForgettingToLaterBatchesAndTheTableStaysBounded) {
+  BatchNumbers numbers(1);
+  for (std::uint64_t producer = 1; producer <= 5; ++producer) {
+    const BatchNumber number{.producer = producer, .is_transactional = true};
+    for (const PartId part : {PartId{1}, PartId{2}, PartId{3}})
+      ASSERT_TRUE(numbers.place({.count = 1, .part = part, .number = number}, 1, 0));
+    for (const PartId part : {PartId{1}, PartId{2}, PartId{3}}) numbers.unpin(producer, part, false);
+    EXPECT_EQ(numbers.size(), producer == 1 ? 3U : 4U);
+  }
+}
+
 TEST_F(LogsTest, AStateWithLogsComesBackAsItWasAndNoShorterOneDoes) {
   ASSERT_TRUE(follow(RegisterProducer{}));
   const ProducerId producer{state.applied()};
