@@ -9,8 +9,9 @@ from harness.cluster import Node
 from harness.waiting import until
 from kafka_clients_test import WithPrograms, needs_kcat
 from kafka_test import FOR_EVER_MS, WithClients, one_part, part_in
+from kafka_transactions_test import FENCED
 from logs_restored_test import call
-from small_kafka import FETCH, LIST_OFFSETS, batch, crc32c, messages_in
+from small_kafka import FETCH, LIST_OFFSETS, Fields, batch, crc32c, messages_in
 from small_kafka_transactions import TRANSACTIONAL, Transactor
 
 MARKER = bytes(6)
@@ -81,6 +82,25 @@ class CommittedReads(WithPrograms, WithClients, BackupTest):
         part = part_in(self.client.receive())
         self.assertEqual((4, [(2, b"c"), (3, MARKER)]), (part["stable"], messages_in(part["records"])))
 
+    def test_a_follower_in_the_consumers_rack_holds_back_and_filters_as_the_leader_does(self) -> None:
+        self.cluster.flags = ["--heartbeat", "1000"]
+        self.start()
+        follower = self.connect(self.cluster.add_node("--rack", "near"), "orders")
+        self.write(self.one, "A", ends=False)
+        self.write(self.other, "b")
+
+        def fetched(end: int, isolation: int) -> tuple[int, bytes]:
+            def once_replicated() -> Fields | None:
+                part = follower.fetch(0, rack="near", isolation=isolation)
+                return part if (part["error"], part["preferred"], part["next"]) == (0, -1, end) else None
+            part = until(once_replicated, f"the follower serves the offsets before {end}")
+            return part["stable"], b"".join(value for _, value in messages_in(part["records"]) if value != MARKER)
+        self.assertEqual([(0, b"Ab"), (0, b"")], [fetched(3, level) for level in (0, 1)])
+        self.write(self.one, "C")
+        self.write(self.one, "d")
+        self.write(self.one, "E", ends=False)
+        self.assertEqual([(7, b"AbCdE"), (7, b"bd")], [fetched(8, level) for level in (0, 1)])
+
     def test_a_group_that_has_read_all_messages_has_no_lag_and_loses_nothing_with_the_markers(self) -> None:
         node = self.start()
         self.write(self.one, "ab")
@@ -149,6 +169,8 @@ class CommittedReads(WithPrograms, WithClients, BackupTest):
 
         def assert_aborts_what_was_open(node: Node) -> None:
             until(lambda: node.leader_id() and read(node) != "b", "the open transaction has ended")
+            self.other.kafka = self.connect(node)
+            self.assertEqual([FENCED, FENCED], [self.other.end(True), self.other.init()])
             self.assert_reads(node, "bf", "AbCDEf")
             node.kill()
         assert_aborts_what_was_open(self.restore())

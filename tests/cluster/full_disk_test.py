@@ -6,11 +6,14 @@ import unittest
 from case import ClusterTest, thorough
 from harness import packets, processes
 from harness.appender import Appender
+from harness.cluster import Node
 from harness.curl import curl
 from harness.waiting import until
 from kafka_test import NOT_LEADER, STORAGE_ERROR, Client
+from kafka_transactions_test import NOT_AVAILABLE
 from small_kafka import Connection, batch, messages_in
-from small_kafka_groups import Member, commit
+from small_kafka_groups import Member, commit, places
+from small_kafka_transactions import Transactor
 
 SMALL = "68m"  # one segment of the log and some: 38 MiB of it are for messages
 LARGE = "400m"
@@ -56,7 +59,8 @@ class FullDisk(ClusterTest):
         if os.geteuid() != 0:
             raise unittest.SkipTest("only root can mount a small file system")
         super().setUp()
-        self.cluster.flags = ["--heartbeat", "1000"]  # who leads is of interest, and this keeps disks and processors busy
+        # These tests check who leads, and they keep disks and processors busy.
+        self.cluster.flags = ["--heartbeat", "1000"]
         self.disks = []
         self.addCleanup(self.unmount)
         probe = self.cluster.directory / "probe"
@@ -162,7 +166,7 @@ class FullDisk(ClusterTest):
         self.assertLess(last.status()["next_offset"], len(messages))
         self.restart_killed(last)
         until(lambda: last.leader_id() == leader.id, "it follows again")
-        # What it took before may end just above the bound of `none`: then it takes one step more, and it is still behind.
+        # A follower that stopped just above the bound of `none` takes one more step, but still lags.
         self.assertLess(last.status()["next_offset"], len(messages))
         last.disk.free()
         self.cluster.wait_until_whole(3)
@@ -199,11 +203,31 @@ class FullDisk(ClusterTest):
         self.cluster.wait_until_whole(3)
         self.expect_everywhere(messages + [b"one", b"two"])
 
-    def test_tells_kafkas_producers_to_repeat_and_serves_its_consumers(self) -> None:
+    def start_alone(self) -> Node:
         self.small = {1}
         node = self.with_disk(self.cluster.new_node())
         node.start("--makeMasterOnError", "--clusterip", node.address, "--join-timeout", "1")
         until(lambda: self.cluster.is_voter(node), "the node leads")
+        return node
+
+    def test_lets_transactions_end_but_not_begin(self) -> None:
+        node = self.start_alone()
+        client = self.enterContext(Client(node, "orders"))
+        self.assertEqual(0, client.describe()["error"])
+        producers = [Transactor(client, name) for name in ("aborted", "stuck", "restarted", "committed")]
+        for offset, one in enumerate(producers):
+            self.assertEqual([0, 0], [one.produce("orders", [b"%d" % offset]), one.stage("billing", "orders", offset)])
+        aborted, _, restarted, committed = producers
+        node.disk.fill()
+        self.append_until_full([node])
+        self.assertEqual([0, 0, 0], [committed.end(True), aborted.end(False), restarted.init()])
+        self.assertEqual(0, self.cluster.ctl("transactions", "abort", "stuck").returncode)
+        self.assertEqual(b"3\n", self.cluster.ctl("tail", "--topic", "orders").stdout)
+        self.assertEqual({("orders", 0): 3}, places(client, "billing"))
+        self.assertEqual([[NOT_AVAILABLE], STORAGE_ERROR], [aborted.add("orders"), aborted.produce("orders", [b"4"])])
+
+    def test_tells_kafkas_producers_to_repeat_and_serves_its_consumers(self) -> None:
+        node = self.start_alone()
         client = self.enterContext(Client(node, "orders"))
         first, second = (batch([b"%d" % number], producer=5, epoch=0, sequence=number) for number in range(2))
         self.assertEqual((0, 0), (client.describe()["error"], client.produce(first)["error"]))

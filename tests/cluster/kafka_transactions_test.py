@@ -8,6 +8,7 @@ from case import ClusterTest, SharedClusterTest
 from harness.cluster import Node
 from harness.curl import curl
 from harness.waiting import until
+from kafka_programs import make_log
 from small_kafka import API_VERSIONS, INIT_PRODUCER_ID, PRODUCE, Connection, Fields, batch
 from small_kafka_groups import DELETE_GROUPS, DESCRIBE_GROUPS, OFFSET_FETCH, Member, codes_in, places
 from small_kafka_transactions import (ADD_OFFSETS_TO_TXN, ADD_PARTITIONS_TO_TXN, CONTROL, DESCRIBE_PRODUCERS,
@@ -17,6 +18,7 @@ from small_kafka_transactions import (ADD_OFFSETS_TO_TXN, ADD_PARTITIONS_TO_TXN,
 UNKNOWN_TOPIC, NOT_LEADER, LOADING, NOT_COORDINATOR, ILLEGAL_GENERATION, UNKNOWN_MEMBER = 3, 6, 14, 16, 22, 25
 POLICY, OLD_EPOCH, INVALID_STATE, UNKNOWN_ID, INVALID_TIMEOUT, REFUSED_ID, NOT_ATTEMPTED = 44, 47, 48, 49, 50, 53, 55
 NON_EMPTY_GROUP, INVALID_RECORD, UNSTABLE, FENCED, ID_NOT_FOUND = 68, 87, 88, 90, 105
+NOT_AVAILABLE, NOT_ENOUGH_REPLICAS = 15, 19
 
 
 class WithTransactions(ClusterTest):
@@ -241,6 +243,21 @@ class KafkaTransactions(SharedClusterTest, WithTransactions):
                          curl(follower, f"/v1/transactions?topic={self.name}").json())
 
 
+class KafkaTransactionLimits(WithTransactions):
+    def test_full_tables_make_producers_retry_until_a_transaction_ends(self) -> None:
+        """Fifty transactions with 2,000 partitions each reach the limit of TX13."""
+        self.leader = self.cluster.add_node()
+        holders = [Transactor(self.connect(), str(number), version=1) for number in range(50)]
+        for topic in "abcdefgh":
+            make_log(self.cluster, topic, 250)
+            self.assertEqual({0}, {code for holder in holders for code in holder.add(topic, range(250))})
+        old, new = self.start_producer(1, "1"), self.start_producer(2, "2")
+        self.assertEqual([[NOT_AVAILABLE], NOT_ENOUGH_REPLICAS], [old.add(self.name), new.produce(self.name, [b"a"])])
+        self.assertEqual([0, 0], [holders[0].produce("a", [b"added before"]), holders[0].end(True)])
+        self.assertEqual([[0], 0, 0], [old.add(self.name), new.produce(self.name, [b"a"]), new.end(True)])
+        self.assertEqual(["a"], self.messages())
+
+
 class KafkaTransactionFailover(WithTransactions):
     def test_an_open_transaction_survives_but_needs_a_majority(self) -> None:
         self.cluster.start(3)
@@ -266,6 +283,22 @@ class KafkaTransactionFailover(WithTransactions):
             except ConnectionError:
                 return None
         self.assertEqual((NOT_COORDINATOR, LOADING), until(codes, "the last member responds"))
+
+    def test_open_transactions_outlast_the_restarts_of_an_upgrade(self) -> None:
+        """No older release has transactions, so each member restarts with the same program."""
+        self.cluster.start(3)
+        self.leader = self.cluster.wait_until_whole(3)
+        kept, dropped = self.start_producer(), self.start_producer(suffix="2")
+        self.assertEqual([0, 0, 0], [dropped.produce(self.name, [b"dropped"]), kept.produce(self.name, [b"kept"]),
+                                     kept.stage(self.name, self.name, 7)])
+        for node in self.cluster.nodes:
+            node.stop()
+            node.start()
+            self.leader = self.cluster.wait_until_whole(3)
+        self.assertEqual([], self.messages())
+        for producer, commits in ((kept, True), (dropped, False)):
+            until(lambda: self.twin_of(producer, self.cluster.wait_for_leader()).end(commits) == 0, "it has ended")
+        self.assertEqual((["kept"], {(self.name, 0): 7}), (self.messages(), places(self.connect(), self.name)))
 
     def test_a_first_request_without_a_response_ends_in_a_reset(self) -> None:
         """franz-go took a clean end for missing SASL, and gave its transactional producer up."""
