@@ -1,20 +1,24 @@
 #!/usr/bin/python3
 """Whether each input has exactly one output, while the leader and the programs themselves are killed. The programs
-share one cluster, and none may exit by itself. Needs python3-confluent-kafka, Java, Maven and Go, and downloads the
-programs. A run that fails keeps its logs.
+share one cluster, and only a `Copier` may exit by itself. Needs python3-confluent-kafka, pip, Java, Maven, Go and
+Node.js 22, and downloads the programs. A run that fails keeps its logs.
 """
 import random
 import time
 
 import rig
 from harness.cluster import Cluster
-from transaction_programs import Connect, Flink, FranzGo, Librdkafka, MirrorMaker, Program, Spring, Stage, Streams
+from transaction_programs import (ABORTER, Connect, Copier, Flink, FranzGo, Librdkafka, MirrorMaker, Program, Spring,
+                                  Stage, Streams)
 
 PROGRAMS: dict[str, tuple[type[Program], str]] = {
     "connect": (Connect, ""), "mirror-maker": (MirrorMaker, ""), "spring": (Spring, ""),
     "streams-4": (Streams, "4.4.0"), "streams-3": (Streams, "3.9.1"),
     "flink-new": (Flink, "INCREMENTING"), "flink-pooled": (Flink, "POOLING"),
-    "librdkafka": (Librdkafka, ""), "franz-go-2": (FranzGo, "2"), "franz-go-1": (FranzGo, "1")}
+    "librdkafka": (Librdkafka, ""), "franz-go-2": (FranzGo, "2"), "franz-go-1": (FranzGo, "1"),
+    "java-4": (Copier, "4.4.0"), "java-3": (Copier, "3.9.1"), "sarama": (Copier, ""),
+    "kafka-python": (Copier, "kafka-python==2.3.0"), "aiokafka": (Copier, "aiokafka==0.10.0"),
+    "kafkajs": (Copier, "kafkajs@2.2.4"), "platformatic": (Copier, "@platformatic/kafka@2.15.0")}
 
 
 def kill_leader(cluster: Cluster, stage: Stage) -> None:
@@ -45,7 +49,8 @@ def run(cluster: Cluster, stage: Stage, names: list[str], kills: int, crashes: i
     for program in programs:
         program.audit()
         outputs = len(program.committed.values)
-        print(f"{program.name}: killed {program.starts - 1} times, one output for each of {outputs} inputs, "
+        print(f"{program.name}: killed {program.starts - 1 - program.exits} times, exited {program.exits} times, "
+              f"one output for each of {outputs} inputs, "
               f"{len(program.written.values) - outputs} aborted records", flush=True)
     assert len(cluster.running()) == 3 and not cluster.faults(), cluster.describe()
 
@@ -61,7 +66,7 @@ def main() -> None:
     cluster = Cluster(given.bin, ["--quiet", "--heartbeat", given.heartbeat])
     print("logs:", cluster.directory, flush=True)
     with Stage(",".join(node.address for node in cluster.start(3)), cluster.directory, given.rate) as stage:
-        run(cluster, stage, given.only, given.kills, given.crashes)
+        run(cluster, stage, [ABORTER, *given.only], given.kills, given.crashes)
     cluster.close()
 
 

@@ -25,6 +25,9 @@ FLINK = ["org.apache.flink:flink-connector-kafka:5.0.0-2.2",
          *(f"org.apache.flink:flink-{name}:2.2.1" for name in ("clients", "streaming-java", "connector-base"))]
 SPRING = ["org.springframework.kafka:spring-kafka:4.2.0"]
 PARTITIONS, KEYS, TIMEOUT_S = 3, 10, 400
+# This program aborts often, so others take its output as their input.
+ABORTER = "franz-go-2"
+HTTP = urllib.request.build_opener(urllib.request.ProxyHandler({}))
 
 
 def settings_for(addresses: str) -> dict[str, object]:
@@ -44,9 +47,16 @@ def java(artifacts: list[str], *words: object) -> list[object]:
 
 @functools.cache
 def go_program(name: str) -> pathlib.Path:
-    program = apache_kafka.CACHE / f"franz-go-{name}"
+    program = apache_kafka.CACHE / f"go-{name}"
     subprocess.run(["go", "build", "-buildvcs=false", "-o", program, f"./{name}"], cwd=DRIVERS, check=True)
     return program
+
+
+@functools.cache
+def installed(package: str, *installer: str) -> pathlib.Path:
+    folder = apache_kafka.CACHE / package
+    subprocess.run([*installer, folder, package], check=True)
+    return folder
 
 
 class Output:
@@ -102,15 +112,16 @@ class Stage(contextlib.ExitStack):
                     producer.poll(0)
             for output in self.outputs:
                 output.read()
-            for program in self.programs:
-                assert program.process.poll() is None, f"{program.name} has exited"
+            for program in self.programs[:]:
+                if program.process.poll() is not None:
+                    program.on_exit()
             return condition()
         until(step, what, TIMEOUT_S)
 
     def catch_up(self, more: int = KEYS) -> None:
         """Waits until each program has committed an output for every order so far, and for `more` new ones."""
         orders = set(range(len(self.sent_at) + more))
-        for program in self.programs:
+        for program in self.programs[:]:
             self.until(lambda: orders <= program.committed.first_seen.keys(), f"{program.name} has caught up")
 
 
@@ -119,7 +130,7 @@ class Program:
         self.stage, self.name, self.variant = stage, name, variant
         self.folder = stage.folder / name
         self.folder.mkdir()
-        self.starts = 0
+        self.starts = self.exits = 0
         topic = self.prepare()
         make_topic(stage.addresses, topic)
         self.committed = stage.follow(Output(stage.addresses, topic))
@@ -139,6 +150,9 @@ class Program:
                                            env={**os.environ, "BELLWETHER_CLUSTERIP": self.stage.addresses})
         self.stage.programs.append(self)
         self.stage.callback(processes.kill, self.process)
+
+    def on_exit(self) -> None:
+        raise AssertionError(f"{self.name} has exited")
 
     def kill(self) -> None:
         """Kills the program just after it has written, so that a transaction is likely to be open."""
@@ -180,7 +194,32 @@ class Librdkafka(Program):
 
 class FranzGo(Program):
     def command(self) -> list[object]:
-        return [go_program("copy"), self.stage.addresses, self.name, self.variant]
+        source = "orders" if self.name == ABORTER else ABORTER
+        return [go_program("copy"), self.stage.addresses, source, self.name, self.variant]
+
+
+class Copier(Program):
+    """Copies each order in a transaction, after an aborted attempt if the order ends in 0. The driver exits at any
+    error that its library reports, and is restarted."""
+
+    def command(self) -> list[object]:
+        return [*self.driver(), self.stage.addresses, ABORTER, self.name]
+
+    def driver(self) -> list[object]:
+        if self.name in ("kafka-python", "aiokafka"):
+            folder = installed(self.variant, "pip", "install", "--quiet", "--upgrade", "--target")
+            return ["python3", DRIVERS / "copier.py", folder, self.name]
+        if self.name in ("kafkajs", "platformatic"):
+            folder = installed(self.variant, "npm", "install", "--ignore-scripts", "--prefix")
+            return ["node", DRIVERS / "copier.mjs", folder, self.name]
+        if self.name == "sarama":
+            return [go_program("sarama")]
+        return java([f"org.apache.kafka:kafka-clients:{self.variant}"], DRIVERS / "Copy.java")
+
+    def on_exit(self) -> None:
+        self.exits += 1
+        self.stage.programs.remove(self)
+        self.start()
 
 
 class Spring(Program):
@@ -188,7 +227,32 @@ class Spring(Program):
         return java(SPRING, DRIVERS / "Spring.java", self.stage.addresses, self.name)
 
 
-class Streams(Program):
+class Stateful(Program):
+    """Restores its state from a topic that has ended in aborted tombstones for all keys, and was then compacted."""
+
+    def crash(self) -> None:
+        self.kill()
+        addresses = self.stage.addresses
+        admin = AdminClient(settings_for(addresses))
+        [topic] = (name for name in admin.list_topics().topics
+                   if name.startswith(self.name) and name.endswith(("-changelog", "-offset")))
+        producer = Producer({**settings_for(addresses), "transactional.id": "tombstones"})
+        producer.init_transactions()
+
+        def stored_keys() -> list[tuple[int, str]]:
+            with HTTP.open(f"http://{addresses.split(',')[0]}/v1/topics/{topic}/messages?uncommitted") as lines:
+                return [(message["partition"], message["key"]) for message in map(json.loads, lines)]
+        keys = set(until(stored_keys, f"{topic} has keys"))
+        producer.begin_transaction()
+        for partition, key in keys:
+            producer.produce(topic, None, key, partition=partition)
+        producer.flush()
+        producer.abort_transaction()
+        until(lambda: len(stored_keys()) == len(keys), f"{topic} is compacted", TIMEOUT_S)
+        self.start()
+
+
+class Streams(Stateful):
     """Each start has an empty state folder, so the counts are right only if the changelog restores the store."""
 
     def command(self) -> list[object]:
@@ -214,7 +278,7 @@ class Flink(Program):
         super().crash()
 
 
-class Connect(Program):
+class Connect(Stateful):
     """A distributed worker, whose source is the file of the orders."""
 
     def prepare(self) -> str:
@@ -243,8 +307,7 @@ class Connect(Program):
         request = urllib.request.Request(f"http://{self.address}/connectors/orders/config", json.dumps(source).encode(),
                                          {"Content-Type": "application/json"}, method="PUT")
         if self.starts == 1:
-            direct = urllib.request.build_opener(urllib.request.ProxyHandler({}))
-            until(lambda: direct.open(request, timeout=TIMEOUT_S).read(), "Connect takes the connector", TIMEOUT_S)
+            until(lambda: HTTP.open(request, timeout=TIMEOUT_S).read(), "Connect takes the connector", TIMEOUT_S)
 
 
 class MirrorMaker(Program):

@@ -1,6 +1,6 @@
-// franz-go copies the orders to the topic NAME, and aborts every tenth transaction.
+// franz-go copies the topic INPUT to the topic NAME, and aborts every tenth transaction.
 //
-//	copy ADDRESSES NAME TRANSACTION_VERSION
+//	copy ADDRESSES INPUT NAME TRANSACTION_VERSION
 package main
 
 import (
@@ -20,11 +20,11 @@ func check(err error) {
 }
 
 func main() {
-	ctx, name := context.Background(), os.Args[2]
-	versions := map[string]*kversion.Versions{"1": kversion.V3_7_0(), "2": kversion.Stable()}[os.Args[3]]
+	ctx, name := context.Background(), os.Args[3]
+	versions := map[string]*kversion.Versions{"1": kversion.V3_7_0(), "2": kversion.Stable()}[os.Args[4]]
 	session, err := kgo.NewGroupTransactSession(kgo.SeedBrokers(strings.Split(os.Args[1], ",")...),
 		kgo.MaxVersions(versions), kgo.TransactionalID(name), kgo.DefaultProduceTopic(name), kgo.ConsumerGroup(name),
-		kgo.InstanceID("only"), kgo.ConsumeTopics("orders"), kgo.FetchIsolationLevel(kgo.ReadCommitted()),
+		kgo.InstanceID("only"), kgo.ConsumeTopics(os.Args[2]), kgo.FetchIsolationLevel(kgo.ReadCommitted()),
 		kgo.WithLogger(kgo.BasicLogger(os.Stderr, kgo.LogLevelInfo, nil)))
 	check(err)
 	// This fences the previous instance, whose staged offsets would otherwise block the group until their timeout.

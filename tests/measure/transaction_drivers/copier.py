@@ -1,0 +1,56 @@
+"""The libraries of Python as a `Copier` of transaction_programs.py.
+
+    copier.py FOLDER kafka-python|aiokafka ADDRESSES INPUT NAME
+"""
+import asyncio
+import itertools
+import logging
+import signal
+import sys
+
+folder, library, addresses, source, name = sys.argv[1:]
+sys.path.insert(0, folder)
+logging.basicConfig()
+PRODUCER = {"bootstrap_servers": addresses.split(","), "transactional_id": name}
+CONSUMER = {"bootstrap_servers": addresses.split(","), "group_id": name, "auto_offset_reset": "earliest",
+            "enable_auto_commit": False, "isolation_level": "read_committed", "session_timeout_ms": 6000,
+            "heartbeat_interval_ms": 1000}
+
+
+def with_kafka_python() -> None:
+    """The library drops a request if the coordinator refuses the connection. An alarm ends the wait for it."""
+    import kafka
+    signal.alarm(30)
+    producer = kafka.KafkaProducer(**PRODUCER)
+    producer.init_transactions()
+    consumer = kafka.KafkaConsumer(source, **CONSUMER)
+    # The consumer's own iterator races with its heartbeat thread, and may return an offset twice.
+    for order in (one for _ in itertools.count() for one in itertools.chain(*consumer.poll(500).values())):
+        offsets = {kafka.TopicPartition(source, order.partition): kafka.OffsetAndMetadata(order.offset + 1, "", -1)}
+        for end in [producer.abort_transaction] * order.value.endswith(b"0") + [producer.commit_transaction]:
+            signal.alarm(5)
+            producer.begin_transaction()
+            producer.send(name, order.value).get()
+            producer.send_offsets_to_transaction(offsets, name)
+            end()
+            signal.alarm(0)
+
+
+async def with_aiokafka() -> None:
+    import aiokafka
+    producer, consumer = aiokafka.AIOKafkaProducer(**PRODUCER), aiokafka.AIOKafkaConsumer(source, **CONSUMER)
+    await producer.start()
+    await consumer.start()
+    async for order in consumer:
+        offsets = {aiokafka.TopicPartition(source, order.partition): order.offset + 1}
+        for end in [producer.abort_transaction] * order.value.endswith(b"0") + [producer.commit_transaction]:
+            await producer.begin_transaction()
+            await producer.send_and_wait(name, order.value)
+            await producer.send_offsets_to_transaction(offsets, name)
+            await end()
+
+
+if library == "aiokafka":
+    asyncio.run(with_aiokafka())
+else:
+    with_kafka_python()
