@@ -37,8 +37,24 @@ LogFiles::LogFiles(OpenedLog opened, const LogOptions& options, Background& back
       state_files_(*folder_, log_),
       cached_(options.backlog_cache_bytes / options.segment_bytes),
       trimmer_(*folder_, background, events_.log.on_side_failure),
-      writer_(supply_, *map_, gauge_, std::move(opened.end), writer_events()) {
+      writer_(supply_with_reserves(), *map_, gauge_, std::move(opened.end), writer_events()) {
   if (archive_->manifest()) checkpoints_.keep_some_for_the_base();
+}
+
+// The writer asks for the next segment at once, long before the cleaner can claim its space (RT12).
+SegmentSupply& LogFiles::supply_with_reserves() {
+  if (const ManifestPtr manifest = archive_->manifest()) {
+    expect_checkpoint_of(0);
+    leave_room_for_cleaner(used_bytes(*manifest) + folder_->free_bytes().value_or(0));
+  }
+  return supply_;
+}
+
+std::uint64_t LogFiles::used_bytes(const Manifest& manifest) const {
+  std::uint64_t bytes = 0;
+  for (const SegmentPlace& segment : map_->segments()) bytes += segment.header.bytes;
+  for (const PackedFile& file : manifest.files) bytes += file.bytes;
+  return bytes;
 }
 
 LogWriter::Events LogFiles::writer_events() {

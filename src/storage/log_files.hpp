@@ -71,8 +71,12 @@ class LogFiles {
   Result<void> add_to_repairs(const std::vector<replication::RepairedEntry>& entries);
   void stop_zeros() { supply_.stop_zeros(); }
 
-  void leave_room_for_cleaner(std::uint64_t bytes) { supply_.leave_room_for_cleaner(bytes); }
+  void leave_room_for_cleaner(std::uint64_t capacity_bytes) {
+    supply_.leave_room_for_cleaner(capacity_bytes);
+  }
 
+  // Returns the size of the log's segments and of the manifest's files.
+  std::uint64_t used_bytes(const Manifest& manifest) const;
   StorageId id() const { return log_; }
   Archive& archive() const { return *archive_; }
   Folder& folder() { return *folder_; }
@@ -81,6 +85,7 @@ class LogFiles {
   const RoomGauge& gauge() const { return gauge_; }
 
  private:
+  SegmentSupply& supply_with_reserves();
   LogWriter::Events writer_events();
   void drop_cached(std::uint64_t number);
   Result<void> make_base(const replication::SnapshotPtr& base);

@@ -7,6 +7,7 @@
 // Threads: prepare_after() and take() from one thread; the events in the background.
 #pragma once
 
+#include <algorithm>
 #include <atomic>
 #include <condition_variable>
 #include <cstdint>
@@ -51,8 +52,10 @@ class SegmentSupply {
   // The next checkpoint will have about so many bytes. Segments leave it that room on the disk: without a checkpoint nothing of
   // the log can be dropped. From any thread.
   void leave_room_for(std::uint64_t checkpoint_bytes) { checkpoint_bytes_ = checkpoint_bytes; }
-  // The cleaner has to write before it can delete (RT12).
-  void leave_room_for_cleaner(std::uint64_t bytes) {
+  // The cleaner has to write before it can delete (RT12). It gets space for one file, or less if the
+  // node's files and the free space together are small.
+  void leave_room_for_cleaner(std::uint64_t capacity_bytes) {
+    const std::uint64_t bytes = std::min(segment_bytes_, capacity_bytes / 8);
     cleaner_bytes_ = bytes;
     gauge_.reserve_last_segment(bytes >= segment_bytes_);
   }

@@ -134,10 +134,9 @@ bool Cleaner::begin_work() {
   const DiskLayout layout = survey();
   if (!view_.keeps_archive) return scan_old_segment(layout);
 
-  // The segments leave the cleaner space for one file, or for less on a small disk (RT12).
   const auto free = files_.folder().free_bytes();
   const std::uint64_t capacity = free.value_or(0) + layout.bytes();
-  files_.leave_room_for_cleaner(std::min(options_.segment_bytes, capacity / 8));
+  files_.leave_room_for_cleaner(capacity);
   is_short_ = view_.is_full || (free && *free < 3 * options_.segment_bytes + capacity / 10);
 
   const CleaningRules rules(layout, options_.retention, options_.segment_bytes, is_short_);
@@ -410,12 +409,10 @@ void Cleaner::tell_base() {
 // A member or backup that catches up needs the entries after its snapshot. Under load it would otherwise need one
 // snapshot after another (RT3). A short disk and the node's flags come first.
 bool Cleaner::holds_base(const Manifest& stored) const {
-  const LogMap& map = files_.map();
-  const Index base = map.base().index;
-  if (view_.now_ms >= holds_base_until_ms_ || is_urgent() || stored.cut.index > base) return false;
-  std::uint64_t bytes = map.durable_position() - map.segments().front().header.start;
-  for (const PackedFile& file : stored.files) bytes += file.bytes;
-  return options_.retention.bytes == 0 || bytes <= options_.retention.bytes;
+  const std::uint64_t bytes_max = options_.retention.bytes;
+  return view_.now_ms < holds_base_until_ms_ && !is_urgent() &&
+         stored.cut.index <= files_.map().base().index &&
+         (bytes_max == 0 || files_.used_bytes(stored) <= bytes_max);
 }
 
 std::vector<Index> Cleaner::checkpoints_upto(Index last) const {

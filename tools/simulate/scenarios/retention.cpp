@@ -249,13 +249,30 @@ void a_full_member_packs_only_up_to_the_end_of_a_dead_segment(const Life& life) 
   stage.cluster.run_for(rounds(1));
   stage.cluster.start(stage.follower);
   stage.expect_everything_at(stage.follower);
-  for (int left = 60; stage.replica(stage.follower).base() == 0; --left) {
-    stage.expect(left > 0, "the dead segment is deleted");
-    // Each call leaves another amount of free space, and half a segment at most.
-    stage.cluster.fill_up(stage.follower, true);
-    stage.cluster.run_for(rounds(10));
-  }
+  stage.disk(stage.follower).leave_free(stage.cluster.shape.segment_bytes / 2);
+  stage.wait_until([&] { return stage.replica(stage.follower).base() > 0; }, 60,
+                   "the dead segment is deleted");
   stage.expect_everything_at(stage.follower);
+}
+
+// A start once made the next segment from the space that was left for the cleaner, so a full disk stayed full.
+void a_restart_leaves_the_cleaner_its_space(const Life& life) {
+  ArchiveStage stage(life);
+  stage.write_into_archives();
+  ByteDisk& disk = stage.disk(stage.follower);
+  for (int left = 400; disk.room() == replication::Room::enough; --left) {
+    stage.expect(left > 0, "the member's disk fills up");
+    disk.leave_free(0);
+    stage.load.append("long", 40);
+    stage.cluster.run_for(units(5));
+  }
+  stage.cluster.crash(stage.follower, false);
+  // This is enough for a segment and a checkpoint, but not for the cleaner besides.
+  disk.leave_free(2 * stage.cluster.shape.segment_bytes + 1'000);
+  const std::uint64_t used_bytes = disk.used_bytes();
+  stage.cluster.start(stage.follower);
+  disk.do_all_jobs();
+  stage.expect(disk.used_bytes() < used_bytes + stage.cluster.shape.segment_bytes / 2, "no segment is made");
 }
 
 void one_wrong_clock_deletes_nothing(const Life& life) {
@@ -320,6 +337,8 @@ std::vector<Scenario> retention_scenarios() {
        a_full_member_borrows_the_table},
       {"late-checkpoint", "RT12", "a full member packs only up to the end of a dead segment",
        a_full_member_packs_only_up_to_the_end_of_a_dead_segment},
+      {"restart-when-full", "RT12", "a restart leaves the cleaner its space",
+       a_restart_leaves_the_cleaner_its_space},
       {"wrong-clock", "RT22", "one wrong clock deletes nothing", one_wrong_clock_deletes_nothing},
       {"recovery-in-catch-up", "RT9", "a survivor forgets the archive beyond its log",
        a_survivor_forgets_the_archive_beyond_its_log},

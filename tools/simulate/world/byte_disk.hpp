@@ -98,6 +98,11 @@ class ByteDisk {
   void fail_next_sync(bool fails);
   bool fails_syncs() const { return fails_syncs_; }  // a failure of this process may come from that
   void fill_up(bool is_full);
+  void leave_free(std::uint64_t bytes) {
+    capacity_ = used_bytes() + bytes;
+    files_->set_capacity(capacity_);
+  }
+  std::uint64_t used_bytes() const;
   replication::Room room() const { return log_->gauge().room(0); }
 
   // ---- old copies (consensus.md OC1, OC2)
@@ -139,7 +144,6 @@ class ByteDisk {
   void cut_power();
   void replace_files(const storage::memory::Image& image);
   std::vector<std::string> files_with(std::string_view suffix) const;
-  std::uint64_t used_bytes() const;
   void interrupt_read();
 
   Random random_;
