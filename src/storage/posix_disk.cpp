@@ -10,7 +10,6 @@
 #include <array>
 #include <cerrno>
 #include <cstdlib>
-#include <vector>
 
 namespace bellwether::storage {
 namespace {
@@ -142,9 +141,12 @@ Result<void> PosixDisk::reserve(std::uint64_t bytes) {
 // zeros go through the page cache and not around it: the pages that stay there make the records' own writes
 // cheaper than anything else that was tried. docs/internals/decisions.md has the figures.
 Result<void> PosixDisk::write_zeros(std::uint64_t position, std::uint64_t bytes) {
-  const std::vector<std::byte> zeros(static_cast<std::size_t>(bytes));
-  const Piece piece(zeros);
-  if (auto written = write(position, {&piece, 1}); !written) return written;
+  // Linux caches a large write in one large folio, and each later append and sync walks over all blocks of its folio.
+  static constexpr std::array<std::byte, std::size_t{32} * 1024> zeros{};
+  for (std::uint64_t done = 0; done < bytes; done += zeros.size()) {
+    const Piece piece = Piece(zeros).first(std::min<std::size_t>(zeros.size(), bytes - done));
+    if (auto written = write(position + done, {&piece, 1}); !written) return written;
+  }
   return sync();
 }
 

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "storage/file_handle.hpp"
+#include "storage/file_removal.hpp"
 #include "storage/posix_disk.hpp"
 
 namespace bellwether::storage {
@@ -44,8 +45,7 @@ Result<void> PosixFolder::rename(const std::string& from, const std::string& to)
 
 Result<void> PosixFolder::remove(const std::string& file) {
   if (auto may = check_writable(file); !may) return may;
-  if (::unlink((path_ / file).c_str()) != 0) return system_failure("remove", path_ / file);
-  return {};
+  return remove_file_in_steps(path_ / file);
 }
 
 Result<void> PosixFolder::sync() { return sync_directory(path_); }
