@@ -242,6 +242,15 @@ class ResetWithArchive : public ForcedReset {
   PosixFolder folder{temporary.path() / "data" / "log"};
 };
 
+TEST_F(ResetWithArchive, AnotherHistoryDoesNotContinueTheArchive) {
+  archive({.to = 13, .ballots = {{1, ballot}}});
+  const auto opened = Archive::open(folder, id()).value();
+  const Packer packer(*opened, 13, 7);
+  const Ballot other{5, 0, n3};
+  EXPECT_FALSE(packer.is_of_another_history({.from = 13, .to = 20, .ballots = {{1, ballot}, {14, other}}}));
+  EXPECT_TRUE(packer.is_of_another_history({.from = 13, .to = 20, .ballots = {{13, other}}}));
+}
+
 TEST_F(ResetWithArchive, AnArchiveWithinTheLogStaysAndRaisesTheLevel) {
   archive({.to = 13, .cleaned_at = 13, .ballots = {{1, ballot}}});
   EXPECT_FALSE(examine_survivor(*directory, "crows")->is_cleaned_beyond_log);
