@@ -62,7 +62,7 @@ void BatchNumbers::unpin(std::uint64_t producer, PartId part, bool forgets) {
   if (pinned == nullptr) return;
   Pair pair = *pinned;
   pair.turn = ++turns_;
-  // An end would take twice as long if it forgot a pair for each partition (TX17). The next batches forget one each
+  // An end has no time to search for the oldest pair once for each partition (TX17). Later batches forget one each
   // instead, so the table is never larger than it was with the pinned pairs.
   pairs_.put(pair);
 }

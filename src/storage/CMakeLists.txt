@@ -10,7 +10,8 @@ bellwether_layer(storage
     doubt.cpp
     entry_reader.cpp
     file_handle.cpp
-    file_names.cpp file_removal.cpp
+    file_names.cpp
+    file_removal.cpp
     file_window.cpp
     folder.cpp
     forced_reset.cpp
