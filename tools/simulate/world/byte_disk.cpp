@@ -174,7 +174,9 @@ Result<void> ByteDisk::sync(RecordNumber upto) {
   const auto behind = std::ranges::upper_bound(queue_, upto, {}, &NumberedRecord::number);
   Records records = take(static_cast<std::size_t>(behind - queue_.begin()));
   jobs_.pass_time();
-  const bool shows_earlier_ones = misdirected_ == Misdirected::unnoticed;
+  // A read may have let these records be written already. Then nothing is synced or vouched for now.
+  const bool writes = !records.empty();
+  const bool shows_earlier_ones = writes && misdirected_ == Misdirected::unnoticed;
   if (auto done = write_and_sync(std::move(records)); !done) return done;
   if (!log_->writer().is_all_durable()) {  // hints came last
     auto synced = log_->sync();
@@ -182,7 +184,7 @@ Result<void> ByteDisk::sync(RecordNumber upto) {
     if (!synced) return tl::unexpected(std::move(synced.error()));
   }
   if (shows_earlier_ones) misdirected_ = Misdirected::no;
-  note_misdirected();
+  if (writes) note_misdirected();
   return random_.chance(0.3) && log_->writer().wants_mark() ? log_->writer().write_mark() : Result<void>();
 }
 

@@ -111,6 +111,8 @@ void Cluster::crash_disk(Machine& machine, Crash kind) {
   try {
     machine.disk.recover_as(*found, machine.replica->decided(), machine.bytes->is_harmed());
   } catch (const Violation& violation) {
+    // The machine's files are closed, so it has to be described as one that is down.
+    machine.replica.reset();
     throw Violation("node " + text(machine.id) + ": " + violation.what() + describe());
   }
 }
