@@ -155,7 +155,7 @@ class Release(ClusterTest):
         repeated = {"type": "append", "message": "again", "producer": 4, "sequence": 1}
         with mock.patch.dict(os.environ, {packets.TOKEN_VARIABLE: billing}):
             node = self.start_on([port], "--secret", self.data / "cluster.secret")
-            self.assertEqual([b"private"], packets.tail(node.address))
+            self.assertEqual([b"private"], until(lambda: packets.tail(node.address), "the node accepts tokens"))
             self.assertEqual(("appended", 0), tuple(node.ask(repeated).get(field) for field in ("type", "offset")))
             self.check_appends(node, 1)
         with mock.patch.dict(os.environ, {packets.TOKEN_VARIABLE: stranger}):
