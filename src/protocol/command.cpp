@@ -183,10 +183,14 @@ constexpr std::uint8_t command_version = 1;
 constexpr std::size_t usual_bytes = 200;  // of a command
 
 // Without room for a long value, the fields behind it would have the value copied once more.
-std::size_t bytes_of_puts(const Command& command) {
-  const auto* transaction = std::get_if<Transaction>(&command);
-  if (transaction == nullptr) return 0;
+std::size_t bytes_of_values(const Command& command) {
+  constexpr std::size_t place_bytes = 16;
   std::size_t bytes = 0;
+  if (const auto* commit = std::get_if<SetPlaces>(&command)) {
+    for (const Place& place : commit->places) bytes += place_bytes + place.text.size();
+  }
+  const auto* transaction = std::get_if<Transaction>(&command);
+  if (transaction == nullptr) return bytes;
   for (const Operation& operation : transaction->operations) {
     if (const auto* put = std::get_if<Put>(&operation)) bytes += put->key.size() + put->value.size();
   }
@@ -196,7 +200,7 @@ std::size_t bytes_of_puts(const Command& command) {
 }  // namespace
 
 void write(std::string& bytes, const Command& command) {
-  const std::size_t room = usual_bytes + bytes_of_puts(command);
+  const std::size_t room = usual_bytes + bytes_of_values(command);
   if (bytes.capacity() - bytes.size() < room) bytes.reserve(bytes.size() + room);
   FieldWriter out(std::move(bytes));
   out.put_all(static_cast<std::uint8_t>(command.index() + 1), command_version, std::uint16_t{0},

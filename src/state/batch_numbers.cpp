@@ -55,16 +55,17 @@ BatchNumbers::Judged BatchNumbers::judge(const BatchNumber& number, PartId part,
   return true;
 }
 
-void BatchNumbers::unpin(std::uint64_t producer, PartId part, bool forgets) {
-  const PairName name{table_name_of({.producer = producer, .is_transactional = true}), part};
-  if (forgets) return pairs_.erase(name);
-  const Pair* pinned = pairs_.find(name);
-  if (pinned == nullptr) return;
-  Pair pair = *pinned;
-  pair.turn = ++turns_;
+void BatchNumbers::unpin(std::uint64_t producer, bool forgets) {
+  const PairName first{table_name_of({.producer = producer, .is_transactional = true}), {}};
+  const PairName end{first.first + 1, {}};
+  if (forgets) return pairs_.erase_range({&first, &end});
+  const auto has_pinned = [](const OldestTurn& below) { return below.has_pinned; };
   // An end has no time to search for the oldest pair once for each partition (TX17). Later batches forget one each
   // instead, so the table is never larger than it was with the pinned pairs.
-  pairs_.put(pair);
+  pairs_.change({&first, &end}, has_pinned, [this](Pair pair) {
+    if (pair.is_pinned()) pair.turn = ++turns_;
+    return pair;
+  });
 }
 
 void BatchNumbers::forget_oldest() {

@@ -55,8 +55,8 @@ class BatchNumbers {
   Judged judge(const BatchNumber& number, PartId part, std::uint32_t count) const;
   // Returns false, and changes nothing, unless the group's verdict is `next`.
   bool place(const Group& group, Index index, Offset offset);
-  // Ends the pinning of a transactional producer's pair, and forgets the pair if it is of no further use.
-  void unpin(std::uint64_t producer, PartId part, bool forgets);
+  // Ends the pinning of a transactional producer's pairs, and forgets them if they are of no further use.
+  void unpin(std::uint64_t producer, bool forgets);
   std::size_t size() const { return pairs_.size(); }
 
   // state_encoding.hpp has the format. decode() is for an empty table, and returns false for what encode() does not write.
@@ -75,20 +75,26 @@ class BatchNumbers {
     std::uint32_t known = 0;
     // The oldest batch stands first.
     std::array<PlacedBatch, batches_remembered> batches = {};
+
+    bool is_pinned() const { return turn == pinned_turn; }
   };
   static constexpr std::uint64_t pinned_turn = ~std::uint64_t{0};
   struct OldestTurn {
     std::uint64_t turn = pinned_turn;
-    std::size_t unpinned = 0;
+    std::uint32_t unpinned = 0;
+    bool has_pinned = false;
   };
   struct Order {
     using Item = Pair;
     using Key = PairName;
     using Summary = OldestTurn;
     static const Key& key_of(const Pair& pair) { return pair.name; }
-    static Summary summary_of(const Pair& pair) { return {pair.turn, pair.turn == pinned_turn ? 0U : 1U}; }
+    static Summary summary_of(const Pair& pair) {
+      return {pair.turn, pair.is_pinned() ? 0U : 1U, pair.is_pinned()};
+    }
     static Summary join(const Summary& left, const Summary& right) {
-      return {std::min(left.turn, right.turn), left.unpinned + right.unpinned};
+      return {std::min(left.turn, right.turn), left.unpinned + right.unpinned,
+              left.has_pinned || right.has_pinned};
     }
   };
 

@@ -49,6 +49,19 @@ void Transactions::store(TransactionalId id) {
   }
 }
 
+void Transactions::store_added(const AddedPartition& added) {
+  if (added_.find(added.producer) == nullptr) added_.put({added.producer});
+  added_.update(added.producer, [&added](ByProducer::Item& item) {
+    std::vector<AddedPartition>& all = item.partitions.own();
+    const auto place = std::ranges::lower_bound(all, added.partition, {}, &AddedPartition::partition);
+    if (place != all.end() && place->partition == added.partition) {
+      *place = added;
+    } else {
+      all.insert(place, added);
+    }
+  });
+}
+
 bool Transactions::run(const txn::SetEpoch& set, const Scope& /*scope*/) {
   const TransactionalId* known = find(set.id);
   const bool keeps_producer = known != nullptr && known->current.id == set.current.id;
@@ -70,7 +83,7 @@ bool Transactions::run(const txn::Add& add, const Scope& scope) {
   if (known == nullptr) return false;
   for (const PartId partition : add.partitions) {
     if (find_added(known->current.id, partition) != nullptr) return false;
-    added_.put({known->current.id, partition});
+    store_added({known->current.id, partition});
   }
   if (known->is_open) return true;
   open_.put(
@@ -97,15 +110,15 @@ bool Transactions::run(const txn::End& end, const Scope& scope) {
   const OpenTransaction* open = find_open(end.producer);
   if (open == nullptr || open->has_offsets != end.has_offsets) return false;
   for (const AddedPartition& added : partitions_of(end.producer)) {
-    added_.erase(ByProducer::key_of(added));
     if (!added.has_records()) continue;
-    scope.numbers.unpin(end.producer, added.partition, end.raises_epoch);
     // Only the partition of a deleted topic has got no marker (TX15).
     Part* partition = scope.logs.find_for_transactions(added.partition);
     if (release(added, partition) && partition != nullptr) return false;
     if (partition != nullptr && end.commits())
       partition->uncommitted_tail = std::min(partition->uncommitted_tail, partition->next - added.end);
   }
+  added_.erase(end.producer);
+  scope.numbers.unpin(end.producer, end.raises_epoch);
   TransactionalId id = *find(open->id);
   id.is_open = false;
   id.last_end = end.commits() ? TransactionalId::LastEnd::commit : TransactionalId::LastEnd::abort;
@@ -138,7 +151,7 @@ bool Transactions::run(const txn::Clock& clock, const Scope& /*scope*/) {
     hold(added, *partition);
   }
   added.end = partition->next;
-  added_.put(added);
+  store_added(added);
   return scope.numbers.place(group, scope.index, group.offset);
 }
 
@@ -176,21 +189,15 @@ const OpenTransaction* Transactions::first_to_expire() const {
   return first;
 }
 
-std::vector<AddedPartition> Transactions::partitions_of(std::uint64_t producer) const {
-  const ByProducer::Key first{producer, {}};
-  const ByProducer::Key end{producer + 1, {}};
-  std::vector<AddedPartition> partitions;
-  added_.visit({&first, &end}, [&](const AddedPartition& added) {
-    partitions.push_back(added);
-    return true;
-  });
-  return partitions;
+const AddedPartition* Transactions::find_added(std::uint64_t producer, PartId partition) const {
+  const std::span<const AddedPartition> all = partitions_of(producer);
+  const auto found = std::ranges::lower_bound(all, partition, {}, &AddedPartition::partition);
+  return found != all.end() && found->partition == partition ? &*found : nullptr;
 }
 
-std::size_t Transactions::partition_count_of(std::uint64_t producer) const {
-  const ByProducer::Key first{producer, {}};
-  const ByProducer::Key end{producer + 1, {}};
-  return added_.summary({&first, &end});
+std::span<const AddedPartition> Transactions::partitions_of(std::uint64_t producer) const {
+  const ByProducer::Item* item = added_.find(producer);
+  return item == nullptr ? std::span<const AddedPartition>() : *item->partitions;
 }
 
 void Transactions::visit_ids(const std::function<bool(const TransactionalId&)>& visit) const {

@@ -10,6 +10,7 @@
 #include <cstdint>
 #include <functional>
 #include <limits>
+#include <span>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -84,13 +85,12 @@ class Transactions {
   // These functions return null if there is no such item.
   const TransactionalId* find(std::string_view id) const { return ids_.find(id); }
   const OpenTransaction* find_open(std::uint64_t producer) const { return open_.find(producer); }
-  const AddedPartition* find_added(std::uint64_t producer, PartId partition) const {
-    return added_.find({producer, partition});
-  }
+  const AddedPartition* find_added(std::uint64_t producer, PartId partition) const;
   const OpenTransaction* first_to_expire() const;
 
-  std::vector<AddedPartition> partitions_of(std::uint64_t producer) const;
-  std::size_t partition_count_of(std::uint64_t producer) const;
+  // The partitions ascend by id, and stay valid while markers are placed.
+  std::span<const AddedPartition> partitions_of(std::uint64_t producer) const;
+  std::size_t partition_count_of(std::uint64_t producer) const { return partitions_of(producer).size(); }
   // These functions call `visit` until it returns false: by name, by producer id, and by first offset.
   void visit_ids(const std::function<bool(const TransactionalId&)>& visit) const;
   void visit_open(const std::function<bool(const OpenTransaction&)>& visit) const;
@@ -100,7 +100,7 @@ class Transactions {
   const TransactionLimits& limits() const { return limits_; }
   std::size_t id_count() const { return ids_.size(); }
   std::size_t open_count() const { return open_.size(); }
-  std::size_t open_partition_count() const { return added_.size(); }
+  std::size_t open_partition_count() const { return added_.summary(); }
   // Returns when the oldest open transaction began. There has to be one.
   std::uint64_t oldest_wall_ms() const { return open_.summary().opened_wall_ms; }
   std::uint64_t last_producer_id() const { return last_producer_id_; }
@@ -144,19 +144,25 @@ class Transactions {
     }
   };
 
-  struct CountedPartitions {
-    using Item = AddedPartition;
+  // A transaction's partitions share one array, because its end goes through all of them in one step (TX17).
+  struct ByProducer {
+    struct Item {
+      std::uint64_t producer = 0;
+      SharedValue<std::vector<AddedPartition>> partitions{std::vector<AddedPartition>()};
+    };
+    using Key = std::uint64_t;
     using Summary = std::size_t;
-    static Summary summary_of(const Item& /*added*/) { return 1; }
+    static Key key_of(const Item& item) { return item.producer; }
+    static Summary summary_of(const Item& item) { return item.partitions->size(); }
     static Summary join(Summary left, Summary right) { return left + right; }
   };
-  struct ByProducer : CountedPartitions {
-    using Key = std::pair<std::uint64_t, PartId>;
-    static Key key_of(const Item& added) { return {added.producer, added.partition}; }
-  };
-  struct ByFirstOffset : CountedPartitions {
+  struct ByFirstOffset {
+    using Item = AddedPartition;
     using Key = std::pair<PartId, Offset>;
+    struct Summary {};
     static Key key_of(const Item& added) { return {added.partition, added.first}; }
+    static Summary summary_of(const Item& /*added*/) { return {}; }
+    static Summary join(Summary /*left*/, Summary /*right*/) { return {}; }
   };
 
   bool run(const txn::SetEpoch& set, const Scope& scope);
@@ -165,6 +171,7 @@ class Transactions {
   bool run(const txn::End& end, const Scope& scope);
   bool run(const txn::Clock& clock, const Scope& scope);
   void store(TransactionalId id);
+  void store_added(const AddedPartition& added);
   void hold(const AddedPartition& added, Part& partition);
   bool release(const AddedPartition& added, Part* partition);
 

@@ -30,7 +30,7 @@ void Transactions::encode(FieldWriter& out) const {
     fields_of_id(io, id);
     if (!id.is_open) return true;
     fields_of_open(io, *find_open(id.current.id));
-    const std::vector<AddedPartition> partitions = partitions_of(id.current.id);
+    const std::span<const AddedPartition> partitions = partitions_of(id.current.id);
     io.numbers(static_cast<std::uint32_t>(partitions.size()));
     for (const AddedPartition& added : partitions) io.numbers(added.partition, added.first, added.end);
     return true;
@@ -49,7 +49,7 @@ bool Transactions::decode(FieldReader& in, Logs& logs) {
       const PartId before = added.partition;
       io.numbers(added.partition, added.first, added.end);
       io.require(added.partition > before && added.first <= added.end);
-      added_.put(added);
+      store_added(added);
       Part* partition = logs.find_for_transactions(added.partition);
       if (partition == nullptr || !added.has_records()) continue;
       io.require(added.end <= partition->next);

@@ -1,6 +1,8 @@
 #include "state/live_table.hpp"
 
 #include <algorithm>
+#include <span>
+#include <vector>
 
 #include "state/tables.hpp"
 
@@ -16,20 +18,27 @@ LiveTable live_table_of(const Tables& decided) {
   const Logs& logs = decided.logs();
   LiveTable table{.index = decided.applied(), .ranges = {}};
   table.ranges.reserve(logs.named_parts() + 1);
-  for (const auto& [name, log] : logs.all()) {
+  std::vector<LiveRange> copies;
+  const auto add = [&](std::span<const Part> of_one_topic) {
+    const NamedLog& log = *logs.find(of_one_topic.front().log);
     const auto retain_bytes = log.policy.deletes ? log.policy.retain_bytes : std::nullopt;
-    for (const PartId id : log.parts) {
-      const Part& part = *logs.find(id);
+    const std::uint64_t retain_ms = log.policy.deletes ? log.retain_ms : 0;
+    for (const Part& part : of_one_topic) {
+      const PartId id = part.id;
       const bool is_spared = log.policy.compacts || part.first < part.copied_end();
       Offset first = part.first;
       for (const Generation* copy : {&part.new_copy, &part.old_copy}) {
-        if (copy->exists()) table.ranges.push_back({copy->id, id, first, true, retain_bytes});
+        if (copy->exists()) copies.push_back({copy->id, id, first, true, retain_bytes});
         first = std::max(first, copy->end);
       }
-      table.ranges.push_back({id, id, first, is_spared, retain_bytes});
+      table.ranges.push_back({id, id, first, is_spared, retain_bytes, retain_ms});
     }
-  }
-  std::ranges::sort(table.ranges, {}, &LiveRange::id);
+  };
+  add({&logs.messages(), 1});
+  for (const PartitionTable::Run& run : logs.partitions().runs()) add(run.partitions);
+  std::ranges::sort(copies, {}, &LiveRange::id);
+  const auto middle = table.ranges.insert(table.ranges.end(), copies.begin(), copies.end());
+  std::ranges::inplace_merge(table.ranges, middle, {}, &LiveRange::id);
   return table;
 }
 

@@ -23,6 +23,8 @@ struct LiveRange {
   bool is_spared = false;
   // This is the topic's `retention.bytes`, if that applies (RT19).
   std::optional<std::uint64_t> retain_bytes = {};
+  // The batches expire at this age, unless it is 0.
+  std::uint64_t retain_ms = 0;
 
   friend bool operator==(const LiveRange&, const LiveRange&) = default;
 };

@@ -32,22 +32,14 @@ const NamedLog* Logs::find(LogId id) const {
   return found == names_.end() ? nullptr : find(found->second);
 }
 
-const Part* Logs::find(PartId id) const {
-  if (id == messages_part) return &messages_;
-  const auto found = parts_.find(id);
-  return found == parts_.end() ? nullptr : &found->second;
-}
-
-Part* Logs::find_for_transactions(PartId id) {
-  const auto found = parts_.find(id);
-  return found == parts_.end() ? nullptr : &found->second;
-}
+const Part* Logs::find(PartId id) const { return id == messages_part ? &messages_ : parts_.find(id); }
 
 NextOffsets Logs::next_offsets() const {
   NextOffsets offsets;
   offsets.reserve(parts_.size());
-  for (const auto& [id, part] : parts_) offsets.emplace_back(id, part.next);
-  std::ranges::sort(offsets);
+  for (const PartitionTable::Run& run : parts_.runs()) {
+    for (const Part& part : run.partitions) offsets.emplace_back(part.id, part.next);
+  }
   return offsets;
 }
 
@@ -76,11 +68,11 @@ bool Logs::set(const SetLog& change, LogId id_if_new, std::uint64_t origin_if_ne
   log.policy = policy;
   for (auto number = static_cast<std::uint32_t>(had); number < change.parts; ++number) {
     log.parts.push_back(PartId{next_part_++});
-    parts_.emplace(log.parts.back(), Part{.log = log.id, .number = number, .id = log.parts.back()});
+    parts_.add({.log = log.id, .number = number, .id = log.parts.back()});
   }
   if (!policy.compacts) return true;
   for (const PartId id : log.parts) {
-    if (Part& part = parts_.at(id); part.passed_ms == 0) part.passed_ms = time_ms;
+    if (Part& part = *parts_.find(id); part.passed_ms == 0) part.passed_ms = time_ms;
   }
   return true;
 }
@@ -88,7 +80,7 @@ bool Logs::set(const SetLog& change, LogId id_if_new, std::uint64_t origin_if_ne
 bool Logs::remove(const RemoveLog& removal) {
   const NamedLog* log = find(removal.id);
   if (log == nullptr || log->id == messages_log) return false;
-  for (const PartId part : log->parts) parts_.erase(part);
+  parts_.remove(log->parts);
   by_name_.erase(names_.extract(removal.id).mapped());
   return true;
 }
@@ -97,7 +89,7 @@ bool Logs::trim(const TrimLog& trimming) {
   const NamedLog* log = find(trimming.id);
   if (log == nullptr || trimming.firsts.size() > log->parts.size()) return false;
   for (std::size_t number = 0; number < trimming.firsts.size(); ++number) {
-    Part& part = log->id == messages_log ? messages_ : parts_.at(log->parts[number]);
+    Part& part = log->id == messages_log ? messages_ : *parts_.find(log->parts[number]);
     part.first = std::clamp(trimming.firsts[number], part.first, part.next);
   }
   return true;
@@ -111,7 +103,7 @@ bool Logs::may_copy(const Batch& batch) const {
 
 bool Logs::copy(const Batch& batch) {
   if (!may_copy(batch)) return false;
-  parts_.at(batch.step->partition).apply(batch, PartId{next_part_});
+  parts_.find(batch.step->partition)->apply(batch, PartId{next_part_});
   if (batch.step->begins()) ++next_part_;
   return true;
 }
@@ -119,9 +111,8 @@ bool Logs::copy(const Batch& batch) {
 const Part* Logs::place(const Group& group, bool counts_bytes) {
   Part* part = &messages_;
   if (group.part != messages_part) {
-    const auto found = parts_.find(group.part);
-    if (found == parts_.end() || found->second.next != group.offset) return nullptr;
-    part = &found->second;
+    part = parts_.find(group.part);
+    if (part == nullptr || part->next != group.offset) return nullptr;
     part->uncommitted_tail = group.number.is_transactional ? part->uncommitted_tail + group.count : 0;
   }
   part->next += group.count;
@@ -131,8 +122,9 @@ const Part* Logs::place(const Group& group, bool counts_bytes) {
 }
 
 void Logs::pass_over_lost_offsets(bool records_gaps) {
-  for (auto& [id, part] : parts_) {
-    if (records_gaps) part.gaps.add(part.next, part.next + offsets_passed_over);
+  for (const auto& [id, next] : next_offsets()) {
+    Part& part = *parts_.find(id);
+    if (records_gaps) part.gaps.add(next, next + offsets_passed_over);
     part.next += offsets_passed_over;
     if (part.uncommitted_tail > 0) part.uncommitted_tail += offsets_passed_over;
   }
@@ -146,7 +138,7 @@ void Logs::encode(FieldWriter& out) const {
     out.put(std::string_view(name));
     out.put_all(number(log.id), log.retain_ms, static_cast<std::uint32_t>(log.parts.size()));
     for (const PartId id : log.parts) {
-      const Part& part = parts_.at(id);
+      const Part& part = *parts_.find(id);
       out.put_all(number(id), part.first, part.next, part.bytes);
     }
   }
@@ -172,7 +164,7 @@ void Logs::encode_additions(FieldWriter& out) const {
     out.put(std::string_view(log.configs));
     if (log.id == messages_log) continue;
     out.put(log.origin);
-    for (const PartId id : log.parts) parts_.at(id).gaps.encode(out);
+    for (const PartId id : log.parts) parts_.find(id)->gaps.encode(out);
   }
 }
 
@@ -185,7 +177,7 @@ bool Logs::decode_additions(FieldReader& in) {
     if (log.id == messages_log) continue;
     log.origin = in.take<std::uint64_t>();
     for (const PartId id : log.parts) {
-      Part& part = parts_.at(id);
+      Part& part = *parts_.find(id);
       if (!part.gaps.decode(in, part.next)) return false;
     }
   }
@@ -196,7 +188,7 @@ void Logs::encode_copies(FieldWriter& out) const {
   out.put_all(find(messages_log)->retain_ms, messages_.first);
   for (const auto& [name, log] : by_name_) {
     if (log.id == messages_log) continue;
-    for (const PartId id : log.parts) parts_.at(id).encode_copies(out);
+    for (const PartId id : log.parts) parts_.find(id)->encode_copies(out);
   }
 }
 
@@ -206,7 +198,7 @@ bool Logs::decode_copies(FieldReader& in) {
   for (const auto& [name, log] : by_name_) {
     if (log.id == messages_log) continue;
     for (const PartId id : log.parts) {
-      if (!parts_.at(id).decode_copies(in, PartId{next_part_})) return false;
+      if (!parts_.find(id)->decode_copies(in, PartId{next_part_})) return false;
     }
   }
   return messages_.first <= messages_.next;
@@ -216,7 +208,7 @@ void Logs::encode_transaction_ends(FieldWriter& out) const {
   for (const auto& [name, log] : by_name_) {
     if (log.id == messages_log) continue;
     for (const PartId id : log.parts) {
-      const Part& part = parts_.at(id);
+      const Part& part = *parts_.find(id);
       out.put_all(part.aborts_end, part.uncommitted_tail);
     }
   }
@@ -226,7 +218,7 @@ bool Logs::decode_transaction_ends(FieldReader& in) {
   for (const auto& [name, log] : by_name_) {
     if (log.id == messages_log) continue;
     for (const PartId id : log.parts) {
-      Part& part = parts_.at(id);
+      Part& part = *parts_.find(id);
       part.aborts_end = in.take<Offset>();
       part.uncommitted_tail = in.take<Offset>();
       if (std::max(part.aborts_end, part.uncommitted_tail) > part.next) return false;
@@ -250,7 +242,7 @@ bool Logs::decode_log(FieldReader& in, const std::string& name) {
     part.bytes = in.take<std::uint64_t>();
     const bool fits =
         id != messages_part && number(id) < next_part_ && part.first <= part.next && part.next <= total_;
-    if (!fits || !parts_.emplace(id, part).second) return false;
+    if (!fits || !parts_.add(part)) return false;
     log.parts.push_back(id);
   }
   return names_.emplace(log.id, name).second && by_name_.emplace(name, std::move(log)).second;

@@ -17,6 +17,7 @@
 #include "protocol/ids.hpp"
 #include "protocol/topic_configs.hpp"
 #include "state/part.hpp"
+#include "state/partition_table.hpp"
 
 namespace bellwether {
 class FieldReader;
@@ -58,6 +59,7 @@ class Logs {
   const Part* find(PartId id) const;
   const ByName& all() const { return by_name_; }
   const Part& messages() const { return messages_; }
+  const PartitionTable& partitions() const { return parts_; }
   // Returns how many parts the logs beside `messages` have.
   std::size_t named_parts() const { return parts_.size(); }
   NextOffsets next_offsets() const;
@@ -77,7 +79,7 @@ class Logs {
   const Part* place(const Group& group, bool counts_bytes);
   void pass_over_lost_offsets(bool records_gaps);
   // Lets Transactions keep its three fields of a partition. Returns null if the topic was deleted.
-  Part* find_for_transactions(PartId id);
+  Part* find_for_transactions(PartId id) { return parts_.find(id); }
 
   // state_encoding.hpp has the format. Both decode functions are for a table that has only an empty `messages`.
   void encode(FieldWriter& out) const;
@@ -100,7 +102,7 @@ class Logs {
   std::unordered_map<LogId, std::string> names_;
   // This part stands apart, so that a cluster with one log looks nothing up.
   Part messages_;
-  std::unordered_map<PartId, Part> parts_;
+  PartitionTable parts_;
   std::uint32_t next_part_ = 1;
   std::uint64_t total_ = 0;
 };

@@ -57,6 +57,17 @@ class Tree {
 
   // Takes the place of the item with the same key, if there is one.
   void put(Item item) { put_in(root_, std::move(item)); }
+  // Lets `edit` change the item in its place. The item has to exist, and its key has to stay.
+  template <typename Edit>
+  void update(const Key& key, const Edit& edit) {
+    update_in(root_, key, edit);
+  }
+  // Takes logarithmic time, because all but the first few items are freed in later steps (base/leftovers.hpp).
+  void erase_range(Range range) {
+    constexpr std::size_t freed_at_once = 64;
+    const Leftovers::Freeing freeing(Leftovers::weight_at_once - freed_at_once);
+    root_ = without(std::move(root_), range);
+  }
   void erase(const Key& key) {
     if (find(key) != nullptr) erase_in(root_, key);
   }
@@ -221,6 +232,18 @@ class Tree {
     balance(place);
   }
 
+  template <typename Edit>
+  static void update_in(Link& place, const Key& key, const Edit& edit) {
+    Node& node = place.own();
+    const auto order = key <=> Order::key_of(node.item);
+    if (order == 0) {
+      edit(node.item);
+    } else {
+      update_in(order < 0 ? node.left : node.right, key, edit);
+    }
+    refresh(node);
+  }
+
   // The key is there.
   static void erase_in(Link& place, const Key& key) {
     Node& node = place.own();
@@ -285,6 +308,19 @@ class Tree {
     Link right = pruned(std::move(node.right), may_be_gone, is_gone);
     if (is_gone(node.item)) return merged(std::move(left), std::move(right));
     return linked(std::move(left), std::move(place), std::move(right));
+  }
+
+  static Link without(Link place, Range range) {
+    if (!place || (range.first == nullptr && range.end == nullptr)) return {};
+    Node& node = place.own();
+    Link left = std::move(node.left);
+    Link right = std::move(node.right);
+    if (is_before(node, range))
+      return linked(std::move(left), std::move(place), without(std::move(right), range));
+    if (is_behind(node, range))
+      return linked(without(std::move(left), range), std::move(place), std::move(right));
+    return merged(without(std::move(left), {range.first, nullptr}),
+                  without(std::move(right), {nullptr, range.end}));
   }
 
   static Link built(const std::vector<Item>& sorted, std::size_t begin, std::size_t end) {

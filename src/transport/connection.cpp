@@ -33,7 +33,7 @@ constexpr std::size_t body_bytes_trusted = 272 * limits::kib;
 constexpr std::size_t request_bytes = 512;
 // One read may bring thousands of packets. After about a millisecond of them others get their turn (docs/internals/calm.md, CA1). Appends
 // and members' messages cost 1, and any other packet, which may ask for the status of 64 members, costs more.
-constexpr int packet_costs_at_once = 512;
+constexpr int packet_costs_at_once = 256;
 constexpr int question_cost = 32;
 
 const StepName packets_step("packets");

@@ -44,7 +44,7 @@ struct OldestSearch {
 
 // To search 10,000 parts in one step would take too long (CA1). The way to a worker and back gives others their turn.
 void find_oldest(const LogCall::Ptr& call, const std::shared_ptr<OldestSearch>& search) {
-  constexpr std::size_t parts_at_once_max = 1024;
+  constexpr std::size_t parts_at_once_max = 256;
   const std::size_t first = search->parts.size() - std::min(search->parts.size(), parts_at_once_max);
   std::vector<service::PartSince> asked;
   for (std::size_t at = first; at < search->parts.size(); ++at) asked.push_back({search->parts[at].id, 0});

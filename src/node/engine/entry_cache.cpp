@@ -50,8 +50,10 @@ void EntryCache::on_decided(Index index, Offset offset) {
   if (batch == nullptr) return;
   for (const Group& group : batch->groups) {
     if (group.part == messages_part) continue;
-    std::deque<PartEntry>& entries = parts_[group.part];
-    if (entries.empty() || entries.back().index != index) entries.push_back({index, group.offset, 0});
+    std::deque<PartEntry>& entries = parts_[txn::partition_of(group.part)];
+    if (entries.empty() || entries.back().index != index)
+      entries.push_back({index, group.offset, 0, entries.empty() ? 0 : entries.back().aborts_end});
+    if (txn::is_abort_list(group.part)) entries.back().aborts_end = group.offset + group.count;
     entries.back().next = group.offset + group.count;
   }
 }
@@ -85,10 +87,13 @@ std::optional<Index> EntryCache::next_entry(PartId part, Offset offset, Index fr
     if (!found || offset >= found->second + at(found->first)->message_count()) return {};
     return found->first;
   }
-  const auto found = parts_.find(part);
+  const auto found = parts_.find(txn::partition_of(part));
   if (found == parts_.end()) return {};
-  const auto next = std::ranges::partition_point(
+  auto next = std::ranges::partition_point(
       found->second, [&](const PartEntry& entry) { return entry.index < from || entry.next <= offset; });
+  if (txn::is_abort_list(part) && next != found->second.end())
+    next = std::ranges::upper_bound(next, found->second.end(), std::max(offset, next->offset), {},
+                                    &PartEntry::aborts_end);
   return next == found->second.end() ? std::nullopt : std::optional(next->index);
 }
 

@@ -61,6 +61,9 @@ class EntryCache {
     Index index = 0;
     Offset offset = 0;
     Offset next = 0;
+    // The partition's abort list ends here after this entry. Its items share the entries and the offsets of their
+    // markers, so an abort need not make thousands of further lists (TX17).
+    Offset aborts_end = 0;
   };
 
   void forget_parts_of_first();

@@ -160,13 +160,31 @@ TEST_F(LogsTest, ThePairThatWasQuietForLongestIsForgotten) {
   EXPECT_EQ(verdict({3, 0, 0}), Verdict::remembered);
 }
 
+TEST(PartitionTableTest, FindsPartitionsThatCameInAnyOrderUntilTheirTopicIsRemoved) {
+  PartitionTable table;
+  for (const std::uint32_t id : {3U, 4U, 9U}) ASSERT_TRUE(table.add({.log = LogId{1}, .id = PartId{id}}));
+  for (const std::uint32_t id : {2U, 5U, 7U}) ASSERT_TRUE(table.add({.log = LogId{2}, .id = PartId{id}}));
+  EXPECT_FALSE(table.add({.log = LogId{3}, .id = PartId{4}}));
+  const auto ids = [&table] {
+    std::string found;
+    for (std::uint32_t id = 0; id < 12; ++id) {
+      if (const Part* partition = table.find(PartId{id})) found += std::to_string(number(partition->id));
+    }
+    return found;
+  };
+  EXPECT_EQ(ids(), "234579");
+  table.remove({PartId{3}, PartId{4}, PartId{9}});
+  EXPECT_EQ(ids(), "257");
+  EXPECT_EQ(table.size(), 3U);
+}
+
 TEST(BatchNumbersTest, AnEndLeavesTheForgettingToLaterBatchesAndTheTableStaysBounded) {
   BatchNumbers numbers(1);
   for (std::uint64_t producer = 1; producer <= 5; ++producer) {
     const BatchNumber number{.producer = producer, .is_transactional = true};
     for (const PartId part : {PartId{1}, PartId{2}, PartId{3}})
       ASSERT_TRUE(numbers.place({.count = 1, .part = part, .number = number}, 1, 0));
-    for (const PartId part : {PartId{1}, PartId{2}, PartId{3}}) numbers.unpin(producer, part, false);
+    numbers.unpin(producer, false);
     EXPECT_EQ(numbers.size(), producer == 1 ? 3U : 4U);
   }
 }

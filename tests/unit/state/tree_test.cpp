@@ -63,7 +63,7 @@ class TreeBesideMap : public testing::TestWithParam<unsigned> {
 
   void change() {
     const int key = draw(keys);
-    switch (draw(8)) {
+    switch (draw(16)) {
       case 0:
         pairs_.prune(all, [&](const Pair& item) { return item.value % 7 == 0 && item.key < key; });
         std::erase_if(model_, [&](const auto& item) { return item.second % 7 == 0 && item.first < key; });
@@ -74,6 +74,16 @@ class TreeBesideMap : public testing::TestWithParam<unsigned> {
         for (auto at = model_.lower_bound(key); at != model_.end() && at->first < end; ++at) ++at->second;
         break;
       }
+      case 4: {
+        const int end = key + draw(20);
+        pairs_.erase_range({&key, &end});
+        model_.erase(model_.lower_bound(key), model_.lower_bound(end));
+        break;
+      }
+      case 5:
+        if (model_.contains(key))
+          pairs_.update(key, [&](Pair& item) { item.value = model_[key] = draw(2000); });
+        break;
       case 2:
       case 3:
         pairs_.erase(key);

@@ -120,6 +120,27 @@ TEST(EntryCache, ForgetsTheOffsetsOfWhatItLetGo) {
   EXPECT_FALSE(cache.offset_of(2));
 }
 
+TEST(EntryCache, FindsTheItemsOfAnAbortListAmongTheEntriesOfItsPartition) {
+  constexpr PartId partition{1};
+  const PartId aborts = txn::abort_list_of(partition);
+  EntryCache cache(0);
+  for (Index index = 1; index <= 6; ++index) {
+    Batch content{{{.count = 1, .part = partition, .offset = 10 + index}}};
+    if (index == 2 || index == 5)
+      content.groups.push_back({.count = 1, .part = aborts, .offset = 10 + index});
+    const auto entry = std::make_shared<Entry>();
+    entry->content = content;
+    cache.on_record(AppendRecord{index, {entry}});
+    cache.on_decided(index, 0);
+  }
+  EXPECT_EQ(cache.next_entry(aborts, 0, 0), Index{2});
+  EXPECT_EQ(cache.next_entry(aborts, 12, 2), Index{2});
+  EXPECT_EQ(cache.next_entry(aborts, 13, 0), Index{5});
+  EXPECT_EQ(cache.next_entry(aborts, 0, 3), Index{5});
+  EXPECT_FALSE(cache.next_entry(aborts, 16, 0));
+  EXPECT_EQ(cache.next_entry(partition, 13, 0), Index{3});
+}
+
 TEST(EntryCache, WhatWasDecidedWithoutItIsNotTakenForItsOwn) {
   EntryCache cache(3);
   cache.on_decided(2, 0);
