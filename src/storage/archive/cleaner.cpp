@@ -158,7 +158,7 @@ bool Cleaner::prepare_archive() {
 
 DiskLayout Cleaner::survey() {
   const ManifestPtr current = manifest();
-  const Survey::Terms terms{*current, view_.table, view_.settled, view_.is_full};
+  const Survey::Terms terms{*current, view_.table, view_.settled, view_.is_full, view_.agreed_ms};
   if (needs_sweep_ && view_.now_ms >= next_sweep_ms_) {
     DiskReport report = survey_.sweep(terms);
     report.rewritten_bytes = rewritten_bytes_;

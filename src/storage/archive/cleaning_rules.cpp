@@ -65,12 +65,6 @@ CleaningRules::Choice CleaningRules::choose_cut(std::uint64_t now_ms) const {
 // The live batches of all older segments are copied, too. Without pressure, the dead bytes have to pay for that.
 std::span<const Extent> CleaningRules::segments_to_pack(Index cut) const {
   const std::size_t old_enough = segments_before_replay();
-  // Retention moves through the segments in their order. Packing the one that it has reached would copy what expires next.
-  const auto is_expiring = [this](std::size_t at) {
-    const std::span<const Extent> rest = std::span(layout_.segments).subspan(at);
-    return rest.size() > 1 && rest[0].live_bytes() > rest[0].bytes / 16 &&
-           !is_worth_it(rest[1].dead_bytes, rest[1].bytes);
-  };
   std::size_t count = 0;
   std::uint64_t dead_bytes = 0;
   std::uint64_t bytes = 0;
@@ -78,8 +72,8 @@ std::span<const Extent> CleaningRules::segments_to_pack(Index cut) const {
     const Extent& segment = layout_.segments[at];
     dead_bytes += segment.dead_bytes;
     bytes += segment.bytes;
-    const bool pays = is_pressed_ ? is_worth_it(segment.dead_bytes, segment.bytes)
-                                  : is_worth_it(dead_bytes, bytes) && !is_expiring(at);
+    const bool pays = is_worth_it(segment.dead_bytes, segment.bytes) &&
+                      (is_pressed_ || (is_worth_it(dead_bytes, bytes) && !segment.is_expiring()));
     if (segment.to > cut && !(pays && at < old_enough)) continue;
     count = at + 1;
     dead_bytes = bytes = 0;
@@ -97,6 +91,7 @@ std::span<const Extent> CleaningRules::files_to_rewrite() const {
     for (std::size_t at = first; at < files.size(); ++at) {
       const Extent& file = files[at];
       if (file.is_resting || (file.bytes >= small_bytes && !is_worth_it(file.dead_bytes, file.bytes))) break;
+      if (file.is_expiring() && !is_pressed_) break;
       // `--retain-age` deletes whole files, so a file must not span much of that age.
       const bool spans_too_long = retention_.age_ms > 0 && files[first].first_ms > 0 &&
                                   file.latest_ms > files[first].first_ms + retention_.age_ms / 8;

@@ -28,7 +28,10 @@ struct Extent {
   std::uint64_t spared_bytes = 0;
   // An attempt to rewrite the file has just failed.
   bool is_resting = false;
+  // These live bytes are about to be trimmed, so copying them would be wasted.
+  std::uint64_t expiring_bytes = 0;
 
+  bool is_expiring() const { return expiring_bytes > bytes / 64; }
   bool is_dead() const { return dead_bytes == bytes; }
   std::uint64_t live_bytes() const { return bytes - dead_bytes; }
 };

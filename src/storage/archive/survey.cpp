@@ -13,6 +13,14 @@ std::uint64_t scaled(std::uint64_t bytes, std::uint64_t part, std::uint64_t whol
                                     static_cast<double>(whole));
 }
 
+// The leader trims the topics one after the other, within about a minute. A trim that is overdue for much longer
+// may never come, and must not hold up the cleaner.
+bool expires_about_now(const Extent& extent, std::uint64_t retain_ms, std::uint64_t now_ms) {
+  constexpr std::uint64_t overdue_ms_max = 180'000;
+  if (retain_ms == 0 || retain_ms > now_ms) return false;
+  return extent.first_ms <= now_ms - retain_ms && now_ms - retain_ms < extent.latest_ms + overdue_ms_max;
+}
+
 // Estimates the stored bytes of the line's offsets [first, next).
 std::uint64_t stored_between(const UsageLine& line, Offset first, Offset next) {
   first = std::max(first, line.first);
@@ -38,6 +46,7 @@ DiskLayout Survey::layout(const Terms& terms) {
                                                           .from = place.before,
                                                           .to = segments[at + 1].before,
                                                           .bytes = place.header.bytes,
+                                                          .first_ms = place.first.time_ms,
                                                           .latest_ms = segments[at + 1].first.time_ms});
     if (const auto usage = is_new ? source_.usage_of(place, terms.manifest.end) : std::nullopt)
       measure(known->second, place.end - place.header.start, *usage, terms);
@@ -64,6 +73,7 @@ void Survey::measure(Extent& extent, std::uint64_t used_bytes, const Usage& usag
   std::uint64_t stored = 0;
   std::uint64_t live = 0;
   std::uint64_t spared = 0;
+  std::uint64_t expiring = 0;
   for (const UsageLine& line : usage.lines) {
     stored += line.stored_bytes;
     std::uint64_t bytes =
@@ -71,13 +81,16 @@ void Survey::measure(Extent& extent, std::uint64_t used_bytes, const Usage& usag
     if (bytes > 0 && !terms.counts_partly_dead) bytes = line.stored_bytes;
     live += bytes;
     const state::LiveRange* range = terms.table.find(line.part);
-    if (range != nullptr && range->is_spared) spared += bytes;
+    if (range == nullptr) continue;
+    if (range->is_spared) spared += bytes;
+    if (expires_about_now(extent, range->retain_ms, terms.agreed_ms)) expiring += bytes;
   }
   const std::uint64_t all = std::max(stored, used_bytes);
   extent.is_known = true;
   extent.dead_bytes =
       extent.bytes - (live == 0 ? 0 : std::max<std::uint64_t>(scaled(extent.bytes, live, all), 1));
   extent.spared_bytes = std::min(scaled(extent.bytes, spared, all), extent.live_bytes());
+  extent.expiring_bytes = scaled(extent.bytes, expiring, all);
   if (report_) add_to_report(usage, terms);
 }
 

@@ -21,6 +21,7 @@ class Survey {
     Index settled = 0;
     // A partition's partly expired batches usually count as live, because the rest will soon expire, too.
     bool counts_partly_dead = false;
+    std::uint64_t agreed_ms = 0;
   };
 
   Survey(LogFiles& files, BatchSource& source) : files_(files), source_(source) {}

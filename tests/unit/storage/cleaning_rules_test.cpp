@@ -46,9 +46,15 @@ TEST(CleaningRules, TheDeadBytesPayForCopyingTheLiveSegmentsBeforeThem) {
 
 // With many partitions, each segment was packed as soon as a third of it had expired.
 TEST(CleaningRules, ASegmentWaitsUntilRetentionHasPassedThroughIt) {
-  EXPECT_EQ(packed({1000, 500, 0}), 1u);
-  EXPECT_EQ(packed({1000, 1000, 400, 0}), 2u);
-  EXPECT_EQ(packed({1000, 500, 0}, 0, true), 2u);
+  DiskLayout layout{.files = {}, .segments = extents({1000, 900, 700, 0})};
+  layout.segments[1].expiring_bytes = layout.segments[2].expiring_bytes = 100;
+  EXPECT_EQ(CleaningRules(layout, {.replay_bytes = 0}, whole, false).segments_to_pack(0).size(), 1u);
+  EXPECT_EQ(CleaningRules(layout, {}, whole, true).segments_to_pack(0).size(), 3u);
+  EXPECT_EQ(rewritten(layout.segments), Ids{1});
+}
+
+TEST(CleaningRules, LiveSegmentsBetweenDeadOnesDoNotStopTheCleaner) {
+  EXPECT_EQ(packed({1000, 0, 1000, 0, 1000, 0}), 5u);
 }
 
 TEST(CleaningRules, TheNewestSegmentsStayUnlessSpaceIsShortOrTheFlagsCutThem) {
