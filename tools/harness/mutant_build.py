@@ -64,9 +64,9 @@ class MutantBuilder:
                 units.append(self._replaceable(unit))
 
         compiler, *rest = self._link
-        rest[rest.index("-o") + 1] = str(folder / "program")
+        rest[rest.index("-o") + 1] = str(folder / self.unpatched.name)
         self._run(compiler, "-Wl,--allow-multiple-definition", *alone, *units, *rest)
-        return folder / "program"
+        return folder / self.unpatched.name
 
     def _replaceable(self, unit: str) -> pathlib.Path:
         command, source = self._compile[unit]
