@@ -130,7 +130,11 @@ def compaction(system: System, given: argparse.Namespace) -> None:
     with tempfile.NamedTemporaryFile() as records, sampled(system.disk_mib) as disk, sampled(live_mib) as live:
         last = write_records(records.name, given.keys)
         began = time.monotonic()
-        system.produce("users", "-K:", "-l", records.name)
+        if not given.paced:
+            system.produce("users", "-K:", "-l", records.name)
+        while given.paced and (lines := records.read(4 * MIB) + records.readline()):
+            system.produce("users", "-K:", stdin=lines)
+            time.sleep(max(0, began + records.tell() / MIB / given.rate - time.monotonic()))
         loaded_at = time.monotonic()
         compact_the_rest(system, 3 * given.keys)
         print(f"  {given.keys} keys: produced in {loaded_at - began:.1f} s, "
@@ -176,6 +180,7 @@ def main() -> None:
     parser.add_argument("--keys", type=int, default=10_000_000, help="of the compacted partition")
     parser.add_argument("--mib", type=int, default=600, help="appended in the second part")
     parser.add_argument("--rate", type=int, default=30, help="MiB a second in the second part")
+    parser.add_argument("--paced", action="store_true", help="apply --rate to the first part, too")
     parser.add_argument("--kafka", action="store_true", help="repeat each part with three brokers of Apache Kafka")
     given = parser.parse_args()
     for part in given.only:

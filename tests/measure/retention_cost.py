@@ -50,6 +50,16 @@ def written_bytes(node: Node) -> int:
     return int(pathlib.Path(f"/proc/{node.process.pid}/io").read_text().split("wchar:")[1].split()[0])
 
 
+def settled_sizes(node: Node) -> dict[str, float]:
+    """Returns the MiB of each kind of file, once the cleaner has changed nothing for some seconds."""
+    before, files = None, set((node.data / "log").iterdir())
+    while files != before:
+        time.sleep(4)
+        before, files = files, set((node.data / "log").iterdir())
+    return {kind: sum(file.stat().st_size for file in files if file.suffix == f".{kind}") / MIB
+            for kind in ("packed", "segment")}
+
+
 def run(arguments: argparse.Namespace, replay: str) -> None:
     cluster = Cluster(arguments.bin, ["--quiet", "--replay-bytes", replay])
     disks = contextlib.ExitStack()
@@ -77,10 +87,9 @@ def run(arguments: argparse.Namespace, replay: str) -> None:
                 time.sleep(random.uniform(0, 2))
             numbers, seconds = load.result()
         leader = cluster.wait_until_whole(3)
-        time.sleep(6 + max(arguments.retain_ms) / 1000)
+        time.sleep(max(arguments.retain_ms) / 1000)
         per_mille = statistics.quantiles(seconds, n=1000)
-        sizes = {suffix: sum(file.stat().st_size for file in (leader.data / "log").glob(f"*.{suffix}")) / MIB
-                 for suffix in ("packed", "segment")}
+        sizes = settled_sizes(leader)
         print(f"replay {replay}: {len(numbers) * PAIR_BYTES / MIB:.0f} MiB appended, "
               f"live {len(numbers) * arguments.kept_bytes / MIB:.0f}, archive {sizes['packed']:.0f}, "
               f"segments {sizes['segment']:.0f}; "

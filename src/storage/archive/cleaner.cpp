@@ -375,6 +375,8 @@ bool Cleaner::continue_job() {
   }
   rewritten_bytes_ += job_->written_bytes();
   job_.reset();
+  // A segment that is still open cannot be freed in small steps (file_removal.hpp).
+  source_.close();
   needs_sweep_ = true;
   if (!state) {
     on_failure(job_ids_, state.error());

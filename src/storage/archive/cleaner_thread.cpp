@@ -31,7 +31,7 @@ void CleanerThread::read(Index from, Index to, LogStore::ChunkDone done) {
 
 // Each step is a job of its own, so other members' requests are served in between.
 void CleanerThread::work() {
-  is_working_ = true;
+  if (!std::exchange(is_working_, true)) working_since_ = Clock::now();
   if (!has_credit()) return thread_.add_after(std::chrono::milliseconds(5), [this] { work(); });
   const std::uint64_t before = cleaner_.read_bytes();
   is_working_ = cleaner_.step();
@@ -44,8 +44,9 @@ bool CleanerThread::has_credit() {
   const std::uint64_t position = std::max(map_.durable_position(), credited_position_);
   const std::chrono::duration<double> passed = now - std::exchange(credited_at_, now);
   const auto appended = static_cast<double>(position - std::exchange(credited_position_, position));
+  const double share = now - working_since_ < behind_after ? 1 : 4;
   credit_bytes_ =
-      std::min(credit_bytes_ + passed.count() * bytes_per_second + 4 * appended, 16.0 * limits::mib);
+      std::min(credit_bytes_ + passed.count() * bytes_per_second + share * appended, share * limits::mib);
   return credit_bytes_ >= 0;
 }
 

@@ -15,8 +15,10 @@ namespace bellwether::storage {
 
 class CleanerThread {
  public:
-  // The cleaner reads this much, plus four times what the log writes.
+  // The cleaner reads this much, plus what the log writes.
   static constexpr std::uint64_t bytes_per_second = 32 * limits::mib;
+  // After so long without a rest, the log's bytes count four times, because a byte may be copied several times.
+  static constexpr std::chrono::seconds behind_after{5};
 
   CleanerThread(LogFiles& files, const LogOptions& options, CleanerEvents events,
                 std::function<void(Index)> make_checkpoint)
@@ -38,6 +40,7 @@ class CleanerThread {
   const LogMap& map_;
   Cleaner cleaner_;
   bool is_working_ = false;
+  Clock::time_point working_since_;
   double credit_bytes_ = 0;
   Clock::time_point credited_at_ = Clock::now();
   std::uint64_t credited_position_ = map_.durable_position();

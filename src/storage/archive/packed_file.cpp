@@ -58,6 +58,12 @@ Result<PackedFile> PackedWriter::finish(Index to) {
   return staged_->commit().map([this] { return file_; });
 }
 
+Result<void> PackedWriter::sync_early() {
+  constexpr std::uint64_t worthwhile_bytes = 192 * limits::kib;
+  if (!staged_ || staged_->unsynced_bytes() < worthwhile_bytes) return {};
+  return staged_->sync();
+}
+
 Result<void> PackedWriter::write_section(std::string_view body) {
   if (!staged_) {
     auto created = StagedFile::create(folder_, packed_name(file_.id));

@@ -54,6 +54,8 @@ class PackedWriter {
       : folder_(folder), file_(file), block_bytes_(block_bytes) {}
 
   Result<void> add(const StoredGroup& batch);
+  // Syncs unless very little waits. Between chunks, this keeps short the syncs behind which the log's own must queue.
+  Result<void> sync_early();
   std::uint64_t bytes() const { return file_.bytes + block_.bytes().size(); }
   state::NextOffsets next_offsets() const;
   // Makes the file durable under its name. At least one batch has been added.

@@ -29,6 +29,7 @@ Result<void> Packer::add(const ArchiveChunk& chunk, const state::LiveTable& tabl
     if (auto added = writer_.add(batch); !added) return added;
     --left_out;
   }
+  if (auto synced = writer_.sync_early(); !synced) return synced;
   if (chunk.to > next_.end) add_ballots(chunk);
   if (position_ == from_ && table.index >= std::max(next_.end, next_.cut.index)) {
     const auto is_removed = [&](const auto& item) { return table.find(item.first) == nullptr; };
