@@ -285,6 +285,14 @@ std::pair<Index, NodeId> Replica::awaited_archive() const {
   return {impl_->core.decoding->of.index, impl_->core.decoding->from};
 }
 
+std::vector<NodeId> Replica::answering_peers() const {
+  std::vector<NodeId> peers;
+  for (const NodeId id : impl_->core.heartbeat_targets()) {
+    if (impl_->core.answers(id)) peers.push_back(id);
+  }
+  return peers;
+}
+
 PeerView Replica::peer(NodeId id) const {
   const auto silent = impl_->core.silent_rounds.find(id);
   PeerView view{.answered = impl_->core.answered_last_round(id),

@@ -157,6 +157,8 @@ class Replica {
   const state::Tables& tail_state() const;  // its members are the configuration in force
   PeerView peer(NodeId id) const;
   std::vector<NodeId> answering_voters() const;  // in the last whole round, this node included if it votes
+  // Returns the other nodes that answer heartbeats. Without a log, these are the members named at the join.
+  std::vector<NodeId> answering_peers() const;
 
  private:
   struct Impl;

@@ -52,6 +52,7 @@ void Cleaner::on_view(CleanerView view) {
     next_borrow_ms_ = 0;
     rests_.erase(archive_end);
   }
+  if (view.settled != view_.settled || view.sender != view_.sender) sender_damage_ = {};
   view_ = std::move(view);
   borrow_table();
   tell_base();

@@ -76,7 +76,8 @@ class Cleaner {
   CleanerView view_;
   BatchSource source_;
   Survey survey_{files_, source_};
-  const PackingJob::Context context_{archive_, source_, view_, events_, options_};
+  SenderDamage sender_damage_;
+  const PackingJob::Context context_{archive_, source_, sender_damage_, view_, events_, options_};
 
   std::optional<PackingJob> job_;
   std::vector<std::uint64_t> job_ids_;

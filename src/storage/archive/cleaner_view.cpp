@@ -14,11 +14,9 @@ CleanerView view_for_cleaner(const replication::Replica& replica, NodeId self, s
                    .keeps_archive = replica.keeps_archive(),
                    .is_full = replica.room() != replication::Room::enough,
                    .awaited = awaited,
-                   .sender = sender};
+                   .sender = sender,
+                   .peers = replica.answering_peers()};
   if (awaited == 0 && replica.promised().id != self) view.sender = replica.promised().id;
-  for (const auto& [id, member] : replica.tail_state().members().all()) {
-    if (id != self && replica.peer(id).answered) view.peers.push_back(id);
-  }
   return view;
 }
 

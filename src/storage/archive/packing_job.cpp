@@ -5,6 +5,16 @@
 
 namespace bellwether::storage {
 
+void SenderDamage::on_chunk(const ArchiveChunk& chunk, std::uint64_t now_ms) {
+  if (chunk.to > chunk.from) {
+    *this = {};
+    return;
+  }
+  // The time begins again while other members fill the gap.
+  if (std::exchange(position_, chunk.from) != chunk.from) since_ms_ = now_ms;
+  is_lasting_ = is_lasting_ || now_ms >= since_ms_ + repair_ms;
+}
+
 PackingJob::PackingJob(const Context& context, Index from, Index to)
     : context_(context),
       before_(context.archive.manifest()),
@@ -60,10 +70,13 @@ Result<PackingJob::State> PackingJob::ask_next() {
 
 void PackingJob::on_chunk(NodeId sender, ArchiveChunk chunk) {
   if (!missing_ || chunk.from != position() || chunk.to > to_) return;
-  // Only a snapshot replaces this member's history by what its sender has kept. A cut within the member's own log
-  // is the last resort, for damage that nobody can repair.
-  const bool takes_cut = is_catching_up() && sender == context_.view.sender &&
-                         (chunk.cut.index > context_.view.settled || unasked_.empty());
+  const CleanerView& view = context_.view;
+  if (is_catching_up() && sender == view.sender) context_.sender_damage.on_chunk(chunk, view.now_ms);
+  // Only a snapshot replaces this member's history by what its sender has kept. A cut within the member's own log,
+  // or the cut of a third member, is the last resort for damage that nobody can repair.
+  const bool takes_cut =
+      is_catching_up() && (sender == view.sender ? chunk.cut.index > view.settled || unasked_.empty()
+                                                 : context_.sender_damage.is_lasting());
   if (packer_.is_of_another_history(chunk)) {
     missing_->what = "the messages of " + name_of(sender) +
                      " are of another history than this node's (if it is the leader, start this node with an "

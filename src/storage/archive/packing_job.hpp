@@ -13,6 +13,21 @@
 
 namespace bellwether::storage {
 
+// Notes for how long the sender of a snapshot has been unable to read its archive. It outlives the jobs that fail.
+class SenderDamage {
+ public:
+  // The sender has so long to repair the damage.
+  static constexpr std::uint64_t repair_ms = 30'000;
+
+  void on_chunk(const ArchiveChunk& chunk, std::uint64_t now_ms);
+  bool is_lasting() const { return is_lasting_; }
+
+ private:
+  std::optional<Index> position_;
+  std::uint64_t since_ms_ = 0;
+  bool is_lasting_ = false;
+};
+
 class PackingJob {
  public:
   enum class State { working, waiting, done };
@@ -23,6 +38,7 @@ class PackingJob {
   struct Context {
     Archive& archive;
     BatchSource& source;
+    SenderDamage& sender_damage;
     const CleanerView& view;
     const CleanerEvents& events;
     const LogOptions& options;

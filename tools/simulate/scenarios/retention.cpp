@@ -56,10 +56,33 @@ struct ArchiveStage : Stage {
     write_into_archives();
   }
 
-  void expect_everything_at(NodeId id) {
+  // The stage has to have an age of an hour, which then passes for all members but this one.
+  void keep_history_only_at(NodeId keeper) {
+    cluster.crash(keeper);
+    disk(keeper).retain({.replay_bytes = 0});
+    cluster.start(keeper);
+    cluster.run_for(rounds(12));
+    write_into_archives();
+    for (const NodeId id : cluster.ids()) cluster.machine(id).wall_ahead_ms += 2 * an_hour_ms;
+    for (const NodeId id : others(keeper))
+      wait_until([&] { return disk(id).manifest()->cut.index > 0; }, 70, "the flags cut");
+    write_into_archives();
+  }
+
+  void destroy_archive_of(NodeId id) {
+    // Some of the damage removes a file, so this loop ends when none is left.
+    while (disk(id).damage_file(".packed")) {
+    }
+  }
+
+  void wait_until_caught_up(NodeId id) {
     wait_until([&] { return replica(id).decided() >= cluster.history().last(); }, 60,
                "the member catches up");
     cluster.run_for(rounds(1));
+  }
+
+  void expect_everything_at(NodeId id) {
+    wait_until_caught_up(id);
     check_becomes_readable(cluster, cluster.machine(id));
     expect(check_read(cluster, cluster.machine(id)).empty() && disk(id).manifest()->cut.index == 0,
            "the member has every live batch");
@@ -91,9 +114,7 @@ void a_candidate_gives_way_if_the_archive_does_not_come(const Life& life) {
   ArchiveStage stage(life);
   stage.leave_follower_behind();
   for (const NodeId id : stage.others(stage.follower)) {
-    // Some of the damage removes a file, so this loop ends when none is left.
-    while (stage.disk(id).damage_file(".packed")) {
-    }
+    stage.destroy_archive_of(id);
     stage.cluster.crash(id, false);
   }
   stage.cluster.run_for(rounds(1));
@@ -134,17 +155,26 @@ void a_slow_catch_up_ends_under_load(const Life& life) {
 
 void a_catch_up_keeps_what_only_the_senders_flags_have_cut(const Life& life) {
   ArchiveStage stage(life, an_hour_ms);
-  stage.cluster.crash(stage.follower);
-  stage.disk(stage.follower).retain({.replay_bytes = 0});
-  stage.cluster.start(stage.follower);
-  stage.write_into_archives();
-  for (const NodeId id : stage.cluster.ids()) stage.cluster.machine(id).wall_ahead_ms += 2 * an_hour_ms;
-  stage.wait_until([&] { return stage.disk(stage.leader).manifest()->cut.index > 0; }, 70,
-                   "the leader's flags cut");
-  stage.write_into_archives();
+  stage.keep_history_only_at(stage.follower);
   stage.leave_follower_behind();
   stage.cluster.start(stage.follower);
   stage.expect_everything_at(stage.follower);
+}
+
+// A new member once waited for ever for a leader whose damaged archive no other member could repair.
+void a_catch_up_passes_its_senders_lasting_damage(const Life& life) {
+  ArchiveStage stage(life, an_hour_ms);
+  stage.keep_history_only_at(stage.leader);
+  stage.wait_until([&] { return stage.replica(stage.leader).is_established(); }, 20, "the keeper leads");
+  stage.destroy_archive_of(stage.leader);
+  stage.clients.join();
+  stage.wait_until([&] { return stage.cluster.running().size() == 4; }, 10, "a member joins");
+  const NodeId joiner = stage.cluster.running().back();
+  stage.cluster.run_for(rounds(20));
+  stage.expect(stage.replica(joiner).decided() == 0, "the member gives the leader time for a repair");
+  stage.wait_until_caught_up(joiner);
+  stage.expect(check_read(stage.cluster, stage.cluster.machine(joiner)).empty(),
+               "the member reads what the others have kept");
 }
 
 void one_whole_manifest_is_needed_and_enough(const Life& life) {
@@ -325,6 +355,8 @@ std::vector<Scenario> retention_scenarios() {
       {"slow-catch-up", "RT3", "a slow catch-up ends under load", a_slow_catch_up_ends_under_load},
       {"sender-with-flags", "RT8", "a catch-up keeps what only the sender's flags have cut",
        a_catch_up_keeps_what_only_the_senders_flags_have_cut},
+      {"damaged-sender", "RT8", "a catch-up passes its sender's lasting damage",
+       a_catch_up_passes_its_senders_lasting_damage},
       {"damaged-manifest", "RT6", "one whole manifest is needed and enough",
        one_whole_manifest_is_needed_and_enough},
       {"damaged-packed-file", "RT7", "a damaged packed file is repaired, and not passed on",
