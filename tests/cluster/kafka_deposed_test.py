@@ -53,7 +53,8 @@ class KafkaAtDeposedLeader(WithClients):
         of_later_log = self.served(self.old, "later")
         self.old.signal(signal.SIGSTOP)
         until(lambda: self.cluster.wait_for_leader(self.others) is not self.old, "another member leads")
-        new = self.connect(self.cluster.wait_for_leader(self.others), "orders")
+        # An elected leader serves only once its first entry is decided. Like any client, this one waits in Metadata.
+        new = self.served(self.cluster.wait_for_leader(self.others))
         self.assertEqual(0, new.produce(numbered(1))["error"])
         self.assertEqual(0, commit(new, "billing", "orders", 2))
         new.log = "later"
