@@ -20,6 +20,12 @@ void Admission::Share::request(std::size_t bytes) {
   admission_.admit();
 }
 
+void Admission::Share::hold_when_possible(std::size_t bytes) {
+  enter(State::arrived);
+  length_ = bytes;
+  admission_.admit();
+}
+
 void Admission::Share::update(std::size_t held_bytes, bool is_read) {
   admission_.held_bytes_ += held_bytes - std::exchange(held_bytes_, held_bytes);
   if (is_read) enter(State::idle);
@@ -28,6 +34,7 @@ void Admission::Share::update(std::size_t held_bytes, bool is_read) {
 
 void Admission::Share::enter(State state) {
   if (state_ == State::waiting) admission_.waiting_.erase(position_);
+  if (state_ == State::arrived) admission_.arrived_.erase(position_);
   if (state_ == State::reading) {
     admission_.reading_.erase(position_);
     admission_.reading_bytes_ -= requested_bytes_;
@@ -38,6 +45,7 @@ void Admission::Share::enter(State state) {
   if (state_ == State::overdue) admission_.overdue_bytes_ += requested_bytes_;
   if (is_admitted() && is_huge()) admission_.huge_bytes_ += length_;
   if (state_ == State::waiting) position_ = admission_.waiting_.insert(admission_.waiting_.end(), this);
+  if (state_ == State::arrived) position_ = admission_.arrived_.insert(admission_.arrived_.end(), this);
   if (state_ == State::reading) {
     position_ = admission_.reading_.insert(admission_.reading_.end(), this);
     admission_.reading_bytes_ += requested_bytes_;
@@ -50,6 +58,13 @@ bool Admission::has_room() const {
 }
 
 void Admission::admit() {
+  while (!arrived_.empty() && held_bytes_ < bytes_max_) {
+    Share& first = *arrived_.front();
+    first.enter(Share::State::idle);
+    first.held_bytes_ += first.length_;
+    held_bytes_ += first.length_;
+    first.on_admitted_();
+  }
   if (waiting_.empty()) return;
   const auto now = Clock::now();
   while (!reading_.empty() && reading_.front()->overdue_at_ <= now)

@@ -32,14 +32,18 @@ class Admission {
     // Requests admission for this many bytes, unless it was requested already. `on_admitted` may run at once.
     void request(std::size_t bytes);
     bool is_admitted() const { return state_ == State::reading || state_ == State::overdue; }
+    bool is_waiting() const { return state_ == State::waiting || state_ == State::arrived; }
+    // Adds a request that has been read to the held bytes, and runs `on_admitted`, once those are below the bound.
+    // Many overdue requests may arrive together.
+    void hold_when_possible(std::size_t bytes);
     // Sets the bytes of the requests that wait for the node. `is_read` ends the admission or the wait for it.
     void update(std::size_t held_bytes, bool is_read);
 
    private:
     friend class Admission;
-    // idle -> waiting -> reading -> overdue, and from any state back to idle. An overdue request is still
-    // read, but lets two others in. So a thousand clients that stall in mid-request block nobody for long.
-    enum class State { idle, waiting, reading, overdue };
+    // The states follow in this order, and each may return to idle. An overdue request is still read, but
+    // lets two others in. So a thousand clients that stall in mid-request block nobody for long.
+    enum class State { idle, waiting, reading, overdue, arrived };
 
     void enter(State state);
     bool is_huge() const { return length_ > requested_bytes_; }
@@ -66,9 +70,10 @@ class Admission {
   // A huge request is longer than it counts for. While it is read, overdue or not, its whole length counts
   // here, and holds up only other huge requests.
   std::size_t huge_bytes_ = 0;
-  // Both lists are ordered oldest first.
+  // The lists are ordered oldest first.
   std::list<Share*> waiting_;
   std::list<Share*> reading_;
+  std::list<Share*> arrived_;
   std::optional<Deadline> next_check_;
 };
 

@@ -46,6 +46,21 @@ class KafkaAtBusyLeader(WithClients):
         with ThreadPoolExecutor(producers) as pool:
             self.assertEqual([200] * producers, list(pool.map(status, range(producers))))
 
+    def test_slow_uploads_that_end_together_wait_too(self) -> None:
+        """Each was admitted when the earlier ones were overdue, and those beyond 64 MiB got 429."""
+        producers, body = 12, bytes(8_000_000)
+        [node] = self.cluster.start(1)
+        all_but_a_byte = threading.Barrier(producers, timeout=60)
+
+        def status(_: int) -> int:
+            with contextlib.closing(http.client.HTTPConnection("127.0.0.1", node.port, timeout=60)) as connection:
+                connection.request("POST", "/v1/logs/orders/messages", body, {"Content-Length": str(len(body) + 1)})
+                all_but_a_byte.wait()
+                connection.send(b"x")
+                return connection.getresponse().status
+        with ThreadPoolExecutor(producers) as pool:
+            self.assertEqual([200] * producers, list(pool.map(status, range(producers))))
+
     def test_a_first_request_of_more_than_16_mib_is_stored(self) -> None:
         [node] = self.cluster.start(1)
         self.connect(node, "orders").describe()

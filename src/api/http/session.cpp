@@ -124,7 +124,6 @@ asio::awaitable<void> Session::run() {
     is_receiving_ = false;
     memory_.hold(0);
     if (auto* request = std::get_if<Request>(&next)) {
-      if (has_share_) share_.update(decompressed_estimate(*request, request->body().size()), true);
       goes_on = co_await serve(std::move(*request));
       span_.end();
       goes_on = goes_on && !parser_.is_refused();  // it has given way, and was told
@@ -151,13 +150,22 @@ asio::awaitable<RequestParser::Next> Session::receive() {
   parser_.limit_head(permission_.knows_client() ? limits::head_bytes_max : limits::stranger_head_bytes_max);
   while (is_open_) {
     RequestParser::Next next = parser_.next();
+    if (const auto* request = std::get_if<Request>(&next); request != nullptr && has_share_) {
+      share_.hold_when_possible(decompressed_estimate(*request, request->body().size()));
+      co_await wait_for_admission();
+      if (!is_open_ || parser_.is_refused()) continue;
+    }
     if (!std::holds_alternative<std::monostate>(next)) co_return next;
     if (const Request* head = parser_.take_head()) {
       if (auto refusal = refuse_stranger(*head)) co_return *std::move(refusal);
       const auto path = target_of(*head).path;
       if (front_end_ && front_end_->has(path)) parser_.limit_body(front_end_->body_bytes_max(path));
       if (parser_.is_refused()) continue;
-      if (const std::size_t bytes = bytes_to_admit(*head); bytes > 0) co_await wait_for_admission(bytes);
+      if (const std::size_t bytes = bytes_to_admit(*head); bytes > 0) {
+        has_share_ = true;
+        share_.request(bytes);
+        co_await wait_for_admission();
+      }
       if (!is_open_ || parser_.is_refused()) continue;
     }
     if (const Request* head = parser_.take_expectation()) {
@@ -186,13 +194,11 @@ asio::awaitable<RequestParser::Next> Session::receive() {
   co_return RequestParser::Next();
 }
 
-// The body stays in the socket meanwhile, so a busy node slows its producers down instead of refusing them.
-asio::awaitable<void> Session::wait_for_admission(std::size_t bytes) {
-  has_share_ = true;
-  share_.request(bytes);
-  if (share_.is_admitted()) co_return;
+// A busy node slows its producers down instead of refusing them.
+asio::awaitable<void> Session::wait_for_admission() {
+  if (!share_.is_waiting()) co_return;
   const Deadline deadline(socket_.get_executor(), admission_within, [this] { give_way(); });
-  while (is_open_ && !parser_.is_refused() && !share_.is_admitted()) co_await wakeup_.wait();
+  while (is_open_ && !parser_.is_refused() && share_.is_waiting()) co_await wakeup_.wait();
   request_began_ = Clock::now();
 }
 

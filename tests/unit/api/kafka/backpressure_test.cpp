@@ -110,6 +110,19 @@ TEST_F(KafkaProduceAdmission, EachStalledRequestLetsTwoOthersIn) {
   EXPECT_EQ(admitted_, "abc");
 }
 
+TEST_F(KafkaProduceAdmission, OverdueRequestsThatArriveTogetherAreHeldInTurn) {
+  for (auto* share : {&a_, &b_, &c_}) share->request(100);
+  io_.run_one();
+  admitted_.clear();
+  for (auto* share : {&c_, &a_, &b_}) share->hold_when_possible(100);
+  EXPECT_EQ(admitted_, "c");
+  a_.update(0, true);
+  EXPECT_TRUE(b_.is_waiting());
+  c_.update(0, true);
+  EXPECT_EQ(admitted_, "cb");
+  EXPECT_FALSE(b_.is_waiting());
+}
+
 // Three requests of 90 MiB were once read together, and one connection was closed for lack of memory.
 TEST_F(KafkaProduceAdmission, AHugeRequestThatIsStillBeingReadHoldsUpOnlyOtherHugeOnes) {
   a_.request(limits::produce_bytes_max);
