@@ -23,6 +23,7 @@
 #include "api/kafka/fetch_fairness.hpp"
 #include "api/kafka/fetch_markers.hpp"
 #include "api/kafka/fetch_messages.hpp"
+#include "api/kafka/fetch_pacing.hpp"
 #include "api/kafka/fetch_reads.hpp"
 #include "api/kafka/fetch_records.hpp"
 #include "api/kafka/fetch_replicas.hpp"
@@ -39,6 +40,7 @@ struct Consumer {
   FetchSession session;
   QuietPartitions quiet;
   FetchFairness fairness;
+  FetchPacing pacing;
   ReadAhead ahead;
   FetchRedirects redirects{random_number()};
 };
@@ -63,6 +65,13 @@ void keep_until_sent(Chunks& response, std::shared_ptr<void> lease) {
   if (last == response.all.rend()) return;
   *last =
       Bytes(std::make_shared<std::pair<Bytes, std::shared_ptr<void>>>(*last, std::move(lease)), last->span());
+}
+
+std::uint64_t lag_after(const service::PartsRead& read) {
+  std::uint64_t lag = 0;
+  for (const service::PartRead& partition : read.parts)
+    lag += partition.span.next - std::min(partition.next, partition.span.next);
+  return lag;
 }
 
 class Fetch;
@@ -268,6 +277,8 @@ class Fetch : public std::enable_shared_from_this<Fetch> {
     });
   }
 
+  std::size_t bytes_min() const { return static_cast<std::size_t>(std::max(request_.min_bytes, 0)); }
+
   // The output share is what may still be unsent when the next request starts. A response may be twice that.
   std::size_t bytes_max(std::size_t share_bytes_min = 0) const {
     return std::min({static_cast<std::size_t>(std::max(request_.max_bytes, 1)), limits::fetch_bytes_max,
@@ -276,7 +287,7 @@ class Fetch : public std::enable_shared_from_this<Fetch> {
 
   FetchRead plan_read(std::vector<service::PartFrom> from, std::span<const std::size_t> with_unread) const {
     const service::ReadLimits bounds{
-        .bytes_max = bytes_max(),
+        .bytes_max = std::min(bytes_max(), std::max(consumer_.pacing.bytes_max(), bytes_min())),
         .wait_until = std::max(deadline_, started_at_ + limits::fetch_memory_timeout),
         .waits_since = waits_since(),
         .is_gone = context_->requester().is_gone};
@@ -354,7 +365,7 @@ class Fetch : public std::enable_shared_from_this<Fetch> {
       has_more = has_more || partition.next < partition.span.end(isolation());
       awaited.push_back({.part = from_[at].part, .offset = partition.next, .isolation = isolation()});
     }
-    const bool has_enough = bytes >= static_cast<std::size_t>(std::max(request_.min_bytes, 0));
+    const bool has_enough = bytes >= bytes_min();
     is_due_ = is_due_ || has_enough || has_more || has_error_ || has_leader_changed() ||
               context_->is_interrupted() || FetchClock::now() >= deadline_;
     if (!is_due_) return wait(awaited, bytes);
@@ -407,6 +418,7 @@ class Fetch : public std::enable_shared_from_this<Fetch> {
     fairness.waits_since =
         read.groups.empty() && !with_unread_.empty() ? std::optional(waits_since()) : std::nullopt;
     if (version.number >= first_version_with_empty_batches) skip_gaps(read);
+    consumer_.pacing.on_response(FetchClock::now(), logs_.decided(), lag_after(read));
     read_ahead(read);
     // What was read is sent even if the share has shrunk since. Plain messages grow when they become batches.
     RecordsBuilder builder(version.number, bytes_max(bytes_read(read)));

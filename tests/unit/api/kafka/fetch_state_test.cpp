@@ -1,6 +1,7 @@
 // What a connection keeps from one Fetch to the next: the bounds, and the cases that a healthy cluster does not show.
 #include <gtest/gtest.h>
 
+#include "api/kafka/fetch_pacing.hpp"
 #include "api/kafka/fetch_reads.hpp"
 #include "api/kafka/fetch_replicas.hpp"
 #include "api/kafka/fetch_session.hpp"
@@ -117,6 +118,22 @@ TEST_F(KafkaFetchState, APartitionIsRedirectedOnceAMinute) {
   EXPECT_FALSE(redirects.was_redirected(PartId{5}));
   redirects.choose("a", logs_, now_ + 60s);
   EXPECT_FALSE(redirects.was_redirected(PartId{4}));
+}
+
+TEST(KafkaFetchPacing, LimitsOnlyAConsumerThatGainsOnRunningProducers) {
+  FetchPacing pacing;
+  FetchPacing::Clock::time_point now;
+  const auto limit_after = [&](std::chrono::milliseconds passed, Index decided, std::uint64_t lag) {
+    pacing.on_response(now += passed, decided, lag);
+    return pacing.bytes_max();
+  };
+  EXPECT_EQ(limit_after(1ms, 7, 900), FetchPacing::unlimited);
+  EXPECT_EQ(limit_after(1ms, 7, 800), FetchPacing::unlimited) << "nobody writes";
+  EXPECT_EQ(limit_after(1ms, 8, 700), FetchPacing::bytes_min);
+  EXPECT_EQ(limit_after(20ms, 8, 600), 5 * FetchPacing::bytes_min) << "the consumer is far away";
+  EXPECT_EQ(limit_after(1ms, 9, 600), FetchPacing::unlimited) << "the producers are as fast";
+  EXPECT_EQ(limit_after(1s, 9, 500), FetchPacing::unlimited) << "the producers have stopped";
+  EXPECT_EQ(limit_after(1ms, 10, 0), FetchPacing::unlimited) << "the consumer has caught up";
 }
 
 }  // namespace
