@@ -42,6 +42,8 @@ Result<Rest> examine_rest(Disk& disk, const SegmentHeader& segment, std::uint64_
   const std::uint64_t bytes = segment.limit() - from;
   std::string buffer(static_cast<std::size_t>(std::min<std::uint64_t>(part_bytes + overlap_bytes, bytes)),
                      '\0');
+  // Linux's own readahead would cache these bytes in large folios, which slow down each later append there.
+  disk.prefetch(from - segment.start, bytes);
   Rest rest;
   for (std::uint64_t at = from - segment.start; at < segment.bytes; at += part_bytes) {
     const auto filled = disk.read(at, std::as_writable_bytes(std::span(buffer)));
