@@ -19,6 +19,7 @@ sys.path[:0] = [str(ROOT / "tools"), str(ROOT / "tests/cluster")]
 from archive_test import MIB, append, values  # noqa: E402
 from full_disk_test import SmallDisk  # noqa: E402
 from harness.cluster import Cluster, Node  # noqa: E402
+from harness.waiting import until  # noqa: E402
 from logs_restored_test import call  # noqa: E402
 
 # A passing message and a kept one have so many bytes together.
@@ -52,10 +53,12 @@ def written_bytes(node: Node) -> int:
 
 def settled_sizes(node: Node) -> dict[str, float]:
     """Returns the MiB of each kind of file, once the cleaner has changed nothing for some seconds."""
-    before, files = None, set((node.data / "log").iterdir())
-    while files != before:
+    def is_settled() -> bool:
+        before = set((node.data / "log").iterdir())
         time.sleep(4)
-        before, files = files, set((node.data / "log").iterdir())
+        return before == set((node.data / "log").iterdir())
+    until(is_settled, "the cleaner rests", 600)
+    files = list((node.data / "log").iterdir())
     return {kind: sum(file.stat().st_size for file in files if file.suffix == f".{kind}") / MIB
             for kind in ("packed", "segment")}
 
