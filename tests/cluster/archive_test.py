@@ -66,7 +66,7 @@ class Archive(ClusterTest):
             self.assert_kept(node)
 
         leader.kill()
-        successor = self.cluster.wait_for_leader()
+        successor = self.cluster.wait_until_serving()
         with Client(successor, "audit") as client:
             self.assertEqual(self.kept, [value.decode() for _, value in messages_in(client.fetch(0)["records"])])
             self.assertEqual(0, client.offset_at(1)["offset"])

@@ -121,5 +121,5 @@ class JavaClient(ClusterTest):
         consumer.process.terminate()
         consumer.end()
         self.assertEqual(len(sent), len(consumer.lines))
-        with Connection(self.cluster.wait_for_leader().port) as kafka:
+        with Connection(self.cluster.wait_until_serving().port) as kafka:
             self.assertEqual(len(sent), sum(places(kafka, "orders").values()))

@@ -86,7 +86,7 @@ class LibraryStage(ClusterTest):
         urllib.request.build_opener(urllib.request.ProxyHandler({})).open(request, timeout=60).close()
 
     def order_abort(self, topic: str, value: str) -> None:
-        with Connection(self.cluster.wait_for_leader().port) as kafka:
+        with Connection(self.cluster.wait_until_serving().port) as kafka:
             producer = Transactor(kafka, topic)
             self.assertEqual((0, 0), (producer.produce(topic, [value.encode()]), producer.end(False)))
 

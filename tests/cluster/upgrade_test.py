@@ -36,7 +36,7 @@ class Upgrade(ClusterTest):
     def produce(self):
         """Returns what the leader tells a client of Kafka about its batch."""
         topics = [{"name": "messages", "parts": [{"index": 0, "records": small_kafka.batch([b"by Kafka"])}]}]
-        with small_kafka.Connection(self.cluster.wait_for_leader().port) as connection:
+        with small_kafka.Connection(self.cluster.wait_until_serving().port) as connection:
             return connection.ask(small_kafka.PRODUCE, 8, topics=topics)["topics"][0]["parts"][0]
 
     def trim(self, node: Node, first: int) -> None:
@@ -210,7 +210,7 @@ class Upgrade(ClusterTest):
         until(lambda: self.produce()["error"] == 0, "Kafka's clients can write")
         self.texts.append("by Kafka")
         self.assertEqual(200, curl(nodes[1], "/v1/logs/orders/messages", "-d", "order").status)
-        with small_kafka.Connection(self.cluster.wait_for_leader().port) as kafka:
+        with small_kafka.Connection(self.cluster.wait_until_serving().port) as kafka:
             producer = Transactor(kafka, "t")
             for value, commits in ((b"aborted", False), (b"committed", True)):
                 self.assertEqual((0, 0), (producer.produce("orders", [value]), producer.end(commits)))

@@ -155,6 +155,15 @@ class Cluster:
             return leader if leader and leader.is_running() else None
         return until(agreed, f"{', '.join(node.name for node in among)} agree on a leader")
 
+    def wait_until_serving(self) -> Node:
+        """Returns the leader once its first entry is decided. Until then it tells Kafka's clients to retry."""
+        def serving() -> Node | None:
+            leader: Node = self.wait_for_leader()
+            # A read that is not local waits for that entry.
+            read = leader.ask({"type": "tail", "from": leader.status()["next_offset"], "limit": 1})
+            return None if read["type"] == "error" else leader
+        return until(serving, "the leader's first entry is decided")
+
     def wait_until_whole(self, count=None):
         """Until every member reaches every other, as it says itself, and has every entry. Returns the leader.
 
