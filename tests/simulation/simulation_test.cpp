@@ -2,7 +2,9 @@
 #include <gtest/gtest.h>
 
 #include <ostream>
+#include <stdexcept>
 #include <string>
+#include <vector>
 
 #include "job.hpp"
 #include "last_words.hpp"
@@ -18,41 +20,43 @@ Life life(std::uint64_t seed) {
   return life;
 }
 
-class Generators : public testing::TestWithParam<Generator> {};
-
-TEST_P(Generators, KeepEveryInvariantInEverySeed) {
-  const Generator generator = GetParam();
-  Job job;
-  job.generator = &generator;
-  for (job.life.seed = 1; job.life.seed <= seeds_of_each_generator(); ++job.life.seed) {
+// Plays the seeds of a generator in order and each only once, since a life takes seconds under a sanitizer.
+class Generators : public testing::TestWithParam<Generator> {
+ protected:
+  Outcome play(std::uint64_t seed) {
+    Job job;
+    job.generator = &GetParam();
+    job.life = life(seed);
     now_running(replay_command(job));
     try {
-      run(job);
+      return run(job);
     } catch (const Violation& violation) {
-      FAIL() << violation.what() << "\nreplay: " << replay_command(job);
+      throw std::runtime_error(violation.what() + ("\nreplay: " + replay_command(job)));
     }
   }
-}
 
-TEST_P(Generators, OneSeedIsOneRun) {
-  const Outcome first = GetParam().run(life(7));
-  const Outcome second = GetParam().run(life(7));
-  EXPECT_EQ(first.fingerprint, second.fingerprint);
-  EXPECT_EQ(first.events, second.events);
-  EXPECT_NE(first.fingerprint, GetParam().run(life(8)).fingerprint);
-}
+  Totals totals_upto(std::uint64_t last_seed) {
+    Totals totals;
+    for (std::uint64_t seed = 1; seed <= last_seed; ++seed) totals += outcome_of(seed).totals;
+    return totals;
+  }
 
-TEST_P(Generators, DecideAndElectEnoughToMeanSomething) {
-  Totals totals;
-  for (std::uint64_t seed = 1; seed <= 20; ++seed) totals += GetParam().run(life(seed)).totals;
+  Outcome outcome_of(std::uint64_t seed) {
+    while (outcomes_.size() < seed) outcomes_.push_back(play(outcomes_.size() + 1));
+    return outcomes_.at(seed - 1);
+  }
+
+ private:
+  std::vector<Outcome> outcomes_;
+};
+
+void expect_decisions_and_elections(Totals totals) {
   EXPECT_GT(totals.elections, 30u);
   EXPECT_GT(totals.acknowledged, 100u);
   EXPECT_GT(totals.faults[Fault::cut] + totals.faults[Fault::crash], 10u);
 }
 
-TEST(Files, AreDamagedInEveryWay) {
-  Totals totals;
-  for (std::uint64_t seed = 1; seed <= 30; ++seed) totals += files(life(seed)).totals;
+void expect_every_kind_of_damage(Totals totals) {
   EXPECT_GT(totals.faults[Fault::crash], 300u);
   for (const Fault fault :
        {Fault::flipped_bytes, Fault::misdirected_write, Fault::full_disk, Fault::compaction}) {
@@ -62,9 +66,7 @@ TEST(Files, AreDamagedInEveryWay) {
   EXPECT_GT(totals.repaired, 0u);
 }
 
-TEST(Cleaners, DoEveryKindOfWork) {
-  Totals totals;
-  for (std::uint64_t seed = 1; seed <= 20; ++seed) totals += archives(life(seed)).totals;
+void expect_every_kind_of_cleaning(const Totals& totals) {
   EXPECT_GT(totals.packed, 0u);
   EXPECT_GT(totals.rewritten, 0u);
   EXPECT_GT(totals.cuts, 0u);
@@ -75,11 +77,23 @@ TEST(Cleaners, DoEveryKindOfWork) {
   EXPECT_GT(totals.archived_reads, 0u);
 }
 
-TEST(SimulatedTransactions, EndForEveryCause) {
-  Totals totals;
-  for (std::uint64_t seed = 1; seed <= 40; ++seed) totals += transactions(life(seed)).totals;
+void expect_every_end_of_a_transaction(const Totals& totals) {
   for (const std::uint64_t ends : totals.transaction_ends) EXPECT_GT(ends, 0u);
   EXPECT_GT(totals.transaction_ends.front(), 200u);
+}
+
+TEST_P(Generators, KeepEveryInvariantInEventfulAndRepeatableLives) {
+  totals_upto(seeds_of_each_generator());
+
+  expect_decisions_and_elections(totals_upto(20));
+  if (GetParam().run == files) expect_every_kind_of_damage(totals_upto(30));
+  if (GetParam().run == archives) expect_every_kind_of_cleaning(totals_upto(20));
+  if (GetParam().run == transactions) expect_every_end_of_a_transaction(totals_upto(40));
+
+  const Outcome again = play(7);
+  EXPECT_EQ(again.fingerprint, outcome_of(7).fingerprint);
+  EXPECT_EQ(again.events, outcome_of(7).events);
+  EXPECT_NE(again.fingerprint, outcome_of(8).fingerprint);
 }
 
 INSTANTIATE_TEST_SUITE_P(All, Generators, testing::ValuesIn(generators),

@@ -4,6 +4,7 @@
 #include <gtest/gtest.h>
 
 #include <string>
+#include <vector>
 
 #include "protocol/entry_fields.hpp"
 #include "store_samples.hpp"
@@ -69,15 +70,16 @@ TEST(Revoked, OpensNoSessionAnyMore) {
 }
 
 TEST(Revoked, IsRefusedWhenThereIsNoRoomAndChangesNothing) {
+  // Each revocation copies the set, so a single one with many secrets fills all places but the last.
+  std::vector<std::string> secrets;
+  for (std::size_t i = 1; i < state::Revoked::names_max; ++i) secrets.push_back(std::to_string(i));
   state::Revoked revoked;
-  for (std::size_t i = 0; i < state::Revoked::names_max; ++i) {
-    const std::string name = std::to_string(i);
-    ASSERT_TRUE(revoked.add({name, {old_secret}}));
-  }
+  ASSERT_TRUE(revoked.add({"billing", {secrets.begin(), secrets.end()}}));
+  ASSERT_TRUE(revoked.add({"the-last", {old_secret}}));
   EXPECT_FALSE(revoked.add({"one-more", {old_secret}}));
   EXPECT_EQ(revoked.names()->size(), state::Revoked::names_max);
   EXPECT_TRUE(revoked.add({"one-more", {new_secret}, true}))
-      << "the old secret is dropped, and its names with it";
+      << "the old secrets are dropped, and their names with them";
   EXPECT_EQ(revoked.names()->size(), 1u);
 }
 
