@@ -178,7 +178,9 @@ std::string names_of(const std::vector<LeaderInfo>& members) {
   std::string names;
   for (std::size_t i = 0; i < members.size(); ++i) {
     if (i > 0) names += i + 1 == members.size() ? " and " : ", ";
-    names += name_of(members[i].id) + " (" + members[i].address + ")";
+    names += name_of(members[i].id);
+    // A node that joins may hear of the leader before it has the list of members.
+    if (!members[i].address.empty()) names += " (" + members[i].address + ")";
   }
   return names.empty() ? "nobody" : names;
 }
