@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Passes topics with a short retention through three nodes, beside one that keeps its messages.
+"""Passes topics with a short retention through a cluster, beside one that keeps its messages.
 
 Prints the disk use, the bytes written and the p99 of single appends, with and without the cleaner in turns. With
 --kills or --disk, there is one run with the cleaner. Each run checks that every member has every acknowledged message.
@@ -75,8 +75,8 @@ def run(arguments: argparse.Namespace, replay: str) -> None:
     if arguments.disk:
         cluster.new_node = node_on_small_disk
     try:
-        cluster.start(3)
-        leader = cluster.wait_until_whole(3)
+        cluster.start(arguments.nodes)
+        leader = cluster.wait_until_whole(arguments.nodes)
         for topic in range(arguments.topics):
             retain_ms = arguments.retain_ms[topic % len(arguments.retain_ms)]
             call(leader, "PUT", f"logs/passing-{topic}", f'{{"retain_ms": {retain_ms}, "parts": 250}}')
@@ -89,7 +89,7 @@ def run(arguments: argparse.Namespace, replay: str) -> None:
                 victim.start()
                 time.sleep(random.uniform(0, 2))
             numbers, seconds = load.result()
-        leader = cluster.wait_until_whole(3)
+        leader = cluster.wait_until_whole(arguments.nodes)
         time.sleep(max(arguments.retain_ms) / 1000)
         per_mille = statistics.quantiles(seconds, n=1000)
         sizes = settled_sizes(leader)
@@ -111,6 +111,7 @@ def run(arguments: argparse.Namespace, replay: str) -> None:
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--bin", type=pathlib.Path, default=ROOT / "build/release/bin")
+    parser.add_argument("--nodes", type=int, default=3, help="how many, which all share one disk")
     parser.add_argument("--mib", type=int, default=1000, help="how much to append")
     parser.add_argument("--rate", type=int, default=50, help="MiB per second")
     parser.add_argument("--topics", type=int, default=1, help="passing topics, of 250 partitions each")
