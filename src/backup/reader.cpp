@@ -58,10 +58,10 @@ Result<void> Reader::for_each_entry(const Stretch& stretch, const VisitEntry& vi
 Result<void> Reader::read(Index last, const Visitor& visitor, const Progress& progress) {
   std::uint64_t total_bytes = contents_.bytes;
   for (const ArchiveFile& file : contents_.archives) total_bytes += file.bytes;
-  std::uint64_t read_bytes = 0;
+  std::uint64_t done_bytes = 0;
   const auto count = [&](std::uint64_t bytes) {
-    read_bytes += bytes;
-    if (progress) progress(static_cast<double>(read_bytes) / static_cast<double>(total_bytes));
+    done_bytes += bytes;
+    if (progress) progress(static_cast<double>(done_bytes) / static_cast<double>(total_bytes));
   };
   auto file = contents_.archives.begin();
   const auto read_archives_to = [&](Index end) {

@@ -7,6 +7,7 @@
 #include "ctl/commands.hpp"
 #include "ctl/progress_line.hpp"
 #include "ctl/table.hpp"
+#include "protocol/log_change.hpp"
 
 namespace bellwether::ctl {
 

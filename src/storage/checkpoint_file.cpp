@@ -23,7 +23,7 @@ constexpr std::string_view checkpoint_magic = "BELLWCKP";
 constexpr std::string_view checkpoint_suffix = ".checkpoint";
 constexpr std::uint32_t checkpoint_version = 2;
 constexpr std::uint32_t version_without_base = 1;
-constexpr std::size_t run_bytes = 32;
+constexpr std::size_t ballot_run_bytes = 32;
 constexpr std::size_t runs_at = 12;
 constexpr std::size_t state_bytes_at = 32;
 constexpr std::size_t is_for_base_at = 40;
@@ -202,7 +202,7 @@ Result<std::size_t> checkpoint_front_bytes(Index index, std::span<const std::byt
   if (!has_side_header(header, checkpoint_magic))
     return broken(index, "it does not start as a checkpoint does");
   const std::size_t bytes =
-      side_header_bytes + run_bytes * load_little_endian<std::uint32_t>(header.data() + runs_at);
+      side_header_bytes + ballot_run_bytes * load_little_endian<std::uint32_t>(header.data() + runs_at);
   if (bytes > file_bytes || bytes > front_bytes_max || file_bytes > file_bytes_max)
     return broken(index, "it has not the size and index that it says");
   return bytes;

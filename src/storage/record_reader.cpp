@@ -11,7 +11,7 @@
 namespace bellwether::storage {
 namespace {
 
-constexpr std::size_t front_bytes = record_header_bytes + guarded_bytes_max;
+constexpr std::size_t record_front_bytes = record_header_bytes + guarded_bytes_max;
 
 bool is_of_the_core(RecordKind kind) { return kind < RecordKind::mark || kind == RecordKind::lost; }
 
@@ -50,7 +50,7 @@ std::optional<BaseMark> StoredRecord::base() const {
 // Without the record: whether its payload is what the core knows is not looked at.
 Result<std::optional<StoredRecord>> RecordReader::read() {
   const std::uint64_t in_file = position_ - segment_.start;
-  const auto front = view_(in_file, front_bytes);
+  const auto front = view_(in_file, record_front_bytes);
   if (!front) return tl::unexpected(front.error());
   const auto header = decode_record_header(segment_.file, position_, front->span());
   if (!header) return std::nullopt;
@@ -90,7 +90,7 @@ Result<std::optional<UnreadableEntry>> RecordReader::unreadable_entry() {
 Result<bool> RecordReader::skip_to_next() {
   constexpr std::size_t step_bytes = 256 * 1024;
   for (std::uint64_t at = position_ + 1;; at += step_bytes) {
-    const auto part = view_(at - segment_.start, step_bytes + front_bytes - 1);
+    const auto part = view_(at - segment_.start, step_bytes + record_front_bytes - 1);
     if (!part) return tl::unexpected(part.error());
     const std::string_view text = part->text();
     const std::size_t candidates = std::min(step_bytes, text.size());

@@ -8,7 +8,7 @@ namespace bellwether::storage {
 namespace {
 
 // Larger steps hold up a sync of the log for longer (docs/internals/decisions.md, "The disk").
-constexpr std::uint64_t step_bytes = 1024 * 1024;
+constexpr std::uint64_t sync_step_bytes = 1024 * 1024;
 
 }  // namespace
 
@@ -35,7 +35,7 @@ StagedFile::~StagedFile() {
 Result<void> StagedFile::append(std::span<const Piece> pieces) {
   std::uint64_t bytes = 0;
   for (const Piece piece : pieces) bytes += piece.size();
-  if (unsynced_ + bytes <= step_bytes) {
+  if (unsynced_ + bytes <= sync_step_bytes) {
     if (auto written = disk_->write(end_, pieces); !written) return written;
     end_ += bytes;
     unsynced_ += bytes;
@@ -43,12 +43,12 @@ Result<void> StagedFile::append(std::span<const Piece> pieces) {
   }
   for (Piece rest : pieces) {
     while (!rest.empty()) {
-      const Piece step = rest.first(std::min<std::size_t>(rest.size(), step_bytes - unsynced_));
+      const Piece step = rest.first(std::min<std::size_t>(rest.size(), sync_step_bytes - unsynced_));
       if (auto written = disk_->write(end_, {&step, 1}); !written) return written;
       rest = rest.subspan(step.size());
       end_ += step.size();
       unsynced_ += step.size();
-      if (unsynced_ < step_bytes) continue;
+      if (unsynced_ < sync_step_bytes) continue;
       if (auto synced = sync(); !synced) return synced;
     }
   }

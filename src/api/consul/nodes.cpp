@@ -63,7 +63,7 @@ std::string Nodes::uuid_of(NodeId id) const {
     *digit = "0123456789abcdef"[left % 16];
   uuid += status_.cluster.substr(0, cluster_digits);
   uuid.resize(member_digits + cluster_digits, '0');
-  for (const std::size_t dash : {8, 13, 18, 23}) uuid.insert(dash, 1, '-');
+  for (const std::size_t dash : {8U, 13U, 18U, 23U}) uuid.insert(dash, 1, '-');
   return uuid;
 }
 

@@ -11,8 +11,6 @@
 namespace bellwether::etcd {
 namespace {
 
-using http::Method;
-
 constexpr std::string_view version_path = "/version";
 constexpr std::string_view health_path = "/health";
 constexpr std::string_view liveness_path = "/livez";
@@ -82,8 +80,8 @@ void JsonGateway::reword(const http::Request& request, http::Refusal& refusal) c
   refusal.body = std::move(response.body);
 }
 
-http::Response JsonGateway::answer_probe(Method method, std::string_view path) const {
-  if (method != Method::get && method != Method::head) return not_for("GET, HEAD");
+http::Response JsonGateway::answer_probe(http::Method method, std::string_view path) const {
+  if (method != http::Method::get && method != http::Method::head) return not_for("GET, HEAD");
   if (path == version_path) {
     version_name_.begin();
     return json(200, std::string(R"({"etcdserver":")") + server_version + R"(","etcdcluster":")" +
@@ -103,7 +101,7 @@ std::shared_ptr<void> JsonGateway::answer(const http::Request& request, asio::an
   const Service::Method* method = method_at(path);
   if (is_probe(path)) return done(answer_probe(request.method, path)), nullptr;
   if (method == nullptr) return done(response_of({Code::not_found, "Not Found"})), nullptr;
-  if (request.method != Method::post) return done(not_for("POST")), nullptr;
+  if (request.method != http::Method::post) return done(not_for("POST")), nullptr;
   // A short body may have come together with its head.
   if (request.body().size() > body_bytes_max(path)) return done(response_of(errors::too_large)), nullptr;
   const auto call = std::make_shared<JsonCall>(*method, request, node_.workers(), std::move(done));

@@ -368,7 +368,7 @@ void Multiplexer::sweep() {
   while (!finished_.empty())
     for (StreamCall* call : std::exchange(finished_, {})) call->drop_handler();
   if (closed_.empty()) return;
-  std::erase_if(waiting_, [this](const StreamCall* call) { return call->is_closed; });
+  std::erase_if(waiting_, [](const StreamCall* call) { return call->is_closed; });
   closed_.clear();
 }
 

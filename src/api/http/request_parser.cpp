@@ -142,29 +142,29 @@ const llhttp_settings_t& RequestParser::Impl::settings() {
   static const llhttp_settings_t all = [] {
     llhttp_settings_t made;
     llhttp_settings_init(&made);
-    made.on_message_begin = [](llhttp_t* parser) {
-      of(parser).has_begun = true;
-      parser->method = HTTP_GET;  // until this request names its own: else it has that of the request before
+    made.on_message_begin = [](llhttp_t* raw) {
+      of(raw).has_begun = true;
+      raw->method = HTTP_GET;  // until this request names its own: else it has that of the request before
       return 0;
     };
-    made.on_url = [](llhttp_t* parser, const char* at, std::size_t size) {
-      return of(parser).on_target({at, size});
+    made.on_url = [](llhttp_t* raw, const char* at, std::size_t size) {
+      return of(raw).on_target({at, size});
     };
-    made.on_header_field = [](llhttp_t* parser, const char* at, std::size_t size) {
-      if (!of(parser).has_head) of(parser).header.name.append(at, size);
+    made.on_header_field = [](llhttp_t* raw, const char* at, std::size_t size) {
+      if (!of(raw).has_head) of(raw).header.name.append(at, size);
       return 0;
     };
-    made.on_header_value = [](llhttp_t* parser, const char* at, std::size_t size) {
-      if (!of(parser).has_head) of(parser).header.value.append(at, size);
+    made.on_header_value = [](llhttp_t* raw, const char* at, std::size_t size) {
+      if (!of(raw).has_head) of(raw).header.value.append(at, size);
       return 0;
     };
-    made.on_header_value_complete = [](llhttp_t* parser) { return of(parser).on_header(); };
-    made.on_headers_complete = [](llhttp_t* parser) { return of(parser).on_head(); };
-    made.on_body = [](llhttp_t* parser, const char* at, std::size_t size) {
-      return of(parser).on_body({at, size});
+    made.on_header_value_complete = [](llhttp_t* raw) { return of(raw).on_header(); };
+    made.on_headers_complete = [](llhttp_t* raw) { return of(raw).on_head(); };
+    made.on_body = [](llhttp_t* raw, const char* at, std::size_t size) {
+      return of(raw).on_body({at, size});
     };
-    made.on_message_complete = [](llhttp_t* parser) {
-      of(parser).is_complete = true;
+    made.on_message_complete = [](llhttp_t* raw) {
+      of(raw).is_complete = true;
       return static_cast<int>(HPE_PAUSED);
     };
     return made;

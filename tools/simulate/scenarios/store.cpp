@@ -15,9 +15,9 @@ namespace {
 
 using replication::Room;
 
-constexpr CallerId caller{1'000'000};  // the clients of the world take smaller ones
+constexpr CallerId own_caller{1'000'000};  // the clients of the world take smaller ones
 
-GroupOfCommands group_of_one(Sequence sequence, const command::Command& command, CallerId from = caller) {
+GroupOfCommands group_of_one(Sequence sequence, const command::Command& command, CallerId from = own_caller) {
   GroupOfCommands group;
   command::write(group.commands, command);
   group.header = {.caller = from,
@@ -27,7 +27,7 @@ GroupOfCommands group_of_one(Sequence sequence, const command::Command& command,
   return group;
 }
 
-GroupOfCommands group_with(Sequence sequence, command::Operation operation, CallerId from = caller) {
+GroupOfCommands group_with(Sequence sequence, command::Operation operation, CallerId from = own_caller) {
   command::Transaction transaction;
   transaction.operations.push_back(std::move(operation));
   return group_of_one(sequence, transaction, from);

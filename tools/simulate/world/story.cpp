@@ -168,8 +168,8 @@ const char* name_of(replication::Room room) {
 }
 
 const char* name_of(replication::Role role) {
-  constexpr const char* names[] = {"follower", "candidate", "leader"};
-  return names[static_cast<int>(role)];
+  constexpr const char* roles[] = {"follower", "candidate", "leader"};
+  return roles[static_cast<int>(role)];
 }
 
 void print_line(Ticks at, const std::string& line) {
