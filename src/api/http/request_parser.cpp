@@ -144,7 +144,8 @@ const llhttp_settings_t& RequestParser::Impl::settings() {
     llhttp_settings_init(&made);
     made.on_message_begin = [](llhttp_t* raw) {
       of(raw).has_begun = true;
-      raw->method = HTTP_GET;  // until this request names its own: else it has that of the request before
+      // llhttp would keep the previous method until this request names its own.
+      raw->method = HTTP_GET;
       return 0;
     };
     made.on_url = [](llhttp_t* raw, const char* at, std::size_t size) {

@@ -15,7 +15,8 @@ namespace {
 
 using replication::Room;
 
-constexpr CallerId own_caller{1'000'000};  // the clients of the world take smaller ones
+// The simulated clients take smaller ids.
+constexpr CallerId own_caller{1'000'000};
 
 GroupOfCommands group_of_one(Sequence sequence, const command::Command& command, CallerId from = own_caller) {
   GroupOfCommands group;
