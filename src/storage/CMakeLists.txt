@@ -74,6 +74,7 @@ bellwether_layer(storage
     archive/packer.cpp
     archive/packing_job.cpp
     archive/sections.cpp
+    archive/sparse_read.cpp
     archive/survey.cpp
     archive/usage.cpp
   DEPENDS replication state protocol base

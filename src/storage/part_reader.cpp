@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "protocol/limits.hpp"
-#include "storage/record_reader.hpp"
+#include "storage/point_read.hpp"
 
 namespace bellwether::storage {
 namespace {
@@ -373,8 +373,7 @@ bool PartReader::Read::take_next_batch() {
   if (position == 0 || index <= ballots_.base().index) return false;
   const PartPoint& point = cursor->points.back();
   PartWant& want = *cursor->want;
-  const bool is_record_batch = point.kind == PartPoint::Kind::record_batch;
-  StoredGroup batch{want.part, point.offset, point.count, is_record_batch, index, point.time_ms, {}};
+  StoredGroup batch = batch_at(point, want.part);
   if (picker_->admits(want, batch, point.bytes)) {
     Bytes bytes = load_batch(segments_[cursor->segment].header, point);
     if (sum_of_batch(bytes, ballots_.at(index)) != point.sum) return false;
@@ -441,14 +440,7 @@ EntryPtr PartReader::Read::load_listed(const SegmentHeader& segment, const PartP
     window_at_ = point.position;
     read_bytes_ += count;
   }
-  RecordReader records(segment, point.position, [&](std::uint64_t position, std::size_t count) {
-    const std::size_t from = std::min<std::size_t>(segment.start + position - window_at_, window_.size());
-    return Result<Bytes>(window_.slice(from, std::min(count, window_.size() - from)));
-  });
-  const auto stored = records.next();
-  const bool is_whole =
-      stored && *stored && (*stored)->is_entry_of(ballots_) && (*stored)->index() == point.index;
-  return is_whole ? *(*stored)->entry() : nullptr;
+  return entry_at(point, segment, window_, window_at_, ballots_);
 }
 
 }  // namespace bellwether::storage

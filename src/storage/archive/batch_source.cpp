@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "storage/archive/sparse_read.hpp"
 #include "storage/piece_cutter.hpp"
 #include "storage/state_file.hpp"
 
@@ -70,13 +71,19 @@ Result<ArchiveChunk> BatchSource::read_log(const Cut& cut, const state::LiveTabl
   chunk.ballots = {{ballots->base().index, ballots->base().ballot}};
   std::ranges::copy(ballots->runs(), std::back_inserter(chunk.ballots));
 
-  const auto usage = usage_of(found->place, from);
-  const auto is_dead = [&](const UsageLine& line) {
-    return line.next <= first_live(table, cut, line.part, usage->to);
-  };
-  if (usage && std::ranges::all_of(usage->lines, is_dead)) {
-    if (!usage->lines.empty()) chunk.cleaned_at = table.index;
-    return chunk;
+  // Only the newest segment comes with a run, and its index is not complete yet.
+  if (auto live = found->run ? std::nullopt : usage_of(found->place, from)) {
+    const std::size_t dead_lines = std::erase_if(live->lines, [&, last = live->to](const UsageLine& line) {
+      return line.next <= first_live(table, cut, line.part, last);
+    });
+    if (auto sparse =
+            read_sparsely(entries(), found->place, *live, *ballots, {from + 1, chunk.to + 1}, chunk_bytes_)) {
+      read_bytes_ += sparse->cost_bytes;
+      chunk.to = sparse->to;
+      chunk.batches = std::move(sparse->batches);
+      if (dead_lines > 0) chunk.cleaned_at = table.index;
+      return chunk;
+    }
   }
 
   auto read = read_entries(from, chunk.to);
@@ -105,9 +112,13 @@ Result<replication::BallotRuns> BatchSource::ballots_from(Index from) {
   return ballots;
 }
 
-Result<EntriesFrom> BatchSource::read_entries(Index from, Index to) {
+EntryReader& BatchSource::entries() {
   if (!entries_) entries_.emplace(files_.folder(), files_.map(), SegmentIndexes::OnRebuilt());
-  auto read = entries_->read_for_archive(from + 1, to + 1, chunk_bytes_);
+  return *entries_;
+}
+
+Result<EntriesFrom> BatchSource::read_entries(Index from, Index to) {
+  auto read = entries().read_for_archive(from + 1, to + 1, chunk_bytes_);
   if (!read) return read;
   for (const EntryPtr& entry : read->entries) read_bytes_ += entry->encoded_bytes;
   return read;

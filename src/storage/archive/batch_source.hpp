@@ -45,6 +45,7 @@ class BatchSource {
   Result<ArchiveChunk> read_archive(const Manifest& manifest, Index from, Index to);
   Result<ArchiveChunk> read_log(const Cut& cut, const state::LiveTable& table, Index from, Index to);
   Result<replication::BallotRuns> ballots_from(Index from);
+  EntryReader& entries();
   Result<EntriesFrom> read_entries(Index from, Index to);
   void save(const SegmentHeader& segment, Usage usage);
 

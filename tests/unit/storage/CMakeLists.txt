@@ -32,6 +32,7 @@ bellwether_test(storage_test
     segment_index_test.cpp
     segmented_log_test.cpp
     segments_test.cpp
+    sparse_read_test.cpp
     staged_file_test.cpp
     state_file_test.cpp
     time_search_test.cpp
