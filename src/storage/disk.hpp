@@ -48,6 +48,10 @@ class Disk {
   virtual Result<void>
   sync() = 0;  // all that was written before is durable when it returns; never repeat a failed one
 
+  // Sends what has been written to the device and waits for that, so that the next sync() is short. Nothing is
+  // durable before that sync. An error counts as that of a write.
+  virtual Result<void> write_back() { return {}; }
+
   // Gives back the memory in which the system keeps this file, but for what waits to be written: call sync() first. The next
   // reads come from the disk itself. They are slower, and show something else only where a sync failed before.
   virtual void drop_cached() {}

@@ -155,6 +155,14 @@ Result<void> PosixDisk::sync() {
   return {};
 }
 
+// Linux reports a failed write only once, so the next sync would succeed. Some sandboxes lack this call.
+Result<void> PosixDisk::write_back() {
+  constexpr unsigned flags = SYNC_FILE_RANGE_WAIT_BEFORE | SYNC_FILE_RANGE_WRITE | SYNC_FILE_RANGE_WAIT_AFTER;
+  if (::sync_file_range(file_.get(), 0, 0, flags) != 0 && errno != ENOSYS)
+    return system_failure("write", name_);
+  return {};
+}
+
 void PosixDisk::drop_cached() { (void)::posix_fadvise(file_.get(), 0, 0, POSIX_FADV_DONTNEED); }
 
 }  // namespace bellwether::storage

@@ -26,6 +26,7 @@ class PosixDisk final : public Disk {
   Result<void> reserve(std::uint64_t bytes) override;
   Result<void> write_zeros(std::uint64_t position, std::uint64_t bytes) override;
   Result<void> sync() override;
+  Result<void> write_back() override;
   void drop_cached() override;
 
  private:

@@ -28,7 +28,6 @@ class StagedFile {
   Result<void> commit();  // durable when it returns
 
   std::uint64_t size() const { return end_; }
-  std::uint64_t unsynced_bytes() const { return unsynced_; }
   Disk& disk() { return *disk_; }
 
  private:

@@ -369,7 +369,7 @@ bool Cleaner::scan_old_segment(const DiskLayout& layout) {
 bool Cleaner::continue_job() {
   const Index before = job_->position();
   const bool is_repair = archive_.damage().contains(job_ids_.front());
-  const auto state = job_->step();
+  const auto state = job_->step(is_urgent() ? Pace::full_speed : Pace::background);
   if (state && *state != PackingJob::State::done) {
     if (view_.awaited > 0 && job_->position() > before) events_.on_progress(manifest()->end);
     return *state == PackingJob::State::working;

@@ -58,10 +58,11 @@ Result<PackedFile> PackedWriter::finish(Index to) {
   return staged_->commit().map([this] { return file_; });
 }
 
-Result<void> PackedWriter::sync_early() {
-  constexpr std::uint64_t worthwhile_bytes = 192 * limits::kib;
-  if (!staged_ || staged_->unsynced_bytes() < worthwhile_bytes) return {};
-  return staged_->sync();
+Result<void> PackedWriter::write_back() {
+  constexpr std::uint64_t step_bytes = 64 * limits::kib;
+  if (!staged_ || file_.bytes < written_back_bytes_ + step_bytes) return {};
+  written_back_bytes_ = file_.bytes;
+  return staged_->disk().write_back();
 }
 
 Result<void> PackedWriter::write_section(std::string_view body) {

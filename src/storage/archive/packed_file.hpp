@@ -54,8 +54,8 @@ class PackedWriter {
       : folder_(folder), file_(file), block_bytes_(block_bytes) {}
 
   Result<void> add(const StoredGroup& batch);
-  // Syncs unless very little waits. Between chunks, this keeps short the syncs behind which the log's own must queue.
-  Result<void> sync_early();
+  // Sends the new blocks to the device, unless they are very few. A sync of the log then queues behind little.
+  Result<void> write_back();
   std::uint64_t bytes() const { return file_.bytes + block_.bytes().size(); }
   state::NextOffsets next_offsets() const;
   // Makes the file durable under its name. At least one batch has been added.
@@ -74,6 +74,7 @@ class PackedWriter {
   PackedFile file_;
   const std::size_t block_bytes_;
   std::optional<StagedFile> staged_;
+  std::uint64_t written_back_bytes_ = 0;
   FieldWriter block_;
   std::vector<BlockRef> blocks_;
   std::map<PartId, Listed> parts_;

@@ -20,16 +20,17 @@ bool Packer::is_of_another_history(const ArchiveChunk& chunk) const {
   return own && other && *own != *other;
 }
 
-Result<void> Packer::add(const ArchiveChunk& chunk, const state::LiveTable& table) {
+Result<void> Packer::add(const ArchiveChunk& chunk, const state::LiveTable& table, Pace pace) {
   BELLWETHER_ASSERT(chunk.from == position_);
   next_.cut.raise_to(chunk.cut);
   std::size_t left_out = chunk.batches.size();
   for (const StoredGroup& batch : chunk.batches) {
     if (batch.next() <= first_live(table, next_.cut, batch.part, batch.index)) continue;
-    if (auto added = writer_.add(batch); !added) return added;
+    auto added = writer_.add(batch);
+    if (added && pace == Pace::background) added = writer_.write_back();
+    if (!added) return added;
     --left_out;
   }
-  if (auto synced = writer_.sync_early(); !synced) return synced;
   if (chunk.to > next_.end) add_ballots(chunk);
   if (position_ == from_ && table.index >= std::max(next_.end, next_.cut.index)) {
     const auto is_removed = [&](const auto& item) { return table.find(item.first) == nullptr; };

@@ -7,6 +7,9 @@
 
 namespace bellwether::storage {
 
+// Background work writes in small steps, which is slower and delays appends less (RT21).
+enum class Pace { background, full_speed };
+
 class Packer {
  public:
   // `from` is the archive's end or the start of a file. `seed` is random.
@@ -20,7 +23,7 @@ class Packer {
   bool is_of_another_history(const ArchiveChunk& chunk) const;
 
   // Stores the batches that are live by `table`, and takes over the chunk's cut.
-  Result<void> add(const ArchiveChunk& chunk, const state::LiveTable& table);
+  Result<void> add(const ArchiveChunk& chunk, const state::LiveTable& table, Pace pace = Pace::full_speed);
   // position() must not be inside a file.
   Result<void> commit();
 

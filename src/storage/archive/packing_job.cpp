@@ -23,13 +23,13 @@ PackingJob::PackingJob(const Context& context, Index from, Index to)
       packer_(context.archive, from, context.options.draw_id(),
               std::min<std::uint64_t>(PackedWriter::usual_block_bytes, context.options.segment_bytes / 64)) {}
 
-Result<PackingJob::State> PackingJob::step() {
+Result<PackingJob::State> PackingJob::step(Pace pace) {
   const CleanerView& view = context_.view;
-  if (received_) return add(*std::exchange(received_, std::nullopt));
+  if (received_) return add(*std::exchange(received_, std::nullopt), pace);
   if (missing_) return view.now_ms < deadline_ms_ ? State::waiting : ask_next();
 
   const auto chunk = context_.source.read(*before_, view.table, view.settled, position(), to_);
-  if (chunk) return add(*chunk);
+  if (chunk) return add(*chunk, pace);
   missing_ = chunk.error();
   missing_since_ms_ = view.now_ms;
   unasked_ = view.peers;
@@ -46,9 +46,9 @@ Result<PackingJob::State> PackingJob::step() {
 
 bool PackingJob::is_catching_up() const { return extends_ && context_.view.awaited > position(); }
 
-Result<PackingJob::State> PackingJob::add(const ArchiveChunk& chunk) {
+Result<PackingJob::State> PackingJob::add(const ArchiveChunk& chunk, Pace pace) {
   missing_.reset();
-  if (auto added = packer_.add(chunk, context_.view.table); !added)
+  if (auto added = packer_.add(chunk, context_.view.table, pace); !added)
     return tl::unexpected(std::move(added.error()));
   const bool is_full = extends_ && packer_.bytes() >= context_.options.segment_bytes;
   if (position() < to_ && !is_full) return State::working;

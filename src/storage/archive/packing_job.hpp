@@ -48,14 +48,14 @@ class PackingJob {
   PackingJob(const Context& context, Index from, Index to);
 
   // After an error the job is over. What it has added to the archive's end until then is kept.
-  Result<State> step();
+  Result<State> step(Pace pace);
   void on_chunk(NodeId sender, ArchiveChunk chunk);
 
   Index position() const { return packer_.position(); }
   std::uint64_t written_bytes() const { return packer_.bytes(); }
 
  private:
-  Result<State> add(const ArchiveChunk& chunk);
+  Result<State> add(const ArchiveChunk& chunk, Pace pace);
   Result<State> ask_next();
   bool is_catching_up() const;
   bool drops_live_data(const Cut& cut) const;
