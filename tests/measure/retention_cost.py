@@ -63,7 +63,8 @@ def settled_sizes(node: Node) -> dict[str, float]:
             for kind in ("packed", "segment")}
 
 
-def run(arguments: argparse.Namespace, replay: str) -> None:
+def run(arguments: argparse.Namespace, replay: str) -> float:
+    """Returns the p99 of single appends in ms."""
     cluster = Cluster(arguments.bin, ["--quiet", "--replay-bytes", replay])
     disks = contextlib.ExitStack()
     new_node = cluster.new_node
@@ -103,6 +104,7 @@ def run(arguments: argparse.Namespace, replay: str) -> None:
             assert stored == sorted(set(stored)) and set(numbers) <= set(stored), f"{node.name} has lost messages"
         catch_ups = sum(node.said().count("from the archive of") for node in cluster.nodes)
         print(f"  all members have all messages; {catch_ups} catch-ups by the archive", flush=True)
+        return per_mille[989] * 1000
     finally:
         disks.close()
         cluster.close()
@@ -119,9 +121,15 @@ def main() -> None:
     parser.add_argument("--kept-bytes", type=int, default=10_000, help=f"of each {PAIR_BYTES} bytes")
     parser.add_argument("--disk", help="the size of a tmpfs for each node, such as 1g; needs root")
     parser.add_argument("--kills", type=int, default=0)
+    parser.add_argument("--turns", type=int, default=2, help="pairs of runs without and with the cleaner")
     arguments = parser.parse_args()
-    for replay in ["0"] if arguments.kills or arguments.disk else ["1000G", "0"] * 2:
-        run(arguments, replay)
+    if arguments.kills or arguments.disk:
+        run(arguments, "0")
+        return
+    pairs = [(run(arguments, "1000G"), run(arguments, "0")) for _ in range(arguments.turns)]
+    idle_ms, cleaning_ms = map(statistics.median, zip(*pairs))
+    print(f"median p99: {idle_ms:.2f} ms without the cleaner, {cleaning_ms:.2f} ms with it, "
+          f"ratio {cleaning_ms / idle_ms:.2f}")
 
 
 if __name__ == "__main__":
