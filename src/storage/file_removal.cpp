@@ -32,7 +32,7 @@ bool is_only_descriptor(int file) {
 bool wait_until_only_descriptor(int file) {
   for (int waited_ms = 0; !is_only_descriptor(file); ++waited_ms) {
     if (errno != EAGAIN || waited_ms == closing_ms_max) return false;
-    std::this_thread::sleep_for(std::chrono::milliseconds(1));
+    std::this_thread::sleep_for(std::chrono::milliseconds(1));  // no event reports a close
   }
   return true;
 }
