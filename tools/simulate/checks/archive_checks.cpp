@@ -19,8 +19,9 @@ storage::Manifest archive_of(const Machine& machine) {
   return stored ? *stored : storage::manifest_after(machine.replica->base_snapshot());
 }
 
-std::vector<PartWant> live_wants(const History& history, const Machine& machine, Index settled,
+std::vector<PartWant> live_wants(const Cluster& cluster, const Machine& machine, Index settled,
                                  Random* random) {
+  const History& history = cluster.history();
   const storage::Cut cut = archive_of(machine).cut;
   std::vector<PartWant> wants;
   for (const auto& [id, first] : history.logs_at(machine.replica->decided()).live_firsts()) {
@@ -31,8 +32,10 @@ std::vector<PartWant> live_wants(const History& history, const Machine& machine,
     const auto all = history.batches_of(id);
     const auto end = std::ranges::upper_bound(all, settled, {}, &StoredGroup::index);
     if (end == all.begin()) continue;
+    const auto freed = cluster.freed_before_recovery.find(id);
     PartWant want{.part = id,
-                  .offset = std::max(first, dropped),
+                  .offset = std::max(
+                      {first, dropped, freed == cluster.freed_before_recovery.end() ? 0 : freed->second}),
                   .until = std::prev(end)->next(),
                   .bytes_left = limits::mib};
     if (!want.wants_more()) continue;
@@ -88,7 +91,7 @@ std::string check_read(Cluster& cluster, Machine& machine, Random* random) {
   const std::size_t groups_max =
       random != nullptr && random->chance(0.1) ? 1 + random->below(50) : limits::mib;
   const auto picker = std::make_shared<storage::GroupPicker>(
-      live_wants(cluster.history(), machine, settled, random),
+      live_wants(cluster, machine, settled, random),
       storage::GroupPicker::Limits{.bytes_max = limits::mib, .groups_max = groups_max});
   const std::vector<PartWant> starts = picker->wants();
   machine.bytes->read_parts(picker, settled + 1);

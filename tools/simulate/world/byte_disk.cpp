@@ -68,6 +68,13 @@ Result<void> ByteDisk::reset(std::vector<Record> records) {
                                           *state, random_.next());
 }
 
+Index ByteDisk::stored_cleaned_at() const {
+  if (!has_file(".manifest")) return 0;
+  const auto folder = files_->folder();
+  const auto archive = storage::Archive::open(*folder, storage::list_segments(*folder)->front().header.log);
+  return archive && (*archive)->manifest() ? (*archive)->manifest()->cleaned_at : 0;
+}
+
 Result<void> ByteDisk::format(std::vector<Record> records) {
   if (auto begun = begin(); !begun) return tl::unexpected(std::move(begun.error()));
   Records numbered;

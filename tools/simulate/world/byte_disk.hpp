@@ -69,6 +69,8 @@ class ByteDisk {
 
   // ---- the archive of a process
   storage::ManifestPtr manifest() const { return log_->archive().manifest(); }
+  // Reads the manifest while no process runs, and returns 0 if there is none.
+  Index stored_cleaned_at() const;
   bool has_damaged_archive() const { return !log_->archive().damage().empty(); }
   // Returns false if the flags are out of any run's reach.
   bool may_cut() const;

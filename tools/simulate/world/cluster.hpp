@@ -203,6 +203,8 @@ class Cluster {
   Checkers& checkers() { return checkers_; }
   const std::vector<Established>& established() const { return checkers_.established(); }
   const History& history() const { return checkers_.history(); }
+  // The survivor that began this cluster has freed the offsets before these by a later state than its log's (RT9).
+  std::map<PartId, Offset> freed_before_recovery;
   Totals totals;
   std::uint64_t events() const { return world_->timeline.events(); }
   std::uint64_t fingerprint() const { return fingerprint_; }

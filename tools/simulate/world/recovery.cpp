@@ -1,4 +1,5 @@
 // A stopped node becomes a cluster of its own, as the operator's command makes it (consensus.md F1 to F3).
+#include <algorithm>
 #include <utility>
 
 #include "replication/reset.hpp"
@@ -7,6 +8,23 @@
 #include "world/violation.hpp"
 
 namespace bellwether::simulation {
+
+namespace {
+
+// Returns the first offsets that the former cluster still had after entry `cleaned_at`, but none beyond the end of a
+// partition in the new cluster, whose later messages all have to stay.
+std::map<PartId, Offset> firsts_after_cleaning(const History& former, Index cleaned_at, const History& kept) {
+  const auto later = former.logs_at(cleaned_at).live_firsts();
+  auto firsts = kept.logs().live_firsts();
+  for (auto& [id, first] : firsts) {
+    if (kept.batches_of(id).empty()) continue;
+    const Offset end = kept.batches_of(id).back().next();
+    first = later.contains(id) ? std::min(later.at(id), end) : end;
+  }
+  return firsts;
+}
+
+}  // namespace
 
 Shape Cluster::shape_after_recovery(Cluster& former) {
   Shape shape = former.shape;
@@ -35,9 +53,14 @@ Cluster::Cluster(Cluster& former, NodeId survivor)
       replication::reset_for(disk.stable(), survivor, former.shape.identity.cluster, shape.identity.cluster,
                              old.bytes && old.bytes->has_file(".manifest"));
   if (!reset) former.fail("F1: " + reset.error().what);
+  const Index cleaned_at = old.bytes ? old.bytes->stored_cleaned_at() : 0;
+  // In this case the operator's command warns of missing messages.
+  const bool is_cleaned_beyond_log = cleaned_at > disk.stable().last();
   const auto records = replication::reset_records(disk.stable(), *reset, wall_ms(old));
   for (const auto& record : records) disk.make_durable(record);
   checkers_.on_recovered(former.checkers_, old, disk.log());
+  if (is_cleaned_beyond_log)
+    freed_before_recovery = firsts_after_cleaning(former.history(), cleaned_at, history());
   auto contacts = old.contacts;
   const state::Members members = old.members_in_force();
   for (const auto& [id, member] : members.all()) contacts.insert(id);
