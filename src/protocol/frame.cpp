@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/assert.hpp"
+#include "base/json_bounds.hpp"
 #include "base/lazy_memory.hpp"
 #include "protocol/limits.hpp"
 
@@ -28,6 +29,14 @@ std::string_view without_carriage_return(std::string_view line) {
 }
 
 }  // namespace
+
+// The length alone rules out nearly all lines, at no cost.
+bool is_costly_line(std::string_view line) {
+  constexpr std::size_t cheap_bytes_max = 4 * limits::kib;
+  constexpr std::size_t cheap_values_max = 1024;
+  return line.size() > cheap_bytes_max &&
+         excess_of(line, {.values_max = cheap_values_max}) != JsonExcess::none;
+}
 
 FrameReader::FrameReader(std::size_t body_bytes_max, std::size_t body_bytes_trusted)
     : body_bytes_max_(body_bytes_max), body_bytes_trusted_(body_bytes_trusted) {}
@@ -58,10 +67,10 @@ std::size_t FrameReader::held_bytes() const {
 }
 std::string FrameReader::id() const { return frame_ ? frame_->header.id : std::string(); }
 
-FrameReader::Next FrameReader::next() {
+FrameReader::Next FrameReader::next(CostlyLines costly) {
   if (!frame_) {
-    if (auto error = find_line()) return *std::move(error);
-    if (!frame_) return std::monostate{};
+    Next instead = find_line(costly);
+    if (!frame_) return instead;
   }
   if (!body_is_complete()) return std::monostate{};
   return take_frame();
@@ -88,26 +97,31 @@ void FrameReader::skip_blank_lines() {
   begin_ += static_cast<std::size_t>(first - rest.begin());
 }
 
-// Opens a frame if its line is complete, and says where its body goes.
-std::optional<PacketError> FrameReader::find_line() {
+// Opens a frame if its line is complete. Otherwise returns what next() has to return.
+FrameReader::Next FrameReader::find_line(CostlyLines costly) {
   skip_blank_lines();
   const auto arrived = unread();
   const std::string_view text(reinterpret_cast<const char*>(arrived.data()), arrived.size());
   const std::size_t end = text.find('\n', scanned_);
   scanned_ = std::min(end, text.size());
   if (scanned_ >= limits::header_line_bytes_max) return line_too_long();
-  if (end == std::string_view::npos) return std::nullopt;
+  if (end == std::string_view::npos) return {};
 
   const std::string_view line = without_carriage_return(text.substr(0, end));
+  if (costly == CostlyLines::hand_out && is_costly_line(line))
+    return CostlyLine{slice_of(chunk_.bytes, begin_, line.size()), body_bytes_max_};
   auto header = read_header_line(line, body_bytes_max_);
   if (!header) return std::move(header).error();
+  open_frame(line.size(), *std::move(header));
+  return {};
+}
+
+void FrameReader::open_frame(std::size_t line_bytes, HeaderLine header) {
   Frame& frame = frame_.emplace();
-  frame.line = slice_of(chunk_.bytes, begin_, line.size());
-  frame.header = *std::move(header);
-  begin_ += end + 1;
-  scanned_ = 0;
+  frame.line = slice_of(chunk_.bytes, begin_, line_bytes);
+  frame.header = std::move(header);
+  begin_ += std::exchange(scanned_, 0) + 1;
   if (begin_ + frame_->header.body_bytes > chunk_.capacity) receive_body_apart();
-  return std::nullopt;
 }
 
 void FrameReader::receive_body_apart() {

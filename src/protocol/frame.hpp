@@ -27,6 +27,18 @@ struct Frame {
   Bytes body;
 };
 
+// A header line has so many JSON values that parsing it would hold up an I/O thread (docs/internals/calm.md, CA1).
+struct CostlyLine {
+  Bytes line;
+  std::size_t body_bytes_max = 0;
+
+  tl::expected<HeaderLine, PacketError> parse() const {
+    return read_header_line(line.text(), body_bytes_max);
+  }
+};
+
+bool is_costly_line(std::string_view line);
+
 class FrameReader {
  public:
   // A body of more than `body_bytes_trusted` is a stranger's large one.
@@ -42,8 +54,11 @@ class FrameReader {
 
   // The next whole packet; nothing while it is incomplete; or the error to answer before closing. Blank lines
   // between packets are skipped. Call it until it has nothing before asking for space() again.
-  using Next = std::variant<std::monostate, Frame, PacketError>;
-  Next next();
+  using Next = std::variant<std::monostate, Frame, PacketError, CostlyLine>;
+  enum class CostlyLines { parse, hand_out };
+  Next next(CostlyLines costly = CostlyLines::parse);
+  // Takes the parsed form of the line that next() has just handed out. No other call may come between the two.
+  void open_frame(std::size_t line_bytes, HeaderLine header);
 
  private:
   struct Buffer {  // [0, filled) has arrived; what is sliced off it is never written again
@@ -56,7 +71,7 @@ class FrameReader {
 
   void make_room();
   void skip_blank_lines();
-  std::optional<PacketError> find_line();
+  Next find_line(CostlyLines costly);
   void receive_body_apart();
   bool body_is_complete() const;
   Frame take_frame();

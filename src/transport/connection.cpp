@@ -35,6 +35,8 @@ constexpr std::size_t request_bytes = 512;
 // and members' messages cost 1, and any other packet, which may ask for the status of 64 members, costs more.
 constexpr int packet_costs_at_once = 256;
 constexpr int question_cost = 32;
+// A line costs at least its length in these units, since it may consist of thousands of JSON values.
+constexpr std::size_t line_bytes_per_cost = 128;
 
 const StepName packets_step("packets");
 
@@ -69,7 +71,9 @@ struct Connection::Impl {
 
   asio::awaitable<void> read_loop();
   bool take_packets();
+  void parse_later(CostlyLine costly);
   void decode_later(Frame frame);
+  bool end_pause_for_decoder();
   void on_decoded(DecodedFrame&& decoded);
   void refuse(const PacketError& error);
   void on_input_error(std::error_code error);
@@ -112,7 +116,7 @@ struct Connection::Impl {
   asio::steady_timer watch_timer_;
   MemoryBudget::Part memory_;
   std::size_t held_beside_ = 0;  // for a tail
-  // The size of the body that another thread decodes or checks. Nothing more is read meanwhile.
+  // The size of the packet that another thread parses, decodes or checks. Nothing more is read meanwhile.
   std::size_t decoding_bytes_ = 0;
 
   bool is_open_ = false;
@@ -181,7 +185,7 @@ asio::awaitable<void> Connection::Impl::read_loop() {
 bool Connection::Impl::take_packets() {
   int costs = 0;
   while (is_open_ && !is_input_over_ && !is_paused() && costs < packet_costs_at_once) {
-    FrameReader::Next next = input_.next();
+    FrameReader::Next next = input_.next(FrameReader::CostlyLines::hand_out);
     if (std::holds_alternative<std::monostate>(next)) break;
     packet_began_ = last_input_;
     if (const auto* error = std::get_if<PacketError>(&next)) {
@@ -189,32 +193,53 @@ bool Connection::Impl::take_packets() {
       end_input();
       break;
     }
+    if (auto* costly = std::get_if<CostlyLine>(&next)) {
+      parse_later(std::move(*costly));
+      break;
+    }
     Frame& frame = std::get<Frame>(next);
-    if (frame.body.size() > body_bytes_decoded_at_once_max) {
+    // Freeing the values of a costly line takes nearly as long as parsing them.
+    if (frame.body.size() > body_bytes_decoded_at_once_max || is_costly_line(frame.line.text())) {
       decode_later(std::move(frame));
       break;
     }
     DecodedFrame decoded = decode(frame.header, std::move(frame.body));
-    costs += cost_of(decoded);
+    costs += std::max(cost_of(decoded), static_cast<int>(frame.line.size() / line_bytes_per_cost));
     on_decoded(std::move(decoded));
   }
   if (costs > 0) handler_.on_batch_end();
   return costs >= packet_costs_at_once;
 }
 
+void Connection::Impl::parse_later(CostlyLine costly) {
+  decoding_bytes_ = costly.line.size();
+  parse_aside(socket_.get_executor(), std::move(costly),
+              [weak = self_.weak_from_this(), bytes = decoding_bytes_](ParsedLine header) {
+                const auto self = weak.lock();
+                if (!self || !self->impl_->end_pause_for_decoder()) return;
+                Impl& impl = *self->impl_;
+                if (header) return impl.input_.open_frame(bytes, *std::move(header));
+                impl.refuse(header.error());
+                impl.end_input();
+              });
+}
+
 void Connection::Impl::decode_later(Frame frame) {
-  decoding_bytes_ = frame.body.size();
+  decoding_bytes_ = frame.line.size() + frame.body.size();
   decode_aside(socket_.get_executor(), std::move(frame),
                [weak = self_.weak_from_this()](DecodedFrame decoded) {
                  const auto self = weak.lock();
-                 if (!self) return;
-                 Impl& impl = *self->impl_;
-                 impl.decoding_bytes_ = 0;
-                 impl.reader_.notify();
-                 if (!impl.is_open_ || impl.is_input_over_) return;
-                 impl.on_decoded(std::move(decoded));
-                 impl.handler_.on_batch_end();
+                 if (!self || !self->impl_->end_pause_for_decoder()) return;
+                 self->impl_->on_decoded(std::move(decoded));
+                 self->impl_->handler_.on_batch_end();
                });
+}
+
+// Returns false if the connection takes no more packets.
+bool Connection::Impl::end_pause_for_decoder() {
+  decoding_bytes_ = 0;
+  reader_.notify();
+  return is_open_ && !is_input_over_;
 }
 
 void Connection::Impl::on_decoded(DecodedFrame&& decoded) {

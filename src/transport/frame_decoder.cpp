@@ -28,15 +28,26 @@ class DecoderThread : public asio::execution_context::service {
   asio::thread_pool pool_{1};
 };
 
+template <typename Work, typename Done>
+void run_aside(const asio::any_io_executor& executor, Work work, Done done) {
+  auto& decoder = asio::use_service<DecoderThread>(asio::query(executor, asio::execution::context));
+  asio::post(decoder.pool(), [executor, work = std::move(work), done = std::move(done)]() mutable {
+    asio::post(executor, [result = work(), done = std::move(done)]() mutable { done(std::move(result)); });
+  });
+}
+
 }  // namespace
+
+void parse_aside(const asio::any_io_executor& executor, CostlyLine line,
+                 std::function<void(ParsedLine)> done) {
+  run_aside(
+      executor, [line = std::move(line)] { return line.parse(); }, std::move(done));
+}
 
 void decode_aside(const asio::any_io_executor& executor, Frame frame,
                   std::function<void(DecodedFrame)> done) {
-  auto& decoder = asio::use_service<DecoderThread>(asio::query(executor, asio::execution::context));
-  asio::post(decoder.pool(), [executor, frame = std::move(frame), done = std::move(done)]() mutable {
-    asio::post(executor, [decoded = decode(frame.header, std::move(frame.body)),
-                          done = std::move(done)]() mutable { done(std::move(decoded)); });
-  });
+  auto work = [frame = std::move(frame)]() mutable { return decode(frame.header, std::move(frame.body)); };
+  run_aside(executor, std::move(work), std::move(done));
 }
 
 }  // namespace bellwether::transport

@@ -88,6 +88,24 @@ TEST_F(ConnectionTest, APacketThatIsDecodedAsideKeepsItsPlace) {
   EXPECT_EQ(handler.received[1].slot, 2U);
 }
 
+TEST_F(ConnectionTest, ALineThatIsParsedAsideKeepsItsPlaceAndItsBody) {
+  listen();
+  RawClient client = connect();
+  const std::string costly = R"({"type":"append","count":2,"bytes":8,"x":[)" + repeated("{},", 5'000) + "0]}";
+  ASSERT_TRUE(is_costly_line(costly));
+  const std::string body(8, '\0');
+  client.send(costly + "\r\n" + body + std::string(append) + costly + "\n" + body + costly + "?\n" +
+              std::string(append));
+  ASSERT_TRUE(run_until_received(3));
+  for (const auto& received : handler.received) received.connection->no_answer(received.slot);
+  EXPECT_TRUE(client.wait_for("not JSON"));
+  ASSERT_EQ(handler.received.size(), 3U);
+  EXPECT_EQ(std::get<AppendRequest>(handler.received[0].packet).count, 2U);
+  EXPECT_EQ(std::get<AppendRequest>(handler.received[1].packet).count, 1U);
+  EXPECT_EQ(std::get<AppendRequest>(handler.received[2].packet).count, 2U);
+  EXPECT_EQ(handler.refused, std::vector{ErrorCode::bad_packet});
+}
+
 TEST_F(ConnectionTest, ASlotWithoutAnswerHoldsNothingBack) {
   listen();
   RawClient client = connect();
