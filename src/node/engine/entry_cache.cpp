@@ -12,6 +12,7 @@ namespace {
 
 // What an entry takes beside its bytes: of one small message that is most of it.
 constexpr std::size_t entry_bytes_beside = 400;
+constexpr std::size_t entries_in_vector_max = 16;
 
 // The decoded groups count, too, because that of a short message is larger than its bytes.
 std::size_t bytes_in_memory(const EntryPtr& entry) {
@@ -49,13 +50,22 @@ void EntryCache::on_decided(Index index, Offset offset) {
   const auto* batch = std::get_if<Batch>(&entry.content);
   if (batch == nullptr) return;
   for (const Group& group : batch->groups) {
-    if (group.part == messages_part) continue;
-    std::deque<PartEntry>& entries = parts_[txn::partition_of(group.part)];
+    if (group.part != messages_part) list_batch(index, group);
+  }
+}
+
+void EntryCache::list_batch(Index index, const Group& group) {
+  PartEntries& list = parts_[txn::partition_of(group.part)];
+  if (const auto* few = std::get_if<std::vector<PartEntry>>(&list);
+      few && few->size() == entries_in_vector_max)
+    list = std::deque(few->begin(), few->end());
+  const auto add = [&](auto& entries) {
     if (entries.empty() || entries.back().index != index)
       entries.push_back({index, group.offset, 0, entries.empty() ? 0 : entries.back().aborts_end});
     if (txn::is_abort_list(group.part)) entries.back().aborts_end = group.offset + group.count;
     entries.back().next = group.offset + group.count;
-  }
+  };
+  std::visit(add, list);
 }
 
 std::optional<std::pair<Index, Offset>> EntryCache::bringing(Offset offset) const {
@@ -75,7 +85,8 @@ std::optional<Offset> EntryCache::first_offset(PartId part) const {
   if (part == messages_part) return offset_of(offsets_first_);
   // An abort list is complete here wherever its partition is, so the gap before its first item needs no disk read.
   const auto found = parts_.find(txn::partition_of(part));
-  return found == parts_.end() ? std::nullopt : std::optional(found->second.front().offset);
+  if (found == parts_.end()) return {};
+  return std::visit([](const auto& entries) { return entries.front().offset; }, found->second);
 }
 
 std::optional<Index> EntryCache::next_entry(PartId part, Offset offset, Index from) const {
@@ -89,12 +100,15 @@ std::optional<Index> EntryCache::next_entry(PartId part, Offset offset, Index fr
   }
   const auto found = parts_.find(txn::partition_of(part));
   if (found == parts_.end()) return {};
-  auto next = std::ranges::partition_point(
-      found->second, [&](const PartEntry& entry) { return entry.index < from || entry.next <= offset; });
-  if (txn::is_abort_list(part) && next != found->second.end())
-    next = std::ranges::upper_bound(next, found->second.end(), std::max(offset, next->offset), {},
-                                    &PartEntry::aborts_end);
-  return next == found->second.end() ? std::nullopt : std::optional(next->index);
+  const auto search = [&](const auto& entries) {
+    auto next = std::ranges::partition_point(
+        entries, [&](const PartEntry& entry) { return entry.index < from || entry.next <= offset; });
+    if (txn::is_abort_list(part) && next != entries.end())
+      next = std::ranges::upper_bound(next, entries.end(), std::max(offset, next->offset), {},
+                                      &PartEntry::aborts_end);
+    return next == entries.end() ? std::nullopt : std::optional(next->index);
+  };
+  return std::visit(search, found->second);
 }
 
 Index EntryCache::before_time(std::uint64_t time_ms) const {
@@ -150,11 +164,13 @@ void EntryCache::install(Index base) {
 void EntryCache::forget_parts_of_first() {
   const auto* batch = std::get_if<Batch>(&entries_.front()->content);
   if (batch == nullptr) return;
+  const auto empty_without_first = [this](auto& entries) {
+    if (entries.front().index == first_) entries.erase(entries.begin());
+    return entries.empty();
+  };
   for (const Group& group : batch->groups) {
     const auto found = parts_.find(group.part);
-    if (found == parts_.end() || found->second.front().index != first_) continue;
-    found->second.pop_front();
-    if (found->second.empty()) parts_.erase(found);
+    if (found != parts_.end() && std::visit(empty_without_first, found->second)) parts_.erase(found);
   }
 }
 

@@ -10,6 +10,7 @@
 #include <optional>
 #include <unordered_map>
 #include <utility>
+#include <variant>
 #include <vector>
 
 #include "protocol/entry.hpp"
@@ -66,6 +67,11 @@ class EntryCache {
     Offset aborts_end = 0;
   };
 
+  // Even a deque of one element takes 600 bytes, and a pass over thousands of them takes milliseconds (CA1). So a
+  // list begins as a vector, and becomes a deque before removing its first element gets costly.
+  using PartEntries = std::variant<std::vector<PartEntry>, std::deque<PartEntry>>;
+
+  void list_batch(Index index, const Group& group);
   void forget_parts_of_first();
   void append(const replication::AppendRecord& record);
   void truncate(Index from);
@@ -80,7 +86,7 @@ class EntryCache {
   std::deque<Decided> offsets_;
   Index offsets_first_ = 0;
   // The same entries are listed here by their named parts. No list is empty.
-  std::unordered_map<PartId, std::deque<PartEntry>> parts_;
+  std::unordered_map<PartId, PartEntries> parts_;
   std::size_t bytes_ = 0;
 };
 

@@ -141,6 +141,26 @@ TEST(EntryCache, FindsTheItemsOfAnAbortListAmongTheEntriesOfItsPartition) {
   EXPECT_EQ(cache.next_entry(partition, 13, 0), Index{3});
 }
 
+TEST(EntryCache, FindsEveryEntryOfAPartitionWhileItsListGrowsAndShrinks) {
+  constexpr PartId partition{1};
+  EntryCache cache(0, 20'000);
+  for (Index index = 1; index <= 200; ++index) {
+    const auto entry = std::make_shared<Entry>();
+    entry->content = Batch{{{.count = 1, .part = index <= 100 ? partition : PartId{2}, .offset = index}}};
+    cache.on_record(AppendRecord{index, {entry}});
+    cache.on_decided(index, 0);
+    cache.on_durable(index);
+    const Index end = std::min<Index>(index, 100) + 1;
+    EXPECT_EQ(cache.first_offset(partition),
+              cache.first() < end ? std::optional(cache.first()) : std::nullopt);
+    for (Index kept = cache.first(); kept < end; ++kept)
+      EXPECT_EQ(cache.next_entry(partition, kept, 0), kept);
+    EXPECT_FALSE(cache.next_entry(partition, end, 0));
+  }
+  EXPECT_GT(cache.end() - cache.first(), 30U) << "the lists were long";
+  EXPECT_GT(cache.first(), 100U) << "the first list has ended";
+}
+
 TEST(EntryCache, WhatWasDecidedWithoutItIsNotTakenForItsOwn) {
   EntryCache cache(3);
   cache.on_decided(2, 0);
