@@ -46,6 +46,16 @@ class KafkaFetch(ClusterTest):
         for parts in (fetched, listed):
             self.assertEqual([0] * len(topics), [part["error"] for part in parts.values()])
 
+    def test_a_partition_that_is_listed_twice_gets_its_records_once(self) -> None:
+        names = ["left", "right"]
+        for name in names:
+            make_log(self.cluster, name, 2)
+            self.produce(name, 1, batch([name.encode()]))
+        topics = [{"name": name, "parts": [{"index": 1}, {"index": 0}]} for name in 2 * names]
+        for topic in self.client.ask(FETCH, 12, topics=topics)["topics"]:
+            self.assertEqual([[(0, topic["name"].encode())], [], [], []],
+                             [messages_in(part["records"]) for part in topic["parts"]])
+
     def test_the_session_id_does_not_count_in_a_full_request(self) -> None:
         """kafka-go's Client.Fetch sends the id -1 with the epoch -1."""
         self.produce("messages", 0, batch([b"a"]))

@@ -164,8 +164,8 @@ class Fetch : public std::enable_shared_from_this<Fetch> {
   void validate() {
     if (context_->is_gone()) return;
     from_.clear();
+    requested_.clear();
     with_unread_.clear();
-    readable_.clear();
     redirected_.clear();
     has_error_ = has_quiet_ = false;
     role_ = confirmation_ == Confirmation::failed ? FetchRole::none : role_for(request_.rack_id, logs_);
@@ -178,6 +178,7 @@ class Fetch : public std::enable_shared_from_this<Fetch> {
       const state::NamedLog* stored_topic =
           is_by_id() ? find_topic(logs_.logs(), topic.topic_id) : logs_.logs().find(topic.topic);
       const Code error = validate_topic(stored_topic, topic);
+      is_listed_.assign(stored_topic == nullptr ? 0 : stored_topic->parts.size(), false);
       for (FetchPartition& partition : topic.partitions) {
         partition.preferred_read_replica = no_broker;
         partition.error_code = error == Code::none ? validate_partition(stored_topic, partition) : error;
@@ -187,7 +188,16 @@ class Fetch : public std::enable_shared_from_this<Fetch> {
                              partition.error_code == Code::unknown_topic_or_partition;
       }
     }
-    consumer_.quiet.watch(logs_, context_->grant());
+    watch_quiet_and_read(needs_confirmation);
+  }
+
+  void watch_quiet_and_read(bool needs_confirmation) {
+    if (consumer_.quiet.has_unwatched()) {
+      return run_step([this, needs_confirmation] {
+        consumer_.quiet.watch(logs_, context_->grant());
+        watch_quiet_and_read(needs_confirmation);
+      });
+    }
     if (needs_confirmation && confirmation_ == Confirmation::none) return confirm();
     run_step([this] { read(); });
   }
@@ -245,7 +255,10 @@ class Fetch : public std::enable_shared_from_this<Fetch> {
       return Code::none;
     }
     // If a partition is listed twice, only its first entry gets records.
-    if (!readable_.emplace(*id, &partition).second) return Code::none;
+    const auto index = static_cast<std::size_t>(partition.partition_index);
+    if (is_listed_[index]) return Code::none;
+    is_listed_[index] = true;
+    requested_.push_back(&partition);
     from_.push_back({*id, resumed_at(*id, offset),
                      static_cast<std::size_t>(std::max(partition.partition_max_bytes, 0)), isolation()});
     if (from_.back().offset < span->end(isolation())) with_unread_.push_back(from_.size() - 1);
@@ -399,13 +412,30 @@ class Fetch : public std::enable_shared_from_this<Fetch> {
   // the gap lets a consumer reach the end.
   void skip_gaps(const service::PartsRead& read) {
     for (const std::size_t at : gaps_)
-      readable_.at(from_[at].part)->records.all = {empty_batch(from_[at].offset, read.parts[at].next)};
+      requested_[at]->records.all = {empty_batch(from_[at].offset, read.parts[at].next)};
+  }
+
+  // The hash table has only the partitions with batches, since an allocation for each of thousands of others would
+  // take milliseconds (CA1).
+  void add_batches(std::vector<StoredGroup> batches, RecordsBuilder& builder) {
+    std::unordered_map<PartId, FetchPartition*> partitions;
+    for (const StoredGroup& batch : batches) partitions.try_emplace(batch.part);
+    for (std::size_t at = 0; at < from_.size(); ++at) {
+      if (const auto found = partitions.find(from_[at].part); found != partitions.end())
+        found->second = requested_[at];
+    }
+    for (StoredGroup& batch : batches) {
+      FetchPartition& partition = *partitions.at(batch.part);
+      // The records before a damaged entry are delivered first.
+      partition.error_code = Code::none;
+      builder.add(std::move(batch), partition, all_.plain_batches);
+    }
   }
 
   void respond(service::PartsRead read) {
     const Version version = context_->version();
     for (std::size_t at = 0; at < from_.size(); ++at) {
-      FetchPartition& partition = *readable_.at(from_[at].part);
+      FetchPartition& partition = *requested_[at];
       if (read.parts[at].fault == service::PartFault::none)
         set_offsets(partition, from_[at].part, read.parts[at].span);
       // The consumer retries until the damage is repaired (S6). Clients know error 56 from version 6 on.
@@ -422,12 +452,7 @@ class Fetch : public std::enable_shared_from_this<Fetch> {
     read_ahead(read);
     // What was read is sent even if the share has shrunk since. Plain messages grow when they become batches.
     RecordsBuilder builder(version.number, bytes_max(bytes_read(read)));
-    for (StoredGroup& batch : read.groups) {
-      FetchPartition& partition = *readable_.at(batch.part);
-      // The records before a damaged entry are delivered first.
-      partition.error_code = Code::none;
-      builder.add(std::move(batch), partition, all_.plain_batches);
-    }
+    add_batches(std::move(read.groups), builder);
     consumer_.session.mark_unchanged(request_.topics);
     const Cost cost =
         builder.cost() + Cost{.records = request_.topics.size() + partition_count_ / partitions_per_record};
@@ -462,9 +487,12 @@ class Fetch : public std::enable_shared_from_this<Fetch> {
   std::vector<PartId> redirected_;
   bool has_quiet_ = false;
   std::vector<service::PartFrom> from_;
+  // Each element of `from_` has its entry of the request at the same index here.
+  std::vector<FetchPartition*> requested_;
+  // These partitions of the current topic are in `from_`. The request has each topic only once.
+  std::vector<bool> is_listed_;
   // The indexes into `from_` of the partitions with unread records.
   std::vector<std::size_t> with_unread_;
-  std::unordered_map<PartId, FetchPartition*> readable_;
   // A redirect counts as an error here, because it is not delayed either.
   bool has_error_ = false;
 

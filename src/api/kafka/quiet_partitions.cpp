@@ -48,9 +48,15 @@ bool QuietPartitions::add(PartId id, const FetchPartition& partition, Quota& mem
 }
 
 void QuietPartitions::watch(service::LogService& logs, const service::GrantPtr& grant) {
+  constexpr int blocks_per_step = 128;
   std::vector<service::PartFrom> ends;
-  for (const std::uint32_t key : unwatched_) {
-    Block& block = blocks_.at(key);
+  for (int left = blocks_per_step; left > 0 && has_unwatched(); --left) {
+    const std::uint32_t key = unwatched_.back();
+    unwatched_.pop_back();
+    // The block's former wait may have ended since the validation, and has then noted the change.
+    const auto found = blocks_.find(key);
+    if (found == blocks_.end()) continue;
+    Block& block = found->second;
     ends.clear();
     for (std::uint32_t at = 0; at < block_partitions; ++at) {
       const std::int64_t end = block.partitions[at].end;
@@ -66,7 +72,6 @@ void QuietPartitions::watch(service::LogService& logs, const service::GrantPtr& 
       blocks_.erase(key);
     });
   }
-  unwatched_.clear();
 }
 
 void QuietPartitions::wait(std::function<void()> woken) {

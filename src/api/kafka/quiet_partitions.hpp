@@ -25,13 +25,16 @@ class QuietPartitions {
  public:
   static constexpr std::uint32_t block_partitions = 16;
 
-  // A validation calls begin(), then fill() or add() for each partition, and then watch(), all in one step.
+  // A validation calls begin(), then fill() or add() for each partition, and then watch() until none is
+  // unwatched. A change in between is not missed, because a wait for an outdated offset ends at once.
   void begin(std::chrono::steady_clock::time_point now);
   // Sets the partition's offsets and returns true if it is known to end at its fetch_offset.
   bool fill(PartId id, FetchPartition& partition);
   // Takes a partition that ends at its fetch_offset, and has no open transaction.
   // Returns false if there is no memory for it.
   bool add(PartId id, const FetchPartition& partition, Quota& memory);
+  bool has_unwatched() const { return !unwatched_.empty(); }
+  // Watches as many of the added partitions as fit into one step (CA1).
   void watch(service::LogService& logs, const service::GrantPtr& grant);
 
   // Calls `woken` once, possibly at once, when a partition has changed since begin().

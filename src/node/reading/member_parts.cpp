@@ -176,6 +176,7 @@ MemberParts::Plan MemberParts::plan_of(const std::vector<service::PartFrom>& par
     end = std::min(end, kept.end(from.isolation));
     if (first < part->aborts_end && id == part->id && from.isolation == service::Isolation::committed)
       plan.filters.emplace(id, part->aborts_end);
+    if (plan.wants.empty()) plan.wants.reserve(parts.size() - at);
     plan.wants.push_back(
         {.part = id, .offset = first, .until = end, .bytes_left = from.bytes_max, .request = at});
     plan.needs_disk = plan.needs_disk || first < engine_.cache().first_offset(id).value_or(end);

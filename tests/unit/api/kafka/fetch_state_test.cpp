@@ -79,6 +79,28 @@ TEST_F(KafkaFetchState, AQuietPartitionThatChangesBeforeTheWaitBeginsStillWakesI
   EXPECT_FALSE(quiet.fill(PartId{1}, partition));
 }
 
+TEST_F(KafkaFetchState, ManyQuietPartitionsAreWatchedInStepsAndAChangeInBetweenWakesTheFetch) {
+  constexpr std::uint32_t blocks = 600;
+  Quota memory{limits::fetch_cache_bytes_max};
+  QuietPartitions quiet;
+  const FetchPartition partition{.fetch_offset = 7};
+  quiet.begin(now_);
+  ASSERT_TRUE(quiet.add(PartId{1}, partition, memory));
+  quiet.watch(logs_, nullptr);
+
+  quiet.begin(now_);
+  for (std::uint32_t block = 0; block < blocks; ++block)
+    ASSERT_TRUE(quiet.add(PartId{block * QuietPartitions::block_partitions + 2}, partition, memory));
+  quiet.watch(logs_, nullptr);
+  EXPECT_LT(logs_.waiting.size(), blocks / 2);
+  logs_.waiting.front()();
+  while (quiet.has_unwatched()) quiet.watch(logs_, nullptr);
+  EXPECT_EQ(logs_.waiting.size(), blocks);
+  bool is_woken = false;
+  quiet.wait([&] { is_woken = true; });
+  EXPECT_TRUE(is_woken);
+}
+
 TEST_F(KafkaFetchState, WhatWasReadAheadServesOnlyTheOffsetsThatWereGuessed) {
   read_ahead();
   guess_[0].offset = 5;
