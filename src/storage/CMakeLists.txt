@@ -76,6 +76,7 @@ bellwether_layer(storage
     archive/sections.cpp
     archive/sparse_read.cpp
     archive/survey.cpp
+    archive/table_choice.cpp
     archive/usage.cpp
   DEPENDS replication state protocol base
   LIBRARIES Threads::Threads)

@@ -4,6 +4,7 @@
 #include <array>
 #include <utility>
 
+#include "storage/archive/table_choice.hpp"
 #include "storage/state_file.hpp"
 
 namespace bellwether::storage {
@@ -45,8 +46,7 @@ ManifestPtr Cleaner::manifest() const {
 
 void Cleaner::on_view(CleanerView view) {
   needs_sweep_ = needs_sweep_ || view.settled != view_.settled || view.is_full != view_.is_full;
-  take_table(std::move(view.table));
-  view.table = std::move(view_.table);
+  own_table_ = std::exchange(view.table, std::move(view_.table));
   if (view.awaited != view_.awaited || view.sender != view_.sender) {
     senders_cut_.reset();
     next_borrow_ms_ = 0;
@@ -54,6 +54,7 @@ void Cleaner::on_view(CleanerView view) {
   }
   if (view.settled != view_.settled || view.sender != view_.sender) sender_damage_ = {};
   view_ = std::move(view);
+  choose_table();
   borrow_table();
   tell_base();
   if (const auto stored = archive_.manifest();
@@ -81,12 +82,15 @@ void Cleaner::on_message(NodeId from, const Message& message) {
   }
   if (from != view_.sender) return;
   if (view_.awaited > 0) senders_cut_ = std::move(chunk->cut);
-  take_table(*std::move(chunk->table));
+  if (chunk->table->index > borrowed_table_.index) borrowed_table_ = *std::move(chunk->table);
+  choose_table();
 }
 
-void Cleaner::take_table(state::LiveTable table) {
-  if (table.index <= view_.table.index) return;
-  if (table.ranges != view_.table.ranges) last_stale_id_ = archive_.last_file_id();
+void Cleaner::choose_table() {
+  state::LiveTable table = table_to_clean_by(own_table_, borrowed_table_, is_short_ || view_.is_full);
+  const bool has_changed = table.ranges != view_.table.ranges;
+  if (!has_changed && table.index == view_.table.index) return;
+  if (has_changed) last_stale_id_ = archive_.last_file_id();
   view_.table = std::move(table);
   needs_sweep_ = true;
 }
@@ -94,7 +98,8 @@ void Cleaner::take_table(state::LiveTable table) {
 void Cleaner::respond(NodeId to, const FetchArchive& fetch) {
   ArchiveChunk chunk{.from = fetch.from, .to = fetch.from};
   if (fetch.from == fetch.to) {
-    chunk.table = view_.table;
+    // The borrower does not need the old copies that this member keeps for its own state.
+    chunk.table = borrowed_table_.index > own_table_.index ? borrowed_table_ : own_table_;
     chunk.cut = manifest()->cut;
   } else if (auto found = read(fetch.from, fetch.to)) {
     chunk = *std::move(found);

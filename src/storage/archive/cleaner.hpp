@@ -46,7 +46,7 @@ class Cleaner {
   ManifestPtr manifest() const;
   void respond(NodeId to, const FetchArchive& fetch);
   void borrow_table();
-  void take_table(state::LiveTable table);
+  void choose_table();
   DiskLayout survey();
   bool begin_work();
   bool prepare_archive();
@@ -73,7 +73,10 @@ class Cleaner {
   const LogOptions options_;
   const CleanerEvents events_;
   const std::function<void(Index)> make_checkpoint_;
+  // choose_table() makes the view's table from the two tables after it.
   CleanerView view_;
+  state::LiveTable own_table_;
+  state::LiveTable borrowed_table_;
   BatchSource source_;
   Survey survey_{files_, source_};
   SenderDamage sender_damage_;

@@ -35,6 +35,7 @@ bellwether_test(storage_test
     sparse_read_test.cpp
     staged_file_test.cpp
     state_file_test.cpp
+    table_choice_test.cpp
     time_search_test.cpp
   DEPENDS memory_folder storage
   SHARDS 4)

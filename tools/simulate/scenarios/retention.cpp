@@ -51,6 +51,20 @@ struct ArchiveStage : Stage {
     cluster.run_for(rounds(2));
   }
 
+  // Runs passes until all that the topic has now is replaced by a copy.
+  void compact(const std::string& topic) {
+    const auto partition = [&] {
+      return *replica(leader).decided_state().logs().find(*cluster.history().logs().part_of(topic, 0));
+    };
+    load.set_cleanup_policy(topic, "compact");
+    const Offset end = partition().next;
+    for (int left = 200; partition().old_copy.end < end; --left) {
+      expect(left > 0, "the pass ends");
+      load.copy(topic);
+      cluster.run_for(units(5));
+    }
+  }
+
   void leave_follower_behind() {
     cluster.crash(follower);
     write_into_archives();
@@ -343,6 +357,27 @@ void a_survivor_forgets_the_archive_beyond_its_log(const Life& life) {
                    "the survivor reads its own history");
 }
 
+// A member that caught up once deleted its keys, because the sender had a newer copy of them beyond the member's log.
+void a_survivor_keeps_its_own_copy_of_a_compacted_topic(const Life& life) {
+  ArchiveStage stage(life);
+  stage.write(10);
+  if (life.seed % 2 == 0) stage.compact("long");
+  stage.write_into_archives();
+  stage.cluster.crash(stage.follower);
+  stage.compact("long");
+  stage.write_into_archives();
+  const Index last = stage.cluster.machine(stage.follower).disk.stable().last();
+  stage.cluster.start(stage.follower);
+  stage.wait_until([&] { return stage.archived(stage.follower) > last; }, 40, "the archive passes the log");
+  const PartId trimmed = *stage.cluster.history().logs().part_of("short", 0);
+  Stage recovered(stage, stage.follower);
+  std::erase_if(recovered.cluster.freed_before_recovery,
+                [&](const auto& freed) { return freed.first != trimmed; });
+  recovered.cluster.run_for(rounds(10));
+  recovered.expect(check_read(recovered.cluster, recovered.cluster.machine(stage.follower)).empty(),
+                   "the survivor reads all keys that it had");
+}
+
 }  // namespace
 
 std::vector<Scenario> retention_scenarios() {
@@ -374,6 +409,8 @@ std::vector<Scenario> retention_scenarios() {
       {"wrong-clock", "RT22", "one wrong clock deletes nothing", one_wrong_clock_deletes_nothing},
       {"recovery-in-catch-up", "RT9", "a survivor forgets the archive beyond its log",
        a_survivor_forgets_the_archive_beyond_its_log},
+      {"compacted-survivor", "RT9", "a survivor keeps its own copy of a compacted topic",
+       a_survivor_keeps_its_own_copy_of_a_compacted_topic},
   };
 }
 

@@ -29,6 +29,12 @@ void TopicLoad::trim(const std::string& topic, Offset kept) {
   change({.action = ChangeLogRequest::Action::trim, .log = topic, .firsts = {next - std::min(next, kept)}});
 }
 
+void TopicLoad::set_cleanup_policy(const std::string& topic, const std::string& policy) {
+  change({.action = ChangeLogRequest::Action::set,
+          .log = topic,
+          .config_edits = "cleanup.policy=" + policy + "\n"});
+}
+
 void TopicLoad::do_something(bool compacts) {
   const double kind = random_.real();
   if (kind < 0.3) {
@@ -44,10 +50,7 @@ void TopicLoad::do_something(bool compacts) {
   } else if (kind < 0.755) {
     change({.action = ChangeLogRequest::Action::remove, .log = "deleted"});
   } else if (compacts && kind < 0.8) {
-    change({.action = ChangeLogRequest::Action::set,
-            .log = "compacted",
-            .config_edits =
-                random_.chance(0.8) ? "cleanup.policy=compact,delete\n" : "cleanup.policy=delete\n"});
+    set_cleanup_policy("compacted", random_.chance(0.8) ? "compact,delete" : "delete");
   } else if (compacts) {
     copy("compacted");
   }

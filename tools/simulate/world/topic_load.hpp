@@ -15,11 +15,13 @@ class TopicLoad {
   // Each of these functions sends one request to some leader, and ignores the response.
   void append(const std::string& topic, std::uint32_t messages);
   void trim(const std::string& topic, Offset kept);
+  void set_cleanup_policy(const std::string& topic, const std::string& policy);
+  // Takes the next step of a compaction pass.
+  void copy(const std::string& topic);
   void do_something(bool compacts);
 
  private:
   void change(ChangeLogRequest request);
-  void copy(const std::string& topic);
   PassEntry next_step(const state::Part& part);
   void ask(Question question);
 
