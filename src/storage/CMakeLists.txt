@@ -67,6 +67,7 @@ bellwether_layer(storage
     archive/chunk.cpp
     archive/cleaner.cpp
     archive/cleaner_thread.cpp
+    archive/cleaner_throttle.cpp
     archive/cleaner_view.cpp
     archive/cleaning_rules.cpp
     archive/manifest.cpp

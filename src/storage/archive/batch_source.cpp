@@ -37,10 +37,10 @@ void append_batches_of(Index index, const Entry& entry, Offset& offset, std::vec
 }
 
 Result<ArchiveChunk> BatchSource::read(const Manifest& manifest, const state::LiveTable& table, Index settled,
-                                       Index from, Index to) {
+                                       Index from, Index to, std::size_t bytes_max) {
   if (from >= std::max(manifest.end, settled)) return lacks_entry(from + 1);
-  auto chunk = from < manifest.end ? read_archive(manifest, from, std::min(to, manifest.end))
-                                   : read_log(manifest.cut, table, from, std::min(to, settled));
+  auto chunk = from < manifest.end ? read_archive(manifest, from, std::min(to, manifest.end), bytes_max)
+                                   : read_log(manifest.cut, table, from, std::min(to, settled), bytes_max);
   if (!chunk) return chunk;
   const std::size_t left_out = std::erase_if(chunk->batches, [&](const StoredGroup& batch) {
     return batch.next() <= first_live(table, manifest.cut, batch.part, batch.index);
@@ -52,17 +52,18 @@ Result<ArchiveChunk> BatchSource::read(const Manifest& manifest, const state::Li
   return chunk;
 }
 
-Result<ArchiveChunk> BatchSource::read_archive(const Manifest& manifest, Index from, Index to) {
+Result<ArchiveChunk> BatchSource::read_archive(const Manifest& manifest, Index from, Index to,
+                                               std::size_t bytes_max) {
   const auto file = std::ranges::upper_bound(manifest.files, from, {}, &PackedFile::to);
   if (file == manifest.files.end() || file->from >= to) return ArchiveChunk{.from = from, .to = to};
-  auto chunk = PackedReader(files_.folder(), *file).read(from, to, chunk_bytes_);
+  auto chunk = PackedReader(files_.folder(), *file).read(from, to, bytes_max);
   if (!chunk) files_.archive().on_damage(file->id, chunk.error().what);
-  read_bytes_ += std::min<std::uint64_t>(chunk_bytes_, file->bytes);
+  read_bytes_ += std::min<std::uint64_t>(bytes_max, file->bytes);
   return chunk;
 }
 
 Result<ArchiveChunk> BatchSource::read_log(const Cut& cut, const state::LiveTable& table, Index from,
-                                           Index to) {
+                                           Index to, std::size_t bytes_max) {
   const auto ballots = ballots_from(from);
   if (!ballots) return tl::unexpected(ballots.error());
   const auto found = files_.map().holding(from + 1);
@@ -77,7 +78,7 @@ Result<ArchiveChunk> BatchSource::read_log(const Cut& cut, const state::LiveTabl
       return line.next <= first_live(table, cut, line.part, last);
     });
     if (auto sparse =
-            read_sparsely(entries(), found->place, *live, *ballots, {from + 1, chunk.to + 1}, chunk_bytes_)) {
+            read_sparsely(entries(), found->place, *live, *ballots, {from + 1, chunk.to + 1}, bytes_max)) {
       read_bytes_ += sparse->cost_bytes;
       chunk.to = sparse->to;
       chunk.batches = std::move(sparse->batches);
@@ -86,7 +87,7 @@ Result<ArchiveChunk> BatchSource::read_log(const Cut& cut, const state::LiveTabl
     }
   }
 
-  auto read = read_entries(from, chunk.to);
+  auto read = read_entries(from, chunk.to, bytes_max);
   if (!read) return tl::unexpected(std::move(read.error()));
   chunk.to = from;
   for (const EntryPtr& entry : read->entries) {
@@ -117,8 +118,8 @@ EntryReader& BatchSource::entries() {
   return *entries_;
 }
 
-Result<EntriesFrom> BatchSource::read_entries(Index from, Index to) {
-  auto read = entries().read_for_archive(from + 1, to + 1, chunk_bytes_);
+Result<EntriesFrom> BatchSource::read_entries(Index from, Index to, std::size_t bytes_max) {
+  auto read = entries().read_for_archive(from + 1, to + 1, bytes_max);
   if (!read) return read;
   for (const EntryPtr& entry : read->entries) read_bytes_ += entry->encoded_bytes;
   return read;
@@ -155,7 +156,7 @@ void BatchSource::save(const SegmentHeader& segment, Usage usage) {
 Result<bool> BatchSource::scan(const SegmentPlace& segment, Index from) {
   if (scan_.segment != segment.header.number)
     scan_ = {.segment = segment.header.number, .position = std::max(from, segment.first.index - 1)};
-  auto read = read_entries(scan_.position, segment.live_end - 1);
+  auto read = read_entries(scan_.position, segment.live_end - 1, chunk_bytes_);
   if (!read) {
     scan_ = {};
     return tl::unexpected(std::move(read.error()));

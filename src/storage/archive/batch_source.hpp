@@ -21,15 +21,17 @@ class BatchSource {
   BatchSource(LogFiles& files, std::size_t chunk_bytes) : files_(files), chunk_bytes_(chunk_bytes) {}
 
   // Returns the live batches of at least one entry of (from, to]. The log is decided and durable up to `settled`.
+  // The read costs about `bytes_max`.
   Result<ArchiveChunk> read(const Manifest& manifest, const state::LiveTable& table, Index settled,
-                            Index from, Index to);
+                            Index from, Index to, std::size_t bytes_max);
+  std::size_t chunk_bytes() const { return chunk_bytes_; }
 
   // Returns the exact usage of a full segment's entries after `from`, or nullopt if it has to be scanned.
   std::optional<Usage> usage_of(const SegmentPlace& segment, Index from);
   // Scans one chunk more of a decided segment. Returns true once usage_of() knows the segment.
   Result<bool> scan(const SegmentPlace& segment, Index from);
 
-  bool can_read_entry(Index index) { return read_entries(index - 1, index).has_value(); }
+  bool can_read_entry(Index index) { return read_entries(index - 1, index, chunk_bytes_).has_value(); }
 
   // Frees the buffers, and closes the files, which may have been removed.
   void close() { entries_.reset(); }
@@ -42,11 +44,12 @@ class BatchSource {
     UsageTally tally = {};
   };
 
-  Result<ArchiveChunk> read_archive(const Manifest& manifest, Index from, Index to);
-  Result<ArchiveChunk> read_log(const Cut& cut, const state::LiveTable& table, Index from, Index to);
+  Result<ArchiveChunk> read_archive(const Manifest& manifest, Index from, Index to, std::size_t bytes_max);
+  Result<ArchiveChunk> read_log(const Cut& cut, const state::LiveTable& table, Index from, Index to,
+                                std::size_t bytes_max);
   Result<replication::BallotRuns> ballots_from(Index from);
   EntryReader& entries();
-  Result<EntriesFrom> read_entries(Index from, Index to);
+  Result<EntriesFrom> read_entries(Index from, Index to, std::size_t bytes_max);
   void save(const SegmentHeader& segment, Usage usage);
 
   LogFiles& files_;

@@ -19,6 +19,8 @@ constexpr std::uint64_t catch_up_ms = 20'000;
 // A rest doubles with each failure, from a second up to four minutes, or four seconds if the work is urgent.
 constexpr unsigned doublings_max = 8;
 constexpr unsigned urgent_doublings_max = 2;
+// The log may grow by several segments while the cleaner is gentle.
+constexpr std::uint64_t spare_segments = 16;
 
 bool is_spared(const state::LiveTable& table, PartId part) {
   const state::LiveRange* range = table.find(part);
@@ -108,7 +110,7 @@ void Cleaner::respond(NodeId to, const FetchArchive& fetch) {
 }
 
 Result<ArchiveChunk> Cleaner::read(Index from, Index to) {
-  auto chunk = source_.read(*manifest(), view_.table, view_.settled, from, to);
+  auto chunk = source_.read(*manifest(), view_.table, view_.settled, from, to, source_.chunk_bytes());
   // A member that retries the same range for ever must not keep the base from moving.
   if (chunk && chunk->to > sent_upto_) {
     sent_upto_ = chunk->to;
@@ -119,8 +121,14 @@ Result<ArchiveChunk> Cleaner::read(Index from, Index to) {
 
 // ---- choosing work
 
-bool Cleaner::step() {
-  if (job_) return continue_job();
+Pace Cleaner::slowest_pace() const {
+  if (is_urgent()) return Pace::full_speed;
+  const bool is_repair_awaited = !archive_.damage().empty() || damaged_entry_ != 0;
+  return job_ && has_space_to_spare_ && !is_repair_awaited ? Pace::gentle : Pace::background;
+}
+
+bool Cleaner::step(Pace pace) {
+  if (job_) return continue_job(pace);
   if (!scanned_) {
     source_.close();
     return begin_work();
@@ -146,6 +154,8 @@ bool Cleaner::begin_work() {
   is_short_ = view_.is_full || (free && *free < 3 * options_.segment_bytes + capacity / 10);
 
   const CleaningRules rules(layout, options_.retention, options_.segment_bytes, is_short_);
+  has_space_to_spare_ =
+      !rules.is_pressed() && (!free || *free >= spare_segments * options_.segment_bytes + capacity / 10);
   return remove_dead_files(layout) || apply_cut(layout, rules) || begin_repair(layout) ||
          begin_extension(layout, rules) || begin_rewrite(rules.files_to_rewrite()) ||
          scan_old_segment(layout);
@@ -371,10 +381,10 @@ bool Cleaner::scan_old_segment(const DiskLayout& layout) {
 
 // ---- doing it
 
-bool Cleaner::continue_job() {
+bool Cleaner::continue_job(Pace pace) {
   const Index before = job_->position();
   const bool is_repair = archive_.damage().contains(job_ids_.front());
-  const auto state = job_->step(is_urgent() ? Pace::full_speed : Pace::background);
+  const auto state = job_->step(pace);
   if (state && *state != PackingJob::State::done) {
     if (view_.awaited > 0 && job_->position() > before) events_.on_progress(manifest()->end);
     return *state == PackingJob::State::working;

@@ -25,15 +25,15 @@ class Cleaner {
   void on_view(CleanerView view);
   // Takes one of Output::for_cleaner.
   void on_message(NodeId from, const Message& message);
-  // Does about a chunk of work. Returns false if there is none until the next view or message.
-  bool step();
+  // Does up to a chunk of work, and returns false if there is none until the next view or message.
+  bool step(Pace pace);
 
   // Returns the live batches of at least one entry of (from, to], for another member or a backup.
   Result<ArchiveChunk> read(Index from, Index to);
 
   std::uint64_t read_bytes() const { return source_.read_bytes(); }
-  // Urgent work is not throttled (RT21).
-  bool is_urgent() const { return is_short_ || view_.awaited > 0; }
+  // Urgent work is not throttled, and gentle work needs disk space to spare (RT21).
+  Pace slowest_pace() const;
 
  private:
   struct Rest {
@@ -43,6 +43,7 @@ class Cleaner {
   // Rests are kept by the id of a packed file, or by this one for the work at the archive's end.
   static constexpr std::uint64_t archive_end = 0;
 
+  bool is_urgent() const { return is_short_ || view_.awaited > 0; }
   ManifestPtr manifest() const;
   void respond(NodeId to, const FetchArchive& fetch);
   void borrow_table();
@@ -60,7 +61,7 @@ class Cleaner {
   bool pays_for_checkpoint(std::span<const Extent> segments) const;
   bool begin_rewrite(std::span<const Extent> files);
   bool scan_old_segment(const DiskLayout& layout);
-  bool continue_job();
+  bool continue_job(Pace pace);
   bool commit(Manifest next);
   void tell_base();
   bool holds_base(const Manifest& stored) const;
@@ -92,6 +93,7 @@ class Cleaner {
 
   bool is_prepared_ = false;
   bool is_short_ = false;
+  bool has_space_to_spare_ = false;
   bool needs_sweep_ = true;
   std::uint64_t next_sweep_ms_ = 0;
   std::uint64_t next_borrow_ms_ = 0;

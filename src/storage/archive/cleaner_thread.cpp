@@ -15,13 +15,13 @@ void CleanerThread::take_view() {
   CleanerView view = *std::exchange(view_, std::nullopt);
   lock.unlock();
   cleaner_.on_view(std::move(view));
-  if (!is_working_) work();
+  if (!throttle_.is_busy()) work();
 }
 
 void CleanerThread::on_message(NodeId from, Message message) {
   thread_.add([this, from, message = std::move(message)] {
     cleaner_.on_message(from, message);
-    if (!is_working_ && std::holds_alternative<Archived>(message)) work();
+    if (!throttle_.is_busy() && std::holds_alternative<Archived>(message)) work();
   });
 }
 
@@ -31,23 +31,16 @@ void CleanerThread::read(Index from, Index to, LogStore::ChunkDone done) {
 
 // Each step is a job of its own, so other members' requests are served in between.
 void CleanerThread::work() {
-  if (!std::exchange(is_working_, true)) working_since_ = Clock::now();
-  if (!has_credit()) return thread_.add_after(std::chrono::milliseconds(5), [this] { work(); });
+  if (!throttle_.may_step(Clock::now(), map_.durable_position()))
+    return thread_.add_after(std::chrono::milliseconds(5), [this] { work(); });
+  const Pace pace = std::max(throttle_.pace(), cleaner_.slowest_pace());
   const std::uint64_t before = cleaner_.read_bytes();
-  is_working_ = cleaner_.step();
-  if (!cleaner_.is_urgent()) credit_bytes_ -= static_cast<double>(cleaner_.read_bytes() - before);
-  if (is_working_) thread_.add([this] { work(); });
-}
-
-bool CleanerThread::has_credit() {
-  const auto now = Clock::now();
-  const std::uint64_t position = std::max(map_.durable_position(), credited_position_);
-  const std::chrono::duration<double> passed = now - std::exchange(credited_at_, now);
-  const auto appended = static_cast<double>(position - std::exchange(credited_position_, position));
-  const double share = now - working_since_ < behind_after ? 1 : 4;
-  credit_bytes_ =
-      std::min(credit_bytes_ + passed.count() * bytes_per_second + share * appended, share * limits::mib);
-  return credit_bytes_ >= 0;
+  const bool has_more = cleaner_.step(pace);
+  const auto pause = throttle_.on_step(Clock::now(), pace, cleaner_.read_bytes() - before);
+  if (!has_more) return throttle_.on_idle();
+  // A delayed job waits until there are no others, so other members' requests could starve urgent work.
+  if (pause.count() == 0) return thread_.add([this] { work(); });
+  thread_.add_after(pause, [this] { work(); });
 }
 
 }  // namespace bellwether::storage

@@ -1,5 +1,4 @@
-// storage/archive/cleaner_thread.hpp: runs the cleaner on a thread of its own, and limits its rate so that appends
-// keep the disk (docs/internals/retention.md, RT21).
+// storage/archive/cleaner_thread.hpp: runs the cleaner on a thread of its own, as fast as its throttle allows.
 // Threads: any; callbacks run on the cleaner's thread.
 #pragma once
 
@@ -9,17 +8,13 @@
 #include <optional>
 
 #include "storage/archive/cleaner.hpp"
+#include "storage/archive/cleaner_throttle.hpp"
 #include "storage/job_thread.hpp"
 
 namespace bellwether::storage {
 
 class CleanerThread {
  public:
-  // The cleaner reads this much, plus what the log writes.
-  static constexpr std::uint64_t bytes_per_second = 32 * limits::mib;
-  // After so long without a rest, the log's bytes count four times, because a byte may be copied several times.
-  static constexpr std::chrono::seconds behind_after{5};
-
   CleanerThread(LogFiles& files, const LogOptions& options, CleanerEvents events,
                 std::function<void(Index)> make_checkpoint)
       : map_(files.map()), cleaner_(files, options, std::move(events), std::move(make_checkpoint)) {}
@@ -35,15 +30,10 @@ class CleanerThread {
 
   void take_view();
   void work();
-  bool has_credit();
 
   const LogMap& map_;
   Cleaner cleaner_;
-  bool is_working_ = false;
-  Clock::time_point working_since_;
-  double credit_bytes_ = 0;
-  Clock::time_point credited_at_ = Clock::now();
-  std::uint64_t credited_position_ = map_.durable_position();
+  CleanerThrottle throttle_{Clock::now(), map_.durable_position()};
 
   // Only the newest view waits, so a disk that hangs costs no memory.
   std::mutex mutex_;

@@ -27,7 +27,7 @@ Result<void> Packer::add(const ArchiveChunk& chunk, const state::LiveTable& tabl
   for (const StoredGroup& batch : chunk.batches) {
     if (batch.next() <= first_live(table, next_.cut, batch.part, batch.index)) continue;
     auto added = writer_.add(batch);
-    if (added && pace == Pace::background) added = writer_.write_back();
+    if (added && pace != Pace::full_speed) added = writer_.write_back();
     if (!added) return added;
     --left_out;
   }

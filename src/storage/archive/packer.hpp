@@ -7,8 +7,8 @@
 
 namespace bellwether::storage {
 
-// Background work writes in small steps, which is slower and delays appends less (RT21).
-enum class Pace { background, full_speed };
+// A slower pace delays appends less (RT21). Background work writes in small steps, and gentle work also reads in them.
+enum class Pace { gentle, background, full_speed };
 
 class Packer {
  public:

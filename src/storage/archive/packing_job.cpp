@@ -28,7 +28,10 @@ Result<PackingJob::State> PackingJob::step(Pace pace) {
   if (received_) return add(*std::exchange(received_, std::nullopt), pace);
   if (missing_) return view.now_ms < deadline_ms_ ? State::waiting : ask_next();
 
-  const auto chunk = context_.source.read(*before_, view.table, view.settled, position(), to_);
+  constexpr std::size_t gentle_steps_per_chunk = 16;
+  const std::size_t bytes =
+      context_.source.chunk_bytes() / (pace == Pace::gentle ? gentle_steps_per_chunk : 1);
+  const auto chunk = context_.source.read(*before_, view.table, view.settled, position(), to_, bytes);
   if (chunk) return add(*chunk, pace);
   missing_ = chunk.error();
   missing_since_ms_ = view.now_ms;

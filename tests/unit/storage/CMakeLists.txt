@@ -6,6 +6,7 @@ bellwether_test(storage_test
     checkpoint_file_test.cpp
     checkpoint_keeper_test.cpp
     checkpoints_test.cpp
+    cleaner_throttle_test.cpp
     cleaning_rules_test.cpp
     data_directory_test.cpp
     doubt_test.cpp

@@ -1,5 +1,6 @@
 #include "world/archive_threads.hpp"
 
+#include <algorithm>
 #include <future>
 #include <utility>
 
@@ -25,7 +26,7 @@ void ArchiveThreads::on_view(storage::CleanerView view) {
 
 bool ArchiveThreads::work(std::uint64_t steps) {
   for (; steps > 0; --steps) {
-    if (cleaner_.step()) continue;
+    if (cleaner_.step(std::max(storage::Pace::background, cleaner_.slowest_pace()))) continue;
     while (backfill()) {
     }
     return false;
