@@ -52,7 +52,9 @@ class KafkaFetch(ClusterTest):
             make_log(self.cluster, name, 2)
             self.produce(name, 1, batch([name.encode()]))
         topics = [{"name": name, "parts": [{"index": 1}, {"index": 0}]} for name in 2 * names]
-        for topic in self.client.ask(FETCH, 12, topics=topics)["topics"]:
+        fetched = self.client.ask(FETCH, 12, topics=topics)["topics"]
+        self.assertEqual(names, [topic["name"] for topic in fetched])
+        for topic in fetched:
             self.assertEqual([[(0, topic["name"].encode())], [], [], []],
                              [messages_in(part["records"]) for part in topic["parts"]])
 

@@ -27,7 +27,8 @@ struct FetchPartition {
   std::int32_t preferred_read_replica = -1;
   Chunks records = {};
 
-  void fields(Wire& io) {
+  // librdkafka lists all its partitions in each request, so the calls of Wire are worth inlining here.
+  [[gnu::flatten]] void fields(Wire& io) {
     io.field(partition_index);
     if (io.reads()) {
       if (io.from(9)) io.constant(std::int32_t{0});  // current_leader_epoch

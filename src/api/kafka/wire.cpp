@@ -48,9 +48,13 @@ std::string_view Wire::take(std::size_t bytes) {
   return input_.text().substr(std::exchange(at_, at_ + bytes), bytes);
 }
 
-inline char* Wire::extend(std::size_t bytes) {
+void Wire::grow(std::size_t bytes) {
   constexpr std::size_t spare_bytes_max = 16 * 1024;
-  if (bytes > written_.size() - at_) written_.resize(at_ + bytes + std::min(at_ + 8, spare_bytes_max));
+  written_.resize(at_ + bytes + std::min(at_ + 8, spare_bytes_max));
+}
+
+inline char* Wire::extend(std::size_t bytes) {
+  if (bytes > written_.size() - at_) grow(bytes);
   return written_.data() + std::exchange(at_, at_ + bytes);
 }
 

@@ -102,7 +102,7 @@ class Wire {
     field(value);
   }
   void empty_array() { count(0); }
-  void tagged_fields();
+  [[gnu::flatten]] void tagged_fields();
   // Writes the values as the tagged fields 0, 1, 2 and so on, in the place of tagged_fields().
   template <typename... Values>
   void write_tagged_fields(Values... values) {
@@ -143,9 +143,10 @@ class Wire {
     varint(static_cast<std::uint32_t>(measured.take_output().size()));
     field(value);
   }
-  void write_bytes(const Bytes& bytes);
+  [[gnu::noinline]] void write_bytes(const Bytes& bytes);
   // Returns the place for the next `bytes` bytes of the output.
   char* extend(std::size_t bytes);
+  [[gnu::noinline]] void grow(std::size_t bytes);
   void write_text(std::string_view text);
 
   bool reads_ = false;
