@@ -77,6 +77,21 @@ class KafkaWideConsumer(WithClients):
                     self.offsets[index] += 1
         self.fail("the consumer does not reach the end")
 
+    def test_large_responses_have_the_requested_offsets_also_if_requests_are_pipelined(self) -> None:
+        """After a large response the node reads ahead only once that is sent, unless the next request comes first."""
+        records = batch([bytes(500_000)])
+        size = 5 * len(records)
+        for _ in range(45):
+            self.producer.produce(records)
+        for offsets in ([0], [5], [10], [15, 20], [25], [3, 30], [35]):
+            for offset in offsets:
+                self.consumer.send_fetch(offset, part_bytes=size, min_bytes=size, max_bytes=size)
+            for offset in offsets:
+                fetched = part_in(self.consumer.receive())["records"]
+                starts = range(0, len(fetched), len(records))
+                self.assertEqual(list(range(offset, offset + 5)),
+                                 [int.from_bytes(fetched[at:at + 8], "big") for at in starts])
+
 
 class KafkaRacks(WithClients):
     def test_a_consumer_reads_at_the_follower_in_its_rack(self) -> None:

@@ -55,6 +55,9 @@ constexpr std::size_t fetch_cost = 16;
 constexpr std::size_t partitions_per_record = 8;
 // A smaller response is read too quickly for reading ahead to pay.
 constexpr std::size_t read_ahead_bytes_min = 256 * 1024;
+// A client needs milliseconds to parse a response of this size. The next one is read in that time, so that the read
+// does not compete with the sending for a core (KA16).
+constexpr std::size_t sent_first_bytes_min = std::size_t{2} * 1024 * 1024;
 
 // Keeps the read's memory lease until the socket has taken the response. The lease is attached to the last
 // large chunk, because the connection copies small ones.
@@ -117,6 +120,8 @@ class Fetch : public std::enable_shared_from_this<Fetch> {
         deadline_(started_at_ + std::chrono::milliseconds(request_.max_wait_ms)) {}
 
   void start() {
+    // A pipelined request may arrive before the read ahead has begun, and then reads for itself.
+    context_->client().on_output_sent = nullptr;
     const Code error = consumer_.session.on_request(request_, is_by_id(), all_.session_memory);
     if (error != Code::none) return context_->respond(FetchResponse{error});
     for (const FetchTopic& topic : request_.topics) partition_count_ += topic.partitions.size();
@@ -342,8 +347,12 @@ class Fetch : public std::enable_shared_from_this<Fetch> {
       next.push_back({from_[at].part, current.parts[at].next, from_[at].bytes_max, isolation()});
     }
     if (next.empty() || !consumer_.ahead.is_worthwhile()) return;
-    if (auto share = all_.reads_ahead.take(1))
-      consumer_.ahead.start(plan_read(std::move(next), all), std::move(share));
+    auto begin = [&ahead = consumer_.ahead, &quota = all_.reads_ahead,
+                  read = plan_read(std::move(next), all)]() mutable {
+      if (auto share = quota.take(1)) ahead.start(std::move(read), std::move(share));
+    };
+    if (bytes_read(current) < sent_first_bytes_min) return begin();
+    context_->client().on_output_sent = std::move(begin);
   }
 
   // An old consumer would ask for the same offset for ever if a partition's response had room only for markers.

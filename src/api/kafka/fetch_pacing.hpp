@@ -1,5 +1,5 @@
-// api/kafka/fetch_pacing.hpp: keeps the responses of a fast backlog consumer small while producers write, because
-// each large response delays their appends by milliseconds (KA18).
+// api/kafka/fetch_pacing.hpp: keeps the responses of a fast backlog consumer small (KA18). A large response
+// delays the producers' appends by milliseconds, and is slower for the consumer itself.
 // Threads: the I/O thread.
 #pragma once
 
@@ -20,6 +20,7 @@ class FetchPacing {
 
   static constexpr std::size_t unlimited = std::numeric_limits<std::size_t>::max();
   static constexpr std::size_t bytes_min = 1024 * 1024;
+  static constexpr std::size_t idle_log_bytes_min = 4 * bytes_min;
   // Responses grow with the time between them, so a long round trip does not hold a consumer below this rate.
   static constexpr std::size_t bytes_per_ms = 256 * 1024;
   static constexpr std::chrono::seconds log_idle_after{1};
@@ -31,9 +32,8 @@ class FetchPacing {
         std::chrono::floor<std::chrono::milliseconds>(now - std::exchange(responded_at_, now));
     // A consumer that does not gain on the producers needs all the speed that it can get.
     const bool gains = lag < std::exchange(lag_, lag) && lag > 0;
-    bytes_max_ = gains && now < log_busy_until_
-                     ? std::max(bytes_min, bytes_per_ms * static_cast<std::size_t>(passed.count()))
-                     : unlimited;
+    const std::size_t least = now < log_busy_until_ ? bytes_min : idle_log_bytes_min;
+    bytes_max_ = gains ? std::max(least, bytes_per_ms * static_cast<std::size_t>(passed.count())) : unlimited;
   }
 
   // Returns the limit of the connection's next read.

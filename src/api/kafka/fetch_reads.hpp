@@ -31,7 +31,7 @@ struct FetchRead {
 // Calls `done` with nullopt if the node is stopping.
 void run_read(FetchRead read, std::function<void(std::optional<service::PartsRead>)> done);
 
-// Reads a connection's next response from the disk while the client receives the current one.
+// Reads a connection's next response from the disk while the client processes the current one.
 class ReadAhead {
  public:
   // Call this for each response that leaves a backlog. It returns false for the first one, and for a while

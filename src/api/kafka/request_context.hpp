@@ -43,6 +43,8 @@ struct Client {
   bool has_sasl_handshake = false;
   // If set, this is called once with the next frame. Neither that frame nor its response has a header.
   std::function<void(const ContextPtr&, Bytes)> on_raw_frame;
+  // If set, this is called once when the socket has next taken all output.
+  std::function<void()> on_output_sent;
   RefusedBatches refused_batches;
   // The number of batches that await their result, and the leader epoch in which they were appended.
   std::size_t batches_in_flight = 0;

@@ -440,6 +440,7 @@ asio::awaitable<void> Session::write_loop() {
     output_.written(size);
     last_output_ = Clock::now();
     memory_.moved();
+    if (output_.is_empty() && client_->on_output_sent) std::exchange(client_->on_output_sent, nullptr)();
     if (!input_.complete().empty()) start_requests_soon();
     update_state();
   }

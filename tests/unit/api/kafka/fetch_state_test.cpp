@@ -142,7 +142,7 @@ TEST_F(KafkaFetchState, APartitionIsRedirectedOnceAMinute) {
   EXPECT_FALSE(redirects.was_redirected(PartId{4}));
 }
 
-TEST(KafkaFetchPacing, LimitsOnlyAConsumerThatGainsOnRunningProducers) {
+TEST(KafkaFetchPacing, LimitsAConsumerThatGainsAndMoreSoBesideProducers) {
   FetchPacing pacing;
   FetchPacing::Clock::time_point now;
   const auto limit_after = [&](std::chrono::milliseconds passed, Index decided, std::uint64_t lag) {
@@ -150,11 +150,12 @@ TEST(KafkaFetchPacing, LimitsOnlyAConsumerThatGainsOnRunningProducers) {
     return pacing.bytes_max();
   };
   EXPECT_EQ(limit_after(1ms, 7, 900), FetchPacing::unlimited);
-  EXPECT_EQ(limit_after(1ms, 7, 800), FetchPacing::unlimited) << "nobody writes";
+  EXPECT_EQ(limit_after(1ms, 7, 800), FetchPacing::idle_log_bytes_min) << "nobody writes";
   EXPECT_EQ(limit_after(1ms, 8, 700), FetchPacing::bytes_min);
   EXPECT_EQ(limit_after(20ms, 8, 600), 5 * FetchPacing::bytes_min) << "the consumer is far away";
   EXPECT_EQ(limit_after(1ms, 9, 600), FetchPacing::unlimited) << "the producers are as fast";
-  EXPECT_EQ(limit_after(1s, 9, 500), FetchPacing::unlimited) << "the producers have stopped";
+  EXPECT_EQ(limit_after(999ms, 9, 550), 999 * FetchPacing::bytes_per_ms);
+  EXPECT_EQ(limit_after(1ms, 9, 500), FetchPacing::idle_log_bytes_min) << "the producers have stopped";
   EXPECT_EQ(limit_after(1ms, 10, 0), FetchPacing::unlimited) << "the consumer has caught up";
 }
 
