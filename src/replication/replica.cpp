@@ -195,7 +195,11 @@ void Replica::forget(RequestId request) {
   if (impl_->leader) impl_->leader->forget(request);
 }
 
-void Replica::stop_serving() { impl_->leaving = true; }
+// Requests that wait outside of the log would otherwise be taken later, when this node no longer serves (P8).
+void Replica::stop_serving() {
+  impl_->leaving = true;
+  if (impl_->leader) impl_->leader->refuse_doubted(impl_->core.now + 1);
+}
 
 void Replica::give_up() {
   impl_->core.answer_all(impl_->core.waiters.refuse_all(ErrorCode::unknown));

@@ -154,6 +154,26 @@ void a_follower_bounds_the_commands_that_wait(const Life& life) {
                    "the follower goes on afterwards");
 }
 
+// Near the store's limit a command waits for the large one, whose result decides whether there is room.
+void a_stopping_leader_takes_no_postponed_command(const Life& life) {
+  Shape shape = with_small_entries(life);
+  shape.store_bytes_max = 4'000;
+  SlowStage stage(shape);
+  Heard large, postponed;
+  stage.begin_large(large);
+  const std::string value(2'000, '.');
+  command::Transaction put;
+  put.operations.emplace_back(command::Put{.key = "d", .value = value});
+  stage.send(put, postponed);
+  stage.cluster.run_for(rounds(0.5));
+  stage.expect(!postponed, "the command waits");
+  stage.cluster.step(stage.leader, [](replication::Replica& replica) { replica.stop_serving(); });
+  stage.cluster.set_room(stage.leader, replication::Room::low);
+  stage.wait_until([&] { return large && postponed; }, large_run_rounds + 2, "both commands are answered");
+  stage.expect(is_done(*large), "the command that was in the log is done");
+  stage.expect(refusal(postponed) == ErrorCode::retry, "the client is told to retry the other one");
+}
+
 // With large values one compaction had dropped the whole history, and ended every watch.
 void the_history_keeps_its_last_moments(const Life& life) {
   Shape shape = quick(shape_of(life, 3));
@@ -187,6 +207,8 @@ std::vector<Scenario> large_command_scenarios() {
        a_snapshot_overtakes_a_large_command},
       {"commands-that-wait", "", "a follower bounds the commands that wait",
        a_follower_bounds_the_commands_that_wait},
+      {"stop-behind-large", "", "a stopping leader takes no postponed command",
+       a_stopping_leader_takes_no_postponed_command},
       {"recent-history", "", "the history keeps its last moments", the_history_keeps_its_last_moments},
   };
 }
