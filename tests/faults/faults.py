@@ -22,12 +22,14 @@ from faulty_cluster import FaultyCluster  # noqa: E402
 from growth import Growth  # noqa: E402
 from harness import network, packets, slow_links  # noqa: E402
 from harness.waiting import TimedOut, until  # noqa: E402
-from history import leader_changes, longest_gap, problems  # noqa: E402
+from history import contradictions, leader_changes, longest_gap, problems  # noqa: E402
 from http_clients import HttpFollower, HttpLines, HttpOnce, HttpPoster, HttpReader  # noqa: E402
 from injection import Faults  # noqa: E402
 from standstill import Standstill  # noqa: E402
 
 SKIPPED = 77
+# A node logs this when another one has decided a different entry. No fault here restores an old copy, which would explain it.
+DIVERGED = "are of two histories"
 ROUND_S = 20  # then it is waited until all have everything
 RESUMES_WITHIN_S = 120
 LOOKS_MAX = 5  # at logs that differ in length
@@ -51,6 +53,9 @@ class Run:
 
     def appends(self):
         return [append for client in self.clients for append in client.appends]
+
+    def reads(self):
+        return [read for client in self.clients for read in client.reads]
 
     def acknowledged(self):
         return sum(append.outcome == "stored" for append in self.appends())
@@ -79,8 +84,7 @@ class Run:
             client.finish()
         self.cluster.wait_until_whole()
         logs = self.logs()
-        reads = [read for client in self.clients for read in client.reads]
-        return problems(self.appends(), reads, logs, self.led()) + self.cluster.faults(), logs
+        return problems(self.appends(), self.reads(), logs, self.led()) + self.cluster.faults(), logs
 
     def logs(self):
         """Of all members; again while they grow: what one passes on for a client that has gone may come in late."""
@@ -140,6 +144,7 @@ def run(options):
     gc.disable()  # it would look at a million appends again and again, and all clients would wait
     cluster = FaultyCluster(options.bin, random.Random(options.seed))
     wrong = ["it was interrupted"]
+    run = None
     try:
         cluster.start(options.nodes)
         run = Run(cluster, options, say=(lambda text: print(text, flush=True)) if options.verbose else lambda text: None)
@@ -162,6 +167,10 @@ def run(options):
         print(cluster.describe())
         late = "it did not come to its end: " if isinstance(end, (TimedOut, OSError)) else ""
         wrong = [*dict.fromkeys(cluster.faults()), f"{late}{end}"]
+        # Members whose logs have diverged stop hearing each other, so a violation of safety often ends in a timeout.
+        wrong += [f"{node.name}: {line}" for node in cluster.nodes for line in node.said().splitlines() if DIVERGED in line]
+        if run:
+            wrong += contradictions(run.appends(), run.reads(), run.led())
         return wrong
     except BaseException:
         print(cluster.describe())

@@ -51,11 +51,15 @@ class Led:
 
 def problems(appends, reads, logs, led=()):
     """One line for each thing that must not be. `logs`: the whole log of each member, by its name."""
-    return [*one_leader_each(led), *stale_leaders(appends), *one_place_each(appends), *disagreeing(reads), *differing(logs),
+    return [*contradictions(appends, reads, led), *differing(logs),
             *(line for name, log in _different(logs) for line in _against(appends, reads, name, log))]
 
 
 # ---- without a log: what clients were told contradicts itself
+
+def contradictions(appends, reads, led=()):
+    return [*one_leader_each(led), *stale_leaders(appends), *one_place_each(appends), *disagreeing(reads)]
+
 
 def one_leader_each(led):
     """A ballot has one leader."""
