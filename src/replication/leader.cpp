@@ -239,6 +239,7 @@ bool Leader::take_commands(RequestId request, const CommandGroup& group, const B
 }
 
 void Leader::do_postponed() {
+  continue_removal();
   questions_.answer();
   if (are_ends_due_) append_due_ends();
   if (postponed_.is_empty() || questions_.hold_commands() || are_ends_due_) return;
@@ -505,69 +506,17 @@ void Leader::register_producer(RequestId request, std::string owner) {
   append_entry(RegisterProducer{std::move(owner)});
 }
 
-// ---- changes of the membership and of the leader
-
-void Leader::apply(Change change) {
-  if (!change.notice.empty()) core_.notice(std::move(change.notice));
-  append_entry(std::move(change.content));
-}
-
-void Leader::join(RequestId request, const Join& join) {
-  Decision decision = membership().join(join);
-  if (const auto* answer = std::get_if<Answer>(&decision)) return core_.answer(request, *answer);
-  apply(std::get<Change>(std::move(decision)));
-  core_.refuse(request, ErrorCode::retry);  // G4: the joiner asks again until its member record is decided
-}
-
-void Leader::remove(RequestId request, NodeId member) {
-  if (member == core_.options.self && core_.config().voters().size() > 1) {
-    resign();  // G6: the next leader removes this one
-    return core_.refuse(request, ErrorCode::retry);
-  }
-  Decision decision = membership().remove(member);
-  if (const auto* answer = std::get_if<Answer>(&decision)) return core_.answer(request, *answer);
-  if (const auto* earlier = std::get_if<EarlierChange>(&decision)) {
-    const Ballot ballot = core_.log.ballot_at(earlier->index);
-    return core_.waiters.add(earlier->index, ballot, request, AdminDone{}, core_.now);
-  }
-  seal();  // the removal stands behind the open batch
-  core_.waiters.add(core_.log.last() + 1, core_.promised, request, AdminDone{}, core_.now);
-  apply(std::get<Change>(std::move(decision)));
-}
-
-void Leader::update_member(NodeId member, const std::string& address, std::uint32_t priority) {
-  if (auto change = membership().update(member, address, priority)) apply(*std::move(change));
-}
-
-void Leader::move_leader(RequestId request, NodeId member) {
-  if (member == core_.options.self) return core_.answer(request, AdminDone{});
-  if (!core_.config().is_voter(member)) {
-    return core_.refuse(
-        request, ErrorCode::refused,
-        name_of(member) + " is no voter of this cluster; bellwetherctl members shows those it has");
-  }
-  if (std::string obstacle = hand_over_.obstacle(member); !obstacle.empty())
-    return core_.refuse(request, ErrorCode::retry, std::move(obstacle));
-  hand_over_to(member);
-  hand_over_.add_waiter(request);
-}
-
-void Leader::resign() {
-  if (!is_handing_over()) hand_over_to(hand_over_.best_successor());
-}
-
-// Does nothing if there is nobody to lead next.
-void Leader::hand_over_to(NodeId successor) {
-  if (successor == nobody) return;
-  seal();
-  hand_over_.begin(successor);
-}
-
 // ---- the end
 
 void Leader::forget(RequestId request) {
   reads_.forget(request);
   hand_over_.forget(request);
+  if (removal_ && removal_->request == request) removal_.reset();
+}
+
+void Leader::refuse_waiting() {
+  refuse_doubted(core_.now + 1);
+  refuse_removal();
 }
 
 std::vector<Reader> Leader::step_down() {
@@ -583,7 +532,7 @@ std::vector<Reader> Leader::step_down() {
     core_.log.discard_open_batch();
   }
   hand_over_.step_down();
-  refuse_doubted(core_.now + 1);
+  refuse_waiting();
   return reads_.take_readers();
 }
 

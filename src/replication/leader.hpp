@@ -52,7 +52,7 @@ class Leader {
   std::optional<Ticks> deadline() const { return replicator_.deadline(); }
   void on_time();
   bool has_timers_to_set() const { return deadlines_.is_behind(); }
-  // Does what has waited for the store at the end of the log, if that is known now.
+  // Does what has waited for the store at the end of the log, or for the voters to confirm a removal, if it can be done now.
   void do_postponed();
   // Returns true if this node has to raise its ballot to win a member back (E14).
   bool end_round();
@@ -84,6 +84,8 @@ class Leader {
   // Refuses the appends that look impossible and that no majority has confirmed to be: not stored, safe to repeat.
   // Commands that were postponed before that time get the same answer.
   void refuse_doubted(Ticks since_before);
+  // Refuses all of these whatever their age, and a removal that is not appended yet.
+  void refuse_waiting();
 
   // The leader has lost its role. It answers whom it can, and returns the readers, who have to ask the next leader.
   std::vector<Reader> step_down();
@@ -99,6 +101,14 @@ class Leader {
   const Progress* progress(NodeId member) const { return replicator_.progress(member); }
 
  private:
+  // A request to remove a member, which waits until the remaining voters have echoed `read_round`.
+  struct PendingRemoval {
+    RequestId request{};
+    NodeId member = nobody;
+    std::uint64_t read_round = 0;
+    Ticks since = 0;
+  };
+
   void append_entry(EntryContent content);
   void append_commands();
   void append_open_commands();
@@ -144,6 +154,8 @@ class Leader {
 
   Membership membership() const { return {core_, replicator_, start_, is_handing_over()}; }
   void apply(Change change);
+  void continue_removal();
+  void refuse_removal();
   void hand_over_to(NodeId successor);
 
   Core& core_;
@@ -158,6 +170,7 @@ class Leader {
   ReserveShare reserve_;
   ReadRounds reads_;
   PostponedGroups postponed_;
+  std::optional<PendingRemoval> removal_;
   // While postponed groups are appended, this is when the first of them came. The time for their answers counts from then (L12).
   std::optional<Ticks> taken_since_;
   Deadlines deadlines_;

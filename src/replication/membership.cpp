@@ -17,6 +17,19 @@ Answer refused(ErrorCode code, std::string reason = {}) {
   return answer;
 }
 
+// Returns true if the leader and the voters for which `counts` holds are a majority of the voters other than `member`.
+template <typename Predicate>
+bool has_majority_without(const Core& core, NodeId member, Predicate counts) {
+  std::size_t remaining = 0;
+  std::size_t counted = 0;
+  for (const NodeId voter : core.config().voters()) {
+    if (voter == member) continue;
+    ++remaining;
+    if (voter == core.options.self || counts(voter)) ++counted;
+  }
+  return counted >= remaining / 2 + 1;
+}
+
 }  // namespace
 
 bool Membership::may_change() const {
@@ -25,14 +38,14 @@ bool Membership::may_change() const {
 }
 
 bool Membership::majority_answers_without(NodeId member) const {
-  std::size_t remaining = 0;
-  std::size_t answering = 0;
-  for (const NodeId voter : core_.config().voters()) {
-    if (voter == member) continue;
-    ++remaining;
-    if (voter == core_.options.self || core_.answers(voter)) ++answering;
-  }
-  return answering >= remaining / 2 + 1;
+  return has_majority_without(core_, member, [this](NodeId voter) { return core_.answers(voter); });
+}
+
+bool Membership::is_removal_confirmed(NodeId member, std::uint64_t read_round) const {
+  return !core_.config().is_voter(member) || has_majority_without(core_, member, [&](NodeId voter) {
+    const Progress* progress = replicator_.progress(voter);
+    return progress != nullptr && progress->read >= read_round;
+  });
 }
 
 Decision Membership::join(const Join& join) const {

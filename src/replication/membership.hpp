@@ -4,6 +4,7 @@
 // Threads: none, no lock.
 #pragma once
 
+#include <cstdint>
 #include <optional>
 #include <string>
 #include <variant>
@@ -34,6 +35,8 @@ class Membership {
 
   Decision join(const Join& join) const;  // G4
   Decision remove(NodeId member) const;   // G6; `member` is not the leader, unless it is the last voter
+  // Returns true if a majority of the other voters has echoed this read round, or if the member has no vote (G6).
+  bool is_removal_confirmed(NodeId member, std::uint64_t read_round) const;
   // Returns nullopt if the member's record says this already, or cannot be changed now (G10).
   std::optional<Change> update(NodeId member, const std::string& address, std::uint32_t priority) const;
   // Returns the change that the leader makes by itself at the end of a round, or nullopt if none is due.

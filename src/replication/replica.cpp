@@ -203,7 +203,7 @@ void Replica::stop_serving() {
 
 void Replica::give_up() {
   impl_->core.answer_all(impl_->core.waiters.refuse_all(ErrorCode::unknown));
-  if (impl_->leader) impl_->leader->refuse_doubted(impl_->core.now + 1);
+  if (impl_->leader) impl_->leader->refuse_waiting();
 }
 
 void Replica::seal() {

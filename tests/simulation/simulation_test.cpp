@@ -1,6 +1,7 @@
 // A short selection of random lives; bellwether-simulate plays more.
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <ostream>
 #include <stdexcept>
 #include <string>
@@ -105,6 +106,8 @@ struct Prey {
   Mutant mutant;
   std::uint64_t seeds_max;
   bool strict;  // false: by its outcome alone, without looking at disks when messages are sent
+  // If this is set, only this generator takes the seeds, because most lives of the others cannot show the fault.
+  Outcome (*generator)(const Life&) = nullptr;
 };
 
 std::string name_of(const Prey& prey) {
@@ -118,7 +121,9 @@ TEST_P(Mutants, AreCaught) {
   const Prey prey = GetParam();
   for (std::uint64_t seed = 1; seed <= prey.seeds_max; ++seed) {
     Job job;
-    job.generator = &generators[seed % generators_in_turn];
+    job.generator = prey.generator == nullptr
+                        ? &generators[seed % generators_in_turn]
+                        : std::ranges::find(generators, prey.generator, &Generator::run);
     job.life = life(seed);
     job.life.mutant = prey.mutant;
     job.life.strict = prey.strict;
@@ -133,7 +138,7 @@ TEST_P(Mutants, AreCaught) {
 }
 
 constexpr Prey all_prey[] = {
-    {Mutant::durable_before_sync, 10, true},      {Mutant::durable_before_sync, 50, false},
+    {Mutant::durable_before_sync, 10, true},      {Mutant::durable_before_sync, 50, false, campaign},
     {Mutant::promises_forgotten, 10, true},       {Mutant::synced_entries_lost, 60, false},
     {Mutant::directory_emptied, 10, false},       {Mutant::durable_match_is_match, 10, true},
     {Mutant::durable_match_is_match, 300, false}, {Mutant::promises_look_empty, 50, false},

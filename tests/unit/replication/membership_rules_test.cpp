@@ -84,8 +84,55 @@ TEST(MembershipRules, G6AVoterIsRemovedOnlyIfThoseThatRemainAnswer) {
   EXPECT_EQ(c.table.refusal_of(c.table.ask([](Replica& r, RequestId request) { r.remove(request, n2); })),
             ErrorCode::no_majority);
   c.table.answer_heartbeats({n1}, true);
-  c.table.ask([](Replica& r, RequestId request) { r.remove(request, n2); });
+  c.table.remove(n2, n1);
   EXPECT_FALSE(c.config().has(n2));
+}
+
+TEST(MembershipRules, G6ARemovalWaitsForResponsesThatAreNewerThanTheRequest) {
+  Council c;
+  c.settle();
+  c.round();
+  const RequestId request = c.table.remove(n2);
+  const std::uint64_t read_round = c.table.sent_to<Accept>(n1)->read;
+  c.table.echo(n1, read_round - 1);
+  c.table.echo(n2, read_round);
+  EXPECT_EQ(c.table.refusal_of(c.table.remove(n1)), ErrorCode::retry);
+  EXPECT_EQ(c.config().voters().size(), 3u);
+  EXPECT_FALSE(c.table.answer_to(request));
+  c.table.echo(n1, read_round);
+  EXPECT_FALSE(c.config().has(n2));
+}
+
+TEST(MembershipRules, G6AnUnconfirmedRemovalEndsWithATimeout) {
+  Council c;
+  c.settle();
+  c.round();
+  const RequestId request = c.table.remove(n2);
+  std::optional<ErrorCode> refusal;
+  for (int round = 0; round < 200 && !refusal; ++round) {
+    c.round();
+    refusal = c.table.refusal_of(request);
+  }
+  EXPECT_EQ(refusal, ErrorCode::retry);
+  EXPECT_TRUE(c.config().has(n2));
+}
+
+TEST(MembershipRules, G6ARemovalThatItsClientHasGivenUpIsNotAppended) {
+  Council c;
+  c.settle();
+  c.round();
+  const RequestId request = c.table.remove(n2);
+  const std::uint64_t read_round = c.table.sent_to<Accept>(n1)->read;
+  c.table.replica->forget(request);
+  c.table.echo(n1, read_round);
+  EXPECT_TRUE(c.config().has(n2));
+}
+
+TEST(MembershipRules, G6ALearnerIsRemovedWithoutWaiting) {
+  Council c(3, 1);
+  c.settle();
+  c.table.remove(n4);
+  EXPECT_FALSE(c.config().has(n4));
 }
 
 TEST(MembershipRules, G6TheLastVoterIsNotRemoved) {
@@ -135,7 +182,7 @@ TEST(MembershipRules, X3ARemovalIsToldOnlyOnceItIsDecided) {
   Council c;
   c.settle();
   c.round();
-  c.table.ask([](Replica& r, RequestId request) { r.remove(request, n2); });
+  c.table.remove(n2, n1);
   c.table.hear(n2, HeartbeatRequest{.round = 1, .lost = std::nullopt});
   EXPECT_TRUE(c.table.sent<Removed>().empty());
   EXPECT_TRUE(c.table.sent_to<HeartbeatReply>(n2));

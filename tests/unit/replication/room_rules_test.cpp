@@ -291,7 +291,7 @@ TEST(RoomRules, ConsumerGroupsGetOnlyAShareOfTheReserveOfFullFollowers) {
 TEST(RoomRules, ALeaderWithoutRoomChangesTheMembership) {
   Reign r;
   be(r.table, Room::none);
-  r.table.ask([](Replica& replica, RequestId request) { replica.remove(request, n1); });
+  r.table.remove(n1, n2);
   EXPECT_EQ(appended(r.table.written()), 1u);
 }
 

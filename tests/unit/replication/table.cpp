@@ -188,9 +188,19 @@ void Table::make_leader(const std::vector<NodeId>& promisers) {
   ASSERT_EQ(replica->role(), Role::leader);
 }
 
-void Table::accept_all(NodeId from) {
+void Table::accept_all(NodeId from) { echo(from, 0); }
+
+void Table::echo(NodeId from, std::uint64_t read_round) {
   const Index last = replica->last();
-  hear(from, Accepted{.ballot = replica->promised(), .durable_match = last, .match = last, .read = 0});
+  hear(from,
+       Accepted{.ballot = replica->promised(), .durable_match = last, .match = last, .read = read_round});
+}
+
+RequestId Table::remove(NodeId member, std::optional<NodeId> echoing) {
+  const RequestId request{++last_request_};
+  step([&](Replica& one) { one.remove(request, member); });
+  if (echoing) echo(*echoing, sent_to<Accept>(*echoing).value().read);
+  return request;
 }
 
 EntryRange Table::entries(Index previous, Ballot previous_ballot, const std::vector<Ballot>& ballots) const {

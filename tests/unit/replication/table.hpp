@@ -77,6 +77,9 @@ class Table {
   void make_leader(
       const std::vector<NodeId>& promisers);  // of a replica that stands alone so far: raises, gets promises
   void accept_all(NodeId from);               // `from` has made everything durable that the leader has
+  void echo(NodeId from, std::uint64_t read_round);  // the same, in response to this read round
+  // Asks for the removal of `member`, and lets the voter `echoing` confirm it.
+  RequestId remove(NodeId member, std::optional<NodeId> echoing = {});
   EntryRange entries(Index previous, Ballot previous_ballot, const std::vector<Ballot>& ballots) const;
 
  private:

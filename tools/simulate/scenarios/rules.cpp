@@ -90,6 +90,21 @@ void a_removal_that_would_leave_no_majority_is_refused(const Life& life) {
   stage.expect_progress(4);
 }
 
+// The dead voter's last heartbeat is still recent, because it has only just died or because the leader was paused. A
+// leader that counted this heartbeat removed the living voter, and nothing was decided any more (G6).
+void a_removal_does_not_count_a_voter_that_has_just_died(const Life& life) {
+  Stage stage(shape_of(life, 3));
+  const NodeId leader = stage.steady_leader();
+  const auto others = stage.others(leader);
+  stage.cluster.crash(others[0]);
+  Heard heard;
+  ask(stage, leader, heard,
+      [member = others[1]](Replica& replica, RequestId request) { replica.remove(request, member); });
+  stage.cluster.run_for(rounds(4));
+  stage.expect(refusal(heard) == ErrorCode::no_majority, "the removal is refused");
+  stage.expect_progress(4);
+}
+
 // G7: else the one that comes back would find itself removed, and the other one needed.
 void a_silent_majority_is_not_evicted(const Life& life) {
   Shape shape = shape_of(life, 3);
@@ -172,6 +187,8 @@ std::vector<Scenario> rule_scenarios() {
        a_join_from_the_address_of_a_living_member_replaces_nobody},
       {"removal-too-many", "", "a removal that would leave no majority is refused",
        a_removal_that_would_leave_no_majority_is_refused},
+      {"removal-after-death", "", "a removal does not count a voter that has just died",
+       a_removal_does_not_count_a_voter_that_has_just_died},
       {"silent-majority", "", "a silent majority is not evicted", a_silent_majority_is_not_evicted},
       {"learners-alone", "", "learners make no quorum", learners_make_no_quorum},
       {"false-take-over", "", "a take-over of an older ballot, and one at a learner, change nothing",

@@ -82,7 +82,7 @@ TEST(Story, ARemovalIsAChangeUntilItIsDecided) {
   table.make_leader({n1, n2});
   table.sync();
   table.accept_all(n1);
-  table.ask([](Replica& replica, RequestId id) { replica.remove(id, n2); });
+  table.remove(n2, n1);
   EXPECT_EQ(changes_under_way(*table.replica),
             std::vector<std::string>{"node 2 (a2:1) is removed; a majority has not stored that yet"});
 }
