@@ -28,8 +28,6 @@ from injection import Faults  # noqa: E402
 from standstill import Standstill  # noqa: E402
 
 SKIPPED = 77
-# A node logs this when another one has decided a different entry. No fault here restores an old copy, which would explain it.
-DIVERGED = "are of two histories"
 ROUND_S = 20  # then it is waited until all have everything
 RESUMES_WITHIN_S = 120
 LOOKS_MAX = 5  # at logs that differ in length
@@ -168,7 +166,6 @@ def run(options):
         late = "it did not come to its end: " if isinstance(end, (TimedOut, OSError)) else ""
         wrong = [*dict.fromkeys(cluster.faults()), f"{late}{end}"]
         # Members whose logs have diverged stop hearing each other, so a violation of safety often ends in a timeout.
-        wrong += [f"{node.name}: {line}" for node in cluster.nodes for line in node.said().splitlines() if DIVERGED in line]
         if run:
             wrong += contradictions(run.appends(), run.reads(), run.led())
         return wrong

@@ -1,4 +1,6 @@
 """Nodes whose links, disks, clocks and power obey."""
+import re
+
 from clock import JumpingClock
 import disk as disk_library
 import power
@@ -9,6 +11,8 @@ from preload import preloaded
 
 BARRIER_S = 120
 LAG_MAX = 1000  # entries, while clients append
+# A node logs this when another one has decided a different entry. No fault here restores an old copy, which would explain it.
+DIVERGED = re.compile("are of two histories")
 
 
 class FaultyCluster(network.NetworkCluster):
@@ -39,6 +43,9 @@ class FaultyCluster(network.NetworkCluster):
             node.flags = ["--rejoin", "--join-timeout", "5",
                           *(word for other in self.nodes if other is not node for word in ("--clusterip", other.address))]
         return self.nodes
+
+    def faults(self):
+        return super().faults() + self.lines_matching(DIVERGED)
 
     def by_id(self, node_id):
         """As they are now: whoever was removed comes back under another one."""

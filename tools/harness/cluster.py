@@ -194,9 +194,13 @@ class Cluster:
             processes.kill(child)
         return processes.subprocess.CompletedProcess(arguments, child.returncode, out, err)
 
+    def lines_matching(self, pattern: re.Pattern[str]) -> list[str]:
+        """Returns the matching lines of all nodes' logs, each after its node's name."""
+        return [f"{node.name}: {line}" for node in self.nodes for line in node.said().splitlines() if pattern.search(line)]
+
     def faults(self):
         """Lines in which a node reports a fault of its own: an assertion, a sanitizer's finding."""
-        return [f"{node.name}: {line}" for node in self.nodes for line in node.said().splitlines() if FAULT.search(line)]
+        return self.lines_matching(FAULT)
 
     def describe(self, lines=25):
         """The end of what each node said, for a failed test."""
