@@ -69,7 +69,6 @@ class LogFiles {
   }
   // Entries that their segments cannot give back. What was dropped meanwhile is missed by nobody.
   Result<void> add_to_repairs(const std::vector<replication::RepairedEntry>& entries);
-  void stop_zeros() { supply_.stop_zeros(); }
 
   void leave_room_for_cleaner(std::uint64_t capacity_bytes) {
     supply_.leave_room_for_cleaner(capacity_bytes);

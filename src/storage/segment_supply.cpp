@@ -144,19 +144,20 @@ void SegmentSupply::tell_made() {
   if (std::exchange(told_missing_, false) && events_.on_room) events_.on_room();
 }
 
-// Behind the header. The disk stays as long as zeros are being written: take() waits for that.
-void SegmentSupply::write_zeros_until_taken(std::uint64_t number) {
-  for (std::uint64_t at = segment_header_bytes; at < segment_bytes_; at += zeros_step_bytes) {
-    OpenSegment* const segment = begin_zeros(number);
-    if (segment == nullptr) return;
-    segment->zeroed_to = std::min(at + zeros_step_bytes, segment_bytes_);
-    end_zeros(segment->disk->write_zeros(at, segment->zeroed_to - at));
-  }
+// The segment stays here during a step, because take() waits for that.
+void SegmentSupply::write_zeros_until_taken(std::uint64_t number, std::uint64_t from) {
+  OpenSegment* const segment = begin_zeros(number);
+  if (segment == nullptr) return;
+  const std::uint64_t end = std::min(from + zeros_step_bytes, segment_bytes_);
+  segment->zeroed_to = end;
+  end_zeros(segment->disk->write_zeros(from, end - from));
+  if (end < segment_bytes_)
+    background_.add_after(zeros_pause, [this, number, end] { write_zeros_until_taken(number, end); });
 }
 
 OpenSegment* SegmentSupply::begin_zeros(std::uint64_t number) {
   const std::scoped_lock lock(mutex_);
-  writing_zeros_ = !stopped_ && !is_wanted_ && ready_ && *ready_ && (*ready_)->header.number == number;
+  writing_zeros_ = !is_wanted_ && ready_ && *ready_ && (*ready_)->header.number == number;
   return writing_zeros_ ? &**ready_ : nullptr;
 }
 
@@ -167,11 +168,6 @@ void SegmentSupply::end_zeros(Result<void> result) {
   if (!is_harmless)
     ready_ = tl::unexpected(std::move(result.error()));  // a file that failed once is not used
   changed_.notify_all();
-}
-
-void SegmentSupply::stop_zeros() {
-  const std::scoped_lock lock(mutex_);
-  stopped_ = true;
 }
 
 Result<OpenSegment> SegmentSupply::take() {

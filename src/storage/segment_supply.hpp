@@ -60,11 +60,11 @@ class SegmentSupply {
     gauge_.reserve_last_segment(bytes >= segment_bytes_);
   }
 
-  void stop_zeros();  // from any thread: nobody will take another one, a file without them does as well
-
  private:
   // Small enough that neither the log's syncs nor take() wait for much of it.
   static constexpr std::uint64_t zeros_step_bytes = 1024 * 1024;
+  // Without a pause between the steps, every sync of the log waits for one, and a producer's requests pile up.
+  static constexpr std::chrono::milliseconds zeros_pause{20};
   // A log that fills a segment within this time needs the disk's bandwidth more than cheap syncs.
   static constexpr std::chrono::milliseconds zeros_after{5'000};
 
@@ -74,7 +74,7 @@ class SegmentSupply {
   Result<void> check_room() const;
   void tell_missing(const Error& error);
   void tell_made();
-  void write_zeros_until_taken(std::uint64_t number);
+  void write_zeros_until_taken(std::uint64_t number, std::uint64_t from = segment_header_bytes);
   // Returns null if the segment of that number is taken.
   OpenSegment* begin_zeros(std::uint64_t number);
   void end_zeros(Result<void> result);
@@ -96,7 +96,6 @@ class SegmentSupply {
   std::optional<Result<OpenSegment>> ready_;
   std::optional<SegmentHeader> missing_after_;  // ready_ is an error that may have passed
   bool told_missing_ = false;
-  bool stopped_ = false;
   bool is_wanted_ = false;      // take() waits
   bool writing_zeros_ = false;  // into the one that is ready
 };

@@ -116,7 +116,6 @@ void SegmentedLog::start_cleaner(const CleanerEvents& events) {
 void SegmentedLog::close() {
   if (cleaner_) cleaner_->stop();
   writer_.stop();
-  files_.stop_zeros();
   housekeeper_.stop();
   checkpointer_.stop();
   readers_.stop();

@@ -31,6 +31,7 @@ bellwether_test(storage_test
     samples.cpp
     segment_format_test.cpp
     segment_index_test.cpp
+    segment_supply_test.cpp
     segmented_log_test.cpp
     segments_test.cpp
     sparse_read_test.cpp
