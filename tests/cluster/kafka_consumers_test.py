@@ -1,4 +1,5 @@
 """Fetch sessions, quiet partitions, reading ahead, and reads at followers (docs/internals/kafka.md, KA15 to KA17)."""
+import itertools
 import random
 
 from harness.waiting import until
@@ -48,6 +49,36 @@ class KafkaWideConsumer(WithClients):
         self.assertEqual({UNKNOWN_LOG}, {part["error"] for part in by_index(self.consumer.receive()).values()})
         self.assertEqual(0, self.consumer.ask(FETCH, 12, session=session, max_wait_ms=FOR_EVER_MS)["session"])
         self.assertEqual(70, self.consumer.ask(FETCH, 12, session=session, session_epoch=5)["error"])
+
+    def test_a_session_misses_no_message_of_a_quiet_partition(self) -> None:
+        """Messages arrive before and during a request, while the consumer seeks and pauses."""
+        chance = random.Random(1)
+        session = self.consumer.ask(FETCH, 12, session_epoch=0, max_wait_ms=1, topics=topic_at(self.offsets))["session"]
+        ends, epochs, moved, paused = dict(self.offsets), itertools.count(1), {}, []
+
+        def send() -> None:
+            self.consumer.send(FETCH, 12, session=session, session_epoch=next(epochs), max_wait_ms=FOR_EVER_MS,
+                               topics=topic_at(moved), forgotten=[{"name": "wide", "parts": paused}])
+            moved.clear()
+        for _ in range(200):
+            sought, pausing, *written = chance.sample(range(PARTITIONS), 4)
+            self.offsets[sought] = chance.choice([0, self.offsets[sought]])
+            moved.update({index: self.offsets[index] for index in (*paused, sought)})
+            paused[:] = [pausing]
+            is_waiting = chance.random() < 0.5
+            if is_waiting:
+                send()
+            for index in written:
+                ends[index] = self.producer.produce(batch([b"a"]), index=index)["offset"] + 1
+            while is_waiting or any(self.offsets[index] < end for index, end in ends.items() if index != pausing):
+                if not is_waiting:
+                    send()
+                is_waiting = False
+                for index, part in by_index(self.consumer.receive()).items():
+                    self.assertNotEqual(pausing, index)
+                    for message in messages_in(part["records"]):
+                        self.assertEqual((self.offsets[index], b"a"), message)
+                        moved[index] = self.offsets[index] = self.offsets[index] + 1
 
     def test_a_consumer_that_seeks_and_pauses_gets_exactly_what_it_asks_for(self) -> None:
         """Three partitions have a backlog, which the node reads ahead. The others are quiet most of the time."""

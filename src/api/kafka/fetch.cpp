@@ -8,10 +8,8 @@
 // priority (KA12).
 #include <algorithm>
 #include <asio/post.hpp>
-#include <asio/steady_timer.hpp>
 #include <chrono>
 #include <functional>
-#include <map>
 #include <memory>
 #include <optional>
 #include <unordered_map>
@@ -20,6 +18,7 @@
 #include <vector>
 
 #include "api/kafka/cluster_view.hpp"
+#include "api/kafka/delayed_fetches.hpp"
 #include "api/kafka/fetch_fairness.hpp"
 #include "api/kafka/fetch_markers.hpp"
 #include "api/kafka/fetch_messages.hpp"
@@ -39,6 +38,8 @@ namespace bellwether::kafka {
 struct Consumer {
   FetchSession session;
   QuietPartitions quiet;
+  // The permissions for the session's partitions were last checked against this grant.
+  service::GrantPtr checked_grant;
   FetchFairness fairness;
   FetchPacing pacing;
   ReadAhead ahead;
@@ -46,8 +47,6 @@ struct Consumer {
 };
 
 namespace {
-
-using FetchClock = std::chrono::steady_clock;
 
 // Waking a fetch costs as much as this many of its partitions (CA17).
 constexpr std::size_t fetch_cost = 16;
@@ -77,29 +76,6 @@ std::uint64_t lag_after(const service::PartsRead& read) {
   return lag;
 }
 
-class Fetch;
-
-// Owns the long-polling fetches, which share one timer.
-class DelayedFetches : public std::enable_shared_from_this<DelayedFetches> {
- public:
-  using Queue = std::multimap<FetchClock::time_point, std::shared_ptr<Fetch>>;
-
-  explicit DelayedFetches(const asio::any_io_executor& executor) : timer_(executor) {}
-
-  Queue::iterator add(FetchClock::time_point deadline, std::shared_ptr<Fetch> fetch,
-                      service::LogService& logs);
-  void remove(Queue::iterator position) { queue_.erase(position); }
-
- private:
-  void arm_timer(FetchClock::time_point time);
-  void on_timer();
-
-  Queue queue_;
-  asio::steady_timer timer_;
-  FetchClock::time_point timer_expiry_ = FetchClock::time_point::max();
-  std::shared_ptr<void> leadership_watch_;
-};
-
 // All Fetch requests of a node share this state.
 struct AllFetches {
   std::shared_ptr<DelayedFetches> delayed;
@@ -109,7 +85,7 @@ struct AllFetches {
   Quota reads_ahead{limits::reads_ahead_max};
 };
 
-class Fetch : public std::enable_shared_from_this<Fetch> {
+class Fetch final : public DelayedFetch, public std::enable_shared_from_this<Fetch> {
  public:
   Fetch(ContextPtr context, FetchRequest request, AllFetches& all)
       : context_(std::move(context)),
@@ -124,7 +100,7 @@ class Fetch : public std::enable_shared_from_this<Fetch> {
     context_->client().on_output_sent = nullptr;
     const Code error = consumer_.session.on_request(request_, is_by_id(), all_.session_memory);
     if (error != Code::none) return context_->respond(FetchResponse{error});
-    for (const FetchTopic& topic : request_.topics) partition_count_ += topic.partitions.size();
+    partition_count_ = request_.continues_session() ? consumer_.session.partition_count() : listed_count();
     // The Java consumer closes its session by an empty request, and waits for the response.
     is_due_ = partition_count_ == 0;
     context_->on_interrupt(waker());
@@ -133,8 +109,7 @@ class Fetch : public std::enable_shared_from_this<Fetch> {
     run_step([this] { validate(); });
   }
 
-  // The caller must keep the fetch alive.
-  void wake() {
+  void wake() override {
     if (!position_) return;
     step_.begin();
     all_.delayed->remove(*std::exchange(position_, std::nullopt));
@@ -142,8 +117,8 @@ class Fetch : public std::enable_shared_from_this<Fetch> {
     validate();
   }
 
-  std::size_t cost() const { return fetch_cost + partition_count_; }
-  bool has_leader_changed() const { return logs_.leadership().leader != leader_; }
+  std::size_t cost() const override { return fetch_cost + partition_count_; }
+  bool has_leader_changed() const override { return logs_.leadership().leader != leader_; }
 
  private:
   enum class Confirmation { none, confirmed, failed };
@@ -151,6 +126,12 @@ class Fetch : public std::enable_shared_from_this<Fetch> {
   bool is_by_id() const { return context_->version().number >= 13; }
   service::Isolation isolation() const {
     return request_.isolation_level == 0 ? service::Isolation::uncommitted : service::Isolation::committed;
+  }
+
+  std::size_t listed_count() const {
+    std::size_t count = 0;
+    for (const FetchTopic& topic : request_.topics) count += topic.partitions.size();
+    return count;
   }
 
   // A change of a quiet partition is noticed a moment later, so a request that never waits looks at all of them.
@@ -172,12 +153,14 @@ class Fetch : public std::enable_shared_from_this<Fetch> {
     requested_.clear();
     with_unread_.clear();
     redirected_.clear();
-    has_error_ = has_quiet_ = false;
+    has_error_ = false;
     role_ = confirmation_ == Confirmation::failed ? FetchRole::none : role_for(request_.rack_id, logs_);
     preferred_follower_ = role_ == FetchRole::leader
                               ? consumer_.redirects.choose(request_.rack_id, logs_, started_at_)
                               : nobody;
-    consumer_.quiet.begin(started_at_);
+    const auto changed = consumer_.quiet.begin(started_at_);
+    if (request_.continues_session()) request_.topics = active_topics(changed);
+    has_quiet_ = listed_count() < partition_count_;
     bool needs_confirmation = false;
     for (FetchTopic& topic : request_.topics) {
       const state::NamedLog* stored_topic =
@@ -186,14 +169,41 @@ class Fetch : public std::enable_shared_from_this<Fetch> {
       is_listed_.assign(stored_topic == nullptr ? 0 : stored_topic->parts.size(), false);
       for (FetchPartition& partition : topic.partitions) {
         partition.preferred_read_replica = no_broker;
+        partition.is_quiet = false;
         partition.error_code = error == Code::none ? validate_partition(stored_topic, partition) : error;
-        has_error_ = has_error_ || partition.error_code != Code::none;
+        has_quiet_ = has_quiet_ || partition.is_quiet;
+        if (partition.error_code == Code::none) continue;
+        has_error_ = true;
         needs_confirmation = needs_confirmation || partition.error_code == Code::offset_out_of_range ||
                              partition.error_code == Code::unknown_topic_id ||
                              partition.error_code == Code::unknown_topic_or_partition;
       }
     }
     watch_quiet_and_read(needs_confirmation);
+  }
+
+  // A session leaves out its quiet partitions, unless an error or a redirect may apply to them.
+  std::vector<FetchTopic> active_topics(const std::optional<std::vector<PartId>>& changed) {
+    FetchSession& session = consumer_.session;
+    const bool serves =
+        role_ == FetchRole::follower || (role_ == FetchRole::leader && preferred_follower_ == nobody);
+    const bool has_same_grant =
+        std::exchange(consumer_.checked_grant, context_->grant()) == context_->grant();
+    if (!changed || !serves || !has_same_grant || !skips_quiet()) {
+      session.activate_all();
+      return session.active_topics();
+    }
+    for (const PartId id : *changed) {
+      const state::Part* partition = logs_.logs().find(id);
+      const state::NamedLog* topic = partition == nullptr ? nullptr : logs_.logs().find(partition->log);
+      if (topic != nullptr) {
+        session.activate(topic->name, uuid_of(*topic), static_cast<std::int32_t>(partition->number));
+      } else {
+        // The name of a deleted topic is no longer known.
+        session.activate_all();
+      }
+    }
+    return session.active_topics();
   }
 
   void watch_quiet_and_read(bool needs_confirmation) {
@@ -237,34 +247,34 @@ class Fetch : public std::enable_shared_from_this<Fetch> {
     const auto id = find_partition(topic, partition.partition_index);
     if (!id) return Code::unknown_topic_or_partition;
     const bool redirects = preferred_follower_ != nobody && !consumer_.redirects.was_redirected(*id);
-    if (!redirects && skips_quiet() && consumer_.quiet.fill(*id, partition)) {
-      has_quiet_ = true;
-      return Code::none;
-    }
-    const auto span = logs_.span(*id, context_->grant());
+    partition.is_quiet = !redirects && skips_quiet() && consumer_.quiet.fill(*id, partition);
+    return partition.is_quiet ? Code::none : look_up(*id, partition, redirects);
+  }
+
+  Code look_up(PartId id, FetchPartition& partition, bool redirects) {
+    const auto span = logs_.span(id, context_->grant());
     if (!span) return Code::unknown_topic_or_partition;
-    set_offsets(partition, *id, *span);
-    const Offset offset = logs_.logs().find(*id)->gaps.highest(static_cast<Offset>(partition.fetch_offset));
+    set_offsets(partition, id, *span);
+    const Offset offset = logs_.logs().find(id)->gaps.highest(static_cast<Offset>(partition.fetch_offset));
     if (offset < span->first || offset > span->next) {
       // The leader may still have what this node's retention has dropped, so only the leader lets a consumer skip.
       const bool asks_leader = role_ == FetchRole::follower && confirmation_ == Confirmation::confirmed;
       return asks_leader ? redirect(partition, logs_.leadership().leader) : Code::offset_out_of_range;
     }
     if (redirects) {
-      redirected_.push_back(*id);
+      redirected_.push_back(id);
       return redirect(partition, preferred_follower_);
     }
-    if (skips_quiet() && std::cmp_equal(partition.fetch_offset, span->next) && span->stable() == span->next &&
-        consumer_.quiet.add(*id, partition, all_.quiet_memory)) {
-      has_quiet_ = true;
-      return Code::none;
-    }
+    partition.is_quiet = skips_quiet() && std::cmp_equal(partition.fetch_offset, span->next) &&
+                         span->stable() == span->next &&
+                         consumer_.quiet.add(id, partition, all_.quiet_memory);
+    if (partition.is_quiet) return Code::none;
     // If a partition is listed twice, only its first entry gets records.
     const auto index = static_cast<std::size_t>(partition.partition_index);
     if (is_listed_[index]) return Code::none;
     is_listed_[index] = true;
     requested_.push_back(&partition);
-    from_.push_back({*id, resumed_at(*id, offset),
+    from_.push_back({id, resumed_at(id, offset),
                      static_cast<std::size_t>(std::max(partition.partition_max_bytes, 0)), isolation()});
     if (from_.back().offset < span->end(isolation())) with_unread_.push_back(from_.size() - 1);
     return Code::none;
@@ -462,9 +472,9 @@ class Fetch : public std::enable_shared_from_this<Fetch> {
     // What was read is sent even if the share has shrunk since. Plain messages grow when they become batches.
     RecordsBuilder builder(version.number, bytes_max(bytes_read(read)));
     add_batches(std::move(read.groups), builder);
-    consumer_.session.mark_unchanged(request_.topics);
+    consumer_.session.on_response(request_.topics);
     const Cost cost =
-        builder.cost() + Cost{.records = request_.topics.size() + partition_count_ / partitions_per_record};
+        builder.cost() + Cost{.records = request_.topics.size() + listed_count() / partitions_per_record};
     // Moving the vector of topics does not move the partitions, so the builder's pointers stay valid.
     auto build =
         [builder = std::move(builder), version, lease = std::move(read.lease),
@@ -488,6 +498,7 @@ class Fetch : public std::enable_shared_from_this<Fetch> {
   const FetchClock::time_point deadline_;
   const StepName step_ = StepName::current();
   Confirmation confirmation_ = Confirmation::none;
+  // This includes the quiet partitions that a session leaves out of `request_.topics`.
   std::size_t partition_count_ = 0;
 
   // validate() sets the members of this block.
@@ -516,40 +527,6 @@ class Fetch : public std::enable_shared_from_this<Fetch> {
   std::optional<DelayedFetches::Queue::iterator> position_;
   std::shared_ptr<void> wait_;
 };
-
-DelayedFetches::Queue::iterator DelayedFetches::add(FetchClock::time_point deadline,
-                                                    std::shared_ptr<Fetch> fetch, service::LogService& logs) {
-  if (!leadership_watch_) {
-    leadership_watch_ = logs.watch_leadership([weak = weak_from_this()] {
-      if (const auto self = weak.lock()) self->arm_timer(FetchClock::now());
-    });
-  }
-  arm_timer(deadline);
-  return queue_.emplace(deadline, std::move(fetch));
-}
-
-void DelayedFetches::arm_timer(FetchClock::time_point time) {
-  if (time >= timer_expiry_) return;
-  timer_expiry_ = time;
-  timer_.expires_at(time);
-  timer_.async_wait([weak = weak_from_this()](std::error_code error) {
-    const auto self = weak.lock();
-    if (self && !error) self->on_timer();
-  });
-}
-
-// When the leader changes, all fetches complete, so that their consumers can move.
-void DelayedFetches::on_timer() {
-  timer_expiry_ = FetchClock::time_point::max();
-  const auto now = FetchClock::now();
-  for (std::size_t cost = 0; !queue_.empty();) {
-    const auto [deadline, fetch] = *queue_.begin();
-    if (deadline > now && !fetch->has_leader_changed()) return arm_timer(deadline);
-    if (cost >= partitions_per_step) return arm_timer(now);
-    cost += fetch->cost();
-    fetch->wake();
-  }
-}
 
 }  // namespace
 

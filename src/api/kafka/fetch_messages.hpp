@@ -19,6 +19,8 @@ struct FetchPartition {
   std::int32_t partition_max_bytes = 0;
 
   Code error_code = Code::none;
+  // QuietPartitions watches the partition, so its session need not check it again until it changes.
+  bool is_quiet = false;
   // The client knows the following offsets from an earlier response of its fetch session.
   bool is_unchanged = false;
   std::int64_t log_start_offset = -1;

@@ -1,7 +1,9 @@
 #include "api/kafka/fetch_session.hpp"
 
 #include <algorithm>
+#include <iterator>
 #include <limits>
+#include <span>
 
 #include "base/random_name.hpp"
 #include "protocol/limits.hpp"
@@ -16,34 +18,40 @@ Code FetchSession::on_request(FetchRequest& request, bool is_by_id, Quota& memor
     id_ = static_cast<std::int32_t>(random_number() % greatest) + 1;
     is_by_id_ = is_by_id;
     request.forgotten_topics_data.clear();
-    if (request.topics.empty() || !update(request) || !reserve(memory)) close();
+    if (request.topics.empty() || !update(request, memory)) close();
     return Code::none;
   }
   if (request.session_id != id_ || is_by_id != is_by_id_) return Code::fetch_session_id_not_found;
   if (request.session_epoch != epoch_ % greatest + 1) return Code::invalid_fetch_session_epoch;
   epoch_ = request.session_epoch;
-  if (!update(request) || !reserve(memory)) {
+  if (!update(request, memory)) {
     close();
     return Code::fetch_session_id_not_found;
   }
-  request.topics = all_topics();
   return Code::none;
 }
 
-bool FetchSession::update(const FetchRequest& request) {
+bool FetchSession::update(const FetchRequest& request, Quota& memory) {
+  bool is_resized = !request.forgotten_topics_data.empty();
   for (const FetchTopic& topic : request.topics) {
-    std::vector<Partition>& known = topics_[TopicKey(topic.topic, topic.topic_id)];
+    if (topic.partitions.empty()) continue;
+    const TopicKey key = key_of(topic.topic, topic.topic_id);
+    std::vector<Partition>& known = topics_[key];
+    std::vector<std::int32_t>& active = active_[key];
     for (const FetchPartition& requested : topic.partitions) {
       auto partition = std::ranges::lower_bound(known, requested.partition_index, {}, &Partition::index);
-      if (partition == known.end() || partition->index != requested.partition_index)
+      if (partition == known.end() || partition->index != requested.partition_index) {
         partition = known.insert(partition, {.index = requested.partition_index});
+        is_resized = true;
+      }
       partition->fetch_offset = requested.fetch_offset;
       partition->max_bytes = requested.partition_max_bytes;
+      active.push_back(requested.partition_index);
       if (known.size() > bellwether::limits::log_parts_max) return false;
     }
   }
   for (const ForgottenTopic& topic : request.forgotten_topics_data) {
-    const auto found = topics_.find(TopicKey(topic.topic, topic.topic_id));
+    const auto found = topics_.find(key_of(topic.topic, topic.topic_id));
     if (found == topics_.end()) continue;
     std::vector<Partition>& known = found->second;
     for (const std::int32_t index : topic.partitions) {
@@ -52,50 +60,71 @@ bool FetchSession::update(const FetchRequest& request) {
     }
     if (known.empty()) topics_.erase(found);
   }
-  return true;
+  return !is_resized || reserve(memory);
 }
 
-// A session may not outgrow what one request could list, since each request works through all of it (CA1).
+// A session may not outgrow what one request could list, since all of its partitions can be active (CA1).
 bool FetchSession::reserve(Quota& memory) {
-  constexpr std::size_t topic_bytes = 160;
-  std::size_t partitions = 0;
+  // Both sizes include the entry in `active_`.
+  constexpr std::size_t topic_bytes = 320;
+  constexpr std::size_t partition_bytes = sizeof(Partition) + 2 * sizeof(std::int32_t);
+  partition_count_ = 0;
   std::size_t bytes = 0;
   for (const auto& [key, known] : topics_) {
     if (key.first.size() > limits::identifier_bytes_max) return false;
-    partitions += known.size();
-    bytes += topic_bytes + key.first.size() + known.capacity() * sizeof(Partition);
+    partition_count_ += known.size();
+    bytes += topic_bytes + 2 * key.first.size() + known.capacity() * partition_bytes;
   }
   memory_.reset();
   memory_ = memory.take(bytes);
   return memory_ && topics_.size() <= limits::request_topics_max &&
-         partitions <= limits::request_elements_max;
+         partition_count_ <= limits::request_elements_max;
 }
 
-std::vector<FetchTopic> FetchSession::all_topics() const {
-  std::vector<FetchTopic> all;
-  all.reserve(topics_.size());
-  for (const auto& [key, known] : topics_) {
-    all.push_back({key.first, key.second, {}});
-    all.back().partitions.reserve(known.size());
-    for (const Partition& partition : known)
-      all.back().partitions.push_back({partition.index, partition.fetch_offset, partition.max_bytes});
+void FetchSession::activate(std::string_view topic, const Uuid& topic_id, std::int32_t index) {
+  if (!are_all_active_) active_[key_of(topic, topic_id)].push_back(index);
+}
+
+std::vector<FetchTopic> FetchSession::active_topics() {
+  std::vector<FetchTopic> listed;
+  const auto list = [&listed](const TopicKey& key, std::span<const Partition> partitions) {
+    if (partitions.empty()) return;
+    FetchTopic& topic = listed.emplace_back(FetchTopic{key.first, key.second, {}});
+    topic.partitions.reserve(partitions.size());
+    for (const Partition& partition : partitions)
+      topic.partitions.push_back({partition.index, partition.fetch_offset, partition.max_bytes});
+  };
+  if (are_all_active_) {
+    for (const auto& [key, known] : topics_) list(key, known);
+    return listed;
   }
-  return all;
+  std::vector<Partition> chosen;
+  for (auto& [key, indexes] : active_) {
+    const auto topic = topics_.find(key);
+    if (topic == topics_.end()) continue;
+    std::ranges::sort(indexes);
+    indexes.erase(std::ranges::unique(indexes).begin(), indexes.end());
+    chosen.clear();
+    for (const std::int32_t index : indexes)
+      std::ranges::copy(std::ranges::equal_range(topic->second, index, {}, &Partition::index),
+                        std::back_inserter(chosen));
+    list(topic->first, chosen);
+  }
+  return listed;
 }
 
-void FetchSession::mark_unchanged(std::vector<FetchTopic>& topics) {
+void FetchSession::on_response(std::vector<FetchTopic>& topics) {
   if (id_ == 0) return;
   const bool is_full = epoch_ == 0;
-  auto next = topics_.begin();
+  active_.clear();
+  are_all_active_ = false;
   for (FetchTopic& topic : topics) {
-    // Only a full request has an order of its own.
-    std::vector<Partition>& known =
-        is_full ? topics_.at(TopicKey(topic.topic, topic.topic_id)) : (next++)->second;
-    for (std::size_t at = 0; at < topic.partitions.size(); ++at) {
-      FetchPartition& result = topic.partitions[at];
-      Partition& told = is_full
-                            ? *std::ranges::lower_bound(known, result.partition_index, {}, &Partition::index)
-                            : known[at];
+    if (topic.partitions.empty()) continue;
+    TopicKey key = key_of(topic.topic, topic.topic_id);
+    std::vector<Partition>& known = topics_.at(key);
+    std::vector<std::int32_t> active;
+    for (FetchPartition& result : topic.partitions) {
+      Partition& told = *std::ranges::lower_bound(known, result.partition_index, {}, &Partition::index);
       const bool has_error = result.error_code != Code::none;
       result.is_unchanged = !is_full && !has_error && result.preferred_read_replica < 0 &&
                             result.high_watermark == told.high_watermark &&
@@ -105,7 +134,9 @@ void FetchSession::mark_unchanged(std::vector<FetchTopic>& topics) {
       told.high_watermark = has_error ? -1 : result.high_watermark;
       told.last_stable_offset = result.last_stable_offset;
       told.log_start_offset = result.log_start_offset;
+      if (!result.is_quiet) active.push_back(result.partition_index);
     }
+    if (!active.empty()) active_.emplace(std::move(key), std::move(active));
   }
 }
 

@@ -5,30 +5,20 @@
 namespace bellwether::kafka {
 
 // Retention moves a partition's start without waking anybody, so nothing is remembered for long.
-void QuietPartitions::begin(std::chrono::steady_clock::time_point now) {
-  has_changed_ = false;
+std::optional<std::vector<PartId>> QuietPartitions::begin(std::chrono::steady_clock::time_point now) {
   woken_ = nullptr;
   last_ = nullptr;
-  if (now - cleared_at_ < std::chrono::seconds(1)) return;
+  std::vector<PartId> changed = std::exchange(changed_, {});
+  if (now - cleared_at_ < std::chrono::seconds(1)) return changed;
   cleared_at_ = now;
   blocks_.clear();
+  return std::nullopt;
 }
 
 QuietPartitions::Block* QuietPartitions::find(std::uint32_t key) {
-  if (last_ != nullptr && key == last_key_) return last_;
   const auto found = blocks_.find(key);
   last_key_ = key;
   return last_ = found == blocks_.end() ? nullptr : &found->second;
-}
-
-bool QuietPartitions::fill(PartId id, FetchPartition& partition) {
-  const Block* block = find(number(id) / block_partitions);
-  if (block == nullptr) return false;
-  const Offsets& known = block->partitions[number(id) % block_partitions];
-  if (known.end < 0 || known.end != partition.fetch_offset) return false;
-  partition.log_start_offset = known.start;
-  partition.high_watermark = partition.last_stable_offset = known.end;
-  return true;
 }
 
 bool QuietPartitions::add(PartId id, const FetchPartition& partition, Quota& memory) {
@@ -66,12 +56,16 @@ void QuietPartitions::watch(service::LogService& logs, const service::GrantPtr& 
                       .isolation = service::Isolation::uncommitted});
     }
     block.is_watched = true;
-    block.wait = logs.wait(ends, grant, [this, key] {
-      has_changed_ = true;
-      wake_if_changed();
-      blocks_.erase(key);
-    });
+    block.wait = logs.wait(ends, grant, [this, key] { on_change(key); });
   }
+}
+
+void QuietPartitions::on_change(std::uint32_t key) {
+  const auto removed = blocks_.extract(key);
+  for (std::uint32_t at = 0; at < block_partitions; ++at) {
+    if (removed.mapped().partitions[at].end >= 0) changed_.push_back(PartId{key * block_partitions + at});
+  }
+  wake_if_changed();
 }
 
 void QuietPartitions::wait(std::function<void()> woken) {
@@ -80,7 +74,7 @@ void QuietPartitions::wait(std::function<void()> woken) {
 }
 
 void QuietPartitions::wake_if_changed() {
-  if (has_changed_ && woken_) std::exchange(woken_, nullptr)();
+  if (!changed_.empty() && woken_) std::exchange(woken_, nullptr)();
 }
 
 }  // namespace bellwether::kafka

@@ -12,6 +12,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <unordered_map>
 #include <vector>
 
@@ -27,9 +28,20 @@ class QuietPartitions {
 
   // A validation calls begin(), then fill() or add() for each partition, and then watch() until none is
   // unwatched. A change in between is not missed, because a wait for an outdated offset ends at once.
-  void begin(std::chrono::steady_clock::time_point now);
+  // begin() returns the partitions that have stopped being quiet since its last call, or nullopt if all have.
+  std::optional<std::vector<PartId>> begin(std::chrono::steady_clock::time_point now);
   // Sets the partition's offsets and returns true if it is known to end at its fetch_offset.
-  bool fill(PartId id, FetchPartition& partition);
+  // It is inline, because it runs for every partition of every request without a session.
+  bool fill(PartId id, FetchPartition& partition) {
+    const std::uint32_t key = number(id) / block_partitions;
+    const Block* block = last_ != nullptr && key == last_key_ ? last_ : find(key);
+    if (block == nullptr) return false;
+    const Offsets& known = block->partitions[number(id) % block_partitions];
+    if (known.end < 0 || known.end != partition.fetch_offset) return false;
+    partition.log_start_offset = known.start;
+    partition.high_watermark = partition.last_stable_offset = known.end;
+    return true;
+  }
   // Takes a partition that ends at its fetch_offset, and has no open transaction.
   // Returns false if there is no memory for it.
   bool add(PartId id, const FetchPartition& partition, Quota& memory);
@@ -54,15 +66,16 @@ class QuietPartitions {
 
   // Returns null if there is no such block.
   Block* find(std::uint32_t key);
+  void on_change(std::uint32_t key);
   void wake_if_changed();
 
   std::unordered_map<std::uint32_t, Block> blocks_;
   std::vector<std::uint32_t> unwatched_;
-  // Requests mostly list partitions in order, so find() tries the last block first.
+  // Requests mostly list partitions in order, so fill() tries the last block first.
   Block* last_ = nullptr;
   std::uint32_t last_key_ = 0;
   std::chrono::steady_clock::time_point cleared_at_;
-  bool has_changed_ = false;
+  std::vector<PartId> changed_;
   std::function<void()> woken_;
 };
 

@@ -60,6 +60,34 @@ TEST_F(KafkaFetchState, AConsumerGoesWithoutASessionWhileOthersHaveTheMemory) {
   EXPECT_NE(second.id(), 0);
 }
 
+TEST_F(KafkaFetchState, ASessionChecksAQuietPartitionOnlyIfItIsNamedOrHasChanged) {
+  FetchSession session;
+  // All partitions but 7 turn out to be quiet.
+  const auto respond = [&] {
+    std::vector<FetchTopic> topics = session.active_topics();
+    std::vector<std::int32_t> checked;
+    for (FetchPartition& partition : topics.at(0).partitions) {
+      checked.push_back(partition.partition_index);
+      partition.is_quiet = partition.partition_index != 7;
+    }
+    session.on_response(topics);
+    return checked;
+  };
+  request(session, 0, 10);
+  EXPECT_EQ(respond().size(), 10U);
+  request(session, 1, 0);
+  EXPECT_EQ(respond(), std::vector{7});
+  request(session, 2, 2);
+  for (const std::int32_t index : {9, 7, 99}) session.activate("", {}, index);
+  session.activate("another", {}, 3);
+  EXPECT_EQ(respond(), (std::vector{0, 1, 7, 9}));
+  request(session, 3, 0);
+  session.activate_all();
+  EXPECT_EQ(respond().size(), 10U);
+  request(session, 4, 0);
+  EXPECT_EQ(respond(), std::vector{7});
+}
+
 TEST_F(KafkaFetchState, AQuietPartitionThatChangesBeforeTheWaitBeginsStillWakesIt) {
   QuietPartitions quiet;
   FetchPartition partition{.fetch_offset = 7};
@@ -75,8 +103,9 @@ TEST_F(KafkaFetchState, AQuietPartitionThatChangesBeforeTheWaitBeginsStillWakesI
   bool is_woken = false;
   quiet.wait([&] { is_woken = true; });
   EXPECT_TRUE(is_woken);
-  quiet.begin(now_);
+  EXPECT_EQ(quiet.begin(now_), std::vector{PartId{1}});
   EXPECT_FALSE(quiet.fill(PartId{1}, partition));
+  EXPECT_EQ(quiet.begin(now_ + 1s), std::nullopt);
 }
 
 TEST_F(KafkaFetchState, ManyQuietPartitionsAreWatchedInStepsAndAChangeInBetweenWakesTheFetch) {
