@@ -80,6 +80,15 @@ class KafkaWideConsumer(WithClients):
                         self.assertEqual((self.offsets[index], b"a"), message)
                         moved[index] = self.offsets[index] = self.offsets[index] + 1
 
+    def test_a_session_learns_for_its_quiet_partitions_that_the_leader_has_moved(self) -> None:
+        other = self.cluster.add_node()
+        self.cluster.wait_until_whole(2)
+        session = self.consumer.ask(FETCH, 12, session_epoch=0, max_wait_ms=1, topics=topic_at(self.offsets))["session"]
+        self.consumer.send(FETCH, 12, session=session, session_epoch=1, max_wait_ms=FOR_EVER_MS)
+        self.assertEqual(0, self.cluster.ctl("move-leader", other.address).returncode)
+        self.assertEqual(dict.fromkeys(self.offsets, NOT_LEADER),
+                         {index: part["error"] for index, part in by_index(self.consumer.receive()).items()})
+
     def test_a_consumer_that_seeks_and_pauses_gets_exactly_what_it_asks_for(self) -> None:
         """Three partitions have a backlog, which the node reads ahead. The others are quiet most of the time."""
         chance = random.Random(1)
