@@ -196,6 +196,7 @@ void Replica::forget(RequestId request) {
 }
 
 // Requests that wait outside of the log would otherwise be taken later, when this node no longer serves (P8).
+// A pending removal stays, because a leader that is leaving still removes members.
 void Replica::stop_serving() {
   impl_->leaving = true;
   if (impl_->leader) impl_->leader->refuse_doubted(impl_->core.now + 1);
