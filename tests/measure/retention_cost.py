@@ -24,6 +24,8 @@ from logs_restored_test import call  # noqa: E402
 
 # A passing message and a kept one have so many bytes together.
 PAIR_BYTES = 200_000
+# The cleaner has no work before the first messages expire, so the latencies of that time would flatter it.
+UNMEASURED_SHARE = 0.2
 
 
 def produce(cluster: Cluster, arguments: argparse.Namespace) -> tuple[list[int], list[float]]:
@@ -92,7 +94,7 @@ def run(arguments: argparse.Namespace, replay: str) -> float:
             numbers, seconds = load.result()
         leader = cluster.wait_until_whole(arguments.nodes)
         time.sleep(max(arguments.retain_ms) / 1000)
-        per_mille = statistics.quantiles(seconds, n=1000)
+        per_mille = statistics.quantiles(seconds[int(len(seconds) * UNMEASURED_SHARE):], n=1000)
         sizes = settled_sizes(leader)
         print(f"replay {replay}: {len(numbers) * PAIR_BYTES / MIB:.0f} MiB appended, "
               f"live {len(numbers) * arguments.kept_bytes / MIB:.0f}, archive {sizes['packed']:.0f}, "
