@@ -152,8 +152,13 @@ class KafkaRacks(WithClients):
                              outcome(at_follower.fetch(0, rack=other)))
         self.assertEqual((0, follower.id, []), outcome(at_leader.fetch(0, rack=rack, max_wait_ms=FOR_EVER_MS)))
         at_follower.send_fetch(1, rack=rack, max_wait_ms=FOR_EVER_MS)
+        in_session = self.connect(follower)
+        in_session.send_fetch(1, rack=rack, max_wait_ms=1, session_epoch=0)
+        in_session.send(FETCH, 12, session=in_session.receive()["session"], session_epoch=1, rack=rack,
+                        max_wait_ms=FOR_EVER_MS)
         at_leader.produce(batch([b"b"]))
-        self.assertEqual((0, -1, [(1, b"b")]), outcome(part_in(at_follower.receive())))
+        for client in (at_follower, in_session):
+            self.assertEqual((0, -1, [(1, b"b")]), outcome(part_in(client.receive())))
 
         # Only the leader resets a consumer's offset, and it keeps a consumer that comes back.
         self.assertEqual((0, leader.id, []), outcome(at_follower.fetch(9, rack=rack)))
