@@ -16,6 +16,8 @@ constexpr std::uint64_t borrow_every_ms = 5'000;
 constexpr std::uint64_t entry_repair_ms = 30'000;
 // After its last chunk of the archive, a member has so long to install the snapshot and to get ahead of the base.
 constexpr std::uint64_t catch_up_ms = 20'000;
+// Beside appends, mostly dead segments wait so long for others to be packed with.
+constexpr std::uint64_t packing_delay_ms_max = 30'000;
 // A rest doubles with each failure, from a second up to four minutes, or four seconds if the work is urgent.
 constexpr unsigned doublings_max = 8;
 constexpr unsigned urgent_doublings_max = 2;
@@ -124,14 +126,14 @@ Result<ArchiveChunk> Cleaner::read(Index from, Index to) {
 Pace Cleaner::slowest_pace() const {
   if (is_urgent()) return Pace::full_speed;
   const bool is_repair_awaited = !archive_.damage().empty() || damaged_entry_ != 0;
-  return job_ && has_space_to_spare_ && !is_repair_awaited ? Pace::gentle : Pace::background;
+  return !scanned_ && has_space_to_spare_ && !is_repair_awaited ? Pace::gentle : Pace::background;
 }
 
 bool Cleaner::step(Pace pace) {
   if (job_) return continue_job(pace);
   if (!scanned_) {
     source_.close();
-    return begin_work();
+    return begin_work(pace);
   }
   const auto is_done = source_.scan(*scanned_, manifest()->end);
   if (is_done && !*is_done) return true;
@@ -143,7 +145,7 @@ bool Cleaner::step(Pace pace) {
   return true;
 }
 
-bool Cleaner::begin_work() {
+bool Cleaner::begin_work(Pace pace) {
   if (view_.keeps_archive && !prepare_archive()) return false;
   const DiskLayout layout = survey();
   if (!view_.keeps_archive) return scan_old_segment(layout);
@@ -157,8 +159,8 @@ bool Cleaner::begin_work() {
   has_space_to_spare_ =
       !rules.is_pressed() && (!free || *free >= spare_segments * options_.segment_bytes + capacity / 10);
   return remove_dead_files(layout) || apply_cut(layout, rules) || begin_repair(layout) ||
-         begin_extension(layout, rules) || begin_rewrite(rules.files_to_rewrite()) ||
-         scan_old_segment(layout);
+         begin_extension(layout, rules, std::max(pace, slowest_pace())) ||
+         begin_rewrite(rules.files_to_rewrite()) || scan_old_segment(layout);
 }
 
 // Nothing may rely on a manifest before both copies have it (RT6).
@@ -288,7 +290,7 @@ bool Cleaner::begin_rewrite(std::span<const Extent> files) {
   return true;
 }
 
-bool Cleaner::begin_extension(const DiskLayout& layout, const CleaningRules& rules) {
+bool Cleaner::begin_extension(const DiskLayout& layout, const CleaningRules& rules, Pace pace) {
   if (is_resting(archive_end)) return false;
   const ManifestPtr current = manifest();
   Index to = index_of(view_.base);
@@ -299,15 +301,24 @@ bool Cleaner::begin_extension(const DiskLayout& layout, const CleaningRules& rul
     const Index step = next_base(layout.segments, is_short_);
     to = step > current->end ? step : view_.awaited;
   } else if (to <= current->end) {
-    to = next_base(
-        rules.segments_to_pack(current->cut.index),
-        rules.is_pressed() || (!layout.segments.empty() && layout.segments.front().to <= current->cut.index));
+    const std::span<const Extent> segments = rules.segments_to_pack(current->cut.index);
+    const bool is_cut = !layout.segments.empty() && layout.segments.front().to <= current->cut.index;
+    if (is_cut || !waits_for_more(segments, rules, pace))
+      to = next_base(segments, rules.is_pressed() || is_cut);
   }
   if (to <= current->end) to = end_past_damage();
   if (to <= current->end) return false;
+  packs_by_ms_.reset();
   job_ids_ = {archive_end};
   job_.emplace(context_, current->end, to);
   return true;
+}
+
+// One file for several segments needs fewer syncs than one for each, and no second copy by a merge (RT3).
+bool Cleaner::waits_for_more(std::span<const Extent> segments, const CleaningRules& rules, Pace pace) {
+  if (pace != Pace::gentle || !rules.would_pack_too_little(segments)) return false;
+  if (!packs_by_ms_) packs_by_ms_ = view_.now_ms + packing_delay_ms_max;
+  return view_.now_ms < *packs_by_ms_;
 }
 
 // Other members may have a damaged entry only in their archives. The archive then has to pass the entry's segment

@@ -49,13 +49,14 @@ class Cleaner {
   void borrow_table();
   void choose_table();
   DiskLayout survey();
-  bool begin_work();
+  bool begin_work(Pace pace);
   bool prepare_archive();
   bool apply_cut(const DiskLayout& layout, const CleaningRules& rules);
   void cut_log(Manifest& next, std::span<const Extent> segments, std::uint64_t uncounted_bytes);
   bool remove_dead_files(const DiskLayout& layout);
   bool begin_repair(const DiskLayout& layout);
-  bool begin_extension(const DiskLayout& layout, const CleaningRules& rules);
+  bool begin_extension(const DiskLayout& layout, const CleaningRules& rules, Pace pace);
+  bool waits_for_more(std::span<const Extent> segments, const CleaningRules& rules, Pace pace);
   Index end_past_damage();
   Index next_base(std::span<const Extent> segments, bool is_pressed);
   bool pays_for_checkpoint(std::span<const Extent> segments) const;
@@ -97,6 +98,8 @@ class Cleaner {
   bool needs_sweep_ = true;
   std::uint64_t next_sweep_ms_ = 0;
   std::uint64_t next_borrow_ms_ = 0;
+  // The segments that could be packed wait for more until then.
+  std::optional<std::uint64_t> packs_by_ms_;
   // The awaited snapshot's sender has this cut.
   std::optional<Cut> senders_cut_;
   // Other members and backups have read the archive up to this entry.

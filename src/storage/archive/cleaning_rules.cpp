@@ -8,6 +8,8 @@ namespace {
 
 // Merging fewer small files would copy the same bytes too often.
 constexpr std::size_t small_files_max = 32;
+// Segments that wait to be packed together keep their dead bytes on the disk.
+constexpr std::size_t waiting_segments_max = 7;
 
 }  // namespace
 
@@ -81,9 +83,17 @@ std::span<const Extent> CleaningRules::segments_to_pack(Index cut) const {
   return std::span(layout_.segments).first(count);
 }
 
+bool CleaningRules::would_pack_too_little(std::span<const Extent> segments) const {
+  std::uint64_t live_bytes = 0;
+  for (const Extent& segment : segments) live_bytes += segment.live_bytes();
+  // The live bytes are an estimate, so they need a margin.
+  const std::uint64_t enough_bytes = small_file_bytes() + small_file_bytes() / 16;
+  return live_bytes > 0 && live_bytes < enough_bytes && segments.size() <= waiting_segments_max;
+}
+
 std::span<const Extent> CleaningRules::files_to_rewrite() const {
   const std::vector<Extent>& files = layout_.files;
-  const std::uint64_t small_bytes = segment_bytes_ / 4;
+  const std::uint64_t small_bytes = small_file_bytes();
   for (std::size_t first = 0; first < files.size(); ++first) {
     std::size_t count = 0;
     std::uint64_t live_bytes = 0;

@@ -63,12 +63,16 @@ class CleaningRules {
   Choice choose_cut(std::uint64_t now_ms) const;
   // Returns the oldest segments, as many as the base should pass. Those up to the entry `cut` have to go.
   std::span<const Extent> segments_to_pack(Index cut) const;
+  // Returns true if the segments would make a file so small that it has to be merged, and should therefore wait for
+  // the next segment (RT3).
+  bool would_pack_too_little(std::span<const Extent> segments) const;
   // Returns neighbours that should become one file, or none.
   std::span<const Extent> files_to_rewrite() const;
 
  private:
   bool is_worth_it(std::uint64_t dead_bytes, std::uint64_t bytes) const;
   std::size_t segments_before_replay() const;
+  std::uint64_t small_file_bytes() const { return segment_bytes_ / 4; }
 
   const DiskLayout& layout_;
   const Retention retention_;

@@ -63,6 +63,18 @@ TEST(CleaningRules, TheNewestSegmentsStayUnlessSpaceIsShortOrTheFlagsCutThem) {
   EXPECT_EQ(packed({0, 0, 0}, 10 * whole, false, 25), 2u);
 }
 
+TEST(CleaningRules, AFewSegmentsWaitUntilTheirFileNeedsNoMerge) {
+  const auto is_too_little = [](const std::vector<std::uint64_t>& dead) {
+    const DiskLayout layout{.files = {}, .segments = extents(dead)};
+    return CleaningRules(layout, {}, whole, false).would_pack_too_little(layout.segments);
+  };
+  EXPECT_TRUE(is_too_little({1100, 1100, 1100}));
+  EXPECT_FALSE(is_too_little({1100, 1100, 1100, 1100}));
+  EXPECT_TRUE(is_too_little(Ids(7, whole - 1)));
+  EXPECT_FALSE(is_too_little(Ids(8, whole - 1)));
+  EXPECT_FALSE(is_too_little({whole}));
+}
+
 TEST(CleaningRules, NeighboursThatAreAThirdDeadBecomeOneFileOfAtMostASegment) {
   EXPECT_EQ(rewritten(extents({399, 600, 600, 600})), (Ids{2, 3}));
   EXPECT_EQ(rewritten(extents({149, 150}), {}, true), Ids{2});
