@@ -7,7 +7,6 @@
 #include <utility>
 
 #include "storage/file_handle.hpp"
-#include "storage/file_removal.hpp"
 #include "storage/posix_disk.hpp"
 
 namespace bellwether::storage {
@@ -45,15 +44,16 @@ Result<void> PosixFolder::rename(const std::string& from, const std::string& to)
 
 Result<void> PosixFolder::remove(const std::string& file) {
   if (auto may = check_writable(file); !may) return may;
-  return remove_file_in_steps(path_ / file);
+  return remover_.remove(path_ / file);
 }
 
 Result<void> PosixFolder::sync() { return sync_directory(path_); }
 
+// Removed files count as free, because they give way before the disk is full.
 std::optional<std::uint64_t> PosixFolder::free_bytes() const {
   struct statvfs status {};
   if (::statvfs(path_.c_str(), &status) != 0) return std::nullopt;
-  return static_cast<std::uint64_t>(status.f_bavail) * status.f_frsize;
+  return static_cast<std::uint64_t>(status.f_bavail) * status.f_frsize + remover_.pending_bytes();
 }
 
 Result<void> PosixFolder::check_writable(const std::string& file) const {

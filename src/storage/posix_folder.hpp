@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "storage/file_removal.hpp"
 #include "storage/folder.hpp"
 
 namespace bellwether::storage {
@@ -33,6 +34,7 @@ class PosixFolder final : public Folder {
   std::filesystem::path path_;
   std::string name_;
   Access access_;
+  FileRemover remover_;
 };
 
 }  // namespace bellwether::storage

@@ -11,6 +11,7 @@ bellwether_test(storage_test
     data_directory_test.cpp
     doubt_test.cpp
     failed_sync_test.cpp
+    file_removal_test.cpp
     forced_reset_test.cpp
     full_disk_test.cpp
     group_picker_test.cpp

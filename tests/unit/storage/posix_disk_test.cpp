@@ -10,7 +10,6 @@
 #include <vector>
 
 #include "samples.hpp"
-#include "storage/file_removal.hpp"
 
 namespace bellwether::storage::posix_disk_test {
 namespace {
@@ -40,22 +39,6 @@ TEST_F(PosixDiskTest, WritesMorePiecesThanOneSystemCallTakes) {
   ASSERT_TRUE(disk->write(10, pieces));
   EXPECT_EQ(read(10, whole.size() + 100), whole);
   EXPECT_EQ(disk->size(), 10 + whole.size());
-}
-
-TEST_F(PosixDiskTest, ARemovedFileStaysWholeForAReaderAndUnderAnotherName) {
-  constexpr std::uint64_t bytes = std::uint64_t{4} * 1024 * 1024;
-  const auto file = directory.path() / "file";
-  const auto link = directory.path() / "link";
-  ASSERT_TRUE(disk->reserve(bytes) && remove_file_in_steps(file));
-  EXPECT_EQ(read(bytes - 1, 2).size(), 1U);
-
-  ASSERT_TRUE(PosixDisk::create(file).value()->reserve(bytes));
-  std::filesystem::create_hard_link(file, link);
-  ASSERT_TRUE(remove_file_in_steps(file));
-  EXPECT_EQ(std::filesystem::file_size(link), bytes);
-  ASSERT_TRUE(remove_file_in_steps(link));
-  EXPECT_TRUE(std::filesystem::is_empty(directory.path()));
-  EXPECT_FALSE(remove_file_in_steps(link));
 }
 
 TEST_F(PosixDiskTest, ReservedRoomReadsAsZerosAndHasItsBlocks) {
