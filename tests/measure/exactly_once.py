@@ -1,18 +1,19 @@
 #!/usr/bin/python3
 """Whether each input has exactly one output, while the leader and the programs themselves are killed. The programs
-share one cluster, and only a `Copier` may exit by itself. Needs python3-confluent-kafka, pip, Java, Maven, Go and
-Node.js 22, and downloads the programs. A run that fails keeps its logs.
+share one cluster, and only a `Copier` may exit by itself. Needs python3-confluent-kafka, pip, Java, Maven, Go,
+PostgreSQL and Node.js 22, and downloads the programs. A run that fails keeps its logs.
 """
 import random
 import time
 
 import rig
+from debezium import Debezium
 from harness.cluster import Cluster
 from transaction_programs import (ABORTER, Connect, Copier, Flink, FranzGo, Librdkafka, MirrorMaker, Program, Spring,
                                   Stage, Streams)
 
 PROGRAMS: dict[str, tuple[type[Program], str]] = {
-    "connect": (Connect, ""), "mirror-maker": (MirrorMaker, ""), "spring": (Spring, ""),
+    "connect": (Connect, ""), "debezium": (Debezium, ""), "mirror-maker": (MirrorMaker, ""), "spring": (Spring, ""),
     "streams-4": (Streams, "4.4.0"), "streams-3": (Streams, "3.9.1"),
     "flink-new": (Flink, "INCREMENTING"), "flink-pooled": (Flink, "POOLING"),
     "librdkafka": (Librdkafka, ""), "franz-go-2": (FranzGo, "2"), "franz-go-1": (FranzGo, "1"),

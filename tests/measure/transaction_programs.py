@@ -280,30 +280,33 @@ class Flink(Program):
 
 class Connect(Stateful):
     """A distributed worker, whose source is the file of the orders."""
+    artifacts = CONNECT
 
     def prepare(self) -> str:
         self.address = f"127.0.0.1:{processes.free_port()}"
         (self.folder / "settings").write_text(f"""
             bootstrap.servers={self.stage.addresses}
-            group.id=connect
+            group.id={self.name}
             listeners=http://{self.address}
             exactly.once.source.support=enabled
             plugin.discovery=service_load
             scheduled.rebalance.max.delay.ms=0
             key.converter=org.apache.kafka.connect.storage.StringConverter
             value.converter=org.apache.kafka.connect.storage.StringConverter
-            """ + "".join(f"{kind}.storage.topic=connect-{kind}\n{kind}.storage.max.compaction.lag.ms=3000\n"
+            """ + "".join(f"{kind}.storage.topic={self.name}-{kind}\n{kind}.storage.max.compaction.lag.ms=3000\n"
                           for kind in ("config", "offset", "status")))
         return self.name
 
     def command(self) -> list[object]:
-        return java(CONNECT, "org.apache.kafka.connect.cli.ConnectDistributed", "settings")
+        return java(self.artifacts, "org.apache.kafka.connect.cli.ConnectDistributed", "settings")
+
+    def connector(self) -> dict[str, str]:
+        return {"connector.class": "FileStreamSource", "file": self.stage.file.name, "topic": self.name,
+                "transaction.boundary": "interval", "transaction.boundary.interval.ms": "1500"}
 
     def start(self, *more: str) -> None:
         super().start(*more)
-        source = {"connector.class": "FileStreamSource", "file": self.stage.file.name, "topic": self.name,
-                  "exactly.once.support": "required", "transaction.boundary": "interval",
-                  "transaction.boundary.interval.ms": "1500"}
+        source = {**self.connector(), "exactly.once.support": "required"}
         request = urllib.request.Request(f"http://{self.address}/connectors/orders/config", json.dumps(source).encode(),
                                          {"Content-Type": "application/json"}, method="PUT")
         if self.starts == 1:
