@@ -43,8 +43,8 @@ def with_older_release(test):
 
 
 def with_apache_kafka(test):
-    """Leaves a class to `tools/test --all`: it downloads Kafka's jars, and Java is slow to start."""
-    test.java = True
+    """Marks a class that runs Apache Kafka or its Java client."""
+    test.thorough = "it downloads Kafka's jars, and Java is slow to start"
     return unittest.skipUnless(shutil.which("javac") and shutil.which("mvn"),
                                "a JDK and Maven are not installed; tools/setup --all brings them")(test)
 

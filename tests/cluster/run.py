@@ -67,7 +67,7 @@ def name_in_ctest(test):
 
 def traits(test):
     """What ctest has to know of a test, in words."""
-    return [name for name in ("alone", "thorough", "upgrade", "go", "java")
+    return [name for name in ("alone", "thorough", "upgrade", "go")
             if getattr(test, name, False) or getattr(method_of(test), name, False)]
 
 
