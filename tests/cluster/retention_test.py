@@ -151,9 +151,12 @@ class Retention(Dropping):
     def test_ends_a_tail_that_it_overtakes_with_an_error_and_never_with_wrong_messages(self):
         self.begin(1)
         node = self.cluster.nodes[0]
+        # A client that reads nothing for 30 s is disconnected, and a node with a sanitizer needs that long for all the
+        # messages. So the tail starts only shortly before the first segment can be dropped.
+        self.fill(120)
         with packets.Connection(node.address) as connection:
             connection.send({"type": "tail", "from": 0, "follow": True})
-            self.fill(300)
+            self.fill(130)
             first = self.wait_until_dropped(node)
             read = 0
             while (packet := connection.receive())["type"] == "messages":
@@ -162,6 +165,7 @@ class Retention(Dropping):
                     self.assertEqual(message(read)[:20], text[:20])
                     read += 1
         self.assert_error("offset-dropped", packet)
+        self.assertGreater(read, 0)
         self.assertLess(read, packet["first_offset"])
         self.assertGreaterEqual(packet["first_offset"], first)
 
