@@ -50,7 +50,7 @@ def with_apache_kafka(test):
 
 
 def compiles_go(test):
-    """Makes ctest run such tests one after the other. Side by side, each would compile etcd's client for a minute."""
+    """Makes ctest run such tests in turn. Side by side, each would spend a minute to compile the same packages."""
     test.go = True
     return test
 

@@ -8,7 +8,7 @@ import subprocess
 import sys
 import unittest
 
-from case import SharedClusterTest, programs
+from case import SharedClusterTest, compiles_go, programs
 from harness import processes
 from harness.waiting import until
 from store_test import call
@@ -20,12 +20,15 @@ def output_in(page: str) -> str:
     return re.findall(r"^```text\n(.+?)^```", (TOP / page).read_text(), re.MULTILINE | re.DOTALL)[0]
 
 
+@compiles_go
 class FirstProgram(SharedClusterTest):
     def test_in_python(self) -> None:
         self.check("first.py", sys.executable)
 
     @unittest.skipUnless(shutil.which("go"), "Go is not installed (Debian: golang-go)")
     def test_in_go(self) -> None:
+        # With an empty cache Go first compiles its standard library, which can outlast the wait for the program.
+        subprocess.run(["go", "build", "-o", os.devnull, "first.go"], cwd=TOP / "examples/first", check=True)
         self.check("first.go", "go", "run")
 
     def test_in_the_shell(self) -> None:
