@@ -12,6 +12,8 @@ LANGUAGES = {"orders": ["c++", "node"], "worker": ["c++", "python"], "invoices":
 KAFKA_CLIENT = ("confluent_kafka", "python3-confluent-kafka")
 PYTHON_CLIENTS = {"worker": KAFKA_CLIENT, "invoices": KAFKA_CLIENT, "peers": ("consul", "python3-consul")}
 DEBIANS_GO_PACKAGES = pathlib.Path("/usr/share/gocode")
+# The examples import etcd's client by its path in 3.4, which Debian 12 has. From 3.5 on it has the second path.
+ETCD_CLIENT_PATHS = ("go.etcd.io/etcd/clientv3", "go.etcd.io/etcd/client/v3")
 
 
 class Missing(Exception):
@@ -83,10 +85,13 @@ def python_command(name: str) -> list[object]:
 
 
 def go_program(name: str, folder: pathlib.Path) -> pathlib.Path:
-    if not shutil.which("go") or not (DEBIANS_GO_PACKAGES / "src/go.etcd.io/etcd/clientv3").is_dir():
-        raise Missing("Go or its client 3.4 for etcd (Debian 13 has 3.5)", "golang-go golang-etcd-server-dev")
+    client = next((path for path in ETCD_CLIENT_PATHS if (DEBIANS_GO_PACKAGES / "src" / path).is_dir()), None)
+    if not shutil.which("go") or not client:
+        raise Missing("Go or its client for etcd", "golang-go golang-etcd-server-dev")
+    source = folder / f"{name}.go"
+    source.write_text((EXAMPLES / name / source.name).read_text().replace(ETCD_CLIENT_PATHS[0], client))
     print(f"--- Building {name}.go. The first time compiles its client, too.", flush=True)
-    build("go", "build", "-ldflags=-s -w", "-o", folder / name, EXAMPLES / name / f"{name}.go",
+    build("go", "build", "-ldflags=-s -w", "-o", folder / name, source,
           GO111MODULE="off", GOFLAGS="", GOPATH=str(DEBIANS_GO_PACKAGES))
     return folder / name
 

@@ -11,20 +11,35 @@ from harness.waiting import until
 
 SOURCES = pathlib.Path(__file__).parent / "etcd_clients"
 PACKAGES = pathlib.Path("/usr/share/gocode")
-IS_HERE = shutil.which("go") and (PACKAGES / "src/go.etcd.io/etcd/clientv3").is_dir()
+ETCD = "go.etcd.io/etcd/"
+IS_HERE = shutil.which("go") and (PACKAGES / "src" / ETCD).is_dir()
+# The sources import the packages of etcd 3.4 (Debian 12). Version 3.5 (Debian 13) has moved them.
+MOVED = {"clientv3": "client/v3", "contrib/recipes": "client/v3/experimental/recipes", "mvcc/mvccpb": "api/mvccpb",
+         "etcdserver/etcdserverpb": "api/etcdserverpb", "etcdserver/api": "server/etcdserver/api"}
+
+
+def with_installed_paths(source: str) -> str:
+    for old, new in MOVED.items():
+        if (PACKAGES / "src" / ETCD / new).is_dir():
+            source = source.replace(ETCD + old, ETCD + new)
+    return source
 
 
 @compiles_go
-@unittest.skipUnless(IS_HERE, "etcd's client 3.4 for Go is missing (Debian 12: golang-go, golang-etcd-server-dev)")
+@unittest.skipUnless(IS_HERE, "etcd's client for Go is missing (Debian: golang-go, golang-etcd-server-dev)")
 class EtcdClients(SharedClusterTest):
     program: pathlib.Path
 
     @classmethod
     def setUpClass(cls) -> None:
         super().setUpClass()
-        cls.program = cls.cluster.directory / "etcd_clients"
+        folder = cls.cluster.directory / "go"
+        folder.mkdir()
+        for source in SOURCES.glob("*.go"):
+            (folder / source.name).write_text(with_installed_paths(source.read_text()))
+        cls.program = folder / "etcd_clients"
         environment = {**os.environ, "GO111MODULE": "off", "GOFLAGS": "", "GOPATH": str(PACKAGES)}
-        subprocess.run(["go", "build", "-o", cls.program, "."], cwd=SOURCES, env=environment, check=True)
+        subprocess.run(["go", "build", "-o", cls.program, "."], cwd=folder, env=environment, check=True)
 
     def start_program(self, *flags: str) -> "subprocess.Popen[str]":
         endpoints = ",".join(node.address for node in self.cluster.nodes)
