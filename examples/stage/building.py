@@ -88,10 +88,11 @@ def go_program(name: str, folder: pathlib.Path) -> pathlib.Path:
     client = next((path for path in ETCD_CLIENT_PATHS if (DEBIANS_GO_PACKAGES / "src" / path).is_dir()), None)
     if not shutil.which("go") or not client:
         raise Missing("Go or its client for etcd", "golang-go golang-etcd-server-dev")
-    source = folder / f"{name}.go"
-    source.write_text((EXAMPLES / name / source.name).read_text().replace(ETCD_CLIENT_PATHS[0], client))
+    original, copy = EXAMPLES / name / f"{name}.go", folder / f"{name}.go"
+    # The first line makes the compiler's errors name the original.
+    copy.write_text(f"//line {original}:1\n" + original.read_text().replace(ETCD_CLIENT_PATHS[0], client))
     print(f"--- Building {name}.go. The first time compiles its client, too.", flush=True)
-    build("go", "build", "-ldflags=-s -w", "-o", folder / name, source,
+    build("go", "build", "-ldflags=-s -w", "-o", folder / name, copy,
           GO111MODULE="off", GOFLAGS="", GOPATH=str(DEBIANS_GO_PACKAGES))
     return folder / name
 
