@@ -112,6 +112,36 @@ TEST_F(StoreRules, SE4ARenewalIsAnsweredWhenAMajorityHasConfirmedTheLeader) {
   EXPECT_EQ(std::get<RenewDone>(*answer).are_alive, (std::vector{true, false}));
 }
 
+// A round in which the majority returns vouches for time, although clients could renew only at its end.
+TEST_F(StoreRules, SE2ARoundCountsOnlyFromTheReturnOfTheMajority) {
+  tell_level(n1, 2);
+  tell_level(n2, 2);
+  Session session;
+  session.id = session_id;
+  session.ttl_ms = 200;
+  run(command::Open{session});
+  settle();
+  const auto is_alive = [this] {
+    settle();
+    return table.replica->store().sessions().find(session_id) != nullptr;
+  };
+  for (int outage = 0; outage < 8; ++outage) {
+    for (int round = 0; round < 20 && !table.replica->is_suspended(); ++round) table.end_round();
+    ASSERT_TRUE(table.replica->is_suspended());
+    table.pass(table.time_left() - 10);
+    table.answer_heartbeats({n1, n2}, true);
+    ASSERT_FALSE(table.replica->is_suspended());
+    table.end_round();
+  }
+  EXPECT_TRUE(is_alive());
+
+  for (int round = 0; round < 4; ++round) {
+    table.answer_heartbeats({n1, n2}, true);
+    table.end_round();
+  }
+  EXPECT_FALSE(is_alive());
+}
+
 TEST_F(StoreRules, CA11ALongGroupKeepsItsBufferInAnEntryOfItsOwn) {
   tell_level(n1, 2);
   tell_level(n2, 2);
