@@ -44,7 +44,10 @@ func mutexes(s *scene) {
 	locked := make(chan error)
 	go func() { locked <- waiter.Lock(s.ctx) }()
 	s.untilKeys(2, "m/")
-	s.commit("the waiting one does not own it", s.Txn(s.ctx).If(waiter.IsOwner(), holder.IsOwner()))
+	// waiter.IsOwner() would race with Lock(), which may not have stored its revision yet.
+	newest := s.get("m/", clientv3.WithLastCreate()...).Kvs[0]
+	waits := clientv3.Compare(clientv3.CreateRevision(fmt.Sprintf("%sm/%x", s.prefix, second.Lease())), "=", newest.CreateRevision)
+	s.commit("the waiting one does not own it", s.Txn(s.ctx).If(waits, holder.IsOwner()))
 	must(holder.Unlock(s.ctx))
 	s.say("passed on: %v", <-locked)
 	s.commit("the former holder does not write", s.Txn(s.ctx).If(holder.IsOwner()).Then(clientv3.OpPut(s.prefix+"x", "late")))
