@@ -64,6 +64,8 @@ enum class Status : std::uint8_t {
   not_allowed,
   // Too many transactions or partitions are open in the cluster (TX13).
   tables_full,
+  // The batch has sequence numbers that an ended transaction may have used (TX19).
+  reused_sequence,
 };
 
 // ---- operations

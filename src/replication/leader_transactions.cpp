@@ -58,6 +58,10 @@ bool Leader::admit_to_transaction(RequestId request, const Group& group, const A
   if (ruling.status != txn::Status::ok)
     return answer_once_confirmed(request, TransactionDone{ruling.status}), false;
   if (rules.skips_first_batch(group, terms)) return refuse_gap(request), false;
+  // This refusal costs at most an abort, so it needs no confirmation. A failed confirmation would ask for a retry, and
+  // the client could take the success of its next batch as proof that this one is stored (TX19).
+  if (rules.reuses_sequence(group, terms))
+    return core_.answer(request, TransactionDone{txn::Status::reused_sequence}), false;
   if (answer_out_of_turn(request, group)) return false;
   if (!has_room_for_messages()) return core_.refuse(request, ErrorCode::disk_full), false;
   if (!ruling.operations.empty()) append_operations(std::move(ruling.operations));

@@ -49,6 +49,20 @@ bool TransactionRules::skips_first_batch(const Group& batch, const AppendTerms& 
          tail_.batch_numbers().judge(batch.number, batch.part, batch.count).placed.count == 0;
 }
 
+// After an abort, librdkafka reuses the sequence numbers of a batch whose response was lost. If the new batch counted as
+// a duplicate of the aborted one, its transaction would commit without it.
+bool TransactionRules::reuses_sequence(const Group& batch, const AppendTerms& terms) const {
+  using enum state::BatchNumbers::Judged::Verdict;
+  const auto [verdict, placed] = tail_.batch_numbers().judge(batch.number, batch.part, batch.count);
+  if (verdict == next || table_.find(terms.transactional_id)->last_end == Id::LastEnd::none) return false;
+  if (verdict == remembered) {
+    const state::AddedPartition* added = table_.find_added(batch.number.producer, batch.part);
+    return added == nullptr || !added->has_records() || placed.offset < added->first;
+  }
+  const std::uint32_t behind = (placed.first + placed.count - batch.number.first) % state::batch_numbers_end;
+  return behind <= state::batch_numbers_end / 2;
+}
+
 // A request without a producer comes from a successor. It erases the previous producer, which could otherwise ask
 // for the successor's epoch (TX3).
 Ruling TransactionRules::init(const txn::Request& request, const Id* id) const {

@@ -31,6 +31,8 @@ class TransactionRules {
   Ruling judge(const Group& batch, const AppendTerms& terms) const;
   // Returns true if the batch would be the epoch's first in its partition, but does not begin with 0 (TX4).
   bool skips_first_batch(const Group& batch, const AppendTerms& terms) const;
+  // Returns true if the batch begins with a used sequence number, and is no known batch of the open transaction (TX19).
+  bool reuses_sequence(const Group& batch, const AppendTerms& terms) const;
   // Returns the abort of a transaction that has timed out or is older than a recovery, or no operations.
   Ruling next_expiry(std::uint64_t vouched_clock_ms) const;
 

@@ -18,7 +18,7 @@ from small_kafka_transactions import (ADD_OFFSETS_TO_TXN, ADD_PARTITIONS_TO_TXN,
 UNKNOWN_TOPIC, NOT_LEADER, LOADING, NOT_COORDINATOR, ILLEGAL_GENERATION, UNKNOWN_MEMBER = 3, 6, 14, 16, 22, 25
 POLICY, OLD_EPOCH, INVALID_STATE, UNKNOWN_ID, INVALID_TIMEOUT, REFUSED_ID, NOT_ATTEMPTED = 44, 47, 48, 49, 50, 53, 55
 NON_EMPTY_GROUP, INVALID_RECORD, UNSTABLE, FENCED, ID_NOT_FOUND = 68, 87, 88, 90, 105
-NOT_AVAILABLE, NOT_ENOUGH_REPLICAS = 15, 19
+NOT_AVAILABLE, NOT_ENOUGH_REPLICAS, UNKNOWN_PRODUCER_ID = 15, 19, 59
 
 
 class WithTransactions(ClusterTest):
@@ -105,6 +105,18 @@ class KafkaTransactions(SharedClusterTest, WithTransactions):
         self.assertEqual([UNKNOWN_ID] * 4 + [FENCED], self.each_call(producer, 5))
         producer.name["transaction"] = "x" * 513
         self.assertEqual([REFUSED_ID] * 6, [*self.each_call(producer, 5), producer.init()])
+
+    def test_a_producer_that_reuses_aborted_sequence_numbers_goes_on_with_a_new_epoch(self) -> None:
+        producer = self.start_producer(version=1)
+
+        def write(value: bytes) -> int:
+            producer.sequences.clear()
+            self.assertEqual([0], producer.add(self.name))
+            return producer.produce(self.name, [value])
+        self.assertEqual([0, 0], [write(b"aborted"), producer.end(False)])
+        self.assertEqual([UNKNOWN_PRODUCER_ID, 0], [write(b"refused"), producer.end(False)])
+        self.assertEqual([0, 0, 0], [producer.init(), write(b"committed"), producer.end(True)])
+        self.assertEqual(["committed"], self.messages())
 
     def test_a_refused_add_opens_nothing(self) -> None:
         producer = self.start_producer(version=1)

@@ -102,6 +102,8 @@ std::string_view name_of(Code code) {
       return "KAFKA_STORAGE_ERROR";
     case Code::sasl_authentication_failed:
       return "SASL_AUTHENTICATION_FAILED";
+    case Code::unknown_producer_id:
+      return "UNKNOWN_PRODUCER_ID";
     case Code::non_empty_group:
       return "NON_EMPTY_GROUP";
     case Code::group_id_not_found:

@@ -58,6 +58,7 @@ enum class Code : std::int16_t {
   operation_not_attempted = 55,
   kafka_storage_error = 56,
   sasl_authentication_failed = 58,
+  unknown_producer_id = 59,
   non_empty_group = 68,
   group_id_not_found = 69,
   fetch_session_id_not_found = 70,

@@ -70,6 +70,10 @@ std::pair<Code, std::string_view> error_of_transaction(txn::Status status) {
               "a transaction may have 2,048 partitions, and not that of the topic messages"};
     case txn::Status::tables_full:
       return {Code::not_enough_replicas, "too many transactions are open in the cluster"};
+    case txn::Status::reused_sequence:
+      // This code makes a client abort and raise its epoch. After OUT_OF_ORDER_SEQUENCE_NUMBER librdkafka gives up.
+      return {Code::unknown_producer_id,
+              "these sequence numbers were used before: abort the transaction, and raise the epoch"};
     default:
       return {Code::invalid_txn_state, "the partition was not added to an open transaction"};
   }

@@ -219,6 +219,7 @@ Code transaction_code_of(const Transacted& result, bool knows_fenced) {
     case txn::Status::fenced:
       return knows_fenced ? Code::producer_fenced : Code::invalid_producer_epoch;
     case txn::Status::invalid_state:
+    case txn::Status::reused_sequence:
       return Code::invalid_txn_state;
     case txn::Status::not_allowed:
       return Code::policy_violation;

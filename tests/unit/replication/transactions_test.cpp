@@ -122,9 +122,10 @@ class Transactions : public testing::Test {
   }
 
   // A client without an id is only idempotent.
-  Answer produce(const Client& client, PartId partition, std::uint32_t sequence = 0) {
+  Answer produce(const Client& client, PartId partition, std::uint32_t sequence = 0,
+                 std::uint32_t count = 1) {
     const Destination to{.log = "orders", .part = number(partition) - 1};
-    const Group group{.count = 1,
+    const Group group{.count = count,
                       .bytes = 4,
                       .is_record_batch = true,
                       .number = {client.producer.id, sequence, client.producer.epoch, !client.id.empty()}};
@@ -275,6 +276,24 @@ TEST_F(Transactions, SequenceNumbersStayWhileTheTransactionIsOpen) {
   write(client, p0);
   for (const std::uint64_t other : {1U, 2U, 3U}) EXPECT_EQ(write({.id = "", .producer = {other}}, p0), other);
   EXPECT_EQ(write(client, p0), 0U);
+}
+
+// librdkafka reused the numbers of an aborted batch, and its next transactions committed without their records.
+TEST_F(Transactions, ABatchIsNeverTheDuplicateOfOneInAnEndedTransaction) {
+  Client client = start("a", 1);
+  ASSERT_EQ(call(client, add, {p0}), ok);
+  produce(client, p0, 0, 5);
+  ASSERT_EQ(call(client, txn::Request::Action::abort), ok);
+  ASSERT_EQ(call(client, add, {p0}), ok);
+  const auto expect_refusals = [&] {
+    for (const std::uint32_t count : {1U, 5U, 9U})
+      EXPECT_EQ(std::get<TransactionDone>(produce(client, p0, 0, count)).status, reused_sequence);
+  };
+  expect_refusals();
+  EXPECT_EQ(write(client, p0, 5), 6U);
+  expect_refusals();
+  EXPECT_EQ(write(client, p0, 5), 6U);
+  EXPECT_EQ(std::get<Refused>(produce(client, p0, 7)).code, ErrorCode::sequence_gap);
 }
 
 TEST_F(Transactions, AnEndOfVersion2RaisesTheEpoch) {

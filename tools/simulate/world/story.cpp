@@ -101,8 +101,8 @@ std::string words_of(const txn::Producer& producer) {
 
 struct AnswerWords {
   std::string operator()(const replication::TransactionDone& done) const {
-    constexpr std::array statuses{"ok",   "unknown id",  "fenced",     "invalid state",
-                                  "late", "not allowed", "tables full"};
+    constexpr std::array statuses{"ok",   "unknown id",  "fenced",      "invalid state",
+                                  "late", "not allowed", "tables full", "reused sequence"};
     return statuses.at(static_cast<std::size_t>(done.status)) + (", " + words_of(done.producer));
   }
   std::string operator()(const replication::AppendDone& done) const {

@@ -189,6 +189,14 @@ void TransactionClients::give_up(Client& client) {
   attempt_after(client, 1);
 }
 
+// librdkafka does this if the application aborts before the retry of a batch whose response was lost (TX19).
+void TransactionClients::abort_and_reuse_sequence(Client& client, const Group& batch) {
+  client.sequences[batch.part] = batch.number.first;
+  client.steps = {Step::abort};
+  if (client.kind == Kind::worker) client.steps.push_back(Step::fetch_offset);
+  attempt_after(client, 1);
+}
+
 // ---- requests
 
 // The question hears only the responses to the current attempt that do not ask for a retry.
@@ -276,10 +284,13 @@ void TransactionClients::produce(Client& client, Tag tag, Group group, Ticks del
                     .adds_partition = client.is_version_2,
                     .transactional_id = client.id});
   };
-  question.hear = [this, &client, tag](const Answer& answer) {
+  question.hear = [this, &client, tag, group](const Answer& answer) {
     if (!std::holds_alternative<replication::AppendDone>(answer)) return give_up(client);
     client.unacknowledged.erase(tag);
-    if (client.unacknowledged.empty()) advance(client);
+    if (!client.unacknowledged.empty()) return;
+    if (!client.is_version_2 && client.kind != Kind::sink && random_.chance(0.1))
+      return abort_and_reuse_sequence(client, group);
+    advance(client);
   };
   send(client, std::move(question), delay);
 }

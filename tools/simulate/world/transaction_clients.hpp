@@ -65,6 +65,7 @@ class TransactionClients {
   void advance(Client& client);
   void retry(Client& client);
   void give_up(Client& client);
+  void abort_and_reuse_sequence(Client& client, const Group& batch);
 
   void send(Client& client, Question question, Ticks delay = 0);
   txn::Request request_of(const Client& client);
