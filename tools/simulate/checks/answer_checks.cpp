@@ -119,19 +119,22 @@ bool Checkers::is_confirmed(const std::vector<NodeId>& voters, Ballot ballot, Ti
 
 // A leader that was asked as a follower may answer what an earlier leader had confirmed, once its log is there: with
 // an entry from before its own.
-void Checkers::check_confirmed(const Machine& machine, Ticks asked_at, Index index) const {
-  const auto& voters = machine.replica->tail_state().members().voters();
+bool Checkers::is_read_confirmed(const Machine& machine, const std::vector<NodeId>& voters, Ticks asked_at,
+                                 Index index) const {
   const bool is_earlier = index == 0 || history_.entry(index).ballot != *machine.leads;
   const auto confirms = [&](const auto& echoed) {
     return is_confirmed(voters, echoed.first.second, asked_at);
   };
-  if (is_confirmed(voters, *machine.leads, asked_at)) return;
-  if (!is_earlier || std::ranges::none_of(echoed_, confirms))
-    fail(machine, "Q2: answers a read that no majority has confirmed since it was asked");
+  return is_confirmed(voters, *machine.leads, asked_at) ||
+         (is_earlier && std::ranges::any_of(echoed_, confirms));
 }
 
-void Checkers::on_read_done(const Machine& machine, Index floor, Ticks asked_at, const ReadDone& done) {
-  if (strict_ && machine.leads) check_confirmed(machine, asked_at, done.index);
+// A step may answer a read before or after it changes the voters, so a majority of either set confirms the read.
+void Checkers::on_read_done(const Machine& machine, Index floor, Ticks asked_at, const ReadDone& done,
+                            const std::vector<NodeId>& voters_before) {
+  if (strict_ && machine.leads && !is_read_confirmed(machine, voters_before, asked_at, done.index) &&
+      !is_read_confirmed(machine, machine.replica->tail_state().members().voters(), asked_at, done.index))
+    fail(machine, "Q2: answers a read that no majority has confirmed since it was asked");
   if (done.index < floor) {
     fail(machine, "I10: a stale read: " + std::to_string(done.index) + " < " + std::to_string(floor));
   }

@@ -68,7 +68,8 @@ class Checkers {
   void on_append_done(const Machine& machine, Tag tag, const replication::AppendDone& done);
   void on_run_done(const Machine& machine, const CommandGroup& group, const replication::RunDone& done);
   void on_register_done(const replication::RegisterDone& done);
-  void on_read_done(const Machine& machine, Index floor, Ticks asked_at, const replication::ReadDone& done);
+  void on_read_done(const Machine& machine, Index floor, Ticks asked_at, const replication::ReadDone& done,
+                    const std::vector<NodeId>& voters_before);
   void on_refused(const Machine& machine, const AskedAppend& asked, const replication::Refused& refused);
   Index read_floor() const { return read_floor_; }  // a read that is asked now returns at least this
 
@@ -84,7 +85,8 @@ class Checkers {
   void check_change(const Machine& machine, const replication::AppendRecord& record) const;
   void check_take_over(const Machine& machine, NodeId to) const;
   bool is_confirmed(const std::vector<NodeId>& voters, Ballot ballot, Ticks asked_at) const;
-  void check_confirmed(const Machine& machine, Ticks asked_at, Index index) const;
+  bool is_read_confirmed(const Machine& machine, const std::vector<NodeId>& voters, Ticks asked_at,
+                         Index index) const;
   void check_promised_majority(const Machine& machine, Ballot ballot) const;
   void check_decided_by_own_entry(const Machine& machine) const;
   void check_matches(const Machine& machine) const;

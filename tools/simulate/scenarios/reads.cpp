@@ -72,6 +72,34 @@ void a_late_answer_doesnt_fit_a_read_of_the_next_process(const Life& life) {
   stage.wait_until([&] { return is_read(heard); }, 4, "the next process reads");
 }
 
+// One echo completes two majorities of five voters: that of a read, which includes the leaver, and that of the leaver's
+// removal. The check of Q2 once counted the read's echoes among the four voters that remain after this step.
+void a_voter_confirms_a_read_in_the_step_of_its_removal(const Life& life) {
+  Stage stage(quick(shape_of(life, 5)), false);
+  Cluster& cluster = stage.cluster;
+  const NodeId leader = stage.steady_leader();
+  const auto others = stage.others(leader);
+  const NodeId leaver = others[0], early = others[1], late = others[2], silent = others[3];
+  stage.wait_for_next_round_of(leader);
+  cluster.run_for(units(3));
+  cluster.pause(silent);
+  cluster.cut_one_way(leader, late, false);
+  ask_to_remove(stage, leader, leaver);
+  cluster.run_for(units(3));
+
+  cluster.pause(early);
+  cluster.pause(late);
+  cluster.network.heal(leader, late);
+  Heard heard;
+  read(stage, leader, heard);
+  cluster.run_for(units(3));
+  const auto is_voter = [&] { return stage.replica(leader).tail_state().members().is_voter(leaver); };
+  stage.expect(!heard && is_voter(), "the read and the removal each lack one echo");
+  cluster.resume(late);
+  stage.wait_until([&] { return is_read(heard); }, 0.25, "the read is answered");
+  stage.expect(!is_voter(), "the removal is appended");
+}
+
 }  // namespace
 
 std::vector<Scenario> read_scenarios() {
@@ -84,6 +112,8 @@ std::vector<Scenario> read_scenarios() {
        a_follower_reads_what_was_acknowledged_before},
       {"late-read-index", "", "a late answer doesn't fit a read of the next process",
        a_late_answer_doesnt_fit_a_read_of_the_next_process},
+      {"read-at-removal", "", "a voter confirms a read in the step of its removal",
+       a_voter_confirms_a_read_in_the_step_of_its_removal},
   };
 }
 

@@ -400,7 +400,7 @@ void Cluster::drain_checked(Machine& machine, const std::vector<NodeId>& voters_
     write_checkpoint(machine);
   tell_happenings(machine, output, promised_before);
   for (auto& outgoing : output.messages) send(machine, outgoing.to, std::move(outgoing.message));
-  for (const auto& given : output.answers) answer(machine, given);
+  for (const auto& given : output.answers) answer(machine, given, voters_before);
   plan_wake_up(machine);
   plan_seal(machine);
   plan_sync(machine);

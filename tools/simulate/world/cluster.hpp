@@ -288,9 +288,10 @@ class Cluster {
 
   // ---- answers
   void put(NodeId to, replication::RequestId request, Question question);
-  void answer(Machine& machine, const replication::ClientAnswer& answer);
+  void answer(Machine& machine, const replication::ClientAnswer& answer,
+              const std::vector<NodeId>& voters_before);
   void check_answer(Machine& machine, const Question& question, Ticks asked_at,
-                    const replication::Answer& answer);
+                    const replication::Answer& answer, const std::vector<NodeId>& voters_before);
   void check_refusal(const Machine& machine, const Question& question, const replication::Refused& refused);
   void note(std::uint64_t value);
 

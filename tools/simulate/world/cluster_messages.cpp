@@ -262,7 +262,7 @@ void Cluster::put(NodeId to, RequestId request, Question question) {
   asked_.emplace(request, Asked{to, machine.incarnation, now(), std::move(question)});
   const Index floor = asked_.at(request).question.floor;
   if (shape.life.mutant == Mutant::reads_unconfirmed && floor != 0 && machine.replica->is_established()) {
-    answer(machine, {request, ReadDone{machine.replica->decided()}});
+    answer(machine, {request, ReadDone{machine.replica->decided()}}, machine.members_in_force().voters());
     return;
   }
   const bool is_leaving = machine.leaving;
@@ -293,7 +293,8 @@ void Cluster::forget(RequestId request) {
   step(node, [request](Replica& replica) { replica.forget(request); });
 }
 
-void Cluster::answer(Machine& machine, const replication::ClientAnswer& given) {
+void Cluster::answer(Machine& machine, const replication::ClientAnswer& given,
+                     const std::vector<NodeId>& voters_before) {
   const auto found = asked_.find(given.request);
   if (found == asked_.end()) {
     fail("node " + text(machine.id) + " answers a request " +
@@ -309,20 +310,21 @@ void Cluster::answer(Machine& machine, const replication::ClientAnswer& given) {
     return "node " + text(machine.id) + " answers " +
            std::to_string(static_cast<std::uint64_t>(given.request)) + ": " + text(given.answer);
   });
-  check_answer(machine, question, asked_at, given.answer);
-  if (shape.life.mutant == Mutant::answered_twice) answer(machine, given);
+  check_answer(machine, question, asked_at, given.answer, voters_before);
+  if (shape.life.mutant == Mutant::answered_twice) answer(machine, given, voters_before);
   if (network.loses()) return;
   after(network.delay(), [hear = question.hear, answer = given.answer] { hear(answer); });
 }
 
-void Cluster::check_answer(Machine& machine, const Question& question, Ticks asked_at, const Answer& given) {
+void Cluster::check_answer(Machine& machine, const Question& question, Ticks asked_at, const Answer& given,
+                           const std::vector<NodeId>& voters_before) {
   note(given.index());
   if (question.check) question.check(machine, given);
   if (const auto* done = std::get_if<AppendDone>(&given)) {
     checkers_.on_append_done(machine, question.tag, *done);
     ++totals.acknowledged;
   } else if (const auto* read = std::get_if<ReadDone>(&given)) {
-    checkers_.on_read_done(machine, question.floor, asked_at, *read);
+    checkers_.on_read_done(machine, question.floor, asked_at, *read, voters_before);
     ++totals.reads;
   } else if (const auto* registered = std::get_if<RegisterDone>(&given)) {
     checkers_.on_register_done(*registered);
