@@ -328,6 +328,8 @@ class KafkaDuringUpgrade(WithClients):
         first, second, last = self.cluster.start(3)
         self.append(self.cluster.wait_until_whole(3), "old")
         speaks_kafka = curl(last, "/v1/logs").status == 200
+        # Topic configs were released together with transactions.
+        stores_configs = curl(last, "/v1/transactions").status == 200
         self.cluster.programs = new
         for node in (first, second):
             self.upgrade_member(node)
@@ -336,7 +338,7 @@ class KafkaDuringUpgrade(WithClients):
             self.assertEqual(last.id, self.connect(first, "messages").describe()["parts"][0]["leader"])
             self.assertEqual([(0, b"old")], messages_in(self.connect(last, "messages").fetch(0)["records"]))
             topic_id = self.connect(first, "orders").describe()["id"]
-            self.assertEqual(POLICY, self.set_a_config(first))
+            self.assertEqual(0 if stores_configs else POLICY, self.set_a_config(first))
         else:
             self.check_that_writers_wait_for(last, first, second)
 

@@ -19,6 +19,7 @@ from harness.waiting import until
 
 TOP = pathlib.Path(__file__).resolve().parents[2]
 RELEASES = pathlib.Path(os.environ.get("BELLWETHER_RELEASES", TOP.parent / "shared/releases"))
+with_kcat = unittest.skipUnless(shutil.which("kcat"), "kcat is not installed")
 
 
 class Release(ClusterTest):
@@ -96,15 +97,17 @@ class Release(ClusterTest):
 
     # ---- the third release, which has topics and consumer groups
 
+    def consume(self, node, topic, fields):
+        line = ["kcat", "-b", node.address, "-t", topic, "-C", "-e", "-Z", "-f", fields + "\\n"]
+        return subprocess.run(line, capture_output=True, check=True, timeout=60).stdout.splitlines()
+
     def check_topics(self, node, expected):
         for topic, held in expected["topics"].items():
-            line = ["kcat", "-b", node.address, "-t", topic, "-C", "-e", "-Z", "-f", "%p %o %T %k %h %s\\n"]
-            lines = sorted(subprocess.run(line, capture_output=True, check=True, timeout=60).stdout.splitlines())
+            lines = sorted(self.consume(node, topic, "%p %o %T %k %h %s"))
             self.assertEqual(held, {"messages": len(lines), "sha256": hashlib.sha256(b"\n".join(lines)).hexdigest()})
 
-    @unittest.skipUnless(shutil.which("kcat"), "kcat is not installed")
-    def test_of_c5dbd229_opens_whole_with_its_topics_and_groups(self):
-        expected = self.unpack("c5dbd229")
+    def check_topics_and_groups(self, release):
+        expected = self.unpack(release)
         leader = self.start_on(expected["ports"])
         end = self.check_messages(leader, expected)
         self.check_idempotency_keys(leader, end)
@@ -117,19 +120,17 @@ class Release(ClusterTest):
         self.check_session_and_lease(leader, expected)
         self.check_appends(leader, end)
 
-    @unittest.skipUnless(shutil.which("kcat"), "kcat is not installed")
-    def test_backup_of_c5dbd229_is_restored_whole(self):
-        expected = self.unpack("c5dbd229")
+    def check_restore(self, release):
+        expected = self.unpack(release)
         node = self.cluster.new_node()
         ctl("restore", self.data / "backup", "--data-dir", node.data)
         node.start("--clusterip", node.address)
         until(node.leader_id, "the restored node leads")
         self.assertEqual(expected["sha256_of_tail"], hashlib.sha256(self.cluster.ctl("tail").stdout).hexdigest())
         self.check_topics(node, expected)
+        return node
 
-    @unittest.skipUnless(shutil.which("kcat"), "kcat is not installed")
-    def test_backup_of_c5dbd229_is_restored_topic_by_topic(self):
-        expected = self.unpack("c5dbd229")
+    def check_restore_by_topic(self, expected):
         [node] = self.cluster.start(1)
         for topic in ("messages", *expected["topics"]):
             ctl("restore", self.data / "backup", "--topic", topic, "--clusterip", node.address)
@@ -139,6 +140,41 @@ class Release(ClusterTest):
             [topic] = curl(node, f"/v1/readers/{group}").json()["logs"]
             self.assertEqual([one["next"] for one in offsets], [one["next"] for one in topic["places"]])
 
+    @with_kcat
+    def test_of_c5dbd229_opens_whole_with_its_topics_and_groups(self):
+        self.check_topics_and_groups("c5dbd229")
+
+    @with_kcat
+    def test_backup_of_c5dbd229_is_restored_whole(self):
+        self.check_restore("c5dbd229")
+
+    @with_kcat
+    def test_backup_of_c5dbd229_is_restored_topic_by_topic(self):
+        self.check_restore_by_topic(self.unpack("c5dbd229"))
+
+    # ---- the fourth release, which has an archive, a compacted topic and aborted transactions
+
+    @with_kcat
+    def test_of_6acea481_opens_whole_with_its_topics_and_groups(self):
+        self.check_topics_and_groups("6acea481")
+
+    @with_kcat
+    def test_backup_of_6acea481_is_restored_topic_by_topic(self):
+        expected = self.unpack("6acea481")
+        # The next test has these two topics.
+        del expected["topics"]["payments"], expected["topics"]["users"]
+        self.check_restore_by_topic(expected)
+
+    @with_kcat
+    def test_backup_of_6acea481_is_restored_whole_and_its_topics_with_gaps_one_by_one(self):
+        """The restore of one topic closes the gaps between its offsets, so the whole restore is the reference."""
+        node = self.check_restore("6acea481")
+        for topic in ("payments", "users"):
+            ctl("restore", self.data / "backup", "--topic", topic, "--as", f"{topic}-copy", "--clusterip", node.address)
+            original, copy = (sorted(self.consume(node, name, "%p %T %k %h %s"), key=lambda line: line.split()[0])
+                              for name in (topic, f"{topic}-copy"))
+            self.assertEqual(original, copy)
+
     # ---- secured clusters
 
     def test_of_0ea03a2_that_was_closed_stays_closed_and_knows_its_tokens(self):
@@ -146,6 +182,9 @@ class Release(ClusterTest):
 
     def test_of_c5dbd229_that_was_closed_stays_closed_and_knows_its_tokens(self):
         self.check_secured("c5dbd229")
+
+    def test_of_6acea481_that_was_secured_stays_secured_and_knows_its_tokens(self):
+        self.check_secured("6acea481")
 
     def check_secured(self, release):
         port = self.unpack(release)["closed_port"]

@@ -158,12 +158,15 @@ class Upgrade(ClusterTest):
                 call(leader, "POST", "logs/audit/messages", text)
                 call(leader, "POST", "logs/metrics/messages", "m" * 2 * MIB)
         has_topics = curl(nodes[0], "/v1/logs").status == 200
+        # The cleaner was released together with transactions. It has to wait only for members that lack it.
+        has_cleaner = curl(nodes[0], "/v1/transactions").status == 200
         if has_topics:
             fill_topics()
         self.cluster.programs = new
         for node in nodes:
             load.wait_for(4)
-            self.assertEqual([1] * 3, [oldest_segment(member) for member in nodes])
+            if not has_cleaner:
+                self.assertEqual([1] * 3, [oldest_segment(member) for member in nodes])
             node.stop()
             load.wait_for(4)
             node.start(*node.flags, "--replay-bytes", "0")
