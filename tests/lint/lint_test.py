@@ -10,6 +10,7 @@ import tempfile
 import unittest
 
 TOP = pathlib.Path(__file__).resolve().parents[2]
+OWN_FILES = ("tools/lint", "tools/harness/compile_flags.py", "tools/harness/includes.py")
 UNITY = "build/release/src/CMakeFiles/node.dir/Unity/unity_0_cxx.cxx"
 CLANG_TIDY = shutil.which("clang-tidy-16")
 JSONSCHEMA = pathlib.Path("/usr/bin/jsonschema")
@@ -24,9 +25,9 @@ class Lint(unittest.TestCase):
         self.programs = self.top.parent / "bin"
         self.programs.mkdir()
         (self.programs / "git").symlink_to(shutil.which("git"))
-        for name in ("tools/lint", "tools/harness/compile_flags.py", ".clang-tidy"):
+        for name in (*OWN_FILES, ".clang-tidy"):
             self.write(name, (TOP / name).read_text())
-        self.exempt("tools/lint", "tools/harness/compile_flags.py")
+        self.exempt(*OWN_FILES)
         self.write(".gitignore", "/build/\n__pycache__/\n")
         subprocess.run(["git", "init", "--quiet", self.top], check=True)
 
@@ -80,7 +81,7 @@ class Lint(unittest.TestCase):
 
     def test_starts_no_linter_for_files_that_the_list_names(self):
         self.write("tools/old.sh", "")
-        self.exempt("tools/lint", "tools/harness/compile_flags.py", "tools/old.sh")
+        self.exempt(*OWN_FILES, "tools/old.sh")
         self.install("shellcheck")
         done = self.lint()
         self.assertEqual(0, done.returncode, done.stdout)
@@ -132,9 +133,9 @@ class Lint(unittest.TestCase):
                          groups)
 
     def test_gives_clang_tidy_a_file_again_only_after_a_finding_or_a_change(self):
-        self.write("src/one.cpp", "")
+        self.write("src/one.cpp", '#include "old.hpp"')
         self.write("src/old.hpp", "")
-        self.exempt("tools/lint", "tools/harness/compile_flags.py", "src/old.hpp")
+        self.exempt(*OWN_FILES, "src/old.hpp")
         self.write("build/release/compile_commands.json", "[]")
         calls, finding = self.top.parent / "calls", self.top.parent / "finding"
         self.install("clang-tidy-16")
@@ -150,6 +151,25 @@ class Lint(unittest.TestCase):
         self.write("src/one.cpp", "int changed;")
         finding.touch()
         self.assertEqual([(1, 4), (1, 5)], [status_and_calls(), status_and_calls()])
+
+    def test_gives_clang_tidy_only_the_files_that_an_edit_reaches(self):
+        files = {"low/deep.hpp": "", "low/box.hpp": "template <typename T> struct Box {};",
+                 "high/middle.hpp": '#include "low/deep.hpp"', "high/near.cpp": '#include "middle.hpp"',
+                 "high/boxes.cpp": '#include "low/box.hpp"', "high/far.cpp": ""}
+        for name, text in files.items():
+            self.write(f"src/{name}", text)
+        self.write("build/release/compile_commands.json",
+                   json.dumps([{"command": f"c++ -I{self.top}/src", "file": f"{self.top}/src/high/near.cpp"}]))
+        calls = self.top.parent / "calls"
+        self.install("clang-tidy-16")
+        (self.programs / "clang-tidy-16").write_text(f'#!/bin/sh\necho "$*" >>{calls}\n')
+        self.lint()
+        for name, reached in {"low/deep.hpp": {"deep", "middle", "near"}, "high/far.cpp": {"far"},
+                              "high/boxes.cpp": {"boxes", "box"}}.items():
+            calls.unlink()
+            self.write(f"src/{name}", files[name] + "\nint edited();")
+            self.assertEqual(0, self.lint().returncode)
+            self.assertEqual(reached, set(re.findall(r"(\w+)\.[ch]pp", calls.read_text())) - {"UnifiedSource"})
 
     @unittest.skipUnless(CLANG_TIDY, "needs clang-tidy-16")
     def test_clang_tidy_runs_the_checks_of_its_configuration_file(self):

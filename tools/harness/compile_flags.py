@@ -24,7 +24,9 @@ class CompileFlags:
     """The flags of every source under `top`."""
 
     def __init__(self, commands: pathlib.Path, top: pathlib.Path):
+        self._top = top
         self._flags: dict[pathlib.Path, tuple[str, ...]] = {}
+        self._in_folder: dict[pathlib.Path, tuple[str, ...]] = {}
         for entry in json.loads(commands.read_text()):
             written = pathlib.Path(entry["file"])
             is_unity = written.parent.name == "Unity" and written.is_file()
@@ -32,6 +34,15 @@ class CompileFlags:
             for source in map(pathlib.Path, sources):
                 if source.is_relative_to(top) and not source.is_relative_to(top / "build"):
                     self._flags[source] = flags_of(entry["command"])
+        # A folder gets the most flags that a source in it has, because too many include folders do no harm.
+        for source, flags in sorted(self._flags.items(), key=lambda item: (len(item[1]), item[1])):
+            self._in_folder.update(dict.fromkeys(source.parents, flags))
+
+    def include_folders(self) -> set[pathlib.Path]:
+        """Returns the folders of the project in which any source looks for headers."""
+        flags = {flag for flags in self._flags.values() for flag in flags}
+        folders = {pathlib.Path(re.sub("^-(I|isystem)", "", flag)) for flag in flags}
+        return {folder for folder in folders if folder.is_relative_to(self._top)}
 
     def together(self, paths: list[pathlib.Path]) -> list[str]:
         """Those of all these files, each once."""
@@ -40,8 +51,4 @@ class CompileFlags:
     def of(self, path: pathlib.Path) -> tuple[str, ...]:
         if path in self._flags:
             return self._flags[path]
-        for folder in path.parents:
-            near = [flags for source, flags in self._flags.items() if source.is_relative_to(folder)]
-            if near:
-                return max(near, key=len)  # too many include folders do no harm
-        return ("-std=c++20",)
+        return next((self._in_folder[folder] for folder in path.parents if folder in self._in_folder), ("-std=c++20",))
