@@ -220,7 +220,7 @@ def main():
     parser.add_argument("--bin", type=pathlib.Path, required=True)
     parser.add_argument("--out", type=pathlib.Path, required=True)
     arguments = parser.parse_args()
-    version = subprocess.run([arguments.bin / PROGRAMS[0], "--version"], capture_output=True, text=True, check=True).stdout.split()[-1]
+    version = subprocess.run([arguments.bin / PROGRAMS[0], "--version"], capture_output=True, text=True, check=True).stdout.split()[1]
     for name in PROGRAMS:
         command = Command((arguments.bin / name).resolve())
         for file, text in {f"man/{name}.1": man(command, version), f"bash/{name}": bash(command),

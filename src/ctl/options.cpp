@@ -6,6 +6,7 @@
 #include <string_view>
 #include <utility>
 
+#include "base/version.hpp"
 #include "client/group_builder.hpp"
 #include "client/keyed_group.hpp"
 #include "ctl/access_options.hpp"
@@ -493,7 +494,7 @@ settings::Command define(Options& options) {
               "usage error.\n"
               "Defaults for clusterip, token and secret come from ~/.config/bellwether/ctl.conf\n"
               "and /etc/bellwetherctl.conf, one NAME = VALUE per line.",
-          .version = std::string("bellwetherctl ") + BELLWETHER_VERSION,
+          .version = std::string("bellwetherctl ") + version_with_commit(),
           .sections = help_sections()};
 }
 

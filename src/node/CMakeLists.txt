@@ -2,7 +2,7 @@
 bellwether_layer(node_hello SOURCES links/hello_check.cpp report/refusals.cpp DEPENDS replication state protocol base)
 
 # What a user tells a node: by itself, so that a fuzzer need not stand on all of the node.
-bellwether_layer(node_options SOURCES options/options.cpp DEPENDS tracing settings transport storage protocol base)
+bellwether_layer(node_options SOURCES options/options.cpp DEPENDS tracing settings transport storage protocol base version)
 bellwether_runs_once(node_options)
 
 bellwether_layer(node
@@ -30,4 +30,9 @@ bellwether_layer(node
   DEPENDS client node_hello node_options service tracing settings transport storage replication compaction state election records codec protocol metrics base
   LIBRARIES bellwether_spdlog)
 # As one unit this layer would need too much memory, and would keep the other cores waiting.
-set_target_properties(node PROPERTIES UNITY_BUILD_BATCH_SIZE 43)
+# It is divided by folders, so that a new source, or one that is compiled alone, changes only one of the two units.
+set_target_properties(node PROPERTIES UNITY_BUILD_MODE GROUP)
+get_target_property(sources node SOURCES)
+set_source_files_properties(${sources} PROPERTIES UNITY_GROUP first)
+list(FILTER sources INCLUDE REGEX "^(store|reading|joining)/")
+set_source_files_properties(${sources} PROPERTIES UNITY_GROUP second)

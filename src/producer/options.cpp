@@ -1,5 +1,6 @@
 #include "producer/options.hpp"
 
+#include "base/version.hpp"
 #include "client/group_builder.hpp"
 #include "settings/address.hpp"
 #include "settings/command_line.hpp"
@@ -128,7 +129,7 @@ settings::Command define(Options& options) {
           "  bellwether-producer --topic app --file /var/log/app.log   ship a log file\n"
           "  journalctl -f | bellwether-producer --stdin               ship a program's output\n"
           "  bellwether-producer --interval 0 --count 1000000          send test messages",
-      .version = std::string("bellwether-producer ") + BELLWETHER_VERSION,
+      .version = std::string("bellwether-producer ") + version_with_commit(),
       .sections = {
           {"Log shipping",
            {"--stdin", "--file", "--state", "--from-end", "--until-end", "--with-origin", "--machine"}},

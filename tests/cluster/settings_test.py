@@ -1,5 +1,6 @@
 """What people type, as only real processes show it; the unit tests of src/settings have each form."""
 import os
+import pathlib
 import subprocess
 
 from harness import processes
@@ -22,6 +23,13 @@ class WhatIsTyped(SharedClusterTest):
         done = self.ctl("--clusterip", nobody, "leader", BELLWETHER_CLUSTERIP=self.leader.address)
         self.assertEqual((1, ""), (done.returncode, done.stdout), "it asked the member that the variable names")
         self.assertIn(nobody, done.stderr)
+
+    def test_version_names_the_commit_of_a_checkout(self):
+        top = pathlib.Path(__file__).resolve().parents[2]
+        commit = r" \(commit [0-9a-f]{8,}(, modified)?\)" if (top / ".git").exists() else ""
+        for name in ("bellwether-node", "bellwetherctl", "bellwether-producer", "bellwether-bench"):
+            printed = subprocess.check_output([self.cluster.program(name), "--version"], text=True, timeout=60)
+            self.assertRegex(printed, rf"^{name} \d+\.\d+\.\d+{commit}\n$")
 
     def test_almost_as_a_variable_is_called_gets_a_warning(self):
         done = self.ctl("leader", "--clusterip", self.leader.address, BELLWETHER_CLUSTER_IP="owl:8001")

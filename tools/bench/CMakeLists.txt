@@ -4,7 +4,7 @@ add_library(bench STATIC
   own_cluster.cpp packet_stream.cpp process_group.cpp readers.cpp report.cpp run.cpp
   peers/comparison.cpp peers/comparison_report.cpp peers/figures.cpp peers/peer.cpp peers/peer_cluster.cpp peers/versus.cpp)
 target_include_directories(bench PUBLIC ${CMAKE_CURRENT_SOURCE_DIR})
-target_link_libraries(bench PUBLIC client PRIVATE records settings nlohmann_json::nlohmann_json)
+target_link_libraries(bench PUBLIC client PRIVATE records settings version nlohmann_json::nlohmann_json)
 add_executable(bellwether-bench main.cpp)
 target_link_libraries(bellwether-bench PRIVATE bench)
 install(TARGETS bellwether-bench RUNTIME)

@@ -3,6 +3,7 @@
 #include <filesystem>
 #include <limits>
 
+#include "base/version.hpp"
 #include "client/group_builder.hpp"
 #include "settings/address.hpp"
 #include "settings/command_line.hpp"
@@ -180,7 +181,7 @@ settings::Command define(Options& options, Texts& texts) {
           "  bellwether-bench --cluster 3 --connections 4 --window 8 --batch 1000 --json\n"
           "  bellwether-bench --clusterip 127.0.0.1:8001 --rate 20000    20,000 a second\n"
           "  bellwether-bench --vs etcd,zookeeper                        compare with others",
-      .version = std::string("bellwether-bench ") + BELLWETHER_VERSION,
+      .version = std::string("bellwether-bench ") + version_with_commit(),
       .sections = {{"Load",
                     {"--topic", "--protocol", "--batch", "--window", "--connections", "--size", "--rate",
                      "--warm-up", "--duration"}},

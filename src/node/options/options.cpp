@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "access/secure_heap.hpp"
+#include "base/version.hpp"
 #include "protocol/limits.hpp"
 #include "settings/credentials.hpp"
 #include "settings/plain_text.hpp"
@@ -347,7 +348,7 @@ settings::Command define(Raw& raw) {
           "(myport = 8002); flags override the environment, which overrides the file.\n\n"
           "  bellwether-node --makeMasterOnError                               first node, port 8001\n"
           "  bellwether-node --myport 8002 --clusterip 127.0.0.1:8001          join through any live member",
-      .version = std::string("bellwether-node ") + BELLWETHER_VERSION,
+      .version = std::string("bellwether-node ") + version_with_commit(),
       .config_flag = "--config",
       .sections = help_sections()};
   define_joining(node.flags, raw);

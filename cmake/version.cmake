@@ -1,0 +1,14 @@
+# cmake -DSOURCES=FOLDER -DOUTPUT=FILE -P version.cmake: writes the definition for base/version.hpp. Every build runs this script,
+# which touches the file only if its text changes.
+# Without a .git of their own the sources may be inside another repository, whose commit says nothing about them.
+if(EXISTS ${SOURCES}/.git)
+  execute_process(COMMAND git describe --always --abbrev=8 --exclude=* "--dirty=, modified" WORKING_DIRECTORY ${SOURCES}
+    OUTPUT_VARIABLE commit OUTPUT_STRIP_TRAILING_WHITESPACE ERROR_QUIET)
+endif()
+if(NOT "${commit}" STREQUAL "")
+  set(suffix " (commit ${commit})")
+endif()
+file(CONFIGURE OUTPUT ${OUTPUT} @ONLY CONTENT [[
+#include "base/version.hpp"
+const char* bellwether::version_with_commit() { return BELLWETHER_VERSION "@suffix@"; }
+]])
