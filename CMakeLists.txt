@@ -20,6 +20,7 @@ project(bellwether VERSION ${bellwether_version} DESCRIPTION "A self-contained c
 
 option(BELLWETHER_STRICT "Turn on the compiler's warnings and make them errors" OFF)
 option(BELLWETHER_UNITY "Compile the source files of each target as one" ON)
+set(BELLWETHER_EDITED "" CACHE STRING "Source files to compile apart from their target, relative to the top folder")
 option(BELLWETHER_STATIC "Link every library but the C library statically (tools/archive)" OFF)
 option(BELLWETHER_TESTS "Build the tests" ON)
 set(BELLWETHER_SANITIZE "" CACHE STRING "Sanitizers, as for -fsanitize=: address,undefined or thread")
@@ -47,4 +48,5 @@ if(BELLWETHER_TESTS)
   add_subdirectory(tests)
 endif()
 add_subdirectory(packaging)
+include(cmake/edited.cmake)
 include(cmake/headers.cmake)

@@ -27,6 +27,9 @@ if(BELLWETHER_SANITIZE)
   add_link_options(-fsanitize=${BELLWETHER_SANITIZE})
 endif()
 
+# By default GCC begins to collect its garbage at 256 MiB, which every unit here exceeds while it parses. The machine code is the same.
+add_compile_options($<$<COMPILE_LANG_AND_ID:CXX,GNU>:--param=ggc-min-heapsize=655360>)
+
 if(BELLWETHER_FUZZ)  # what is compiled tells the fuzzer which way it went
   add_compile_options(-fsanitize=fuzzer-no-link)
 endif()

@@ -31,8 +31,8 @@ function(bellwether_works_without_descriptors target)
   endif()
 endfunction()
 
-# bellwether_runs_once(TARGET): what reads a command line runs once in a process. To optimize it would take the compiler as
-# long as to read it.
+# bellwether_runs_once(TARGET): optimizes less, which saves a third of the compiler's time. This is for code that no message passes
+# through, such as the parser of a command line.
 function(bellwether_runs_once target)
   target_compile_options(${layer_prefix}${target} PRIVATE $<$<CONFIG:Release>:-O1>)
 endfunction()

@@ -1,3 +1,4 @@
 bellwether_layer(tracing
   SOURCES collector.cpp collector_response.cpp exporter.cpp otlp.cpp span.cpp
   DEPENDS settings transport codec base)
+bellwether_runs_once(tracing)

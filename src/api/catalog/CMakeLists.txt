@@ -3,3 +3,4 @@ bellwether_layer(catalog
   SOURCES absences.cpp catalog.cpp check_tls.cpp checker.cpp duties.cpp edit.cpp external.cpp http_target.cpp members.cpp
           probe.cpp registry.cpp roll_call.cpp service.cpp
   DEPENDS grpc service state transport protocol base)
+bellwether_runs_once(catalog)

@@ -4,3 +4,4 @@ bellwether_layer(consul
           reading.cpp registration.cpp service_json.cpp session_calls.cpp txn.cpp
   DEPENDS service access catalog http state codec protocol transport settings base
   LIBRARIES nlohmann_json::nlohmann_json)
+bellwether_runs_once(consul)

@@ -1,0 +1,28 @@
+# Compiles the sources of BELLWETHER_EDITED apart from their target's unit (tools/build --edited).
+# Each unit parses the libraries anew, so a target with more edited sources than this is quicker as a whole.
+set(edited_sources_max 4)
+
+function(bellwether_compile_edited_alone folder)
+  get_property(targets DIRECTORY ${folder} PROPERTY BUILDSYSTEM_TARGETS)
+  foreach(target ${targets})
+    get_property(sources TARGET ${target} PROPERTY SOURCES)
+    set(edited)
+    foreach(source ${sources})
+      cmake_path(ABSOLUTE_PATH source BASE_DIRECTORY ${folder} NORMALIZE)
+      cmake_path(RELATIVE_PATH source BASE_DIRECTORY ${PROJECT_SOURCE_DIR} OUTPUT_VARIABLE name)
+      if(name IN_LIST BELLWETHER_EDITED)
+        list(APPEND edited ${source})
+      endif()
+    endforeach()
+    list(LENGTH edited count)
+    if(count GREATER 0 AND count LESS_EQUAL edited_sources_max)
+      set_source_files_properties(${edited} TARGET_DIRECTORY ${target} PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
+    endif()
+  endforeach()
+  get_property(subfolders DIRECTORY ${folder} PROPERTY SUBDIRECTORIES)
+  foreach(subfolder ${subfolders})
+    bellwether_compile_edited_alone(${subfolder})
+  endforeach()
+endfunction()
+
+bellwether_compile_edited_alone(${PROJECT_SOURCE_DIR})
