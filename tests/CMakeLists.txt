@@ -1,4 +1,4 @@
-foreach(folder power_cut disk_faults host_names wrong_clock slow_links unit library fuzz simulation cluster examples faults instructions shipping layering lint)
+foreach(folder power_cut disk_faults host_names wrong_clock slow_links unit library fuzz simulation cluster examples faults instructions shipping layering lint tools)
   if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/${folder}/CMakeLists.txt)
     add_subdirectory(${folder})
   endif()

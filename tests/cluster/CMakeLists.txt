@@ -6,13 +6,15 @@ execute_process(COMMAND ${Python3_EXECUTABLE} -c "import sys; print(sys.executab
   OUTPUT_VARIABLE python OUTPUT_STRIP_TRAILING_WHITESPACE COMMAND_ERROR_IS_FATAL ANY)
 set(runner ${CMAKE_CURRENT_SOURCE_DIR}/run.py)
 file(GLOB test_files CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*_test.py)
-set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${test_files})
+set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${test_files} ${runner} subjects.py)
 execute_process(COMMAND ${python} ${runner} --list
   OUTPUT_VARIABLE list OUTPUT_STRIP_TRAILING_WHITESPACE COMMAND_ERROR_IS_FATAL ANY)
 string(REPLACE "\n" ";" list "${list}")
 # All that they start or preload: whoever runs them builds this.
 add_custom_target(cluster_programs DEPENDS bellwether-node bellwether-producer bellwetherctl bellwether-bench library_cases power_cut disk_faults host_names slow_links
   $<TARGET_NAME_IF_EXISTS:wrong_clock>)
+# A fresh build has no timings, and one of these long tests at the end of the run would leave the cores idle.
+set(long_tests "^(Dashboard|Deployment|Dns$|EtcdClients|FirstProgram|Jobs|NewSecret|PostgresPair|Rights|Securing|StartOnItsLog|TwoNodes)")
 foreach(line ${list})
   string(REPLACE " " ";" traits "${line}")
   list(POP_FRONT traits name)
@@ -25,6 +27,9 @@ foreach(line ${list})
   set_tests_properties(cluster.${name} PROPERTIES
     ENVIRONMENT BELLWETHER_BIN=${CMAKE_RUNTIME_OUTPUT_DIRECTORY}
     LABELS "${labels}" RUN_SERIAL ${alone} TIMEOUT 600 SKIP_RETURN_CODE 77)
+  if(name MATCHES "${long_tests}")
+    set_tests_properties(cluster.${name} PROPERTIES COST 100)
+  endif()
   if("go" IN_LIST traits)
     set_tests_properties(cluster.${name} PROPERTIES RESOURCE_LOCK go)
   endif()

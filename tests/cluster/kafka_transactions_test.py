@@ -106,7 +106,7 @@ class KafkaTransactions(SharedClusterTest, WithTransactions):
         producer.name["transaction"] = "x" * 513
         self.assertEqual([REFUSED_ID] * 6, [*self.each_call(producer, 5), producer.init()])
 
-    def test_a_producer_that_reuses_aborted_sequence_numbers_goes_on_with_a_new_epoch(self) -> None:
+    def test_a_producer_that_reuses_sequence_numbers_goes_on_with_a_new_epoch(self) -> None:
         producer = self.start_producer(version=1)
 
         def write(value: bytes) -> int:

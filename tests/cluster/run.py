@@ -2,7 +2,7 @@
 """Runs the cluster tests: all of them, or those whose name contains one of the words given.
 
     BELLWETHER_BIN=build/release/bin python3 tests/cluster/run.py [WORD...]
-    python3 tests/cluster/run.py --list            the tests as ctest knows them, and their traits
+    python3 tests/cluster/run.py --list            the tests as ctest knows them, and their labels
     python3 tests/cluster/run.py --exactly NAME    one of these
 
 ctest calls it once for each line of the list: a test method, or a class whose tests share a cluster.
@@ -15,7 +15,12 @@ import unittest
 
 HERE = pathlib.Path(__file__).resolve().parent
 sys.path[:0] = [str(HERE), str(HERE.parent / "measure"), str(HERE.parents[1] / "tools")]
+from harness.shares import share_of  # noqa: E402
+from subjects import subjects_of  # noqa: E402
+
 SKIPPED = 77
+# tools/test --ci runs one share of the thorough tests.
+SHARES = 5
 # ctest starts this program hundreds of times, and each would compile the same modules where PYTHONDONTWRITEBYTECODE is set.
 sys.dont_write_bytecode = False
 
@@ -66,9 +71,15 @@ def name_in_ctest(test):
 
 
 def traits(test):
-    """What ctest has to know of a test, in words."""
-    return [name for name in ("alone", "thorough", "upgrade", "go")
-            if getattr(test, name, False) or getattr(method_of(test), name, False)]
+    """Returns the test's labels in ctest."""
+    labels = [name for name in ("alone", "thorough", "upgrade", "go")
+              if getattr(test, name, False) or getattr(method_of(test), name, False)]
+    if "thorough" in labels:
+        labels.append(f"share-{share_of(name_in_ctest(test), SHARES)}")
+    elif "upgrade" not in labels:
+        labels.append("ordinary")
+    module = type(test).__module__
+    return [*labels, f"{module}.py", *subjects_of(module)]
 
 
 def files_with(name):

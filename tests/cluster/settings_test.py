@@ -2,11 +2,12 @@
 import os
 import pathlib
 import subprocess
+import unittest
 
 from harness import processes
 from harness.waiting import until
 
-from case import SharedClusterTest
+from case import SharedClusterTest, programs
 
 
 class WhatIsTyped(SharedClusterTest):
@@ -23,13 +24,6 @@ class WhatIsTyped(SharedClusterTest):
         done = self.ctl("--clusterip", nobody, "leader", BELLWETHER_CLUSTERIP=self.leader.address)
         self.assertEqual((1, ""), (done.returncode, done.stdout), "it asked the member that the variable names")
         self.assertIn(nobody, done.stderr)
-
-    def test_version_names_the_commit_of_a_checkout(self):
-        top = pathlib.Path(__file__).resolve().parents[2]
-        commit = r" \(commit [0-9a-f]{8,}(, modified)?\)" if (top / ".git").exists() else ""
-        for name in ("bellwether-node", "bellwetherctl", "bellwether-producer", "bellwether-bench"):
-            printed = subprocess.check_output([self.cluster.program(name), "--version"], text=True, timeout=60)
-            self.assertRegex(printed, rf"^{name} \d+\.\d+\.\d+{commit}\n$")
 
     def test_almost_as_a_variable_is_called_gets_a_warning(self):
         done = self.ctl("leader", "--clusterip", self.leader.address, BELLWETHER_CLUSTER_IP="owl:8001")
@@ -48,3 +42,12 @@ class WhatIsTyped(SharedClusterTest):
         self.addCleanup(node.kill)
         until(lambda: node.status()["leader"], "it has joined")
         self.assertEqual(self.leader.status()["cluster"], node.status()["cluster"])
+
+
+class Version(unittest.TestCase):
+    def test_names_the_commit_of_a_checkout(self):
+        top = pathlib.Path(__file__).resolve().parents[2]
+        commit = r" \(commit [0-9a-f]{8,}(, modified)?\)" if (top / ".git").exists() else ""
+        for name in ("bellwether-node", "bellwetherctl", "bellwether-producer", "bellwether-bench"):
+            printed = subprocess.check_output([programs() / name, "--version"], text=True, timeout=60)
+            self.assertRegex(printed, rf"^{name} \d+\.\d+\.\d+{commit}\n$")

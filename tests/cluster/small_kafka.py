@@ -9,6 +9,7 @@ A call is described by the fields of its request and of its answer, separated by
 Requests are keyword arguments and dicts, in which None is null. Answers are dicts with the fields of their version.
 """
 import dataclasses
+import functools
 import gzip
 import io
 import re
@@ -238,6 +239,8 @@ def crc_of_byte(byte: int) -> int:
 CRC_TABLE = [crc_of_byte(byte) for byte in range(256)]
 
 
+# Python needs a tenth of a second for each megabyte, and tests send and fetch the same large batches many times.
+@functools.lru_cache(maxsize=256)
 def crc32c(data: bytes) -> int:
     crc = 0xffffffff
     for byte in data:

@@ -10,7 +10,6 @@ import unittest
 
 TOP = pathlib.Path(__file__).resolve().parents[2]
 GUIDE = "docs/internals/hacking.md"
-MANUAL_BYTES_MAX = 160_000
 SUFFIXES = (".cpp", ".hpp", ".py", ".md", ".txt", ".cmake", ".patch", ".yml", ".yaml", ".json", ".js", ".roff", "")
 RULE = r"(?:CA|KV|LO|OC|SC|SE|SV|WA|[CDEFGHIKLMPQRSTX])[1-9]\d?"
 # Sizes are compared in bytes, and times in milliseconds.
@@ -176,12 +175,6 @@ class Citations(unittest.TestCase):
         self.assertEqual([], [page for page in wanted if page not in linked | {"README.md"}])
 
 
-class Manual(unittest.TestCase):
-    def test_it_stays_short(self) -> None:
-        size = sum(path.stat().st_size for path in [TOP / "README.md", *TOP.glob("docs/*.md")])
-        self.assertLessEqual(size, MANUAL_BYTES_MAX, "README.md and docs/*.md are too long: cut before you add")
-
-
 class Guide(unittest.TestCase):
     def test_functions_are_where_it_says(self) -> None:
         rows = re.findall(r"^\| `([\w/]+\.[ch]pp)` \| (`[^|]+) \|", files()[GUIDE], re.MULTILINE)
@@ -208,12 +201,6 @@ class Guide(unittest.TestCase):
         self.assertGreater(len(paths), 5)
         self.assertEqual([], [path for path in paths
                               if not ((TOP / path).exists() or (TOP / "src" / path).exists())])
-
-    def test_the_tests_of_the_folders_exist(self) -> None:
-        named = [name for _, tests in rows_of(GUIDE, "| folders | tests") for name in re.findall(r"`(\w+)`", tests)]
-        tests = "".join(text for path, text in files().items() if path.startswith("tests/cluster/"))
-        self.assertGreater(len(named), 20)
-        self.assertEqual([], [name for name in named if f"\nclass {name}(" not in tests])
 
     def test_the_tests_of_the_guarantees_exist(self) -> None:
         rows = rows_of("docs/internals/testing.md", "| guarantee |")

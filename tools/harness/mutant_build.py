@@ -21,6 +21,10 @@ class BuildFailed(Exception):
     pass
 
 
+def patched_files(patch: pathlib.Path) -> list[str]:
+    return re.findall(r"^\+\+\+ b/(\S+)", patch.read_text(), re.MULTILINE)
+
+
 class MutantBuilder:
     """Builds `target`, and then repeats its commands for each patch. Several threads may use one builder."""
 
@@ -42,7 +46,7 @@ class MutantBuilder:
     def build(self, patch: pathlib.Path) -> pathlib.Path:
         """Returns the program, in a folder of its own which the caller may remove."""
         folder = self._folder / patch.stem
-        names = re.findall(r"^\+\+\+ b/(\S+)", patch.read_text(), re.MULTILINE)
+        names = patched_files(patch)
         for name in names:
             (folder / name).parent.mkdir(parents=True, exist_ok=True)
             shutil.copy(TOP / name, folder / name)

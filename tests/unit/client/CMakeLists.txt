@@ -3,4 +3,5 @@ bellwether_test(client_test
           http_client_test.cpp leader_finder_test.cpp line_cutter_test.cpp log_reading_test.cpp
           members_test.cpp outbox_test.cpp
           request_test.cpp tail_test.cpp text_source_test.cpp window_test.cpp
-  DEPENDS client state)
+  DEPENDS client state
+  SHARDS 3)

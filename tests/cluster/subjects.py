@@ -1,0 +1,69 @@
+"""Which cluster tests concern which part of the project.
+
+Each key is a file or a folder, and a ctest label of the tests in the files NAME_test.py that it lists. For a changed
+file, `tools/test --changed` takes the longest key that fits. Without one, as for src/base, it runs every test.
+"""
+import fnmatch
+
+FAILOVER = "killing majority partition restart roles"
+STORE = "store locks consul_calls etcd keys_as_text"
+TOPICS = "append_to log_calls log_retention committed_reads kafka kafka_transactions late_requests"
+SECURITY = "secret securing revocation rights audit closed_network forgotten_secret kafka_closed"
+DISKS = "storage damage repair power_cut disk_faults full_disk retention* archive release old_copies volume"
+BACKUPS = "backup* logs_restored topic_copies release"
+
+SUBJECTS = {
+    "src/access": SECURITY,
+    "src/api/catalog": "services checks dns",
+    "src/api/consul": f"{STORE} services checks jobs rights",
+    "src/api/dashboard": "dashboard* secret",
+    "src/api/dns": "dns",
+    "src/api/etcd": "etcd* grpc patroni rights",
+    "src/api/grpc": "etcd* grpc checks",
+    "src/api/http": "http bad_http log_calls console_calls committed_reads proxy readme shippers spellings rights",
+    "src/api/kafka": "kafka* late_requests committed_reads rights",
+    "src/api/syslog": "syslog senders",
+    "src/backup": BACKUPS,
+    "src/client": "clients ctl_failover killing files library log_tools jobs",
+    "src/compaction": "compaction",
+    "src/ctl": f"{BACKUPS} clients ctl_failover group_repair jobs keys_as_text kafka_transactions locks log_tools "
+               "manual packaging reading recover retention_settings revocation secret services spellings storage "
+               "typing_mistakes watch",
+    "src/election": f"{FAILOVER} links",
+    "src/library": "library examples start",
+    "src/metrics": "metrics",
+    "src/node/engine": f"{FAILOVER} {TOPICS} disk_faults full_disk repair retention",
+    "src/node/joining": "joining morning rejoin recover names kubernetes old_copies forgotten_secret volume",
+    "src/node/links": "bad_peer impostors links slow_links moving names",
+    "src/node/options": "settings typing_mistakes packaging",
+    "src/node/reading": f"{TOPICS} reading proxy backup batches_in_messages kafka_fetch",
+    "src/node/report": "metrics traces clock service watch audit",
+    "src/node/store": f"{STORE} revocation",
+    "src/producer": "clients files killing log_tools",
+    "src/records": "batches_in_messages committed_reads compaction kafka kafka_clients",
+    "src/replication": f"{FAILOVER} {STORE} {TOPICS} churn recover stopping",
+    "src/server": "manual dns grpc syslog",
+    "src/service": SECURITY,
+    "src/settings": "settings typing_mistakes spellings packaging",
+    "src/state": f"{STORE} {TOPICS} kafka_groups release",
+    "src/storage": f"{DISKS} {BACKUPS}",
+    "src/tracing": "traces",
+    "src/transport": f"{SECURITY} bad_* impostors links slow_links",
+    "include": "library examples start",
+
+    "README.md": "manual",
+    "docs": "manual",
+    "deploy": "packaging kubernetes patroni metrics",
+    "examples": "examples start",
+    "packaging": "packaging",
+    "tests/cluster/etcd_clients": "etcd_clients",
+    "tests/library": "library",
+    "tools/bench": "bench",
+    "tools/demo": "demo",
+    "tools/harness/demo.py": "demo",
+}
+
+
+def subjects_of(module: str) -> list[str]:
+    return [subject for subject, names in SUBJECTS.items()
+            if any(fnmatch.fnmatch(module, f"{name}_test") for name in names.split())]

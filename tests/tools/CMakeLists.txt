@@ -1,0 +1,8 @@
+find_package(Python3 REQUIRED COMPONENTS Interpreter)
+add_test(NAME tools.version COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/version_test.py)
+# The selection asks Ninja for the inputs of each program.
+if(CMAKE_GENERATOR STREQUAL Ninja)
+  add_test(NAME tools.selection COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/selection_test.py)
+  set_tests_properties(tools.selection PROPERTIES LABELS lint
+    ENVIRONMENT "BELLWETHER_BUILD=${PROJECT_BINARY_DIR};PYTHONPATH=${PROJECT_SOURCE_DIR}/tools:${PROJECT_SOURCE_DIR}/tests/cluster")
+endif()

@@ -1,0 +1,56 @@
+"""What `tools/test --changed` selects in this project, by the configured build in BELLWETHER_BUILD."""
+import os
+import pathlib
+import unittest
+
+from harness.selection import LABELS, SELF_CONTAINED, TOP, Selector
+from subjects import SUBJECTS
+
+
+class Selection(unittest.TestCase):
+    @classmethod
+    def setUpClass(cls):
+        cls.selector = Selector(pathlib.Path(os.environ["BELLWETHER_BUILD"]))
+
+    def check(self, path, selected, left_out):
+        """The names are those of programs and of classes."""
+        names = {test.name.removeprefix("cluster.").partition(".")[0] for test in self.selector.select([path])}
+        self.assertEqual(set(selected.split()), names & {*selected.split(), *left_out.split()})
+
+    def test_a_front_end_selects_only_its_own_tests(self):
+        self.check("src/api/kafka/fetch.cpp", "kafka_test KafkaFetch documents",
+                   "http_test simulator Dns KafkaWhileManyLeadersDie")
+
+    def test_the_core_selects_the_simulator_and_the_programs_that_link_it(self):
+        self.check("src/election/bully.cpp", "election_test node_test simulator KilledMaster", "kafka_test Dns")
+
+    def test_a_header_selects_the_tests_of_the_folders_that_include_it(self):
+        self.check("src/api/catalog/catalog.hpp", "catalog_test consul_test ConsulCalls Dns", "kafka_test KafkaFetch")
+
+    def test_a_file_that_the_build_reads_counts_for_its_folder(self):
+        self.check("src/api/http/openapi.json", "http_test HttpMessages", "kafka_test")
+        self.check("tests/unit/base/CMakeLists.txt", "base_test", "kafka_test Dns")
+
+    def test_a_document_selects_the_tests_that_read_it(self):
+        self.check("docs/permissions.md", "documents Manual Rights", "codec_test Dns")
+        self.check("docs/internals/packets.md", "documents codec_test", "Manual")
+
+    def test_an_edited_test_runs_even_if_it_is_thorough(self):
+        self.check("tests/cluster/kafka_clients_test.py", "KafkaWhileManyLeadersDie", "kafka_test Dns")
+
+    def test_a_module_selects_the_tests_that_import_it(self):
+        self.check("tests/cluster/dns_cases.py", "Dns", "KafkaFetch")
+        self.check("tools/harness/processes.py", "Dns KafkaFetch", "kafka_test")
+
+    def test_an_unknown_file_selects_everything(self):
+        self.check("cmake/deleted.cmake", "base_test simulator Dns KafkaFetch", "Upgrade")
+        self.check("src/new/deleted.cpp", "Dns KafkaFetch", "Upgrade")
+
+    def test_the_tables_name_only_what_exists(self):
+        tests = [f"tests/cluster/{name}_test.py" for names in SUBJECTS.values() for name in names.split()]
+        named = [*SUBJECTS, *LABELS, *SELF_CONTAINED, *tests]
+        self.assertEqual([], [name for name in named if not any(TOP.glob(name))])
+
+
+if __name__ == "__main__":
+    unittest.main()
