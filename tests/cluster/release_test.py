@@ -22,6 +22,21 @@ RELEASES = pathlib.Path(os.environ.get("BELLWETHER_RELEASES", TOP.parent / "shar
 with_kcat = unittest.skipUnless(shutil.which("kcat"), "kcat is not installed")
 
 
+class SparseTarFile(tarfile.TarFile):
+    """Leaves holes for the zeros of the segments, half a gigabyte in each release. While several tests wrote them at
+    once, a leader was silent for long enough to be replaced."""
+
+    def makefile(self, tarinfo, targetpath):
+        zeros = bytes(1 << 16)
+        with self.extractfile(tarinfo) as source, open(targetpath, "wb") as target:
+            while chunk := source.read(len(zeros)):
+                if chunk == zeros:
+                    target.seek(len(chunk), os.SEEK_CUR)
+                else:
+                    target.write(chunk)
+            target.truncate()
+
+
 class Release(ClusterTest):
     def unpack(self, name):
         """Returns what the release says that its data holds."""
@@ -29,7 +44,7 @@ class Release(ClusterTest):
         if not release.is_dir():
             raise unittest.SkipTest(f"{release} is not there")
         self.data = self.cluster.directory / "release"
-        with tarfile.open(release / "data.tar.xz") as data:
+        with SparseTarFile.open(release / "data.tar.xz") as data:
             data.extractall(self.data)
         return json.loads((release / "expected.json").read_text())
 
