@@ -27,7 +27,7 @@ def bounds(path):
 
 def count(program, case, entries):
     command = ["valgrind", "--tool=callgrind", "--callgrind-out-file=/dev/null", program, case, str(entries)]
-    run = subprocess.run(command, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, timeout=120)
+    run = subprocess.run(command, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, timeout=600)
     refs = re.search(r"refs:\s+([\d,]+)", run.stdout)
     if run.returncode != 0 or not refs:
         sys.exit(f"{' '.join(map(str, command))} failed:\n{run.stdout}")
