@@ -26,6 +26,8 @@ namespace bellwether::node {
 namespace {
 
 constexpr std::chrono::milliseconds last_answers_within{50};
+// Members dial a missing member again within this time (transport/peer_link.cpp).
+constexpr std::chrono::milliseconds dialled_within{990};
 constexpr std::chrono::seconds progress_every{2};
 constexpr std::chrono::seconds patience_with_progress{60};
 constexpr std::chrono::milliseconds who_is_there_within{
@@ -123,6 +125,7 @@ bool Program::listen() {
   }
   door_->start();
   listener_->start();
+  founding_timer_.expires_after(dialled_within);
   return true;
 }
 
@@ -191,7 +194,7 @@ void Program::begin() {
   if (!member) {
     plan_ = plan_to_join(options_, data_.token(), data_.identity(), data_.rejoin());
     reception_.joins_as(data_.token(), options_.advertise);
-    if (plan_.search.starts_cluster_otherwise) reception_.may_start_cluster();
+    reception_.may_start_cluster(plan_.search.starts_cluster_otherwise);
     addresses.insert(addresses.end(), plan_.search.seeds.begin(), plan_.search.seeds.end());
   }
   auto done = [this](const Findings& findings) {
@@ -365,8 +368,27 @@ void Program::on_nobody(const Joiner::Unreached& outcome) {
   fail(nobody_to_join(plan_.search, tried, manager_.is_there()), exit_status::nobody_to_join);
 }
 
+// This node may be a member that has lost its disk. Its cluster then dials it, and must not get a rival.
 void Program::start_cluster() {
-  if (did(data_.found_cluster())) start_node();
+  joiner_.reset();
+  founding_timer_.async_wait([this](const std::error_code& error) {
+    if (error || exiting_) return;
+    start_step.begin();
+    if (const auto& hello = reception_.last_hello()) return join_instead(*hello);
+    if (did(data_.found_cluster())) start_node();
+  });
+}
+
+void Program::join_instead(const Hello& hello) {
+  log::warn("this node creates no cluster, because " + name_of(hello.from) + " (" + hello.address +
+            ") of a running cluster expects " + name_of(hello.to) +
+            " at this address. It joins that cluster as a new member. "
+            "For a separate cluster, use another --myport");
+  options_.make_master_on_error = false;
+  options_.seeds.clear();
+  if (const auto member = transport::parse_address(hello.address)) options_.seeds.push_back(*member);
+  options_.seeds_are_given = true;
+  begin();
 }
 
 void Program::start_node() {

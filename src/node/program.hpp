@@ -77,6 +77,7 @@ class Program {
   void become_member(const Joined& joined);
   void on_nobody(const Joiner::Unreached& outcome);
   void start_cluster();
+  void join_instead(const Hello& hello);
   void start_node();
 
   void on_durable(RecordNumber upto);
@@ -98,6 +99,7 @@ class Program {
   DataPlaces places_;
   asio::signal_set signals_{io_};
   asio::signal_set rotations_{io_};
+  asio::steady_timer founding_timer_{io_};
   asio::steady_timer exit_timer_{io_};
   int status_ = exit_status::done;
   bool exiting_ = false;

@@ -24,7 +24,8 @@ constexpr milliseconds reconnect_within{50};  // E15
 constexpr milliseconds looks_every{100};      // E20
 // A name that takes longer to look up counts as leading nowhere for one attempt.
 constexpr milliseconds name_known_within{250};
-constexpr Backoff::Range retries{milliseconds(50), milliseconds(1'000)};
+// A node listens for almost a second before it creates a cluster, and has to be dialled within that time.
+constexpr Backoff::Range retries{milliseconds(50), milliseconds(500)};
 // A member that does not know this node yet soon will.
 constexpr Backoff::Range retries_after_refusal{milliseconds(250), milliseconds(5'000)};
 

@@ -1,6 +1,7 @@
 """Starting nodes: the four of the article, and every way in which a start is refused."""
 import os
 import re
+import shutil
 import socket
 import unittest
 from unittest import mock
@@ -8,6 +9,19 @@ from unittest import mock
 from case import ClusterTest, SharedClusterTest, programs, thorough
 from harness import network, processes
 from harness.waiting import until
+
+
+class FirstNode(ClusterTest):
+    def test_with_an_empty_disk_joins_the_cluster_that_dials_it(self):
+        """It created a second cluster, and granted locks that were held."""
+        first, second, _ = self.cluster.start(3)
+        self.cluster.wait_until_whole(3)
+        first.kill()
+        shutil.rmtree(first.data)
+        first.start()
+        until(lambda: self.cluster.is_voter(first), "the node votes")
+        self.assertEqual((4, second.status()["cluster"]), (first.id, first.status()["cluster"]))
+        self.assertIn("creates no cluster", first.said())
 
 
 class FourNodes(SharedClusterTest):

@@ -53,7 +53,8 @@ void Reception::on_packet(const ConnectionPtr& connection, std::uint64_t slot, P
   service::name_client(standing, packet);
   if (auto text = audited(connection->remote(), standing, packet); !text.empty()) log::info(text);
   if (member_ != nullptr) return member_->on_packet(connection, slot, std::move(packet));
-  if (std::holds_alternative<Hello>(packet)) {
+  if (const auto* hello = std::get_if<Hello>(&packet)) {
+    last_hello_ = *hello;
     waiting_.push_back({connection, slot, std::move(packet)});
   } else {
     connection->answer(slot, Packet(refusal_of(packet)));

@@ -28,7 +28,9 @@ class Reception : public transport::PacketHandler {
     own_address_ = std::move(address);
   }
   // From now on a node that asks to join through this one is told to wait, since this node may soon start a cluster.
-  void may_start_cluster() { may_start_cluster_ = true; }
+  void may_start_cluster(bool may = true) { may_start_cluster_ = may; }
+  // Returns the last hello of a cluster that takes this node for one of its members.
+  const std::optional<Hello>& last_hello() const { return last_hello_; }
   // Gives the member everything from now on, beginning with the hellos that wait.
   void hand_over_to(transport::PacketHandler& member);
 
@@ -57,6 +59,7 @@ class Reception : public transport::PacketHandler {
   bool may_start_cluster_ = false;
   transport::PacketHandler* member_ = nullptr;
   std::vector<Waiting> waiting_;
+  std::optional<Hello> last_hello_;
 };
 
 }  // namespace bellwether::node
