@@ -68,6 +68,19 @@ groups:
         annotations:
           summary: "{{ $value | humanize }} messages of topic {{ $labels.log }} were deleted before group {{ $labels.reader }} read them"
           description: "Lengthen the retention, or add consumers. The alert ends when the group commits a retained offset."
+      - alert: BellwetherOldTransaction
+        expr: max by (job) (bellwether_transactions_oldest_seconds) > 900
+        labels: {severity: warning}
+        annotations:
+          summary: "A transaction has been open for {{ $value | humanizeDuration }}, and holds back the consumers of its partitions"
+          description: "bellwetherctl transactions shows it. Restart its producer, or abort it as docs/transactions.md describes."
+      - alert: BellwetherCompactionOverdue
+        expr: max by (job) (bellwether_compaction_overdue_passes) > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "The leader fails to compact {{ $value }} partitions"
+          description: "Its log names the partitions and the cause. They grow until that is fixed."
       - alert: BellwetherRetentionCut
         expr: bellwether_log_retention_cut > 0
         labels: {severity: warning}
