@@ -33,6 +33,7 @@ struct ClientOptions {
   /// A call fails when the cluster has not served it for so long. A change of the leader takes milliseconds, and is no error.
   std::chrono::milliseconds patience{30'000};
   /// Is called on the client's thread with a sentence whenever something has to wait, for the program's own diagnostics.
+  /// It also gets a warning if a stored message violates a config of its topic.
   std::function<void(std::string_view why)> on_waiting = {};
 };
 

@@ -17,6 +17,7 @@ constexpr std::uint64_t contents_version = 1;
 constexpr std::uint64_t contents_version_with_logs = 2;
 constexpr std::uint64_t contents_version_with_configs = 3;
 constexpr std::uint64_t contents_version_with_archives = 4;
+constexpr std::uint64_t contents_version_with_transaction_details = 5;
 
 nlohmann::json archives_json(const std::vector<ArchiveFile>& files) {
   nlohmann::json array = nlohmann::json::array();
@@ -76,6 +77,7 @@ Result<std::vector<Stretch>> usable_stretches(const Contents& contents) {
 }
 
 std::uint64_t version_for_level(std::uint32_t level) {
+  if (level >= state::transaction_details_level) return contents_version_with_transaction_details;
   if (level >= state::retention_level) return contents_version_with_archives;
   if (level >= state::configs_level) return contents_version_with_configs;
   return level == state::logs_level ? contents_version_with_logs : contents_version;

@@ -108,7 +108,7 @@ Result<state::State> state_of(const replication::SnapshotPtr& base) {
 }
 
 Offset first_kept(const state::Part& part, const storage::Cut& cut) {
-  return std::max(part.first, storage::offset_in(cut.dropped, part.id));
+  return part.first_kept([&cut](PartId id) { return storage::offset_in(cut.dropped, id); });
 }
 
 std::uint64_t count_kept(const state::Logs& logs, const state::NamedLog& topic, const storage::Cut& cut) {

@@ -1,11 +1,14 @@
 #include "base/json_bounds.hpp"
 
+#include <array>
+
 namespace bellwether {
 
 JsonExcess excess_of(std::string_view json, const JsonBounds& bounds) {
   std::size_t depth = 0;
   std::size_t values = 0;
   std::size_t plain_bytes = 0;
+  std::array<std::size_t, 17> fields{};
   for (std::size_t at = 0; at < json.size(); ++at) {
     switch (json[at]) {
       case '"':
@@ -16,10 +19,13 @@ JsonExcess excess_of(std::string_view json, const JsonBounds& bounds) {
       case '[':
       case '{':
         if (++depth > bounds.depth_max) return JsonExcess::depth;
+        if (depth < fields.size()) fields[depth] = 0;
         [[fallthrough]];
       case ',':
       case ':':
         if (++values > bounds.values_max) return JsonExcess::values;
+        if (json[at] == ':' && depth < fields.size() && ++fields[depth] > bounds.fields_max)
+          return JsonExcess::values;
         break;
       case ']':
       case '}':

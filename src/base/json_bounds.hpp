@@ -21,6 +21,8 @@ struct JsonBounds {
   std::size_t plain_bytes_max = any;
   // Some parsers take strings in single quotes, which are no JSON. Such a string could hide values from the count.
   bool refuses_single_quotes = false;
+  // This bounds the fields of one object, within the first 16 levels. An ordered parser compares each with all others.
+  std::size_t fields_max = any;
 };
 
 enum class JsonExcess : std::uint8_t { none, depth, values, plain_bytes, single_quote };

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "base/assert.hpp"
+#include "base/wall_clock.hpp"
 #include "client/describe.hpp"
 #include "client/keyed_group.hpp"
 #include "client/verdict.hpp"
@@ -298,7 +299,7 @@ AppendRequest Appender::request_for(const PendingGroup& group) const {
   request.to.log = options_.log;
   request.to.part = group.part ? group.part : options_.part;
   request.is_record_batch = group.is_record_batch || key.has_value();
-  request.messages = key ? keyed_group(group.messages, *key) : group.messages;
+  request.messages = key ? keyed_group(group.messages, *key, wall_clock_ms()) : group.messages;
   if (key && !request.to.part) request.to.hash = records::hash_of_key(*key);
   return request;
 }
@@ -398,6 +399,9 @@ void Appender::on_appended(const Appended& answer) {
   const auto now = steady_clock::now();
   progressed_at_ = now;
   acknowledgement.latency = now - group.since;
+  const Violations unreported = answer.violations & ~reported_violations_;
+  reported_violations_ |= unreported;
+  if (unreported != 0 && events_.on_warning) events_.on_warning(warning_of(unreported));
   if (events_.on_acknowledged) events_.on_acknowledged(acknowledgement);
   if (std::exchange(was_full_, false) && events_.on_room) events_.on_room();
   if (finishing_) return finish();

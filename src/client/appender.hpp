@@ -127,6 +127,8 @@ class Appender : public std::enable_shared_from_this<Appender> {
  public:
   struct Events {
     std::function<void(const Acknowledgement&)> on_acknowledged;
+    // Stored messages violate a rule of their topic. Each rule is reported once.
+    std::function<void(const std::string& warning)> on_warning;
     // append() may take messages again, after it has returned false.
     std::function<void()> on_room;
     // The appender is connected to another leader than before.
@@ -243,6 +245,7 @@ class Appender : public std::enable_shared_from_this<Appender> {
   std::chrono::steady_clock::time_point members_asked_at_;
   // True once leader_ has acknowledged something on this connection.
   bool progressed_ = false;
+  Violations reported_violations_ = 0;
 
   bool flush_posted_ = false;
   bool was_full_ = false;

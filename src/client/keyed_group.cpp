@@ -8,11 +8,13 @@
 
 namespace bellwether::client {
 
-Bytes keyed_group(const Bytes& group, std::string_view key) {
+Bytes keyed_group(const Bytes& group, std::string_view key, std::uint64_t time_ms) {
   records::BatchBuilder batch(group.size());
   for (std::string_view rest = group.text(); !rest.empty();) {
     const auto size = load_little_endian<std::uint32_t>(reinterpret_cast<const std::byte*>(rest.data()));
-    batch.add({.key = key, .value = rest.substr(length_prefix_bytes, size)});
+    batch.add({.key = key,
+               .value = rest.substr(length_prefix_bytes, size),
+               .time_ms = static_cast<std::int64_t>(time_ms)});
     rest.remove_prefix(length_prefix_bytes + size);
   }
   return std::move(batch).finish();

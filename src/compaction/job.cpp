@@ -109,7 +109,8 @@ std::size_t Job::take_batch(Pass& pass, const StoredGroup& stored) {
     for (const StoredGroup& rebuilt : *thinned) copy(pass, rebuilt);
   } else {
     give_up(stored.part, "a record of the batch at offset " + std::to_string(stored.offset) +
-                             " is too large to be copied; trim the partition beyond it");
+                             " is too large to be copied; trim the partition beyond it (DeleteRecords needs "
+                             "the cleanup compact,delete)");
   }
   return batch->bytes();
 }
@@ -143,6 +144,8 @@ void Job::copy(Pass& pass, const StoredGroup& stored) {
       close_entry(pass, pass.groups.back().offset + pass.groups.back().count);
   }
   pass.groups.push_back(copy_of(stored, pass.part.new_copy.id));
+  // The tombstones of a misdated copy would stay for as long as the clock was ahead, so this copy counts as the first.
+  if (is_misdated(stored.copied_ms, now_ms_)) pass.groups.back().sequence = 0;
   pass.bytes += stored.bytes.text();
 }
 

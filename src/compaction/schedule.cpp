@@ -8,7 +8,8 @@ bool is_due(const state::Part& part, const TopicPolicy& policy, Offset end, std:
   if (!policy.compacts) return false;
   if (part.new_copy.exists()) return true;
   end = std::min(end, part.stable());
-  const std::uint64_t idle_ms = now_ms - std::min(now_ms, part.passed_ms);
+  const std::uint64_t idle_ms =
+      is_misdated(part.passed_ms, now_ms) ? now_ms : now_ms - std::min(now_ms, part.passed_ms);
   const Offset first_new = std::max(part.first, part.copied_end());
   if (part.gaps.count(first_new, end) == 0)
     return part.old_copy.has_tombstones &&

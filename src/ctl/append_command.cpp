@@ -56,6 +56,7 @@ class Append {
   client::Appender::Events events() {
     client::Appender::Events events;
     events.on_acknowledged = [this](const client::Acknowledgement& each) { on_acknowledged(each); };
+    events.on_warning = warn;
     events.on_room = [this] { lines_->on_room(); };
     events.on_finished = [this] { on_finished(); };
     events.on_failed = [this](const client::AppendFailure& failure) { on_failed(failure); };

@@ -49,6 +49,12 @@ Present present_in(const Json& entry) {
           .is_locked = entry.contains("Session")};
 }
 
+// Consul's API takes a key that is not UTF-8 only in the request's target, which has 8 KiB. etcd's API takes any key.
+bool is_beyond_target(const KeyLine& line) {
+  constexpr std::size_t path_bytes_max = 8'000;
+  return line.flags == 0 && !client::is_utf8(line.key) && path_of_key(line.key).size() > path_bytes_max;
+}
+
 class Import {
  public:
   explicit Import(const Options& options) : options_(options) {}
@@ -105,10 +111,7 @@ class Import {
           changes.emplace_back(&line, now.modified);
         }
       }
-      const Result<bool> is_done = changes.empty() ? Result<bool>(true)
-                                   : is_transaction
-                                       ? write(changes)
-                                       : write_alone(*changes.front().first, changes.front().second);
+      const Result<bool> is_done = write(changes);
       if (!is_done) return is_done.error().what;
       if (!*is_done) continue;
       stored_ += batch.size() - locked.size();
@@ -151,7 +154,19 @@ class Import {
     return asked.empty() ? present : std::vector<Present>();
   }
 
+  Result<std::vector<Present>> read_by_etcd(const KeyLine& line) const {
+    const auto answer = call("POST", "/v3/kv/range", Json{{"key", to_base64(line.key)}}.dump());
+    if (!answer) return tl::unexpected(answer.error());
+    std::vector<Present> present(1);
+    for (const Json& found : Json::parse(answer->body).value("kvs", Json::array())) {
+      present[0].value = from_base64(found.value("value", "")).value_or("");
+      present[0].modified = std::stoull(found.at("mod_revision").get<std::string>());
+    }
+    return present;
+  }
+
   Result<std::vector<Present>> read_alone(const KeyLine& line) const {
+    if (is_beyond_target(line)) return read_by_etcd(line);
     const auto answer = call("GET", path_of_key(line.key));
     if (!answer) return tl::unexpected(answer.error());
     if (answer->status == 404) return std::vector<Present>(1);
@@ -160,6 +175,11 @@ class Import {
 
   // Returns false if a key was changed since it was read. Then nothing is written.
   Result<bool> write(const std::vector<std::pair<const KeyLine*, std::uint64_t>>& changes) const {
+    if (changes.empty()) return true;
+    const auto& [first, first_modified] = changes.front();
+    if (first->value.size() > consul_value_bytes_max || is_beyond_target(*first))
+      return write_by_etcd(*first, first_modified);
+    if (!client::is_utf8(first->key)) return write_alone(*first, first_modified);
     Json operations = Json::array();
     for (const auto& [line, modified] : changes) {
       operations.push_back({{"KV",
@@ -179,6 +199,21 @@ class Import {
     return call("PUT", path_of_key(line.key) + query, line.value).map([](const auto& answer) {
       return answer.body.starts_with("true");
     });
+  }
+
+  Result<bool> write_by_etcd(const KeyLine& line, std::uint64_t modified) const {
+    const Json put = {{"key", to_base64(line.key)}, {"value", to_base64(line.value)}};
+    Json txn;
+    txn["compare"][0] = {{"key", put["key"]}, {"target", "MOD"}, {"mod_revision", std::to_string(modified)}};
+    txn["success"][0]["request_put"] = put;
+    // The largest values leave no space for the comparison, so they are written without it.
+    const bool compares = line.value.size() + 2 * line.key.size() + 64 <= etcd_request_bytes_max;
+    const client::HttpCall request{"POST", compares ? "/v3/kv/txn" : "/v3/kv/put",
+                                   (compares ? txn : put).dump()};
+    return ask_store(options_, request, {}, compares ? Retry::writes_too : Retry::reads_only)
+        .map([&](const auto& answer) {
+          return !compares || Json::parse(answer.body).value("succeeded", false);
+        });
   }
 
   int stopped(Batch batch, const std::string& why) const {

@@ -8,15 +8,18 @@
 #include <utility>
 
 #include "base/base64.hpp"
+#include "base/json_bounds.hpp"
 #include "base/printable.hpp"
-#include "ctl/json_fields.hpp"
+#include "json_input/json_fields.hpp"
 #include "protocol/text_lines.hpp"
 
 namespace bellwether::ctl {
 namespace {
 
+using json_input::bytes_in, json_input::check_fields, json_input::required_bytes_in;
+using json_input::InputJson, json_input::wrong;
+
 constexpr std::size_t key_bytes_max = 8 * 1024;
-constexpr std::size_t value_bytes_max = 512 * 1024;
 
 struct KeyEntry {
   InputJson object;
@@ -24,6 +27,18 @@ struct KeyEntry {
   bool is_in_list = false;
 };
 using KeyEntries = std::vector<KeyEntry>;
+
+// A file may have any number of keys, but each needs only a few values.
+bool is_too_complex(std::string_view text) {
+  constexpr std::size_t values_of_a_key_max = 32;
+  constexpr std::size_t other_values_max = 1'000'000;
+  std::size_t keys = 0;
+  for (std::size_t at = text.find("\"key"); at != std::string_view::npos; at = text.find("\"key", at + 1))
+    ++keys;
+  return excess_of(text, {.depth_max = 8,
+                          .values_max = other_values_max + keys * values_of_a_key_max,
+                          .fields_max = 64}) != JsonExcess::none;
+}
 
 // Splits a sequence of JSON values into entries. Consul prints a list of them, and etcd an object around a list.
 Result<KeyEntries> entries_of(std::string_view text, std::vector<std::string>& warnings) {
@@ -117,7 +132,7 @@ Result<KeyLine> read_key(const InputJson& object, std::string_view format) {
   const bool is_own = format == "bellwether";
   const bool is_etcd = format == "etcd";
   const auto known =
-      is_own ? check_fields(object, {"key", "key_base64", "value", "base64", "flags"})
+      is_own ? check_fields(object, {"key", "key_base64", "value", "base64", "flags", "lease"})
       : is_etcd
           ? check_fields(object, {"key", "value", "create_revision", "mod_revision", "version", "lease"})
           : check_fields(object, {"key", "value", "flags", "namespace", "partition"});
@@ -131,10 +146,13 @@ Result<KeyLine> read_key(const InputJson& object, std::string_view format) {
       is_own ? required_bytes_in(object, "value", "base64")
              : bytes_in(object, nullptr, "value").map([](const auto& bytes) { return bytes.value_or(""); });
   if (!value) return tl::unexpected(std::move(value.error()));
-  if (value->size() > value_bytes_max)
-    return wrong("the value of " + printable(*key) + " has more than 512 KiB");
+  if (value->size() > etcd_request_bytes_max)
+    return wrong("the value of " + printable(*key) + " has more than 1.5 MiB");
   const InputJson flags = object.value("flags", InputJson(0U));
   if (!flags.is_number_unsigned()) return wrong("\"flags\" has to be a whole number from 0 to 2^64-1");
+  if (flags != 0 && value->size() > consul_value_bytes_max)
+    return wrong("the value of " + printable(*key) +
+                 " has more than 512 KiB, which is too much for a key with flags");
   return KeyLine{.key = *std::move(key), .value = *std::move(value), .flags = flags.get<std::uint64_t>()};
 }
 
@@ -142,6 +160,9 @@ Result<KeyLine> read_key(const InputJson& object, std::string_view format) {
 
 Result<KeyFile> read_key_file(std::string_view text, std::string_view format) {
   if (const auto other = other_encoding_of(text)) return wrong(other->what + "; " + other->hint);
+  if (is_too_complex(text))
+    return wrong(
+        R"(it has more levels or values than a list of keys like {"key":"app/limit","value":"5"}; messages need --topic NAME)");
   KeyFile file;
   const auto entries = entries_of(message_in_line(text, LinePlace::first), file.warnings);
   if (!entries) return tl::unexpected(entries.error());

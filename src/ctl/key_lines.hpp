@@ -13,6 +13,10 @@
 
 namespace bellwether::ctl {
 
+// Only etcd's API stores a larger value, and it knows no flags.
+constexpr std::size_t consul_value_bytes_max = std::size_t{512} * 1024;
+constexpr std::size_t etcd_request_bytes_max = std::size_t{1536} * 1024;
+
 struct KeyLine {
   std::string key;
   std::string value;

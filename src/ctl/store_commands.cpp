@@ -47,12 +47,26 @@ int run_keys(const Options& options) {
 // Prints keys as lines that a person can read, compare and edit (docs/store.md).
 int run_export(const Options& options) {
   if (options.log.is_named) return run_topic_export(options);
-  const auto answer = ask_store(options, {.target = path_of_key(options.key) + "?recurse&lines"}, {404});
+  const auto answer =
+      ask_store(options, {.target = path_of_key(options.key) + "?recurse&lines=leases"}, {404});
   if (!answer) return not_done(answer.error().what);
   if (answer->status == 404) return not_done("there is no key that begins with " + options.key);
   if (header_of(*answer, "Content-Type") != "application/x-ndjson")
     return not_done("this member has a release that does not know this call yet: ask another one");
-  return print(for_reader(answer->body));
+  std::string lasting;
+  std::size_t leased = 0;
+  for (std::string_view rest = answer->body; !rest.empty();) {
+    const std::string_view line = rest.substr(0, std::min(rest.find('\n'), rest.size()) + 1);
+    rest.remove_prefix(line.size());
+    if (line.ends_with(",\"lease\":true}\n")) {
+      ++leased;
+    } else {
+      lasting += line;
+    }
+  }
+  if (leased > 0)
+    warn("keys with a lease would never expire after an import, and are left out: " + std::to_string(leased));
+  return print(for_reader(std::move(lasting)));
 }
 
 }  // namespace bellwether::ctl

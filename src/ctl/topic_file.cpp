@@ -1,110 +1,80 @@
 #include "ctl/topic_file.hpp"
 
 #include <algorithm>
-#include <chrono>
-#include <forward_list>
+#include <array>
 #include <nlohmann/json.hpp>
 #include <utility>
 
-#include "ctl/json_fields.hpp"
+#include "base/printable.hpp"
+#include "json_input/message_line.hpp"
+#include "protocol/config_definitions.hpp"
 #include "protocol/text_lines.hpp"
+#include "protocol/topic_configs.hpp"
 #include "records/unpacked.hpp"
-#include "settings/point_in_time.hpp"
 
 namespace bellwether::ctl {
 namespace {
 
+using json_input::InputJson, json_input::wrong;
+
 // The system's clock ends soon after this year, so later timestamps are written as numbers.
 constexpr std::uint64_t year_2200_ms = 7'258'118'400'000;
+// The largest message that `export` writes is shorter than this, even if each of its bytes needs an escape.
+constexpr std::size_t line_bytes_max = 96 * limits::mib;
 
-Result<std::int64_t> timestamp_in(const InputJson& line, std::int64_t now_ms) {
-  const auto field = line.find(line.contains("own_time") ? "own_time" : "time");
-  if (field == line.end()) return now_ms;
-  if (field->is_null()) return records::no_time;
-  if (field->is_number_unsigned() && field->get<std::uint64_t>() <= INT64_MAX)
-    return field->get<std::int64_t>();
-  const std::string text = field->is_string() ? field->get<std::string>() : "";
-  if (text.find('-') == 4 && text >= "1970" && text < "2200") {
-    if (const auto time = settings::read_time(text, {}))
-      return time->time_since_epoch() / std::chrono::milliseconds(1);
+// Works like std::getline(), but stops soon after line_bytes_max.
+bool read_bounded_line(std::istream& in, std::string& text) {
+  std::array<char, 4 * limits::kib> chunk{};
+  for (text.clear(); text.size() <= line_bytes_max; in.clear()) {
+    in.getline(chunk.data(), chunk.size());
+    text.append(chunk.data(), static_cast<std::size_t>(in.gcount()) - (in.good() ? 1 : 0));
+    if (in.good()) break;
+    if (in.eof() || in.bad()) return !text.empty();
   }
-  return wrong("\"" + field.key() +
-               "\" is neither a time such as 2026-12-18T10:00:00.000Z nor milliseconds since 1970");
-}
-
-// A message together with the bytes that it views.
-class ParsedMessage {
- public:
-  Result<void> read(const InputJson& line, std::int64_t now_ms) {
-    return check_fields(line, {"partition", "part", "offset", "time", "own_time", "key", "key_base64",
-                               "headers", "message", "base64"})
-        .and_then([&]() -> Result<void> {
-          if (!line.contains("message") && !line.contains("base64")) return wrong("it lacks \"message\"");
-          return keep(bytes_in(line, "message", "base64"), message.value);
-        })
-        .and_then([&] { return keep(bytes_in(line, "key", "key_base64"), message.key); })
-        .and_then(
-            [&] { return line.contains("headers") ? read_headers(line.at("headers")) : Result<void>(); })
-        .and_then([&] { return timestamp_in(line, now_ms); })
-        .map([&](std::int64_t time_ms) { message.time_ms = time_ms; });
-  }
-
-  records::Message message;
-
- private:
-  Result<void> keep(Result<std::optional<std::string>> bytes, records::OptionalBytes& view) {
-    if (!bytes) return tl::unexpected(std::move(bytes.error()));
-    if (*bytes) view = bytes_.emplace_front(**std::move(bytes));
-    return {};
-  }
-
-  Result<void> read_headers(const InputJson& headers) {
-    if (!(headers.is_array() || headers.is_null()) || headers.size() > records::headers_max)
-      return wrong(R"("headers" is no list of up to 65,536 objects like {"name":"id","value":"7"})");
-    for (const InputJson& header : headers) {
-      const auto done = check_fields(header, {"name", "name_base64", "value", "base64"})
-                            .and_then([&] { return required_bytes_in(header, "name", "name_base64"); })
-                            .and_then([&](std::string name) {
-                              message.headers.push_back({bytes_.emplace_front(std::move(name)), {}});
-                              return keep(bytes_in(header, "value", "base64"), message.headers.back().value);
-                            });
-      if (!done) return wrong("in a header, " + done.error().what);
-    }
-    return {};
-  }
-
-  std::forward_list<std::string> bytes_;
-};
-
-Result<std::optional<std::uint32_t>> number_in(const InputJson& line, const char* name, std::size_t max) {
-  const auto field = line.find(name);
-  if (field == line.end() || field->is_null()) return std::nullopt;
-  if (field->is_number_unsigned() && field->get<std::uint64_t>() <= max) return field->get<std::uint32_t>();
-  return wrong("\"" + field.key() + "\" has to be a whole number up to " + std::to_string(max));
+  return true;
 }
 
 Result<void> read_message_line(const InputJson& line, std::int64_t now_ms, const VisitLine& visit,
                                TopicFile& file) {
-  ParsedMessage parsed;
+  json_input::MessageLine parsed;
   if (auto read = parsed.read(line, now_ms); !read) return read;
-  const auto partition =
-      number_in(line, line.contains("partition") ? "partition" : "part", limits::log_parts_max - 1);
-  if (!partition) return tl::unexpected(partition.error());
-  if (*partition) file.partitions_used = std::max(file.partitions_used, **partition + 1);
+  if (const auto partition = parsed.partition())
+    file.partitions_used = std::max(file.partitions_used, *partition + 1);
   ++file.messages;
-  return visit(*partition, parsed.message);
+  return visit(parsed.partition(), parsed.message());
+}
+
+Result<void> read_configs_of(const InputJson& line, TopicFile& file) {
+  const InputJson configs = line.value("configs", InputJson::object());
+  if (!configs.is_object()) return wrong(R"("configs" is not an object like {"max.message.bytes":"65536"})");
+  for (const auto& [name, value] : configs.items()) {
+    const std::string text = value.is_string() ? value.get<std::string>() : value.dump();
+    const ConfigDefinition* definition = find_definition(name);
+    if (definition == nullptr && name != replication_factor_config)
+      return wrong("there is no topic config " + printable(name));
+    if (const auto rule = definition != nullptr ? definition->refuse(text) : std::nullopt)
+      return wrong(name + " has to be " + *rule);
+    file.configs += config_edit(name, text);
+  }
+  return {};
 }
 
 // Members of an older release know only the older names of these settings.
 Result<void> read_settings_line(const InputJson& line, InputJson& settings, TopicFile& file) {
-  return check_fields(line, {"topic", "partitions", "retention_ms", "retention_bytes", "cleanup",
-                             "keep_tombstones_ms", "compact_after_ms", "compact_within_ms"})
-      .and_then([&] { return number_in(line, "partitions", limits::log_parts_max); })
+  return json_input::check_fields(
+             line, {"topic", "partitions", "retention_ms", "retention_bytes", "cleanup", "keep_tombstones_ms",
+                    "compact_after_ms", "compact_within_ms", "configs"})
+      .and_then([&] { return read_configs_of(line, file); })
+      .and_then([&] { return json_input::number_in(line, "partitions", limits::log_parts_max); })
       .map([&](std::optional<std::uint32_t> partitions) {
         file.partitions = std::max(file.partitions, partitions.value_or(0));
         for (const auto& [name, value] : line.items()) {
-          if (name != "topic" && name != "partitions")
+          // The field refuses a size of 0, which only the config can have.
+          if (name == "retention_bytes" && value == 0) {
+            file.configs += config_edit("retention.bytes", "0");
+          } else if (name != "topic" && name != "partitions" && name != "configs") {
             settings[name == "retention_ms" ? "retain_ms" : name] = value;
+          }
         }
       });
 }
@@ -114,12 +84,22 @@ Result<void> read_settings_line(const InputJson& line, InputJson& settings, Topi
 std::string settings_line(const std::string& topic) {
   InputJson found = InputJson::parse(topic);
   InputJson line = {{"topic", found.at("name")}, {"partitions", found.at("parts")}};
-  if (!found["retain_ms"].is_null()) line["retention_ms"] = found["retain_ms"];
-  if (!found["retention_bytes"].is_null()) line["retention_bytes"] = found["retention_bytes"];
+  // A config stands in the line only once, so that a person can edit it. An older member names no configs.
+  InputJson configs = found.value("configs", InputJson::object());
+  const auto add = [&](const char* field, const char* config) {
+    if (configs.erase(config) > 0 || !found.contains("configs")) line[field] = found[field];
+  };
+  found["retention_ms"] = InputJson(found["retain_ms"]);
+  if (!found["retention_ms"].is_null() && configs.value("retention.ms", "") != "0")
+    add("retention_ms", "retention.ms");
+  if (!found["retention_bytes"].is_null()) add("retention_bytes", "retention.bytes");
   if (found.value("cleanup", "delete") != "delete") {
-    for (const char* name : {"cleanup", "keep_tombstones_ms", "compact_after_ms", "compact_within_ms"})
-      line[name] = found[name];
+    add("cleanup", "cleanup.policy");
+    add("keep_tombstones_ms", "delete.retention.ms");
+    add("compact_after_ms", "min.compaction.lag.ms");
+    add("compact_within_ms", "max.compaction.lag.ms");
   }
+  if (!configs.empty()) line["configs"] = configs;
   return line.dump() + "\n";
 }
 
@@ -136,19 +116,18 @@ Result<TopicFile> read_topic_file(std::istream& in, std::int64_t now_ms, const V
   TopicFile file;
   InputJson settings = InputJson::object();
   std::string text;
-  for (std::uint64_t number = 1; std::getline(in, text); ++number) {
+  for (std::uint64_t number = 1; read_bounded_line(in, text); ++number) {
     if (const auto other = other_encoding_of(text)) return wrong(other->what + "; " + other->hint);
+    if (text.size() > line_bytes_max)
+      return wrong("line " + std::to_string(number) +
+                   " has more than 96 MiB; each message takes one line, as with jq -c");
     if (message_in_line(text, LinePlace::first).find_first_not_of(" \t\r") == std::string_view::npos)
       continue;
-    const InputJson line = InputJson::parse(text, nullptr, false);
-    Result<void> read;
-    if (!line.is_object()) {
-      read = wrong(
-          R"(it is no JSON like {"key":"a","message":"5"}; each message takes one line, as with jq -c)");
-    } else {
-      read = line.contains("partitions") ? read_settings_line(line, settings, file)
-                                         : read_message_line(line, now_ms, visit, file);
-    }
+    const Result<void> read =
+        json_input::parse_line(text, records::headers_max).and_then([&](const InputJson& line) {
+          return line.contains("partitions") ? read_settings_line(line, settings, file)
+                                             : read_message_line(line, now_ms, visit, file);
+        });
     if (read) continue;
     const bool is_of_line = read.error().code == std::errc::invalid_argument;
     return wrong((is_of_line ? "line " + std::to_string(number) + ": " : "") + read.error().what);

@@ -25,6 +25,8 @@ void add_exported_line(std::string& text, MessageLines& lines, const Stamp& stam
 struct TopicFile {
   // This body of a PUT creates the topic. Its number of partitions is at least `partitions_used`.
   std::string settings;
+  // The topic gets these further configs after its messages. protocol/topic_configs.hpp has their format.
+  std::string configs;
   // This is 0 without a line of settings.
   std::uint32_t partitions = 0;
   std::uint32_t partitions_used = 0;

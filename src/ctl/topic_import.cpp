@@ -53,10 +53,11 @@ Result<TopicFile> validate_topic_file(const std::filesystem::path& path) {
   });
 }
 
-// Creates the topic if it is missing. An existing topic keeps its settings.
-Result<TopicFacts> topic_for_import(const Options& options, const TopicFile& file) {
+// Creates the topic if it is missing. An existing topic keeps its settings, so the file's configs are dropped.
+Result<TopicFacts> topic_for_import(const Options& options, TopicFile& file) {
   const std::string name = log_name_in(options);
   auto topic = ask_about_topic(options, name);
+  if (topic) file.configs.clear();
   if (!topic && topic.error().code == no_such_topic) topic = ask_about_topic(options, name, file.settings);
   if (!topic) return topic;
   if (topic->partitions < file.partitions_used) {
@@ -92,7 +93,7 @@ Result<std::uint64_t> append_topic_file(const Options& options, const std::files
 int run_topic_import(const Options& options) {
   ScratchDirectory scratch;
   const auto path = rereadable_input(options.file, scratch);
-  const auto file = path.and_then(validate_topic_file);
+  auto file = path.and_then(validate_topic_file);
   if (!file)
     return not_done((options.file.empty() ? "" : options.file + ", ") + file.error().what +
                     ". Nothing was stored");
@@ -107,6 +108,7 @@ int run_topic_import(const Options& options) {
     if (!is_meant(options, "The " + doubt + ". Append to them?")) return 1;
   }
   const auto stored = append_topic_file(options, *path, topic->partitions, file->messages);
+  set_configs_of_copy(options, name, file->configs);
   if (!stored) return not_done(stored.error().what + "; another import would store them again");
   if (options.json) return print("{\"stored\":" + std::to_string(*stored) + "}\n");
   return print("imported " + count_of_messages(*stored) + " into " + name + "\n");

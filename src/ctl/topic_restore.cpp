@@ -16,6 +16,7 @@
 #include "ctl/progress_line.hpp"
 #include "ctl/scratch_directory.hpp"
 #include "ctl/topic_writer.hpp"
+#include "protocol/config_definitions.hpp"
 #include "protocol/plain_json.hpp"
 #include "records/unpacked.hpp"
 #include "settings/shell_word.hpp"
@@ -45,6 +46,7 @@ class TopicRestore {
     if (!topic) return not_done(topic.error().what);
     if (const auto copied = copy_partitions(); !copied)
       return not_done(copied.error().what + ". Remove the topic " + name_ + " before you try again");
+    set_configs_of_copy(options_, name_, later_configs_);
     const auto failures = std::erase_if(
         groups_, [&](const auto& group) { return !commit(group.first, group.second, topic->id); });
     return print(options_.json ? in_json() : in_words()) != 0 || failures > 0 ? 1 : 0;
@@ -53,8 +55,7 @@ class TopicRestore {
  private:
   using Offsets = client::OffsetCommits::Offsets;
 
-  // Only Kafka's protocol can set the configs that are not part of the policy.
-  Result<TopicFacts> create_topic() const {
+  Result<TopicFacts> create_topic() {
     const state::NamedLog& topic = source_.topic();
     nlohmann::json settings = {{"parts", topic.parts.size()},
                                {"retain_ms", options_.no_retention ? 0 : topic.retain_ms}};
@@ -71,8 +72,13 @@ class TopicRestore {
     copy("delete.retention.ms", "keep_tombstones_ms", policy.keep_tombstones_ms);
     copy("min.compaction.lag.ms", "compact_after_ms", policy.compact_after_ms);
     copy("max.compaction.lag.ms", "compact_within_ms", policy.compact_within_ms);
-    std::ranges::replace(others, '\n', ' ');
-    if (!others.empty()) warn("set these configs again with kafka-configs.sh: " + printable(others));
+    if (!limits_bytes && !options_.no_retention)
+      others =
+          edit_configs(others, config_edit("retention.bytes", find_config(topic.configs, "retention.bytes")));
+    // The text of retention.ms may be outdated.
+    if (options_.no_retention || retain_ms_of(find_config(others, "retention.ms")) != topic.retain_ms)
+      others = edit_configs(others, config_edit("retention.ms", std::nullopt));
+    later_configs_ = others;
     return ask_about_topic(options_, name_, settings.dump());
   }
 
@@ -178,6 +184,7 @@ class TopicRestore {
   const backup::TopicReader& source_;
   const std::string name_;
   TopicWriter writer_;
+  std::string later_configs_;
   // These two belong to the partition that is being copied: its next new offset, and the groups by their old offsets.
   Offset next_ = 0;
   std::multimap<Offset, std::string> untranslated_;

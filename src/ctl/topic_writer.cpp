@@ -1,10 +1,16 @@
 #include "ctl/topic_writer.hpp"
 
+#include <algorithm>
 #include <chrono>
+#include <nlohmann/json.hpp>
 #include <random>
 #include <utility>
 
+#include "base/printable.hpp"
 #include "client/group_builder.hpp"
+#include "ctl/commands.hpp"
+#include "ctl/http_calls.hpp"
+#include "protocol/topic_configs.hpp"
 
 namespace bellwether::ctl {
 namespace {
@@ -60,6 +66,7 @@ TopicWriter::TopicWriter(const Options& options, const std::string& topic, std::
   events.on_acknowledged = [this](const client::Acknowledgement& each) {
     if (each.offset) partitions_.at(each.part).end = *each.offset + each.count;
   };
+  events.on_warning = warn;
   events.on_failed = [this](const client::AppendFailure& failed) {
     const bool is_late = failed.kind == client::AppendFailure::Kind::timed_out;
     std::string what = is_late ? "no acknowledgement in time" : "";
@@ -115,6 +122,17 @@ void TopicWriter::send(std::uint32_t partition, client::PendingGroup group) {
   group.since = std::chrono::steady_clock::now();
   appender_->append_group(std::move(group));
   io_.poll();
+}
+
+void set_configs_of_copy(const Options& options, const std::string& topic, std::string configs) {
+  if (configs.empty()) return;
+  nlohmann::json settings;
+  for (const auto& [name, value] : list_configs(configs)) settings["configs"][std::string(name)] = value;
+  const auto done = ask_about_topic(options, topic,
+                                    settings.dump(-1, ' ', false, nlohmann::json::error_handler_t::replace));
+  if (done) return;
+  std::ranges::replace(configs, '\n', ' ');
+  warn(done.error().what + ". Set these configs again with kafka-configs.sh: " + printable(configs));
 }
 
 }  // namespace bellwether::ctl

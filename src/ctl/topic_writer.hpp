@@ -57,4 +57,8 @@ class TopicWriter {
   Result<void> outcome_;
 };
 
+// Gives a copied topic its configs, or warns. They come after the messages, because LogAppendTime would replace the
+// timestamps of those.
+void set_configs_of_copy(const Options& options, const std::string& topic, std::string configs);
+
 }  // namespace bellwether::ctl

@@ -39,8 +39,8 @@ int print_transactions(const Options& options) {
   if (options.json) return print(response.dump(-1, ' ', true) + "\n");
   std::vector<TableRow> rows = {{"id", "age", "timeout", "partitions"}};
   for (const nlohmann::json& open : response.at("transactions")) {
-    rows.push_back({printable(open.value("id", "")),
-                    duration_in_words(open.at("age_ms").get<std::uint64_t>()),
+    const std::string id = printable(open.value("id", ""));
+    rows.push_back({id.empty() ? "(hidden)" : id, duration_in_words(open.at("age_ms").get<std::uint64_t>()),
                     duration_in_words(open.at("timeout_ms").get<std::uint64_t>()),
                     partitions_in_words(open.at("partitions"))});
   }

@@ -198,6 +198,7 @@ void Appends::start_producer(const QueuePtr& queue) {
   // An idle producer is stopped, because each one has a connection.
   events.on_idle = [this, queue] { on_idle(*queue); };
   events.on_members = [this](const std::vector<std::string>& all) { runtime_.members().learn_all(all); };
+  events.on_warning = [this](const std::string& warning) { runtime_.report_waiting(warning); };
   events.on_waiting = [this](const std::string& why) { runtime_.report_waiting(why); };
   client::AppenderOptions options = queue->options;
   options.seed = runtime_.next_seed();

@@ -8,7 +8,7 @@ bellwether_runs_once(node_options)
 bellwether_layer(node
   SOURCES
     access_files.cpp departure.cpp descriptors.cpp dispatcher.cpp member_logs.cpp member_service.cpp node.cpp program.cpp relay.cpp
-    compaction_runner.cpp member_states.cpp service_manager.cpp
+    append_check.cpp compaction_runner.cpp member_states.cpp service_manager.cpp
     options/host_names.cpp
     report/catch_up.cpp report/clock_watch.cpp report/door_watch.cpp report/election_history.cpp report/log.cpp
     report/log_metrics.cpp report/member_metrics.cpp report/retention_watch.cpp
@@ -19,7 +19,7 @@ bellwether_layer(node
     engine/state_attacher.cpp engine/workers.cpp
     store/member_store.cpp store/renewals.cpp store/revocations.cpp store/store_reads.cpp store/store_relay.cpp store/watches.cpp
     reading/backup_session.cpp reading/read_index.cpp reading/printer.cpp reading/reading.cpp
-    reading/abort_search.cpp reading/tail_adapter.cpp reading/tails.cpp
+    reading/abort_search.cpp reading/empty_ranges.cpp reading/misdated_batches.cpp reading/tail_adapter.cpp reading/tails.cpp
     reading/log_retention.cpp reading/member_parts.cpp reading/part_search.cpp reading/part_waiters.cpp
     reading/message_forms.cpp reading/group_queue.cpp reading/read_budget.cpp reading/read_session.cpp
     joining/bootstrap.cpp joining/data_places.cpp joining/inquiry.cpp joining/introduction.cpp joining/join_plan.cpp

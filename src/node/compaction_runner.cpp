@@ -208,7 +208,8 @@ void CompactionRunner::Impl::begin_passes(const std::vector<compaction::Job::Pos
     } else if (has_dropped(*part)) {
       fail(id, "the leader's retention flags have dropped the offsets before " +
                    std::to_string(first_kept(id)) +
-                   "; trim the partition to that offset, or let a member lead that has them");
+                   "; trim the partition to that offset (DeleteRecords needs the cleanup compact,delete), or "
+                   "let a member lead that has them");
     } else {
       partitions_.push_back(id);
       if (part->new_copy.exists()) continue;

@@ -7,9 +7,9 @@
 #include <variant>
 
 #include "base/step_name.hpp"
+#include "node/append_check.hpp"
 #include "node/report/log.hpp"
 #include "node/report/refusals.hpp"
-#include "records/unpacked.hpp"
 #include "service/audit.hpp"
 #include "transport/address.hpp"
 
@@ -69,22 +69,6 @@ void refuse_and_close(const Asker& asker, ErrorAnswer why) {
   asker.connection->close_after_output();
 }
 
-// Kafka's consumers would stop for ever at a malformed batch, or skip messages (KA4).
-std::optional<ErrorAnswer> refuse_record_batch(const Bytes& batch, std::uint32_t count) {
-  const auto header = records::check_batch(batch.span());
-  if (!header)
-    return refusal(ErrorCode::bad_packet, header.error().what, "send one record batch of format 2");
-  if (header->count != count || header->is_transactional || header->is_control) {
-    return refusal(ErrorCode::bad_packet,
-                   "the record batch has not \"count\" messages, or belongs to a transaction",
-                   "send a batch of plain messages, and its own count");
-  }
-  const auto checked = records::check_messages(batch.span(), *header);
-  if (checked) return std::nullopt;
-  return refusal(ErrorCode::bad_packet, "the record batch is refused because " + checked.error().what,
-                 "mend the program that has made the batch");
-}
-
 ArticleNode article_node(NodeId id, const std::string& address) {
   ArticleNode node;
   node.node_id = std::to_string(number(id));
@@ -131,7 +115,9 @@ void Dispatcher::on_answer(const Asker& asker, const replication::Answer& given)
   }
   if (asker.callback) return asker.callback(given);
   const auto* joined = std::get_if<replication::JoinDone>(&given);
-  answer(asker, joined != nullptr ? Packet(joined_as(joined->id)) : packet_for(given, engine_.replica()));
+  Packet response = joined != nullptr ? Packet(joined_as(joined->id)) : packet_for(given, engine_.replica());
+  if (auto* appended = std::get_if<Appended>(&response)) appended->violations = asker.violations;
+  answer(asker, response);
 }
 
 Joined Dispatcher::joined_as(NodeId id) const {
@@ -176,28 +162,25 @@ void Dispatcher::take(const Asker& asker, Message message) {
 
 // ---- requests that change something
 void Dispatcher::take(const Asker& asker, AppendRequest&& request) {
-  if (request.is_record_batch) {
-    if (!engine_.workers().takes_at_once(records::cost_to_check(request.messages.span())))
-      return append_once_checked(asker, std::move(request));
-    if (auto refused = refuse_record_batch(request.messages, request.count))
-      return answer(asker, Packet(*std::move(refused)));
-  }
-  append_in_turn(asker, std::move(request));
-}
-
-// The connection waits for the worker, so that no later append overtakes this one.
-void Dispatcher::append_once_checked(const Asker& asker, AppendRequest request) {
-  asker.connection->pause_input(request.messages.size());
-  auto check = [batch = request.messages, count = request.count] {
-    return refuse_record_batch(batch, count);
+  const AppendCheck check(engine_.replica(), request);
+  if (!request.is_record_batch && !check.has_rules()) return append_in_turn(asker, std::move(request));
+  auto go_on = [this, asker = asker](AppendCheck::Checked checked) mutable {
+    if (!checked) return answer(asker, Packet(std::move(checked.error())));
+    asker.violations = checked->violations;
+    append_in_turn(asker, std::move(checked->request));
   };
-  auto go_on = [this, asker, request = std::move(request)](std::optional<ErrorAnswer> refused) mutable {
-    asker.connection->resume_input();
-    if (refused) return answer(asker, Packet(*std::move(refused)));
-    append_in_turn(asker, std::move(request));
+  if (!request.is_record_batch || engine_.workers().takes_at_once(check.cost()))
+    return go_on(check.apply(std::move(request)));
+  // The connection waits for the worker, so that no later append overtakes this one.
+  const auto connection = asker.connection;
+  connection->pause_input(request.messages.size());
+  auto resume = [connection, go_on](AppendCheck::Checked checked) mutable {
+    connection->resume_input();
+    go_on(std::move(checked));
   };
-  auto is_gone = [connection = asker.connection] { return !connection->is_open(); };
-  engine_.workers().put_aside(std::move(check), std::move(go_on), {.is_gone = std::move(is_gone)});
+  engine_.workers().put_aside([check, request = std::move(request)] { return check.apply(request); },
+                              std::move(resume),
+                              {.is_gone = [connection] { return !connection->is_open(); }});
 }
 
 // The wait ends before senders take the leader for dead. If the disks are stuck, the append is told `busy` then.
@@ -242,14 +225,21 @@ void Dispatcher::take(const Asker& asker, const ChangeLogRequest& request) {
   const state::NamedLog* topic = engine_.replica().tail_state().logs().find(request.log);
   const bool is_void =
       request.action == ChangeLogRequest::Action::remove && (topic == nullptr || topic->id != request.id);
-  Asker auditing;
-  auditing.callback = [this, asker, request, is_void](const replication::Answer& given) {
-    const Packet response = packet_for(given, engine_.replica());
+  auto respond = [asker, request, is_void](const Packet& response) {
     const auto& grant = asker.connection->standing().grant;
     const std::string what = service::audit_of(request, response);
     if (!what.empty() && !is_void && (grant || !request.is_forwarded))
       log::info(service::audit_line(grant ? &*grant : nullptr, asker.connection->remote(), "packets", what));
     answer(asker, response);
+  };
+  // The service finds the empty ranges of a trim (TX22).
+  service::LogService& logs = *service_.logs();
+  if (request.action == ChangeLogRequest::Action::trim && logs.leadership().is_here() &&
+      logs.transactions().was_ever_used())
+    return logs.change(request, service::own_work, respond);
+  Asker auditing;
+  auditing.callback = [this, respond](const replication::Answer& given) {
+    respond(packet_for(given, engine_.replica()));
   };
   engine_.step()->change_log(engine_.requests().add(std::move(auditing)), request);
 }

@@ -60,7 +60,6 @@ class Dispatcher : public transport::PacketHandler {
   template <typename AnswerPacket>
   void take(const Asker& asker, const AnswerPacket& packet);  // an answer is no request
 
-  void append_once_checked(const Asker& asker, AppendRequest request);
   void append_in_turn(const Asker& asker, AppendRequest&& request);
   bool may_begin_caller();
   Joined joined_as(NodeId id) const;

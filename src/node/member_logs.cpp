@@ -5,6 +5,8 @@
 #include <utility>
 #include <variant>
 
+#include "node/append_check.hpp"
+#include "node/reading/empty_ranges.hpp"
 #include "node/reading/reading.hpp"
 #include "node/report/refusals.hpp"
 #include "protocol/limits.hpp"
@@ -108,7 +110,33 @@ std::optional<ErrorAnswer> MemberLogs::refuse_level(std::uint32_t level, const s
   return std::nullopt;
 }
 
+bool MemberLogs::can_store_configs() const {
+  const replication::Replica& replica = engine_.replica();
+  return replica.decided_state().has_configs() ||
+         std::ranges::all_of(replica.decided_state().members().all(), [&](const auto& member) {
+           return member.first == self_ || replica.level_of(member.first).value_or(0) >= state::configs_level;
+         });
+}
+
 void MemberLogs::change(ChangeLogRequest request, OnAnswered done) {
+  const state::NamedLog* topic = logs().find(request.id);
+  if (request.action != ChangeLogRequest::Action::trim || topic == nullptr || !request.empty_ranges.empty() ||
+      !transactions().was_ever_used() || !leadership().is_here())
+    return submit(request, std::move(done));
+  auto on_found = [this, retain_ms = topic->retain_ms, policy = topic->policy, epoch = leadership().epoch,
+                   done = std::move(done)](const ChangeLogRequest& trim) {
+    // The trim must not follow a change of the settings by which it was decided.
+    const state::NamedLog* now = engine_.replica().tail_state().logs().find(trim.id);
+    const bool is_outdated = now != nullptr && (now->retain_ms != retain_ms || now->policy != policy);
+    if (is_outdated || !leadership().is_here() || leadership().epoch != epoch)
+      return done(
+          refusal(ErrorCode::retry, "the topic's settings or the leader have just changed", "try again"));
+    submit(trim, done);
+  };
+  find_empty_ranges(io_, *this, alive_, std::move(request), std::move(on_found));
+}
+
+void MemberLogs::submit(const ChangeLogRequest& request, OnAnswered done) {
   // A leader of an older release would ignore the configs, and report success.
   const std::uint32_t level = replication::level_for(request);
   if (level >= state::configs_level) {
@@ -141,6 +169,24 @@ void MemberLogs::change(ChangeLogRequest request, OnAnswered done) {
   });
 }
 
+// The leader checks a forwarded request again, since this member may not know the topic's newest rules.
+void MemberLogs::append(AppendRequest request, OnAnswered done) {
+  const AppendCheck check(engine_.replica(), request);
+  if (!check.has_rules()) return relay_.append(std::move(request), std::move(done));
+  auto forward = [this, alive = std::weak_ptr(alive_), done = std::move(done)](AppendCheck::Checked checked) {
+    if (alive.expired()) return;
+    if (!checked) return done(checked.error());
+    relay_.append(std::move(checked->request), [done, violations = checked->violations](Packet response) {
+      if (auto* appended = std::get_if<Appended>(&response)) appended->violations |= violations;
+      done(response);
+    });
+  };
+  if (!request.is_record_batch) return forward(check.apply(std::move(request)));
+  engine_.workers().run(
+      check.cost(), [check, request = std::move(request)] { return check.apply(request); },
+      std::move(forward));
+}
+
 void MemberLogs::append(RecordBatch batch, OnAppended done) {
   if (auto refused = refuse_batch(batch)) return done(*std::move(refused), txn::Status::ok);
   Asker asker;
@@ -157,7 +203,9 @@ void MemberLogs::append(RecordBatch batch, OnAppended done) {
                  {.to = &to,
                   .may_make_log = false,
                   .adds_partition = batch.adds_partition,
-                  .transactional_id = batch.transactional_id});
+                  .transactional_id = batch.transactional_id,
+                  .bearer = batch.bearer,
+                  .crc = batch.crc});
 }
 
 void MemberLogs::transact(const txn::Request& request, OnTransacted done) {

@@ -12,6 +12,7 @@
 #include "node/engine/engine.hpp"
 #include "node/member_states.hpp"
 #include "node/reading/member_parts.hpp"
+#include "node/reading/misdated_batches.hpp"
 #include "node/reading/read_index.hpp"
 #include "node/reading/tails.hpp"
 #include "node/relay.hpp"
@@ -46,6 +47,8 @@ class MemberLogs : public service::LogService {
   std::uint32_t default_parts() const override { return engine_.replica().default_parts(); }
   service::TopicUsage usage_of(const state::NamedLog& log) const override;
   service::NodeRetention node_retention() const override;
+  bool can_store_configs() const override;
+  std::uint64_t now_ms() const override { return engine_.replica().stamp_ms(); }
   Leadership leadership() const override;
   std::shared_ptr<void> watch_leadership(std::function<void()> changed) override;
   void confirm(OnAnswered done) override;
@@ -65,9 +68,7 @@ class MemberLogs : public service::LogService {
 
  private:
   void change(ChangeLogRequest request, OnAnswered done) override;
-  void append(AppendRequest request, OnAnswered done) override {
-    relay_.append(std::move(request), std::move(done));
-  }
+  void append(AppendRequest request, OnAnswered done) override;
   void register_producer(ClientName client, OnAnswered done) override {
     relay_.register_producer(std::move(client), std::move(done));
   }
@@ -81,7 +82,7 @@ class MemberLogs : public service::LogService {
     parts_.read(std::move(parts), limits, std::move(done));
   }
   void find_times(std::vector<service::PartSince> parts, OnTimes done) override {
-    parts_.find_times(std::move(parts), std::move(done));
+    misdated_.find_times(std::move(parts), std::move(done));
   }
   std::shared_ptr<void> wait(const std::vector<service::PartFrom>& parts,
                              std::function<void()> woken) override {
@@ -92,6 +93,7 @@ class MemberLogs : public service::LogService {
                                                        std::function<void()> on_more) override;
   // Returns an error if a member is known not to speak the level. `feature` says what that member cannot do.
   std::optional<ErrorAnswer> refuse_level(std::uint32_t level, const std::string& feature) const;
+  void submit(const ChangeLogRequest& request, OnAnswered done);
   void tell_watchers();
 
   asio::io_context& io_;
@@ -101,6 +103,7 @@ class MemberLogs : public service::LogService {
   Tails& tails_;
   Relay relay_;
   MemberParts parts_;
+  MisdatedBatches misdated_{io_, engine_, parts_};
   Leadership told_;
   std::vector<std::weak_ptr<std::function<void()>>> watchers_;
   std::list<std::shared_ptr<ReadIndex>> confirmations_;

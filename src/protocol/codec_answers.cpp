@@ -78,6 +78,7 @@ void fields(auto& io, Is<Appended> auto& appended) {
   io.nullable("offset", appended.offset);
   io.field("count", appended.count);
   io.optional("part", appended.part);
+  io.optional("violations", appended.violations);
 }
 
 void fields(auto& io, Is<Ran> auto& ran) {

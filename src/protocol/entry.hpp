@@ -41,6 +41,7 @@
 #include "protocol/ballot.hpp"
 #include "protocol/ids.hpp"
 #include "protocol/kafka_transaction.hpp"
+#include "protocol/offset_range.hpp"
 
 namespace bellwether {
 
@@ -199,6 +200,8 @@ struct RemoveLog {
 struct TrimLog {
   LogId id = no_log_id;
   std::vector<Offset> firsts;
+  // This list is empty, or has for each of `firsts` a range without a committed message (TX22).
+  std::vector<OffsetRange> empty_ranges = {};
   friend bool operator==(const TrimLog&, const TrimLog&) = default;
 };
 
@@ -255,5 +258,11 @@ EntryPtr parse_unreadable_entry(Index index, const Bytes& bytes);
 Bytes messages_of(const Entry& entry);
 // The same for the commands of an entry that brings some.
 Bytes commands_of(const Entry& entry);
+
+// An entry's time that lies further ahead than this comes from a wrong clock (RT24).
+constexpr std::uint64_t misdated_after_ms = 20'000;
+constexpr bool is_misdated(std::uint64_t time_ms, std::uint64_t now_ms) {
+  return now_ms != 0 && time_ms > now_ms + misdated_after_ms;
+}
 
 }  // namespace bellwether

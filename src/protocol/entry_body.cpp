@@ -162,6 +162,11 @@ void fields(Io& io, Is<TrimLog> auto& trim) {
   io.require(count <= limits::log_parts_max);
   if constexpr (Io::reads) trim.firsts.resize(std::min<std::size_t>(count, limits::log_parts_max));
   for (auto& first : trim.firsts) io.numbers(first);
+  auto ranges = static_cast<std::uint32_t>(trim.empty_ranges.size());
+  io.last_number(ranges);
+  io.require(ranges == 0 || ranges == count);
+  if constexpr (Io::reads) trim.empty_ranges.resize(std::min<std::size_t>(ranges, trim.firsts.size()));
+  for (auto& range : trim.empty_ranges) io.numbers(range.first, range.end);
 }
 
 void fields(auto& io, Is<txn::SetEpoch> auto& set) {
@@ -199,9 +204,15 @@ void fields(auto& io, Is<txn::End> auto& end) {
 void fields(auto& io, Is<txn::Clock> auto& clock) { io.numbers(clock.clock_ms); }
 
 void fields(auto& io, Is<txn::PlacedOperation> auto& placed) {
-  auto kind = static_cast<std::uint8_t>(placed.operation.index());
+  constexpr unsigned details_bit = 128;
+  auto kind = static_cast<std::uint8_t>(placed.operation.index() |
+                                        (txn::has_details(placed.operation) ? details_bit : 0));
   io.numbers(placed.position, kind);
-  io.alternative(kind, placed.operation);
+  io.alternative(kind & ~details_bit, placed.operation);
+  if ((kind & details_bit) == 0) return;
+  if (auto* add = std::get_if<txn::Add>(&placed.operation)) io.text(add->bearer);
+  if (auto* stage = std::get_if<txn::Stage>(&placed.operation)) io.flag(stage->is_ordered);
+  io.require(txn::has_details(placed.operation));
 }
 
 namespace {

@@ -50,6 +50,8 @@ struct Request {
   std::vector<PartId> partitions = {};
   // `stage` has the bytes of one valid command::SetPlaces, which the commit will carry out.
   std::string offsets = {};
+  // This names the request's token as state::Revoked would. It is empty without a token.
+  std::string bearer = {};
 };
 
 enum class Status : std::uint8_t {
@@ -88,6 +90,8 @@ struct Add {
   bool is_version_2 = false;
   std::uint64_t clock_ms = 0;
   std::uint64_t wall_ms = 0;
+  // See Request::bearer.
+  std::string bearer = {};
 
   friend bool operator==(const Add&, const Add&) = default;
 };
@@ -96,6 +100,8 @@ struct Stage {
   std::uint64_t producer = 0;
   // See Request::offsets.
   std::string offsets;
+  // The commit leaves an offset alone that was sent after these (TX21).
+  bool is_ordered = false;
 
   friend bool operator==(const Stage&, const Stage&) = default;
 };
@@ -124,6 +130,13 @@ struct Clock {
 
 // The order is the kind number of the format.
 using Operation = std::variant<SetEpoch, Add, Stage, End, Clock>;
+
+// Returns true if the operation has a field that needs level 6.
+inline bool has_details(const Operation& operation) {
+  if (const auto* add = std::get_if<Add>(&operation)) return !add->bearer.empty();
+  const auto* stage = std::get_if<Stage>(&operation);
+  return stage != nullptr && stage->is_ordered;
+}
 
 struct PlacedOperation {
   // So many groups of the entry come before the operation.

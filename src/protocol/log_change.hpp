@@ -11,6 +11,7 @@
 
 #include "protocol/ids.hpp"
 #include "protocol/limits.hpp"
+#include "protocol/offset_range.hpp"
 
 namespace bellwether {
 
@@ -56,6 +57,8 @@ struct ChangeLogRequest {
   std::string config_edits = {};
   // A member forwards the request for its client, and writes the audit line itself.
   bool is_forwarded = false;
+  // Only the leader fills in TrimLog::empty_ranges, so packets do not carry them.
+  std::vector<OffsetRange> empty_ranges = {};
 };
 
 // Kafka Streams deletes the records of its repartition topics once it has processed them.

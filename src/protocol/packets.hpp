@@ -17,6 +17,7 @@
 #include "protocol/messages.hpp"
 #include "protocol/read_from.hpp"
 #include "protocol/session.hpp"
+#include "protocol/topic_rules.hpp"
 
 namespace bellwether {
 
@@ -189,6 +190,7 @@ struct Appended {
   std::uint32_t count = 1;
   // The number of the part within its log. It says nothing without an offset.
   std::uint32_t part = 0;
+  Violations violations = 0;
 };
 struct Ran {
   std::uint32_t count = 1;

@@ -4,6 +4,9 @@
 #include <charconv>
 #include <map>
 
+#include "protocol/config_definitions.hpp"
+#include "protocol/limits.hpp"
+
 namespace bellwether {
 namespace {
 
@@ -20,7 +23,27 @@ ConfigLine take_config_line(std::string_view& text) {
   return {line.substr(0, equals), line.substr(equals + 1)};
 }
 
+TopicRules rules_of(std::string_view configs) {
+  const auto integer = [configs](std::string_view name, std::int64_t otherwise) {
+    return parse_integer(find_config(configs, name).value_or("")).value_or(otherwise);
+  };
+  const std::int64_t difference_ms = integer("message.timestamp.difference.max.ms", INT64_MAX);
+  return {.max_message_bytes = integer("max.message.bytes", INT64_MAX),
+          .timestamp_before_max_ms = integer("message.timestamp.before.max.ms", difference_ms),
+          .timestamp_after_max_ms = integer("message.timestamp.after.max.ms", difference_ms),
+          .is_log_append_time = find_config(configs, "message.timestamp.type") == "LogAppendTime"};
+}
+
 }  // namespace
+
+std::vector<std::pair<std::string_view, std::string_view>> list_configs(std::string_view configs) {
+  std::vector<std::pair<std::string_view, std::string_view>> all;
+  while (!configs.empty()) {
+    if (const ConfigLine line = take_config_line(configs); line.value)
+      all.emplace_back(line.name, *line.value);
+  }
+  return all;
+}
 
 std::optional<std::string_view> find_config(std::string_view configs, std::string_view name) {
   while (!configs.empty()) {
@@ -52,6 +75,7 @@ std::string edit_configs(std::string_view configs, std::string_view edits) {
 
 TopicPolicy policy_of(std::string_view configs) {
   TopicPolicy policy;
+  policy.rules = rules_of(configs);
   while (!configs.empty()) {
     const ConfigLine line = take_config_line(configs);
     const std::string_view value = line.value.value_or("");
@@ -66,7 +90,10 @@ TopicPolicy policy_of(std::string_view configs) {
     if (line.name == "delete.retention.ms") policy.keep_tombstones_ms = number;
     if (line.name == "min.compaction.lag.ms") policy.compact_after_ms = number;
     if (line.name == "max.compaction.lag.ms") policy.compact_within_ms = number;
+    if (line.name == replication_factor_config && number <= limits::members_max)
+      policy.replication_factor = number;
   }
+  policy.rules.needs_keys = policy.compacts;
   return policy;
 }
 

@@ -9,9 +9,18 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
+#include <vector>
+
+#include "protocol/topic_rules.hpp"
 
 namespace bellwether {
 
+// Kafka has no such config, so its clients set and see the factor only as the number of replicas (KA19).
+constexpr std::string_view replication_factor_config = "replication.factor";
+
+// Returns the names and values.
+std::vector<std::pair<std::string_view, std::string_view>> list_configs(std::string_view configs);
 // Returns nullopt if the config is not set.
 std::optional<std::string_view> find_config(std::string_view configs, std::string_view name);
 
@@ -22,7 +31,7 @@ std::string config_edit(std::string_view name, std::optional<std::string_view> v
 // Returns the configs after the edits, which are applied in order.
 std::string edit_configs(std::string_view configs, std::string_view edits);
 
-// The configs that say which messages a topic keeps. `retention.ms` has a field of its own in the table.
+// The configs that say which messages a topic takes and keeps. `retention.ms` has a field of its own in the table.
 struct TopicPolicy {
   static constexpr std::uint64_t day_ms = 86'400'000;
 
@@ -32,6 +41,9 @@ struct TopicPolicy {
   std::uint64_t keep_tombstones_ms = day_ms;     // delete.retention.ms
   std::uint64_t compact_after_ms = 0;            // min.compaction.lag.ms
   std::uint64_t compact_within_ms = 7 * day_ms;  // max.compaction.lag.ms
+  TopicRules rules;
+  // With 0 all voters are shown as replicas.
+  std::size_t replication_factor = 0;
 
   friend bool operator==(const TopicPolicy&, const TopicPolicy&) = default;
 };

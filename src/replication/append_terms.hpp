@@ -26,6 +26,10 @@ struct AppendTerms {
   // A transactional batch of version 2 adds its partition by itself (TX4).
   bool adds_partition = false;
   std::string_view transactional_id = {};
+  // See txn::Request::bearer.
+  std::string_view bearer = {};
+  // A retry of a transactional batch has the same CRC as its first attempt (TX19).
+  std::uint32_t crc = 0;
 };
 
 }  // namespace bellwether::replication

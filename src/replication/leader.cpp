@@ -296,10 +296,10 @@ void Leader::await_commands(RequestId request, std::uint32_t count, const Comman
 bool Leader::raise_level(RequestId request, std::uint32_t level) {
   const std::string older = members_of_older_releases(level);
   if (older.empty()) {
-    // A cluster that begins to use topics gets the newest level at once if it can, which makes their ids unique.
+    // A cluster that begins to use topics gets retention_level at once if it can, which makes their ids unique.
     const bool goes_further =
-        level >= state::logs_level && members_of_older_releases(state::newest_level).empty();
-    append_entry(RaiseLevel{goes_further ? state::newest_level : level});
+        level >= state::logs_level && members_of_older_releases(state::retention_level).empty();
+    append_entry(RaiseLevel{goes_further ? state::retention_level : level});
     return true;
   }
   core_.refuse(

@@ -21,6 +21,7 @@
 #include "replication/confirmed_questions.hpp"
 #include "replication/core.hpp"
 #include "replication/deadlines.hpp"
+#include "replication/first_batches.hpp"
 #include "replication/hand_over.hpp"
 #include "replication/log_changes.hpp"
 #include "replication/membership.hpp"
@@ -146,6 +147,9 @@ class Leader {
   void append_markers(const txn::End& end);
   std::optional<txn::Clock> due_clock() const;
   void expire_transactions();
+  void note_revocations();
+  Ruling next_revoked_abort();
+  void enable_transaction_details();
 
   void try_decide();
   void tell_removed(std::size_t first_decided);
@@ -165,6 +169,10 @@ class Leader {
   HandOver hand_over_;
   OpenBatch batch_;
   PartChoice parts_;
+  FirstBatches first_batches_;
+  // The open transactions of these producers have a token among `revoked_seen_`, and are still to be aborted.
+  std::vector<std::uint64_t> revoked_producers_;
+  std::shared_ptr<const state::Revoked::Names> revoked_seen_;
   OpenCommands commands_;
   Compactions compactions_;
   ReserveShare reserve_;

@@ -96,8 +96,10 @@ bool Leader::take_room_for(const EntryContent& change) {
     const state::NamedLog* log = core_.log.tail_state().logs().find(set->name);
     if (log == nullptr || log->parts.size() != set->parts) return false;
   }
-  const std::size_t bytes = set != nullptr ? set->name.size() + set->configs.size()
-                                           : std::get<TrimLog>(change).firsts.size() * sizeof(Offset);
+  const std::size_t bytes = set != nullptr
+                                ? set->name.size() + set->configs.size()
+                                : std::get<TrimLog>(change).firsts.size() * sizeof(Offset) +
+                                      std::get<TrimLog>(change).empty_ranges.size() * sizeof(OffsetRange);
   if (!reserve_.has(bytes, ReserveShare::bytes_with_changes_max)) return false;
   reserve_.use(bytes);
   return true;
@@ -109,6 +111,11 @@ void Leader::change_log(RequestId request, const ChangeLogRequest& change) {
                                 core_.options.default_parts);
   if (auto* answer = std::get_if<Answer>(&decision))
     return answer_once_confirmed(request, std::move(*answer));
+  if (auto* trim = std::get_if<TrimLog>(&std::get<EntryContent>(decision));
+      trim && !change.empty_ranges.empty()) {
+    enable_transaction_details();
+    if (core_.log.tail_state().has_transaction_details()) trim->empty_ranges = change.empty_ranges;
+  }
   if (!take_room_for(std::get<EntryContent>(decision))) return core_.refuse(request, ErrorCode::disk_full);
   const std::uint32_t level = level_for(change);
   if (core_.log.tail_state().level() < level && !raise_level(request, level)) return;

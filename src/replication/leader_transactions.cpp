@@ -23,7 +23,7 @@ Cost size_in_entry(const txn::Operation& operation, const state::Transactions& t
     size.records += table.partition_count_of(end->producer);
   if (const auto* add = std::get_if<txn::Add>(&operation))
     size += {.records = add->partitions.size(),
-             .bytes = add->id.size() + add->partitions.size() * sizeof(PartId)};
+             .bytes = add->id.size() + add->bearer.size() + add->partitions.size() * sizeof(PartId)};
   return size;
 }
 
@@ -33,11 +33,20 @@ TransactionRules Leader::transaction_rules() const {
   return {core_.log.tail_state(), inherited_clock_ms_ + deadlines_.clock(), core_.wall_ms};
 }
 
+// Transactions also work at level 5, so no request is refused for the lack of this level.
+void Leader::enable_transaction_details() {
+  const state::Tables& tail = core_.log.tail_state();
+  if (tail.level() == state::transactions_level && has_room_for_messages() &&
+      members_of_older_releases(state::transaction_details_level).empty())
+    append_entry(RaiseLevel{state::transaction_details_level});
+}
+
 void Leader::transact(RequestId request, const txn::Request& call) {
   using Action = txn::Request::Action;
   const bool lacks_level = core_.log.tail_state().level() < state::transactions_level;
   if (call.action == Action::init && lacks_level && !raise_level(request, state::transactions_level)) return;
   if (call.offsets.size() > limits::client_body_bytes_max) return core_.refuse(request, ErrorCode::too_large);
+  enable_transaction_details();
   Ruling ruling = transaction_rules().judge(call);
   const TransactionDone done{ruling.status, ruling.producer};
   if (ruling.operations.empty()) {
@@ -60,11 +69,12 @@ bool Leader::admit_to_transaction(RequestId request, const Group& group, const A
   if (rules.skips_first_batch(group, terms)) return refuse_gap(request), false;
   // This refusal costs at most an abort, so it needs no confirmation. A failed confirmation would ask for a retry, and
   // the client could take the success of its next batch as proof that this one is stored (TX19).
-  if (rules.reuses_sequence(group, terms))
+  if (rules.reuses_sequence(group, terms) || first_batches_.has_other(group, terms.crc))
     return core_.answer(request, TransactionDone{txn::Status::reused_sequence}), false;
   if (answer_out_of_turn(request, group)) return false;
   if (!has_room_for_messages()) return core_.refuse(request, ErrorCode::disk_full), false;
   if (!ruling.operations.empty()) append_operations(std::move(ruling.operations));
+  if (rules.has_ended_in_epoch(terms)) first_batches_.note(group, terms.crc);
   return true;
 }
 
@@ -91,7 +101,13 @@ Index Leader::append_operations(std::vector<txn::Operation> operations) {
     seal();
   for (txn::Operation& operation : operations) {
     const Cost size = size_in_entry(operation, table);
-    if (const auto* end = std::get_if<txn::End>(&operation)) append_markers(*end);
+    if (const auto* end = std::get_if<txn::End>(&operation)) {
+      append_markers(*end);
+      first_batches_.on_end(end->producer);
+    }
+    // A request may have passed its permission check just before the revocation.
+    const auto* add = std::get_if<txn::Add>(&operation);
+    if (add != nullptr && core_.store().revoked().has(add->bearer)) revoked_seen_.reset();
     core_.log.open_tail().place_operation(operation);
     batch_.add(std::move(operation), size.bytes, size.records);
   }
@@ -134,13 +150,35 @@ std::optional<txn::Clock> Leader::due_clock() const {
   return txn::Clock{now_ms};
 }
 
+void Leader::note_revocations() {
+  const state::Revoked& revoked = core_.store().revoked();
+  if (std::exchange(revoked_seen_, revoked.names()) == revoked.names()) return;
+  revoked_producers_.clear();
+  core_.log.tail_state().transactions().visit_open([&](const state::OpenTransaction& open) {
+    if (revoked.has(open.bearer)) revoked_producers_.push_back(open.producer.id);
+    return true;
+  });
+}
+
+// Returns no operations if no revoked token has a transaction left (TX20).
+Ruling Leader::next_revoked_abort() {
+  for (; !revoked_producers_.empty(); revoked_producers_.pop_back()) {
+    const auto* open = core_.log.tail_state().transactions().find_open(revoked_producers_.back());
+    if (open != nullptr && core_.store().revoked().has(open->bearer))
+      return transaction_rules().judge({.action = txn::Request::Action::evict, .id = open->id});
+  }
+  return {};
+}
+
 // One round aborts a few hundred transactions or partitions, and leaves the rest to the next rounds (TX17).
 void Leader::expire_transactions() {
   const state::Transactions& table = core_.log.tail_state().transactions();
   if (table.open_count() == 0) return;
+  note_revocations();
   std::uint64_t work = 0;
   while (work < txn::partitions_max / 4) {
     Ruling expiry = transaction_rules().next_expiry(inherited_clock_ms_ + deadlines_.vouched_clock());
+    if (expiry.operations.empty()) expiry = next_revoked_abort();
     if (expiry.operations.empty()) break;
     work += size_in_entry(expiry.operations.front(), table).records;
     append_operations(std::move(expiry.operations));

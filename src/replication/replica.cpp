@@ -16,7 +16,7 @@ Replica::~Replica() = default;
 void Replica::tick(Ticks now, std::uint64_t wall_ms) {
   impl_->core.now = now;
   impl_->core.time.on_time(now, wall_ms);
-  impl_->core.wall_ms = std::max(wall_ms, impl_->core.time.earliest_stamp_ms());
+  impl_->core.wall_ms = impl_->core.time.stamp_ms();
   impl_->core.bully.on_time(now);
   if (impl_->leader) impl_->leader->on_time();
   impl_->core.commands_run = {};
@@ -283,6 +283,7 @@ const state::Tables& Replica::tail_state() const { return impl_->core.log.tail_s
 
 const SnapshotPtr& Replica::base_snapshot() const { return impl_->core.log.base(); }
 bool Replica::keeps_archive() const { return impl_->core.keeps_archive(); }
+std::uint64_t Replica::stamp_ms() const { return impl_->core.wall_ms; }
 std::uint64_t Replica::agreed_ms() const { return impl_->core.time.agreed_ms(); }
 
 std::pair<Index, NodeId> Replica::awaited_archive() const {

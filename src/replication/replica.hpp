@@ -150,6 +150,8 @@ class Replica {
   std::pair<Index, NodeId> awaited_archive() const;
   // Returns the time by which data expires (RT22), or 0 if no majority has answered yet.
   std::uint64_t agreed_ms() const;
+  // Returns the time that an entry would have got at the last tick.
+  std::uint64_t stamp_ms() const;
   const state::Tables& decided_state() const;
   const state::Store& store() const;
   std::uint64_t store_bytes_max() const;

@@ -32,7 +32,7 @@ Ruling TransactionRules::judge(const txn::Request& request) const {
   if (const txn::Status status = check(id, request.producer); status != txn::Status::ok) return {status};
   if (request.action == Action::stage) return stage(request, *id);
   if (request.seen < id->ended_at) return {txn::Status::late};
-  return add(*id, request.partitions, false);
+  return add(*id, request.partitions, false, request.bearer);
 }
 
 Ruling TransactionRules::judge(const Group& batch, const AppendTerms& terms) const {
@@ -40,12 +40,17 @@ Ruling TransactionRules::judge(const Group& batch, const AppendTerms& terms) con
   const txn::Status status = check(id, {batch.number.producer, batch.number.epoch});
   if (status != txn::Status::ok || table_.find_added(batch.number.producer, batch.part) != nullptr)
     return {status};
-  return terms.adds_partition ? add(*id, {batch.part}, true) : Ruling{txn::Status::invalid_state};
+  return terms.adds_partition ? add(*id, {batch.part}, true, terms.bearer)
+                              : Ruling{txn::Status::invalid_state};
+}
+
+bool TransactionRules::has_ended_in_epoch(const AppendTerms& terms) const {
+  return table_.find(terms.transactional_id)->last_end != Id::LastEnd::none;
 }
 
 // In later transactions of an epoch, an unknown sequence may also be one that was forgotten (KA6).
 bool TransactionRules::skips_first_batch(const Group& batch, const AppendTerms& terms) const {
-  return batch.number.first != 0 && table_.find(terms.transactional_id)->last_end == Id::LastEnd::none &&
+  return batch.number.first != 0 && !has_ended_in_epoch(terms) &&
          tail_.batch_numbers().judge(batch.number, batch.part, batch.count).placed.count == 0;
 }
 
@@ -54,7 +59,7 @@ bool TransactionRules::skips_first_batch(const Group& batch, const AppendTerms& 
 bool TransactionRules::reuses_sequence(const Group& batch, const AppendTerms& terms) const {
   using enum state::BatchNumbers::Judged::Verdict;
   const auto [verdict, placed] = tail_.batch_numbers().judge(batch.number, batch.part, batch.count);
-  if (verdict == next || table_.find(terms.transactional_id)->last_end == Id::LastEnd::none) return false;
+  if (verdict == next || !has_ended_in_epoch(terms)) return false;
   if (verdict == remembered) {
     const state::AddedPartition* added = table_.find_added(batch.number.producer, batch.part);
     return added == nullptr || !added->has_records() || placed.offset < added->first;
@@ -82,7 +87,8 @@ Ruling TransactionRules::init(const txn::Request& request, const Id* id) const {
   return ruling;
 }
 
-Ruling TransactionRules::add(const Id& id, std::vector<PartId> partitions, bool is_version_2) const {
+Ruling TransactionRules::add(const Id& id, std::vector<PartId> partitions, bool is_version_2,
+                             std::string_view bearer) const {
   std::ranges::sort(partitions);
   partitions.erase(std::ranges::unique(partitions).begin(), partitions.end());
   if (partitions.size() > txn::partitions_max || std::ranges::binary_search(partitions, messages_part))
@@ -96,16 +102,19 @@ Ruling TransactionRules::add(const Id& id, std::vector<PartId> partitions, bool 
   if ((!id.is_open && table_.open_count() >= table_.limits().open_max) ||
       table_.open_partition_count() + partitions.size() > table_.limits().open_partitions_max)
     return {txn::Status::tables_full};
-  ruling.operations.emplace_back(txn::Add{id.name, std::move(partitions), is_version_2, clock_ms_, wall_ms_});
+  if (id.is_open || !tail_.has_transaction_details()) bearer = {};
+  ruling.operations.emplace_back(
+      txn::Add{id.name, std::move(partitions), is_version_2, clock_ms_, wall_ms_, std::string(bearer)});
   return ruling;
 }
 
 Ruling TransactionRules::stage(const txn::Request& request, const Id& id) const {
   if (!id.is_open && !request.is_version_2) return {txn::Status::invalid_state};
   if (request.seen < id.staged_at) return {txn::Status::late};
-  Ruling ruling = add(id, {}, request.is_version_2);
+  Ruling ruling = add(id, {}, request.is_version_2, request.bearer);
   if (ruling.status == txn::Status::ok)
-    ruling.operations.emplace_back(txn::Stage{id.current.id, request.offsets});
+    ruling.operations.emplace_back(
+        txn::Stage{id.current.id, request.offsets, tail_.has_transaction_details()});
   return ruling;
 }
 

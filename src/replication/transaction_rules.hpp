@@ -29,6 +29,8 @@ class TransactionRules {
   Ruling judge(const txn::Request& request) const;
   // Judges a transactional batch, except for its sequence number.
   Ruling judge(const Group& batch, const AppendTerms& terms) const;
+  // Returns true if the batch's producer has ended an earlier transaction without raising its epoch.
+  bool has_ended_in_epoch(const AppendTerms& terms) const;
   // Returns true if the batch would be the epoch's first in its partition, but does not begin with 0 (TX4).
   bool skips_first_batch(const Group& batch, const AppendTerms& terms) const;
   // Returns true if the batch begins with a used sequence number, and is no known batch of the open transaction (TX19).
@@ -43,7 +45,7 @@ class TransactionRules {
   txn::Status check(const Id* id, const txn::Producer& producer) const;
   txn::Producer next_producer(const Id* id) const;
   Ruling init(const txn::Request& request, const Id* id) const;
-  Ruling add(const Id& id, std::vector<PartId> partitions, bool is_version_2) const;
+  Ruling add(const Id& id, std::vector<PartId> partitions, bool is_version_2, std::string_view bearer) const;
   Ruling stage(const txn::Request& request, const Id& id) const;
   Ruling end(const txn::Request& request, const Id& id) const;
   Ruling close(const Id& id, txn::EndCause cause, bool raises_epoch) const;

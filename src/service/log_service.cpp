@@ -66,14 +66,16 @@ void LogService::append(RecordBatch batch, const GrantPtr& grant, OnAppended don
   if (refusal) return done(*std::move(refusal), txn::Status::ok);
   if (grant && batch.number.producer != 0 && !batch.number.is_transactional)
     batch.number.producer = producer_of_name(batch.number.producer, grant->name());
+  if (grant && batch.number.is_transactional) batch.bearer = grant->bearer();
   append(std::move(batch), std::move(done));
 }
 
 // An added partition is neither held back nor marked until it has a batch, and append() checks its topic.
-void LogService::transact(const txn::Request& request, const GrantPtr& grant, OnTransacted done) {
+void LogService::transact(txn::Request request, const GrantPtr& grant, OnTransacted done) {
   BELLWETHER_ASSERT(request.action != txn::Request::Action::stage);
   if (auto refusal = refuse_transactional_id(grant, request.id))
     return done(tl::unexpected(*std::move(refusal)));
+  if (grant) request.bearer = grant->bearer();
   transact(request, std::move(done));
 }
 
@@ -83,6 +85,7 @@ void LogService::stage(txn::Request request, const command::SetPlaces& offsets, 
   if (!refusal) refusal = refuse_read(grant, offsets.places);
   if (refusal) return done(tl::unexpected(*std::move(refusal)));
   command::write(request.offsets, offsets);
+  if (grant) request.bearer = grant->bearer();
   transact(request, std::move(done));
 }
 

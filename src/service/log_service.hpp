@@ -111,6 +111,10 @@ class LogService {
     std::string_view transactional_id = {};
     // A transactional batch of version 2 adds its partition by itself (TX4).
     bool adds_partition = false;
+    // This is the CRC that the producer has sent.
+    std::uint32_t crc = 0;
+    // append() fills in txn::Request::bearer from the grant.
+    std::string bearer = {};
   };
 
   virtual ~LogService() = default;
@@ -125,6 +129,10 @@ class LogService {
   virtual bool is_of_older_release(NodeId) const { return false; }
   virtual MemberState state_of(NodeId) const { return {}; }
   virtual std::vector<NodeId> voters() const { return {}; }
+  // Returns false if a member may run a release without topic configs.
+  virtual bool can_store_configs() const = 0;
+  // Returns the time that an entry of this member would get, which one wrong clock does not change (RT22).
+  virtual std::uint64_t now_ms() const = 0;
   virtual Leadership leadership() const = 0;
   // Calls `changed` whenever leadership() has changed, until the returned handle is destroyed.
   [[nodiscard]] virtual std::shared_ptr<void> watch_leadership(std::function<void()> changed) = 0;
@@ -177,7 +185,7 @@ class LogService {
   // Returns the error `version` if a member is known to run a release without transactions.
   virtual std::optional<ErrorAnswer> refuse_transactions() const = 0;
   // These two give the request to this node's core, and never forward it (TX2). Only stage() takes offsets.
-  void transact(const txn::Request& request, const GrantPtr& grant, OnTransacted done);
+  void transact(txn::Request request, const GrantPtr& grant, OnTransacted done);
   void stage(txn::Request request, const command::SetPlaces& offsets, const GrantPtr& grant,
              OnTransacted done);
   // Has the leader abort the transaction as a timeout does, and responds with Done. The error `no_log` means

@@ -98,6 +98,9 @@ struct PartSince {
   PartId part{};
   // The time 0 finds the oldest message that is kept. That result is cached, so it is cheap.
   std::uint64_t time_ms = 0;
+  // The search leaves out the offsets before `from`, and the batches that are dated after `until_ms`.
+  Offset from = 0;
+  std::uint64_t until_ms = std::numeric_limits<std::uint64_t>::max();
 };
 
 struct PartTime {

@@ -86,8 +86,8 @@ bool Transactions::run(const txn::Add& add, const Scope& scope) {
     store_added({known->current.id, partition});
   }
   if (known->is_open) return true;
-  open_.put(
-      {add.id, known->current, scope.index, add.clock_ms + known->timeout_ms, add.wall_ms, add.is_version_2});
+  open_.put({add.id, known->current, scope.index, add.clock_ms + known->timeout_ms, add.wall_ms,
+             add.is_version_2, false, add.bearer});
   TransactionalId id = *known;
   id.is_open = true;
   store(std::move(id));

@@ -53,6 +53,8 @@ struct OpenTransaction {
   std::uint64_t opened_wall_ms = 0;
   bool is_version_2 = false;
   bool has_offsets = false;
+  // The transaction is aborted when this token is revoked (TX20).
+  std::string bearer = {};
 };
 
 // A partition of an open transaction. Its topic may have been deleted since it was added.

@@ -18,7 +18,11 @@ void fields_of_id(auto& io, auto& id) {
 
 void fields_of_open(auto& io, auto& open) {
   io.numbers(open.opened_at, open.deadline_ms, open.opened_wall_ms);
-  io.options(open.is_version_2, open.has_offsets);
+  bool has_bearer = !open.bearer.empty();
+  io.options(open.is_version_2, open.has_offsets, has_bearer);
+  if (!has_bearer) return;
+  io.text(open.bearer);
+  io.require(!open.bearer.empty());
 }
 
 }  // namespace

@@ -25,13 +25,12 @@ LiveTable live_table_of(const Tables& decided) {
     const std::uint64_t retain_ms = log.policy.deletes ? log.retain_ms : 0;
     for (const Part& part : of_one_topic) {
       const PartId id = part.id;
-      const bool is_spared = log.policy.compacts || part.first < part.copied_end();
       Offset first = part.first;
       for (const Generation* copy : {&part.new_copy, &part.old_copy}) {
-        if (copy->exists()) copies.push_back({copy->id, id, first, true, retain_bytes});
+        if (copy->exists()) copies.push_back({copy->id, id, first, log.policy.compacts, retain_bytes});
         first = std::max(first, copy->end);
       }
-      table.ranges.push_back({id, id, first, is_spared, retain_bytes, retain_ms});
+      table.ranges.push_back({id, id, first, log.policy.compacts, retain_bytes, retain_ms});
     }
   };
   add({&logs.messages(), 1});

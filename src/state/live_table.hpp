@@ -26,6 +26,8 @@ struct LiveRange {
   // The batches expire at this age, unless it is 0.
   std::uint64_t retain_ms = 0;
 
+  // Returns true if the topic compacts, or if the range is a copy from when it did.
+  bool is_of_compaction() const { return is_spared || id != partition; }
   friend bool operator==(const LiveRange&, const LiveRange&) = default;
 };
 

@@ -16,7 +16,8 @@ LogView::LogView(const Logs& logs, const Viewer& viewer) {
     for (const PartId id : named.parts) {
       const state::Part& part = *logs.find(id);
       const Offset first = std::min(viewer.first_kept(id), part.next);
-      parts_.push_back({id, logs_.size(), first, part.next, part.gaps, part.committed_end()});
+      parts_.push_back(
+          {id, logs_.size(), first, part.next, part.gaps, part.committed_end(), part.deleted_end(first)});
       log.messages += part.gaps.count(0, part.next);
       log.kept_messages += part.gaps.count(first, part.next);
       log.bytes += part.bytes;
@@ -53,7 +54,7 @@ std::map<std::size_t, std::uint64_t> LogView::Lags::lost_by(const Reader& reader
     const auto found = by_id_.find(place.part);
     if (found == by_id_.end()) return;
     const Part& part = *found->second;
-    const std::uint64_t lost = part.gaps.count(place.next, std::min(part.first, part.committed_end));
+    const std::uint64_t lost = part.gaps.count(place.next, part.deleted_end);
     if (lost > 0) by_log[part.log] += lost;
   });
   return by_log;

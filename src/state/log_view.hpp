@@ -50,6 +50,8 @@ class LogView {
     OffsetGaps gaps = {};
     // Only markers and uncommitted records follow this offset, and they count for no lag (TX12).
     Offset committed_end = 0;
+    // See state::Part::deleted_end().
+    Offset deleted_end = 0;
 
     // Returns how many kept messages a reader with this place has still to read.
     std::uint64_t kept_from(Offset place) const;

@@ -91,6 +91,8 @@ bool Logs::trim(const TrimLog& trimming) {
   for (std::size_t number = 0; number < trimming.firsts.size(); ++number) {
     Part& part = log->id == messages_log ? messages_ : *parts_.find(log->parts[number]);
     part.first = std::clamp(trimming.firsts[number], part.first, part.next);
+    if (log->id != messages_log && number < trimming.empty_ranges.size())
+      part.note_empty(trimming.empty_ranges[number]);
   }
   return true;
 }
@@ -223,6 +225,22 @@ bool Logs::decode_transaction_ends(FieldReader& in) {
       part.uncommitted_tail = in.take<Offset>();
       if (std::max(part.aborts_end, part.uncommitted_tail) > part.next) return false;
     }
+  }
+  return true;
+}
+
+void Logs::encode_empty_ranges(FieldWriter& out) const {
+  for (const PartitionTable::Run& run : parts_.runs()) {
+    for (const Part& part : run.partitions) out.put_all(part.empty_range.first, part.empty_range.end);
+  }
+}
+
+bool Logs::decode_empty_ranges(FieldReader& in) {
+  for (const auto& [id, next] : next_offsets()) {
+    OffsetRange& range = parts_.find(id)->empty_range;
+    range.first = in.take<Offset>();
+    range.end = in.take<Offset>();
+    if (range.first > range.end || range.end > next) return false;
   }
   return true;
 }

@@ -94,6 +94,9 @@ class Logs {
   // These two handle what transactions add.
   void encode_transaction_ends(FieldWriter& out) const;
   bool decode_transaction_ends(FieldReader& in);
+  // These two handle what transaction_details_level adds.
+  void encode_empty_ranges(FieldWriter& out) const;
+  bool decode_empty_ranges(FieldReader& in);
 
  private:
   bool decode_log(FieldReader& in, const std::string& name);

@@ -28,6 +28,19 @@ void fields_of_copies(auto& io, auto& part) {
 
 }  // namespace
 
+void Part::note_empty(OffsetRange range) {
+  if (!range.has_offsets() || range.end > next || range.end < empty_range.end) return;
+  if (gaps.count(empty_range.end, range.first) == 0) range.first = std::min(range.first, empty_range.first);
+  empty_range = range;
+}
+
+Offset Part::deleted_end(Offset first_kept) const {
+  // The deleted records of an open transaction may still commit.
+  const Offset end =
+      held_from.value_or(next) < first_kept ? first_kept : std::min(first_kept, committed_end());
+  return gaps.lowest(gaps.lowest(end) <= empty_range.end ? std::min(end, empty_range.first) : end);
+}
+
 StoredRange Part::range_at(Offset offset, std::uint64_t since_ms) const {
   for (const Generation* copy : {&new_copy, &old_copy}) {
     if (offset < copy->next && copy->latest_ms >= since_ms) return {copy->id, offset, copy->next};

@@ -68,14 +68,30 @@ struct Part {
   Offset aborts_end = 0;
   // So many offsets at the end hold only markers and the records of open or aborted transactions.
   Offset uncommitted_tail = 0;
+  // These offsets had no committed message, so a consumer that rests among them misses nothing when they go (TX22).
+  OffsetRange empty_range = {};
 
   // Returns the last stable offset, at which committed reads end (TX9).
   Offset stable() const { return std::max(first, held_from.value_or(next)); }
   // Returns the end of the last record that is committed or in no transaction. Lag counts up to here (TX12).
   Offset committed_end() const { return next - uncommitted_tail; }
+  void note_empty(OffsetRange range);
+  // Returns the end of the deleted messages if the partition begins at `first_kept`. A consumer from there on has lost none.
+  Offset deleted_end(Offset first_kept) const;
 
   // From this offset on, the batches are those that the producers sent.
   Offset copied_end() const { return std::max(new_copy.end, old_copy.end); }
+  // Returns the first offset that a member can read, whose flags have dropped the offsets before `dropped(id)` under each
+  // id. Offsets that were dropped of a replaced range do not count (RT11).
+  template <typename Dropped>
+  Offset first_kept(const Dropped& dropped) const {
+    // During a catch-up the member may have dropped offsets that its state does not know yet.
+    const Offset of_produced = std::min(dropped(id), next);
+    if (of_produced > copied_end()) return std::max(first, of_produced);
+    const Offset of_old = old_copy.exists() ? std::min(dropped(old_copy.id), old_copy.end) : 0;
+    if (of_old > new_copy.end) return std::max(first, of_old);
+    return std::max(first, new_copy.exists() ? std::min(dropped(new_copy.id), new_copy.end) : 0);
+  }
   // Returns the first range that may have a batch from `offset` on that was appended at `since_ms` or later.
   StoredRange range_at(Offset offset, std::uint64_t since_ms = 0) const;
   // Estimates the bytes of the messages from `offset` on, by their share of all offsets.

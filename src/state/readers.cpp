@@ -9,9 +9,9 @@ namespace {
 
 Readers::Failure refused_for(FailedOperation::Why why) { return FailedOperation{.why = why}; }
 
-Place stored_place_of(const command::Place& place) {
+Place stored_place_of(const command::Place& place, std::uint64_t order) {
   return {place.part, place.next,
-          place.text.empty() ? nullptr : std::make_shared<const std::string>(place.text)};
+          place.text.empty() ? nullptr : std::make_shared<const std::string>(place.text), 0, order};
 }
 
 }  // namespace
@@ -122,21 +122,23 @@ Readers::Failure Readers::run(const command::SetPlaces& command) {
     const Place* old = reader.find(place.part);
     if (old != nullptr && place.next < old->next && !command.back)
       return FailedOperation{.operation = i, .why = FailedOperation::Why::behind, .modified = old->next};
-    Place committed = stored_place_of(place);
+    Place committed = stored_place_of(place, reader.next_order());
     committed.committed_ms = time_ms_;
     reader.places_.put(std::move(committed));
   }
   return store(std::move(reader));
 }
 
-Readers::Failure Readers::stage(std::uint64_t producer, const command::SetPlaces& command) {
+Readers::Failure Readers::stage(std::uint64_t producer, const command::SetPlaces& command, bool is_ordered) {
   Reader reader = copy_of(command.reader);
   const command::ReaderTerms terms{command.terms.generation.value_or(reader.generation()),
                                    command.terms.epoch};
   if (auto failure = admit(reader, terms)) return failure;
   if (command.places.empty()) return std::nullopt;
+  reader.is_ordered_ = reader.is_ordered_ || is_ordered;
   const std::size_t staged_before = reader.staged_count();
-  for (const command::Place& place : command.places) reader.staged_.put({producer, stored_place_of(place)});
+  for (const command::Place& place : command.places)
+    reader.staged_.put({producer, stored_place_of(place, reader.next_order())});
   const std::size_t more = reader.staged_count() - staged_before;
   if (auto failure = store(std::move(reader))) return failure;
   count_staged(producer, command.reader, more);
@@ -163,8 +165,11 @@ void Readers::settle(std::uint64_t producer, bool commits) {
     Reader reader = copy_of(staging.group);
     Tree(reader.staged_).visit({.first = &first_offset}, [&](const Reader::StagedOrder::Item& staged) {
       if (staged.producer != producer) return false;
-      if (commits)
-        reader.places_.put({staged.place.part, staged.place.next, staged.place.shared_text, time_ms_});
+      Place place = staged.place;
+      place.committed_ms = time_ms_;
+      const Place* committed = reader.find(place.part);
+      if (commits && (committed == nullptr || committed->order <= place.order))
+        reader.places_.put(std::move(place));
       reader.staged_.erase({producer, staged.place.part});
       return true;
     });

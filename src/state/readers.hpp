@@ -35,6 +35,8 @@ struct Place {
   std::shared_ptr<const std::string> shared_text;
   // The time of the last commit is only for display. It is not encoded, so it is 0 after a checkpoint was loaded.
   std::uint64_t committed_ms = 0;
+  // Of two offsets of a group, the one that was sent later has the greater number. It is 0 unless the group is ordered.
+  std::uint64_t order = 0;
 
   std::string_view text() const { return shared_text ? std::string_view(*shared_text) : std::string_view(); }
 };
@@ -104,7 +106,11 @@ class Reader {
     static Summary summary_of(const Item& staged) { return Order::summary_of(staged.place); }
   };
 
+  std::uint64_t next_order() const { return is_ordered_ ? changed_ + 1 : 0; }
+
   std::string name_;
+  // A transaction has staged offsets since level 6, so all later offsets have their order (TX21).
+  bool is_ordered_ = false;
   // The reader that was changed last has the greatest number.
   std::uint64_t changed_ = 0;
   // The epoch of the latest coordinator that has changed this reader.
@@ -138,7 +144,7 @@ class Readers {
   Failure run(const command::ForgetParts& command);
   // Keeps the offsets beside the committed ones until the producer's transaction ends (TX7). Without a generation
   // this works even if the group has members.
-  Failure stage(std::uint64_t producer, const command::SetPlaces& command);
+  Failure stage(std::uint64_t producer, const command::SetPlaces& command, bool is_ordered = false);
   // Commits or drops all offsets that the producer has staged. They count for the limits already, so this cannot fail.
   void settle(std::uint64_t producer, bool commits);
   std::uint64_t staged_by(std::uint64_t producer) const;

@@ -3,9 +3,9 @@
 //
 //   u32 count, not 0, then each reader, ascending by name:
 //     text name, u64 number of its last change, u32 epoch of its coordinator, u8 flags (1: it has an agreement,
-//     2: staged offsets),
+//     2: staged offsets, 4: it is ordered),
 //     [u32 generation, u32 members, text kind, u32 length and terms,]
-//     u32 places, then each, ascending by part: u32 part, u64 next offset, text
+//     u32 places, then each, ascending by part: u32 part, u64 next offset, text, [u64 order]
 //     [u32 staged offsets, not 0, then each, ascending by producer and part: u64 producer, and the fields of a place]
 #include <utility>
 #include <vector>
@@ -18,6 +18,7 @@ namespace {
 
 constexpr unsigned agreement_flag = 1;
 constexpr unsigned staged_flag = 2;
+constexpr unsigned ordered_flag = 4;
 
 std::shared_ptr<const Agreement> read_agreement(FieldReader& in) {
   Agreement agreement;
@@ -28,25 +29,27 @@ std::shared_ptr<const Agreement> read_agreement(FieldReader& in) {
   return std::make_shared<const Agreement>(std::move(agreement));
 }
 
-void write_place(FieldWriter& out, const Place& place) {
+void write_place(FieldWriter& out, const Place& place, bool is_ordered) {
   out.put_all(number(place.part), place.next);
   out.put(place.text());
+  if (is_ordered) out.put(place.order);
 }
 
-std::optional<Place> read_place(FieldReader& in) {
+std::optional<Place> read_place(FieldReader& in, bool is_ordered) {
   Place place;
   place.part = PartId{in.take<std::uint32_t>()};
   place.next = in.take<std::uint64_t>();
   if (std::string text = in.take_text(); !text.empty())
     place.shared_text = std::make_shared<const std::string>(std::move(text));
+  if (is_ordered) place.order = in.take<std::uint64_t>();
   if (place.text().size() > command::place_text_bytes_max || in.has_run_over()) return std::nullopt;
   return place;
 }
 
-std::optional<std::vector<Place>> read_places(FieldReader& in) {
+std::optional<std::vector<Place>> read_places(FieldReader& in, bool is_ordered) {
   std::vector<Place> places;
   for (auto left = in.take<std::uint32_t>(); left > 0; --left) {
-    auto place = read_place(in);
+    auto place = read_place(in, is_ordered);
     if (!place || (!places.empty() && places.back().part >= place->part)) return std::nullopt;
     places.push_back(*std::move(place));
   }
@@ -60,8 +63,9 @@ void Readers::encode(FieldWriter& out) const {
   out.put(static_cast<std::uint32_t>(size()));
   visit([&](const Reader& reader) {
     out.put(std::string_view(reader.name_));
-    const unsigned flags =
-        (reader.agreement_ ? agreement_flag : 0) | (reader.staged_count() > 0 ? staged_flag : 0);
+    const unsigned flags = (reader.agreement_ ? agreement_flag : 0) |
+                           (reader.staged_count() > 0 ? staged_flag : 0) |
+                           (reader.is_ordered_ ? ordered_flag : 0);
     out.put_all(reader.changed_, reader.epoch_, static_cast<std::uint8_t>(flags));
     if (const auto& agreement = reader.agreement_) {
       out.put_all(agreement->generation, agreement->members);
@@ -69,11 +73,11 @@ void Readers::encode(FieldWriter& out) const {
       out.put_long(agreement->terms);
     }
     out.put(static_cast<std::uint32_t>(reader.place_count()));
-    reader.visit_places([&](const Place& place) { write_place(out, place); });
+    reader.visit_places([&](const Place& place) { write_place(out, place, reader.is_ordered_); });
     if (reader.staged_count() > 0) out.put(static_cast<std::uint32_t>(reader.staged_count()));
     reader.staged_.visit({}, [&](const Reader::StagedOrder::Item& staged) {
       out.put(staged.producer);
-      write_place(out, staged.place);
+      write_place(out, staged.place, reader.is_ordered_);
       return true;
     });
   });
@@ -83,7 +87,7 @@ bool Readers::decode_staged(FieldReader& in, Reader& reader) {
   Reader::StagedOrder::Key before{};
   for (auto left = in.take<std::uint32_t>(); left > 0; --left) {
     const auto producer = in.take<std::uint64_t>();
-    auto place = read_place(in);
+    auto place = read_place(in, reader.is_ordered_);
     if (!place || std::pair(producer, place->part) <= before) return false;
     before = {producer, place->part};
     reader.staged_.put({producer, *std::move(place)});
@@ -103,9 +107,10 @@ bool Readers::decode(FieldReader& in) {
     reader.epoch_ = in.take<std::uint32_t>();
     const auto flags = in.take<std::uint8_t>();
     if ((flags & agreement_flag) != 0) reader.agreement_ = read_agreement(in);
-    const auto places = read_places(in);
+    reader.is_ordered_ = (flags & ordered_flag) != 0;
+    const auto places = read_places(in, reader.is_ordered_);
     const bool follows = readers.empty() || readers.back()->name_ < reader.name_;
-    if (!places || !follows || flags > (agreement_flag | staged_flag) ||
+    if (!places || !follows || flags > (agreement_flag | staged_flag | ordered_flag) ||
         !command::is_reader_name(reader.name_))
       return false;
     if ((flags & staged_flag) != 0 && !decode_staged(in, reader)) return false;

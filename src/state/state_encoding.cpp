@@ -22,6 +22,7 @@ constexpr std::uint32_t logs_flag = 16;
 constexpr std::uint32_t configs_flag = 32;
 constexpr std::uint32_t retention_flag = 64;
 constexpr std::uint32_t transactions_flag = 128;
+constexpr std::uint32_t transaction_details_flag = 256;
 constexpr std::uint8_t votes_flag = 1;
 constexpr std::uint8_t stays_learner_flag = 2;
 
@@ -160,7 +161,8 @@ void Tables::encode_front(FieldWriter& out) const {
   out.put((former_.empty() ? 0 : recovered_flag) | (keys_.size() == 0 ? 0 : keys_flag) |
           (has_store() ? store_flag : 0) | (producers_.has_owners() ? owners_flag : 0) |
           (has_logs() ? logs_flag : 0) | (has_configs() ? configs_flag : 0) |
-          (has_retention() ? retention_flag : 0) | (transactions_.was_ever_used() ? transactions_flag : 0));
+          (has_retention() ? retention_flag : 0) | (transactions_.was_ever_used() ? transactions_flag : 0) |
+          (has_transaction_details() ? transaction_details_flag : 0));
   out.put(applied_);
   out.put(next_offset());
   out.put(epoch_);
@@ -183,13 +185,14 @@ void Tables::encode_back(FieldWriter& out) const {
     logs_.encode_additions(out);
   }
   if (has_retention()) logs_.encode_copies(out);
+  if (has_transaction_details()) logs_.encode_empty_ranges(out);
   if (has_store()) out.put(level_);
 }
 
 bool Tables::decode(FieldReader& in) {
   const auto flags = in.take<std::uint32_t>();
   if ((flags & ~(recovered_flag | keys_flag | store_flag | owners_flag | logs_flag | configs_flag |
-                 retention_flag | transactions_flag)) != 0)
+                 retention_flag | transactions_flag | transaction_details_flag)) != 0)
     return false;
   applied_ = in.take<std::uint64_t>();
   logs_.decode_messages(in.take<std::uint64_t>());
@@ -218,10 +221,12 @@ bool Tables::decode(FieldReader& in) {
   }
   const bool with_retention = (flags & retention_flag) != 0;
   if (with_retention && (!with_configs || !logs_.decode_copies(in))) return false;
+  const bool with_details = (flags & transaction_details_flag) != 0;
+  if (with_details && (!with_retention || !logs_.decode_empty_ranges(in))) return false;
   if ((flags & store_flag) == 0) return !with_logs;
   level_ = in.take<std::uint32_t>();
   return has_store() && has_logs() == with_logs && has_configs() == with_configs &&
-         has_retention() == with_retention;
+         has_retention() == with_retention && has_transaction_details() == with_details;
 }
 
 bool State::decode(FieldReader& in) {
@@ -297,6 +302,7 @@ std::uint32_t level_in(std::span<const std::byte> encoded) {
   FieldReader in(encoded);
   in.take<std::uint32_t>();  // version
   const auto flags = in.take<std::uint32_t>();
+  if ((flags & transaction_details_flag) != 0) return transaction_details_level;
   if ((flags & retention_flag) != 0) return retention_level;
   if ((flags & configs_flag) != 0) return configs_level;
   if ((flags & logs_flag) != 0) return logs_level;

@@ -34,8 +34,8 @@ void Store::run(const Batch& batch, Outcomes* outcomes) {
     } else if (const auto* stage = std::get_if<txn::Stage>(&operation)) {
       Outcome& outcome = results.emplace_back();
       outcome.revision = revision_;
-      if (const auto failure =
-              readers_.stage(stage->producer, std::get<command::SetPlaces>(command_of(*stage)))) {
+      if (const auto failure = readers_.stage(
+              stage->producer, std::get<command::SetPlaces>(command_of(*stage)), stage->is_ordered)) {
         outcome.verdict = Outcome::Verdict::failed;
         outcome.failures.push_back(*failure);
       }

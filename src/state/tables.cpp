@@ -59,7 +59,8 @@ bool Tables::follow_logs(Index index, const Entry& entry) {
   }
   if (const auto* removal = std::get_if<RemoveLog>(&content)) return logs_.remove(*removal);
   if (const auto* trim = std::get_if<TrimLog>(&content))
-    return (trim->id != messages_log || has_retention()) && logs_.trim(*trim);
+    return (trim->id != messages_log || has_retention()) &&
+           (trim->empty_ranges.empty() || has_transaction_details()) && logs_.trim(*trim);
   // Each leader begins with a noop, and appends no other.
   if (has_logs() && std::holds_alternative<Noop>(content)) ++leaderships_;
   return true;
@@ -90,7 +91,7 @@ void Tables::place_operation(const txn::Operation& operation) {
 }
 
 bool Tables::place(const txn::Operation& operation) {
-  return level_ >= transactions_level &&
+  return level_ >= (txn::has_details(operation) ? transaction_details_level : transactions_level) &&
          transactions_.apply(operation, {applied_ + 1, logs_, batch_numbers_});
 }
 

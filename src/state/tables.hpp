@@ -34,8 +34,10 @@ constexpr std::uint32_t configs_level = 4;
 constexpr std::uint32_t retention_level = 5;
 // The same level allows Kafka's transactions (docs/internals/transactions.md).
 constexpr std::uint32_t transactions_level = retention_level;
+// At this level transactions know their token and the order of their offsets, and trims note empty ranges (TX20 to TX22).
+constexpr std::uint32_t transaction_details_level = 6;
 // This release understands all levels up to this one.
-constexpr std::uint32_t newest_level = retention_level;
+constexpr std::uint32_t newest_level = transaction_details_level;
 
 // The id of the producer that the reg entry at `index` makes (P1): never given twice, not even after a
 // recovery.
@@ -75,6 +77,7 @@ class Tables {
   bool has_logs() const { return level_ >= logs_level; }
   bool has_configs() const { return level_ >= configs_level; }
   bool has_retention() const { return level_ >= retention_level; }
+  bool has_transaction_details() const { return level_ >= transaction_details_level; }
   // Returns the entry of the last restore or forced recovery since configs_level, or 0.
   Index recovered_at() const { return recovered_at_; }
   const std::string& cluster() const { return cluster_; }

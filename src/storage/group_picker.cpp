@@ -89,7 +89,7 @@ bool GroupPicker::admits(PartWant& want, const StoredGroup& group, std::size_t b
     want.offset = want.until;
     return false;
   }
-  if (group.time_ms < want.since_ms) {
+  if (group.time_ms < want.since_ms || group.time_ms > want.until_ms) {
     want.offset = group.next();
     return false;
   }

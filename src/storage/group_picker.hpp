@@ -26,6 +26,8 @@ struct PartWant {
   std::size_t request = 0;     // the reader's own number for it
   bool has_group = false;
   State state = State::open;
+  // The groups of later entries are passed over, too.
+  std::uint64_t until_ms = UINT64_MAX;
 
   bool wants_more() const { return state == State::open && offset < until; }
 };

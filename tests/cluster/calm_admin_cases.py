@@ -20,7 +20,8 @@ def longest_logins(store: FullStore) -> None:
 
 
 @case(*(f"Kafka/{name}" for name in ("CreateTopics", "CreatePartitions", "DeleteRecords", "DeleteTopics",
-                                     "DescribeLogDirs")), "change-log")
+                                     "DescribeLogDirs", "AlterPartitionReassignments", "ListPartitionReassignments")),
+      "change-log")
 def administration_of_the_most_parts(store: FullStore) -> None:
     names = [f"admin-{number}" for number in range(WIDE_LOGS)]
     with Connection(store.follower.port) as kafka:
@@ -32,6 +33,10 @@ def administration_of_the_most_parts(store: FullStore) -> None:
         parts = [{"index": index, "before": -1} for index in range(PARTS)]
         assert errors(admin.DELETE_RECORDS, 2, [{"name": name, "parts": parts} for name in names]) == {0}
         assert errors(admin.DELETE_RECORDS, 2, [{"name": names[0], "parts": [{}] * (MOST_ELEMENTS - 1)}]) == {42}
+        moves = [{"index": index, "replicas": [store.follower.id]} for index in range(PARTS)]
+        assert errors(admin.ALTER_REASSIGNMENTS, 0, [{"name": name, "parts": moves} for name in names]) == {0}
+        assert errors(admin.ALTER_REASSIGNMENTS, 0, [{"name": names[0], "parts": [{}] * (MOST_ELEMENTS - 1)}]) == {42}
+        assert not errors(admin.LIST_REASSIGNMENTS, 0, [{"name": name, "parts": list(range(PARTS))} for name in names])
         for topics in (None, [{"name": name, "parts": list(range(PARTS))} for name in names]):
             assert len(kafka.ask(admin.DESCRIBE_LOG_DIRS, 4, topics=topics)["folders"][0]["topics"]) >= len(names)
         assert errors(admin.DELETE_TOPICS, 6, [{"name": name} for name in names]) == {0}

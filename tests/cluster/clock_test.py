@@ -38,6 +38,27 @@ class JumpingClocks(ClusterTest):
         self.clocks[leader].set(0)
         self.assertEqual(["young"], [line["message"] for line in call(leader, "GET", "logs/day/messages?since=1h")])
 
+    def test_messages_from_the_future_are_as_old_as_those_after_them(self) -> None:
+        """One such message stopped the retention and the compaction of its partition for a year."""
+        leader = self.cluster.wait_for_leader()
+
+        def read(topic: str, query: str = "") -> str:
+            return "".join(line["message"] for line in call(leader, "GET", f"topics/{topic}/messages?{query}"))
+        self.clocks[leader].set(YEAR_S)
+        call(leader, "PUT", "topics/users", '{"cleanup":"compact","compact_after":"1s","compact_within":"1s"}')
+        call(leader, "PUT", "topics/day", '{"retention":"1d"}')
+        for letter in "AbCdE":
+            self.clocks[leader].set(YEAR_S if letter.isupper() else 0)
+            for topic in ("day", "second", "users"):
+                call(leader, "POST", f"topics/{topic}/messages?key=k", letter)
+        self.clocks[leader].set(0)
+        times = [line["time"] for line in call(leader, "GET", "topics/day/messages")]
+        self.assertGreater(times[0], times[3])
+        self.assertEqual("CdE", read("day", f"since={times[3]}"))
+        call(leader, "PUT", "topics/second", '{"retention":"1s"}')
+        until(lambda: (read("second"), read("users")) == ("", "E"), "the messages have expired or are compacted")
+        self.assertEqual("AbCdE", read("day"))
+
     def test_in_either_direction_lose_double_and_hold_up_nothing(self):
         load = SteadyLoad(self.cluster)
         load.wait_for(20)

@@ -2,14 +2,14 @@
 import struct
 import subprocess
 
-from archive_test import MIB, files, oldest_segment
+from archive_test import MIB, files, oldest_segment, values
 from backup_test import BackupTest
 from compaction_test import AT_ONCE, configure
 from harness.cluster import Node
 from harness.waiting import until
 from kafka_clients_test import WithPrograms, needs_kcat
 from kafka_test import FOR_EVER_MS, WithClients, one_part, part_in
-from kafka_transactions_test import FENCED
+from kafka_transactions_test import FENCED, INVALID_STATE
 from logs_restored_test import call
 from small_kafka import FETCH, LIST_OFFSETS, Fields, batch, crc32c, messages_in
 from small_kafka_transactions import TRANSACTIONAL, Transactor
@@ -119,7 +119,56 @@ class CommittedReads(WithPrograms, WithClients, BackupTest):
         assert_no_lag()
         self.assertEqual("", read(node, "group=http"))
         self.write(self.one, "d")
-        self.assertEqual("d\n", self.ctl(*tail))
+        self.assertEqual(("d\n", "d"), (self.ctl(*tail), read(node, "group=http")))
+        # This trim ends in the middle of the partition, after many aborted records.
+        call(node, "PUT", "groups/http/orders", '{"offset": 6}')
+        for letter in "EFGHIj":
+            self.write(self.one, letter)
+        self.assertEqual("done", node.ask({**trim, "firsts": [17]})["type"])
+        self.assertEqual("j", read(node, "group=http"))
+        self.assertRaisesRegex(AssertionError, "offset-dropped", read, node, "offset=5")
+
+    def test_the_nodes_limit_takes_a_once_compacted_topic_and_costs_a_group_no_marker(self) -> None:
+        self.cluster.flags = ["--quiet", "--retain-bytes", "64M"]
+        node = self.start()
+        self.write(self.one, "a")
+        call(node, "PUT", "groups/http/orders", '{"offset": 1}')
+        for topic in ("once", "still"):
+            call(node, "POST", f"topics/{topic}/messages?key=k&lines", "old\nnew")
+            configure(node, topic, AT_ONCE)
+        until(lambda: values(node, "once") == values(node, "still") == ["new"], "the topics are compacted")
+        call(node, "PUT", "topics/once", '{"cleanup": "delete"}')
+        for _ in range(50):
+            call(node, "POST", "topics/metrics/messages", "m" * 4 * MIB)
+        until(lambda: not values(node, "once") and not read(node), "the oldest messages are dropped")
+        # The leader has looked at all topics by the time that it trims one.
+        call(node, "PUT", "topics/metrics", '{"retention": "1ms"}')
+        until(lambda: call(node, "GET", "topics/metrics")[0]["messages"] == 0, "the filler has expired")
+        self.write(self.one, "b")
+        self.assertEqual(("b", ["new"]), (read(node, "group=http"), values(node, "still")))
+
+    def test_a_consumer_finds_the_end_between_a_restore_and_an_open_transaction(self) -> None:
+        node = self.start()
+        self.write(self.one, "a")
+        self.back_up()
+        node.kill()
+        node = self.restore()
+        self.assertEqual("a", read(node))
+        self.write(Transactor(self.connect(node), "one"), "B", ends=False)
+        self.assert_reads(node, "a", "aB")
+
+    def test_a_producer_goes_on_after_its_topic_was_recreated(self) -> None:
+        """librdkafka continues the sequence numbers of a refused batch, which repeated the refusal for ever."""
+        node = self.start()
+        producer = Transactor(self.connect(node), "old", version=1)
+        producer.add("orders")
+        call(node, "DELETE", "topics/orders")
+        call(node, "PUT", "topics/orders")
+        self.assertEqual([INVALID_STATE, 0], [producer.produce("orders", [b"A"]), producer.end(False)])
+        producer.sequences["orders", 0] = 1
+        producer.add("orders")
+        self.write(producer, "b")
+        self.assertEqual("b", read(node))
 
     def write_with_key(self, letter: str) -> None:
         name = self.one.name

@@ -83,7 +83,7 @@ class Compaction(WithPrograms, BackupTest):
         successor = self.cluster.wait_for_leader()
         kept = list(range(1, count, 2))
         self.assertEqual(kept, [at for at in map(int, self.read_by_kcat("users", "-f", "%o\n")) if at % 2])
-        until(lambda: offsets(successor, "?from=-2") == kept[-1:], "the pass has ended")
+        until(lambda: offsets(successor, "?from=-2") == kept[-2:], "the pass has ended")
         leader.start()
         self.cluster.wait_until_whole(3)
         for node in self.cluster.nodes:

@@ -165,7 +165,7 @@ class KafkaAdministration(SharedClusterTest):
 
     def test_any_replication_factor_is_taken(self) -> None:
         made = self.make("script", copies=7)
-        self.assertEqual((1, 3), (made["parts"], made["copies"]))
+        self.assertEqual((1, 7), (made["parts"], made["copies"]))
         for shown in (made, self.one(DESCRIBE_CONFIGS, 4, name="script")):
             values = {one["name"]: one["value"] for one in shown["settings"]}
             self.assertEqual(("2", "-1"), (values["min.insync.replicas"], values["retention.bytes"]))

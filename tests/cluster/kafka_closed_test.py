@@ -4,6 +4,7 @@ import shutil
 import ssl
 import struct
 import subprocess
+import urllib.request
 
 from case import ClusterTest, SharedClusterTest
 from closed import Access, ctl
@@ -11,6 +12,7 @@ from harness.cluster import Node
 from harness.waiting import until
 from small_kafka import API_VERSIONS, FETCH, METADATA, PRODUCE, Connection, batch, messages_in, with_gzip
 from small_kafka_admin import SASL_AUTHENTICATE, SASL_HANDSHAKE, log_in, logged_in, plain
+from small_kafka_transactions import Transactor
 
 UNKNOWN_LOG, TOO_LARGE, NO_RIGHT, NO_MECHANISM, OUT_OF_TURN, LOGIN_FAILED, INVALID_RECORD = 3, 10, 29, 33, 34, 58, 87
 
@@ -212,3 +214,32 @@ class KafkaAtTheDoor(ClusterTest):
             self.assertIsNone(kafka.receive_frame())
         other.start()
         until(lambda: self.error_of_login(away, "web") == 0, "it has heard from a majority")
+
+
+class RevokedProducers(ClusterTest):
+    def test_lose_their_transactions_also_after_a_restart(self) -> None:
+        """The transaction of a revoked token held back all consumers until its timeout."""
+        access = Access(self.addCleanup).use(self.addCleanup)
+        [node] = self.cluster.start(1)
+        tls = ssl.create_default_context(cafile=access.authority)
+        self.cluster.ctl("append", "--topic", "orders", "first")
+        for name, version in (("gone", 1), ("gone", 2), ("stays", 2)):
+            with logged_in(node.port, tls, access.token(name, "append")) as kafka:
+                producer = Transactor(kafka, f"{name}-{version}", version)
+                self.assertEqual([0], producer.add("orders") if version == 1 else [0])
+                self.assertEqual(0, producer.produce("orders", [b"open"]))
+        self.assertEqual(0, self.cluster.ctl("snapshot").returncode)
+        node.kill()
+        node.start()
+        self.cluster.wait_until_serving()
+        self.assertEqual(0, self.cluster.ctl("revoke", "gone").returncode)
+
+        def open_ids(*permissions: str) -> list[str]:
+            request = urllib.request.Request(f"https://{node.address}/v1/transactions", headers={
+                "Authorization": f"Bearer {access.token('viewer', *permissions)}"})
+            opener = urllib.request.build_opener(urllib.request.ProxyHandler({}),
+                                                 urllib.request.HTTPSHandler(context=tls))
+            with opener.open(request, timeout=60) as response:
+                return [one["id"] for one in json.load(response)["transactions"]]
+        until(lambda: open_ids("all") == ["stays-2"], "only the other token's transaction is open")
+        self.assertEqual(([""], []), (open_ids("read=orders"), open_ids("read=bills")))

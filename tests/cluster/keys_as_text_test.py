@@ -1,4 +1,5 @@
 """bellwetherctl export and import: keys as a text that people read, compare and edit, and every byte comes back."""
+import base64
 import json
 import os
 import urllib.parse
@@ -32,6 +33,23 @@ class KeysAsText(SharedClusterTest):
         done = self.cluster.ctl("import", at=self.followers[1], stdin=text)
         self.assertEqual(status, done.returncode, done.stderr)
         return done.stdout.decode() if status == 0 else done.stderr.decode()
+
+    def put_by_etcd(self, key, value, **more):
+        body = {"key": base64.b64encode(key).decode(), "value": base64.b64encode(value).decode(), **more}
+        self.assertEqual(200, call(self.leader, "POST", "/v3/kv/put", json.dumps(body).encode())[0])
+
+    def test_whatever_etcd_has_stored_comes_back_unless_it_has_a_lease(self):
+        """An imported lock of etcd's was never released, and a value above Consul's limit made the file useless."""
+        sizes = {b"/a//../b/": 1, b"k" * 8192: 0, b"\xff" * 8192: 1, b"\xfe": 600_000, b"z": 1536 * 1024 - 8}
+        for key, size in sizes.items():
+            self.put_by_etcd(key, b"x" * size)
+        lease = json.loads(call(self.leader, "POST", "/v3/lease/grant", b'{"TTL":600}')[1])["ID"]
+        self.put_by_etcd(b"lock", b"", lease=lease)
+        done = self.cluster.ctl("export")
+        self.assertIn(b"left out: 1", done.stderr)
+        call(self.leader, "DELETE", "/v1/kv/?recurse")
+        self.assertEqual("5 keys are stored\n", self.read_in(done.stdout))
+        self.assertTrue(done.stdout == self.export())
 
     def test_every_byte_comes_back(self):
         for number, value in enumerate(VALUES + BYTES):

@@ -87,6 +87,8 @@ class KafkaCases:
             "CreatePartitions": Kafka(admin.CREATE_PARTITIONS, 3,
                                       {"topics": [{"name": "app-log", "parts": 2}], "validate": True}),
             "DeleteRecords": Kafka(admin.DELETE_RECORDS, 2, of_part()),
+            "AlterPartitionReassignments": Kafka(admin.ALTER_REASSIGNMENTS, 0, of_part(replicas=[1])),
+            "ListPartitionReassignments": Kafka(admin.LIST_REASSIGNMENTS, 0),
             "DescribeConfigs": Kafka(admin.DESCRIBE_CONFIGS, 4, {"resources": [{"name": "app-log"}]}),
             "DescribeConfigs of a member": Kafka(admin.DESCRIBE_CONFIGS, 4,
                                                  {"resources": [{"type": admin.BROKER, "name": "1"}]}),

@@ -248,11 +248,13 @@ def crc32c(data: bytes) -> int:
     return crc ^ 0xffffffff
 
 
-def batch(values: Sequence[bytes], producer: int = -1, epoch: int = -1, sequence: int = -1, time_ms: int = 0,
-          attributes: int = 0, offsets: Sequence[int] = ()) -> bytes:
-    """Returns a record batch of messages without keys. `offsets` are for a faulty one."""
-    records = [b"\0\0" + varint(2 * number) + b"\1" + varint(2 * len(value)) + value + b"\0"
-               for number, value in zip(offsets or range(len(values)), values)]
+def batch(values: Sequence[bytes | None], producer: int = -1, epoch: int = -1, sequence: int = -1, time_ms: int = 0,
+          attributes: int = 0, offsets: Sequence[int] = (), keys: Sequence[bytes | None] = ()) -> bytes:
+    """Returns a record batch. `offsets` are for a faulty one."""
+    def sized(data: bytes | None) -> bytes:
+        return b"\1" if data is None else varint(2 * len(data)) + data
+    records = [b"\0\0" + varint(2 * number) + sized(key) + sized(value) + b"\0"
+               for number, key, value in zip(offsets or range(len(values)), keys or [None] * len(values), values)]
     count = len(values)
     checked = struct.pack(">hiqqqhii", attributes, count - 1, time_ms, time_ms, producer, epoch, sequence, count)
     checked += b"".join(varint(2 * len(record)) + record for record in records)

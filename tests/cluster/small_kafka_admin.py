@@ -21,6 +21,11 @@ CREATE_PARTITIONS = Call(37, 2, """
                          "throttle:int32 topics:[name:string error:int16 message:string]")
 DELETE_RECORDS = Call(21, 2, "topics:[name:string parts:[index:int32 before:int64]] timeout_ms:int32=60000",
                       "throttle:int32 topics:[name:string parts:[index:int32 first:int64 error:int16]]")
+ALTER_REASSIGNMENTS = Call(45, 0, """
+    timeout_ms:int32=60000 topics:[name:string parts:[index:int32 replicas:[int32]]]""", """
+    throttle:int32 error:int16 message:string topics:[name:string parts:[index:int32 error:int16 message:string]]""")
+LIST_REASSIGNMENTS = Call(46, 0, "timeout_ms:int32=60000 topics:[name:string parts:[int32]]=null",
+                          "throttle:int32 error:int16 message:string topics:[name:string]")
 DESCRIBE_CONFIGS = Call(32, 4, """
     resources:[type:int8=2 name:string names:[string]=null] with_synonyms:bool@1 with_help:bool@3""", """
     throttle:int32

@@ -7,7 +7,7 @@ import fnmatch
 
 FAILOVER = "killing majority partition restart roles"
 STORE = "store locks consul_calls etcd keys_as_text"
-TOPICS = "append_to log_calls log_retention committed_reads kafka kafka_transactions late_requests"
+TOPICS = "append_to log_calls log_retention committed_reads kafka kafka_transactions late_requests combinations topic_rules"
 SECURITY = "secret securing revocation rights audit closed_network forgotten_secret kafka_closed"
 DISKS = "storage damage repair power_cut disk_faults full_disk retention* archive release old_copies volume"
 BACKUPS = "backup* logs_restored topic_copies release"
@@ -21,22 +21,23 @@ SUBJECTS = {
     "src/api/etcd": "etcd* grpc patroni rights",
     "src/api/grpc": "etcd* grpc checks",
     "src/api/http": "http bad_http log_calls console_calls committed_reads proxy readme shippers spellings rights",
-    "src/api/kafka": "kafka* late_requests committed_reads rights",
+    "src/api/kafka": "kafka* late_requests committed_reads rights topic_rules",
     "src/api/syslog": "syslog senders",
     "src/backup": BACKUPS,
     "src/client": "clients ctl_failover killing files library log_tools jobs",
-    "src/compaction": "compaction",
+    "src/compaction": "compaction combinations",
     "src/ctl": f"{BACKUPS} clients ctl_failover group_repair jobs keys_as_text kafka_transactions locks log_tools "
                "manual packaging reading recover retention_settings revocation secret services spellings storage "
                "typing_mistakes watch",
     "src/election": f"{FAILOVER} links",
+    "src/json_input": "topic_copies keys_as_text console_calls",
     "src/library": "library examples start",
     "src/metrics": "metrics",
     "src/node/engine": f"{FAILOVER} {TOPICS} disk_faults full_disk repair retention",
     "src/node/joining": "joining morning rejoin recover names kubernetes old_copies forgotten_secret volume",
     "src/node/links": "bad_peer impostors links slow_links moving names",
     "src/node/options": "settings typing_mistakes packaging",
-    "src/node/reading": f"{TOPICS} reading proxy backup batches_in_messages kafka_fetch",
+    "src/node/reading": f"{TOPICS} reading proxy backup batches_in_messages kafka_fetch clock",
     "src/node/report": "metrics traces clock service watch audit",
     "src/node/store": f"{STORE} revocation",
     "src/producer": "clients files killing log_tools",

@@ -8,6 +8,7 @@ import struct
 import subprocess
 import unittest
 from typing import Any
+from unittest import mock
 
 import small_kafka
 from archive_test import values
@@ -139,6 +140,21 @@ class TopicCopies(WithCtl, SharedClusterTest):
         self.assertIn("iconv", self.refused_import("wrong", '{"message":""}'.encode("utf-16")))
         self.assertIn("is empty", self.refused_import("wrong", b""))
         self.assertIn("no topic", self.refusal(1, "export", "--topic", "wrong"))
+
+    def test_import_and_http_read_a_line_alike(self) -> None:
+        text = '{"part":0,"time":"2026-12-18T10:00:00","message":""}\n{"part":0,"time":"2230-01-01","message":""}'
+        with mock.patch.dict(os.environ, TZ="JST-9"):
+            self.ctl("import", "--topic", "alike", stdin=text)
+        call(self.leader, "POST", "topics/alike/records", text)
+        self.assertEqual(["2026-12-18T10:00:00.000Z", "2230-01-01T00:00:00.000Z"] * 2,
+                         [line["own_time"] for line in self.objects("tail", "--topic", "alike")])
+
+    def test_a_line_is_measured_before_it_is_parsed(self) -> None:
+        nested = b'{"partitions":1,"cleanup":' + b"[" * 200_000 + b"]" * 200_000 + b"}"
+        fields = json.dumps({f"{number}": {} for number in range(50_000)}).encode()
+        for text, words in ((nested, "nested"), (fields, "more values"), (b"[" + b"1," * 2_000_000, "more values")):
+            self.assertIn(words, self.refused_import("wrong", text))
+            self.assertIn(b"more levels or values", self.cluster.ctl("import", stdin=text).stderr)
 
     def test_messages_in_the_wrong_command_point_to_import(self) -> None:
         self.ctl("append", "--topic", "small", "a")

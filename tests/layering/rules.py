@@ -22,13 +22,14 @@ MAY_INCLUDE = {
     "backup": {"base", "protocol", "records", "state", "replication", "storage"},
     "transport": {"base", "access", "protocol", "codec"},
     "settings": {"base", "access", "protocol", "codec", "transport"},
+    "json_input": {"base", "protocol", "records", "settings"},
     "tracing": {"base", "transport", "settings"},
     "client": {"base", "access", "protocol", "codec", "records", "transport"},
     "bellwether": set(),  # the library's public headers, in include/
     "library": {"base", "access", "protocol", "codec", "transport", "settings", "client", "bellwether"},
     "producer": {"base", "protocol", "settings", "client"},
     "ctl": {"base", "access", "protocol", "codec", "records", "state", "replication", "storage", "backup", "transport", "settings",
-            "client"},
+            "client", "json_input"},
     "service": {"base", "access", "protocol", "state", "transport", "settings"},
     "node": {"base", "access", "metrics", "protocol", "codec", "election", "state", "replication", "storage", "transport", "settings",
              "client", "records", "compaction", "tracing", "service"},
@@ -39,7 +40,7 @@ MAY_INCLUDE["tools"] = set(MAY_INCLUDE) - {"producer", "ctl", "service", "node"}
 FRONT_ENDS = {
     "api/dashboard": set(),
     "api/http": {"base", "access", "protocol", "codec", "records", "state", "transport", "settings", "tracing", "service",
-                 "api/dashboard"},
+                 "json_input", "api/dashboard"},
     "api/catalog": {"base", "protocol", "state", "transport", "service", "api/grpc"},
     "api/consul": {"base", "access", "protocol", "state", "transport", "settings", "service", "api/http", "api/catalog"},
     "api/dns": {"base", "protocol", "state", "transport", "settings", "service", "api/catalog", "api/consul"},
@@ -80,7 +81,8 @@ BANNED_IN_CORE = re.compile(
 
 # Libraries that cost each file seconds of compiler time: only where they are needed, the heaviest never in a header.
 ASIO_LAYERS = {"transport", "tracing", "client", "library", "producer", "ctl", "node", "tools", *FRONT_ENDS} - {"api/dashboard"}
-JSON_LAYERS = {"codec", "storage", "backup", "node", "client", "library", "ctl", "api/http", "api/consul", "tools"}
+JSON_LAYERS = {"codec", "storage", "backup", "node", "client", "library", "ctl", "api/http", "api/consul", "tools",
+               "json_input"}
 NEVER_IN_HEADER = re.compile(r"nlohmann/json\.hpp$")
 # The codec's own headers may hold the heavy one, since no other layer may include them.
 CODEC_PRIVATE = "protocol/json*"
@@ -88,8 +90,7 @@ CODEC_PRIVATE = "protocol/json*"
 # A front end parses a client's JSON in one place, which bounds it first.
 # `ordered_json` only lays out the node's own answers.
 PARSES_JSON = re.compile(r"\b[Jj]son::(sax_)?parse\(|JsonToBinary|JsonStringToMessage")
-MAY_PARSE_JSON = {"src/api/http/log_bodies.cpp", "src/api/consul/json_fields.cpp", "src/api/etcd/json.cpp",
-                  "src/api/http/record_lines.cpp"}
+MAY_PARSE_JSON = {"src/api/http/log_bodies.cpp", "src/api/consul/json_fields.cpp", "src/api/etcd/json.cpp"}
 
 # What users compile includes the standard library and the public headers. An example may also serve HTTP.
 USERS_HAVE = {"include": re.compile(r"\w+|bellwether/\w+\.hpp"), "examples": re.compile(r"\w+|bellwether/\w+\.hpp|httplib\.h")}

@@ -10,6 +10,6 @@
 namespace bellwether::consul {
 
 // Adds {"key":"app/limit","value":"5"} and a line break. What is not UTF-8 is written as base64, under another name.
-void add_key_line(std::string& text, const KeyRecord& record);
+void add_key_line(std::string& text, const KeyRecord& record, bool marks_lease);
 
 }  // namespace bellwether::consul

@@ -73,7 +73,7 @@ class PrefixQuestion : public Question {
     auto fill = [query = query_, keys = store.keys(), rest = range_](Piece& piece) mutable {
       if (query.keys) return fill_with_names(query, keys, rest, piece);
       return fill_from(keys, rest, piece, [&](const KeyRecord& record) {
-        query.lines ? add_key_line(piece.text, record) : piece.add(json_of(record, true));
+        query.lines ? add_key_line(piece.text, record, query.leases) : piece.add(json_of(record, true));
       });
     };
     if (query_.lines && !query_.keys) return long_answer({}, std::move(fill), {}, "application/x-ndjson");

@@ -204,6 +204,8 @@ asio::awaitable<Response> append_as(AppendCall call, Request request, Exchange& 
   Response response = appended != nullptr
                           ? Response{200, "application/json", json_with_part(*appended, words), {}}
                           : response_of(answer);
+  if (const auto* stored = std::get_if<Appended>(&answer); stored != nullptr && stored->violations != 0)
+    response.headers.push_back({"Bellwether-Warning", warning_of(stored->violations)});
   if (call == AppendCall::log_line && response.status == 200) {
     response.type = "text/plain; charset=utf-8";
     response.body = "OK";

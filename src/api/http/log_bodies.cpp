@@ -11,6 +11,7 @@
 #include "api/http/message_query.hpp"
 #include "api/http/query_names.hpp"
 #include "protocol/command.hpp"
+#include "protocol/config_definitions.hpp"
 #include "settings/amount.hpp"
 
 namespace bellwether::http {
@@ -118,6 +119,28 @@ tl::expected<std::string, Refusal> policy_edits_in(const Json& object) {
   return edits;
 }
 
+// Takes configs by Kafka's names, and returns what is wrong with them.
+std::optional<std::string> read_configs(const Json& configs, TopicChange& change) {
+  if (!configs.is_object()) return R"("configs" is not an object)";
+  change.names_configs = true;
+  const ConfigDefinition factor{replication_factor_config, ConfigType::int64, {}, {}, 1};
+  for (const auto& [name, value] : configs.get_ref<const Json::object_t&>()) {
+    const ConfigDefinition* definition = name == factor.name ? &factor : find_definition(name);
+    if (definition == nullptr) return "there is no topic config " + name;
+    std::optional<std::string> text;
+    if (!value.is_null()) {
+      text = trim_blanks(value.is_string() ? value.get<std::string>() : value.dump());
+      if (const auto rule = definition->refuse(*text)) return name + " has to be " + *rule;
+      if (definition == &factor &&
+          std::cmp_greater(parse_integer(*text).value_or(0), bellwether::limits::members_max))
+        return name + " can be " + std::to_string(bellwether::limits::members_max) + " at most";
+    }
+    if (name == "retention.ms") change.retain_ms = retain_ms_of(text);
+    change.config_edits += config_edit(name, text ? definition->stored_form(*text) : text);
+  }
+  return std::nullopt;
+}
+
 // Returns false if the value is none of those that `offset` takes.
 bool read_next(const Json& next, ReaderMove& move) {
   if (next.is_string()) {
@@ -173,7 +196,7 @@ tl::expected<std::string, Refusal> reader_name_in(std::string_view encoded) {
   return name;
 }
 
-tl::expected<ChangeLogRequest, Refusal> read_log_settings(std::string_view body) {
+tl::expected<TopicChange, Refusal> read_log_settings(std::string_view body) {
   constexpr std::string_view example =
       R"(send {"partitions":4,"retention":"7d"}, or one of the two; "retention":null leaves only the nodes' retention)";
   const auto object = parse_object(body,
@@ -182,6 +205,7 @@ tl::expected<ChangeLogRequest, Refusal> read_log_settings(std::string_view body)
                                     {"retention_ms", "retain_ms"},
                                     {"retention_bytes"},
                                     {"cleanup"},
+                                    {"configs"},
                                     {"keep_tombstones"},
                                     {"keep_tombstones_ms"},
                                     {"compact_after"},
@@ -190,7 +214,12 @@ tl::expected<ChangeLogRequest, Refusal> read_log_settings(std::string_view body)
                                     {"compact_within_ms"}},
                                    example);
   if (!object) return tl::unexpected(object.error());
-  ChangeLogRequest change;
+  TopicChange change;
+  if (const auto configs = object->find("configs"); configs != object->end()) {
+    if (const auto problem = read_configs(*configs, change))
+      return not_understood(*problem,
+                            R"(send {"configs":{"max.message.bytes":"65536"}}; null restores a default)");
+  }
   if (const auto parts = object->find("partitions"); parts != object->end()) {
     if (!is_number_up_to(*parts, bellwether::limits::log_parts_max) || *parts == 0)
       return not_understood("\"partitions\" is no number from 1 to 256", example);
@@ -205,7 +234,9 @@ tl::expected<ChangeLogRequest, Refusal> read_log_settings(std::string_view body)
   }
   auto edits = policy_edits_in(*object);
   if (!edits) return tl::unexpected(edits.error());
-  change.config_edits = *std::move(edits);
+  change.config_edits += *edits;
+  if (change.config_edits.size() > 2 * bellwether::limits::topic_configs_bytes_max)
+    return not_understood("the configs of a topic may have 2 KiB together", "shorten them");
   return change;
 }
 

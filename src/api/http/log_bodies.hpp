@@ -36,8 +36,12 @@ inline constexpr PolicyDuration policy_durations[] = {
     {"compact_after", "min.compaction.lag.ms", &TopicPolicy::compact_after_ms},
     {"compact_within", "max.compaction.lag.ms", &TopicPolicy::compact_within_ms}};
 
+struct TopicChange : ChangeLogRequest {
+  // The body has the field "configs".
+  bool names_configs = false;
+};
 // Fills in `parts`, `retain_ms` and `config_edits`. An empty body asks for nothing.
-tl::expected<ChangeLogRequest, Refusal> read_log_settings(std::string_view body);
+tl::expected<TopicChange, Refusal> read_log_settings(std::string_view body);
 
 struct ReaderMove {
   enum class To { offsets, start, end, time, shift };

@@ -11,6 +11,7 @@
 #include "api/http/log_bodies.hpp"
 #include "api/http/log_call.hpp"
 #include "api/http/query_names.hpp"
+#include "protocol/config_definitions.hpp"
 #include "protocol/json_writer.hpp"
 #include "protocol/plain_json.hpp"
 
@@ -25,6 +26,8 @@ struct LogFacts {
   service::TopicUsage usage;
   std::vector<service::PartSpan> spans = {};
   std::uint64_t messages = 0;
+  // The count is that of offsets, some of which may be compacted, aborted or markers.
+  bool is_upper_bound = false;
   std::uint64_t bytes = 0;
   std::optional<std::uint64_t> oldest_ms = {};
 };
@@ -77,6 +80,8 @@ void gather_facts(const LogCall::Ptr& call, const std::vector<const state::Named
       facts.spans.push_back({std::max(span.first, stored.first), span.next});
       if (span.first >= span.next) continue;
       facts.messages += stored.gaps.count(span.first, span.next);
+      facts.is_upper_bound = facts.is_upper_bound || stored.uncommitted_tail > 0 ||
+                             span.first < std::max(stored.copied_end(), stored.aborts_end);
       facts.bytes += stored.estimate_bytes_from(span.first);
       search->parts.push_back({part, search->facts->size()});
     }
@@ -100,6 +105,7 @@ void write_facts(JsonWriter& out, const LogFacts& log, const Vocabulary& words) 
   for (const PolicyDuration& duration : policy_durations)
     out.number(std::string(duration.field) + "_ms", policy.*duration.value_ms);
   out.number("live_bytes", log.usage.live_bytes).number("disk_bytes", log.usage.disk_bytes);
+  if (log.is_upper_bound) out.flag("messages_is_upper_bound", true);
 }
 
 std::string json_of_logs(const std::vector<LogFacts>& logs, const Vocabulary& words) {
@@ -112,10 +118,14 @@ std::string json_of_logs(const std::vector<LogFacts>& logs, const Vocabulary& wo
   return out.close_list().close_object().take_line();
 }
 
-std::string json_of_log(const LogFacts& log, const Vocabulary& words) {
+std::string json_of_log(const LogFacts& log, std::string_view configs, const Vocabulary& words) {
   JsonWriter out;
   write_facts(out.open_object(), log, words);
-  out.open_list("offsets");
+  out.open_object("configs");
+  for (const auto& [name, value] : list_configs(configs)) {
+    if (name == replication_factor_config || find_definition(name) != nullptr) out.text(name, value);
+  }
+  out.close_object().open_list("offsets");
   for (std::size_t part = 0; part < log.spans.size(); ++part) {
     out.open_object().number(words.partition, part).number("first", log.spans[part].first);
     out.number("next", log.spans[part].next).close_object();
@@ -139,9 +149,10 @@ void answer_with_logs(const LogCall::Ptr& call) {
 void answer_with_log(const LogCall::Ptr& call, const std::string& name) {
   const state::NamedLog* log = call->find_or_refuse(name);
   if (log == nullptr) return;
-  gather_facts(call, {log}, [call](const AllFacts& gathered) {
-    call->answer(json_of_log(gathered->front(), vocabulary_of(call->request())));
-  });
+  gather_facts(call, {log},
+               [call, configs = configs_as_set(log->configs, log->retain_ms)](const AllFacts& gathered) {
+                 call->answer(json_of_log(gathered->front(), configs, vocabulary_of(call->request())));
+               });
 }
 
 // Returns the name in the path, or answers why the token hears nothing of that log, not even whether it is there.
@@ -153,13 +164,18 @@ std::optional<std::string> usable_log(const LogCall::Ptr& call) {
   return std::nullopt;
 }
 
+// A field that names its default changes nothing, whereas a config has to read back as it was set.
+bool is_as_wanted(const state::NamedLog& log, const TopicChange& change) {
+  const std::string edited = edit_configs(log.configs, change.config_edits);
+  return change.parts.value_or(log.parts.size()) == log.parts.size() &&
+         change.retain_ms.value_or(log.retain_ms) == log.retain_ms &&
+         (edited == log.configs || (!change.names_configs && policy_of(edited) == log.policy));
+}
+
 // To make a log takes fewer rights than to change one (LG8), and a request that changes nothing may be repeated with these.
-void apply_settings(const LogCall::Ptr& call, ChangeLogRequest change) {
+void apply_settings(const LogCall::Ptr& call, TopicChange change) {
   const state::NamedLog* log = call->logs().find(change.log);
-  const bool is_as_wanted = log != nullptr && change.parts.value_or(log->parts.size()) == log->parts.size() &&
-                            change.retain_ms.value_or(log->retain_ms) == log->retain_ms &&
-                            policy_of(edit_configs(log->configs, change.config_edits)) == log->policy;
-  if (is_as_wanted) return answer_with_log(call, change.log);
+  if (log != nullptr && is_as_wanted(*log, change)) return answer_with_log(call, change.log);
   change.action = log == nullptr ? ChangeLogRequest::Action::make : ChangeLogRequest::Action::set;
   change.id = log == nullptr ? no_log_id : log->id;
   const auto show =

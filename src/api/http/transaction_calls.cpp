@@ -61,14 +61,16 @@ class TransactionsWriter {
     return visible;
   }
 
+  // Whoever may use a topic sees what holds it back, as in DescribeProducers, but not the transactional id.
   bool is_shown(const state::OpenTransaction& open) const {
-    if (service::refuse_transactional_id(source_.grant, open.id)) return false;
+    if (service::refuse_transactional_id(source_.grant, open.id) && partitions_of(open).empty()) return false;
     const auto is_of_topic = [this](const auto& named) { return named.first.first == source_.topic; };
     return !source_.topic || std::ranges::any_of(partitions_of(open), is_of_topic);
   }
 
   void add(const state::OpenTransaction& open) {
-    out_.open_object().text("id", open.id).number("producer_id", open.producer.id);
+    const bool hides_id = service::refuse_transactional_id(source_.grant, open.id).has_value();
+    out_.open_object().text("id", hides_id ? "" : open.id).number("producer_id", open.producer.id);
     out_.number("epoch", open.producer.epoch)
         .number("age_ms", now_ms_ - std::min(now_ms_, open.opened_wall_ms));
     out_.number("timeout_ms", source_.table.find(open.id)->timeout_ms).open_list("partitions");

@@ -1,5 +1,5 @@
 // Handles CreateTopics, DeleteTopics, CreatePartitions and DeleteRecords. Every node stores every partition,
-// so replication factors and replica assignments are accepted and ignored.
+// so a replication factor only says how many replicas clients are shown (KA19).
 #include <algorithm>
 
 #include "api/kafka/cluster_view.hpp"
@@ -83,6 +83,7 @@ struct CreatableTopic {
   std::string_view name;
   // With -1 the assignments or the broker's default determine the count.
   std::int32_t num_partitions = -1;
+  std::int16_t replication_factor = -1;
   std::vector<Assignment> assignments;
   std::vector<AlterableConfig> configs;
   ConfigChange configured;
@@ -91,7 +92,7 @@ struct CreatableTopic {
   void fields(Wire& io) {
     io.field(name);
     io.field(num_partitions);
-    io.constant(std::int16_t{0});  // replication_factor
+    io.field(replication_factor);
     io.field(assignments);
     io.field(configs);
   }
@@ -109,6 +110,11 @@ struct CreatableTopic {
           assignments.empty() ? context.service().logs()->default_parts() : assignments.size());
     if (auto refusal = check_partition_count(logs, 0, num_partitions)) return *std::move(refusal);
     if (auto refusal = configured.apply_all(configs)) return *std::move(refusal);
+    const auto factor = assignments.empty() ? replication_factor : std::ssize(assignments.front().broker_ids);
+    if (factor > 0 && std::cmp_less_equal(factor, bellwether::limits::members_max) &&
+        context.service().logs()->can_store_configs())
+      configured.configs =
+          edit_configs(configured.configs, config_edit(replication_factor_config, std::to_string(factor)));
     change.parts = static_cast<std::uint32_t>(num_partitions);
     change.retain_ms = configured.retain_ms;
     change.config_edits = configured.configs;
@@ -122,7 +128,8 @@ struct CreatableTopic {
       created.topic_id = uuid_of(*topic);
     const ClusterSize size = size_of_cluster(context.service());
     created.num_partitions = num_partitions;
-    created.replication_factor = static_cast<std::int16_t>(size.brokers);
+    const std::size_t factor = policy_of(configured.configs).replication_factor;
+    created.replication_factor = static_cast<std::int16_t>(factor != 0 ? factor : size.brokers);
     for (ConfigEntry& config : topic_configs(configured.retain_ms, configured.configs, size,
                                              context.service().logs()->node_retention()))
       created.configs.push_back({std::move(config)});
@@ -300,6 +307,8 @@ struct DeleteRecordsTopic : TopicPartitions<DeleteRecordsPartition> {
     if (!found) return found.error();
     const state::NamedLog& topic = **found;
     if (partitions.size() > bellwether::limits::log_parts_max) return ApiError{Code::invalid_request};
+    // As in Kafka, a tool that purges topics must not delete the only value of a key.
+    if (!topic.policy.deletes) return ApiError{Code::policy_violation};
     ChangeLogRequest change{.action = LogAction::trim, .log = topic.name, .id = topic.id};
     change.firsts.resize(topic.parts.size());
     bool moves_any = false;

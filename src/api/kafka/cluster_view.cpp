@@ -77,6 +77,24 @@ bool is_broker(const MemberStatus& member, const service::LogService::MemberStat
 
 }  // namespace
 
+Replicas Replicas::with_factor(std::size_t factor) const {
+  if (factor == 0 || factor == replica_nodes.size()) return *this;
+  Replicas shown = *this;
+  std::vector<std::int32_t>& nodes = shown.replica_nodes;
+  std::ranges::stable_partition(
+      nodes, [this](std::int32_t node) { return std::ranges::count(isr_nodes, node) > 0; });
+  nodes.resize(std::min(nodes.size(), factor));
+  const auto is_left_out = [&nodes](std::int32_t node) { return std::ranges::count(nodes, node) == 0; };
+  std::erase_if(shown.isr_nodes, is_left_out);
+  std::erase_if(shown.offline_replicas, is_left_out);
+  for (std::int32_t node = 1; nodes.size() < factor; ++node) {
+    if (!is_left_out(node)) continue;
+    nodes.push_back(node);
+    shown.offline_replicas.push_back(node);
+  }
+  return shown;
+}
+
 void write_brokers(Wire& io, const ClusterView& view, bool with_racks) {
   std::vector<ListedBroker> brokers;
   for (const Broker& broker : view.brokers) brokers.push_back({broker, with_racks});
@@ -88,6 +106,7 @@ ClusterView view_of(const RequestContext& context) {
   const auto leadership = logs.leadership();
   const StatusAnswer status = std::get<StatusAnswer>(context.service().status());
   ClusterView view;
+  auto& [replica_nodes, isr_nodes, offline_replicas] = view.replicas;
   view.cluster_id = status.cluster;
   view.leader_epoch = leadership.epoch;
   for (const MemberStatus& member : status.members) {
@@ -102,11 +121,11 @@ ClusterView view_of(const RequestContext& context) {
     if (leads || is_broker(member, state, leadership) || status.members.size() == 1)
       view.brokers.push_back(broker);
     if (!member.vote && !leads) continue;
-    view.replica_nodes.insert(leads ? view.replica_nodes.begin() : view.replica_nodes.end(), broker.node_id);
+    replica_nodes.insert(leads ? replica_nodes.begin() : replica_nodes.end(), broker.node_id);
     if (!leads && (!member.reachable || state.has_stopped)) {
-      view.offline_replicas.push_back(broker.node_id);
+      offline_replicas.push_back(broker.node_id);
     } else if (leads || state.is_in_sync) {
-      view.isr_nodes.push_back(broker.node_id);
+      isr_nodes.push_back(broker.node_id);
     }
   }
   return view;
@@ -134,10 +153,12 @@ const state::NamedLog* find_topic(const state::Logs& logs, const Uuid& uuid) {
   return topic != nullptr && uuid_of(*topic) == uuid ? topic : nullptr;
 }
 
-std::int64_t shown_offset(const state::Logs& logs, PartId partition, Offset position) {
+std::int64_t shown_offset(const state::Logs& logs, PartId partition, Offset position,
+                          service::Isolation isolation) {
   if (const state::Part* stored = logs.find(partition)) {
     position = stored->gaps.highest(position);
-    if (position == stored->next) position = stored->gaps.lowest(position);
+    const Offset end = isolation == service::Isolation::committed ? stored->stable() : stored->next;
+    if (position == end) position = stored->gaps.lowest(position);
   }
   return static_cast<std::int64_t>(position);
 }

@@ -11,6 +11,7 @@
 #include "api/kafka/request_context.hpp"
 #include "api/kafka/wire.hpp"
 #include "protocol/ids.hpp"
+#include "service/part_reads.hpp"
 #include "state/logs.hpp"
 
 namespace bellwether::kafka {
@@ -24,6 +25,17 @@ struct Broker {
   std::optional<std::string> rack = {};
 };
 
+// The leader comes first, which makes it the preferred leader. A replica is in sync while it keeps up with the log, and
+// offline while this node cannot reach it.
+struct Replicas {
+  std::vector<std::int32_t> replica_nodes;
+  std::vector<std::int32_t> isr_nodes;
+  std::vector<std::int32_t> offline_replicas;
+
+  // Returns exactly `factor` replicas, or all of them for 0. Missing voters are shown as offline replicas (KA19).
+  Replicas with_factor(std::size_t factor) const;
+};
+
 struct ClusterView {
   std::string cluster_id;
   // A node is omitted after a clean shutdown or, while there is a leader, after limits::silent_broker_ms of
@@ -33,11 +45,8 @@ struct ClusterView {
   // The leader is the controller, the leader of every partition and the coordinator of every group.
   Broker leader;
   std::int32_t leader_epoch = -1;
-  // Every voter is a replica of every partition. The leader comes first, which makes it the preferred leader.
-  // A replica is in sync while it keeps up with the log, and offline while this node cannot reach it.
-  std::vector<std::int32_t> replica_nodes;
-  std::vector<std::int32_t> isr_nodes;
-  std::vector<std::int32_t> offline_replicas;
+  // All voters are listed here.
+  Replicas replicas;
 };
 
 // Writes the `brokers` of Metadata and DescribeCluster. Metadata v0 lacks the rack.
@@ -56,8 +65,9 @@ Uuid uuid_of(const state::NamedLog& topic);
 const state::NamedLog* find_topic(const state::Logs& logs, const Uuid& uuid);
 
 // Returns the offset that clients are told for a position in a partition. They count messages by subtracting
-// offsets, so a position in a gap (LG13) is shown next to a message: the one after the gap if there is one.
-std::int64_t shown_offset(const state::Logs& logs, PartId partition, Offset position);
+// offsets, so a position in a gap (LG13) is shown next to a message: the one after the gap if the client can read one.
+std::int64_t shown_offset(const state::Logs& logs, PartId partition, Offset position,
+                          service::Isolation isolation = service::Isolation::uncommitted);
 
 // Returns nullopt if the topic is null or has no such partition.
 std::optional<PartId> find_partition(const state::NamedLog* topic, std::int32_t partition_index);

@@ -41,13 +41,11 @@ tl::expected<std::string, ApiError> value_after(const AlterableConfig& config,
   }
   if (const auto rule = definition.refuse(value))
     return tl::unexpected(invalid_config(name + " has to be " + *rule));
-  // Kafka takes a plus sign, which policy_of() does not.
-  return definition.type == ConfigType::int64 ? std::to_string(*parse_integer(value)) : value;
+  return value;
 }
 
 void limit_by_flag(ConfigEntry& config, std::uint64_t flag) {
-  const std::int64_t own = parse_integer(config.value).value_or(-1);
-  if (flag == 0 || flag > INT64_MAX || (own >= 0 && static_cast<std::uint64_t>(own) <= flag)) return;
+  if (flag == 0 || flag > INT64_MAX || !config.is_default) return;
   config.value = std::to_string(flag);
   config.documentation = "This node's --retain-age or --retain-bytes, which limits all topics together.";
 }
@@ -68,13 +66,8 @@ std::optional<ApiError> ConfigChange::apply(const AlterableConfig& config) {
     if (!checked) return std::move(checked.error());
     value = *std::move(checked);
   }
-  if (config.name == "retention.ms") {
-    const std::int64_t ms = value ? *parse_integer(*value) : -1;
-    // In Kafka 0 retains nothing, whereas a retain_ms of 0 retains everything.
-    retain_ms = ms < 0 ? 0 : std::max<std::uint64_t>(static_cast<std::uint64_t>(ms), 1);
-    // Other protocols change retain_ms, too. So the text only records that -1 was set on purpose.
-    if (ms >= 0) value.reset();
-  }
+  if (config.name == "retention.ms") retain_ms = retain_ms_of(value);
+  if (value) value = definition->stored_form(*value);
   configs = edit_configs(configs, config_edit(config.name, value));
   if (configs.size() > bellwether::limits::topic_configs_bytes_max) return configs_too_long();
   return std::nullopt;
@@ -99,12 +92,15 @@ ClusterSize size_of_cluster(service::Service& service) {
 
 std::vector<ConfigEntry> topic_configs(std::uint64_t retain_ms, std::string_view configs,
                                        const ClusterSize& size, const service::NodeRetention& flags) {
-  const std::string retention = std::to_string(retain_ms);
-  const std::string majority = std::to_string(size.majority);
+  const std::string set = configs_as_set(configs, retain_ms);
+  const TopicPolicy policy = policy_of(configs);
+  // Tools raise an alarm if a partition shows fewer replicas than its min.insync.replicas.
+  const std::size_t factor = policy.replication_factor;
+  const std::string majority =
+      std::to_string(factor == 0 ? size.majority : std::min(size.majority, factor / 2 + 1));
   std::vector<ConfigEntry> entries;
   for (const ConfigDefinition& definition : config_definitions()) {
-    auto value = find_config(configs, definition.name);
-    if (definition.name == "retention.ms" && retain_ms > 0) value = retention;
+    auto value = find_config(set, definition.name);
     const bool is_default = !value;
     if (is_default) value = definition.default_value;
     if (is_default && definition.name == "min.insync.replicas") value = majority;
@@ -112,7 +108,7 @@ std::vector<ConfigEntry> topic_configs(std::uint64_t retain_ms, std::string_view
       entries.push_back(
           {definition.name, definition.type, std::string(*value), is_default, definition.documentation});
   }
-  if (policy_of(configs).compacts) return entries;
+  if (policy.compacts) return entries;
   for (ConfigEntry& entry : entries) {
     if (entry.name == "retention.ms") limit_by_flag(entry, flags.age_ms);
     if (entry.name == "retention.bytes") limit_by_flag(entry, flags.bytes);

@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "api/kafka/admin_runner.hpp"
-#include "api/kafka/config_definitions.hpp"
+#include "protocol/config_definitions.hpp"
 #include "service/log_service.hpp"
 
 namespace bellwether::kafka {
@@ -71,7 +71,7 @@ struct ClusterSize {
 };
 ClusterSize size_of_cluster(service::Service& service);
 
-// Shows a flag of the node instead of the topic's retention if the flag applies and is lower (RT11).
+// Shows a flag of the node as the default of the topic's retention, if the flag applies (RT11).
 std::vector<ConfigEntry> topic_configs(std::uint64_t retain_ms, std::string_view configs,
                                        const ClusterSize& size, const service::NodeRetention& flags);
 std::vector<ConfigEntry> broker_configs(const ClusterSize& size, std::uint32_t num_partitions);

@@ -118,6 +118,8 @@ std::string_view name_of(Code code) {
       return "GROUP_MAX_SIZE_REACHED";
     case Code::fenced_instance_id:
       return "FENCED_INSTANCE_ID";
+    case Code::no_reassignment_in_progress:
+      return "NO_REASSIGNMENT_IN_PROGRESS";
     case Code::group_subscribed_to_topic:
       return "GROUP_SUBSCRIBED_TO_TOPIC";
     case Code::invalid_record:

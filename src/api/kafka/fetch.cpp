@@ -289,11 +289,13 @@ class Fetch final : public DelayedFetch, public std::enable_shared_from_this<Fet
   void set_offsets(FetchPartition& partition, PartId id, const service::PartSpan& span) const {
     partition.log_start_offset = static_cast<std::int64_t>(span.first);
     // A consumer within a gap at the end has read everything, which it concludes from equal offsets.
-    partition.high_watermark =
-        std::max(shown_offset(logs_.logs(), id, span.next),
-                 std::min(partition.fetch_offset, static_cast<std::int64_t>(span.next)));
+    const auto shown_end = [&](service::Isolation of) {
+      return std::max(shown_offset(logs_.logs(), id, span.end(of), of),
+                      std::min(partition.fetch_offset, static_cast<std::int64_t>(span.end(of))));
+    };
+    partition.high_watermark = shown_end(service::Isolation::uncommitted);
     partition.last_stable_offset =
-        std::min(partition.high_watermark, static_cast<std::int64_t>(span.stable()));
+        span.stable() == span.next ? partition.high_watermark : shown_end(service::Isolation::committed);
   }
 
   void confirm() {

@@ -22,6 +22,8 @@ void add_transaction_apis(ApiTable& apis);
 // Every node serves the following admin APIs, and forwards changes to the leader.
 // Adds CreateTopics, DeleteTopics, CreatePartitions and DeleteRecords.
 void add_topic_apis(ApiTable& apis);
+// Adds AlterPartitionReassignments and ListPartitionReassignments.
+void add_reassignment_apis(ApiTable& apis);
 // Adds DescribeConfigs, AlterConfigs and IncrementalAlterConfigs.
 void add_config_apis(ApiTable& apis);
 // Adds DescribeCluster, DescribeLogDirs and DescribeAcls.

@@ -131,15 +131,16 @@ class ListOffsets : public std::enable_shared_from_this<ListOffsets> {
     if (!span) return Code::unknown_topic_or_partition;
     const std::int64_t target = partition.target_timestamp;
     if (target < latest_tiered_timestamp) return Code::invalid_request;
+    const auto isolation =
+        request_.reads_committed() ? service::Isolation::committed : service::Isolation::uncommitted;
     if (partition.is_search()) {
       if (!searched_ids_.insert(*id).second) return Code::invalid_request;
       queries_.push_back({*id, *span, target >= 0 ? std::optional(target) : std::nullopt});
       searched_.push_back(&partition);
     } else if (target == latest_timestamp) {
-      partition.offset =
-          shown_offset(logs_.logs(), *id, request_.reads_committed() ? span->stable() : span->next);
+      partition.offset = shown_offset(logs_.logs(), *id, span->end(isolation), isolation);
     } else if (target == earliest_timestamp || target == earliest_local_timestamp) {
-      partition.offset = shown_offset(logs_.logs(), *id, span->first);
+      partition.offset = shown_offset(logs_.logs(), *id, span->first, isolation);
     }
     return Code::none;
   }

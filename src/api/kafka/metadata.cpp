@@ -61,14 +61,15 @@ struct MetadataResponse {
   struct Partition {
     std::int32_t partition_index = 0;
     ClusterView* view = nullptr;
+    Replicas* replicas = nullptr;
     void fields(Wire& io) {
       io.constant(view->leader.node_id == no_broker ? Code::leader_not_available : Code::none);  // error_code
       io.field(partition_index);
       io.field(view->leader.node_id);  // leader_id
       if (io.from(7)) io.field(view->leader_epoch);
-      io.field(view->replica_nodes);
-      io.field(view->isr_nodes);
-      if (io.from(5)) io.field(view->offline_replicas);
+      io.field(replicas->replica_nodes);
+      io.field(replicas->isr_nodes);
+      if (io.from(5)) io.field(replicas->offline_replicas);
     }
   };
   struct Topic {
@@ -77,6 +78,7 @@ struct MetadataResponse {
     Uuid topic_id{};
     std::size_t partition_count = 0;
     std::int32_t topic_authorized_operations = operations::omitted;
+    std::size_t replication_factor = 0;
     ClusterView* view = nullptr;
     void fields(Wire& io) {
       io.field(error_code);
@@ -84,9 +86,10 @@ struct MetadataResponse {
       io.field(name);
       if (io.from(10)) io.field(topic_id);
       if (io.from(1)) io.constant(false);  // is_internal
+      Replicas replicas = view->replicas.with_factor(replication_factor);
       std::vector<Partition> partitions;
       while (partitions.size() < partition_count)
-        partitions.push_back({static_cast<std::int32_t>(partitions.size()), view});
+        partitions.push_back({static_cast<std::int32_t>(partitions.size()), view, &replicas});
       io.field(partitions);
       if (io.from(8)) io.field(topic_authorized_operations);
     }
@@ -178,9 +181,13 @@ class Metadata : public std::enable_shared_from_this<Metadata> {
   }
 
   MetadataResponse::Topic describe(const state::NamedLog& topic) const {
-    return {Code::none, topic.name, uuid_of(topic), topic.parts.size(),
+    return {Code::none,
+            topic.name,
+            uuid_of(topic),
+            topic.parts.size(),
             request_.include_topic_authorized_operations ? operations::on_topic(context_->grant(), topic.name)
-                                                         : operations::omitted};
+                                                         : operations::omitted,
+            topic.policy.replication_factor};
   }
 
   MetadataResponse::Topic describe(const MetadataRequest::Topic& requested) const {

@@ -12,7 +12,6 @@
 #include "api/kafka/handlers.hpp"
 #include "api/kafka/produce_messages.hpp"
 #include "api/kafka/transaction_apis.hpp"
-#include "base/wall_clock.hpp"
 #include "service/log_service.hpp"
 
 namespace bellwether::kafka {
@@ -100,7 +99,7 @@ class Produce : public std::enable_shared_from_this<Produce> {
     if (!needs_check) return append_if_ready();
     const Cost cost = *request_.decompression_cost;
     auto decompress = [request = std::move(request_), grant = context_->grant(),
-                       now_ms = wall_clock_ms()]() mutable {
+                       now_ms = logs_.now_ms()]() mutable {
       request.refuse_unauthorized(grant);
       request.check_compressed();
       request.convert(static_cast<std::int64_t>(now_ms));
@@ -135,14 +134,12 @@ class Produce : public std::enable_shared_from_this<Produce> {
   void append_some() {
     for (Cost done; next_topic_ < request_.topic_data.size(); ++next_topic_, next_partition_ = 0) {
       ProduceTopic& topic = request_.topic_data[next_topic_];
-      const auto configs = configs_of(topic.name);
+      const auto rules = rules_of(topic.name);
       for (; next_partition_ < topic.partitions.size(); ++next_partition_) {
         ProducePartition& partition = topic.partitions[next_partition_];
         if (!done.is_within(appended_per_step)) return append_rest_later();
-        if (configs && partition.error_code == Code::none && !partition.is_copy)
-          partition.apply(*configs, static_cast<std::int64_t>(wall_clock_ms()));
-        if (configs && partition.error_code == Code::none && partition.lacks_key && compacts(topic.name))
-          partition.refuse(Code::invalid_record, "the topic is compacted, so each record needs a key");
+        if (rules && partition.error_code == Code::none && !partition.is_copy)
+          partition.apply(*rules, static_cast<std::int64_t>(logs_.now_ms()));
         if (needs_copy(partition) && partition.records.size() > appended_per_step.bytes)
           return copy_on_worker(partition);
         if (!logs_.has_capacity_for(partition.records.size()))
@@ -157,16 +154,12 @@ class Produce : public std::enable_shared_from_this<Produce> {
   }
 
   // Returns nullopt if there is nothing to apply. A follower's configs may be stale.
-  std::optional<ProduceConfigs> configs_of(std::string_view name) const {
+  std::optional<TopicRules> rules_of(std::string_view name) const {
     const state::NamedLog* topic = logs_.logs().find(name);
-    if (topic == nullptr || topic->configs.empty() || is_unchecked_ || !logs_.leadership().is_here())
+    if (topic == nullptr || topic->policy.rules == TopicRules() || is_unchecked_ ||
+        !logs_.leadership().is_here())
       return std::nullopt;
-    return ProduceConfigs(topic->configs);
-  }
-
-  bool compacts(std::string_view name) const {
-    const state::NamedLog* topic = logs_.logs().find(name);
-    return topic != nullptr && topic->policy.compacts;
+    return topic->policy.rules;
   }
 
   // Pauses the connection's later requests, and returns the function that resumes this one.
@@ -258,7 +251,8 @@ class Produce : public std::enable_shared_from_this<Produce> {
                                            std::move(partition.records),
                                            partition.batch_number(),
                                            request_.transactional_id,
-                                           context_->version().number >= adds_partitions_from};
+                                           context_->version().number >= adds_partitions_from,
+                                           partition.header.crc};
     logs_.append(std::move(batch), context_->grant(),
                  [self = shared_from_this(), target](const Packet& response, txn::Status status) {
                    self->on_appended(target, response, status);
@@ -270,7 +264,11 @@ class Produce : public std::enable_shared_from_this<Produce> {
     --context_->client().batches_in_flight;
     if (status != txn::Status::ok) {
       const auto [code, message] = error_of_transaction(status);
-      refuse(target, code, message);
+      partition.refuse(code, message);
+      // After the other errors the client aborts. Its next transaction may continue these sequence numbers, and has to
+      // be judged anew.
+      if (status == txn::Status::tables_full || status == txn::Status::reused_sequence)
+        remember(target, code);
     } else if (const auto* error = std::get_if<ErrorAnswer>(&response)) {
       if (error->code == ErrorCode::version) context_->warn("cannot write yet: " + error->message);
       refuse(target, code_of_append(error->code, context_->version()), error->message);

@@ -7,11 +7,11 @@
 #include <utility>
 #include <vector>
 
-#include "api/kafka/config_definitions.hpp"
 #include "api/kafka/limits.hpp"
 #include "api/kafka/shared_messages.hpp"
 #include "protocol/entry.hpp"
 #include "protocol/limits.hpp"
+#include "protocol/topic_rules.hpp"
 #include "records/batch.hpp"
 #include "records/message_set.hpp"
 #include "records/unpacked.hpp"
@@ -93,19 +93,18 @@ struct ProducePartition {
     if (error_code == Code::none) check_records();
   }
 
-  void apply(const ProduceConfigs& configs, std::int64_t now_ms) {
-    if (std::cmp_greater(sent_bytes, configs.max_message_bytes))
+  void apply(const TopicRules& rules, std::int64_t now_ms) {
+    log_append_time_ms = rules.is_log_append_time ? now_ms : records::no_time;
+    const Violations violations =
+        rules.judge({sent_bytes, lacks_key, header.base_time_ms, header.max_time_ms}, now_ms);
+    if ((violations & violation::too_large) != 0)
       return refuse(Code::message_too_large,
-                    "the topic's max.message.bytes is " + std::to_string(configs.max_message_bytes));
-    log_append_time_ms = configs.is_log_append_time ? now_ms : records::no_time;
-    if (configs.is_log_append_time) return;
-    for (const std::int64_t time_ms : {header.base_time_ms, header.max_time_ms}) {
-      if (time_ms < 0) continue;
-      if (now_ms - time_ms > configs.timestamp_before_max_ms ||
-          time_ms - now_ms > configs.timestamp_after_max_ms)
-        refuse(Code::invalid_timestamp,
-               "a timestamp is further from the leader's clock than the topic allows");
-    }
+                    "the topic's max.message.bytes is " + std::to_string(rules.max_message_bytes));
+    if ((violations & violation::timestamp) != 0)
+      return refuse(Code::invalid_timestamp,
+                    "a timestamp is further from the leader's clock than the topic allows");
+    if ((violations & violation::missing_key) != 0)
+      refuse(Code::invalid_record, "the topic is compacted, so each record needs a key");
   }
 
   Bytes copy_to_store() const {

@@ -22,6 +22,7 @@ Server::Server(service::Service& service, const asio::any_io_executor& executor,
   add_api_versions(apis);
   add_sasl_apis(apis, options.keyring);
   add_topic_apis(apis);
+  add_reassignment_apis(apis);
   add_config_apis(apis);
   add_cluster_apis(apis);
   add_metadata(apis);

@@ -29,6 +29,8 @@ struct Asker {  // a client's request, or one of the node itself
   std::function<void(const replication::Answer&)> callback;  // instead of a connection
   std::optional<std::chrono::steady_clock::time_point> asked_at =
       {};  // of an append, to measure how long it takes
+  // The response to an append warns of these.
+  Violations violations = 0;
 };
 
 Group group_of(const AppendRequest& request);

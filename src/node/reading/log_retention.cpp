@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/wall_clock.hpp"
+#include "node/reading/empty_ranges.hpp"
 
 namespace bellwether::node {
 namespace {
@@ -51,6 +51,36 @@ void LogRetention::look(std::uint64_t now_ms) {
   }
   for (const state::NamedLog& log : due) search(log, now_ms);
   trim_by_size();
+  note_dropped_tails();
+}
+
+// The node's flags drop messages without a trim. So a trim that moves nothing notes the empty range (TX22).
+void LogRetention::note_dropped_tails() {
+  if (!engine_.replica().decided_state().has_transaction_details()) return;
+  const state::Logs& logs = logs_.logs();
+  std::vector<ChangeLogRequest> requests;
+  auto next = logs.all().upper_bound(last_noted_name_);
+  for (std::size_t parts = 0;
+       next != logs.all().end() && parts < parts_per_look && in_flight_ + requests.size() < 2 * logs_per_look;
+       ++next) {
+    const state::NamedLog& log = next->second;
+    ChangeLogRequest request{.action = ChangeLogRequest::Action::trim, .log = log.name, .id = log.id};
+    for (const PartId id : log.parts) {
+      const state::Part& part = *logs.find(id);
+      const OffsetRange tail = empty_tail_of(part);
+      if (!tail.has_offsets() || engine_.first_offset(id) <= std::max(tail.first, part.empty_range.end) ||
+          tail.end <= part.empty_range.end)
+        continue;
+      request.firsts.resize(log.parts.size());
+      request.empty_ranges.resize(log.parts.size());
+      request.empty_ranges[part.number] = tail;
+    }
+    if (!request.firsts.empty()) requests.push_back(std::move(request));
+    parts += log.parts.size();
+    last_noted_name_ = log.name;
+  }
+  if (next == logs.all().end()) last_noted_name_.clear();
+  for (ChangeLogRequest& request : requests) submit(std::move(request));
 }
 
 // The cleaner's report may be older than the topic's setting, so it names the size for which it holds (RT19).
@@ -131,7 +161,7 @@ void LogRetention::trim(LogId id, std::uint64_t retain_ms, const std::vector<ser
 }
 
 void LogRetention::submit(ChangeLogRequest request) {
-  if (std::ranges::max(request.firsts) == 0) return;
+  if (std::ranges::max(request.firsts) == 0 && request.empty_ranges.empty()) return;
   // The trim would follow a change of the settings that is still in flight.
   const state::NamedLog* const log = logs_.logs().find(request.id);
   const state::NamedLog* const changed = engine_.replica().tail_state().logs().find(request.id);

@@ -32,6 +32,7 @@ class LogRetention {
  private:
   void look_later();
   void trim_by_size();
+  void note_dropped_tails();
   void submit(ChangeLogRequest request);
   bool is_due(const state::NamedLog& log, std::uint64_t now_ms) const;
   void search(const state::NamedLog& log, std::uint64_t now_ms);
@@ -45,6 +46,7 @@ class LogRetention {
   // The next pass begins after this topic.
   std::string last_name_;
   std::string last_sized_name_;
+  std::string last_noted_name_;
   std::size_t in_flight_ = 0;
   const std::shared_ptr<bool> alive_ = std::make_shared<bool>();
 };

@@ -74,10 +74,7 @@ std::optional<service::PartSpan> MemberParts::span(PartId part) const {
 }
 
 service::PartSpan MemberParts::span_of(const state::Part& part) const {
-  // During a catch-up the member may have dropped offsets that its state does not know yet.
-  const Offset dropped = std::min(engine_.first_offset(part.id), part.next);
-  // The node's flags drop nothing of a copy (RT11).
-  const Offset first = dropped > part.copied_end() ? std::max(part.first, dropped) : part.first;
+  const Offset first = part.first_kept([this](PartId id) { return engine_.first_offset(id); });
   // A consumer that rests before a gap has missed nothing when retention passes the gap.
   service::PartSpan span{.first = part.gaps.lowest(first), .next = part.next};
   if (part.held_from) span.held_from = std::max(first, *part.held_from);
@@ -288,23 +285,27 @@ void MemberParts::find_times(std::vector<service::PartSince> parts, OnTimes done
   std::vector<service::PartTime> times;
   times.reserve(parts.size());
   std::vector<storage::PartWant> wants;
-  for (const auto& [part, time_ms] : parts) {
+  for (const auto& [part, time_ms, from, until_ms] : parts) {
     service::PartTime& time = times.emplace_back();
     const auto kept = span(part);
     if (!kept) {
       time.fault = service::PartFault::unknown;
       continue;
     }
-    const auto oldest = oldest_.find(part);
+    const auto oldest = from == 0 && until_ms == UINT64_MAX ? oldest_.find(part) : oldest_.end();
     if (oldest != oldest_.end() && oldest->second.first == kept->first && oldest->second.time_ms >= time_ms) {
       time.offset = oldest->second.offset;
       time.time_ms = oldest->second.time_ms;
       continue;
     }
-    const auto [id, first, end] = logs().find(part)->range_at(kept->first, time_ms);
+    const auto [id, first, end] = logs().find(part)->range_at(std::max(kept->first, from), time_ms);
     time.offset = end;
-    wants.push_back(
-        {.part = id, .offset = first, .until = end, .since_ms = time_ms, .request = times.size() - 1});
+    wants.push_back({.part = id,
+                     .offset = first,
+                     .until = end,
+                     .since_ms = time_ms,
+                     .request = times.size() - 1,
+                     .until_ms = until_ms});
   }
   constexpr std::size_t any = std::numeric_limits<std::size_t>::max();
   search(std::move(wants), {.bytes_max = any, .groups_max = any, .wants_bytes = false},
@@ -322,7 +323,9 @@ std::optional<std::vector<service::PartTime>> MemberParts::finish_times(
     storage::GroupPicker& picker) {
   for (const storage::PartWant& want : picker.wants()) {
     const state::Part* const part = logs().find(parts[want.request].part);
-    if (part != nullptr && part->range_at(span_of(*part).first, want.since_ms).id != want.part)
+    if (part != nullptr &&
+        part->range_at(std::max(span_of(*part).first, parts[want.request].from), want.since_ms).id !=
+            want.part)
       return std::nullopt;
     if (is_unreadable(want)) times[want.request].fault = service::PartFault::unreadable;
   }
@@ -331,12 +334,13 @@ std::optional<std::vector<service::PartTime>> MemberParts::finish_times(
     std::erase_if(oldest_, [this](const auto& known) { return logs().find(known.first) == nullptr; });
   for (const StoredGroup& group : picker.groups()) {
     const std::size_t at = request_of(group, picker);
-    const auto [part, since_ms] = parts[at];
+    const auto [part, since_ms, from, until_ms] = parts[at];
     const Offset first = span(part).value_or(service::PartSpan{}).first;
     service::PartTime& time = times[at];
     time.offset = std::max(group.offset, first);
     time.time_ms = group.time_ms;
-    const bool is_oldest = first < group.next() && (since_ms == 0 || group.offset <= first);
+    const bool takes_any = since_ms == 0 && from == 0 && until_ms == UINT64_MAX;
+    const bool is_oldest = first < group.next() && (takes_any || group.offset <= first);
     if (is_oldest) oldest_[part] = {.first = first, .offset = time.offset, .time_ms = group.time_ms};
   }
   return times;

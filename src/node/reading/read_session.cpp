@@ -25,6 +25,12 @@ constexpr std::size_t bytes_for_a_group = 256;
 constexpr std::size_t bytes_for_a_message = 16;
 constexpr std::size_t cheap_steps_bytes_max = 32 * limits::kib;
 
+std::uint32_t count_messages_in(const StoredGroup& group) {
+  if (!group.is_record_batch) return group.count;
+  const auto header = records::read_header(group.bytes.span());
+  return header ? header->count : group.count;
+}
+
 }  // namespace
 
 ReadSession::ReadSession(service::Service& service, std::shared_ptr<TailReader> reader, ReadRequest request,
@@ -103,7 +109,7 @@ void ReadSession::begin(const state::Reader* committed) {
     if (!named) continue;
     const Offset oldest = std::exchange(cursor.next, *named);
     cursor.is_named = true;
-    if (cursor.next < oldest && !has_missed_nothing(cursor)) return fail_dropped(cursor, oldest);
+    if (cursor.next < oldest && !has_missed_nothing(cursor, oldest)) return fail_dropped(cursor, oldest);
   }
   begin_sending();
 }
@@ -140,11 +146,10 @@ std::optional<ErrorAnswer> ReadSession::refuse_log(const state::NamedLog* log) c
   return std::nullopt;
 }
 
-// Returns true if only markers and aborted records follow the cursor, so that it does not matter if they were dropped.
-bool ReadSession::has_missed_nothing(const Cursor& cursor) const {
+// Returns true if only markers and aborted records were dropped after the cursor (TX22).
+bool ReadSession::has_missed_nothing(const Cursor& cursor, Offset first_kept) const {
   const state::Part* part = service_.logs()->logs().find(cursor.part);
-  return !request_.uncommitted && part != nullptr && part->uncommitted_tail > 0 && !part->held_from &&
-         cursor.next >= part->committed_end();
+  return !request_.uncommitted && part != nullptr && cursor.next >= part->deleted_end(first_kept);
 }
 
 // Adds a cursor at the oldest message of each requested partition that has none yet.
@@ -161,16 +166,19 @@ void ReadSession::add_cursors(const state::NamedLog& log) {
 }
 
 void ReadSession::begin_with_last(std::uint64_t count) {
+  bool has_holes = service_.logs()->transactions().was_ever_used();
   for (Cursor& cursor : cursors_) {
     cursor.reach = count;
     const state::Part& part = *service_.logs()->logs().find(cursor.part);
     cursor.last_end = request_.uncommitted ? cursor.end : std::min(cursor.end, part.committed_end());
+    has_holes = has_holes || part.first < part.copied_end();
   }
   go_to_last();
   std::uint64_t offsets = 0;
-  for (const Cursor& cursor : cursors_) offsets += cursor.end - cursor.next;
-  if (offsets <= count && !service_.logs()->transactions().was_ever_used()) return begin_sending();
+  for (const Cursor& cursor : cursors_) offsets += cursor.end - std::min(cursor.next, cursor.end);
+  if (offsets <= count && !has_holes) return begin_sending();
   phase_ = Phase::counting;
+  removals_at_count_ = removals();
   go_on();
 }
 
@@ -180,23 +188,71 @@ void ReadSession::go_to_last() {
     // The next read reports a topic that has been removed.
     const state::Part* part = service_.logs()->logs().find(cursor.part);
     if (part != nullptr) cursor.next = std::max(oldest, part->gaps.go_back(cursor.last_end, cursor.reach));
+    cursor.has_older = part != nullptr && cursor.next > oldest;
+    cursor.counted = 0;
   }
 }
 
 void ReadSession::on_counted() {
   const std::uint64_t wanted = request_.from->value;
+  std::uint64_t counted = 0;
   bool counts_again = false;
   for (Cursor& cursor : cursors_) {
-    const std::uint64_t hidden = std::exchange(cursor.hidden, 0);
-    if (cursor.reach >= cursor.last_end || cursor.reach - wanted >= hidden) continue;
+    counted += cursor.counted;
+    if (cursor.counted >= wanted || !cursor.has_older) continue;
     cursor.reach *= 2;
     counts_again = true;
   }
   go_to_last();
-  counted_ = counts_again ? 0 : counted_ - std::min(counted_, wanted);
   if (counts_again) return go_on();
+  to_skip_ = counted - std::min(counted, wanted);
   phase_ = Phase::skipping;
-  counted_ > 0 ? go_on() : begin_sending();
+  go_on();
+}
+
+// Returns a number that changes with each trim of the partitions, and with each step of a pass.
+std::uint64_t ReadSession::removals() const {
+  std::uint64_t sum = 0;
+  for (const Cursor& cursor : cursors_) {
+    if (const state::Part* part = service_.logs()->logs().find(cursor.part))
+      sum += part->first + part->new_copy.end + part->old_copy.end + number(part->old_copy.id);
+  }
+  return sum;
+}
+
+// If counted messages were removed meanwhile, too many others have been skipped.
+void ReadSession::on_skipped() {
+  constexpr int recounts_max = 3;
+  groups_ = {};
+  if (removals() == removals_at_count_ || ++recounts_ > recounts_max) return begin_sending();
+  if (service_.logs()->logs().find(log_) == nullptr) return fail_removed();
+  cursors_.clear();
+  begin(nullptr);
+}
+
+// Counts or skips `count` messages with consecutive offsets.
+void ReadSession::pass(Cursor& cursor, Offset first, std::uint64_t count) {
+  if (phase_ == Phase::skipping && to_skip_ == 0) return;
+  first = std::min(first, cursor.end);
+  count = std::min(count, cursor.end - first);
+  if (phase_ == Phase::skipping) {
+    count = std::min(count, to_skip_);
+    to_skip_ -= count;
+  }
+  cursor.counted += count;
+  cursor.next = first + count;
+}
+
+// A compacted batch has fewer messages than offsets. It is decompressed only if just some of its messages count.
+void ReadSession::pass(Cursor& cursor, StoredGroup group) {
+  sent_bytes_ += group.bytes.size();
+  const Offset first = std::max(group.offset, cursor.next);
+  const std::uint64_t offsets = std::min(group.next(), cursor.end) - first;
+  const std::uint32_t messages = count_messages_in(group);
+  if (messages == group.count) return pass(cursor, first, offsets);
+  if (offsets == group.count && (phase_ == Phase::counting || messages <= to_skip_))
+    return pass(cursor, group.next() - messages, messages);
+  groups_.add(std::move(group), cursor.number, first);
 }
 
 // The client learns its position at once. If this member dies before the first message, the client can resume
@@ -257,6 +313,8 @@ void ReadSession::step() {
   if (groups_.empty()) lease_.reset();
   if (phase_ == Phase::finding_time) {
     find_time();
+  } else if (phase_ == Phase::skipping && to_skip_ == 0) {
+    on_skipped();
   } else if (phase_ == Phase::sending && request_.limit && sent_count_ >= *request_.limit) {
     end("limit");
   } else if (!groups_.empty()) {
@@ -272,7 +330,7 @@ bool ReadSession::has_unread() const {
 
 void ReadSession::on_all_read() {
   if (phase_ == Phase::counting) return on_counted();
-  if (phase_ == Phase::skipping) return begin_sending();
+  if (phase_ == Phase::skipping) return on_skipped();
   if (!request_.follow) return end("caught-up");
   wait_for_messages();
 }
@@ -338,8 +396,9 @@ void ReadSession::on_read(service::PartsRead read) {
     Cursor& cursor = cursor_of(to_read_[at].part);
     if (part.fault == service::PartFault::unknown) return fail_removed();
     if (is_following()) cursor.end = part.span.end(isolation());
+    if (!is_following() && reads_to_end()) keep_up_with_compaction(cursor);
     if (part.fault == service::PartFault::dropped) {
-      if ((cursor.is_named || sent_count_ > 0) && !has_missed_nothing(cursor))
+      if ((cursor.is_named || sent_count_ > 0) && !has_missed_nothing(cursor, part.span.first))
         return fail_dropped(cursor, part.span.first);
       cursor.next = part.span.first;
       has_passed_ = has_passed_ || cursor.is_named;
@@ -356,11 +415,24 @@ void ReadSession::on_read(service::PartsRead read) {
   sent_bytes_ += (to_read_.size() + read.groups.size()) * bytes_for_a_group;
   for (StoredGroup& group : read.groups) {
     take(std::move(group));
-    if (phase_ == Phase::skipping && counted_ == 0) return begin_sending();
+    if (phase_ == Phase::skipping && to_skip_ == 0) return on_skipped();
+    // The later batches must not overtake one that has to be decompressed, so they are read again.
+    if (phase_ != Phase::sending && !groups_.empty()) break;
   }
   lease_ = std::move(read.lease);
   reader_->hold(groups_.held_bytes());
   go_on();
+}
+
+bool ReadSession::reads_to_end() const {
+  return request_.before.empty() && !(request_.from && request_.from->kind == ReadFrom::Kind::last);
+}
+
+// A pass that has overtaken the read may have removed a value whose successor lies after the read's end. The read then goes
+// on to the end of that pass, so that it misses no key (RT23).
+void ReadSession::keep_up_with_compaction(Cursor& cursor) const {
+  const state::Part* part = service_.logs()->logs().find(cursor.part);
+  if (part != nullptr && cursor.next < part->copied_end()) cursor.end = std::max(cursor.end, part->pass_end);
 }
 
 void ReadSession::take(StoredGroup group) {
@@ -373,19 +445,14 @@ void ReadSession::take(StoredGroup group) {
     return;
   }
   if (!records::has_messages(group)) {
-    if (first < cursor.last_end) cursor.hidden += group.next() - first;
     // The cursor must not overtake queued messages. If no later message moves it, the next read does.
     if (!groups_.empty()) return;
     cursor.next = group.next();
     has_passed_ = true;
     return;
   }
-  if (phase_ == Phase::sending) return groups_.add(std::move(group), cursor.number, first);
-  sent_bytes_ += group.bytes.size();
-  const std::uint64_t count = std::min(group.next(), cursor.end) - first;
-  const std::uint64_t passed = phase_ == Phase::counting ? count : std::min(count, counted_);
-  counted_ = phase_ == Phase::counting ? counted_ + passed : counted_ - passed;
-  cursor.next = first + passed;
+  if (phase_ != Phase::sending) return pass(cursor, std::move(group));
+  groups_.add(std::move(group), cursor.number, first);
 }
 
 // The timeout starts again after each successful read, because a damaged range is repaired in chunks (S6). A
@@ -411,7 +478,7 @@ void ReadSession::go_on() {
 GroupQueue::Room ReadSession::room() const {
   std::uint64_t count = limits::messages_answer_count_max;
   if (reader_->writes_text()) count /= 1 + (cursors_.size() - 1) / parts_in_short_id_max;
-  if (request_.limit) count = std::min(count, *request_.limit - sent_count_);
+  if (request_.limit && phase_ == Phase::sending) count = std::min(count, *request_.limit - sent_count_);
   const std::size_t bytes = reader_->writes_text() ? text_piece_bytes_max : limits::messages_answer_bytes_max;
   return {static_cast<std::uint32_t>(count), std::min(bytes, reader_->share()), reader_->forms()};
 }
@@ -435,11 +502,16 @@ void ReadSession::make_piece() {
 void ReadSession::send(LogMessages messages) {
   for (const MessageRun& run : messages.runs) {
     Cursor& cursor = cursors_[run.part - cursors_.front().number];
-    cursor.next = run.offset + run.count;
-    sent_count_ += run.count;
     sent_bytes_ += bytes_for_a_group + run.count * bytes_for_a_message;
+    if (phase_ == Phase::sending) {
+      cursor.next = run.offset + run.count;
+      sent_count_ += run.count;
+    } else {
+      pass(cursor, run.offset, run.count);
+    }
   }
   for (const Bytes& piece : messages.body) sent_bytes_ += piece.size();
+  if (phase_ != Phase::sending) return go_on();
   last_sent_ = Clock::now();
   reader_->hold(groups_.held_bytes());
   reader_->add(Packet(std::move(messages)));

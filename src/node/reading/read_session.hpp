@@ -8,8 +8,8 @@
 //            └──▶ counting ──▶ skipping ──┘
 //
 // The last N messages of several partitions are among the last N offsets of each. The session counts the
-// messages there, because a gap (LG13) has none, and then skips all but N. If markers and aborted records
-// have taken too many of these offsets, it counts again from twice as far back.
+// messages there, because a gap (LG13) has none, and then skips all but N. If markers, aborted records and
+// compaction have taken too many of these offsets, it counts again from twice as far back.
 // Threads: the I/O thread. A worker decompresses record batches.
 #pragma once
 
@@ -57,10 +57,11 @@ class ReadSession : public LogSession, public std::enable_shared_from_this<ReadS
     // The request or its consumer group has named the first offset, so it is an error if that offset was
     // dropped. Otherwise the cursor begins with the oldest message that the first read finds.
     bool is_named = false;
-    // The last messages are looked for in `reach` offsets before `last_end`, of which `hidden` are markers or aborted.
+    // The last messages are looked for in `reach` offsets before `last_end`, in which `counted` were found.
     Offset last_end = 0;
     std::uint64_t reach = 0;
-    std::uint64_t hidden = 0;
+    std::uint64_t counted = 0;
+    bool has_older = false;
   };
 
   // Returns a callback that does nothing once the session is over.
@@ -75,11 +76,15 @@ class ReadSession : public LogSession, public std::enable_shared_from_this<ReadS
   // `committed` is null unless the request names a consumer group that exists.
   void begin(const state::Reader* committed);
   std::optional<ErrorAnswer> refuse_log(const state::NamedLog* log) const;
-  bool has_missed_nothing(const Cursor& cursor) const;
+  bool has_missed_nothing(const Cursor& cursor, Offset first_kept) const;
   void add_cursors(const state::NamedLog& log);
   void begin_with_last(std::uint64_t count);
   void go_to_last();
   void on_counted();
+  std::uint64_t removals() const;
+  void on_skipped();
+  void pass(Cursor& cursor, Offset first, std::uint64_t count);
+  void pass(Cursor& cursor, StoredGroup group);
   void begin_sending();
   void find_time();
   void on_times(const std::vector<service::PartTime>& times);
@@ -97,6 +102,8 @@ class ReadSession : public LogSession, public std::enable_shared_from_this<ReadS
   Cursor& cursor_of(PartId part);
   void read();
   void on_read(service::PartsRead read);
+  bool reads_to_end() const;
+  void keep_up_with_compaction(Cursor& cursor) const;
   void take(StoredGroup group);
   void wait_for_repair(const std::string& damage);
   void go_on();
@@ -128,8 +135,9 @@ class ReadSession : public LogSession, public std::enable_shared_from_this<ReadS
   // A cursor has passed markers or aborted records since the client was last told its position.
   bool has_passed_ = false;
   bool is_in_turn_ = false;
-  // This number grows while the session counts, and falls to 0 while it skips.
-  std::uint64_t counted_ = 0;
+  std::uint64_t to_skip_ = 0;
+  std::uint64_t removals_at_count_ = 0;
+  int recounts_ = 0;
   std::uint64_t sent_count_ = 0;
   Clock::time_point last_sent_;
   std::optional<Clock::time_point> repaired_by_;

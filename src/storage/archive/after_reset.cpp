@@ -1,6 +1,7 @@
 #include "storage/archive/after_reset.hpp"
 
 #include <algorithm>
+#include <map>
 #include <utility>
 
 #include "replication/reset.hpp"
@@ -42,11 +43,15 @@ Result<void> end_archive_at(Index end, Archive& archive, Manifest& manifest, std
 
 void lower_cut(Cut& cut, const state::Tables& after) {
   cut.index = std::min(cut.index, after.applied());
-  for (auto& [id, offset] : cut.dropped) {
-    const state::Part* part = after.logs().find(id);
-    const Offset skipped = id == messages_part ? 0 : state::offsets_passed_over;
-    offset = part == nullptr ? 0 : std::min(offset, part->next - skipped);
+  std::map<PartId, Offset> ends{{messages_part, after.next_offset()}};
+  for (const auto& [id, next] : after.logs().next_offsets()) {
+    ends[id] = next - state::offsets_passed_over;
+    const state::Part& part = *after.logs().find(id);
+    for (const state::Generation& copy : {part.new_copy, part.old_copy}) {
+      if (copy.exists()) ends[copy.id] = copy.end;
+    }
   }
+  for (auto& [id, offset] : cut.dropped) offset = std::min(offset, ends[id]);
   std::erase_if(cut.dropped, [](const auto& item) { return item.second == 0; });
 }
 

@@ -33,6 +33,12 @@ class BatchSource {
 
   bool can_read_entry(Index index) { return read_entries(index - 1, index, chunk_bytes_).has_value(); }
 
+  // Returns nullopt if the entry cannot be read.
+  std::optional<std::uint64_t> time_of_entry(Index index) {
+    const auto read = read_entries(index - 1, index, 1);
+    return read && !read->entries.empty() ? std::optional(read->entries.front()->time_ms) : std::nullopt;
+  }
+
   // Frees the buffers, and closes the files, which may have been removed.
   void close() { entries_.reset(); }
   std::uint64_t read_bytes() const { return read_bytes_; }

@@ -245,13 +245,18 @@ void Cleaner::cut_log(Manifest& next, std::span<const Extent> segments, std::uin
   Retention retention = options_.retention;
   if (retention.bytes > 0) retention.bytes += uncounted_bytes;
   const std::vector<Index> checkpoints = checkpoints_upto(view_.settled);
-  const Index index = files_.map().base_to_choose(checkpoints, retention, view_.agreed_ms);
+  Index index = files_.map().base_to_choose(checkpoints, retention, view_.agreed_ms);
+  // The map has only the wrong times of such segments.
+  const auto beyond = std::ranges::upper_bound(checkpoints, segments.back().to);
+  if (segments.back().is_redated && beyond != checkpoints.begin())
+    index = std::max(index, *std::prev(beyond));
   if (index <= std::max(next.cut.index, next.end)) {
     const Index border = segments.back().to;
     const auto nearest = std::ranges::lower_bound(checkpoints, border);
-    const bool has_one =
-        nearest != checkpoints.end() && files_.map().position_behind(*nearest) <=
-                                            files_.map().position_behind(border) + options_.segment_bytes;
+    const bool has_one = nearest != checkpoints.end() &&
+                         (!segments.back().is_redated || *nearest == border) &&
+                         files_.map().position_behind(*nearest) <=
+                             files_.map().position_behind(border) + options_.segment_bytes;
     if (!has_one && pays_for_checkpoint(segments)) make_checkpoint_(border);
     return;
   }
@@ -260,7 +265,8 @@ void Cleaner::cut_log(Manifest& next, std::span<const Extent> segments, std::uin
   if (!checkpoint) return files_.checkpoints().forget(index);
 
   Manifest emptied = manifest_after(checkpoint->snapshot());
-  if (std::ranges::any_of(view_.table.ranges, &state::LiveRange::is_spared)) {
+  // A checkpoint has no offsets of copies, so those are cut only once they are in packed files.
+  if (std::ranges::any_of(view_.table.ranges, &state::LiveRange::is_of_compaction)) {
     std::erase_if(emptied.cut.dropped,
                   [this](const auto& item) { return is_spared(view_.table, item.first); });
     return next.cut.raise_to(emptied.cut);

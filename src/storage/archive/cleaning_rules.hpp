@@ -30,6 +30,8 @@ struct Extent {
   bool is_resting = false;
   // These live bytes are about to be trimmed, so copying them would be wasted.
   std::uint64_t expiring_bytes = 0;
+  // A wrong clock has dated an entry in the future, so `latest_ms` is that of a later entry (RT24).
+  bool is_redated = false;
 
   bool is_expiring() const { return expiring_bytes > bytes / 64; }
   bool is_dead() const { return dead_bytes == bytes; }

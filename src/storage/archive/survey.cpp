@@ -17,7 +17,7 @@ std::uint64_t scaled(std::uint64_t bytes, std::uint64_t part, std::uint64_t whol
 // may never come, and must not hold up the cleaner.
 bool expires_about_now(const Extent& extent, std::uint64_t retain_ms, std::uint64_t now_ms) {
   constexpr std::uint64_t overdue_ms_max = 180'000;
-  if (retain_ms == 0 || retain_ms > now_ms) return false;
+  if (retain_ms == 0 || retain_ms > now_ms || is_misdated(extent.latest_ms, now_ms)) return false;
   return extent.first_ms <= now_ms - retain_ms && now_ms - retain_ms < extent.latest_ms + overdue_ms_max;
 }
 
@@ -62,9 +62,39 @@ DiskLayout Survey::layout(const Terms& terms) {
     }
     layout.files.push_back(known->second);
   }
+  redate(layout, terms);
   std::ranges::reverse(layout.segments);
   std::ranges::reverse(layout.files);
   return layout;
+}
+
+// A segment's time is the latest of all entries so far, so one wrong clock misdates all later segments. An extent is at
+// least as old as any entry after it. The layout is still ordered from the newest extent to the oldest.
+void Survey::redate(DiskLayout& layout, const Terms& terms) {
+  std::erase_if(entry_times_, [&terms](const auto& known) { return known.first <= terms.manifest.end; });
+  std::optional<std::uint64_t> later_ms;
+  const auto consider = [&](std::optional<std::uint64_t> time_ms) {
+    if (time_ms.value_or(0) != 0 && !is_misdated(time_ms.value_or(0), terms.agreed_ms)) later_ms = time_ms;
+  };
+  for (auto* extents : {&layout.segments, &layout.files}) {
+    for (Extent& extent : *extents) {
+      if (is_misdated(extent.latest_ms, terms.agreed_ms)) {
+        const Index after = std::max(extent.to, terms.manifest.end) + 1;
+        if (after <= terms.settled && (!later_ms || extents == &layout.segments))
+          consider(time_of_entry(after));
+        extent.is_redated = later_ms.has_value();
+        extent.latest_ms = later_ms.value_or(extent.latest_ms);
+      }
+      // The first segment may begin before the archive's end.
+      consider(extents == &layout.files ? extent.first_ms : extent.latest_ms);
+    }
+  }
+}
+
+std::optional<std::uint64_t> Survey::time_of_entry(Index index) {
+  const auto [known, is_new] = entry_times_.try_emplace(index);
+  if (is_new) known->second = source_.time_of_entry(index);
+  return known->second;
 }
 
 // What a segment has used beyond its batches is dead. The rest of a file is shared out, so that a file in which

@@ -39,6 +39,8 @@ class Survey {
     std::uint64_t bytes = 0;
   };
 
+  void redate(DiskLayout& layout, const Terms& terms);
+  std::optional<std::uint64_t> time_of_entry(Index index);
   void measure(Extent& extent, std::uint64_t used_bytes, const Usage& usage, const Terms& terms);
   void add_to_report(const Usage& usage, const Terms& terms);
 
@@ -46,6 +48,7 @@ class Survey {
   BatchSource& source_;
   std::map<std::uint64_t, Extent> packed_;
   std::map<std::uint64_t, Extent> segments_;
+  std::map<Index, std::optional<std::uint64_t>> entry_times_;
   std::uint64_t lines_ = 0;
   // These two are used during a sweep.
   std::optional<DiskReport> report_;

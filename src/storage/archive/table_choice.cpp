@@ -13,7 +13,7 @@ namespace {
 std::vector<state::LiveRange> compacted_ranges(const state::LiveTable& own, const state::LiveTable& later) {
   std::map<PartId, Offset> firsts;
   for (const state::LiveRange& range : later.ranges) {
-    if (!range.is_spared) continue;
+    if (!range.is_of_compaction()) continue;
     Offset& first = firsts.try_emplace(range.partition, range.first).first->second;
     first = std::min(first, range.first);
   }

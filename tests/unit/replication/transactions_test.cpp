@@ -27,6 +27,8 @@ struct Client {
   std::string id;
   bool is_version_2 = false;
   Producer producer = {};
+  std::string bearer = {};
+  std::uint32_t crc = 0;
 };
 
 class Transactions : public testing::Test {
@@ -131,7 +133,11 @@ class Transactions : public testing::Test {
                       .number = {client.producer.id, sequence, client.producer.epoch, !client.id.empty()}};
     return await(send([&](Replica& replica, RequestId request) {
       replica.append(request, group, Bytes::copy_of("data"),
-                     {.to = &to, .adds_partition = client.is_version_2, .transactional_id = client.id});
+                     {.to = &to,
+                      .adds_partition = client.is_version_2,
+                      .transactional_id = client.id,
+                      .bearer = client.bearer,
+                      .crc = client.crc});
     }));
   }
 
@@ -409,6 +415,59 @@ TEST_F(Transactions, FullDisksTakeEndsAndNoOpenings) {
   EXPECT_EQ(std::get<Refused>(produce(client, p0)).code, ErrorCode::disk_full);
   EXPECT_EQ(table.refusal_of(transact(request_of(client, add))), ErrorCode::disk_full);
   EXPECT_EQ(open_count(), 0U);
+}
+
+TEST_F(Transactions, ALateBatchOfAnAbortedTransactionDoesNotStandInForANewOne) {
+  Client client = start("a", 1);
+  call(client, add, {p0});
+  call(client, abort);
+  call(client, add, {p0});
+  EXPECT_EQ(write(client, p0), 0U);
+  EXPECT_EQ(write(client, p0), 0U);
+  client.crc = 1;
+  EXPECT_EQ(refusal_of_batch(client, p0), reused_sequence);
+}
+
+TEST_F(Transactions, TheOffsetThatWasSentLastWinsInEitherOrderOfCommits) {
+  Client slow = start("slow", 2);
+  Client quick = start("quick", 2);
+  for (const Offset later : {20U, 5U}) {
+    EXPECT_TRUE(stages(staging(slow, 10)));
+    EXPECT_TRUE(stages(staging(quick, later)));
+    call(later == 20 ? quick : slow, commit);
+    call(later == 20 ? slow : quick, commit);
+    EXPECT_EQ(billing()->find(p2)->next, later);
+  }
+}
+
+TEST_F(Transactions, TheyNoteTheirTokenOnlyOnceEveryMemberUnderstandsThat) {
+  for (const std::uint32_t level : {state::transactions_level, state::transaction_details_level}) {
+    table.replica->on_level(n3, level);
+    Client client = start("a", 2);
+    client.bearer = "mark name";
+    write(client, p0);
+    EXPECT_TRUE(stages(staging(client, 1)));
+    EXPECT_EQ(follower.level(), level);
+    EXPECT_EQ(follower.transactions().find_open(client.producer.id)->bearer.empty(),
+              level == state::transactions_level);
+  }
+}
+
+TEST_F(Transactions, TheEmptyRangesOfTrimsJoinAndOutlastTheNextMessage) {
+  Client client = start("a", 2);
+  for (const auto end : {commit, abort, commit}) {
+    write(client, p0);
+    call(client, end);
+  }
+  for (const OffsetRange range : {OffsetRange{1, 3}, OffsetRange{3, 4}}) {
+    change({.action = ChangeLogRequest::Action::trim,
+            .log = "orders",
+            .id = partition(p0).log,
+            .firsts = {range.end},
+            .empty_ranges = {range}});
+    EXPECT_EQ(partition(p0).deleted_end(range.end), 1U);
+  }
+  EXPECT_EQ(partition(p0).deleted_end(5), 5U);
 }
 
 TEST_F(Transactions, ARecoveryFencesEveryProducer) {

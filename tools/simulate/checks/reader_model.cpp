@@ -23,7 +23,7 @@ std::optional<FailedOperation> ReaderModel::change(All& all, const command::Comm
       const auto& [part, next, text] = setting->places[i];
       if (next < reader.places[part].next && !setting->back)
         return FailedOperation{.operation = i, .why = Why::behind, .modified = reader.places[part].next};
-      reader.places[part] = {next, std::string(text)};
+      reader.places[part] = reader.send(next, text);
     }
   } else if (const auto* agreeing = std::get_if<command::SetAgreement>(&command)) {
     Reader& reader = all[std::string(agreeing->reader)];
@@ -62,12 +62,14 @@ void ReaderModel::run(const txn::Operation& operation) {
     const auto& setting = std::get<command::SetPlaces>(commands->front());
     const auto group = readers_.find(std::string(setting.reader));
     if (group == readers_.end() || admit(group->second, setting.terms)) return;
+    if (stage->is_ordered) ++group->second.sent;
     for (const auto& [part, next, text] : setting.places)
-      group->second.staged[{stage->producer, part}] = {next, std::string(text)};
+      group->second.staged[{stage->producer, part}] = group->second.send(next, text);
   } else if (const auto* end = std::get_if<txn::End>(&operation)) {
     for (auto& [name, group] : readers_) {
       for (const auto& [key, place] : group.staged) {
-        if (key.first == end->producer && end->commits()) group.places[key.second] = place;
+        if (key.first == end->producer && end->commits() && group.places[key.second].sent <= place.sent)
+          group.places[key.second] = place;
       }
       std::erase_if(group.staged, [end](const auto& staged) { return staged.first.first == end->producer; });
     }

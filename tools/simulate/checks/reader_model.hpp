@@ -28,6 +28,7 @@ class ReaderModel {
   struct Place {
     Offset next = 0;
     std::string text;
+    std::uint64_t sent = 0;
   };
   struct Reader {
     std::map<PartId, Place> places;
@@ -36,6 +37,12 @@ class ReaderModel {
     std::uint32_t generation = 0;
     std::uint32_t members = 0;
     std::uint32_t epoch = 0;
+    // The offsets that are sent are numbered from the first ordered staging on (TX21).
+    std::uint64_t sent = 0;
+
+    Place send(Offset next, std::string_view text) {
+      return {next, std::string(text), sent == 0 ? 0 : ++sent};
+    }
   };
   using All = std::map<std::string, Reader>;
 

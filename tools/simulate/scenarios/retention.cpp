@@ -340,6 +340,33 @@ void one_wrong_clock_deletes_nothing(const Life& life) {
                    "data expires by the majority's time");
 }
 
+// One message of a leader that was a year ahead stopped the retention of its partition for that year.
+void a_fast_clock_dates_no_entry(const Life& life) {
+  ArchiveStage stage(life, an_hour_ms);
+  Cluster& cluster = stage.cluster;
+  const auto last_ms = [&cluster] { return cluster.history().entry(cluster.history().last()).time_ms; };
+  const std::uint64_t before_ms = last_ms();
+  cluster.machine(stage.leader).wall_ahead_ms += 9 * an_hour_ms;
+  cluster.run_for(rounds(130));
+  stage.write_into_archives();
+  stage.expect(last_ms() < before_ms + an_hour_ms, "entries have the majority's time");
+}
+
+// Entries are misdated in the first minutes after a jump, and always were in earlier releases.
+void misdated_entries_expire(const Life& life) {
+  ArchiveStage stage(life, an_hour_ms);
+  Cluster& cluster = stage.cluster;
+  cluster.machine(stage.leader).wall_ahead_ms += 9 * an_hour_ms;
+  stage.write_into_archives();
+  const Index misdated = cluster.history().last();
+  cluster.machine(stage.leader).wall_ahead_ms -= 9 * an_hour_ms;
+  stage.write_into_archives();
+  for (const NodeId id : cluster.ids()) stage.expect_everything_at(id);
+  for (const NodeId id : cluster.ids()) cluster.machine(id).wall_ahead_ms += 2 * an_hour_ms;
+  stage.wait_until([&] { return stage.disk(stage.follower).manifest()->cut.index >= misdated; }, 140,
+                   "the entries expire with those after them");
+}
+
 void a_survivor_forgets_the_archive_beyond_its_log(const Life& life) {
   ArchiveStage stage(life);
   stage.write_into_archives();
@@ -407,6 +434,8 @@ std::vector<Scenario> retention_scenarios() {
       {"restart-when-full", "RT12", "a restart leaves the cleaner its space",
        a_restart_leaves_the_cleaner_its_space},
       {"wrong-clock", "RT22", "one wrong clock deletes nothing", one_wrong_clock_deletes_nothing},
+      {"fast-clock", "RT22", "one fast clock dates no entry", a_fast_clock_dates_no_entry},
+      {"misdated-entries", "RT24", "entries from the future expire", misdated_entries_expire},
       {"recovery-in-catch-up", "RT9", "a survivor forgets the archive beyond its log",
        a_survivor_forgets_the_archive_beyond_its_log},
       {"compacted-survivor", "RT9", "a survivor keeps its own copy of a compacted topic",

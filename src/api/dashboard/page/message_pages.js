@@ -44,13 +44,12 @@ export async function readPage(topic, { partition, from, start, before }) {
   else if (from) position = await offsetsAt(topic.name, { partition, ...placeOf(from) });
   const messages = await read(topic.name, isBackward ? { partition, offset: -pageSize, before: position } : { partition, offset: position });
   const shown = spans.map((span) => messages.filter((message) => message.partition === span.partition));
-  // Compaction can leave a page empty, and the next one must still lie further back.
-  const skipped = isBackward && messages.length === 0 ? pageSize : 0;
-  const older = shown.map((some, i) => some[0]?.offset ?? Math.max(position[i] - skipped, 0));
+  const older = shown.map((some, i) => some[0]?.offset ?? position[i]);
   const newer = shown.map((some, i) => (isBackward || some.length === 0 ? position[i] : some.at(-1).offset + 1));
-  // A partition may end in offsets that a committed read does not show, so a short page is the last one.
+  // A partition may begin or end with offsets that a committed read does not show, so a short page is the last one.
   const hasNewer = (isBackward || messages.length >= pageSize) && spans.some(({ next }, i) => newer[i] < next);
-  return { messages, older: spans.some(({ first }, i) => older[i] > first) && older, newer: hasNewer && newer };
+  const hasOlder = (!isBackward || messages.length >= pageSize) && spans.some(({ first }, i) => older[i] > first);
+  return { messages, older: hasOlder && older, newer: hasNewer && newer };
 }
 
 // Runs one bounded step of a search by key. Returns {messages, next, scanned, end}.

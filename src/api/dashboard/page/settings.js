@@ -15,6 +15,8 @@ const sizeUnits = [[2 ** 30, "GiB"], [2 ** 20, "MiB"], [1, "bytes"]];
 const unitOf = (value, units) => units.find(([factor]) => value % factor === 0);
 
 function exactDuration(ms) {
+  // Kafka's tools write 2^63-1 for no limit, which a JavaScript number cannot hold exactly.
+  if (ms > Number.MAX_SAFE_INTEGER) return "forever";
   const [factor, word] = unitOf(ms, timeUnits);
   return ms === 0 ? "0" : plural(ms / factor, word);
 }

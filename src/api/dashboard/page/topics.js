@@ -83,7 +83,8 @@ export function topicView(route) {
     topic.heldBack = heldBack;
     rates.add([["all", topic.next], ...topic.offsets.map(({ partition, next }) => [partition, next])]);
     patch(actions, may("append", name) && button("Send a message", () => openSend(topic), { class: "primary" }));
-    patch(summary, facts({ Messages: count(topic.messages), "Per second": perSecond(rates.of("all")), Size: size(topic.live_bytes),
+    patch(summary, facts({ Messages: `${topic.messages_is_upper_bound ? "up to " : ""}${count(topic.messages)}`,
+      "Per second": perSecond(rates.of("all")), Size: size(topic.live_bytes),
       Partitions: topic.partitions, Retention: retentionOf(topic), Oldest: ago(topic.oldest) }), heldBackNote(topic));
     await tab.refresh(topic, rates);
   }

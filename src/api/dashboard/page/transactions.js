@@ -47,7 +47,7 @@ function heldBy(transaction) {
 }
 
 const columns = [
-  { title: "Transactional id", kind: "text", cell: ({ id }) => visible(id) },
+  { title: "Transactional id", kind: "text", cell: ({ id }) => (id ? visible(id) : "(hidden)") },
   { title: "Holds back", kind: "text", cell: heldBy },
   numberColumn("Age", ({ age_ms }) => age_ms, duration),
   numberColumn("Timeout", ({ timeout_ms }) => timeout_ms, duration, "minor"),

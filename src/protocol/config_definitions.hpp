@@ -1,4 +1,4 @@
-// api/kafka/config_definitions.hpp: the topic configs of Kafka 3 and 4, their valid values, and their effect here.
+// protocol/config_definitions.hpp: the topic configs of Kafka 3 and 4, their valid values, and their effect here.
 // Source:  Apache Kafka's documentation, "Topic-Level Configs".
 // Threads: any; no state.
 #pragma once
@@ -10,7 +10,7 @@
 #include <string_view>
 #include <vector>
 
-namespace bellwether::kafka {
+namespace bellwether {
 
 // The values are those of the protocol.
 enum class ConfigType : std::int8_t { boolean = 1, text = 2, int32 = 3, int64 = 5, ratio = 6, list = 7 };
@@ -27,6 +27,8 @@ struct ConfigDefinition {
 
   // Returns what a value has to be, or nullopt if `value` is valid.
   std::optional<std::string> refuse(std::string_view value) const;
+  // Takes a valid value. Returns nullopt if the text of the configs does not need it, because retain_ms says the same.
+  std::optional<std::string> stored_form(std::string_view value) const;
 };
 
 // The definitions are in the order of their names.
@@ -39,14 +41,9 @@ std::string_view trim_blanks(std::string_view text);
 // Returns the trimmed items of a comma-separated list.
 std::vector<std::string_view> items_of(std::string_view list);
 
-// These configs apply to each batch that a producer sends to the topic.
-struct ProduceConfigs {
-  explicit ProduceConfigs(std::string_view configs);
+// Returns the topic's retain_ms for a valid value of `retention.ms`.
+std::uint64_t retain_ms_of(std::optional<std::string_view> retention_ms);
+// Returns the stored configs together with `retention.ms`.
+std::string configs_as_set(std::string_view configs, std::uint64_t retain_ms);
 
-  std::int64_t max_message_bytes;
-  std::int64_t timestamp_before_max_ms;
-  std::int64_t timestamp_after_max_ms;
-  bool is_log_append_time;
-};
-
-}  // namespace bellwether::kafka
+}  // namespace bellwether

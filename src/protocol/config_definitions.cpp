@@ -1,4 +1,4 @@
-#include "api/kafka/config_definitions.hpp"
+#include "protocol/config_definitions.hpp"
 
 #include <algorithm>
 #include <cctype>
@@ -7,7 +7,7 @@
 
 #include "protocol/topic_configs.hpp"
 
-namespace bellwether::kafka {
+namespace bellwether {
 namespace {
 
 constexpr std::int64_t int64_max = std::numeric_limits<std::int64_t>::max();
@@ -133,16 +133,24 @@ std::vector<std::string_view> items_of(std::string_view list) {
   return items;
 }
 
-ProduceConfigs::ProduceConfigs(std::string_view configs) {
-  const auto integer = [configs](std::string_view name, std::int64_t otherwise) {
-    const auto value = find_config(configs, name);
-    return value ? parse_integer(*value).value_or(otherwise) : otherwise;
-  };
-  const std::int64_t difference_ms = integer("message.timestamp.difference.max.ms", int64_max);
-  max_message_bytes = integer("max.message.bytes", int64_max);
-  timestamp_before_max_ms = integer("message.timestamp.before.max.ms", difference_ms);
-  timestamp_after_max_ms = integer("message.timestamp.after.max.ms", difference_ms);
-  is_log_append_time = find_config(configs, "message.timestamp.type") == "LogAppendTime";
+std::optional<std::string> ConfigDefinition::stored_form(std::string_view value) const {
+  if (type != ConfigType::int64) return std::string(value);
+  const std::int64_t integer = parse_integer(value).value_or(0);
+  if (name == "retention.ms" && integer > 0) return std::nullopt;
+  return std::to_string(integer);
 }
 
-}  // namespace bellwether::kafka
+// In Kafka 0 retains nothing, whereas a retain_ms of 0 retains everything.
+std::uint64_t retain_ms_of(std::optional<std::string_view> retention_ms) {
+  const std::int64_t ms = parse_integer(retention_ms.value_or("")).value_or(-1);
+  return ms < 0 ? 0 : std::max<std::uint64_t>(static_cast<std::uint64_t>(ms), 1);
+}
+
+// Other protocols change only retain_ms, so the text counts as long as it agrees with that.
+std::string configs_as_set(std::string_view configs, std::uint64_t retain_ms) {
+  if (retain_ms_of(find_config(configs, "retention.ms")) == retain_ms) return std::string(configs);
+  return edit_configs(configs, retain_ms == 0 ? config_edit("retention.ms", std::nullopt)
+                                              : config_edit("retention.ms", std::to_string(retain_ms)));
+}
+
+}  // namespace bellwether

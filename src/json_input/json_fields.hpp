@@ -1,4 +1,4 @@
-// ctl/json_fields.hpp: reads the fields of the JSON objects that `import` is given.
+// json_input/json_fields.hpp: reads the fields of the JSON objects that users give to `import` and POST …/records.
 // Errors:  name the field and what is wrong with it.
 // Threads: no state.
 #pragma once
@@ -11,7 +11,7 @@
 
 #include "base/result.hpp"
 
-namespace bellwether::ctl {
+namespace bellwether::json_input {
 
 using InputJson = nlohmann::ordered_json;
 
@@ -27,4 +27,4 @@ Result<std::optional<std::string>> bytes_in(const InputJson& object, const char*
 // Does the same for a field that must have bytes.
 Result<std::string> required_bytes_in(const InputJson& object, const char* name, const char* base64_name);
 
-}  // namespace bellwether::ctl
+}  // namespace bellwether::json_input

@@ -1,4 +1,4 @@
-#include "ctl/json_fields.hpp"
+#include "json_input/json_fields.hpp"
 
 #include <algorithm>
 #include <nlohmann/json.hpp>
@@ -7,17 +7,18 @@
 #include "base/base64.hpp"
 #include "base/printable.hpp"
 
-namespace bellwether::ctl {
+namespace bellwether::json_input {
 
 tl::unexpected<Error> wrong(std::string what) {
   return failure(std::errc::invalid_argument, std::move(what));
 }
 
 Result<void> check_fields(const InputJson& object, std::initializer_list<std::string_view> known) {
+  constexpr std::size_t shown_bytes_max = 64;
   if (!object.is_object()) return wrong("it is no JSON object");
   for (auto field = object.begin(); field != object.end(); ++field) {
     if (std::ranges::find(known, field.key()) == known.end())
-      return wrong("it has the unknown field \"" + printable(field.key()) + "\"");
+      return wrong("it has the unknown field \"" + printable(field.key().substr(0, shown_bytes_max)) + "\"");
   }
   return {};
 }
@@ -45,4 +46,4 @@ Result<std::string> required_bytes_in(const InputJson& object, const char* name,
   return **std::move(bytes);
 }
 
-}  // namespace bellwether::ctl
+}  // namespace bellwether::json_input

@@ -1,0 +1,52 @@
+#include "node/append_check.hpp"
+
+#include <utility>
+
+#include "node/report/refusals.hpp"
+#include "records/unpacked.hpp"
+
+namespace bellwether::node {
+namespace {
+
+// Kafka's consumers would stop for ever at a malformed batch, or skip messages (KA4).
+tl::expected<TopicRules::Batch, ErrorAnswer> validate_record_batch(const Bytes& batch, std::uint32_t count) {
+  const auto malformed = [](std::string message, std::string hint) {
+    return tl::unexpected(refusal(ErrorCode::bad_packet, std::move(message), std::move(hint)));
+  };
+  const auto header = records::check_batch(batch.span());
+  if (!header) return malformed(header.error().what, "send one record batch of format 2");
+  if (header->count != count || header->is_transactional || header->is_control) {
+    return malformed("the record batch has not \"count\" messages, or belongs to a transaction",
+                     "send a batch of plain messages, and its own count");
+  }
+  bool lacks_key = false;
+  const auto checked = records::check_messages(batch.span(), *header, &lacks_key);
+  if (checked) return TopicRules::Batch{batch.size(), lacks_key, header->base_time_ms, header->max_time_ms};
+  return malformed("the record batch is refused because " + checked.error().what,
+                   "fix the program that has made the batch");
+}
+
+}  // namespace
+
+AppendCheck::AppendCheck(const replication::Replica& replica, const AppendRequest& request)
+    : now_ms_(static_cast<std::int64_t>(replica.stamp_ms())) {
+  if (const state::NamedLog* topic = replica.decided_state().logs().find(request.to.name()))
+    rules_ = topic->policy.rules;
+  if (!request.is_record_batch) return;
+  cost_ = records::cost_to_check(request.messages.span());
+  if (rules_.is_log_append_time) cost_.bytes += request.messages.size();
+}
+
+// Plain messages have no key, and their timestamp is always that of their append.
+AppendCheck::Checked AppendCheck::apply(AppendRequest request) const {
+  TopicRules::Batch batch{.bytes = request.messages.size()};
+  if (request.is_record_batch) {
+    const auto valid = validate_record_batch(request.messages, request.count);
+    if (!valid) return tl::unexpected(valid.error());
+    batch = *valid;
+    if (rules_.is_log_append_time) request.messages = records::with_append_time(request.messages, now_ms_);
+  }
+  return Accepted{std::move(request), rules_.judge(batch, now_ms_)};
+}
+
+}  // namespace bellwether::node

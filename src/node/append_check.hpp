@@ -1,0 +1,35 @@
+// node/append_check.hpp: validates an append of any protocol but Kafka's, and applies the rules of its topic (LG16).
+// Threads: a check is made on the I/O thread, and may be applied on a worker.
+#pragma once
+
+#include <cstdint>
+#include <tl/expected.hpp>
+
+#include "base/cost.hpp"
+#include "protocol/packets.hpp"
+#include "replication/replica.hpp"
+
+namespace bellwether::node {
+
+class AppendCheck {
+ public:
+  struct Accepted {
+    AppendRequest request;
+    Violations violations = 0;
+  };
+  using Checked = tl::expected<Accepted, ErrorAnswer>;
+
+  AppendCheck(const replication::Replica& replica, const AppendRequest& request);
+
+  bool has_rules() const { return rules_ != TopicRules(); }
+  const Cost& cost() const { return cost_; }
+  // Returns the request as it is to be stored. Only a malformed record batch is refused.
+  Checked apply(AppendRequest request) const;
+
+ private:
+  TopicRules rules_;
+  std::int64_t now_ms_;
+  Cost cost_;
+};
+
+}  // namespace bellwether::node

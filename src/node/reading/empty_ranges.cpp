@@ -1,0 +1,102 @@
+#include "node/reading/empty_ranges.hpp"
+
+#include <algorithm>
+#include <asio/post.hpp>
+#include <utility>
+
+#include "records/abort_filter.hpp"
+
+namespace bellwether::node {
+namespace {
+
+// Partitions can only be read forwards, so the search goes back in windows of growing size.
+class EmptyRangeSearch : public std::enable_shared_from_this<EmptyRangeSearch> {
+ public:
+  EmptyRangeSearch(asio::io_context& io, service::LogService& logs, std::weak_ptr<void> alive,
+                   ChangeLogRequest trim, std::function<void(ChangeLogRequest)> done)
+      : io_(io), logs_(logs), alive_(std::move(alive)), trim_(std::move(trim)), done_(std::move(done)) {}
+
+  void next_partition() {
+    const state::NamedLog* topic = logs_.logs().find(trim_.id);
+    const std::size_t count = topic == nullptr ? 0 : std::min(topic->parts.size(), trim_.firsts.size());
+    std::vector<OffsetRange>& ranges = trim_.empty_ranges;
+    while (ranges.size() < count) {
+      const state::Part& part = *logs_.logs().find(topic->parts[ranges.size()]);
+      const Offset first = std::min(trim_.firsts[ranges.size()], part.stable());
+      ranges.push_back(first >= part.committed_end() ? empty_tail_of(part) : OffsetRange{first, first});
+      if (first <= part.first || first >= part.committed_end()) continue;
+      partition_ = part.id;
+      return next_window();
+    }
+    ranges.resize(std::ranges::any_of(ranges, &OffsetRange::has_offsets) ? trim_.firsts.size() : 0);
+    done_(std::move(trim_));
+  }
+
+ private:
+  OffsetRange& range() { return trim_.empty_ranges.back(); }
+
+  void later(void (EmptyRangeSearch::*step)()) {
+    asio::post(io_, [self = shared_from_this(), step] {
+      if (!self->alive_.expired()) (*self.*step)();
+    });
+  }
+
+  void next_window() {
+    const auto span = logs_.span(partition_, service::own_work);
+    if (!span || range().first <= span->first) return later(&EmptyRangeSearch::next_partition);
+    const state::OffsetGaps& gaps = logs_.logs().find(partition_)->gaps;
+    // The first window has a marker and the message before it.
+    const std::uint64_t reach = 2 + gaps.count(range().first, range().end);
+    window_first_ = std::max(span->first, gaps.go_back(range().first, reach));
+    next_ = messages_end_ = window_first_;
+    read();
+  }
+
+  void read() {
+    service::ReadLimits bounds;
+    bounds.groups_max = std::min<std::uint64_t>(bounds.groups_max, range().first - next_);
+    logs_.read({{.part = partition_, .offset = next_}}, bounds, service::own_work,
+               [self = shared_from_this()](const auto& found) {
+                 found ? self->on_read(*found) : self->later(&EmptyRangeSearch::next_partition);
+               });
+  }
+
+  void on_read(const service::PartsRead& found) {
+    const service::PartRead& part = found.parts.front();
+    if (part.fault != service::PartFault::none || part.next <= next_)
+      return later(&EmptyRangeSearch::next_partition);
+    for (const StoredGroup& batch : found.groups) {
+      if (batch.offset < range().first && records::has_messages(batch))
+        messages_end_ = std::min(batch.next(), range().first);
+    }
+    next_ = part.next;
+    if (next_ < range().first) return later(&EmptyRangeSearch::read);
+    range().first = messages_end_;
+    later(messages_end_ > window_first_ ? &EmptyRangeSearch::next_partition : &EmptyRangeSearch::next_window);
+  }
+
+  asio::io_context& io_;
+  service::LogService& logs_;
+  const std::weak_ptr<void> alive_;
+  ChangeLogRequest trim_;
+  const std::function<void(ChangeLogRequest)> done_;
+  PartId partition_{};
+  // The window ends where the empty range begins so far.
+  Offset window_first_ = 0;
+  Offset next_ = 0;
+  Offset messages_end_ = 0;
+};
+
+}  // namespace
+
+OffsetRange empty_tail_of(const state::Part& part) {
+  return {part.committed_end(), std::max(part.committed_end(), part.held_from.value_or(part.next))};
+}
+
+void find_empty_ranges(asio::io_context& io, service::LogService& logs, std::weak_ptr<void> alive,
+                       ChangeLogRequest trim, std::function<void(ChangeLogRequest)> done) {
+  std::make_shared<EmptyRangeSearch>(io, logs, std::move(alive), std::move(trim), std::move(done))
+      ->next_partition();
+}
+
+}  // namespace bellwether::node

@@ -1,0 +1,23 @@
+// node/reading/empty_ranges.hpp: finds out before a trim where the last message that it deletes ends. Only markers and
+// aborted records lie between there and the new first offset (docs/internals/transactions.md, TX22).
+// Cost:    usually one small read for each trimmed partition, and at most a read of what the trim deletes.
+// Errors:  a failed read only makes its range shorter.
+// Threads: the I/O thread.
+#pragma once
+
+#include <asio/io_context.hpp>
+#include <functional>
+#include <memory>
+
+#include "service/log_service.hpp"
+
+namespace bellwether::node {
+
+// Returns the markers and aborted records at the partition's end, which need no read.
+OffsetRange empty_tail_of(const state::Part& part);
+
+// Calls `done` with the trim and its empty ranges, unless `alive` expires first. The token stands for `logs`.
+void find_empty_ranges(asio::io_context& io, service::LogService& logs, std::weak_ptr<void> alive,
+                       ChangeLogRequest trim, std::function<void(ChangeLogRequest)> done);
+
+}  // namespace bellwether::node

@@ -1,0 +1,66 @@
+#include "node/reading/misdated_batches.hpp"
+
+#include <algorithm>
+#include <asio/post.hpp>
+
+namespace bellwether::node {
+
+void MisdatedBatches::find_times(std::vector<service::PartSince> wanted, MemberParts::OnTimes done) {
+  auto on_times = [this, wanted, done = std::move(done)](auto times) mutable {
+    times ? on_found(std::move(wanted), *std::move(times), std::move(done)) : done(std::move(times));
+  };
+  parts_.find_times(std::move(wanted), std::move(on_times));
+}
+
+void MisdatedBatches::on_found(std::vector<service::PartSince> wanted, std::vector<service::PartTime> times,
+                               MemberParts::OnTimes done) {
+  const std::uint64_t now_ms = engine_.replica().stamp_ms();
+  std::vector<service::PartSince> unknown;
+  bool has_moved = false;
+  for (std::size_t at = 0; at < times.size(); ++at) {
+    service::PartTime& time = times[at];
+    // If the client asks for the future, too, then this member's clock may be the wrong one.
+    if (!is_misdated(time.time_ms.value_or(0), now_ms) || is_misdated(wanted[at].time_ms, now_ms)) continue;
+    const auto run = runs_.upper_bound({wanted[at].part, time.offset});
+    if (run == runs_.end() || run->first.first != wanted[at].part || run->second.first > time.offset) {
+      unknown.push_back(
+          {.part = wanted[at].part, .from = time.offset, .until_ms = now_ms + misdated_after_ms});
+      continue;
+    }
+    const auto known_ms = static_cast<std::uint64_t>(
+        (std::chrono::steady_clock::now() - run->second.found_at) / std::chrono::milliseconds(1));
+    time.time_ms = std::min(run->second.next_ms.value_or(now_ms), now_ms - std::min(now_ms, known_ms));
+    if (time.time_ms >= wanted[at].time_ms) continue;
+    wanted[at].from = run->first.second;
+    has_moved = true;
+  }
+  if (unknown.empty() && !has_moved) return done(std::move(times));
+  parts_.find_times(unknown, [this, unknown, wanted = std::move(wanted), times = std::move(times),
+                              done = std::move(done)](const auto& ends) {
+    // A result that is too early deletes and hides nothing.
+    if (!ends || !remember(unknown, *ends)) return done(times);
+    asio::post(io_, [this, alive = std::weak_ptr(alive_), wanted, done, step = StepName::current()] {
+      step.begin();
+      if (!alive.expired()) find_times(wanted, done);
+    });
+  });
+}
+
+bool MisdatedBatches::remember(const std::vector<service::PartSince>& starts,
+                               const std::vector<service::PartTime>& ends) {
+  if (starts.empty()) return true;
+  std::erase_if(runs_, [this](const auto& run) {
+    const auto span = parts_.span(run.first.first);
+    return !span || run.first.second <= span->first;
+  });
+  for (std::size_t at = 0; at < starts.size(); ++at) {
+    const PartId part = starts[at].part;
+    if (ends[at].fault != service::PartFault::none || ends[at].offset <= starts[at].from) return false;
+    // The new run replaces the known ones that end within it, or a search would never get to it.
+    runs_.erase(runs_.upper_bound({part, starts[at].from}), runs_.upper_bound({part, ends[at].offset}));
+    runs_[{part, ends[at].offset}] = {starts[at].from, ends[at].time_ms, std::chrono::steady_clock::now()};
+  }
+  return true;
+}
+
+}  // namespace bellwether::node
