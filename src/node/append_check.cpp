@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "node/engine/credible_time.hpp"
 #include "node/report/refusals.hpp"
 #include "records/unpacked.hpp"
 
@@ -28,11 +29,11 @@ tl::expected<TopicRules::Batch, ErrorAnswer> validate_record_batch(const Bytes& 
 
 }  // namespace
 
-AppendCheck::AppendCheck(const replication::Replica& replica, const AppendRequest& request)
-    : now_ms_(static_cast<std::int64_t>(replica.stamp_ms())) {
+AppendCheck::AppendCheck(const replication::Replica& replica, const AppendRequest& request) {
   if (const state::NamedLog* topic = replica.decided_state().logs().find(request.to.name()))
     rules_ = topic->policy.rules;
   if (!request.is_record_batch) return;
+  now_ms_ = static_cast<std::int64_t>(credible_now_ms(replica));
   cost_ = records::cost_to_check(request.messages.span());
   if (rules_.is_log_append_time) cost_.bytes += request.messages.size();
 }

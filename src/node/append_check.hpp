@@ -28,7 +28,7 @@ class AppendCheck {
 
  private:
   TopicRules rules_;
-  std::int64_t now_ms_;
+  std::int64_t now_ms_ = 0;
   Cost cost_;
 };
 

@@ -9,6 +9,7 @@
 #include <utility>
 #include <vector>
 
+#include "node/engine/credible_time.hpp"
 #include "node/engine/engine.hpp"
 #include "node/member_states.hpp"
 #include "node/reading/member_parts.hpp"
@@ -48,7 +49,7 @@ class MemberLogs : public service::LogService {
   service::TopicUsage usage_of(const state::NamedLog& log) const override;
   service::NodeRetention node_retention() const override;
   bool can_store_configs() const override;
-  std::uint64_t now_ms() const override { return engine_.replica().stamp_ms(); }
+  std::uint64_t now_ms() const override { return credible_now_ms(engine_.replica()); }
   Leadership leadership() const override;
   std::shared_ptr<void> watch_leadership(std::function<void()> changed) override;
   void confirm(OnAnswered done) override;

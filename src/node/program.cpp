@@ -310,7 +310,9 @@ void Program::join(const Findings& findings) {
   }
   joiner_ = std::make_shared<Joiner>(io_, plan_.request, plan_.search,
                                      [this](Joiner::Outcome outcome) { on_joined(std::move(outcome)); });
-  joiner_->start();
+  // The joiner may finish at once, and start_cluster() then releases it.
+  const std::shared_ptr<Joiner> joiner = joiner_;
+  joiner->start();
 }
 
 void Program::introduce(const Findings& findings) {

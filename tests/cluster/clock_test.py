@@ -1,4 +1,7 @@
 """Wall clocks that jump under nodes that run (tests/wrong_clock); the monotonic clock goes on, as it does in a real machine."""
+import time
+from datetime import datetime
+
 from case import ClusterTest
 from clock import JumpingClock
 from preload import preloaded
@@ -58,6 +61,18 @@ class JumpingClocks(ClusterTest):
         call(leader, "PUT", "topics/second", '{"retention":"1s"}')
         until(lambda: (read("second"), read("users")) == ("", "E"), "the messages have expired or are compacted")
         self.assertEqual("AbCdE", read("day"))
+
+    def test_a_member_that_starts_a_year_ahead_goes_by_the_others(self) -> None:
+        fast = self.cluster.nodes[2]
+        fast.stop()
+        self.clocks[fast].set(YEAR_S)
+        fast.start()
+        self.cluster.wait_until_whole(3)
+        self.move_leader(fast)
+        call(fast, "POST", "topics/orders/messages?key=k", "now")
+        [line] = call(fast, "GET", "topics/orders/messages?since=10m")
+        for field in ("time", "own_time"):
+            self.assertAlmostEqual(time.time(), datetime.fromisoformat(line[field]).timestamp(), delta=HOUR_S)
 
     def test_in_either_direction_lose_double_and_hold_up_nothing(self):
         load = SteadyLoad(self.cluster)

@@ -345,7 +345,8 @@ class Combinations(BackupTest):
         for group in self.request("GET", "groups")[0]["groups"]:
             for row in (row for row in group["topics"] if row["topic"] == topic.name):
                 self.assertTrue(row["lag"] == 0 if unread == 0 else unread <= row["lag"] < 100_000, (row, unread))
-                self.assertIn("lost" in row, map(any, itertools.product(*(one.has_lost() for one in topic.partitions))))
+                possible = itertools.product(*(one.has_lost() for one in topic.partitions))
+                self.assertIn("lost" in row, set(map(any, possible)), row)
 
     def read_as_group(self, topic: Topic) -> None:
         """This is the consumer of docs/topics.md, which commits the offset after its last message."""

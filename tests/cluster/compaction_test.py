@@ -1,4 +1,6 @@
 """Compacted topics with real clients (docs/internals/compaction.md)."""
+import http.client
+import json
 import json
 
 from backup_test import BackupTest
@@ -70,6 +72,19 @@ class Compaction(WithPrograms, BackupTest):
         configure(node, "other", AT_ONCE | {"min.compaction.lag.ms": "1"})
         until(lambda: self.read_by_kcat("other") == ["2"], "the topic with the short lag is compacted")
         self.assertEqual([0, 1], offsets(node))
+
+    def test_a_read_that_a_pass_overtakes_has_every_key(self) -> None:
+        """An export had neither the old value of a key, which was removed, nor the new one after its end."""
+        [node] = self.cluster.start(1)
+        self.produce([f"{key}:{'v' * 100_000}" for key in range(300)])
+        connection = http.client.HTTPConnection(node.address, timeout=60)
+        self.addCleanup(connection.close)
+        connection.request("GET", "/v1/topics/users/messages")
+        response = connection.getresponse()
+        self.produce([f"{key}:new" for key in range(300)] + ["busy:new"] * 1000)
+        configure(node, "users", AT_ONCE)
+        until(lambda: offsets(node, "?from=-3") == [598, 599, 1599], "the pass has ended")
+        self.assertLessEqual(set(map(str, range(300))), {json.loads(line)["key"] for line in response})
 
     def test_the_next_leader_finishes_a_pass(self) -> None:
         self.cluster.start(3)

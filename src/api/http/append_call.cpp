@@ -15,11 +15,11 @@
 #include "api/http/gzip.hpp"
 #include "api/http/limits.hpp"
 #include "api/http/log_bodies.hpp"
+#include "api/http/log_call.hpp"
 #include "api/http/message_query.hpp"
 #include "api/http/ndjson.hpp"
 #include "api/http/query_names.hpp"
 #include "api/http/record_lines.hpp"
-#include "base/wall_clock.hpp"
 #include "protocol/entry_fields.hpp"
 #include "protocol/limits.hpp"
 #include "records/builder.hpp"
@@ -99,11 +99,10 @@ std::optional<Refusal> read_destination(const Request& request, Destination& to)
 }
 
 // Only a record batch has room for a key (LG4). All messages of the request get the same one, and so go to one part (LG3).
-std::optional<Refusal> add_message_key(std::string_view key, AppendRequest& append) {
-  const auto now_ms = static_cast<std::int64_t>(wall_clock_ms());
+std::optional<Refusal> add_message_key(std::string_view key, std::uint64_t now_ms, AppendRequest& append) {
   records::BatchBuilder batch(append.messages.size());
   for (FieldReader messages(append.messages.span()); messages.left() > 0;) {
-    batch.add({.key = key, .value = messages.take_long_view(), .time_ms = now_ms});
+    batch.add({.key = key, .value = messages.take_long_view(), .time_ms = static_cast<std::int64_t>(now_ms)});
     if (batch.bytes() > bellwether::limits::client_body_bytes_max) {
       return refuse(413, ErrorCode::too_large, "the messages, each with the key, are over 8 MiB",
                     "split them into several requests");
@@ -185,11 +184,12 @@ std::optional<Refusal> unpack_whole(Request& request) {
 
 asio::awaitable<Response> append_as(AppendCall call, Request request, Exchange& exchange) {
   const Vocabulary& words = vocabulary_of(request);
-  std::optional<ReadAppend> read = read_small_append(request, call);
+  const std::uint64_t now_ms = now_ms_at(exchange.service());
+  std::optional<ReadAppend> read = read_small_append(request, call, now_ms);
   if (!read) {
     const std::size_t bytes = request.message.size();
-    std::function<ReadAppend()> work = [request = std::move(request), call]() mutable {
-      return read_append(std::move(request), call);
+    std::function<ReadAppend()> work = [request = std::move(request), call, now_ms]() mutable {
+      return read_append(std::move(request), call, now_ms);
     };
     read = co_await exchange.read_on_worker(std::move(work), bytes);
   }
@@ -215,7 +215,7 @@ asio::awaitable<Response> append_as(AppendCall call, Request request, Exchange& 
 
 }  // namespace
 
-std::optional<ReadAppend> read_small_append(Request& request, AppendCall call) {
+std::optional<ReadAppend> read_small_append(Request& request, AppendCall call, std::uint64_t now_ms) {
   if (call == AppendCall::records) return std::nullopt;
   const auto coding = coding_of(request);
   if (const auto* known = std::get_if<Coding>(&coding); known != nullptr && *known == Coding::gzip) {
@@ -231,10 +231,10 @@ std::optional<ReadAppend> read_small_append(Request& request, AppendCall call) {
     if (is_large || lines_max * (key->size() + record_bytes) > limits::worked_at_once_bytes_max)
       return std::nullopt;
   }
-  return read_append(std::move(request), call);
+  return read_append(std::move(request), call, now_ms);
 }
 
-ReadAppend read_append(Request request, AppendCall call) {
+ReadAppend read_append(Request request, AppendCall call, std::uint64_t now_ms) {
   if (auto refusal = unpack_whole(request)) return *std::move(refusal);
   const bool is_named = names_topic(call);
   AppendRequest append;
@@ -247,7 +247,7 @@ ReadAppend read_append(Request request, AppendCall call) {
     return *std::move(refusal);
   if (const auto why = service::refuse_append(request.grant, append)) return Refusal{403, *why};
   if (call == AppendCall::records) {
-    auto refusal = read_record_lines(request.body(), wall_clock_ms(), append);
+    auto refusal = read_record_lines(request.body(), now_ms, append);
     return refusal ? ReadAppend(*std::move(refusal)) : ReadAppend(std::move(append));
   }
   append.messages = std::move(request.message);
@@ -258,7 +258,7 @@ ReadAppend read_append(Request request, AppendCall call) {
     append.messages = std::move(std::get<Lines>(split).messages);
   }
   const auto key = is_named ? message_key_of(request) : std::nullopt;
-  if (auto refusal = key ? add_message_key(*key, append) : std::nullopt) return *std::move(refusal);
+  if (auto refusal = key ? add_message_key(*key, now_ms, append) : std::nullopt) return *std::move(refusal);
   return append;
 }
 

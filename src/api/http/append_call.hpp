@@ -11,6 +11,7 @@
 #include "api/http/exchange.hpp"
 #include "api/http/request.hpp"
 #include "api/http/response.hpp"
+#include "base/wall_clock.hpp"
 
 namespace bellwether::http {
 
@@ -19,10 +20,11 @@ namespace bellwether::http {
 enum class AppendCall { messages, log_line, named_log, records };
 
 // Unpacks the body if it is gzip, and splits it if it is lines.
-ReadAppend read_append(Request request, AppendCall call);
+ReadAppend read_append(Request request, AppendCall call, std::uint64_t now_ms = wall_clock_ms());
 // Does the same, and moves from the request, if that is small work (docs/internals/calm.md, CA1). Otherwise it returns nullopt, and leaves the
 // rest to read_append().
-std::optional<ReadAppend> read_small_append(Request& request, AppendCall call);
+std::optional<ReadAppend> read_small_append(Request& request, AppendCall call,
+                                            std::uint64_t now_ms = wall_clock_ms());
 
 asio::awaitable<Response> append_messages(Request request, Manner& manner, Exchange& exchange);
 asio::awaitable<Response> append_to_log(Request request, Manner& manner, Exchange& exchange);

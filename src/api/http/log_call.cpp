@@ -4,9 +4,14 @@
 
 #include "api/http/calls.hpp"
 #include "api/http/query_names.hpp"
+#include "base/wall_clock.hpp"
 #include "service/audit.hpp"
 
 namespace bellwether::http {
+
+std::uint64_t now_ms_at(service::Service& service) {
+  return service.logs() != nullptr ? service.logs()->now_ms() : wall_clock_ms();
+}
 
 asio::awaitable<Response> LogCall::serve(Request request, Exchange& exchange, Step first) {
   service::Service& service = exchange.service();

@@ -65,4 +65,7 @@ class LogCall : public std::enable_shared_from_this<LogCall> {
   service::Service::OnAnswered on_finished_;
 };
 
+// Returns LogService::now_ms(), or the clock of a node that has not joined yet.
+std::uint64_t now_ms_at(service::Service& service);
+
 }  // namespace bellwether::http

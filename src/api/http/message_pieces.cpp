@@ -11,10 +11,10 @@
 #include "api/http/gzip.hpp"
 #include "api/http/limits.hpp"
 #include "api/http/log_bodies.hpp"
+#include "api/http/log_call.hpp"
 #include "api/http/message_query.hpp"
 #include "api/http/message_text.hpp"
 #include "base/step_name.hpp"
-#include "base/wall_clock.hpp"
 #include "protocol/plain_json.hpp"
 #include "service/log_service.hpp"
 
@@ -214,12 +214,13 @@ class MessagePieces final : public Pieces, public std::enable_shared_from_this<M
 using AskedMessages = std::variant<MessageQuery, Refusal>;
 
 // The session has only seen that the token may read some log.
-AskedMessages read_query_of(const Request& request, std::string_view log, bool is_named) {
+AskedMessages read_query_of(const Request& request, std::string_view log, bool is_named,
+                            std::uint64_t now_ms) {
   if (const auto why = service::refuse(request.grant, service::OfLog{access::Right::read, log}))
     return Refusal{403, *why};
   const std::string_view query = target_of(request).query;
-  return is_named ? read_log_query(request, std::string(log), query, wall_clock_ms())
-                  : read_message_query(request, query, wall_clock_ms());
+  return is_named ? read_log_query(request, std::string(log), query, now_ms)
+                  : read_message_query(request, query, now_ms);
 }
 
 asio::awaitable<Response> stream_messages(AskedMessages asked, Manner& manner, Exchange& exchange) {
@@ -246,13 +247,15 @@ asio::awaitable<Response> stream_messages(AskedMessages asked, Manner& manner, E
 }  // namespace
 
 asio::awaitable<Response> read_messages(Request request, Manner& manner, Exchange& exchange) {
-  return stream_messages(read_query_of(request, messages_log_name, false), manner, exchange);
+  return stream_messages(read_query_of(request, messages_log_name, false, now_ms_at(exchange.service())),
+                         manner, exchange);
 }
 
 asio::awaitable<Response> read_log_messages(Request request, Manner& manner, Exchange& exchange) {
   const auto log = log_in_path(request);
-  return stream_messages(log ? read_query_of(request, *log, true) : AskedMessages(log.error()), manner,
-                         exchange);
+  return stream_messages(
+      log ? read_query_of(request, *log, true, now_ms_at(exchange.service())) : AskedMessages(log.error()),
+      manner, exchange);
 }
 
 }  // namespace bellwether::http

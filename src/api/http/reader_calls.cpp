@@ -10,7 +10,6 @@
 #include "api/http/log_call.hpp"
 #include "api/http/readers_text.hpp"
 #include "base/printable.hpp"
-#include "base/wall_clock.hpp"
 #include "protocol/json_writer.hpp"
 #include "service/audit.hpp"
 #include "service/store_service.hpp"
@@ -303,7 +302,7 @@ void begin_to_move_reader(const LogCall::Ptr& call) {
   if (!log) return call->refuse(log.error());
   if (const auto why = service::refuse(call->grant(), service::OfLog{access::Right::read, *log}))
     return call->refuse(*why);
-  const auto move = read_reader_move(call->request().body(), wall_clock_ms());
+  const auto move = read_reader_move(call->request().body(), now_ms_at(call->service()));
   if (!move) return call->refuse(move.error());
   Moving moving{*reader, *log, *move};
   if (moving.is_commit() && !move->back)

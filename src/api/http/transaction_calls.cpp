@@ -61,7 +61,7 @@ class TransactionsWriter {
     return visible;
   }
 
-  // Whoever may use a topic sees what holds it back, as in DescribeProducers, but not the transactional id.
+  // A token that may use a topic sees what holds it back, as in DescribeProducers, but not the transactional id.
   bool is_shown(const state::OpenTransaction& open) const {
     if (service::refuse_transactional_id(source_.grant, open.id) && partitions_of(open).empty()) return false;
     const auto is_of_topic = [this](const auto& named) { return named.first.first == source_.topic; };

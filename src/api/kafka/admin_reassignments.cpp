@@ -107,7 +107,7 @@ struct ListPartitionReassignmentsRequest {
   }
 };
 
-// Without results, this is also the response to ListPartitionReassignments.
+// ListPartitionReassignments has the same response, always without results.
 struct ReassignmentsResponse {
   std::vector<ReassignableTopicResponse> results;
   void fields(Wire& io) {

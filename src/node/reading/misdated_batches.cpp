@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <asio/post.hpp>
 
+#include "node/engine/credible_time.hpp"
+
 namespace bellwether::node {
 
 void MisdatedBatches::find_times(std::vector<service::PartSince> wanted, MemberParts::OnTimes done) {
@@ -14,7 +16,7 @@ void MisdatedBatches::find_times(std::vector<service::PartSince> wanted, MemberP
 
 void MisdatedBatches::on_found(std::vector<service::PartSince> wanted, std::vector<service::PartTime> times,
                                MemberParts::OnTimes done) {
-  const std::uint64_t now_ms = engine_.replica().stamp_ms();
+  const std::uint64_t now_ms = credible_now_ms(engine_.replica());
   std::vector<service::PartSince> unknown;
   bool has_moved = false;
   for (std::size_t at = 0; at < times.size(); ++at) {
