@@ -1,7 +1,6 @@
 """Compacted topics with real clients (docs/internals/compaction.md)."""
 import http.client
 import json
-import json
 
 from backup_test import BackupTest
 from harness.cluster import Node

@@ -9,8 +9,9 @@ from typing import Any
 from comparison_probe import BATCHES, T, Probe
 from harness.waiting import until
 from small_kafka import API_VERSIONS, FETCH, INIT_PRODUCER_ID, METADATA, PRODUCE, Fields, batch, with_gzip
-from small_kafka_admin import (ALTER_CONFIGS, BROKER, CREATE_PARTITIONS, CREATE_TOPICS, DELETE_RECORDS, DELETE_TOPICS,
-                               DESCRIBE_ACLS, DESCRIBE_CLUSTER, DESCRIBE_LOG_DIRS, INCREMENTAL_ALTER_CONFIGS)
+from small_kafka_admin import (ALTER_CONFIGS, ALTER_REASSIGNMENTS, BROKER, CREATE_PARTITIONS, CREATE_TOPICS,
+                               DELETE_RECORDS, DELETE_TOPICS, DESCRIBE_ACLS, DESCRIBE_CLUSTER, DESCRIBE_LOG_DIRS,
+                               INCREMENTAL_ALTER_CONFIGS, LIST_REASSIGNMENTS)
 from small_kafka_groups import (DELETE_GROUPS, FIND_COORDINATOR, HEARTBEAT, LEAVE_GROUP, LIST_GROUPS, OFFSET_DELETE,
                                 OFFSET_FETCH)
 
@@ -55,6 +56,11 @@ def transactional(k: Probe) -> Fields | None:
 def trim(k: Probe, before: int, version: int = 2, name: str = "", index: int = 0) -> Fields:
     return k.ask(DELETE_RECORDS, version,
                  topics=[{"name": name or k.topic, "parts": [{"index": index, "before": before}]}])
+
+
+def reassign(k: Probe, replicas: list[int] | None, name: str = "", index: int = 0) -> Fields:
+    return k.ask(ALTER_REASSIGNMENTS, 0,
+                 topics=[{"name": name or k.topic, "parts": [{"index": index, "replicas": replicas}]}])
 
 
 def widen(k: Probe, version: int = 3, validate: bool = False, **topic: Any) -> list[Fields]:
@@ -259,6 +265,12 @@ CALLS: dict[str, dict[str, Case]] = {
         "topic twice": lambda k: [k.admin(CREATE_PARTITIONS, 3, *({"name": k.topic, "parts": n} for n in (3, 4))),
                                   k.metadata(k.topic)],
     },
+    "AlterPartitionReassignments": {
+        "v0": lambda k: reassign(k, [1]),
+        "invalid": lambda k: [reassign(k, replicas) for replicas in (None, [], [9], [1, 1])],
+        "unknown": lambda k: [reassign(k, [1], name=k.missing), reassign(k, [1], index=2)],
+    },
+    "ListPartitionReassignments": {"v0": lambda k: k.ask(LIST_REASSIGNMENTS, 0)},
     "DeleteRecords": {
         **versions(0, 2, lambda k, v: [trim(k.filled(), 3, v), k.produce(ONE)]),
         "all": lambda k: [trim(k.filled(), -1), k.offsets(EARLIEST, version=3)],

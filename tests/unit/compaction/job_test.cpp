@@ -264,16 +264,20 @@ TEST(CompactionJob, ABatchThatCannotBeUnpackedIsCopiedAsItIs) {
   EXPECT_EQ(topic.disk.at(0).bytes.text(), "junk");
 }
 
-TEST(CompactionJob, TheFlagsSpareAPartitionWhileItCompactsOrHasACopy) {
+// A topic that had once been compacted escaped the flags for ever.
+TEST(CompactionJob, TheFlagsSpareAPartitionAndItsCopyOnlyWhileItCompacts) {
   Topic topic;
   const auto is_spared = [&topic] { return state::live_table_of(topic.state).find(one)->is_spared; };
   topic.produce(one, {{"a", "1"}});
   EXPECT_TRUE(is_spared());
   topic.run_pass();
+  const PartId copy = topic.part().old_copy.id;
+  EXPECT_TRUE(state::live_table_of(topic.state).find(copy)->is_spared);
   topic.set_policy("delete");
-  EXPECT_TRUE(is_spared());
-  topic.add(TrimLog{topic.part().log, {1}});
   EXPECT_FALSE(is_spared());
+  EXPECT_FALSE(state::live_table_of(topic.state).find(copy)->is_spared);
+  EXPECT_EQ(topic.part().first_kept([](PartId id) -> Offset { return id == one ? 1 : 0; }), 0U);
+  EXPECT_EQ(topic.part().first_kept([copy](PartId id) -> Offset { return id == copy ? 1 : 0; }), 1U);
 }
 
 TEST(CompactionSchedule, APassIsDueWhenTheNewBytesReachThoseOfTheCopyOrTheLagIsOver) {

@@ -7,6 +7,7 @@
 #include <string_view>
 #include <vector>
 
+#include "base/wall_clock.hpp"
 #include "service/log_service.hpp"
 #include "service/service.hpp"
 
@@ -24,6 +25,8 @@ struct IdleService : Service {
 struct IdleLogs : LogService {
   const state::Logs& logs() const override { return table; }
   bool is_prepared() const override { return true; }
+  bool can_store_configs() const override { return true; }
+  std::uint64_t now_ms() const override { return wall_clock_ms(); }
   service::TopicUsage usage_of(const state::NamedLog&) const override { return {}; }
   service::NodeRetention node_retention() const override { return {}; }
   Leadership leadership() const override { return {}; }
