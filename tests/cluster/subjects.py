@@ -7,7 +7,8 @@ import fnmatch
 
 FAILOVER = "killing majority partition restart roles"
 STORE = "store locks consul_calls etcd keys_as_text"
-TOPICS = "append_to log_calls log_retention committed_reads kafka kafka_transactions late_requests combinations topic_rules"
+TOPICS = ("append_to log_calls log_retention committed_reads kafka kafka_transactions late_requests "
+          "combinations topic_rules")
 SECURITY = "secret securing revocation rights audit closed_network forgotten_secret kafka_closed"
 DISKS = "storage damage repair power_cut disk_faults full_disk retention* archive release old_copies volume"
 BACKUPS = "backup* logs_restored topic_copies release"
