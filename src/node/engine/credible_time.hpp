@@ -10,11 +10,12 @@
 
 namespace bellwether::node {
 
-// Returns this node's clock, unless the majority contradicts it. The core's time alone may be a heartbeat old.
+// Returns this node's clock, unless the majority contradicts it. The last stamp is no lower bound, because
+// the clock may have been set back since.
 inline std::uint64_t credible_now_ms(const replication::Replica& replica) {
   const std::uint64_t wall_ms = wall_clock_ms();
   return is_misdated(wall_ms, replica.stamp_ms()) ? replica.stamp_ms()
-                                                  : std::max(wall_ms, replica.stamp_ms());
+                                                  : std::max(wall_ms, replica.agreed_ms());
 }
 
 }  // namespace bellwether::node
