@@ -20,14 +20,14 @@ struct LiveRange {
   PartId partition{};
   Offset first = 0;
   // The node's retention flags do not apply (RT11).
-  bool is_spared = false;
+  bool is_exempt = false;
   // This is the topic's `retention.bytes`, if that applies (RT19).
   std::optional<std::uint64_t> retain_bytes = {};
   // The batches expire at this age, unless it is 0.
   std::uint64_t retain_ms = 0;
 
   // Returns true if the topic compacts, or if the range is a copy from when it did.
-  bool is_of_compaction() const { return is_spared || id != partition; }
+  bool is_of_compaction() const { return is_exempt || id != partition; }
   friend bool operator==(const LiveRange&, const LiveRange&) = default;
 };
 

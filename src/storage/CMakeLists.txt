@@ -71,6 +71,8 @@ bellwether_layer(storage
     archive/cleaner_view.cpp
     archive/cleaning_rules.cpp
     archive/manifest.cpp
+    archive/archive_server.cpp
+    archive/packing_plan.cpp
     archive/packed_file.cpp
     archive/packer.cpp
     archive/packing_job.cpp

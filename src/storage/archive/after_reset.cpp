@@ -68,7 +68,7 @@ Result<void> fit_archive_after_reset(Folder& folder, StorageId id, const replica
   }
   next.cleaned_at = std::min(next.cleaned_at, log.last());
   lower_cut(next.cut, replication::tail_state_of(log));
-  return (*archive)->commit(std::move(next));
+  return (*archive)->replace(std::move(next));
 }
 
 }  // namespace bellwether::storage

@@ -4,6 +4,7 @@
 #include <array>
 #include <set>
 
+#include "base/assert.hpp"
 #include "storage/file_names.hpp"
 #include "storage/segment_list.hpp"
 
@@ -78,7 +79,23 @@ ManifestPtr Archive::manifest() const {
   return manifest_;
 }
 
+// A bug has to stop the node before a wrong manifest makes it delete data.
 Result<void> Archive::commit(Manifest manifest) {
+  if (const ManifestPtr before = this->manifest()) {
+    BELLWETHER_ASSERT(manifest.end >= before->end);
+    BELLWETHER_ASSERT(manifest.cleaned_at >= before->cleaned_at);
+    BELLWETHER_ASSERT(manifest.cut.index >= before->cut.index);
+  }
+  return replace(std::move(manifest));
+}
+
+Result<void> Archive::replace(Manifest manifest) {
+  Index previous_end = 0;
+  for (const PackedFile& file : manifest.files) {
+    BELLWETHER_ASSERT(previous_end <= file.from && file.from < file.to && file.to <= manifest.end);
+    previous_end = file.to;
+  }
+  BELLWETHER_ASSERT(ids_in(manifest).size() == manifest.files.size());
   manifest.serial = ++last_serial_;
   const std::string section = seal_section(encode_manifest(manifest), seed_);
   // A commit that failed may have replaced a copy without making its name durable.

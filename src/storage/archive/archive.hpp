@@ -30,6 +30,8 @@ class Archive {
   std::uint64_t last_file_id() const { return last_file_id_; }
   // Makes the manifest durable and current, and then removes the files that it does not list.
   Result<void> commit(Manifest manifest);
+  // Does the same for a forced recovery, after which the archive may stand for less than before.
+  Result<void> replace(Manifest manifest);
   // Requires equal copies, and that no new file waits for its commit.
   void remove_unlisted();
 

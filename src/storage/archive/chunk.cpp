@@ -15,7 +15,7 @@ constexpr unsigned copy_bit = 2;
 void put_table(FieldWriter& out, const state::LiveTable& table) {
   out.put_all(table.index, static_cast<std::uint32_t>(table.ranges.size()));
   for (const state::LiveRange& range : table.ranges)
-    out.put_all(number(range.id), number(range.partition), range.first, std::uint8_t{range.is_spared});
+    out.put_all(number(range.id), number(range.partition), range.first, std::uint8_t{range.is_exempt});
 }
 
 std::optional<state::LiveTable> take_table(FieldReader& in) {

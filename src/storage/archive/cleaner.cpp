@@ -4,6 +4,7 @@
 #include <array>
 #include <utility>
 
+#include "storage/archive/packing_plan.hpp"
 #include "storage/archive/table_choice.hpp"
 #include "storage/state_file.hpp"
 
@@ -14,19 +15,17 @@ namespace {
 constexpr std::uint64_t borrow_every_ms = 5'000;
 // The core has so long to fetch a damaged entry whole, which is much cheaper than packing up to it.
 constexpr std::uint64_t entry_repair_ms = 30'000;
-// After its last chunk of the archive, a member has so long to install the snapshot and to get ahead of the base.
-constexpr std::uint64_t catch_up_ms = 20'000;
 // Beside appends, mostly dead segments wait so long for others to be packed with.
 constexpr std::uint64_t packing_delay_ms_max = 30'000;
-// A rest doubles with each failure, from a second up to four minutes, or four seconds if the work is urgent.
+// A backoff doubles with each failure, from a second up to four minutes, or four seconds if the work is urgent.
 constexpr unsigned doublings_max = 8;
 constexpr unsigned urgent_doublings_max = 2;
 // The log may grow by several segments while the cleaner is gentle.
 constexpr std::uint64_t spare_segments = 16;
 
-bool is_spared(const state::LiveTable& table, PartId part) {
+bool is_exempt(const state::LiveTable& table, PartId part) {
   const state::LiveRange* range = table.find(part);
-  return range == nullptr || range->is_spared;
+  return range == nullptr || range->is_exempt;
 }
 
 }  // namespace
@@ -54,7 +53,7 @@ void Cleaner::on_view(CleanerView view) {
   if (view.awaited != view_.awaited || view.sender != view_.sender) {
     senders_cut_.reset();
     next_borrow_ms_ = 0;
-    rests_.erase(archive_end);
+    backoffs_.erase(archive_end);
   }
   if (view.settled != view_.settled || view.sender != view_.sender) sender_damage_ = {};
   view_ = std::move(view);
@@ -75,7 +74,11 @@ void Cleaner::borrow_table() {
 }
 
 void Cleaner::on_message(NodeId from, const Message& message) {
-  if (const auto* fetch = std::get_if<FetchArchive>(&message)) return respond(from, *fetch);
+  if (const auto* fetch = std::get_if<FetchArchive>(&message)) {
+    // A borrower does not need the old copies that this member keeps for its own state.
+    const state::LiveTable& newest = borrowed_table_.index > own_table_.index ? borrowed_table_ : own_table_;
+    return events_.send(from, server_.respond(*manifest(), newest, *fetch));
+  }
   auto chunk = decode_chunk(std::get<Archived>(message).chunk);
   if (!chunk)
     return events_.on_warning(name_of(from) +
@@ -91,34 +94,12 @@ void Cleaner::on_message(NodeId from, const Message& message) {
 }
 
 void Cleaner::choose_table() {
-  state::LiveTable table = table_to_clean_by(own_table_, borrowed_table_, is_short_ || view_.is_full);
+  state::LiveTable table = table_to_clean_by(own_table_, borrowed_table_, is_low_on_space_ || view_.is_full);
   const bool has_changed = table.ranges != view_.table.ranges;
   if (!has_changed && table.index == view_.table.index) return;
   if (has_changed) last_stale_id_ = archive_.last_file_id();
   view_.table = std::move(table);
   needs_sweep_ = true;
-}
-
-void Cleaner::respond(NodeId to, const FetchArchive& fetch) {
-  ArchiveChunk chunk{.from = fetch.from, .to = fetch.from};
-  if (fetch.from == fetch.to) {
-    // The borrower does not need the old copies that this member keeps for its own state.
-    chunk.table = borrowed_table_.index > own_table_.index ? borrowed_table_ : own_table_;
-    chunk.cut = manifest()->cut;
-  } else if (auto found = read(fetch.from, fetch.to)) {
-    chunk = *std::move(found);
-  }
-  events_.send(to, Archived{encode_chunk(chunk)});
-}
-
-Result<ArchiveChunk> Cleaner::read(Index from, Index to) {
-  auto chunk = source_.read(*manifest(), view_.table, view_.settled, from, to, source_.chunk_bytes());
-  // A member that retries the same range for ever must not keep the base from moving.
-  if (chunk && chunk->to > sent_upto_) {
-    sent_upto_ = chunk->to;
-    holds_base_until_ms_ = view_.now_ms + catch_up_ms;
-  }
-  return chunk;
 }
 
 // ---- choosing work
@@ -153,20 +134,20 @@ bool Cleaner::begin_work(Pace pace) {
   const auto free = files_.folder().free_bytes();
   const std::uint64_t capacity = free.value_or(0) + layout.bytes();
   files_.leave_room_for_cleaner(capacity);
-  is_short_ = view_.is_full || (free && *free < 3 * options_.segment_bytes + capacity / 10);
+  is_low_on_space_ = view_.is_full || (free && *free < 3 * options_.segment_bytes + capacity / 10);
 
-  const CleaningRules rules(layout, options_.retention, options_.segment_bytes, is_short_);
+  const CleaningRules rules(layout, options_.retention, options_.segment_bytes, is_low_on_space_);
   has_space_to_spare_ =
       !rules.is_pressed() && (!free || *free >= spare_segments * options_.segment_bytes + capacity / 10);
   return remove_dead_files(layout) || apply_cut(layout, rules) || begin_repair(layout) ||
-         begin_extension(layout, rules, std::max(pace, slowest_pace())) ||
-         begin_rewrite(rules.files_to_rewrite()) || scan_old_segment(layout);
+         begin_extension(rules, std::max(pace, slowest_pace())) || begin_rewrite(rules.files_to_rewrite()) ||
+         scan_old_segment(layout);
 }
 
 // Nothing may rely on a manifest before both copies have it (RT6).
 bool Cleaner::prepare_archive() {
   if (!archive_.manifest() || !archive_.are_copies_equal()) {
-    if (is_resting(archive_end) || !commit(*manifest())) return false;
+    if (is_backing_off(archive_end) || !commit(*manifest())) return false;
   }
   if (std::exchange(is_prepared_, true)) return true;
   archive_.remove_unlisted();
@@ -182,18 +163,18 @@ DiskLayout Cleaner::survey() {
     report.rewritten_bytes = rewritten_bytes_;
     events_.on_report(std::make_shared<const DiskReport>(std::move(report)));
     needs_sweep_ = false;
-    next_sweep_ms_ = view_.now_ms + 1 + survey_.rest_ms() / (is_short_ ? 10 : 1);
+    next_sweep_ms_ = view_.now_ms + 1 + survey_.rest_ms() / (is_low_on_space_ ? 10 : 1);
   }
   DiskLayout layout = survey_.layout(terms);
   for (Extent& file : layout.files) {
-    file.is_resting = is_resting(file.id);
+    file.is_backing_off = is_backing_off(file.id);
     // The estimate counts trimmed offsets inside a live batch, which no rewrite would free.
     if (view_.is_full && file.id > last_stale_id_ && !file.is_dead()) file.dead_bytes = 0;
   }
   // If the log cannot be packed for long, its dead bytes must count, or the flags would be no limit.
-  const auto rest = rests_.find(archive_end);
+  const auto backoff = backoffs_.find(archive_end);
   for (Extent& segment : layout.segments)
-    segment.is_resting = rest != rests_.end() && rest->second.failures > doublings_max;
+    segment.is_backing_off = backoff != backoffs_.end() && backoff->second.failures > doublings_max;
   return layout;
 }
 
@@ -220,20 +201,20 @@ bool Cleaner::apply_cut(const DiskLayout& layout, const CleaningRules& rules) {
   if (follows_sender) next.cut.raise_to(*senders_cut_);
   for (std::size_t at = 0; at < std::min(count, layout.files.size()); ++at) {
     const PackedFile& file = current->files[at];
-    // The table has to know the file's partitions, to tell which of them are spared.
-    if (layout.files[at].live_bytes() == layout.files[at].spared_bytes || file.to > view_.table.index)
+    // The table has to know the file's partitions, to tell which of them are exempt.
+    if (layout.files[at].live_bytes() == layout.files[at].exempt_bytes || file.to > view_.table.index)
       continue;
     Cut cut{.index = file.to};
     const Usage usage = PackedReader(files_.folder(), file).usage().value_or(Usage());
     for (const UsageLine& line : usage.lines) {
       // The cut of a partition also applies to its abort list.
-      if (!txn::is_abort_list(line.part) && !is_spared(view_.table, line.part))
+      if (!txn::is_abort_list(line.part) && !is_exempt(view_.table, line.part))
         cut.dropped.emplace_back(line.part, line.next);
     }
     next.cut.raise_to(cut);
   }
   if (count > layout.files.size())
-    cut_log(next, std::span(layout.segments).first(count - layout.files.size()), uncounted_bytes);
+    cut_log(next, rules, std::span(layout.segments).first(count - layout.files.size()), uncounted_bytes);
   if (next.cut.index == current->cut.index && next.cut.dropped == current->cut.dropped) return false;
   next_sweep_ms_ = 0;
   last_stale_id_ = archive_.last_file_id();
@@ -241,7 +222,8 @@ bool Cleaner::apply_cut(const DiskLayout& layout, const CleaningRules& rules) {
 }
 
 // A cut in the log takes its offsets from a checkpoint, so it needs to read no segment.
-void Cleaner::cut_log(Manifest& next, std::span<const Extent> segments, std::uint64_t uncounted_bytes) {
+void Cleaner::cut_log(Manifest& next, const CleaningRules& rules, std::span<const Extent> segments,
+                      std::uint64_t uncounted_bytes) {
   Retention retention = options_.retention;
   if (retention.bytes > 0) retention.bytes += uncounted_bytes;
   const std::vector<Index> checkpoints = checkpoints_upto(view_.settled);
@@ -257,7 +239,8 @@ void Cleaner::cut_log(Manifest& next, std::span<const Extent> segments, std::uin
                          (!segments.back().is_redated || *nearest == border) &&
                          files_.map().position_behind(*nearest) <=
                              files_.map().position_behind(border) + options_.segment_bytes;
-    if (!has_one && pays_for_checkpoint(segments)) make_checkpoint_(border);
+    if (!has_one && rules.pays_for_checkpoint(segments.size(), files_.checkpoints().newest_bytes()))
+      make_checkpoint_(border);
     return;
   }
   files_.checkpoints().hold(index);
@@ -268,7 +251,7 @@ void Cleaner::cut_log(Manifest& next, std::span<const Extent> segments, std::uin
   // A checkpoint has no offsets of copies, so those are cut only once they are in packed files.
   if (std::ranges::any_of(view_.table.ranges, &state::LiveRange::is_of_compaction)) {
     std::erase_if(emptied.cut.dropped,
-                  [this](const auto& item) { return is_spared(view_.table, item.first); });
+                  [this](const auto& item) { return is_exempt(view_.table, item.first); });
     return next.cut.raise_to(emptied.cut);
   }
   // A topic that has been deleted since may have had compacted copies, to which an older state points (RT9).
@@ -281,8 +264,8 @@ void Cleaner::cut_log(Manifest& next, std::span<const Extent> segments, std::uin
 bool Cleaner::begin_repair(const DiskLayout& layout) {
   for (const auto& [id, what] : archive_.damage()) {
     const auto file = std::ranges::find(layout.files, id, &Extent::id);
-    if (file == layout.files.end() || file->is_resting) continue;
-    if (!rests_.contains(id)) events_.on_warning(what + "; the file is being repaired");
+    if (file == layout.files.end() || file->is_backing_off) continue;
+    if (!backoffs_.contains(id)) events_.on_warning(what + "; the file is being repaired");
     return begin_rewrite({file, 1});
   }
   return false;
@@ -296,35 +279,31 @@ bool Cleaner::begin_rewrite(std::span<const Extent> files) {
   return true;
 }
 
-bool Cleaner::begin_extension(const DiskLayout& layout, const CleaningRules& rules, Pace pace) {
-  if (is_resting(archive_end)) return false;
+bool Cleaner::begin_extension(const CleaningRules& rules, Pace pace) {
   const ManifestPtr current = manifest();
-  Index to = index_of(view_.base);
-  if (view_.awaited > current->end) {
-    // The sender's table and cut say what need not be copied.
-    if (!senders_cut_) return false;
-    // The member's own log is packed in steps, so that its segments go meanwhile.
-    const Index step = next_base(layout.segments, is_short_);
-    to = step > current->end ? step : view_.awaited;
-  } else if (to <= current->end) {
-    const std::span<const Extent> segments = rules.segments_to_pack(current->cut.index);
-    const bool is_cut = !layout.segments.empty() && layout.segments.front().to <= current->cut.index;
-    if (is_cut || !waits_for_more(segments, rules, pace))
-      to = next_base(segments, rules.is_pressed() || is_cut);
-  }
+  // The sender's table and cut say what need not be copied for its snapshot.
+  if (is_backing_off(archive_end) || (view_.awaited > current->end && !senders_cut_)) return false;
+  const PackingTerms terms{
+      .archive_end = current->end,
+      .cut = current->cut.index,
+      .base = index_of(view_.base),
+      .awaited = view_.awaited,
+      .checkpoints = checkpoints_upto(view_.settled),
+      .checkpoint_bytes = files_.checkpoints().newest_bytes(),
+      .position_after = [this](Index index) { return files_.map().position_behind(index); },
+      .may_wait = pace == Pace::gentle && (!packs_by_ms_ || view_.now_ms < *packs_by_ms_),
+      .has_last_attempt_failed = backoffs_.contains(archive_end)};
+  const PackingPlan plan = plan_packing(rules, terms);
+  if (plan.waits_for_more && !packs_by_ms_) packs_by_ms_ = view_.now_ms + packing_delay_ms_max;
+  if (plan.missing_checkpoint) make_checkpoint_(*plan.missing_checkpoint);
+  if (plan.next_base > 0 && !files_.checkpoints().hold(plan.next_base)) return false;
+  Index to = plan.to;
   if (to <= current->end) to = end_past_damage();
   if (to <= current->end) return false;
   packs_by_ms_.reset();
   job_ids_ = {archive_end};
   job_.emplace(context_, current->end, to);
   return true;
-}
-
-// One file for several segments needs fewer syncs than one for each, and no second copy by a merge (RT3).
-bool Cleaner::waits_for_more(std::span<const Extent> segments, const CleaningRules& rules, Pace pace) {
-  if (pace != Pace::gentle || !rules.would_pack_too_little(segments)) return false;
-  if (!packs_by_ms_) packs_by_ms_ = view_.now_ms + packing_delay_ms_max;
-  return view_.now_ms < *packs_by_ms_;
 }
 
 // Other members may have a damaged entry only in their archives. The archive then has to pass the entry's segment
@@ -346,43 +325,6 @@ Index Cleaner::end_past_damage() {
   }
   damaged_entry_ = 0;
   return 0;
-}
-
-// Returns the checkpoint up to which the next file should reach, or 0 if there is none yet. The base moves in
-// steps of about one file, so that packing needs little free space.
-Index Cleaner::next_base(std::span<const Extent> segments, bool is_pressed) {
-  if (segments.empty()) return 0;
-  const std::uint64_t checkpoint_bytes = files_.checkpoints().newest_bytes();
-  const std::uint64_t step_bytes = std::max(is_short_ ? 0 : options_.segment_bytes, 2 * checkpoint_bytes);
-  std::size_t last = 0;
-  for (std::uint64_t live = segments[0].live_bytes(); last + 1 < segments.size(); ++last) {
-    live += segments[last + 1].live_bytes();
-    if (live > step_bytes && pays_for_checkpoint(segments.first(last + 1))) break;
-  }
-
-  const LogMap& map = files_.map();
-  const std::uint64_t slack = is_pressed ? 0 : 2 * CheckpointKeeper::spacing_ratio * checkpoint_bytes;
-  const std::uint64_t limit =
-      options_.segment_bytes +
-      std::min(map.position_behind(segments[last].to) + slack, map.position_behind(segments.back().to));
-  Index chosen = 0;
-  for (const Index index : checkpoints_upto(view_.settled)) {
-    if (chosen >= segments[last].to || map.position_behind(index) > limit) break;
-    if (index >= segments.front().to) chosen = index;
-  }
-  // The last attempt may have had no space for the live data between the segment's end and the checkpoint.
-  if (chosen > segments[last].to && is_short_ && rests_.contains(archive_end) &&
-      pays_for_checkpoint(segments))
-    make_checkpoint_(segments[last].to);
-  if (chosen > 0) return files_.checkpoints().hold(chosen) ? chosen : 0;
-  if (segments.size() * options_.segment_bytes >= slack && pays_for_checkpoint(segments))
-    make_checkpoint_(segments[last].to);
-  return 0;
-}
-
-// As at the end of the log, a checkpoint has to stand for twice its size.
-bool Cleaner::pays_for_checkpoint(std::span<const Extent> segments) const {
-  return segments.size() * options_.segment_bytes >= 2 * files_.checkpoints().newest_bytes();
 }
 
 bool Cleaner::scan_old_segment(const DiskLayout& layout) {
@@ -416,7 +358,7 @@ bool Cleaner::continue_job(Pace pace) {
     return true;
   }
   if (is_repair) events_.on_notice(packed_name(job_ids_.front()) + " is repaired");
-  for (const std::uint64_t id : job_ids_) rests_.erase(id);
+  for (const std::uint64_t id : job_ids_) backoffs_.erase(id);
   events_.on_progress(manifest()->end);
   tell_base();
   return true;
@@ -442,11 +384,10 @@ void Cleaner::tell_base() {
 }
 
 // A member or backup that catches up needs the entries after its snapshot. Under load it would otherwise need one
-// snapshot after another (RT3). A short disk and the node's flags come first.
+// snapshot after another (RT3). Low disk space and the node's flags come first.
 bool Cleaner::holds_base(const Manifest& stored) const {
   const std::uint64_t bytes_max = options_.retention.bytes;
-  return view_.now_ms < holds_base_until_ms_ && !is_urgent() &&
-         stored.cut.index <= files_.map().base().index &&
+  return server_.has_recent_reader() && !is_urgent() && stored.cut.index <= files_.map().base().index &&
          (bytes_max == 0 || files_.used_bytes(stored) <= bytes_max);
 }
 
@@ -457,18 +398,18 @@ std::vector<Index> Cleaner::checkpoints_upto(Index last) const {
   return checkpoints;
 }
 
-bool Cleaner::is_resting(std::uint64_t id) const {
-  const auto rest = rests_.find(id);
-  if (rest == rests_.end()) return false;
+bool Cleaner::is_backing_off(std::uint64_t id) const {
+  const auto backoff = backoffs_.find(id);
+  if (backoff == backoffs_.end()) return false;
   const unsigned doublings =
-      std::min(rest->second.failures - 1, is_urgent() ? urgent_doublings_max : doublings_max);
-  return view_.now_ms < rest->second.since_ms + (std::uint64_t{1'000} << doublings);
+      std::min(backoff->second.failures - 1, is_urgent() ? urgent_doublings_max : doublings_max);
+  return view_.now_ms < backoff->second.since_ms + (std::uint64_t{1'000} << doublings);
 }
 
 void Cleaner::on_failure(std::span<const std::uint64_t> ids, const Error& error) {
-  if (!rests_.contains(ids.front()))
+  if (!backoffs_.contains(ids.front()))
     events_.on_warning("old messages cannot be archived for now: " + error.what);
-  for (const std::uint64_t id : ids) rests_[id] = {view_.now_ms, rests_[id].failures + 1};
+  for (const std::uint64_t id : ids) backoffs_[id] = {view_.now_ms, backoffs_[id].failures + 1};
 }
 
 }  // namespace bellwether::storage

@@ -1,6 +1,6 @@
 // storage/archive/cleaner.hpp: makes this member's disk follow the live data, and keeps its archive complete
 // (docs/internals/retention.md). It makes all changes of the archive, one at a time.
-// Errors:  become warnings, and the work is retried after a rest.
+// Errors:  become warnings, and the work is retried after a backoff.
 // Threads: one. The cleaner has no clock or thread of its own, so the simulator runs it as it is.
 #pragma once
 
@@ -10,6 +10,7 @@
 #include <set>
 #include <span>
 
+#include "storage/archive/archive_server.hpp"
 #include "storage/archive/packing_job.hpp"
 #include "storage/archive/survey.hpp"
 
@@ -29,37 +30,34 @@ class Cleaner {
   bool step(Pace pace);
 
   // Returns the live batches of at least one entry of (from, to], for another member or a backup.
-  Result<ArchiveChunk> read(Index from, Index to);
+  Result<ArchiveChunk> read(Index from, Index to) { return server_.read(*manifest(), from, to); }
 
   std::uint64_t read_bytes() const { return source_.read_bytes(); }
   // Urgent work is not throttled, and gentle work needs disk space to spare (RT21).
   Pace slowest_pace() const;
 
  private:
-  struct Rest {
+  struct Backoff {
     std::uint64_t since_ms = 0;
     unsigned failures = 0;
   };
-  // Rests are kept by the id of a packed file, or by this one for the work at the archive's end.
+  // Backoffs are kept by the id of a packed file, or by this one for the work at the archive's end.
   static constexpr std::uint64_t archive_end = 0;
 
-  bool is_urgent() const { return is_short_ || view_.awaited > 0; }
+  bool is_urgent() const { return is_low_on_space_ || view_.awaited > 0; }
   ManifestPtr manifest() const;
-  void respond(NodeId to, const FetchArchive& fetch);
   void borrow_table();
   void choose_table();
   DiskLayout survey();
   bool begin_work(Pace pace);
   bool prepare_archive();
   bool apply_cut(const DiskLayout& layout, const CleaningRules& rules);
-  void cut_log(Manifest& next, std::span<const Extent> segments, std::uint64_t uncounted_bytes);
+  void cut_log(Manifest& next, const CleaningRules& rules, std::span<const Extent> segments,
+               std::uint64_t uncounted_bytes);
   bool remove_dead_files(const DiskLayout& layout);
   bool begin_repair(const DiskLayout& layout);
-  bool begin_extension(const DiskLayout& layout, const CleaningRules& rules, Pace pace);
-  bool waits_for_more(std::span<const Extent> segments, const CleaningRules& rules, Pace pace);
+  bool begin_extension(const CleaningRules& rules, Pace pace);
   Index end_past_damage();
-  Index next_base(std::span<const Extent> segments, bool is_pressed);
-  bool pays_for_checkpoint(std::span<const Extent> segments) const;
   bool begin_rewrite(std::span<const Extent> files);
   bool scan_old_segment(const DiskLayout& layout);
   bool continue_job(Pace pace);
@@ -67,7 +65,7 @@ class Cleaner {
   void tell_base();
   bool holds_base(const Manifest& stored) const;
   std::vector<Index> checkpoints_upto(Index last) const;
-  bool is_resting(std::uint64_t id) const;
+  bool is_backing_off(std::uint64_t id) const;
   void on_failure(std::span<const std::uint64_t> ids, const Error& error);
 
   LogFiles& files_;
@@ -81,6 +79,7 @@ class Cleaner {
   state::LiveTable borrowed_table_;
   BatchSource source_;
   Survey survey_{files_, source_};
+  ArchiveServer server_{source_, view_};
   SenderDamage sender_damage_;
   const PackingJob::Context context_{archive_, source_, sender_damage_, view_, events_, options_};
 
@@ -88,12 +87,12 @@ class Cleaner {
   std::vector<std::uint64_t> job_ids_;
   std::optional<SegmentPlace> scanned_;
   std::set<std::uint64_t> unscannable_;
-  std::map<std::uint64_t, Rest> rests_;
+  std::map<std::uint64_t, Backoff> backoffs_;
   // The files with later ids were packed by the present table.
   std::uint64_t last_stale_id_ = 0;
 
   bool is_prepared_ = false;
-  bool is_short_ = false;
+  bool is_low_on_space_ = false;
   bool has_space_to_spare_ = false;
   bool needs_sweep_ = true;
   std::uint64_t next_sweep_ms_ = 0;
@@ -102,9 +101,6 @@ class Cleaner {
   std::optional<std::uint64_t> packs_by_ms_;
   // The awaited snapshot's sender has this cut.
   std::optional<Cut> senders_cut_;
-  // Other members and backups have read the archive up to this entry.
-  Index sent_upto_ = 0;
-  std::uint64_t holds_base_until_ms_ = 0;
   // A reader has failed at this entry of the log, unless it is 0.
   Index damaged_entry_ = 0;
   std::uint64_t damaged_since_ms_ = 0;

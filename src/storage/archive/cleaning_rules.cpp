@@ -22,13 +22,16 @@ std::uint64_t DiskLayout::bytes() const {
 }
 
 CleaningRules::CleaningRules(const DiskLayout& layout, const Retention& retention,
-                             std::uint64_t segment_bytes, bool is_short)
-    : layout_(layout), retention_(retention), segment_bytes_(segment_bytes), is_short_(is_short) {
+                             std::uint64_t segment_bytes, bool is_low_on_space)
+    : layout_(layout),
+      retention_(retention),
+      segment_bytes_(segment_bytes),
+      is_low_on_space_(is_low_on_space) {
   std::uint64_t counted = layout.bytes();
   for (const auto* extents : {&layout.files, &layout.segments}) {
-    for (const Extent& extent : *extents) counted -= extent.spared_bytes;
+    for (const Extent& extent : *extents) counted -= extent.exempt_bytes;
   }
-  is_pressed_ = is_short || (retention.bytes > 0 && counted > retention.bytes);
+  is_pressed_ = is_low_on_space || (retention.bytes > 0 && counted > retention.bytes);
 }
 
 bool CleaningRules::is_worth_it(std::uint64_t dead_bytes, std::uint64_t bytes) const {
@@ -37,7 +40,7 @@ bool CleaningRules::is_worth_it(std::uint64_t dead_bytes, std::uint64_t bytes) c
 
 std::size_t CleaningRules::segments_before_replay() const {
   std::uint64_t replay_bytes = retention_.replay_bytes;
-  if (is_pressed_) replay_bytes = is_short_ ? 0 : std::min(replay_bytes, retention_.bytes / 4);
+  if (is_pressed_) replay_bytes = is_low_on_space_ ? 0 : std::min(replay_bytes, retention_.bytes / 4);
   std::size_t count = layout_.segments.size();
   for (std::uint64_t after = layout_.tail_bytes; count > 0 && after < replay_bytes;)
     after += layout_.segments[--count].bytes;
@@ -51,8 +54,8 @@ CleaningRules::Choice CleaningRules::choose_cut(std::uint64_t now_ms) const {
   Choice choice;
   std::uint64_t after = layout_.bytes();
   const auto uncounted = [this](const Extent& extent) {
-    const bool is_freed = !extent.is_resting && is_worth_it(extent.dead_bytes, extent.bytes);
-    return extent.spared_bytes + (is_freed ? extent.dead_bytes : 0);
+    const bool is_freed = !extent.is_backing_off && is_worth_it(extent.dead_bytes, extent.bytes);
+    return extent.exempt_bytes + (is_freed ? extent.dead_bytes : 0);
   };
   for (const Extent& extent : all) choice.uncounted_bytes += uncounted(extent);
   for (const Extent& extent : all) {
@@ -100,7 +103,8 @@ std::span<const Extent> CleaningRules::files_to_rewrite() const {
     std::uint64_t bytes = 0;
     for (std::size_t at = first; at < files.size(); ++at) {
       const Extent& file = files[at];
-      if (file.is_resting || (file.bytes >= small_bytes && !is_worth_it(file.dead_bytes, file.bytes))) break;
+      if (file.is_backing_off || (file.bytes >= small_bytes && !is_worth_it(file.dead_bytes, file.bytes)))
+        break;
       if (file.is_expiring() && !is_pressed_) break;
       // `--retain-age` deletes whole files, so a file must not span much of that age.
       const bool spans_too_long = retention_.age_ms > 0 && files[first].first_ms > 0 &&

@@ -25,9 +25,9 @@ struct Extent {
   bool is_known = false;
   std::uint64_t dead_bytes = 0;
   // These live bytes belong to compacted topics.
-  std::uint64_t spared_bytes = 0;
+  std::uint64_t exempt_bytes = 0;
   // An attempt to rewrite the file has just failed.
-  bool is_resting = false;
+  bool is_backing_off = false;
   // These live bytes are about to be trimmed, so copying them would be wasted.
   std::uint64_t expiring_bytes = 0;
   // A wrong clock has dated an entry in the future, so `latest_ms` is that of a later entry (RT24).
@@ -58,9 +58,16 @@ class CleaningRules {
   };
 
   CleaningRules(const DiskLayout& layout, const Retention& retention, std::uint64_t segment_bytes,
-                bool is_short);
+                bool is_low_on_space);
 
-  // Returns true if space is short, or if the files exceed `--retain-bytes`.
+  const DiskLayout& layout() const { return layout_; }
+  std::uint64_t segment_bytes() const { return segment_bytes_; }
+  bool is_low_on_space() const { return is_low_on_space_; }
+  // As at the end of the log, a checkpoint has to stand for twice its size.
+  bool pays_for_checkpoint(std::size_t segments, std::uint64_t checkpoint_bytes) const {
+    return segments * segment_bytes_ >= 2 * checkpoint_bytes;
+  }
+  // Returns true if space is low, or if the files exceed `--retain-bytes`.
   bool is_pressed() const { return is_pressed_; }
   Choice choose_cut(std::uint64_t now_ms) const;
   // Returns the oldest segments, as many as the base should pass. Those up to the entry `cut` have to go.
@@ -79,7 +86,7 @@ class CleaningRules {
   const DiskLayout& layout_;
   const Retention retention_;
   const std::uint64_t segment_bytes_;
-  const bool is_short_;
+  const bool is_low_on_space_;
   bool is_pressed_;
 };
 

@@ -102,7 +102,7 @@ std::optional<std::uint64_t> Survey::time_of_entry(Index index) {
 void Survey::measure(Extent& extent, std::uint64_t used_bytes, const Usage& usage, const Terms& terms) {
   std::uint64_t stored = 0;
   std::uint64_t live = 0;
-  std::uint64_t spared = 0;
+  std::uint64_t exempt = 0;
   std::uint64_t expiring = 0;
   for (const UsageLine& line : usage.lines) {
     stored += line.stored_bytes;
@@ -112,14 +112,14 @@ void Survey::measure(Extent& extent, std::uint64_t used_bytes, const Usage& usag
     live += bytes;
     const state::LiveRange* range = terms.table.find(line.part);
     if (range == nullptr) continue;
-    if (range->is_spared) spared += bytes;
+    if (range->is_exempt) exempt += bytes;
     if (expires_about_now(extent, range->retain_ms, terms.agreed_ms)) expiring += bytes;
   }
   const std::uint64_t all = std::max(stored, used_bytes);
   extent.is_known = true;
   extent.dead_bytes =
       extent.bytes - (live == 0 ? 0 : std::max<std::uint64_t>(scaled(extent.bytes, live, all), 1));
-  extent.spared_bytes = std::min(scaled(extent.bytes, spared, all), extent.live_bytes());
+  extent.exempt_bytes = std::min(scaled(extent.bytes, exempt, all), extent.live_bytes());
   extent.expiring_bytes = scaled(extent.bytes, expiring, all);
   if (report_) add_to_report(usage, terms);
 }

@@ -23,7 +23,7 @@ std::vector<state::LiveRange> compacted_ranges(const state::LiveTable& own, cons
       kept.push_back({.id = range.id,
                       .partition = range.partition,
                       .first = std::max(range.first, first->second),
-                      .is_spared = true});
+                      .is_exempt = true});
   }
   return kept;
 }

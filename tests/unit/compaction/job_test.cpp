@@ -267,15 +267,15 @@ TEST(CompactionJob, ABatchThatCannotBeUnpackedIsCopiedAsItIs) {
 // A topic that had once been compacted escaped the flags for ever.
 TEST(CompactionJob, TheFlagsSpareAPartitionAndItsCopyOnlyWhileItCompacts) {
   Topic topic;
-  const auto is_spared = [&topic] { return state::live_table_of(topic.state).find(one)->is_spared; };
+  const auto is_exempt = [&topic] { return state::live_table_of(topic.state).find(one)->is_exempt; };
   topic.produce(one, {{"a", "1"}});
-  EXPECT_TRUE(is_spared());
+  EXPECT_TRUE(is_exempt());
   topic.run_pass();
   const PartId copy = topic.part().old_copy.id;
-  EXPECT_TRUE(state::live_table_of(topic.state).find(copy)->is_spared);
+  EXPECT_TRUE(state::live_table_of(topic.state).find(copy)->is_exempt);
   topic.set_policy("delete");
-  EXPECT_FALSE(is_spared());
-  EXPECT_FALSE(state::live_table_of(topic.state).find(copy)->is_spared);
+  EXPECT_FALSE(is_exempt());
+  EXPECT_FALSE(state::live_table_of(topic.state).find(copy)->is_exempt);
   EXPECT_EQ(topic.part().first_kept([](PartId id) -> Offset { return id == one ? 1 : 0; }), 0U);
   EXPECT_EQ(topic.part().first_kept([copy](PartId id) -> Offset { return id == copy ? 1 : 0; }), 1U);
 }

@@ -17,17 +17,19 @@ std::vector<Extent> extents(const std::vector<std::uint64_t>& dead, std::uint64_
 }
 
 std::size_t packed(const std::vector<std::uint64_t>& dead, std::uint64_t replay_bytes = 0,
-                   bool is_short = false, Index cut = 0) {
+                   bool is_low_on_space = false, Index cut = 0) {
   const DiskLayout layout{.files = {}, .segments = extents(dead)};
-  return CleaningRules(layout, {.replay_bytes = replay_bytes}, whole, is_short).segments_to_pack(cut).size();
+  return CleaningRules(layout, {.replay_bytes = replay_bytes}, whole, is_low_on_space)
+      .segments_to_pack(cut)
+      .size();
 }
 
 using Ids = std::vector<std::uint64_t>;
 
-Ids rewritten(std::vector<Extent> files, const Retention& retention = {}, bool is_short = false) {
+Ids rewritten(std::vector<Extent> files, const Retention& retention = {}, bool is_low_on_space = false) {
   const DiskLayout layout{.files = std::move(files), .segments = {}};
   Ids ids;
-  for (const Extent& file : CleaningRules(layout, retention, whole, is_short).files_to_rewrite())
+  for (const Extent& file : CleaningRules(layout, retention, whole, is_low_on_space).files_to_rewrite())
     ids.push_back(file.id);
   return ids;
 }
@@ -92,7 +94,7 @@ TEST(CleaningRules, NeitherDeadNorCompactedBytesPushLiveMessagesOut) {
   EXPECT_EQ(cut(extents({0, 0, 0, 0}), two), 2u);
   EXPECT_EQ(cut(extents({0, whole, whole, 0}), two), 0u);
   auto files = extents({0, 0, 0, 0});
-  files[3].spared_bytes = whole;
+  files[3].exempt_bytes = whole;
   EXPECT_EQ(cut(files, two), 1u);
   EXPECT_EQ(cut(files, {.age_ms = 1000}, 3500), 2u);
 }
