@@ -41,7 +41,34 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} has no free disk space for messages"
-          description: "It still votes, and resumes once there is free space; --retain-bytes or --retain-age lets nodes drop old messages."
+          description: "Keys and locks go on. Delete a topic, shorten a retention, or enlarge the disk."
+      - alert: BellwetherDiskFilling
+        expr: bellwether_disk_used_bytes > 3 * bellwether_disk_free_for_messages_bytes
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has used three quarters of its disk space for messages"
+          description: "Give a topic a retention, delete one, or enlarge the disk. bellwetherctl topics shows their sizes."
+      - alert: BellwetherTopicFillsDisk
+        expr: >
+          bellwether_log_fastest_bytes_per_second
+          and on (instance) predict_linear(bellwether_disk_free_for_messages_bytes[30m], 4 * 3600) < 0
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "The disk of {{ $labels.instance }} will be full within four hours, and {{ $labels.log }} grows fastest"
+          description: "Stop the topic's producers, or give it a retention by size."
+      - alert: BellwetherLimitNear
+        expr: bellwether_limit_used >= 0.8 * bellwether_limit_max
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has used 80% of its limit on {{ $labels.limit }}"
+          description: "bellwetherctl status says what happens at the limit, and what to do."
+      - alert: BellwetherEvictions
+        expr: increase(bellwether_evictions_total[10m]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} evicts {{ $labels.limit }} to stay within the limit"
+          description: "The node's log names them. Look for an application that leaks them."
       - alert: BellwetherSlowDisk
         expr: histogram_quantile(0.99, rate(bellwether_log_sync_seconds_bucket[5m])) > 0.05
         for: 5m

@@ -4,20 +4,22 @@
 
 namespace bellwether::compaction {
 
-bool is_due(const state::Part& part, const TopicPolicy& policy, Offset end, std::uint64_t now_ms) {
+bool is_due(const state::Part& part, const TopicPolicy& policy, Offset end, std::uint64_t now_ms,
+            Urgency urgency) {
   if (!policy.compacts) return false;
   if (part.new_copy.exists()) return true;
   end = std::min(end, part.stable());
   const std::uint64_t idle_ms =
       is_misdated(part.passed_ms, now_ms) ? now_ms : now_ms - std::min(now_ms, part.passed_ms);
+  const std::uint64_t within_ms = urgency == Urgency::purge ? 0 : policy.compact_within_ms;
   const Offset first_new = std::max(part.first, part.copied_end());
   if (part.gaps.count(first_new, end) == 0)
-    return part.old_copy.has_tombstones &&
-           idle_ms >= std::max(policy.compact_within_ms, policy.keep_tombstones_ms);
+    return part.old_copy.has_tombstones && idle_ms >= std::max(within_ms, policy.keep_tombstones_ms);
   const std::uint64_t uncopied_bytes = part.estimate_bytes_from(first_new);
   const std::uint64_t copied_bytes = part.estimate_bytes_from(part.first) - uncopied_bytes;
   const std::uint64_t new_bytes = uncopied_bytes - part.estimate_bytes_from(end);
-  return new_bytes >= std::max(copied_bytes, new_bytes_min) || idle_ms >= policy.compact_within_ms;
+  return new_bytes >= std::max(copied_bytes / (urgency == Urgency::usual ? 1 : 16), new_bytes_min) ||
+         idle_ms >= within_ms;
 }
 
 PassEntry begin_pass(const state::Part& part, Offset end, std::uint64_t now_ms) {

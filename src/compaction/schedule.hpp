@@ -16,8 +16,12 @@ namespace bellwether::compaction {
 // Fewer new bytes than this wait for `max.compaction.lag.ms`.
 constexpr std::uint64_t new_bytes_min = limits::mib;
 
+// On a full disk a smaller gain is worth a pass, and for a purge any gain is.
+enum class Urgency { usual, full_disk, purge };
+
 // Returns true for an unfinished pass, too.
-bool is_due(const state::Part& part, const TopicPolicy& policy, Offset end, std::uint64_t now_ms);
+bool is_due(const state::Part& part, const TopicPolicy& policy, Offset end, std::uint64_t now_ms,
+            Urgency urgency = Urgency::usual);
 PassEntry begin_pass(const state::Part& part, Offset end, std::uint64_t now_ms);
 
 }  // namespace bellwether::compaction

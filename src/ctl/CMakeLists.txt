@@ -8,7 +8,7 @@ add_executable(bellwetherctl
   commands.cpp common_flags.cpp confirmation.cpp defaults.cpp delete_command.cpp import_command.cpp
   http_calls.cpp input.cpp inspect_command.cpp inspect_view.cpp key_lines.cpp local_listeners.cpp log_commands.cpp
   log_options.cpp main.cpp member_status.cpp message_line.cpp options.cpp output.cpp ownership.cpp progress_line.cpp proxy_command.cpp put_command.cpp
-  recover_command.cpp register_command.cpp restore_command.cpp revoke_command.cpp secret_command.cpp
+  recover_command.cpp register_command.cpp restore_command.cpp revoke_command.cpp purge_command.cpp secret_command.cpp
   service_options.cpp services_command.cpp status_view.cpp
   store_commands.cpp table.cpp tail_command.cpp terminal.cpp tokens_command.cpp user_of_connection.cpp
   group_reset.cpp scratch_directory.cpp topic_export.cpp topic_file.cpp topic_import.cpp

@@ -161,6 +161,7 @@ constexpr CommandEntry command_table[] = {
     {Command::remove, "remove", run_remove},
     {Command::move_leader, "move-leader", run_move_leader},
     {Command::snapshot, "snapshot", run_snapshot},
+    {Command::purge, "purge", run_purge},
     {Command::bench, "bench", run_bench},
     {Command::inspect, "inspect", run_inspect},
     {Command::recover, "recover", run_recover},

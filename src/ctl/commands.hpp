@@ -52,6 +52,7 @@ int run_token(const Options& options);
 int run_certificate(const Options& options);
 int run_authority(const Options& options);
 int run_revoke(const Options& options);
+int run_purge(const Options& options);
 int run_tokens(const Options& options);
 int run_proxy(const Options& options);
 

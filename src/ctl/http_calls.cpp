@@ -83,4 +83,16 @@ Result<TopicFacts> ask_about_topic(const Options& options, const std::string& na
                     topic.at("next"), *json};
 }
 
+Result<TopicFacts> create_topic_for_copy(const Options& options, const std::string& name,
+                                         const std::string& settings) {
+  auto complete = nlohmann::json::parse(settings);
+  complete.emplace("retain_ms", 0);
+  const std::string without_size = complete.dump();
+  const bool adds_size = complete.emplace("retention_bytes", nullptr).second;
+  auto topic = ask_about_topic(options, name, complete.dump());
+  // A cluster with members of an older release refuses any size, and has no default for it either.
+  if (!topic && adds_size) return ask_about_topic(options, name, without_size);
+  return topic;
+}
+
 }  // namespace bellwether::ctl

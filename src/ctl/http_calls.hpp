@@ -54,5 +54,8 @@ constexpr std::errc no_such_topic = std::errc::no_such_file_or_directory;
 // With `settings`, the topic is created or changed first.
 Result<TopicFacts> ask_about_topic(const Options& options, const std::string& name,
                                    const std::string& settings = {});
+// Creates the topic without the cluster's default retention, which would delete messages of the copy.
+Result<TopicFacts> create_topic_for_copy(const Options& options, const std::string& name,
+                                         const std::string& settings);
 
 }  // namespace bellwether::ctl

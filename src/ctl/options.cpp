@@ -297,6 +297,12 @@ settings::Command define_move_leader(Options& options) {
   return move;
 }
 
+settings::Command define_purge(Options& options) {
+  auto purge = talking(Command::purge, "erase deleted and replaced data from every member's files", options);
+  purge.flags.push_back(yes_flag(options, "do not ask"));
+  return purge;
+}
+
 settings::Command define_inspect(Options& options) {
   const auto add_offset = [&options](std::string_view text) -> Result<void> {
     return settings::read_whole_number(text).map([&](Offset offset) { options.dump.push_back(offset); });
@@ -433,7 +439,8 @@ std::vector<settings::HelpSection> help_sections() {
           {"Key-value store", {"get", "put", "delete", "keys", "export", "import"}},
           {"Locks and cron jobs", {"lock", "locks", "jobs"}},
           {"Service discovery", {"services", "register", "deregister"}},
-          {"Cluster", {"status", "members", "leader", "watch", "remove", "move-leader", "snapshot", "bench"}},
+          {"Cluster",
+           {"status", "members", "leader", "watch", "remove", "move-leader", "snapshot", "purge", "bench"}},
           {"Backup and recovery", {"backup", "check", "restore", "inspect", "recover"}},
           {"TLS and authentication",
            {"secret", "token", "certificate", "authority", "tokens", "revoke", "proxy"}}};
@@ -474,6 +481,7 @@ settings::Command define(Options& options) {
                        define_move_leader(options),
                        talking(Command::snapshot,
                                "make a member write a checkpoint, which speeds up its next start", options),
+                       define_purge(options),
                        {.name = name_of(Command::bench),
                         .what = "run the load generator, bellwether-bench",
                         .passes_arguments_on = true},

@@ -44,6 +44,7 @@ enum class Command {
   remove,
   move_leader,
   snapshot,
+  purge,
   bench,
   inspect,
   recover,

@@ -8,6 +8,7 @@
 
 #include "access/grant.hpp"
 #include "base/printable.hpp"
+#include "base/size_text.hpp"
 #include "client/describe.hpp"
 #include "ctl/output.hpp"
 #include "ctl/table.hpp"
@@ -127,6 +128,21 @@ std::string round_trips(const StatusAnswer& status) {
   return text.empty() ? text : text + "\n";
 }
 
+std::string disk_and_warnings(const StatusAnswer& status, const Viewer& viewer) {
+  std::string text;
+  if (const auto& disk = status.disk) {
+    text = "\ndisk of member " + std::to_string(number(status.id)) + ": " + size_in_words(disk->used_bytes) +
+           " used (" + size_in_words(disk->dead_bytes) + " dead), " + size_in_words(disk->free_bytes) +
+           " free, " + size_in_words(disk->free_for_messages_bytes) + " left for messages\n";
+    if (!disk->fastest_topic.empty())
+      text += "the topic " + printable(disk->fastest_topic) + " grows fastest, by " +
+              size_in_words(disk->fastest_bytes_per_second) + "/s\n";
+  }
+  for (const std::string& warning : status.warnings)
+    text += "\n" + painted("warning: " + printable(warning), red, viewer.has_colour) + "\n";
+  return text;
+}
+
 std::string readable(const StatusAnswer& status) {
   if (status.next_offset == status.first_offset) return "the topic \"messages\" is empty here";
   return "messages " + std::to_string(status.first_offset) + " to " + std::to_string(status.next_offset - 1) +
@@ -197,7 +213,8 @@ std::string show_status(const StatusAnswer& status, const Viewer& viewer, const 
   text += (topics.empty() ? readable(status) : topics) + "; the log is final up to entry " +
           std::to_string(status.decided) + "\n\n";
   return text + show_members(status.members, viewer.has_colour) + round_trips(status) +
-         under_way(status, viewer) + refused_clients(status) + advice(status, viewer);
+         disk_and_warnings(status, viewer) + under_way(status, viewer) + refused_clients(status) +
+         advice(status, viewer);
 }
 
 }  // namespace bellwether::ctl

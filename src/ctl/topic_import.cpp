@@ -58,7 +58,8 @@ Result<TopicFacts> topic_for_import(const Options& options, TopicFile& file) {
   const std::string name = log_name_in(options);
   auto topic = ask_about_topic(options, name);
   if (topic) file.configs.clear();
-  if (!topic && topic.error().code == no_such_topic) topic = ask_about_topic(options, name, file.settings);
+  if (!topic && topic.error().code == no_such_topic)
+    topic = create_topic_for_copy(options, name, file.settings);
   if (!topic) return topic;
   if (topic->partitions < file.partitions_used) {
     return failure(std::errc::invalid_argument,

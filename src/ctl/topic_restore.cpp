@@ -79,7 +79,7 @@ class TopicRestore {
     if (options_.no_retention || retain_ms_of(find_config(others, "retention.ms")) != topic.retain_ms)
       others = edit_configs(others, config_edit("retention.ms", std::nullopt));
     later_configs_ = others;
-    return ask_about_topic(options_, name_, settings.dump());
+    return create_topic_for_copy(options_, name_, settings.dump());
   }
 
   Result<void> copy_partitions() {

@@ -11,7 +11,7 @@ bellwether_layer(node
     append_check.cpp compaction_runner.cpp member_states.cpp service_manager.cpp
     options/host_names.cpp
     report/catch_up.cpp report/clock_watch.cpp report/door_watch.cpp report/election_history.cpp report/log.cpp
-    report/log_metrics.cpp report/member_metrics.cpp report/retention_watch.cpp
+    report/log_metrics.cpp report/member_metrics.cpp report/retention_watch.cpp report/disk_watch.cpp report/limit_watch.cpp
     report/metrics.cpp report/notices.cpp report/status.cpp report/step_meter.cpp report/story.cpp report/traces.cpp
     links/address_book.cpp links/inbound.cpp links/member_names.cpp links/peers.cpp links/remembered_addresses.cpp
     engine/append_queue.cpp engine/compactor.cpp engine/durable_signal.cpp engine/engine.cpp engine/entry_attacher.cpp engine/entry_cache.cpp
@@ -22,6 +22,7 @@ bellwether_layer(node
     reading/abort_search.cpp reading/empty_ranges.cpp reading/misdated_batches.cpp reading/tail_adapter.cpp reading/tails.cpp
     reading/log_retention.cpp reading/member_parts.cpp reading/part_search.cpp reading/part_waiters.cpp
     reading/message_forms.cpp reading/group_queue.cpp reading/read_budget.cpp reading/read_session.cpp
+    reading/read_session_memory.cpp
     joining/bootstrap.cpp joining/data_places.cpp joining/inquiry.cpp joining/introduction.cpp joining/join_plan.cpp
     joining/joiner.cpp joining/kept_copies.cpp joining/member_search.cpp joining/other_clusters.cpp
     joining/other_machines.cpp joining/own_data.cpp

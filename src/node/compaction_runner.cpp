@@ -5,6 +5,7 @@
 #include <asio/steady_timer.hpp>
 #include <chrono>
 #include <deque>
+#include <set>
 #include <string>
 #include <unordered_map>
 #include <unordered_set>
@@ -31,6 +32,7 @@ class CompactionRunner::Impl : public std::enable_shared_from_this<Impl> {
   void note_compacted_topics();
   void on_decided(const Entry& entry);
   std::size_t overdue_passes() const { return failed_.size(); }
+  PurgeAnswer purge(Index index);
 
  private:
   using Clock = std::chrono::steady_clock;
@@ -66,6 +68,8 @@ class CompactionRunner::Impl : public std::enable_shared_from_this<Impl> {
   bool has_dropped(const state::Part& part) const { return first_kept(part.id) > part.first; }
 
   void trim_to_dropped(LogId id);
+  compaction::Urgency urgency_of(PartId id) const;
+  void end_purge_of(PartId id);
   void look();
   std::vector<const state::Part*> choose_partitions();
   void begin_passes(const std::vector<compaction::Job::Position>& ends);
@@ -93,6 +97,12 @@ class CompactionRunner::Impl : public std::enable_shared_from_this<Impl> {
   std::vector<PartId> partitions_;
   std::shared_ptr<compaction::Job> job_;
   std::deque<PassEntry> entries_;
+  // These partitions are still to be compacted up to these offsets, and these topics could not be.
+  Index purge_ = 0;
+  std::unordered_map<PartId, Offset> purge_ends_;
+  std::set<std::string> unpurged_;
+  // The running job has begun passes for the purge in these partitions, which had these copies before.
+  std::vector<std::pair<PartId, PartId>> purging_;
   Workers thread_;
 };
 
@@ -130,8 +140,42 @@ void CompactionRunner::Impl::trim_to_dropped(LogId id) {
   logs_.change(std::move(trim), service::own_work, [](const Packet&) {});
 }
 
+PurgeAnswer CompactionRunner::Impl::purge(Index index) {
+  if (index > std::exchange(purge_, std::max(purge_, index))) {
+    unpurged_.clear();
+    purging_.clear();
+    resting_until_.clear();
+    for (const auto& [name, topic] : logs_.logs().all()) {
+      if (!topic.policy.compacts) continue;
+      for (const PartId id : topic.parts) purge_ends_[id] = logs_.logs().find(id)->next;
+    }
+  }
+  PurgeAnswer answer{purge_ends_.empty(), replica().decided(), purge_ends_.size()};
+  if (!unpurged_.empty()) answer.problem = *unpurged_.begin();
+  if (unpurged_.size() > 1) answer.problem += " and " + std::to_string(unpurged_.size() - 1) + " more";
+  return answer;
+}
+
+compaction::Urgency CompactionRunner::Impl::urgency_of(PartId id) const {
+  if (purge_ends_.contains(id)) return compaction::Urgency::purge;
+  return logs_.is_out_of_space() ? compaction::Urgency::full_disk : compaction::Urgency::usual;
+}
+
+void CompactionRunner::Impl::end_purge_of(PartId id) {
+  const auto wanted = purge_ends_.extract(id);
+  const state::Part* part = logs_.logs().find(id);
+  if (!wanted || part == nullptr) return;
+  const Offset compacted = std::max(part->first, part->old_copy.end);
+  if (compacted < wanted.mapped() && part->gaps.count(compacted, wanted.mapped()) > 0)
+    unpurged_.insert(logs_.logs().find(part->log)->name);
+}
+
 void CompactionRunner::Impl::look() {
   const std::uint64_t now_ms = replica().agreed_ms();
+  std::erase_if(purge_ends_, [this](const auto& wanted) {
+    const state::Part* part = logs_.logs().find(wanted.first);
+    return part == nullptr || !compacted_.contains(part->log);
+  });
   if (compacted_.empty() || !logs_.leadership().is_here() || now_ms == 0) {
     failed_.clear();
     resting_until_.clear();
@@ -171,7 +215,7 @@ std::vector<const state::Part*> CompactionRunner::Impl::choose_partitions() {
   const state::Logs& logs = logs_.logs();
   const auto due_part = [&](PartId id, const TopicPolicy& policy) {
     const state::Part* part = logs.find(id);
-    return compaction::is_due(*part, policy, part->next, now_ms) ? part : nullptr;
+    return compaction::is_due(*part, policy, part->next, now_ms, urgency_of(id)) ? part : nullptr;
   };
   std::erase_if(resting_until_, [now](const auto& resting) { return resting.second <= now; });
   std::erase_if(failed_, [&](PartId id) {
@@ -183,6 +227,7 @@ std::vector<const state::Part*> CompactionRunner::Impl::choose_partitions() {
     if (!topic.policy.compacts) continue;
     for (const PartId id : topic.parts) {
       const state::Part* part = due_part(id, topic.policy);
+      if (part == nullptr) end_purge_of(id);
       if (part != nullptr && !resting_until_.contains(id)) due.push_back(part);
     }
   }
@@ -201,9 +246,12 @@ void CompactionRunner::Impl::begin_passes(const std::vector<compaction::Job::Pos
   for (const auto& [id, end] : ends) {
     const state::Part* part = logs_.logs().find(id);
     failed_.erase(id);
-    if (part == nullptr || !compaction::is_due(*part, logs_.logs().find(part->log)->policy, end, now_ms))
+    if (part == nullptr ||
+        !compaction::is_due(*part, logs_.logs().find(part->log)->policy, end, now_ms, urgency_of(id))) {
+      end_purge_of(id);
       continue;
-    if (logs_.is_out_of_space()) {
+    }
+    if (replica().lacks_kept_space()) {
       fail(id, "the disk is full; trim a topic or add space");
     } else if (has_dropped(*part)) {
       fail(id, "the leader's retention flags have dropped the offsets before " +
@@ -215,6 +263,7 @@ void CompactionRunner::Impl::begin_passes(const std::vector<compaction::Job::Pos
       if (part->new_copy.exists()) continue;
       entries_.push_back(compaction::begin_pass(*part, end, now_ms));
       passes_paid_until_ += time_per_pass;
+      if (purge_ends_.contains(id)) purging_.emplace_back(id, part->old_copy.id);
     }
   }
   partitions_.empty() ? look_later() : after({}, &Impl::append);
@@ -243,8 +292,7 @@ void CompactionRunner::Impl::append() {
   asker.callback = while_alive([this](const replication::Answer& answer) {
     after({}, std::holds_alternative<replication::AdminDone>(answer) ? &Impl::append : &Impl::end_job);
   });
-  const auto core = engine_.step();
-  core->copy(engine_.requests().add(std::move(asker)), std::move(some));
+  engine_.copy(std::move(asker), std::move(some), bytes);
 }
 
 void CompactionRunner::Impl::read() {
@@ -281,6 +329,10 @@ void CompactionRunner::Impl::work(const std::vector<service::PartFrom>& from, se
 
 // Freeing the key map would hold up the I/O thread.
 void CompactionRunner::Impl::end_job() {
+  for (const auto& [id, former_copy] : std::exchange(purging_, {})) {
+    const state::Part* part = logs_.logs().find(id);
+    if (part != nullptr && part->old_copy.id != former_copy) end_purge_of(id);
+  }
   partitions_.clear();
   entries_.clear();
   auto destroy = [job = std::exchange(job_, nullptr)]() mutable { return job.reset(), true; };
@@ -292,6 +344,7 @@ void CompactionRunner::Impl::fail(PartId id, const std::string& reason) {
   if (part == nullptr) return;
   const Clock::time_point now = Clock::now();
   failed_.insert(id);
+  end_purge_of(id);
   resting_until_[id] = now + retries_after;
   if (now < warns_at_) return;
   warns_at_ = now + 10 * retries_after;
@@ -307,6 +360,7 @@ CompactionRunner::CompactionRunner(asio::io_context& io, service::LogService& lo
 
 void CompactionRunner::on_decided(const Entry& entry) { impl_->on_decided(entry); }
 void CompactionRunner::on_installed() { impl_->note_compacted_topics(); }
+PurgeAnswer CompactionRunner::purge(Index index) { return impl_->purge(index); }
 std::size_t CompactionRunner::overdue_passes() const { return impl_->overdue_passes(); }
 
 }  // namespace bellwether::node

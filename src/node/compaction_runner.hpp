@@ -20,6 +20,8 @@ class CompactionRunner {
   void on_installed();
   // Returns the number of partitions whose pass is due and has failed, or cannot begin.
   std::size_t overdue_passes() const;
+  // Compacts what all partitions had when a purge first named this entry, and returns how far that has come (RT26).
+  PurgeAnswer purge(Index index);
 
  private:
   class Impl;

@@ -51,6 +51,7 @@ auto steps_of_packets() {
   name(MoveLeaderRequest{}, "move-leader");
   name(RevokeRequest{}, "revoke");
   name(SnapshotRequest{}, "snapshot");
+  name(PurgeRequest{}, "purge");
   name(BackupRequest{}, "backup");
   name(StatusRequest{}, "status");
   name(MembersRequest{}, "members");
@@ -183,20 +184,12 @@ void Dispatcher::take(const Asker& asker, AppendRequest&& request) {
                               {.is_gone = [connection] { return !connection->is_open(); }});
 }
 
-// The wait ends before senders take the leader for dead. If the disks are stuck, the append is told `busy` then.
 void Dispatcher::append_in_turn(const Asker& asker, AppendRequest&& request) {
-  constexpr std::chrono::milliseconds append_wait_ms_max{1'000};
   const std::size_t bytes = request.messages.size();
   if (engine_.append_queue().may_append(bytes)) return void(engine_.append(asker, request));
   asker.connection->pause_input(std::max<std::size_t>(bytes, 1));
-  auto go_on = [this, asker, request = std::move(request)] {
-    asker.connection->resume_input();
-    if (asker.connection->is_open()) engine_.append(asker, request);
-  };
-  auto gives_up = [until = engine_.step_began() + append_wait_ms_max] {
-    return std::chrono::steady_clock::now() >= until;
-  };
-  engine_.append_queue().wait({bytes, std::move(go_on), gives_up});
+  engine_.append_later(asker, std::move(request),
+                       [connection = asker.connection](auto) { connection->resume_input(); });
 }
 
 // Each new caller makes the store forget an old one. Without a bound, one token could have every other caller forgotten between its
@@ -277,6 +270,18 @@ void Dispatcher::take(const Asker& asker, const MoveLeaderRequest& request) {
 
 void Dispatcher::take(const Asker& asker, const RevokeRequest& request) {
   service_.revoke(request, [asker](const Packet& done) { answer(asker, done); });
+}
+
+void Dispatcher::take(const Asker& asker, const PurgeRequest& request) {
+  if (request.files > 0) return answer(asker, Packet(events_.purge_files(request.files)));
+  if (request.topics > 0) return answer(asker, service_.purge_topics(request.topics));
+  Asker waiting;
+  waiting.callback = [this, asker](const replication::Answer& given) {
+    const bool is_done = std::holds_alternative<replication::AdminDone>(given);
+    answer(asker, is_done ? Packet(PurgeAnswer{true, engine_.replica().decided()})
+                          : packet_for(given, engine_.replica()));
+  };
+  engine_.step()->purge_history(engine_.requests().add(std::move(waiting)));
 }
 
 // ---- questions

@@ -24,6 +24,7 @@ class Dispatcher : public transport::PacketHandler {
     std::function<void(NodeId)> on_silent;       // the last connection of that member is gone
     std::function<void(const Accept&)> on_accept;
     std::function<void(NodeId, const HeartbeatRequest&)> on_heartbeat;
+    std::function<PurgeAnswer(Index)> purge_files;
   };
 
   Dispatcher(asio::io_context& io, OwnName own, Engine& engine, MemberService& service, Inbound& inbound,
@@ -53,6 +54,7 @@ class Dispatcher : public transport::PacketHandler {
   void take(const Asker& asker, const ReadRequest& request);
   void take(const Asker& asker, const BackupRequest& request);
   void take(const Asker& asker, const SnapshotRequest& request);
+  void take(const Asker& asker, const PurgeRequest& request);
   void take(const Asker& asker, const LeaderRequest& request);
   void take(const Asker& asker, const StatusRequest& request);
   void take(const Asker& asker, const MembersRequest& request);

@@ -19,9 +19,9 @@ namespace {
 // The leader's response was lost, and now the topic exists. If it has the requested settings, it counts as
 // the result of this request. Otherwise another client was first (LG5).
 Packet outcome_of_making(const ChangeLogRequest& request, const state::NamedLog& log,
-                         std::uint32_t default_parts) {
-  if (log.parts.size() == request.parts.value_or(default_parts) &&
-      log.retain_ms == request.retain_ms.value_or(0) && log.configs == edit_configs({}, request.config_edits))
+                         const TopicDefaults& defaults) {
+  const SetLog wanted = replication::settings_after(nullptr, request, defaults);
+  if (log.parts.size() == wanted.parts && log.retain_ms == wanted.retain_ms && log.configs == wanted.configs)
     return Done{};
   return refusal(ErrorCode::log_exists, "there is a topic " + log.name + " already");
 }
@@ -150,7 +150,7 @@ void MemberLogs::submit(const ChangeLogRequest& request, OnAnswered done) {
         request.action == ChangeLogRequest::Action::make) {
       return confirm([this, request, done, answer](const Packet& seen) {
         const state::NamedLog* log = std::holds_alternative<Done>(seen) ? logs().find(request.log) : nullptr;
-        done(log == nullptr ? answer : outcome_of_making(request, *log, default_parts()));
+        done(log == nullptr ? answer : outcome_of_making(request, *log, engine_.replica().topic_defaults()));
       });
     }
     if (!std::holds_alternative<Done>(answer)) return done(answer);

@@ -45,7 +45,7 @@ class MemberLogs : public service::LogService {
   }
   MemberState state_of(NodeId member) const override { return members_.of(member); }
   std::vector<NodeId> voters() const override { return engine_.replica().decided_state().members().voters(); }
-  std::uint32_t default_parts() const override { return engine_.replica().default_parts(); }
+  std::uint32_t default_parts() const override { return engine_.replica().topic_defaults().parts; }
   service::TopicUsage usage_of(const state::NamedLog& log) const override;
   service::NodeRetention node_retention() const override;
   bool can_store_configs() const override;
@@ -56,7 +56,7 @@ class MemberLogs : public service::LogService {
   bool has_capacity_for(std::size_t bytes) const override { return engine_.append_queue().may_append(bytes); }
   void wait_for_capacity(std::size_t bytes, std::function<void()> go_on,
                          std::function<bool()> is_gone) override {
-    engine_.append_queue().wait({bytes, std::move(go_on), std::move(is_gone)});
+    engine_.append_queue().wait({.on_turn = std::move(go_on), .is_gone = std::move(is_gone), .bytes = bytes});
   }
   bool is_out_of_space() const override { return engine_.replica().lacks_room_for_messages(); }
   const state::Transactions& transactions() const override {

@@ -30,14 +30,25 @@ service::Service::LogMetrics MemberService::log_metrics(const service::GrantPtr&
   std::vector<LogCensus::Stored> stored;
   for (const auto& [name, topic] : logs_.logs().all()) {
     const service::TopicUsage usage = logs_.usage_of(topic);
-    stored.push_back({usage.live_bytes, usage.disk_bytes, retention_watch_.is_cut_short(topic.id)});
+    stored.push_back({usage.live_bytes, usage.disk_bytes, retention_watch_.is_cut_short(topic.id),
+                      disk_watch_.growth_if_fastest(topic.id)});
   }
   LogCensus census(logs()->logs(), engine_.replica().store().readers(), view, std::move(stored));
   const Cost cost = census.cost();
   return {cost, [census = std::move(census)] { return census.text(); }};
 }
 
-void MemberService::tell_cleaning(metrics::Exposition& exposition) const {
+Packet MemberService::purge_topics(Index index) {
+  const replication::Replica& replica = engine_.replica();
+  if (logs_.leadership().is_here() && index <= replica.decided()) return compaction_.purge(index);
+  const NodeId leader = replica.leader().value_or(status_.self);
+  return explain({leader == status_.self ? ErrorCode::retry : ErrorCode::not_leader, leader, {}, {}},
+                 replica);
+}
+
+void MemberService::tell_capacity(metrics::Exposition& exposition) const {
+  disk_watch_.tell_metrics(exposition);
+  limit_watch_.tell_metrics(exposition);
   const storage::DiskReport& disk = engine_.disk_report();
   exposition.gauge("bellwether_disk_dead_bytes", "Bytes on the disk that are no longer needed.",
                    static_cast<double>(disk.dead_bytes));

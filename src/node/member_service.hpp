@@ -14,7 +14,9 @@
 #include "node/member_logs.hpp"
 #include "node/reading/log_retention.hpp"
 #include "node/reading/tails.hpp"
+#include "node/report/disk_watch.hpp"
 #include "node/report/election_history.hpp"
+#include "node/report/limit_watch.hpp"
 #include "node/report/retention_watch.hpp"
 #include "node/report/status.hpp"
 #include "node/store/member_store.hpp"
@@ -27,7 +29,8 @@ class MemberService : public service::Service {
  public:
   // For `keyring` and `on_revoked` see Revocations.
   MemberService(asio::io_context& io, StatusSource status, Engine& engine, const MemberStates& members,
-                std::shared_ptr<access::Keyring> keyring, std::function<void()> on_revoked)
+                std::shared_ptr<access::Keyring> keyring, std::function<void()> on_revoked,
+                OtherLimits other_limits = {})
       : status_(status),
         engine_(engine),
         members_(members),
@@ -35,6 +38,9 @@ class MemberService : public service::Service {
         logs_(io, status.self, engine, members, tails_),
         retention_(io, logs_, engine),
         retention_watch_(io, logs_),
+        disk_watch_(io, engine.replica(), engine.store(),
+                    [&engine] { return engine.disk_report().dead_bytes; }),
+        limit_watch_(io, engine.replica(), std::move(other_limits)),
         compaction_(io, logs_, engine),
         store_(io, status.self, engine),
         revocations_(std::move(keyring), store_, std::move(on_revoked)) {}
@@ -64,6 +70,8 @@ class MemberService : public service::Service {
     const service::LogService& logs = logs_;
     StatusAnswer answer = status_of(status_, logs.span(messages_part, service::own_work).value().first);
     retention_watch_.add_to(answer);
+    answer.warnings = limit_watch_.warnings();
+    disk_watch_.add_to(answer);
     return answer;
   }
   Packet status() override { return standing(); }
@@ -84,7 +92,8 @@ class MemberService : public service::Service {
   service::WorkService& workers() override { return engine_.workers(); }
   service::StoreService* store() override { return &store_; }
   service::LogService* logs() override { return &logs_; }
-  void tell_cleaning(metrics::Exposition& exposition) const;
+  Packet purge_topics(Index index);
+  void tell_capacity(metrics::Exposition& exposition) const;
   std::size_t store_watches() const { return store_.watches(); }
 
  private:
@@ -100,6 +109,8 @@ class MemberService : public service::Service {
   MemberLogs logs_;
   LogRetention retention_;
   RetentionWatch retention_watch_;
+  DiskWatch disk_watch_;
+  LimitWatch limit_watch_;
   CompactionRunner compaction_;
   MemberStore store_;
   Revocations revocations_;

@@ -51,7 +51,9 @@ replication::Options core_options(const Options& options, const storage::Identit
   core.evict_rounds = options.evict_rounds;
   core.serves_strangers = options.allow_open;
   core.makes_logs = !options.no_new_logs;
-  core.default_parts = options.default_partitions;
+  core.new_topics = {options.default_partitions,
+                     static_cast<std::uint64_t>(options.default_retention.count()),
+                     options.default_retention_bytes};
   core.has_archive = store.archive() != nullptr;
   core.store_bytes_max = options.store_bytes;
   core.history.bytes_max = options.store_bytes / 4;
@@ -101,8 +103,8 @@ Node::Node(asio::io_context& io, const Options& options, storage::DataDirectory&
       compactor_(io, own_.id, engine_, engine_events().send, [this] { on_readable(); }),
       catch_up_(identity_.id),
       member_states_(own_.id, own_.outside_address, own_.rack, options.heartbeat),
-      service_(io, status_source(options, door), engine_, member_states_, options.keyring,
-               events_.on_revoked),
+      service_(io, status_source(options, door), engine_, member_states_, options.keyring, events_.on_revoked,
+               events_.other_limits),
       dispatcher_(io, own_, engine_, service_, inbound_, metrics, dispatcher_events()),
       recovered_elsewhere_(options.seeds_are_given ? seed_addresses(options) : std::vector<std::string>()),
       rejoins_(options.rejoin),
@@ -173,6 +175,7 @@ Dispatcher::Events Node::dispatcher_events() {
   events.on_heartbeat = [this](NodeId from, const HeartbeatRequest& heartbeat) {
     member_states_.on_heartbeat(from, heartbeat);
   };
+  events.purge_files = [this](Index index) { return compactor_.purge(index); };
   events.on_silent = [this](NodeId peer) { peers_.on_silent(peer); };
   return events;
 }
@@ -247,7 +250,7 @@ void Node::tell_metrics(metrics::Exposition& exposition) {
   holdings.unsynced_bytes = store.unsynced_bytes();
   holdings.undecided_bytes = replica.undecided_bytes();
   add_member(exposition, service_.standing(), holdings);
-  service_.tell_cleaning(exposition);
+  service_.tell_capacity(exposition);
   add_store(exposition, replica.store(), service_.store_watches());
   add_transactions(exposition, replica.decided_state().transactions());
 }

@@ -45,6 +45,7 @@ class Node {
   struct Events {
     std::function<void(int status)> on_exit;  // the program's exit status; once
     std::function<void()> on_revoked;         // the keyring refuses other names than before
+    OtherLimits other_limits = {};
   };
 
   Node(asio::io_context& io, const Options& options, storage::DataDirectory& directory,

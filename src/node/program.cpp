@@ -111,6 +111,7 @@ bool Program::listen() {
   listener_ = *std::move(listener);
   Languages languages = make_languages_(service_, io_.get_executor());
   companion_ = std::move(languages.companion);
+  services_in_use_ = std::move(languages.services_in_use);
   listener_->speak_http(std::move(languages.http));
   listener_->speak_http2(std::move(languages.http2));
   listener_->speak_syslog(std::move(languages.syslog));
@@ -413,6 +414,17 @@ void Program::start_node() {
   small_writes_.of(*opened.store);
   Node::Events events;
   events.on_exit = [this](int status) { exit(status); };
+  events.other_limits = [this](const state::Store& store) {
+    const transport::Listener::Use use = listener_->use();
+    const LimitUse connections{"connections",
+                               "connections",
+                               listener_->connections(),
+                               use.limit,
+                               "at the limit, the largest user gives way",
+                               state::Evictions{use.evicted, "one of " + use.last_evicted},
+                               use.largest_user};
+    return std::vector{connections, services_in_use_(store)};
+  };
   events.on_revoked = [this] { asio::post(io_, [this] { listener_->close_to_former(*options_.keyring); }); };
   node_ = std::make_unique<Node>(io_, options_, data_.directory(), identity, *opened.store, stable, metrics_,
                                  *door_, std::move(events));

@@ -46,6 +46,7 @@ class Program {
     std::shared_ptr<transport::SessionMaker> dns;
     std::function<std::error_code(const asio::ip::address&, std::uint16_t port)> open_dns_udp;
     std::shared_ptr<void> companion;  // lives as long as the program
+    std::function<LimitUse(const state::Store&)> services_in_use;
   };
   using MakeLanguages = std::function<Languages(service::Service&, asio::any_io_executor)>;
 
@@ -97,6 +98,7 @@ class Program {
   asio::io_context io_{1};
   ServiceManager manager_;
   DataPlaces places_;
+  std::function<LimitUse(const state::Store&)> services_in_use_;
   asio::signal_set signals_{io_};
   asio::signal_set rotations_{io_};
   asio::steady_timer founding_timer_{io_};

@@ -7,14 +7,14 @@
 namespace bellwether::node {
 
 Relay::Relay(asio::io_context& io, NodeId self, Engine& engine)
-    : engine_(engine), lanes_(io, self, engine, lanes_max, std::bind_front(&Relay::carry_next, this)) {}
+    : engine_(engine),
+      lanes_(io, self, engine, lanes_max, &carry_next),
+      admin_lanes_(io, self, engine, lanes_max, &carry_next) {}
 
 void Relay::append(AppendRequest request, Done done) {
-  const std::size_t bytes = request.messages.size();
-  if (waiting_bytes_ + bytes > waiting_bytes_max)
-    return done(Packet(explain({ErrorCode::busy, nobody, {}, {}}, engine_.replica())));
-  waiting_bytes_ += bytes;
-  lanes_.add({std::move(request), std::move(done), bytes});
+  auto memory = memory_.try_acquire(request.messages.size());
+  if (!memory) return done(Packet(explain({ErrorCode::busy, nobody, {}, {}}, engine_.replica())));
+  lanes_.add({std::move(request), std::move(done), std::move(memory)});
 }
 
 void Relay::register_producer(ClientName client, Done done) {
@@ -23,11 +23,11 @@ void Relay::register_producer(ClientName client, Done done) {
 
 void Relay::change_log(ChangeLogRequest request, Done done) {
   request.is_forwarded = true;
-  lanes_.add({std::move(request), std::move(done)});
+  admin_lanes_.add({std::move(request), std::move(done)});
 }
 
 void Relay::abort_transaction(AbortTransactionRequest request, Done done) {
-  lanes_.add({request, std::move(done)});
+  admin_lanes_.add({request, std::move(done)});
 }
 
 asio::awaitable<void> Relay::carry_next(LeaderLine::Pointer lane, std::deque<Call>& waiting) {
@@ -35,7 +35,6 @@ asio::awaitable<void> Relay::carry_next(LeaderLine::Pointer lane, std::deque<Cal
   waiting.pop_front();
   const Packet answer = co_await lane->carry(std::move(call.request), call.began);
   call.done(answer);
-  waiting_bytes_ -= call.bytes;
 }
 
 }  // namespace bellwether::node

@@ -18,6 +18,7 @@
 #include "node/engine/lanes.hpp"
 #include "node/engine/leader_line.hpp"
 #include "protocol/packets.hpp"
+#include "transport/semaphore.hpp"
 
 namespace bellwether::node {
 
@@ -35,21 +36,26 @@ class Relay {
   void register_producer(ClientName client, Done done);  // Registered; asked again it gives another one
   void change_log(ChangeLogRequest request, Done done);
   void abort_transaction(AbortTransactionRequest request, Done done);
-  void on_step() { lanes_.on_step(); }
+  void on_step() {
+    lanes_.on_step();
+    admin_lanes_.on_step();
+  }
 
  private:
   struct Call {
     Packet request;
     Done done;
-    std::size_t bytes = 0;
+    transport::Semaphore::Permit memory = {};
     LeaderLine::Clock::time_point began = LeaderLine::Clock::now();
   };
 
-  asio::awaitable<void> carry_next(LeaderLine::Pointer lane, std::deque<Call>& waiting);
+  static asio::awaitable<void> carry_next(LeaderLine::Pointer lane, std::deque<Call>& waiting);
 
   Engine& engine_;
-  std::size_t waiting_bytes_ = 0;
+  transport::Semaphore memory_{waiting_bytes_max};
   Lanes<Call> lanes_;
+  // The deletion of a topic must not wait behind the flood that it is to end.
+  Lanes<Call> admin_lanes_;
 };
 
 }  // namespace bellwether::node

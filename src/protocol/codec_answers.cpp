@@ -146,6 +146,23 @@ void fields(auto& io, Is<End> auto& end) {
 
 void fields(auto& io, Is<BackupAnswer> auto& answer) { io.field("upto", answer.upto); }
 
+void fields(auto& io, Is<PurgeAnswer> auto& answer) {
+  io.field("done", answer.is_done);
+  io.field("index", answer.index);
+  io.field("left", answer.left);
+  io.optional("problem", answer.problem);
+}
+
+void fields(auto& io, Is<DiskStatus> auto& disk) {
+  io.field("used_bytes", disk.used_bytes);
+  io.field("dead_bytes", disk.dead_bytes);
+  io.field("free_bytes", disk.free_bytes);
+  io.field("kept_bytes", disk.kept_bytes);
+  io.field("free_for_messages_bytes", disk.free_for_messages_bytes);
+  io.optional("fastest_topic", disk.fastest_topic);
+  io.optional("fastest_bytes_per_second", disk.fastest_bytes_per_second);
+}
+
 void fields(auto& io, Is<MemberStatus> auto& member) {
   io.field("id", member.id);
   io.field("address", member.address, rule::Address{});
@@ -181,6 +198,8 @@ void fields(Io& io, Is<StatusAnswer> auto& answer) {
   io.optional("changes", answer.changes);
   io.optional("secrets", answer.secrets);
   io.optional("refused", answer.refused);
+  io.optional("disk", answer.disk);
+  io.optional("warnings", answer.warnings);
 }
 
 void fields(auto& io, Is<MembersAnswer> auto& answer) { io.field("members", answer.members); }
@@ -204,6 +223,7 @@ std::span<const PacketRow> answer_rows() {
       packet_row<StatusAnswer>("status", {.known_by = "cluster"}),
       packet_row<MembersAnswer>("members", {.known_by = "members"}),
       packet_row<BackupAnswer>("backup", {.known_by = "upto"}),
+      packet_row<PurgeAnswer>("purging"),
       packet_row<Registered>("registered"),
       packet_row<Appended>("appended"),
       packet_row<Ran>("ran", {.takes_body = true}),

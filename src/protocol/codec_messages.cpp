@@ -131,6 +131,7 @@ void fields(auto& io, Is<HeartbeatReply> auto& reply) {
   io.field("last", reply.last);
   io.field("prio", reply.priority);
   io.field("room", reply.room);
+  io.optional("kept", reply.has_kept_space);
   io.optional("told", reply.told);
   io.optional("other", reply.other);
   io.optional("mem", reply.memory);
@@ -177,6 +178,7 @@ void fields(auto& io, Is<Accepted> auto& accepted) {
   io.field("rd", accepted.read);
   io.optional("sp", accepted.snapshot);
   io.optional("full", accepted.is_full);
+  io.optional("kept", accepted.has_kept_space);
 }
 
 template <typename Io>

@@ -267,6 +267,11 @@ void fields(auto& io, Is<RevokeRequest> auto& revoke) {
   io.optional("secrets", revoke.secrets);
 }
 
+void fields(auto& io, Is<PurgeRequest> auto& purge) {
+  io.optional("topics", purge.topics);
+  io.optional("files", purge.files);
+}
+
 void fields(auto& io, Is<BackupRequest> auto& backup) {
   if (io.has("level", backup.level != BackupRequest().level)) io.field("level", backup.level);
   // An empty copy sends neither of the next two fields, and any other sends both.
@@ -311,6 +316,7 @@ std::span<const PacketRow> request_rows() {
       packet_row<MoveLeaderRequest>("move-leader"),
       packet_row<RevokeRequest>("revoke"),
       packet_row<SnapshotRequest>("snapshot"),
+      packet_row<PurgeRequest>("purge"),
       packet_row<BackupRequest>("backup"),
       packet_row<ArticlePacket>(""),  // the only packet without a "type"
   };

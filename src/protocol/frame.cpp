@@ -65,6 +65,11 @@ std::size_t FrameReader::held_bytes() const {
   const std::size_t body = !body_ ? 0 : body_->is_lazy ? body_->filled : body_->capacity;
   return unread().size() + body;
 }
+std::size_t FrameReader::large_append_bytes() const {
+  if (!frame_ || frame_->header.body_bytes < chunk_bytes) return 0;
+  return frame_->line.text().find("\"append") != std::string_view::npos ? frame_->header.body_bytes : 0;
+}
+
 std::string FrameReader::id() const { return frame_ ? frame_->header.id : std::string(); }
 
 FrameReader::Next FrameReader::next(CostlyLines costly) {

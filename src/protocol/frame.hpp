@@ -52,6 +52,9 @@ class FrameReader {
   std::size_t held_bytes() const;  // of memory for it, what stands behind it in the same chunk included
   std::string id() const;          // that it asks its answer to repeat, as far as is known
 
+  // Returns the length of the body that is being received if that is a large append's, and otherwise 0.
+  std::size_t large_append_bytes() const;
+
   // The next whole packet; nothing while it is incomplete; or the error to answer before closing. Blank lines
   // between packets are skipped. Call it until it has nothing before asking for space() again.
   using Next = std::variant<std::monostate, Frame, PacketError, CostlyLine>;

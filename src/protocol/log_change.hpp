@@ -29,6 +29,13 @@ inline bool is_log_name(std::string_view name) {
 constexpr std::string_view log_name_rule =
     "the name of a topic has 1 to 249 letters, digits, dots, underscores or hyphens, and is not . or ..";
 
+// A new topic gets these settings unless the request that creates it has its own. A retention of 0 is none.
+struct TopicDefaults {
+  std::uint32_t parts = 1;
+  std::uint64_t retain_ms = 0;
+  std::uint64_t retain_bytes = 0;
+};
+
 struct ChangeLogRequest {
   enum class Action : std::uint8_t {
     // Changes no log. The cluster gets the level that logs and readers need, or says which members are too old for it.
@@ -48,7 +55,7 @@ struct ChangeLogRequest {
   std::string log = {};
   // Keeps a request that is repeated from changing a later log of the same name.
   LogId id = no_log_id;
-  // A new log has one part and no retention of its own unless these say otherwise. A retention of 0 is none.
+  // A new topic has the TopicDefaults unless these say otherwise. A retention of 0 is none.
   std::optional<std::uint32_t> parts = {};
   std::optional<std::uint64_t> retain_ms = {};
   // The new first offset of each part, by its number. An offset behind a part's end counts as its end, and none goes back.

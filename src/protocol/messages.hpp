@@ -81,6 +81,8 @@ struct HeartbeatReply {
   std::optional<LogMemory> memory = {};  // for an asker that is in doubt
   // This is the sender's wall clock (RT22). Older releases send none.
   std::optional<std::uint64_t> clock_ms = {};
+  // The sender has no room for messages, but has its kept space for everything else (S5).
+  bool has_kept_space = false;
 };
 struct Prepare {
   Ballot ballot;
@@ -134,6 +136,8 @@ struct Accepted {
   std::optional<SnapshotPosition> snapshot = {};  // while it takes one, in memory
   // The sender's disk is full. Until the next heartbeat, the leader could use up the sender's reserve (RT12).
   bool is_full = false;
+  // See HeartbeatReply.
+  bool has_kept_space = false;
 };
 struct Mismatch {
   Ballot ballot;

@@ -155,6 +155,15 @@ struct RevokeRequest {
   std::vector<std::string> secrets = {};
 };
 struct SnapshotRequest {};
+
+// Begins one of the three steps of a purge, or asks how far it has come (docs/internals/retention.md, RT26). Each
+// step names the entry that the step before it has returned.
+struct PurgeRequest {
+  // The leader compacts the compacted topics. Without either field, it compacts the history of the keys.
+  Index topics = 0;
+  // This member removes from its files what was dead after this entry.
+  Index files = 0;
+};
 // Everything that the cluster has decided, as the entries of its log, for a copy outside of it.
 struct BackupRequest {
   // The last entry that the copy has, and its ballot. 0: the copy is empty.
@@ -246,6 +255,15 @@ struct Done {};
 struct BackupAnswer {
   Index upto = 0;
 };
+struct PurgeAnswer {
+  bool is_done = false;
+  Index index = 0;
+  // So many partitions or bytes are still to be rewritten.
+  std::uint64_t left = 0;
+  // This text says what the step has left out, or what holds it up.
+  std::string problem = {};
+};
+
 enum class MemberRole { leader, candidate, follower, learner };
 struct MemberStatus {
   NodeId id = nobody;
@@ -262,6 +280,19 @@ struct MemberStatus {
   // A heartbeat of the answering node takes so long there and back. It is known while the member answers.
   std::optional<std::uint64_t> round_trip_ms = {};
 };
+struct DiskStatus {
+  // The used bytes are those of the log and the archive, and include the dead ones.
+  std::uint64_t used_bytes = 0;
+  std::uint64_t dead_bytes = 0;
+  std::uint64_t free_bytes = 0;
+  // Messages may not take the kept bytes (S5).
+  std::uint64_t kept_bytes = 0;
+  std::uint64_t free_for_messages_bytes = 0;
+  // A secured cluster does not name the topic, because every token may ask for the status.
+  std::string fastest_topic = {};
+  std::uint64_t fastest_bytes_per_second = 0;
+};
+
 struct StatusAnswer {
   std::string cluster;
   NodeId id = nobody;
@@ -278,6 +309,9 @@ struct StatusAnswer {
   std::vector<std::string> secrets;  // of a closed node: their marks, the newest first
   // Each text describes a client that this member has lately refused for lack of TLS or of a token.
   std::vector<std::string> refused = {};
+  std::optional<DiskStatus> disk = {};
+  // Each text names something that is about to run out.
+  std::vector<std::string> warnings = {};
 };
 struct MembersAnswer {
   std::vector<MemberStatus> members;
@@ -301,7 +335,7 @@ using PacketVariant =
                  SnapshotRequest, BackupRequest, StatusRequest, MembersRequest, ArticlePacket, LeaderAnswer,
                  Registered, Appended, Ran, Renewed, Messages, TextMessage, End, Done, BackupAnswer,
                  StatusAnswer, MembersAnswer, ErrorAnswer, ReadRequest, LogMessages, ReadPlace,
-                 AbortTransactionRequest, Message>;
+                 AbortTransactionRequest, PurgeRequest, PurgeAnswer, Message>;
 
 // The functions that copy, move and destroy a variant of so many types take the compiler about four seconds, so they are
 // compiled once, in packets.cpp, and not in every file that handles a packet.

@@ -35,7 +35,7 @@ Candidate::Outcome Candidate::on_suffix(NodeId from, const Suffix& suffix) {
 Candidate::Outcome Candidate::on_snapshot(NodeId from, const SnapshotChunk& chunk) {
   if (!fetched_ || fetched_->from != from || fetched_->assembly.name() != chunk.of) return Outcome::waiting;
   if (!promises_.contains(from) || !is_behind(from)) return Outcome::waiting;
-  if (!core_.has_room()) {
+  if (!core_.has_kept_space()) {
     fetched_.reset();
     do_without(from, Room::low);
     return try_establish();
@@ -73,7 +73,7 @@ void Candidate::adopt(NodeId from, const EntryRange& entries, const std::optiona
   if (!is_behind(from)) return;
   if (snapshot && snapshot->index > core_.log.decided()) {
     if (!core_.log.has(snapshot->index, snapshot->last_ballot)) {
-      return core_.has_room() ? fetch(from, *snapshot) : do_without(from, Room::low);
+      return core_.has_kept_space() ? fetch(from, *snapshot) : do_without(from, Room::low);
     }
     core_.advance(snapshot->index);  // as L7: it is decided, and it is here
   }
@@ -103,7 +103,7 @@ Candidate::Outcome Candidate::on_decoded(const Core::Decoding& decoded,
   if (!snapshot && was_fetched) {
     of_no_use_.insert(decoded.from);
     promises_.erase(decoded.from);
-  } else if (snapshot && core_.has_room()) {
+  } else if (snapshot && core_.has_kept_space()) {
     core_.adopt(*std::move(snapshot));
     adopted(decoded.from, decoded.of.index);
   } else if (snapshot && was_fetched) {

@@ -9,7 +9,7 @@
 namespace bellwether::replication {
 namespace {
 
-// A queued entry has commands or the offsets of transactions, or is a forced recovery.
+// A queued entry has commands or the offsets of transactions, raises the level, or is a forced recovery.
 std::optional<Cost> run_entry(state::Store& store, const std::optional<Cost>& limit, Index index,
                               const Entry& entry, state::Store::Outcomes* outcomes) {
   store.set_commit_time(entry.time_ms);
@@ -23,6 +23,10 @@ std::optional<Cost> run_entry(state::Store& store, const std::optional<Cost>& li
     const auto cost = limit ? store.cost_within(*limit, *batch) : Cost{};
     if (cost) store.run(*batch, outcomes);
     return cost;
+  }
+  if (std::holds_alternative<RaiseLevel>(entry.content)) {
+    store.evict_fairly();
+    return Cost{};
   }
   const Cost cost = store.history().cost_upto(store.revision());
   if (limit && !cost.is_within(*limit)) return std::nullopt;

@@ -83,6 +83,7 @@ bool Core::reaches_majority(NodeId member) const {
 void Core::count_silence() {
   std::erase_if(silent_rounds, [this](const auto& item) { return !config().has(item.first); });
   std::erase_if(without_room, [this](NodeId id) { return !config().has(id); });
+  std::erase_if(without_kept_space, [this](NodeId id) { return !config().has(id); });
   std::erase_if(without_majority, [this](NodeId id) { return !config().has(id); });
   for (const auto& [id, member] : config().all()) {
     if (id == options.self) continue;
@@ -91,6 +92,7 @@ void Core::count_silence() {
     if (!bully.has_answered(id)) continue;
     const auto& reply = bully.replies().at(id);
     note(without_room, id, !reply.room);
+    note(without_kept_space, id, !reply.room && !reply.has_kept_space);
     note(without_majority, id, !reply.quorum_connected);
   }
 }

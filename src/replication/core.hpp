@@ -53,6 +53,7 @@ struct Core {
   // For so many heartbeats each other member has been silent. Only whole rounds count.
   std::map<NodeId, std::uint64_t> silent_rounds;
   std::set<NodeId> without_room;           // other members, as they said last
+  std::set<NodeId> without_kept_space;     // a subset of them
   std::set<NodeId> without_majority;       // likewise: they did not hear one
   std::map<NodeId, std::uint32_t> levels;  // of other members' releases, as they said at the last connection
   // What the runtime decodes at the moment. Nothing else is fetched meanwhile, which bounds the memory. The ballot is the one
@@ -86,6 +87,7 @@ struct Core {
   void follow_disk();
   bool disk_stalled() const { return journal.stalled_rounds() >= stalled_after_rounds; }
   bool has_room() const { return room == Room::enough; }
+  bool has_kept_space() const { return room <= Room::kept; }
   bool keeps_archive() const { return has_met_archive || log.decided_state().has_retention(); }
   void agree_on_time();
   ChunkLimits chunk() const { return {options.chunk_entries_max, options.chunk_bytes_max}; }

@@ -67,7 +67,7 @@ void Follower::on_snapshot(NodeId from, const SnapshotChunk& chunk) {
 
 bool Follower::take(NodeId from, const SnapshotChunk& chunk) {
   if (refused_ == chunk.of) return false;
-  if (!core_.has_room()) return true;  // S5: a state takes megabytes
+  if (!core_.has_kept_space()) return true;  // S5: a state takes megabytes
   // The answer names no position, so the leader waits and sends nothing more of it.
   if (core_.decoding) return true;
   if (!assembly_ || (assembly_->name() != chunk.of && assembly_->name().index <= chunk.of.index))
@@ -88,7 +88,7 @@ void Follower::on_decoded(const Core::Decoding& decoded, Result<SnapshotAssembly
     if (is_of_this_leader) refused_ = decoded.of;
     return core_.notice_unreadable(decoded, snapshot.error());
   }
-  if (!core_.has_room()) return;  // the leader asks again, and sends it again when there is room
+  if (!core_.has_kept_space()) return;  // the leader asks again, and sends it again when there is room
   core_.adopt(*std::move(snapshot));
   match_ = std::max(match_, core_.log.decided());
   if (assembly_ && assembly_->name().index <= core_.log.decided()) assembly_.reset();
@@ -119,7 +119,8 @@ void Follower::report() {
                       .match = match_,
                       .read = read_,
                       .snapshot = assembly_ ? std::optional(assembly_->position()) : std::nullopt,
-                      .is_full = !core_.has_room()});
+                      .is_full = !core_.has_room(),
+                      .has_kept_space = core_.room == Room::kept});
 }
 
 }  // namespace bellwether::replication

@@ -117,7 +117,13 @@ bool HandOver::lags_behind_other_disks() const {
 NodeId HandOver::successor_for_room() {
   if (rounds_to_lead_without_room_ > 0) --rounds_to_lead_without_room_;
   if (core_.has_room()) return nobody;
-  const bool is_in_vain = core_.without_room.contains(target_);  // the target is full, too
+  // A change of leader holds up the locks, and is in vain unless a majority can take messages.
+  const auto takes_messages = [this](NodeId voter) { return could_lead_now(voter); };
+  if (core_.has_kept_space() && std::cmp_less(std::ranges::count_if(core_.config().voters(), takes_messages),
+                                              core_.config().majority()))
+    return nobody;
+  const bool is_in_vain = (core_.has_kept_space() ? core_.without_room : core_.without_kept_space)
+                              .contains(target_);  // the target is full, too
   if (!is_in_vain && (is_under_way() || rounds_to_lead_without_room_ > 0)) return nobody;
   const NodeId successor = preferred_successor();
   if (successor != nobody) rounds_to_lead_without_room_ = stalled_after_rounds;
@@ -139,7 +145,8 @@ NodeId HandOver::preferred_successor() const {
 bool HandOver::could_lead_now(NodeId voter) const {
   const auto reply = core_.bully.replies().find(voter);
   if (voter == core_.options.self || reply == core_.bully.replies().end()) return false;
-  return reply->second.quorum_connected && reply->second.room && replicator_.has_caught_up(voter);
+  const bool has_room = reply->second.room || (reply->second.has_kept_space && !core_.has_kept_space());
+  return reply->second.quorum_connected && has_room && replicator_.has_caught_up(voter);
 }
 
 // H3. A voter of higher priority gets the leadership back once it could have led for a few rounds in a row.

@@ -83,12 +83,13 @@ bool Leader::end_round() {
   if (must_win_back_a_member()) return true;
   hand_over_.end_round();
   hand_over_to(hand_over_.successor_for_disk());
-  hand_over_to(hand_over_.successor_for_room());
+  // Under many commands the members run out of their kept space in turns, and each only for a moment.
+  if (core_.has_kept_space() || !waits_for_cleaners()) hand_over_to(hand_over_.successor_for_room());
   hand_over_to(hand_over_.successor_for_priority());
   if (auto change = membership().due_change()) apply(*std::move(change));
   end_what_is_over();
   replicator_.begin_round();
-  if (has_room_for_messages()) reserve_.renew();
+  follow_space();
   return false;
 }
 
@@ -207,6 +208,12 @@ void Leader::run(RequestId request, const CommandGroup& group, const Bytes& comm
         command::has_one_for_readers(commands.span()) ? state::logs_level : state::store_level;
     if (level < needed && !raise_level(request, needed)) return;
   }
+  // The level comes only when it is needed, because older releases can no longer join then (LG17).
+  constexpr state::ReaderLimits most;
+  if (!core_.store().readers().has_room_for(most.readers_max / 2, most.places_max / 2, most.bytes_max / 2)) {
+    enable_retention();
+    enable_transaction_details();
+  }
   if (answer_repeated(request, group, commands.text())) return;
   if (core_.log.commands().decided_bytes() + postponed_.bytes() >= core_.options.waiting_commands_bytes_max)
     return core_.refuse(request, ErrorCode::busy);
@@ -215,11 +222,14 @@ void Leader::run(RequestId request, const CommandGroup& group, const Bytes& comm
     postponed_.add({request, group, commands, core_.now});
 }
 
-// Returns false, and does nothing, if only the store at the end of the log could tell whether there is room, and is not known yet.
+// Returns false, and does nothing, if the group has to wait: for the cleaners, or for the store at the end of the log.
 bool Leader::take_commands(RequestId request, const CommandGroup& group, const Bytes& commands) {
-  const bool needs_reserve = !has_room_for_messages();
-  if (needs_reserve && !(ReserveShare::is_for(commands.span()) && may_use_reserve(group.bytes)))
+  follow_space();
+  const bool needs_reserve = !has_kept_space();
+  if (needs_reserve && (group.bytes > ReserveShare::group_bytes_max || !may_use_reserve(group.bytes))) {
+    if (waits_for_cleaners()) return false;
     return core_.refuse(request, ErrorCode::disk_full), true;
+  }
   const std::uint64_t limit = core_.options.store_bytes_max;
   const auto has_room = has_room_in_store(group, commands.text(), limit);
   if (!has_room) return false;
@@ -276,8 +286,7 @@ bool Leader::answer_repeated(RequestId request, const CommandGroup& group, std::
   const state::Store& store = core_.store();
   const auto bytes = std::as_bytes(std::span(commands));
   const bool has_run = store.has_run(group);
-  if (has_run &&
-      (!has_room_for_messages() || store.is_past_within(core_.options.small_entry, group, bytes))) {
+  if (has_run && (!has_kept_space() || store.is_past_within(core_.options.small_entry, group, bytes))) {
     const auto outcomes = store.past_of(group, bytes);
     core_.answer(request, RunDone{.count = group.count, .outcomes = Bytes::of(write_outcomes(outcomes))});
     return true;
@@ -378,9 +387,32 @@ void Leader::append_due_ends() {
   if (!due.empty()) seal();
 }
 
+// A new leader's store may still lack acknowledged writes (RT26).
+void Leader::purge_history(RequestId request) {
+  if (core_.log.ran() < start_) return core_.refuse(request, ErrorCode::retry);
+  if (!core_.log.tail_state().has_retention() && !raise_level(request, state::retention_level)) return;
+  append_own(command::Compact{core_.store().revision()});
+  give_verdict(request, {AdminDone{}, core_.log.last()}, core_.now);
+}
+
+// From logs_level on, a noop would count as a new leader.
+void Leader::append_probe() {
+  core_.log.tail_state().has_store() ? append_own(command::Transaction()) : append_entry(Noop{});
+}
+
+void Leader::append_own(const command::Command& command) {
+  std::string bytes;
+  command::write(bytes, command);
+  seal();
+  commands_.add(bytes);
+  seal();
+}
+
 // The history is compacted along the way, so that it costs no entry of its own, except behind a long group.
 void Leader::append_commands() {
-  const state::HistoryLimits limits = history_limits(core_.options, core_.log.tail_state().level());
+  state::HistoryLimits limits = history_limits(core_.options, core_.log.tail_state().level());
+  // The history is in every checkpoint, and several of these have to fit into the kept space.
+  if (!has_room_for_messages()) limits.room_bytes = std::min(limits.room_bytes, limits.bytes_max);
   if (const auto upto = compactions_.take_due(core_.store(), limits, core_.now)) {
     if (commands_.has_long_group()) append_open_commands();
     std::string compaction;
@@ -399,15 +431,6 @@ void Leader::append_open_commands() {
   for (std::size_t i = 0; i < requests.size(); ++i) {
     if (requests[i]) await_commands(*requests[i], groups[i].count, {index, core_.promised, i});
   }
-}
-
-// S5. What a majority has no room for would never be decided; it is not begun.
-bool Leader::has_room_for_messages() const {
-  if (!core_.has_room()) return false;
-  const auto& voters = core_.config().voters();
-  const auto full =
-      std::ranges::count_if(voters, [this](NodeId voter) { return core_.without_room.contains(voter); });
-  return voters.size() - static_cast<std::size_t>(full) >= core_.config().majority();
 }
 
 // That a producer is unknown, or that groups before this one are missing, is final for the client: a leader that was
@@ -492,7 +515,7 @@ void Leader::refuse_doubted(Ticks since_before) {
 // KV11, for the entries with an owner. Only a closed node knows names, and no older release can link to it, unless it serves
 // strangers as well. Then the producer is everybody's for now (P9).
 void Leader::register_producer(RequestId request, std::string owner) {
-  if (!has_room_for_messages()) return core_.refuse(request, ErrorCode::disk_full);
+  if (!has_kept_space()) return core_.refuse(request, ErrorCode::disk_full);
   seal();
   if (!owner.empty() && core_.log.tail_state().level() < state::store_level) {
     const bool may_be_older =

@@ -13,6 +13,7 @@
 #include <utility>
 #include <vector>
 
+#include "protocol/command.hpp"
 #include "protocol/messages.hpp"
 #include "protocol/packets.hpp"
 #include "replication/append_terms.hpp"
@@ -68,6 +69,8 @@ class Leader {
   void copy(RequestId request, std::vector<PassEntry> entries);
   void transact(RequestId request, const txn::Request& call);
   void enable_retention();
+  void purge_history(RequestId request);
+  void append_probe();
   void run(RequestId request, const CommandGroup& group, const Bytes& commands);
   void renew(RequestId request, std::vector<SessionId> sessions, bool only_asks) {
     reads_.ask(SessionQuestion{request, Renewal{std::move(sessions), only_asks}});
@@ -94,6 +97,8 @@ class Leader {
   bool is_handing_over() const { return hand_over_.is_under_way(); }
   // S5: false if this node is out of room, or so many voters are that the others are no majority.
   bool has_room_for_messages() const;
+  // Returns whether this node and a majority have space for everything but messages.
+  bool has_kept_space() const;
   // What waits to become an entry, and how large that would be.
   bool has_open_batch() const { return !batch_.is_empty() || !commands_.is_empty(); }
   std::size_t open_batch_bytes() const {
@@ -112,10 +117,15 @@ class Leader {
 
   void append_entry(EntryContent content);
   void append_commands();
+  void append_own(const command::Command& command);
   void append_open_commands();
   bool take_commands(RequestId request, const CommandGroup& group, const Bytes& commands);
   bool may_use_reserve(std::size_t bytes) const { return core_.room != Room::none && reserve_.has(bytes); }
   bool take_room_for(const EntryContent& change);
+  bool has_majority_without(const std::set<NodeId>& full) const;
+  void follow_space();
+  bool waits_for_cleaners() const { return core_.now < waits_for_cleaners_until_; }
+  std::variant<Answer, EntryContent> decide(const ChangeLogRequest& change);
   bool may_end_sessions() const;
   bool may_use(const state::Producers& producers, ProducerId producer, const ClientName& client) const;
   void end_what_is_over();
@@ -176,6 +186,7 @@ class Leader {
   OpenCommands commands_;
   Compactions compactions_;
   ReserveShare reserve_;
+  Ticks waits_for_cleaners_until_ = 0;
   ReadRounds reads_;
   PostponedGroups postponed_;
   std::optional<PendingRemoval> removal_;

@@ -46,15 +46,22 @@ const state::NamedLog* Leader::log_for(RequestId request, const Destination& to,
   const state::Logs& logs = core_.log.tail_state().logs();
   if (const state::NamedLog* log = logs.find(to.name())) return log;
   // A new topic would be of no use to an append that names a partition beyond the default number.
-  if (!may_make || to.part.value_or(0) >= core_.options.default_parts)
+  if (!may_make || to.part.value_or(0) >= core_.options.new_topics.parts)
     return answer_once_confirmed(request, no_such_log(to, nullptr)), nullptr;
-  auto decision = decide_change(logs, {.action = ChangeLogRequest::Action::ensure, .log = to.log},
-                                core_.options.makes_logs, core_.options.default_parts);
+  auto decision = decide({.action = ChangeLogRequest::Action::ensure, .log = to.log});
   if (auto* answer = std::get_if<Answer>(&decision))
     return answer_once_confirmed(request, std::move(*answer)), nullptr;
   if (!has_room_for_messages()) return core_.refuse(request, ErrorCode::disk_full), nullptr;
   append_entry(std::get<EntryContent>(std::move(decision)));
   return logs.find(to.name());
+}
+
+// The default size waits for its level, so that topics can still be created during an upgrade.
+std::variant<Answer, EntryContent> Leader::decide(const ChangeLogRequest& change) {
+  TopicDefaults defaults = core_.options.new_topics;
+  if (defaults.retain_bytes > 0) enable_retention();
+  if (!core_.log.tail_state().has_retention()) defaults.retain_bytes = 0;
+  return decide_change(core_.log.tail_state().logs(), change, core_.options.makes_logs, defaults);
 }
 
 // Returns false if the batch has the next number of its producer (KA6).
@@ -88,7 +95,7 @@ void Leader::refuse_gap(RequestId request) {
 // A full disk does not keep an operator from deleting messages or shortening a retention (S5, RT12). Removals
 // are not counted: no topic is created meanwhile, so there are few, and they must work after the share is used up.
 bool Leader::take_room_for(const EntryContent& change) {
-  if (has_room_for_messages()) return true;
+  if (has_kept_space()) return true;
   if (core_.room == Room::none) return false;
   if (std::holds_alternative<RemoveLog>(change)) return true;
   const auto* set = std::get_if<SetLog>(&change);
@@ -107,8 +114,7 @@ bool Leader::take_room_for(const EntryContent& change) {
 
 void Leader::change_log(RequestId request, const ChangeLogRequest& change) {
   if (!core_.log.tail_state().has_logs() && !raise_level(request, state::logs_level)) return;
-  auto decision = decide_change(core_.log.tail_state().logs(), change, core_.options.makes_logs,
-                                core_.options.default_parts);
+  auto decision = decide(change);
   if (auto* answer = std::get_if<Answer>(&decision))
     return answer_once_confirmed(request, std::move(*answer));
   if (auto* trim = std::get_if<TrimLog>(&std::get<EntryContent>(decision));
@@ -133,7 +139,7 @@ void Leader::change_log(RequestId request, const ChangeLogRequest& change) {
 }
 
 void Leader::copy(RequestId request, std::vector<PassEntry> entries) {
-  if (!has_room_for_messages()) return core_.refuse(request, ErrorCode::disk_full);
+  if (!has_kept_space()) return core_.refuse(request, ErrorCode::disk_full);
   if (!core_.log.tail_state().has_retention() && !raise_level(request, state::retention_level)) return;
   seal();
   for (auto& [batch, messages] : entries) {

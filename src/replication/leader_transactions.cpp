@@ -36,7 +36,7 @@ TransactionRules Leader::transaction_rules() const {
 // Transactions also work at level 5, so no request is refused for the lack of this level.
 void Leader::enable_transaction_details() {
   const state::Tables& tail = core_.log.tail_state();
-  if (tail.level() == state::transactions_level && has_room_for_messages() &&
+  if (tail.level() == state::transactions_level && has_kept_space() &&
       members_of_older_releases(state::transaction_details_level).empty())
     append_entry(RaiseLevel{state::transaction_details_level});
 }
@@ -78,9 +78,9 @@ bool Leader::admit_to_transaction(RequestId request, const Group& group, const A
   return true;
 }
 
-// Nothing opens while the disks are full, so there are only so many ends, and they need no share of the reserve (TX15).
+// Nothing opens without the kept space, so there are only so many ends, and they need no share of the reserve (TX15).
 bool Leader::take_room_for(const txn::Operation& first) {
-  if (has_room_for_messages() || std::holds_alternative<txn::End>(first)) return true;
+  if (has_kept_space() || std::holds_alternative<txn::End>(first)) return true;
   const std::size_t bytes = size_in_entry(first, core_.log.tail_state().transactions()).bytes;
   if (!std::holds_alternative<txn::SetEpoch>(first) || !may_use_reserve(bytes)) return false;
   reserve_.use(bytes);
@@ -144,8 +144,7 @@ void Leader::append_markers(const txn::End& end) {
 
 std::optional<txn::Clock> Leader::due_clock() const {
   const std::uint64_t now_ms = inherited_clock_ms_ + deadlines_.vouched_clock();
-  const std::uint64_t interval_ms =
-      has_room_for_messages() ? clock_interval_ms : clock_interval_without_space_ms;
+  const std::uint64_t interval_ms = has_kept_space() ? clock_interval_ms : clock_interval_without_space_ms;
   if (now_ms < core_.log.tail_state().transactions().clock_ms() + interval_ms) return std::nullopt;
   return txn::Clock{now_ms};
 }

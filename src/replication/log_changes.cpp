@@ -20,12 +20,9 @@ Refused refused_change(ErrorCode code, std::string reason) {
 }
 
 LogDecision decide_set(const state::Logs& logs, const state::NamedLog* log, const ChangeLogRequest& change,
-                       std::uint32_t default_parts) {
+                       const TopicDefaults& defaults) {
   const auto had = static_cast<std::uint32_t>(log == nullptr ? 0 : log->parts.size());
-  const SetLog set{.name = change.log,
-                   .parts = change.parts.value_or(log == nullptr ? default_parts : had),
-                   .retain_ms = change.retain_ms.value_or(log == nullptr ? 0 : log->retain_ms),
-                   .configs = edit_configs(log == nullptr ? "" : log->configs, change.config_edits)};
+  const SetLog set = settings_after(log, change, defaults);
   if (set.configs.size() > limits::topic_configs_bytes_max)
     return refused_change(ErrorCode::log_limit, "the configs of a topic may have 2 KiB together");
   if (change.log == messages_log_name && (set.parts != 1 || policy_of(set.configs).compacts))
@@ -53,30 +50,48 @@ LogDecision decide_trim(const state::NamedLog& log, const ChangeLogRequest& chan
 
 }  // namespace
 
+SetLog settings_after(const state::NamedLog* log, const ChangeLogRequest& change,
+                      const TopicDefaults& defaults) {
+  SetLog set{.name = change.log, .parts = defaults.parts, .retain_ms = 0, .configs = {}};
+  if (log != nullptr) {
+    set.parts = static_cast<std::uint32_t>(log->parts.size());
+    set.retain_ms = log->retain_ms;
+    set.configs = log->configs;
+  } else if (policy_of(change.config_edits).deletes) {
+    set.retain_ms = defaults.retain_ms;
+    if (defaults.retain_bytes > 0)
+      set.configs = config_edit("retention.bytes", std::to_string(defaults.retain_bytes));
+  }
+  set.parts = change.parts.value_or(set.parts);
+  set.retain_ms = change.retain_ms.value_or(set.retain_ms);
+  set.configs = edit_configs(set.configs, change.config_edits);
+  return set;
+}
+
 std::variant<Answer, EntryContent> decide_change(const state::Logs& logs, const ChangeLogRequest& change,
-                                                 bool makes_logs, std::uint32_t default_parts) {
+                                                 bool makes_logs, const TopicDefaults& defaults) {
   using enum ChangeLogRequest::Action;
   if (change.action == prepare) return AdminDone{};
   if (!is_log_name(change.log)) return refused_change(ErrorCode::bad_packet, std::string(log_name_rule));
   const state::NamedLog* log = logs.find(change.log);
   if (change.action == ensure) {
     if (log != nullptr) return AdminDone{};
-    if (makes_logs) return decide_set(logs, log, change, default_parts);
+    if (makes_logs) return decide_set(logs, log, change, defaults);
     return refused_change(ErrorCode::no_log, "there is no topic " + change.log +
                                                  ", and the leader makes none by itself (--no-new-topics)");
   }
   if (change.action == make) {
-    if (log == nullptr) return decide_set(logs, log, change, default_parts);
+    if (log == nullptr) return decide_set(logs, log, change, defaults);
     return refused_change(ErrorCode::log_exists, "there is a topic " + change.log + " already");
   }
-  if (change.action == set && change.id == no_log_id) return decide_set(logs, log, change, default_parts);
+  if (change.action == set && change.id == no_log_id) return decide_set(logs, log, change, defaults);
   if (change.id == no_log_id)
     return refused_change(ErrorCode::bad_packet, "to remove or trim a topic takes its id, too");
   if (log == nullptr || log->id != change.id) {
     if (change.action == remove) return AdminDone{};
     return no_such_log({.log = change.log}, nullptr);
   }
-  if (change.action == set) return decide_set(logs, log, change, default_parts);
+  if (change.action == set) return decide_set(logs, log, change, defaults);
   if (change.action == trim) return decide_trim(*log, change);
   if (log->id != messages_log) return RemoveLog{log->id};
   return refused_change(ErrorCode::bad_packet,

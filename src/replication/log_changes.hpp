@@ -17,7 +17,11 @@ namespace bellwether::replication {
 
 // Returns the entry that does what is asked. If none is needed or possible, returns the answer, which only a confirmed leader may give.
 std::variant<Answer, EntryContent> decide_change(const state::Logs& logs, const ChangeLogRequest& change,
-                                                 bool makes_logs, std::uint32_t default_parts = 1);
+                                                 bool makes_logs, const TopicDefaults& defaults = {});
+
+// Returns the topic's settings after the change. `log` is null for a new topic.
+SetLog settings_after(const state::NamedLog* log, const ChangeLogRequest& change,
+                      const TopicDefaults& defaults);
 
 // Returns the level that the log needs for this change (KV11).
 std::uint32_t level_for(const ChangeLogRequest& change);

@@ -10,6 +10,7 @@
 #include "election/round_trips.hpp"
 #include "protocol/ids.hpp"
 #include "protocol/limits.hpp"
+#include "protocol/log_change.hpp"
 #include "state/history.hpp"
 
 namespace bellwether::replication {
@@ -54,8 +55,7 @@ struct Options {
   bool serves_strangers = false;
   // As the leader, this node makes a log for its first message (docs/internals/logs.md, LG5).
   bool makes_logs = true;
-  // A topic gets so many partitions if the request that creates it names no number.
-  std::uint32_t default_parts = 1;
+  TopicDefaults new_topics;
   // The runtime has found an archive on its disk (docs/internals/retention.md).
   bool has_archive = false;
   std::set<NodeId> contacts;  // members that it heard of when it joined

@@ -114,6 +114,10 @@ void Replica::enable_retention() {
   if (!impl_->refusal()) impl_->leader->enable_retention();
 }
 
+void Replica::append_probe() {
+  if (!impl_->refusal() && impl_->leader->has_kept_space()) impl_->leader->append_probe();
+}
+
 void Replica::on_ran(LargeRun& run) {
   Core& core = impl_->core;
   if (const auto outcomes = core.log.commands().end_large_run(run)) core.on_ran(*outcomes);
@@ -139,6 +143,10 @@ void Replica::change_log(RequestId request, const ChangeLogRequest& change) {
 
 void Replica::copy(RequestId request, std::vector<PassEntry> entries) {
   if (impl_->may_serve(request)) impl_->leader->copy(request, std::move(entries));
+}
+
+void Replica::purge_history(RequestId request) {
+  if (impl_->may_serve(request)) impl_->leader->purge_history(request);
 }
 
 void Replica::transact(RequestId request, const txn::Request& call) {
@@ -262,6 +270,7 @@ Room Replica::room() const { return impl_->core.room; }
 bool Replica::lacks_room_for_messages() const {
   return impl_->leader && !impl_->leader->has_room_for_messages();
 }
+bool Replica::lacks_kept_space() const { return impl_->leader && !impl_->leader->has_kept_space(); }
 bool Replica::is_suspended() const { return impl_->leader && impl_->core.bully.is_suspended(); }
 bool Replica::is_handing_over() const { return impl_->leader && impl_->leader->is_handing_over(); }
 bool Replica::is_established() const { return impl_->leader && !impl_->refusal(); }
@@ -278,7 +287,7 @@ const BallotRuns& Replica::ballots() const { return impl_->core.log.ballots(); }
 const state::Tables& Replica::decided_state() const { return impl_->core.log.decided_state(); }
 const state::Store& Replica::store() const { return impl_->core.store(); }
 std::uint64_t Replica::store_bytes_max() const { return impl_->core.options.store_bytes_max; }
-std::uint32_t Replica::default_parts() const { return impl_->core.options.default_parts; }
+const TopicDefaults& Replica::topic_defaults() const { return impl_->core.options.new_topics; }
 const state::Tables& Replica::tail_state() const { return impl_->core.log.tail_state(); }
 
 const SnapshotPtr& Replica::base_snapshot() const { return impl_->core.log.base(); }

@@ -68,6 +68,8 @@ class Replica {
   void on_archived(Index end);
   // As the leader, raises the log to state::retention_level if every member's release has it.
   void enable_retention();
+  // As the leader, appends a small entry that changes nothing, by which the AppendWindow times a commit.
+  void append_probe();
   // Takes back one of Output::large_runs, which has run.
   void on_ran(LargeRun& run);
   // Asks for the store behind decided(), while ran() is less. It comes in Output::kept_store, unless a snapshot is installed first.
@@ -82,6 +84,8 @@ class Replica {
   // Appends those entries of compaction that fit the tail state (RT15), and answers AdminDone when they are
   // decided. The caller learns from the decided state which ones have fitted.
   void copy(RequestId request, std::vector<PassEntry> entries);
+  // Compacts the whole history of the store, and answers AdminDone when that is decided (RT26).
+  void purge_history(RequestId request);
   // Answers TransactionDone or Refused. A `stage` that the transaction allows answers RunDone with the outcome of its
   // SetPlaces instead.
   void transact(RequestId request, const txn::Request& call);
@@ -132,6 +136,8 @@ class Replica {
   bool is_established() const;  // a leader that may append, if there is room
   bool lacks_room_for_messages()
       const;  // a leader that refuses them: here, or on too many of the voters, there is no room
+  // Returns true for a leader that has no space even for compaction (S5).
+  bool lacks_kept_space() const;
   Ballot promised() const;
   Ballot leader_ballot() const;          // greatest known; its owner leads or is about to
   std::optional<NodeId> leader() const;  // P8: the leader that this node can vouch for, itself included
@@ -155,7 +161,7 @@ class Replica {
   const state::Tables& decided_state() const;
   const state::Store& store() const;
   std::uint64_t store_bytes_max() const;
-  std::uint32_t default_parts() const;
+  const TopicDefaults& topic_defaults() const;
   const state::Tables& tail_state() const;  // its members are the configuration in force
   PeerView peer(NodeId id) const;
   std::vector<NodeId> answering_voters() const;  // in the last whole round, this node included if it votes

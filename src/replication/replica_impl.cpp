@@ -270,6 +270,7 @@ void Replica::Impl::on(NodeId from, const HeartbeatRequest& request) {
   reply.quorum_connected &= may_take_over();
   compare(from, request, reply);
   reply.clock_ms = core.time.own_ms();
+  reply.has_kept_space = core.room == Room::kept;
   core.send(from, std::move(reply));
 }
 

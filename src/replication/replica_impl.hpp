@@ -73,7 +73,7 @@ struct Replica::Impl {
   // S6: it has lost entries; H1: it would hand over at once.
   bool may_take_over() const { return core.log.is_whole() && !leaving; }
   bool takes_part() const { return !removed && !is_of_another_history; }
-  bool cannot_adopt() const { return !core.has_room() || archive_wait.is_waiting(); }
+  bool cannot_adopt() const { return !core.has_kept_space() || archive_wait.is_waiting(); }
   bool stands_back() const { return cannot_adopt() && rounds_to_stand_back > 0; }
   void release_promises();
 

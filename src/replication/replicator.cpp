@@ -46,6 +46,7 @@ void Replicator::forget(NodeId member) { progress_.insert_or_assign(member, Prog
 void Replicator::on_accepted(NodeId from, const Accepted& accepted) {
   Progress& progress = progress_of(from);
   if (accepted.is_full) core_.without_room.insert(from);
+  if (accepted.is_full && !accepted.has_kept_space) core_.without_kept_space.insert(from);
   progress.on_echo(accepted.read);
   if (accepted.snapshot) progress.on_snapshot_held(*accepted.snapshot);
   progress.on_accepted(accepted.durable_match, accepted.match, core_.log.last());
@@ -193,7 +194,7 @@ void Replicator::end_round() {
     Progress& progress = progress_of(id);
     const bool is_stuck = progress.match == progress.match_at_round && progress.match < core_.log.last();
     progress.match_at_round = progress.match;
-    const bool lacks_room = progress.is_full || core_.without_room.contains(id);
+    const bool lacks_room = progress.is_full || core_.without_kept_space.contains(id);
     if ((is_stuck && lacks_room) || progress.is_doubtful) {
       ask_again(id, progress);
     } else if (is_stuck) {
@@ -220,7 +221,7 @@ void Replicator::ask_again(NodeId to, Progress& progress) {
   progress.rewind();
   // A member without room takes no snapshot. It is only asked, and its answer has one sent when it has room again.
   const bool needs_snapshot = progress.next <= core_.log.base_index();
-  progress.is_full = core_.without_room.contains(to) && !needs_snapshot;
+  progress.is_full = core_.without_kept_space.contains(to) && !needs_snapshot;
   if (progress.is_full) {
     send_chunk(to, progress);
   } else {

@@ -12,6 +12,8 @@ namespace bellwether::replication {
 
 enum class Room {
   enough,
+  // Only the kept space is left. Messages are refused, and everything else goes on.
+  kept,
   low,  // nothing new is begun here, and another one should lead; what a leader has appended already still fits
   none,  // only the reserve is left: promises, truncations, and entries that bring no messages
 };

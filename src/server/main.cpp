@@ -11,7 +11,9 @@
 #include <variant>
 #include <vector>
 
+#include "api/catalog/catalog.hpp"
 #include "api/catalog/checker.hpp"
+#include "api/catalog/registry.hpp"
 #include "api/consul/front_end.hpp"
 #include "api/dns/server.hpp"
 #include "api/etcd/json_gateway.hpp"
@@ -41,6 +43,11 @@ void merge_freed_memory_at_once() {
 std::optional<bellwether::node::Address> dns_address(const bellwether::node::Options& options) {
   if (options.dns_from.empty()) return std::nullopt;
   return bellwether::node::Address{options.bind, options.dns_port.value_or(options.port)};
+}
+
+bellwether::node::LimitUse services_in_use(const bellwether::state::Store& store) {
+  return {"services", "services", bellwether::catalog::count_services(store),
+          bellwether::catalog::Registry::services_max, "deregister unused services"};
 }
 
 int run(const bellwether::node::Options& options) {
@@ -81,7 +88,8 @@ int run(const bellwether::node::Options& options) {
           std::make_shared<bellwether::kafka::Server>(service, executor, kafka_options),
           dns,
           std::bind_front(&bellwether::dns::Server::open_udp, dns),
-          std::move(checker)};
+          std::move(checker),
+          services_in_use};
     };
     Program program(options, make_languages, &environment);
     status = program.run();

@@ -192,12 +192,13 @@ constexpr Right right_of_kind() {
   if (is_one_of<Kind, TailRequest, ReadRequest>) return Right::read;
   if (is_one_of<Kind, RunRequest>) return Right::keys;
   if (is_one_of<Kind, BackupRequest>) return Right::backup;
-  if (is_one_of<Kind, RemoveRequest, MoveLeaderRequest, RevokeRequest, SnapshotRequest>)
+  if (is_one_of<Kind, RemoveRequest, MoveLeaderRequest, RevokeRequest, SnapshotRequest, PurgeRequest>)
     return Right::operate;
   if (is_one_of<Kind, LeaderRequest, StatusRequest, MembersRequest, ArticlePacket>) return Right::token;
   // These packets are not requests, and their senders get an error that says so.
   if (is_one_of<Kind, Login, Joined, LeaderAnswer, Registered, Appended, Ran, Renewed, Messages, TextMessage,
-                End, Done, BackupAnswer, StatusAnswer, MembersAnswer, ErrorAnswer, LogMessages, ReadPlace>)
+                End, Done, PurgeAnswer, BackupAnswer, StatusAnswer, MembersAnswer, ErrorAnswer, LogMessages,
+                ReadPlace>)
     return Right::token;
   // Hello, Join, Message and RenewRequest are only for members, and so is any new packet that this function
   // does not list.

@@ -31,8 +31,16 @@ bool Transactions::apply(const txn::Operation& operation, const Scope& scope) {
   return std::visit([this, &scope](const auto& one) { return run(one, scope); }, operation);
 }
 
-// Stores the id, and forgets the longest unused ones of its kind if there are too many (TX13).
-void Transactions::store(TransactionalId id) {
+EvictionSamples Transactions::sample_ids(std::size_t kind) const {
+  const auto count_in = [kind](const IdOrder::Summary& some) { return some.at(kind).count; };
+  return take_samples(count_in(ids_.summary()), [&](std::uint64_t position) {
+    const TransactionalId& id = ids_.at(position, count_in);
+    return EvictionSample{id.name, id.turn, !id.is_open && id.turn < turns_};
+  });
+}
+
+// Stores the id, and forgets others of its kind if there are too many (TX13).
+void Transactions::store(TransactionalId id, const Scope& scope) {
   const std::size_t kind = kind_of(id);
   id.turn = ++turns_;
   ids_.put(std::move(id));
@@ -45,7 +53,9 @@ void Transactions::store(TransactionalId id) {
       oldest = one.name;
       return one.turn != turn;
     });
-    ids_.erase(oldest);
+    const auto victim = scope.evicts_fairly ? choose_victim(sample_ids(kind), oldest, {}) : std::nullopt;
+    evictions_ = {evictions_.count + 1, std::string(victim.value_or(oldest))};
+    ids_.erase(evictions_.last_name);
   }
 }
 
@@ -62,7 +72,7 @@ void Transactions::store_added(const AddedPartition& added) {
   });
 }
 
-bool Transactions::run(const txn::SetEpoch& set, const Scope& /*scope*/) {
+bool Transactions::run(const txn::SetEpoch& set, const Scope& scope) {
   const TransactionalId* known = find(set.id);
   const bool keeps_producer = known != nullptr && known->current.id == set.current.id;
   const bool is_later =
@@ -74,7 +84,8 @@ bool Transactions::run(const txn::SetEpoch& set, const Scope& /*scope*/) {
          .previous = set.previous,
          .previous_has_committed = set.previous_has_committed,
          .timeout_ms = set.timeout_ms,
-         .ends = known == nullptr ? std::uint8_t{0} : known->ends});
+         .ends = known == nullptr ? std::uint8_t{0} : known->ends},
+        scope);
   return true;
 }
 
@@ -90,7 +101,7 @@ bool Transactions::run(const txn::Add& add, const Scope& scope) {
              add.is_version_2, false, add.bearer});
   TransactionalId id = *known;
   id.is_open = true;
-  store(std::move(id));
+  store(std::move(id), scope);
   return true;
 }
 
@@ -102,7 +113,7 @@ bool Transactions::run(const txn::Stage& stage, const Scope& scope) {
   open.has_offsets = true;
   id.staged_at = scope.index;
   open_.put(std::move(open));
-  store(std::move(id));
+  store(std::move(id), scope);
   return true;
 }
 
@@ -125,7 +136,7 @@ bool Transactions::run(const txn::End& end, const Scope& scope) {
   id.ended_at = scope.index;
   if (id.ends < ends_of_a_lasting_id) ++id.ends;
   open_.erase(end.producer);
-  store(std::move(id));
+  store(std::move(id), scope);
   return true;
 }
 

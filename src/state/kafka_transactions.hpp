@@ -18,6 +18,7 @@
 
 #include "protocol/entry.hpp"
 #include "state/batch_numbers.hpp"
+#include "state/eviction.hpp"
 #include "state/logs.hpp"
 #include "state/producers.hpp"
 #include "state/tree.hpp"
@@ -75,6 +76,7 @@ class Transactions {
     Index index;
     Logs& logs;
     BatchNumbers& numbers;
+    bool evicts_fairly = false;
   };
 
   explicit Transactions(const TransactionLimits& limits = {}) : limits_(limits) {}
@@ -101,6 +103,10 @@ class Transactions {
 
   const TransactionLimits& limits() const { return limits_; }
   std::size_t id_count() const { return ids_.size(); }
+  std::size_t id_count_of_larger_kind() const {
+    return std::max(ids_.summary()[0].count, ids_.summary()[1].count);
+  }
+  const Evictions& evictions() const { return evictions_; }
   std::size_t open_count() const { return open_.size(); }
   std::size_t open_partition_count() const { return added_.summary(); }
   // Returns when the oldest open transaction began. There has to be one.
@@ -172,7 +178,8 @@ class Transactions {
   bool run(const txn::Stage& stage, const Scope& scope);
   bool run(const txn::End& end, const Scope& scope);
   bool run(const txn::Clock& clock, const Scope& scope);
-  void store(TransactionalId id);
+  void store(TransactionalId id, const Scope& scope);
+  EvictionSamples sample_ids(std::size_t kind) const;
   void store_added(const AddedPartition& added);
   void hold(const AddedPartition& added, Part& partition);
   bool release(const AddedPartition& added, Part* partition);
@@ -181,6 +188,7 @@ class Transactions {
   std::uint64_t last_producer_id_ = 0;
   std::uint64_t clock_ms_ = 0;
   std::uint64_t turns_ = 0;
+  Evictions evictions_;
   Tree<IdOrder> ids_;
   Tree<OpenOrder> open_;
   Tree<ByProducer> added_;

@@ -33,7 +33,8 @@ std::vector<PartId> Reader::staged_partitions() const {
 
 Readers::Order::Summary Readers::Order::summary_of(const Item& reader) {
   const bool has_members = reader->members() > 0;
-  return {.places = reader->place_count() + reader->staged_count(),
+  return {.readers = 1,
+          .places = reader->place_count() + reader->staged_count(),
           .bytes = reader->bytes(),
           .last_change = reader->changed_,
           .has_members = has_members,
@@ -49,7 +50,8 @@ Readers::Order::Summary Readers::Order::join(const Summary& left, const Summary&
   const bool is_left_first =
       right.first_to_go == nullptr ||
       (left.first_to_go != nullptr && rank(left.first_to_go) <= rank(right.first_to_go));
-  return {.places = left.places + right.places,
+  return {.readers = left.readers + right.readers,
+          .places = left.places + right.places,
           .bytes = left.bytes + right.bytes,
           .last_change = std::max(left.last_change, right.last_change),
           .has_members = left.has_members || right.has_members,
@@ -86,6 +88,23 @@ Readers::Failure Readers::admit(Reader& reader, const command::ReaderTerms& term
   return std::nullopt;
 }
 
+// Returns null if no group can make space for the newcomer, which is in the table already.
+const Reader* Readers::next_to_go(const Reader& newcomer) const {
+  const Order::Summary all = tree_.summary();
+  const Reader* oldest = all.first_to_go;
+  if (!evicts_fairly_ || oldest == nullptr || oldest->place_count() == 0) return oldest;
+  auto scarce = &Order::Summary::readers;
+  if (all.places > limits_.places_max) scarce = &Order::Summary::places;
+  if (all.bytes > limits_.bytes_max) scarce = &Order::Summary::bytes;
+  const auto sample_at = [&](std::uint64_t position) {
+    const ReaderPtr& reader =
+        tree_.at(position, [scarce](const Order::Summary& some) { return some.*scarce; });
+    return EvictionSample{reader->name(), reader->changed_, Order::summary_of(reader).first_to_go != nullptr};
+  };
+  const auto victim = choose_victim(take_samples(all.*scarce, sample_at), oldest->name(), newcomer.name());
+  return victim ? find(*victim) : nullptr;
+}
+
 Readers::Failure Readers::store(Reader reader) {
   reader.changed_ = tree_.summary().last_change + 1;
   const auto stored = std::make_shared<const Reader>(std::move(reader));
@@ -94,15 +113,18 @@ Readers::Failure Readers::store(Reader reader) {
     return std::nullopt;
   }
   Tree<Order> before = tree_;
+  Evictions evictions = evictions_;
   tree_.put(stored);
   while (!has_room_for(0, 0, 0)) {
-    const Reader* going = tree_.summary().first_to_go;
+    const Reader* going = next_to_go(*stored);
     if (going == nullptr || going == stored.get()) {
       tree_ = std::move(before);
       return refused_for(FailedOperation::Why::readers_full);
     }
+    if (going->place_count() > 0) evictions = {evictions.count + 1, going->name()};
     tree_.erase(std::string(going->name()));
   }
+  evictions_ = std::move(evictions);
   return std::nullopt;
 }
 

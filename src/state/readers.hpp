@@ -1,7 +1,7 @@
 // state/readers.hpp: the readers of logs, the place of each in the parts that it reads, and what Kafka's groups have agreed on
 // (docs/internals/logs.md, LG9 to LG11). A change here has no revision and no history, and wakes no watch. So only a read of the
 // `latest` store is sure to show it.
-// Bounds:  ReaderLimits. Beyond them readers without members are forgotten, the longest unchanged first. No clock.
+// Bounds:  ReaderLimits. Beyond them readers without members are forgotten (LG17). No clock.
 // Threads: none, no lock. Copying costs nothing.
 #pragma once
 
@@ -17,6 +17,7 @@
 #include "protocol/command.hpp"
 #include "protocol/ids.hpp"
 #include "protocol/outcome.hpp"
+#include "state/eviction.hpp"
 #include "state/tree.hpp"
 
 namespace bellwether {
@@ -35,7 +36,7 @@ struct Place {
   std::shared_ptr<const std::string> shared_text;
   // The time of the last commit is only for display. It is not encoded, so it is 0 after a checkpoint was loaded.
   std::uint64_t committed_ms = 0;
-  // Of two offsets of a group, the one that was sent later has the greater number. It is 0 unless the group is ordered.
+  // An offset that was sent later has a greater number. The number is 0 unless the group is ordered.
   std::uint64_t order = 0;
 
   std::string_view text() const { return shared_text ? std::string_view(*shared_text) : std::string_view(); }
@@ -136,6 +137,9 @@ class Readers {
 
   // Sets Place::committed_ms for the commits that follow.
   void set_time(std::uint64_t time_ms) { time_ms_ = time_ms; }
+  // From now on the largest application gives way, and not the longest unchanged group (LG17).
+  void evict_fairly() { evicts_fairly_ = true; }
+  const Evictions& evictions() const { return evictions_; }
 
   Failure run(const command::SetPlaces& command);
   Failure run(const command::RemovePlaces& command);
@@ -187,6 +191,7 @@ class Readers {
     using Item = ReaderPtr;
     using Key = std::string_view;
     struct Summary {
+      std::uint64_t readers = 0;
       std::uint64_t places = 0;
       std::uint64_t bytes = 0;
       std::uint64_t last_change = 0;
@@ -218,9 +223,12 @@ class Readers {
   Reader copy_of(std::string_view name) const;
   static Failure admit(Reader& reader, const command::ReaderTerms& terms);
   Failure store(Reader reader);
+  const Reader* next_to_go(const Reader& newcomer) const;
   void store_shrunk(Reader reader);
 
   std::uint64_t time_ms_ = 0;
+  bool evicts_fairly_ = false;
+  Evictions evictions_;
   ReaderLimits limits_;
   Tree<Order> tree_;
   Tree<StagingOrder> stagings_;

@@ -230,7 +230,9 @@ bool Tables::decode(FieldReader& in) {
 }
 
 bool State::decode(FieldReader& in) {
-  return Tables::decode(in) && (!has_store() || store_.decode(in, applied()));
+  if (!Tables::decode(in) || (has_store() && !store_.decode(in, applied()))) return false;
+  if (level() >= fair_eviction_level) store_.evict_fairly();
+  return true;
 }
 
 bool Tables::decode_former(FieldReader& in) {

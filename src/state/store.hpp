@@ -27,7 +27,7 @@ namespace bellwether::state {
 
 class CommandCost;
 
-// Returns true if the entry has commands, or stages or settles the offsets of a transaction.
+// Returns true if the entry has commands, stages or settles the offsets of a transaction, or brings fair eviction.
 bool runs_on_store(const EntryContent& content);
 
 class Store {
@@ -64,6 +64,7 @@ class Store {
   const Revoked& revoked() const { return revoked_; }
   const Readers& readers() const { return readers_; }
   void set_commit_time(std::uint64_t time_ms) { readers_.set_time(time_ms); }
+  void evict_fairly() { readers_.evict_fairly(); }
   Revision sessions_index() const { return sessions_index_; }  // the last time that one was opened or ended
   // Returns how many keys clients have.
   std::uint64_t key_count() const { return keys_.summary_of_range(keys_with_prefix({})).keys; }

@@ -5,6 +5,7 @@
 #include "base/assert.hpp"
 #include "state/command_cost.hpp"
 #include "state/store.hpp"
+#include "state/tables.hpp"
 
 namespace bellwether::state {
 namespace {
@@ -18,6 +19,7 @@ command::Command command_of(const txn::Stage& stage) {
 }  // namespace
 
 bool runs_on_store(const EntryContent& content) {
+  if (const auto* raise = std::get_if<RaiseLevel>(&content)) return raise->level >= fair_eviction_level;
   const auto* batch = std::get_if<Batch>(&content);
   if (batch == nullptr) return std::holds_alternative<Commands>(content);
   return std::ranges::any_of(batch->operations, [](const txn::PlacedOperation& placed) {

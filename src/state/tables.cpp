@@ -92,7 +92,7 @@ void Tables::place_operation(const txn::Operation& operation) {
 
 bool Tables::place(const txn::Operation& operation) {
   return level_ >= (txn::has_details(operation) ? transaction_details_level : transactions_level) &&
-         transactions_.apply(operation, {applied_ + 1, logs_, batch_numbers_});
+         transactions_.apply(operation, {applied_ + 1, logs_, batch_numbers_, level_ >= fair_eviction_level});
 }
 
 [[gnu::noinline]] bool Tables::place_with_operations(const Batch& batch) {

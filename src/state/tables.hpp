@@ -36,6 +36,8 @@ constexpr std::uint32_t retention_level = 5;
 constexpr std::uint32_t transactions_level = retention_level;
 // At this level transactions know their token and the order of their offsets, and trims note empty ranges (TX20 to TX22).
 constexpr std::uint32_t transaction_details_level = 6;
+// At the same level, the largest application gives way in a full table of groups or transactional ids (LG17).
+constexpr std::uint32_t fair_eviction_level = transaction_details_level;
 // This release understands all levels up to this one.
 constexpr std::uint32_t newest_level = transaction_details_level;
 

@@ -17,6 +17,7 @@
 
 #include <compare>
 #include <cstddef>
+#include <cstdint>
 #include <utility>
 #include <vector>
 
@@ -53,6 +54,23 @@ class Tree {
       node = order < 0 ? node->left.get() : node->right.get();
     }
     return nullptr;
+  }
+
+  // Lays the items end to end, each as long as `length_of` its summary, and returns the item at this position. The
+  // position has to be less than the length of all.
+  template <typename LengthOf>
+  const Item& at(std::uint64_t position, const LengthOf& length_of) const {
+    for (const Node* node = root_.get();;) {
+      const std::uint64_t end = length_of(node->summary) - length_of(summary_of(node->right));
+      if (position >= end) {
+        position -= end;
+        node = node->right.get();
+      } else if (position < length_of(summary_of(node->left))) {
+        node = node->left.get();
+      } else {
+        return node->item;
+      }
+    }
   }
 
   // Takes the place of the item with the same key, if there is one.

@@ -73,6 +73,8 @@ bellwether_layer(storage
     archive/manifest.cpp
     archive/archive_server.cpp
     archive/packing_plan.cpp
+    archive/purge.cpp
+    archive/space_meter.cpp
     archive/packed_file.cpp
     archive/packer.cpp
     archive/packing_job.cpp

@@ -133,6 +133,9 @@ void CheckpointBackfill::rest(const Error& error) {
   if (files_.map().base().index != base_.index) return end();
   if (on_failure_)
     on_failure_({error.code, "the oldest part of the log cannot be dropped yet: " + error.what});
+  // The cleaner asks again, maybe for an earlier and smaller checkpoint.
+  if (is_no_room(error.code) && files_.archive().manifest())
+    return background_.add_after(again_after / 6, [this] { end(); });
   background_.add_after(again_after, [this] { go_on(); });
 }
 

@@ -27,7 +27,8 @@ DiskWriter::DiskWriter(LogFiles& files, LogStore::Events events) : files_(files)
 void DiskWriter::hand_over(Records records) {
   files_.expect(*records);
   const std::size_t asks_for_sync = bytes_to_sync(records);
-  const bool is_small = std::ranges::none_of(*records, [](const auto& one) { return is_base(one.record); });
+  const bool is_small = !records->empty() &&
+                        std::ranges::none_of(*records, [](const auto& one) { return is_base(one.record); });
   bool was_kept = false;
   bool is_kept = false;
   {

@@ -66,6 +66,7 @@ LogWriter::Events LogFiles::writer_events() {
                 for (const auto number : cached_.on_full(place.header.number, is_backlog))
                   drop_cached(number);
                 checkpoints_.on_segment_full(place);
+                has_new_segment_ = true;
                 expect_checkpoint_of(expected_checkpoint_bytes_);
               },
           .make_base = [this](const replication::SnapshotPtr& base) { return make_base(base); },
@@ -95,6 +96,11 @@ void LogFiles::expect(const std::vector<replication::NumberedRecord>& records) {
 Result<RecordNumber> LogFiles::sync() {
   auto durable = writer_.sync();
   if (durable) checkpoints_.on_durable(*durable);
+  // A segment that a purge ends right after a snapshot has nothing after the base, and no later base may come.
+  if (durable && std::exchange(has_new_segment_, false)) {
+    if (const Index base = map_->base().index; base > 0 && map_->frees_a_segment(base))
+      drop_segments_before(base);
+  }
   return durable;
 }
 
@@ -106,7 +112,10 @@ Result<std::optional<replication::SnapshotPtr>> LogFiles::read_snapshot(Index in
     return tl::unexpected(is_whole.error());
   }
   if (!*is_whole) return std::nullopt;
-  return state_files_.snapshot(index);
+  replication::SnapshotPtr snapshot = state_files_.snapshot(index);
+  // A former base that stays open after its removal would take the space of the next checkpoint.
+  if (const auto space = gauge_.space(); space && space->is_nearly_full()) state_files_.close_all();
+  return snapshot;
 }
 
 Result<std::optional<Bytes>> LogFiles::read_state(Index index, std::uint64_t position, std::uint64_t count) {
@@ -130,14 +139,18 @@ Index LogFiles::base_due(std::uint64_t now_ms) const {
   return map_->base_to_choose(checkpoints_.all(), retention_, now_ms);
 }
 
-// Nobody is sent to a file any more before it goes.
 void LogFiles::drop_before(Index base) {
+  drop_segments_before(base);
+  checkpoints_.on_base_durable(base);
+}
+
+// Nobody is sent to a file any more before it goes.
+void LogFiles::drop_segments_before(Index base) {
   // Only a damaged checkpoint takes the base beyond the archive, which then still needs the segments (RT4).
   const ManifestPtr manifest = archive_->manifest();
   const std::uint64_t oldest = map_->forget_before(manifest ? std::min(base, manifest->end) : base);
   if (events_.on_forgotten) events_.on_forgotten(oldest);
   trimmer_.trim(oldest);
-  checkpoints_.on_base_durable(base);
 }
 
 void LogFiles::keep_index(const SegmentHeader& segment, SegmentIndex index) {

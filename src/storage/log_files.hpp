@@ -70,8 +70,8 @@ class LogFiles {
   // Entries that their segments cannot give back. What was dropped meanwhile is missed by nobody.
   Result<void> add_to_repairs(const std::vector<replication::RepairedEntry>& entries);
 
-  void leave_room_for_cleaner(std::uint64_t capacity_bytes) {
-    supply_.leave_room_for_cleaner(capacity_bytes);
+  void leave_room_for_cleaner(std::uint64_t capacity_bytes, std::uint64_t bytes_max = UINT64_MAX) {
+    supply_.leave_room_for_cleaner(capacity_bytes, bytes_max);
   }
 
   // Returns the size of the log's segments and of the manifest's files.
@@ -82,11 +82,13 @@ class LogFiles {
   LogMap& map() { return *map_; }
   const LogMap& map() const { return *map_; }
   const RoomGauge& gauge() const { return gauge_; }
+  RoomGauge& gauge() { return gauge_; }
 
  private:
   SegmentSupply& supply_with_reserves();
   LogWriter::Events writer_events();
   void drop_cached(std::uint64_t number);
+  void drop_segments_before(Index base);
   Result<void> make_base(const replication::SnapshotPtr& base);
 
   const std::unique_ptr<Folder> folder_;
@@ -102,6 +104,7 @@ class LogFiles {
   StateFiles state_files_;
   std::atomic<std::uint64_t> expected_checkpoint_bytes_ = 0;
   std::atomic<bool> expects_consumers_ = false;
+  bool has_new_segment_ = false;
   CachedSegments cached_;
   LogTrimmer trimmer_;
   LogWriter writer_;

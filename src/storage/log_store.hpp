@@ -29,6 +29,7 @@
 #include "replication/room.hpp"
 #include "replication/stable_state.hpp"
 #include "storage/checkpoint_file.hpp"
+#include "storage/disk_space.hpp"
 #include "storage/log_error.hpp"
 #include "storage/retention.hpp"
 
@@ -196,6 +197,10 @@ class LogStore {
   // Returns null if there is no archive.
   virtual std::shared_ptr<const Manifest> archive() const { return nullptr; }
   virtual Retention retention() const { return {}; }
+  // Returns nullopt until the cleaner has measured the disk.
+  virtual std::optional<DiskSpace> space() const { return std::nullopt; }
+  // Lets the writer end its segment now if the cleaner has asked for that, and not with the next record.
+  virtual void wake_writer() {}
   virtual bool is_base_broken() const { return false; }
   // The functions after this one need a cleaner, and a first view.
   virtual void start_cleaner(const CleanerEvents& /*events*/) {}

@@ -42,6 +42,11 @@ Result<void> LogWriter::write(std::span<const Records> batches) {
       if (!is_hint(record)) waits_for_sync_ = true;
     }
   }
+  if (ends_early_ == segment_.header.number && next_asked_for_ && gauge_.skip_rest(written_bytes_)) {
+    if (auto done = go_on_in_next_segment(); !done) return done;
+    waits_for_sync_ = true;
+  }
+  if (batch_->end() == written_to_) return {};
   if (auto done = put(); !done) return done;
   gauge_.on_written(written_bytes_, room_left());
   return {};

@@ -8,6 +8,7 @@
 // Threads: none; it belongs to whoever writes. Its events come from within its members.
 #pragma once
 
+#include <atomic>
 #include <functional>
 #include <memory>
 #include <optional>
@@ -55,6 +56,8 @@ class LogWriter {
   // Makes the log itself tell that its last records were synced, so that recovery can tell their damage from an
   // unfinished write. Not synced.
   Result<void> write_mark();
+  // Has the next write() end this segment early, so that the cleaner can free it. Any thread may call this.
+  void end_early(std::uint64_t segment) { ends_early_ = segment; }
   bool wants_mark() const { return synced_to_ > told_to_; }
 
   bool is_all_durable() const { return durable_number_ == written_number_; }
@@ -89,6 +92,7 @@ class LogWriter {
   RecordNumber durable_number_ = 0;
   std::uint64_t small_syncs_in_a_row_ = 0;
   bool waits_for_sync_ = false;
+  std::atomic<std::uint64_t> ends_early_ = UINT64_MAX;
   std::optional<Index> written_base_;  // not durable yet
 };
 

@@ -11,6 +11,7 @@ void RoomGauge::hand_over(std::uint64_t bytes) {
 
 void RoomGauge::on_written(std::uint64_t written, std::uint64_t left, bool goes_on) {
   const std::scoped_lock lock(mutex_);
+  written_ = written;
   sure_to_ = written + left;
   if (goes_on) has_spare_ = is_missing_ = false;
 }
@@ -27,9 +28,40 @@ void RoomGauge::on_spare_missing() {
   is_missing_ = true;
 }
 
+bool RoomGauge::is_spare_missing() const {
+  const std::scoped_lock lock(mutex_);
+  return is_missing_;
+}
+
 void RoomGauge::reserve_last_segment(bool is_reserved) {
   const std::scoped_lock lock(mutex_);
   is_last_reserved_ = is_reserved;
+}
+
+void RoomGauge::on_measured(const std::optional<DiskSpace>& space) {
+  const std::scoped_lock lock(mutex_);
+  measured_ = space;
+  written_when_measured_ = written_;
+  if (!space || space->kept_bytes == 0) {
+    kept_from_ = UINT64_MAX;
+  } else if (handed_over_ < kept_from_ || space->free_for_messages() >= resumes_at_bytes()) {
+    kept_from_ = written_ + space->free_for_messages();
+  }
+}
+
+std::optional<DiskSpace> RoomGauge::space() const {
+  const std::scoped_lock lock(mutex_);
+  std::optional<DiskSpace> space = measured_;
+  if (space) space->used_bytes += written_ - written_when_measured_;
+  return space;
+}
+
+bool RoomGauge::skip_rest(std::uint64_t written) {
+  const std::scoped_lock lock(mutex_);
+  if (!has_spare_ || handed_over_ + reserve_.one_step + reserve_.small_records > written + spare_bytes_)
+    return false;
+  sure_to_ = written;
+  return true;
 }
 
 std::uint64_t RoomGauge::free_with(std::uint64_t more) const {
@@ -39,11 +71,13 @@ std::uint64_t RoomGauge::free_with(std::uint64_t more) const {
 
 replication::Room RoomGauge::room(std::uint64_t more) const {
   const std::scoped_lock lock(mutex_);
-  if (!is_missing_) return replication::Room::enough;
+  const auto measured =
+      handed_over_ + more < kept_from_ ? replication::Room::enough : replication::Room::kept;
+  if (!is_missing_) return measured;
   const std::uint64_t free = free_with(more);
   if (free < reserve_.small_records + reserve_.one_step) return replication::Room::none;
   if (free < reserve_.small_records + reserve_.one_step + reserve_.begun) return replication::Room::low;
-  return is_last_reserved_ ? replication::Room::low : replication::Room::enough;
+  return is_last_reserved_ ? replication::Room::kept : measured;
 }
 
 bool RoomGauge::fits(std::uint64_t more) const {

@@ -7,6 +7,7 @@
 
 #include <cstdint>
 #include <mutex>
+#include <optional>
 
 #include "replication/room.hpp"
 #include "storage/log_store.hpp"
@@ -26,9 +27,17 @@ class RoomGauge {
   void on_written(std::uint64_t written, std::uint64_t left, bool goes_on = false);
   void on_spare();          // the next segment is there
   void on_spare_missing();  // it was tried, and could not be made
-  // Keeps the whole last segment for what a leader has appended already, since the trims that free a full disk
-  // come after that (RT12).
+  bool is_spare_missing() const;
+  // Keeps new messages out of the last segment. That segment is for what a leader has appended already, since the
+  // trims that free a full disk come after that (RT12).
   void reserve_last_segment(bool is_reserved);
+  // Takes the cleaner's measurement. What is written afterwards counts as used until the next one.
+  void on_measured(const std::optional<DiskSpace>& space);
+  std::optional<DiskSpace> space() const;
+  // Once messages are refused, so much has to be free for them before they are taken again.
+  std::uint64_t resumes_at_bytes() const { return spare_bytes_ / 4; }
+  // Gives up the rest of the newest segment, unless what was handed over might then not fit.
+  bool skip_rest(std::uint64_t written);
 
   // With so many bytes more that are about to be handed over.
   replication::Room room(std::uint64_t more) const;
@@ -46,6 +55,11 @@ class RoomGauge {
   bool has_spare_ = false;
   bool is_missing_ = false;
   bool is_last_reserved_ = false;
+  std::uint64_t written_ = 0;
+  std::optional<DiskSpace> measured_;
+  std::uint64_t written_when_measured_ = 0;
+  // The kept space begins when so many bytes have been handed over.
+  std::uint64_t kept_from_ = UINT64_MAX;
 };
 
 }  // namespace bellwether::storage

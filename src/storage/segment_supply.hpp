@@ -54,9 +54,9 @@ class SegmentSupply {
   void leave_room_for(std::uint64_t checkpoint_bytes) { checkpoint_bytes_ = checkpoint_bytes; }
   // The cleaner has to write before it can delete (RT12). It gets space for one file, or less if the
   // node's files and the free space together are small.
-  void leave_room_for_cleaner(std::uint64_t capacity_bytes) {
+  void leave_room_for_cleaner(std::uint64_t capacity_bytes, std::uint64_t bytes_max) {
     const std::uint64_t bytes = std::min(segment_bytes_, capacity_bytes / 8);
-    cleaner_bytes_ = bytes;
+    cleaner_bytes_ = std::min(bytes, bytes_max);
     gauge_.reserve_last_segment(bytes >= segment_bytes_);
   }
 

@@ -50,6 +50,10 @@ class SegmentedLog final : public LogStore {
   void write_snapshot(replication::SnapshotPtr snapshot, CheckpointDone done) override;
   ManifestPtr archive() const override { return files_.archive().manifest(); }
   Retention retention() const override { return options_.retention; }
+  std::optional<DiskSpace> space() const override { return files_.gauge().space(); }
+  void wake_writer() override {
+    writer_.hand_over(std::make_shared<const std::vector<replication::NumberedRecord>>());
+  }
   bool is_base_broken() const override { return files_.checkpoints().is_base_broken(); }
   void start_cleaner(const CleanerEvents& events) override;
   void tell_cleaner(CleanerView&& view) override { cleaner_->on_view(std::move(view)); }

@@ -23,6 +23,7 @@ class StateFiles {
   Result<Bytes> read(Index index, std::uint64_t position, std::uint64_t count);
 
   void close_idle();  // those that were not used since the last call
+  void close_all() { open_.clear(); }
   bool is_empty() const { return open_.empty(); }
 
  private:

@@ -14,73 +14,69 @@ constexpr std::size_t announced_bytes_max = 16 * 1024 * 1024;
 
 void Admission::Share::request(std::size_t bytes) {
   if (state_ != State::idle) return;
-  length_ = bytes;
+  state_ = State::waiting;
   requested_bytes_ = std::min(bytes, announced_bytes_max);
-  enter(State::waiting);
-  admission_.admit();
+  if (bytes > requested_bytes_) huge_ = admission_.huge_.acquire(bytes, [this] { ask_to_read(); });
+  if (!huge_.is_waiting()) ask_to_read();
+  admission_.find_overdue();
+}
+
+void Admission::Share::ask_to_read() {
+  reading_ = admission_.intake_.acquire(requested_bytes_, [this] { begin_reading(); });
+  if (reading_) begin_reading();
+}
+
+void Admission::Share::begin_reading() {
+  overdue_at_ = Clock::now() + admission_timeout;
+  enter(State::reading);
+  on_admitted_();
 }
 
 void Admission::Share::hold_when_possible(std::size_t bytes) {
-  enter(State::arrived);
-  length_ = bytes;
-  admission_.admit();
+  const auto on_held = [this] {
+    enter(State::idle);
+    on_admitted_();
+  };
+  arrived_ = admission_.held_.acquire(bytes, on_held);
+  arrived_ ? on_held() : enter(State::arrived);
+  admission_.find_overdue();
 }
 
 void Admission::Share::update(std::size_t held_bytes, bool is_read) {
-  admission_.held_bytes_ += held_bytes - std::exchange(held_bytes_, held_bytes);
-  if (is_read) enter(State::idle);
-  admission_.admit();
+  if (is_read) arrived_.reset();
+  held_.resize(held_bytes);
+  is_read ? enter(State::idle) : admission_.set_reading_capacity();
+  admission_.find_overdue();
 }
 
+// The capacity follows the held bytes before any permit is released, or too many requests would be admitted.
 void Admission::Share::enter(State state) {
-  if (state_ == State::waiting) admission_.waiting_.erase(position_);
-  if (state_ == State::arrived) admission_.arrived_.erase(position_);
-  if (state_ == State::reading) {
-    admission_.reading_.erase(position_);
-    admission_.reading_bytes_ -= requested_bytes_;
-  }
-  if (is_admitted() && is_huge()) admission_.huge_bytes_ -= length_;
+  if (reading_.is_waiting()) reading_.reset();
+  if (state_ == State::reading) admission_.reading_.erase(position_);
   if (state_ == State::overdue) admission_.overdue_bytes_ -= requested_bytes_;
   state_ = state;
   if (state_ == State::overdue) admission_.overdue_bytes_ += requested_bytes_;
-  if (is_admitted() && is_huge()) admission_.huge_bytes_ += length_;
-  if (state_ == State::waiting) position_ = admission_.waiting_.insert(admission_.waiting_.end(), this);
-  if (state_ == State::arrived) position_ = admission_.arrived_.insert(admission_.arrived_.end(), this);
-  if (state_ == State::reading) {
-    position_ = admission_.reading_.insert(admission_.reading_.end(), this);
-    admission_.reading_bytes_ += requested_bytes_;
-  }
+  if (state_ == State::reading) position_ = admission_.reading_.insert(admission_.reading_.end(), this);
+  admission_.set_reading_capacity();
+  if (state_ != State::reading) reading_.reset();
+  if (!is_admitted()) huge_.reset();
 }
 
-// The last admitted request may exceed the bound, so that a request of any size is eventually admitted.
-bool Admission::has_room() const {
-  return held_bytes_ + reading_bytes_ - std::min(reading_bytes_, overdue_bytes_) < bytes_max_;
+void Admission::set_reading_capacity() {
+  const std::size_t left = bytes_max_ - std::min(bytes_max_, held_.used());
+  intake_.set_capacity(left == 0 ? 0 : left + overdue_bytes_);
 }
 
-void Admission::admit() {
-  while (!arrived_.empty() && held_bytes_ < bytes_max_) {
-    Share& first = *arrived_.front();
-    first.enter(Share::State::idle);
-    first.held_bytes_ += first.length_;
-    held_bytes_ += first.length_;
-    first.on_admitted_();
-  }
-  if (waiting_.empty()) return;
+void Admission::find_overdue() {
+  if (!intake_.has_waiters()) return next_check_.reset();
   const auto now = Clock::now();
   while (!reading_.empty() && reading_.front()->overdue_at_ <= now)
     reading_.front()->enter(Share::State::overdue);
-  for (auto next = waiting_.begin(); next != waiting_.end() && has_room();) {
-    Share& first = **next++;
-    if (first.is_huge() && huge_bytes_ >= bytes_max_) continue;
-    first.enter(Share::State::reading);
-    first.overdue_at_ = now + admission_timeout;
-    first.on_admitted_();
-  }
-  if (waiting_.empty() || reading_.empty() || next_check_) return;
+  if (!intake_.has_waiters() || reading_.empty() || next_check_) return;
   const auto left = std::chrono::ceil<std::chrono::milliseconds>(reading_.front()->overdue_at_ - now);
   next_check_.emplace(executor_, left, [this] {
     next_check_.reset();
-    admit();
+    find_overdue();
   });
 }
 

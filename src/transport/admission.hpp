@@ -1,4 +1,4 @@
-// transport/admission.hpp: bounds the memory held by the appends of one protocol's connections (KA14).
+// transport/admission.hpp: bounds the memory held by the large requests of one MemoryShare (KA14).
 // A connection needs admission before it reads a large request. Otherwise a few hundred producers at full
 // speed would exceed the clients' memory budget, and some would be disconnected.
 // Threads: the I/O thread.
@@ -12,6 +12,7 @@
 #include <utility>
 
 #include "transport/coroutine.hpp"
+#include "transport/semaphore.hpp"
 
 namespace bellwether::transport {
 
@@ -45,35 +46,37 @@ class Admission {
     // lets two others in. So a thousand clients that stall in mid-request block nobody for long.
     enum class State { idle, waiting, reading, overdue, arrived };
 
+    void ask_to_read();
+    void begin_reading();
     void enter(State state);
-    bool is_huge() const { return length_ > requested_bytes_; }
 
     Admission& admission_;
     const std::function<void()> on_admitted_;
     State state_ = State::idle;
-    std::size_t held_bytes_ = 0;
-    std::size_t length_ = 0;
+    Semaphore::Permit held_ = admission_.held_.force(0);
+    Semaphore::Permit arrived_;
+    Semaphore::Permit reading_;
+    Semaphore::Permit huge_;
     std::size_t requested_bytes_ = 0;
     Clock::time_point overdue_at_;
     std::list<Share*>::iterator position_;
   };
 
  private:
-  bool has_room() const;
-  void admit();
+  void set_reading_capacity();
+  void find_overdue();
 
   const asio::any_io_executor executor_;
   const std::size_t bytes_max_;
-  std::size_t held_bytes_ = 0;
-  std::size_t reading_bytes_ = 0;
+  Semaphore held_{bytes_max_};
+  // Requests are read within what the held ones leave.
+  Semaphore intake_{bytes_max_};
   std::size_t overdue_bytes_ = 0;
   // A huge request is longer than it counts for. While it is read, overdue or not, its whole length counts
   // here, and holds up only other huge requests.
-  std::size_t huge_bytes_ = 0;
-  // The lists are ordered oldest first.
-  std::list<Share*> waiting_;
+  Semaphore huge_{bytes_max_};
+  // The list is ordered oldest first.
   std::list<Share*> reading_;
-  std::list<Share*> arrived_;
   std::optional<Deadline> next_check_;
 };
 

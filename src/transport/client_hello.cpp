@@ -1,9 +1,5 @@
 #include "transport/client_hello.hpp"
 
-#include <string>
-
-#include "transport/tls_session.hpp"
-
 namespace bellwether::transport {
 namespace {
 
@@ -42,12 +38,6 @@ std::optional<std::size_t> bytes_to_client_hello(std::string_view start) {
     missing -= size;
   }
   return std::nullopt;
-}
-
-bool offers_bellwether(std::string_view client_hello) {
-  std::string offer(1, static_cast<char>(bellwether_protocol.size()));
-  offer += bellwether_protocol;
-  return client_hello.find(offer) != std::string_view::npos;
 }
 
 }  // namespace bellwether::transport

@@ -16,7 +16,4 @@ constexpr std::size_t client_hello_bytes_max = 16 * 1024;
 // Returns nullopt if it begins with anything else, or if the ClientHello is too long.
 std::optional<std::size_t> bytes_to_client_hello(std::string_view start);
 
-// Whether it is one of a member or of a program of this project, as far as anybody can tell before the handshake.
-bool offers_bellwether(std::string_view client_hello);
-
 }  // namespace bellwether::transport

@@ -115,6 +115,10 @@ struct Connection::Impl {
   Wakeup writer_;  // has something to write, or nothing more to wait for
   asio::steady_timer watch_timer_;
   MemoryBudget::Part memory_;
+  Admission::Share share_{memory_.admission(MemoryShare::packet_appends, socket_.get_executor()),
+                          [this] { reader_.notify(); }};
+  // A large append counts in the share until the node has taken it.
+  bool holds_append_ = false;
   std::size_t held_beside_ = 0;  // for a tail
   // The size of the packet that another thread parses, decodes or checks. Nothing more is read meanwhile.
   std::size_t decoding_bytes_ = 0;
@@ -153,6 +157,7 @@ asio::awaitable<void> Connection::Impl::read_loop() {
     const bool has_more = take_packets();
     count_memory();
     if (!is_open_ || is_input_over_) break;
+    if (const std::size_t bytes = is_peer_ ? 0 : input_.large_append_bytes()) share_.request(bytes);
     if (is_paused()) {
       co_await reader_.wait();
       packet_began_ = last_input_ = Clock::now();  // the pause was ours
@@ -198,6 +203,10 @@ bool Connection::Impl::take_packets() {
       break;
     }
     Frame& frame = std::get<Frame>(next);
+    if (share_.is_admitted()) {
+      share_.update(frame.body.size(), true);
+      holds_append_ = true;
+    }
     // Freeing the values of a costly line takes nearly as long as parsing them.
     if (frame.body.size() > body_bytes_decoded_at_once_max || is_costly_line(frame.line.text())) {
       decode_later(std::move(frame));
@@ -279,7 +288,7 @@ asio::awaitable<void> Connection::Impl::linger() {
 }
 
 bool Connection::Impl::is_paused() const {
-  return decoding_bytes_ > 0 || output_bytes() > output_share() ||
+  return decoding_bytes_ > 0 || share_.is_waiting() || output_bytes() > output_share() ||
          slots_.size() > limits_.requests_outstanding_max;
 }
 
@@ -292,6 +301,7 @@ std::size_t Connection::Impl::output_share() const {
 // The last word of whoever calls it: this connection may be the one that gives way. What members send is not counted:
 // clients must not be able to take its room.
 void Connection::Impl::count_memory() {
+  if (decoding_bytes_ == 0 && std::exchange(holds_append_, false)) share_.update(0, false);
   if (!is_open_ || is_peer_) return memory_.hold(0);
   memory_.hold(input_.held_bytes() + decoding_bytes_ + output_bytes() + slots_.size() * request_bytes +
                held_beside_);
@@ -396,6 +406,7 @@ void Connection::Impl::close() {
   writer_.notify();
   watch_timer_.cancel();
   count_memory();
+  share_.update(0, true);
   self_.place.reset();
   asio::post(socket_.get_executor(),
              [self = self_.shared_from_this()] { self->impl_->handler_.on_closed(self); });

@@ -39,12 +39,6 @@ class Doorkeeper {
   Doorkeeper(std::shared_ptr<const access::Keyring> keyring, std::vector<std::string> names,
              const ConnectionLimits& limits);
 
-  // As far as the address tells.
-  bool is_of_member(Stream::Socket& socket) const;
-
-  // Waits for a whole ClientHello, and returns it without taking it. Returns an empty text if none comes.
-  static asio::awaitable<std::string> client_hello(Stream::Socket& socket);
-
   asio::awaitable<Verdict> let_in(Stream& stream);
   void show_certificate(std::shared_ptr<const access::GivenCertificate> given);
   void tell_missing_names(std::function<void(const std::string& name)> tell) {
@@ -52,6 +46,10 @@ class Doorkeeper {
   }
 
  private:
+  // Judges by the address alone.
+  bool is_of_member(Stream::Socket& socket) const;
+  // Waits for a whole ClientHello, and returns it without taking it. Returns an empty text if none comes.
+  static asio::awaitable<std::string> client_hello(Stream::Socket& socket);
   asio::awaitable<bool> shake_hands(Stream& stream);
   asio::awaitable<Verdict> hear(Stream& stream);
   std::optional<Standing> standing_by_certificate(Stream& stream) const;  // nullopt: it has none that is good

@@ -13,9 +13,10 @@
 
 #include "base/wall_clock.hpp"
 #include "protocol/limits.hpp"
+#include "transport/acceptor.hpp"
 #include "transport/address.hpp"
-#include "transport/client_hello.hpp"
 #include "transport/close_on_exec.hpp"
+#include "transport/connection_users.hpp"
 #include "transport/coroutine.hpp"
 #include "transport/doorkeeper.hpp"
 #include "transport/first_byte.hpp"
@@ -47,6 +48,11 @@ struct Newcomer {
   std::uint64_t accepted_at = 0;
 };
 
+std::string user_of(const Newcomer& newcomer, const Standing& standing, Speech speech) {
+  if (standing.kind == Standing::Kind::member) return {};
+  return standing.grant ? standing.grant->name() : describe_client(newcomer.address, speech, {});
+}
+
 // What has arrived first, without taking it; empty if nothing does for a while.
 asio::awaitable<std::string> first_words(tcp::socket& socket) {
   const Deadline deadline(socket.get_executor(), first_words_within, [&socket] {
@@ -69,44 +75,6 @@ asio::awaitable<Speech> hear_on(Stream& stream) {
   co_return stream.seen().starts_with('P') ? Speech::http : Speech::unknown;
 }
 
-Error bind_error(std::error_code code, const std::string& host, std::uint16_t port) {
-  const std::string what = "port " + std::to_string(port) + " on " + host;
-  if (code == std::errc::address_in_use) {
-    return {code, what + " is in use by another program: stop it or choose another --myport"};
-  }
-  if (code == std::errc::permission_denied) {
-    return {code, what + " is not allowed for this user: choose a --myport above 1023"};
-  }
-  if (code == std::errc::address_not_available) {
-    return {code, host + " is not an address of this machine: choose another --bind"};
-  }
-  return {code, "cannot listen on " + what + ": " + code.message()};
-}
-
-Result<tcp::endpoint> resolve(asio::io_context& io, std::string host, std::uint16_t port) {
-  if (host.starts_with('[') && host.ends_with(']')) host = host.substr(1, host.size() - 2);
-  std::error_code error;
-  const auto address = asio::ip::make_address(host, error);
-  if (!error) return tcp::endpoint(address, port);
-  tcp::resolver resolver(io);
-  const auto found = resolver.resolve(host, std::to_string(port), tcp::resolver::passive, error);
-  if (error || found.empty()) {
-    return failure(error,
-                   "the host name " + host + " has no address: correct --bind (" + error.message() + ")");
-  }
-  return found.begin()->endpoint();
-}
-
-// Asio's own system category does not compare equal to std::errc's conditions, so its errors are said in the
-// standard's.
-std::error_code bind_and_listen(tcp::acceptor& acceptor, const tcp::endpoint& endpoint) {
-  std::error_code error = open_close_on_exec(acceptor, endpoint.protocol());
-  if (!error) acceptor.set_option(tcp::acceptor::reuse_address(true), error);  // a restart does not wait
-  if (!error) acceptor.bind(endpoint, error);
-  if (!error) acceptor.listen(tcp::acceptor::max_listen_connections, error);
-  return {error.value(), std::system_category()};
-}
-
 }  // namespace
 
 struct Listener::Impl : std::enable_shared_from_this<Impl> {
@@ -123,32 +91,33 @@ struct Listener::Impl : std::enable_shared_from_this<Impl> {
   asio::awaitable<void> accept_at(tcp::acceptor& acceptor, void (Impl::*take)(tcp::socket));
   void admit_dns(tcp::socket socket);
   void admit(tcp::socket socket);
+  void welcome(const std::shared_ptr<Newcomer>& newcomer);
   void turn_away(tcp::socket socket);
   asio::awaitable<void> greet(std::shared_ptr<Newcomer> newcomer);
   asio::awaitable<void> greet_by_tls(std::shared_ptr<Newcomer> newcomer);
   asio::awaitable<void> serve(std::shared_ptr<Newcomer> newcomer, Standing standing, Speech speech);
   asio::awaitable<void> greet_beyond_limit(std::shared_ptr<Newcomer> newcomer);
-  asio::awaitable<void> greet_beyond_limit_by_tls(std::shared_ptr<Newcomer> newcomer);
   asio::awaitable<void> give_moment_to_member(std::shared_ptr<Connection> connection);
   std::shared_ptr<Connection> become_connection(Newcomer& newcomer, Standing standing);
-  void become_session(Newcomer& newcomer, Standing standing, SessionMaker& maker);
+  void become_session(Newcomer& newcomer, Standing standing, SessionMaker& maker, Speech speech);
 
   struct Place {
     std::function<void()> close;         // whatever takes it
     std::optional<access::Mark> secret;  // by which somebody has logged in there
     std::unique_ptr<Deadline> end;       // of a token; null: it has none
     std::set<RecentLogins::Principal> principals;
+    std::weak_ptr<Connection> packets = {};
   };
-  std::shared_ptr<void> take_place(std::function<void()> close_it, const Standing& standing);
+  std::shared_ptr<void> take_place(std::function<void()> close_it, const Standing& standing,
+                                   const std::string& user);
   bool make_room();
+  bool claim_place(const std::string& user, bool is_privileged);
+  bool is_full() const { return users_.size() >= limits_.connections_max; }
   void note_refused(const std::string& client, std::string_view lacks);
   enum class Arrival { instead, beside };  // of the principal who was there before
   void note(Place& place, RecentLogins::Principal principal, Arrival arrival);
   void forget_principals(Place& place);
   std::optional<Standing> standing_of_syslog(tcp::socket& socket) const;  // none: it needs a login
-  bool is_of_member(Stream& stream) const {
-    return doorkeeper_ && doorkeeper_->is_of_member(stream.socket());
-  }
   void close();
   void close_connections();
 
@@ -172,7 +141,10 @@ struct Listener::Impl : std::enable_shared_from_this<Impl> {
   std::uint64_t next_place_ = 0;
   std::uint64_t accepted_ = 0;
   std::size_t being_refused_ = 0;
-  std::size_t strangers_beyond_ = 0;  // above the limit, and not known as members yet
+  // The table has all connections but those that still have to authenticate.
+  ConnectionUsers users_;
+  std::uint64_t evicted_ = 0;
+  std::string last_evicted_;
 };
 
 asio::awaitable<void> Listener::Impl::accept_at(tcp::acceptor& acceptor, void (Impl::*take)(tcp::socket)) {
@@ -192,15 +164,22 @@ asio::awaitable<void> Listener::Impl::accept_at(tcp::acceptor& acceptor, void (I
   }
 }
 
+// A secured node learns only by the login whose connection this is, so it takes some beyond its limit.
 void Listener::Impl::admit(tcp::socket socket) {
-  if (places_.size() >= limits_.connections_max && !make_room()) return turn_away(std::move(socket));
-  auto newcomer = std::make_shared<Newcomer>(std::move(socket));
+  if (!doorkeeper_ && is_full()) return turn_away(std::move(socket));
+  const bool may_exceed = is_full() && senders_.empty() && strangers_.size() < limits_.strangers_beyond_max;
+  if (places_.size() >= limits_.connections_max && !may_exceed) make_room();
+  welcome(std::make_shared<Newcomer>(std::move(socket)));
+}
+
+void Listener::Impl::welcome(const std::shared_ptr<Newcomer>& newcomer) {
   if (kafka_) newcomer->accepted_at = kafka_->now();
   auto close_it = [weak = std::weak_ptr<Newcomer>(newcomer)] {
     std::error_code ignored;
     if (const auto still_there = weak.lock()) still_there->stream.close(ignored);
   };
-  newcomer->place = take_place(std::move(close_it), {Standing::Kind::stranger});
+  newcomer->place =
+      take_place(std::move(close_it), {Standing::Kind::stranger}, user_of(*newcomer, {}, Speech::unknown));
   auto run = [self = shared_from_this(), newcomer] { return self->greet(newcomer); };
   auto ended = [newcomer](const std::exception_ptr& exception) {
     if (exception) report_exception(exception, "greeting a connection");
@@ -209,9 +188,11 @@ void Listener::Impl::admit(tcp::socket socket) {
 }
 
 void Listener::Impl::admit_dns(tcp::socket socket) {
-  if (places_.size() >= limits_.connections_max && !make_room()) return handler_.on_refused(ErrorCode::busy);
   Newcomer newcomer(std::move(socket));
-  become_session(newcomer, {Standing::Kind::stranger}, *dns_);
+  if (places_.size() >= limits_.connections_max && !make_room() &&
+      !claim_place(user_of(newcomer, {}, Speech::dns), false))
+    return handler_.on_refused(ErrorCode::busy);
+  become_session(newcomer, {Standing::Kind::stranger}, *dns_, Speech::dns);
 }
 
 // Most programs that send syslog cannot send a token.
@@ -256,9 +237,31 @@ bool Listener::Impl::make_room() {
   return true;
 }
 
+// At the limit the largest user loses a connection. Returns false if the newcomer's user has about as many.
+bool Listener::Impl::claim_place(const std::string& user, bool is_privileged) {
+  while (is_full()) {
+    const ConnectionUsers::Largest largest = users_.largest();
+    if (largest.count <= (is_privileged ? 0 : users_.count_of(user) + 1)) return is_privileged;
+    const Place& place = places_.at(largest.newest);
+    if (const auto packets = place.packets.lock(); packets && packets->is_peer()) {
+      users_.assign(largest.newest, {});
+      continue;
+    }
+    ++evicted_;
+    last_evicted_ = largest.name;
+    users_.remove(largest.newest);
+    asio::post(acceptor_.get_executor(), place.close);
+  }
+  return true;
+}
+
+// The largest user may reconnect without a pause, so some of the refusals are left to other addresses.
 void Listener::Impl::turn_away(tcp::socket socket) {
   auto newcomer = std::make_shared<Newcomer>(std::move(socket));
-  if (being_refused_ >= refused_at_once_max(limits_) && !is_of_member(newcomer->stream))
+  const std::size_t refused_max = refused_at_once_max(limits_);
+  if (being_refused_ >= refused_max &&
+      (being_refused_ >= refused_max + refused_max / 4 ||
+       users_.largest().name.starts_with(newcomer->address.to_string() + ' ')))
     return handler_.on_refused(ErrorCode::busy);
   ++being_refused_;
   auto run = [self = shared_from_this(), newcomer] { return self->greet_beyond_limit(newcomer); };
@@ -324,14 +327,28 @@ asio::awaitable<void> Listener::Impl::greet_by_tls(std::shared_ptr<Newcomer> new
 
 asio::awaitable<void> Listener::Impl::serve(std::shared_ptr<Newcomer> newcomer, Standing standing,
                                             Speech speech) {
-  if (speech == Speech::http && http_) co_return become_session(*newcomer, std::move(standing), *http_);
-  if (speech == Speech::http2 && http2_) co_return become_session(*newcomer, std::move(standing), *http2_);
-  if (speech == Speech::dns && dns_) co_return become_session(*newcomer, {Standing::Kind::stranger}, *dns_);
+  if (doorkeeper_ && standing.is_known() && is_full()) {
+    std::string words(newcomer->stream.seen());
+    const bool is_plain = standing.kind == Standing::Kind::anybody;
+    if (is_plain && words.empty()) words = co_await first_words(newcomer->stream.socket());
+    if (!claim_place(user_of(*newcomer, standing, speech),
+                     is_plain ? is_essential(words) : standing.may(access::Right::operate))) {
+      handler_.on_refused(ErrorCode::busy);
+      co_return co_await refuse_busy(newcomer->stream, std::move(words), limits_);
+    }
+  }
+  if (speech == Speech::http && http_)
+    co_return become_session(*newcomer, std::move(standing), *http_, speech);
+  if (speech == Speech::http2 && http2_)
+    co_return become_session(*newcomer, std::move(standing), *http2_, speech);
+  if (speech == Speech::dns && dns_)
+    co_return become_session(*newcomer, {Standing::Kind::stranger}, *dns_, Speech::dns);
   // A node that has just started does not know yet which names were revoked (SC17). A client of Kafka with a certificate, or a sender
   // of syslog, cannot be asked to wait for that. Its connection is closed, and it connects again.
   const bool may_be_revoked = standing.grant && standing.secret && !door_.keyring->knows_revoked();
   if (speech == Speech::kafka && may_be_revoked) co_return handler_.on_refused(ErrorCode::refused);
-  if (speech == Speech::kafka && kafka_) co_return become_session(*newcomer, std::move(standing), *kafka_);
+  if (speech == Speech::kafka && kafka_)
+    co_return become_session(*newcomer, std::move(standing), *kafka_, speech);
   if (speech == Speech::syslog && !standing.is_known())
     standing = standing_of_syslog(newcomer->stream.socket()).value_or(std::move(standing));
   if (!standing.is_known()) {  // HTTP, gRPC and Kafka bring their tokens later; others log in first
@@ -347,7 +364,7 @@ asio::awaitable<void> Listener::Impl::serve(std::shared_ptr<Newcomer> newcomer, 
   }
   const bool may_append = standing.may(access::Right::append) && !may_be_revoked;
   if (speech == Speech::syslog && syslog_ && may_append)
-    co_return become_session(*newcomer, std::move(standing), *syslog_);
+    co_return become_session(*newcomer, std::move(standing), *syslog_, speech);
   if (speech == Speech::syslog && !may_append) co_return handler_.on_refused(ErrorCode::refused);
   handler_.on_refused(reason_to_refuse(speech));
   co_await refuse_speech(newcomer->stream, speech, limits_);
@@ -356,41 +373,14 @@ asio::awaitable<void> Listener::Impl::serve(std::shared_ptr<Newcomer> newcomer, 
 // Clients that take all places must not keep the members from each other. Who says hello has a moment to become one.
 asio::awaitable<void> Listener::Impl::greet_beyond_limit(std::shared_ptr<Newcomer> newcomer) {
   std::string words = co_await first_words(newcomer->stream.socket());
-  if (doorkeeper_ && recognise(words).speech == Speech::tls)
-    co_return co_await greet_beyond_limit_by_tls(newcomer);
   if (!words.starts_with(first_words_of_member)) {
+    const auto speech = recognise(words).speech;
+    if (speech && claim_place(user_of(*newcomer, {}, *speech), is_essential(words)))
+      co_return welcome(newcomer);
     handler_.on_refused(ErrorCode::busy);
     co_return co_await refuse_busy(newcomer->stream, std::move(words), limits_);
-  }
-  if (doorkeeper_ && !door_.allows_plain) {
-    ErrorAnswer why = needs_tls();
-    co_return co_await refuse_by_packet(newcomer->stream, std::move(why), limits_);
   }
   auto connection = become_connection(*newcomer, Standing());
-  co_await give_moment_to_member(std::move(connection));
-}
-
-// A ClientHello says in the clear whether it may be a member's. Only the login proves it.
-asio::awaitable<void> Listener::Impl::greet_beyond_limit_by_tls(std::shared_ptr<Newcomer> newcomer) {
-  std::string hello;
-  {
-    const Deadline deadline(newcomer->stream, first_words_within);
-    hello = co_await Doorkeeper::client_hello(newcomer->stream.socket());
-  }
-  const bool is_too_much =
-      strangers_beyond_ >= limits_.strangers_beyond_max && !is_of_member(newcomer->stream);
-  if (!offers_bellwether(hello) || is_too_much) co_return handler_.on_refused(ErrorCode::busy);
-  ++strangers_beyond_;
-  const std::shared_ptr<void> on_end(nullptr, [this](void*) { --strangers_beyond_; });
-  Doorkeeper::Verdict verdict = co_await doorkeeper_->let_in(newcomer->stream);
-  auto* visitor = std::get_if<Doorkeeper::Visitor>(&verdict);
-  if (visitor == nullptr) co_return;
-  if (visitor->standing.kind != Standing::Kind::member) {
-    handler_.on_refused(ErrorCode::busy);
-    std::string words(newcomer->stream.seen());
-    co_return co_await refuse_busy(newcomer->stream, std::move(words), limits_);
-  }
-  auto connection = become_connection(*newcomer, std::move(visitor->standing));
   co_await give_moment_to_member(std::move(connection));
 }
 
@@ -407,12 +397,15 @@ std::shared_ptr<Connection> Listener::Impl::become_connection(Newcomer& newcomer
   auto close_it = [weak = connection->weak_from_this()] {
     if (const auto still_there = weak.lock()) still_there->close();
   };
-  connection->place = take_place(std::move(close_it), connection->standing());
+  connection->place = take_place(std::move(close_it), connection->standing(),
+                                 user_of(newcomer, connection->standing(), Speech::packets));
+  places_.rbegin()->second.packets = connection;
   connection->start();
   return connection;
 }
 
-void Listener::Impl::become_session(Newcomer& newcomer, Standing standing, SessionMaker& maker) {
+void Listener::Impl::become_session(Newcomer& newcomer, Standing standing, SessionMaker& maker,
+                                    Speech speech) {
   newcomer.place.reset();
   const auto session = maker.make(std::move(newcomer.stream), standing, memory_);
   auto close_it = [weak = std::weak_ptr<Session>(session)] {
@@ -421,21 +414,23 @@ void Listener::Impl::become_session(Newcomer& newcomer, Standing standing, Sessi
   const std::uint64_t number = next_place_;
   // A load balancer may ask for nothing but the node's health, so the first request shows whether somebody is a principal.
   if (&maker == http_.get()) standing.plain_from.clear();
-  session->place = take_place(std::move(close_it), standing);
+  session->place = take_place(std::move(close_it), standing, user_of(newcomer, standing, speech));
   const Arrival arrival = &maker == http2_.get() ? Arrival::beside : Arrival::instead;
   session->on_known = [weak = weak_from_this(), number, arrival](RecentLogins::Principal principal) {
     const auto self = weak.lock();
     if (!self || !self->places_.contains(number)) return;
-    self->strangers_.erase(number);
     Place& place = self->places_.at(number);
+    if (self->strangers_.contains(number)) {
+      if (!self->claim_place(principal.name, false))
+        return asio::post(self->acceptor_.get_executor(), place.close);
+      self->strangers_.erase(number);
+      self->users_.assign(number, principal.name);
+    }
     self->note(place, std::move(principal), arrival);
     if (place.principals.size() > principals_of_one_connection_max)
       asio::post(self->acceptor_.get_executor(), place.close);
   };
   session->accepted_at = newcomer.accepted_at;
-  const Speech speech = &maker == http_.get()    ? Speech::http
-                        : &maker == http2_.get() ? Speech::http2
-                                                 : Speech::kafka;
   session->on_locked_out = [weak = weak_from_this(), address = newcomer.address, speech](
                                std::string_view lacks, std::string_view client_id) {
     if (const auto self = weak.lock()) self->note_refused(describe_client(address, speech, client_id), lacks);
@@ -444,7 +439,8 @@ void Listener::Impl::become_session(Newcomer& newcomer, Standing standing, Sessi
 }
 
 // The place is given back when the last owner of what is returned lets it go.
-std::shared_ptr<void> Listener::Impl::take_place(std::function<void()> close_it, const Standing& standing) {
+std::shared_ptr<void> Listener::Impl::take_place(std::function<void()> close_it, const Standing& standing,
+                                                 const std::string& user) {
   const std::uint64_t number = next_place_++;
   std::unique_ptr<Deadline> end;
   if (const auto ends_ms = standing.ends_ms()) {
@@ -460,7 +456,11 @@ std::shared_ptr<void> Listener::Impl::take_place(std::function<void()> close_it,
   if (standing.grant && standing.secret)
     note(place, {standing.secret, standing.grant->name(), standing.ends_ms(), standing.grant->rights()},
          Arrival::instead);
-  if (doorkeeper_ && !standing.is_known()) strangers_.insert(number);
+  if (doorkeeper_ && !standing.is_known()) {
+    strangers_.insert(number);
+  } else {
+    users_.assign(number, user);
+  }
   if (standing.grant && !standing.secret) senders_.insert(number);
   auto give_back = [weak = weak_from_this(), number](void*) {
     const auto self = weak.lock();
@@ -470,6 +470,7 @@ std::shared_ptr<void> Listener::Impl::take_place(std::function<void()> close_it,
     self->places_.erase(place_given_back);
     self->strangers_.erase(number);
     self->senders_.erase(number);
+    self->users_.remove(number);
   };
   return std::shared_ptr<void>(nullptr, std::move(give_back));
 }
@@ -490,13 +491,9 @@ void Listener::Impl::close_connections() {
 Result<std::unique_ptr<Listener>> Listener::open(asio::io_context& io, const std::string& host,
                                                  std::uint16_t port, PacketHandler& handler,
                                                  ConnectionLimits limits) {
-  const auto endpoint = resolve(io, host, port);
-  if (!endpoint) return tl::unexpected(endpoint.error());
-  tcp::acceptor acceptor(io);
-  if (const std::error_code error = bind_and_listen(acceptor, *endpoint)) {
-    return tl::unexpected(bind_error(error, host, port));
-  }
-  auto impl = std::make_shared<Impl>(std::move(acceptor), handler, limits);
+  auto acceptor = open_acceptor(io, host, port);
+  if (!acceptor) return tl::unexpected(acceptor.error());
+  auto impl = std::make_shared<Impl>(*std::move(acceptor), handler, limits);
   return std::unique_ptr<Listener>(new Listener(std::move(impl)));
 }
 
@@ -567,6 +564,11 @@ std::uint16_t Listener::port() const {
 }
 
 std::size_t Listener::connections() const { return impl_->places_.size(); }
+Listener::Use Listener::use() const {
+  return {impl_->limits_.connections_max, impl_->users_.largest().name, impl_->evicted_,
+          impl_->last_evicted_};
+}
+
 std::uint64_t Listener::accepted() const { return impl_->accepted_; }
 std::size_t Listener::clients_bytes() const { return impl_->memory_->held_bytes(); }
 

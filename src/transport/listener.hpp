@@ -63,6 +63,14 @@ class Listener {
   void close_connections();
   asio::ip::address address() const;
   std::uint16_t port() const;
+  struct Use {
+    std::size_t limit = 0;
+    std::string largest_user;
+    // So many connections were closed to let others in, the last one of this user.
+    std::uint64_t evicted = 0;
+    std::string last_evicted;
+  };
+  Use use() const;
   std::size_t connections() const;    // open ones, those included that have not said anything yet
   std::uint64_t accepted() const;     // since it was opened, those included that were turned away
   std::size_t clients_bytes() const;  // that clients make it hold now (memory_budget.hpp)

@@ -32,6 +32,10 @@ void MemoryBudget::Part::moved() {
   if (bytes_ > budget_->limits_.output_bytes_pause_min) holding.splice(holding.end(), holding, place_);
 }
 
+Admission& MemoryBudget::Part::admission(MemoryShare share, const asio::any_io_executor& executor) {
+  return budget_->admissions_.try_emplace(share, executor, budget_->limits_.bytes_for(share)).first->second;
+}
+
 void MemoryBudget::Part::give_back() { hold(0); }
 
 // Connections that came early got larger shares than they would get now. So shares also shrink as the budget fills, and are at their

@@ -9,8 +9,10 @@
 #include <cstddef>
 #include <functional>
 #include <list>
+#include <map>
 #include <memory>
 
+#include "transport/admission.hpp"
 #include "transport/limits.hpp"
 
 namespace bellwether::transport {
@@ -34,6 +36,8 @@ class MemoryBudget {
     void hold(std::size_t bytes);  // so much in all, from now on; may have this or others give way
     void moved();                  // something came in, or was taken: it is the last to give way
     std::size_t output_share() const { return budget_->output_share(); }
+    // All connections get the same Admission for a share.
+    Admission& admission(MemoryShare share, const asio::any_io_executor& executor);
 
    private:
     friend class MemoryBudget;
@@ -56,6 +60,7 @@ class MemoryBudget {
   std::size_t held_ = 0;
   std::list<Part*> holding_;  // that whose last movement is the longest ago first
   std::list<Part*> idle_;     // those that hold nothing
+  std::map<MemoryShare, Admission> admissions_;
   bool is_making_room_ = false;
 };
 

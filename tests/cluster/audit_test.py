@@ -82,7 +82,7 @@ class Audit(SecuredCluster):
         self.leader.ask({"type": "change-log", "action": "set", "log": "jobs", "parts": 2, "forwarded": True})
         kafka.ask(admin.DELETE_TOPICS, 5, names=["jobs"])
         self.assert_logged(self.leader, "test", "packets", "changed the topic jobs: partitions=2")
-        self.assert_logged(self.leader, "tool", "Kafka", "created the topic jobs: partitions=1 retention.ms=-1",
+        self.assert_logged(self.leader, "tool", "Kafka", "created the topic jobs: partitions=1",
                            "set offsets of the group g: jobs/0 to 1", "set offsets of the group g: jobs/0 from 3 to 0",
                            "deleted offsets of the group g: jobs/0", "deleted the group g",
                            "trimmed the topic jobs: partition 0 before 1", "deleted the topic jobs")

@@ -100,6 +100,12 @@ def checkpoint(store: FullStore) -> None:
         ask(node, "done", {"type": "snapshot"})
 
 
+@case("purge")
+def purge(store: FullStore) -> None:
+    done = store.cluster.ctl("purge", "--yes", at=store.follower, timeout=300)
+    assert done.returncode == 0, done
+
+
 @case("move-leader", "Maintenance/MoveLeader")
 def new_leaders(store: FullStore) -> None:
     first, second = store.leader, store.follower

@@ -94,6 +94,7 @@ class Cases:
             "remove": {"type": "remove", "member": 99},
             "move-leader": {"type": "move-leader", "member": 1},
             "revoke": {"type": "revoke", "name": "gone"},
+            "purge": {"type": "purge", "files": 1 << 40},
             "hello": {"type": "hello", "version": [1, 2], "cluster": self.cluster, "epoch": 0, "former": [], "from": 9,
                       "to": 1, "incarnation": 1, "key": "?", **member},
             "join": {"type": "join", "token": "9b1c", **member},

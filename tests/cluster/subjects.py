@@ -10,7 +10,7 @@ STORE = "store locks consul_calls etcd keys_as_text"
 TOPICS = ("append_to log_calls log_retention committed_reads kafka kafka_transactions late_requests "
           "combinations topic_rules")
 SECURITY = "secret securing revocation rights audit closed_network forgotten_secret kafka_closed"
-DISKS = "storage damage repair power_cut disk_faults full_disk retention* archive release old_copies volume"
+DISKS = "storage damage repair power_cut disk_faults full_disk retention* archive release old_copies volume purge"
 BACKUPS = "backup* logs_restored topic_copies release"
 
 SUBJECTS = {
@@ -29,17 +29,17 @@ SUBJECTS = {
     "src/compaction": "compaction combinations",
     "src/ctl": f"{BACKUPS} clients ctl_failover group_repair jobs keys_as_text kafka_transactions locks log_tools "
                "manual packaging reading recover retention_settings revocation secret services spellings storage "
-               "typing_mistakes watch",
+               "typing_mistakes watch purge",
     "src/election": f"{FAILOVER} links",
     "src/json_input": "topic_copies keys_as_text console_calls",
     "src/library": "library examples start",
     "src/metrics": "metrics",
-    "src/node/engine": f"{FAILOVER} {TOPICS} disk_faults full_disk repair retention",
+    "src/node/engine": f"{FAILOVER} {TOPICS} disk_faults full_disk repair retention isolation overload purge",
     "src/node/joining": "joining morning rejoin recover names kubernetes old_copies forgotten_secret volume",
     "src/node/links": "bad_peer impostors links slow_links moving names",
     "src/node/options": "settings typing_mistakes packaging",
     "src/node/reading": f"{TOPICS} reading proxy backup batches_in_messages kafka_fetch clock",
-    "src/node/report": "metrics traces clock service watch audit",
+    "src/node/report": "metrics traces clock service watch audit isolation",
     "src/node/store": f"{STORE} revocation",
     "src/producer": "clients files killing log_tools",
     "src/records": "batches_in_messages committed_reads compaction kafka kafka_clients",
@@ -48,9 +48,9 @@ SUBJECTS = {
     "src/service": SECURITY,
     "src/settings": "settings typing_mistakes spellings packaging",
     "src/state": f"{STORE} {TOPICS} kafka_groups release",
-    "src/storage": f"{DISKS} {BACKUPS}",
+    "src/storage": f"{DISKS} {BACKUPS} isolation",
     "src/tracing": "traces",
-    "src/transport": f"{SECURITY} bad_* impostors links slow_links",
+    "src/transport": f"{SECURITY} bad_* impostors links slow_links isolation overload",
     "include": "library examples start",
 
     "README.md": "manual",

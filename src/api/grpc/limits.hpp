@@ -24,6 +24,8 @@ constexpr std::size_t bytes_beside_header = 32;
 // A request to etcd has at most 1.5 MiB. A larger one comes whole up to here, so that the refusal can have etcd's own words.
 constexpr std::size_t message_bytes_max = 2 * mib;
 
+// A connection that has received so much of its messages waits for memory before it reads on.
+constexpr std::size_t admitted_from_bytes = 64 * kib;
 constexpr std::size_t room_bytes =
     64 * kib;  // messages of a call that wait for its client; then it has no room
 constexpr std::size_t flushed_bytes = 256 * kib;  // frames that are made before the socket has taken them

@@ -62,6 +62,9 @@ class Multiplexer {
   bool has_calls() const { return !calls_.empty(); }
   Clock::time_point last_call() const { return last_call_; }  // when it began
   std::size_t held_bytes() const;
+  std::size_t input_bytes() const { return input_bytes_; }
+  // Returns the bytes of the large messages that handlers have taken and not responded to.
+  std::size_t unanswered_bytes() const { return unanswered_bytes_; }
 
   // ---- for StreamCall
   Clock::time_point now() const { return now_; }  // of the last bytes that came
@@ -70,6 +73,7 @@ class Multiplexer {
   bool may_queue() const { return queued_bytes_ <= output_bytes_max_; }
   void on_queued(std::size_t bytes) { queued_bytes_ += bytes; }
   void on_input_held(std::size_t before, std::size_t bytes) { input_bytes_ += bytes - before; }
+  void on_unanswered(std::size_t before, std::size_t bytes) { unanswered_bytes_ += bytes - before; }
   void on_consumed(StreamCall& call, std::size_t bytes);
   void on_output(StreamCall& call);
   void on_finished(StreamCall& call);
@@ -117,6 +121,7 @@ class Multiplexer {
   int wrong_logins_ = 0;
   std::size_t queued_bytes_ = 0;  // by calls, and not in frames yet
   std::size_t input_bytes_ = 0;
+  std::size_t unanswered_bytes_ = 0;
   bool knows_client_;
   bool is_running_ = false;  // within receive() or flush()
   bool is_deaf_ = false;     // after an error in what came

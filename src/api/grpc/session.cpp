@@ -85,6 +85,8 @@ void Session::close() {
   watch_timer_.cancel();
   multiplexer_.drop_calls();
   memory_.hold(0);
+  share_.reset();
+  admitted_.notify();
   place.reset();
 }
 
@@ -98,8 +100,23 @@ asio::awaitable<void> Session::read_loop() {
     const std::size_t taken = co_await take_first_bytes();
     if (!turn_.take()) co_await turn_.wait();
     goes_on = is_open_ && read(taken);
+    if (goes_on && is_open_ && multiplexer_.input_bytes() >= limits::admitted_from_bytes)
+      co_await wait_for_admission();
   }
   close();
+}
+
+// Calls that block, as for a lock, may hold the share for long. So after the deadline the message is read all the same.
+asio::awaitable<void> Session::wait_for_admission() {
+  if (!share_)
+    share_.emplace(memory_.admission(transport::MemoryShare::key_writes, socket_.get_executor()),
+                   [this] { admitted_.notify(); });
+  if (share_->is_waiting()) co_return;
+  share_->request(limits::stream_window_bytes);
+  if (share_->is_admitted()) co_return;
+  const Deadline deadline(socket_.get_executor(), transport::admission_within,
+                          [this] { admitted_.notify(); });
+  co_await admitted_.wait();
 }
 
 // An idle connection has room for a small call alone. It could do without if it waited first and read then, but a socket on which
@@ -125,7 +142,11 @@ bool Session::read(std::size_t taken) {
   if (ends_at_) return true;  // what comes behind the last word is dropped
   last_input_ = Clock::now();
   pinged_.reset();
+  const std::size_t input_before = multiplexer_.input_bytes();
   multiplexer_.receive({buffer.data(), size}, last_input_);
+  const bool has_read_message =
+      multiplexer_.input_bytes() < std::max(input_before, limits::admitted_from_bytes);
+  if (share_) share_->update(multiplexer_.unanswered_bytes(), has_read_message);
   memory_.moved();
   flush();
   if (multiplexer_.owes_ping() && watched_until_ > last_input_ + limits::ping_owed_max) watch_timer_.cancel();
@@ -186,6 +207,7 @@ asio::awaitable<void> Session::write_rest() {
 
 // The last word of whoever calls it: this connection may be the one that gives way.
 void Session::count_memory() {
+  if (share_) share_->update(multiplexer_.unanswered_bytes(), false);
   if (is_open_) memory_.hold(multiplexer_.held_bytes() + output_.bytes());
 }
 

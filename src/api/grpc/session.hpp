@@ -46,6 +46,7 @@ class Session : public transport::Session, public std::enable_shared_from_this<S
   Multiplexer::Events events(const OnFinished& on_finished);
 
   asio::awaitable<void> read_loop();
+  asio::awaitable<void> wait_for_admission();
   asio::awaitable<std::size_t> take_first_bytes();  // into first_
   bool read(std::size_t taken);                     // Returns whether more may come.
 
@@ -69,6 +70,9 @@ class Session : public transport::Session, public std::enable_shared_from_this<S
   transport::ReadTurns::Turn turn_;
   asio::steady_timer watch_timer_;
   transport::MemoryBudget::Part memory_;
+  transport::Wakeup admitted_{socket_.get_executor()};
+  // The share exists from the first large message on.
+  std::optional<transport::Admission::Share> share_;
   std::shared_ptr<Sessions> sessions_;
 
   Clock::time_point last_input_ = Clock::now();

@@ -110,6 +110,7 @@ void StreamCall::read(std::string_view& bytes) {
     const auto message = reader_.next(bytes);
     if (!message) break;
     message_began_ = connection_.now();  // the next one, if there is a part of it
+    if (message->size() >= limits::admitted_from_bytes) count_unanswered(message->size());
     handler_->on_message(*message);
   }
   if (reader_.problem() == MessageReader::Problem::compressed)
@@ -160,9 +161,14 @@ void StreamCall::count_input() {
   counted_input_ = bytes;
 }
 
+void StreamCall::count_unanswered(std::size_t bytes) {
+  connection_.on_unanswered(std::exchange(unanswered_bytes_, bytes), bytes);
+}
+
 // ---- the answer
 
 void StreamCall::send(std::string message) {
+  count_unanswered(0);
   if (is_over()) return;
   if (!connection_.may_queue()) {
     return finish({Code::resource_exhausted,
@@ -229,6 +235,7 @@ void StreamCall::end_if_slow(Clock::time_point now, std::chrono::milliseconds wi
 }
 
 void StreamCall::drop_handler() {
+  count_unanswered(0);
   handler_.reset();
   std::string().swap(request_.path);
   forget_metadata();

@@ -76,6 +76,7 @@ class StreamCall final : public Call {
 
  private:
   bool is_input_waiting() const;
+  void count_unanswered(std::size_t bytes);
   void read(std::string_view& bytes);
   void count_input();
   void forget_metadata();
@@ -98,6 +99,7 @@ class StreamCall final : public Call {
   MessageReader reader_;
   std::string held_;  // body that has to wait
   std::size_t counted_input_ = 0;
+  std::size_t unanswered_bytes_ = 0;
   Clock::time_point message_began_;
   bool is_paused_ = false;
   bool has_client_ended_ = false;

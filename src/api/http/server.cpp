@@ -9,10 +9,8 @@ namespace bellwether::http {
 std::shared_ptr<transport::Session> Server::make(transport::Stream stream, transport::Standing standing,
                                                  std::shared_ptr<transport::MemoryBudget> memory) {
   Permission permission(keyring_, standing);
-  if (!admission_)
-    admission_ = std::make_shared<transport::Admission>(stream.get_executor(), limits_.clients_bytes_max / 8);
   return std::make_shared<Session>(std::move(stream), service_, limits_, std::move(memory), front_end_,
-                                   std::move(permission), admission_, ignored_);
+                                   std::move(permission), ignored_);
 }
 
 }  // namespace bellwether::http

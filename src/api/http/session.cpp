@@ -39,8 +39,6 @@ constexpr std::size_t discarded_bytes_max =
 constexpr std::size_t joined_bytes_max = 256 * bellwether::limits::kib;
 // To give a longer text's pages back to the system takes more than a millisecond.
 constexpr std::size_t freed_at_once_bytes_max = 4 * bellwether::limits::mib;
-// After this time the client of a stalled cluster has probably given up, and its connection must not stay.
-constexpr std::chrono::milliseconds admission_within{20'000};
 
 // This name is for the reading of requests, and for those that are no call.
 const StepName http_step("HTTP");
@@ -51,8 +49,8 @@ std::size_t decompressed_estimate(const Request& request, std::size_t body_bytes
   return std::min(body_bytes * ratio, limits::body_bytes_max);
 }
 
-// Returns the expected size of a large append, or 0 for a request that needs no admission (KA14).
-std::size_t bytes_to_admit(const Request& head) {
+// Returns the expected size of a large write, or 0 for a request that needs no admission (KA14).
+std::size_t bytes_to_admit(const Request& head, bool is_for_keys) {
   constexpr std::size_t admitted_from_bytes = 16 * bellwether::limits::kib;
   // A chunked body does not announce its length.
   std::size_t bytes = bellwether::limits::mib;
@@ -60,6 +58,8 @@ std::size_t bytes_to_admit(const Request& head) {
   std::from_chars(length.data(), length.data() + length.size(), bytes);
   bytes = decompressed_estimate(head, bytes);
   if (bytes < admitted_from_bytes) return 0;
+  // Renewals may come in chunks, and must not wait behind large values.
+  if (is_for_keys) return length.empty() ? 0 : bytes;
   const auto resolved = resolve(head);
   const auto* route = std::get_if<const Route*>(&resolved);
   const bool appends = route != nullptr && (*route)->right == access::Right::append;
@@ -71,7 +71,7 @@ std::size_t bytes_to_admit(const Request& head) {
 Session::Session(transport::Stream stream, service::Service& service,
                  const transport::ConnectionLimits& limits, std::shared_ptr<transport::MemoryBudget> memory,
                  std::shared_ptr<FrontEnd> front_end, Permission permission,
-                 std::shared_ptr<transport::Admission> admission, std::shared_ptr<IgnoredParameters> ignored)
+                 std::shared_ptr<IgnoredParameters> ignored)
     : socket_(std::move(stream)),
       service_(service),
       front_end_(std::move(front_end)),
@@ -82,7 +82,6 @@ Session::Session(transport::Stream stream, service::Service& service,
       read_deadline_(socket_.get_executor(), [this] { on_late(); }),
       request_began_(Clock::now()),
       memory_(std::move(memory), [this] { give_way(); }),
-      admission_(std::move(admission)),
       ignored_(std::move(ignored)) {}
 
 void Session::start() {
@@ -102,7 +101,7 @@ void Session::close() {
   read_deadline_.stop();
   wakeup_.notify();
   memory_.hold(0);
-  share_.update(0, true);
+  share_.reset();
   place.reset();
 }
 
@@ -150,8 +149,8 @@ asio::awaitable<RequestParser::Next> Session::receive() {
   parser_.limit_head(permission_.knows_client() ? limits::head_bytes_max : limits::stranger_head_bytes_max);
   while (is_open_) {
     RequestParser::Next next = parser_.next();
-    if (const auto* request = std::get_if<Request>(&next); request != nullptr && has_share_) {
-      share_.hold_when_possible(decompressed_estimate(*request, request->body().size()));
+    if (const auto* request = std::get_if<Request>(&next); request != nullptr && share_) {
+      share_->hold_when_possible(decompressed_estimate(*request, request->body().size()));
       co_await wait_for_admission();
       if (!is_open_ || parser_.is_refused()) continue;
     }
@@ -159,11 +158,14 @@ asio::awaitable<RequestParser::Next> Session::receive() {
     if (const Request* head = parser_.take_head()) {
       if (auto refusal = refuse_stranger(*head)) co_return *std::move(refusal);
       const auto path = target_of(*head).path;
-      if (front_end_ && front_end_->has(path)) parser_.limit_body(front_end_->body_bytes_max(path));
+      const bool is_for_keys = front_end_ && front_end_->has(path);
+      if (is_for_keys) parser_.limit_body(front_end_->body_bytes_max(path));
       if (parser_.is_refused()) continue;
-      if (const std::size_t bytes = bytes_to_admit(*head); bytes > 0) {
-        has_share_ = true;
-        share_.request(bytes);
+      if (const std::size_t bytes = bytes_to_admit(*head, is_for_keys); bytes > 0) {
+        const auto share =
+            is_for_keys ? transport::MemoryShare::key_writes : transport::MemoryShare::http_appends;
+        share_.emplace(memory_.admission(share, socket_.get_executor()), [this] { wakeup_.notify(); });
+        share_->request(bytes);
         co_await wait_for_admission();
       }
       if (!is_open_ || parser_.is_refused()) continue;
@@ -196,9 +198,9 @@ asio::awaitable<RequestParser::Next> Session::receive() {
 
 // A busy node slows its producers down instead of refusing them.
 asio::awaitable<void> Session::wait_for_admission() {
-  if (!share_.is_waiting()) co_return;
-  const Deadline deadline(socket_.get_executor(), admission_within, [this] { give_way(); });
-  while (is_open_ && !parser_.is_refused() && share_.is_waiting()) co_await wakeup_.wait();
+  if (!share_->is_waiting()) co_return;
+  const Deadline deadline(socket_.get_executor(), transport::admission_within, [this] { give_way(); });
+  while (is_open_ && !parser_.is_refused() && share_->is_waiting()) co_await wakeup_.wait();
   request_began_ = Clock::now();
 }
 
@@ -464,7 +466,7 @@ asio::awaitable<void> Session::watch_input() {
 }
 
 asio::awaitable<bool> Session::send(Response response, Manner manner) {
-  if (std::exchange(has_share_, false)) share_.update(0, true);
+  share_.reset();
   if (span_ && is_open_) note_status(span_, response.status);
   if (response.refused) service_.on_refused(service::Service::Speaker::http, *response.refused);
   std::optional<EncodedResponse> encoded;

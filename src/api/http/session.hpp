@@ -41,8 +41,7 @@ class Session : public transport::Session, private Exchange, public std::enable_
  public:
   Session(transport::Stream stream, service::Service& service, const transport::ConnectionLimits& limits,
           std::shared_ptr<transport::MemoryBudget> memory, std::shared_ptr<FrontEnd> front_end,
-          Permission permission, std::shared_ptr<transport::Admission> admission,
-          std::shared_ptr<IgnoredParameters> ignored);
+          Permission permission, std::shared_ptr<IgnoredParameters> ignored);
   void start() override;
   void close() override;
 
@@ -101,11 +100,9 @@ class Session : public transport::Session, private Exchange, public std::enable_
   ReadDeadline read_deadline_;
   std::chrono::steady_clock::time_point request_began_;
   transport::MemoryBudget::Part memory_;
-  const std::shared_ptr<transport::Admission> admission_;
   const std::shared_ptr<IgnoredParameters> ignored_;
-  transport::Admission::Share share_{*admission_, [this] { wakeup_.notify(); }};
-  // A large append keeps its share until its response is ready.
-  bool has_share_ = false;
+  // A large write keeps its share until its response is ready.
+  std::optional<transport::Admission::Share> share_;
   // The call that is being served. The coroutine says this name again when it goes on.
   StepName step_;
   // The span of that call, if its client traces it.

@@ -116,7 +116,8 @@ struct CreatableTopic {
       configured.configs =
           edit_configs(configured.configs, config_edit(replication_factor_config, std::to_string(factor)));
     change.parts = static_cast<std::uint32_t>(num_partitions);
-    change.retain_ms = configured.retain_ms;
+    if (configured.retain_ms > 0 || find_config(configured.configs, "retention.ms"))
+      change.retain_ms = configured.retain_ms;
     change.config_edits = configured.configs;
     return change;
   }
@@ -124,14 +125,17 @@ struct CreatableTopic {
   CreatableTopicResult result(const RequestContext& context, ApiError error) const {
     CreatableTopicResult created{name, std::move(error)};
     if (created.error.error_code != Code::none) return created;
-    if (const state::NamedLog* topic = context.service().logs()->logs().find(name))
-      created.topic_id = uuid_of(*topic);
+    const state::NamedLog* topic = context.service().logs()->logs().find(name);
+    if (topic != nullptr) created.topic_id = uuid_of(*topic);
+    // The leader may have added its default retention.
+    const ConfigChange stored =
+        topic != nullptr ? ConfigChange{topic->retain_ms, topic->configs} : configured;
     const ClusterSize size = size_of_cluster(context.service());
     created.num_partitions = num_partitions;
     const std::size_t factor = policy_of(configured.configs).replication_factor;
     created.replication_factor = static_cast<std::int16_t>(factor != 0 ? factor : size.brokers);
-    for (ConfigEntry& config : topic_configs(configured.retain_ms, configured.configs, size,
-                                             context.service().logs()->node_retention()))
+    for (ConfigEntry& config :
+         topic_configs(stored.retain_ms, stored.configs, size, context.service().logs()->node_retention()))
       created.configs.push_back({std::move(config)});
     return created;
   }

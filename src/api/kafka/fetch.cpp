@@ -80,9 +80,9 @@ std::uint64_t lag_after(const service::PartsRead& read) {
 struct AllFetches {
   std::shared_ptr<DelayedFetches> delayed;
   PlainBatches plain_batches;
-  Quota session_memory{limits::fetch_cache_bytes_max};
-  Quota quiet_memory{limits::fetch_cache_bytes_max};
-  Quota reads_ahead{limits::reads_ahead_max};
+  transport::Semaphore session_memory{limits::fetch_cache_bytes_max};
+  transport::Semaphore quiet_memory{limits::fetch_cache_bytes_max};
+  transport::Semaphore reads_ahead{limits::reads_ahead_max};
 };
 
 class Fetch final : public DelayedFetch, public std::enable_shared_from_this<Fetch> {
@@ -361,7 +361,7 @@ class Fetch final : public DelayedFetch, public std::enable_shared_from_this<Fet
     if (next.empty() || !consumer_.ahead.is_worthwhile()) return;
     auto begin = [&ahead = consumer_.ahead, &quota = all_.reads_ahead,
                   read = plan_read(std::move(next), all)]() mutable {
-      if (auto share = quota.take(1)) ahead.start(std::move(read), std::move(share));
+      if (auto share = quota.try_acquire(1)) ahead.start(std::move(read), std::move(share));
     };
     if (bytes_read(current) < sent_first_bytes_min) return begin();
     context_->client().on_output_sent = std::move(begin);

@@ -74,7 +74,7 @@ bool ReadAhead::is_worthwhile() {
   return false;
 }
 
-void ReadAhead::start(FetchRead read, std::shared_ptr<void> share) {
+void ReadAhead::start(FetchRead read, transport::Semaphore::Permit share) {
   pending_ = std::make_shared<Pending>();
   pending_->partitions = read.partitions;
   pending_->share = std::move(share);

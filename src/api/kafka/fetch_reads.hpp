@@ -12,6 +12,7 @@
 #include "api/kafka/fetch_fairness.hpp"
 #include "service/log_service.hpp"
 #include "transport/coroutine.hpp"
+#include "transport/semaphore.hpp"
 
 namespace bellwether::kafka {
 
@@ -38,7 +39,7 @@ class ReadAhead {
   // after a wrong guess.
   bool is_worthwhile();
   // `share` is released together with the result.
-  void start(FetchRead read, std::shared_ptr<void> share);
+  void start(FetchRead read, transport::Semaphore::Permit share);
   bool is_running() const { return !then_.expired(); }
   void when_done(std::function<void()> then) { *then_.lock() = std::move(then); }
   // Returns the batches of those partitions that are requested exactly as they were guessed, as the result of
@@ -48,7 +49,7 @@ class ReadAhead {
  private:
   struct Pending {
     std::vector<service::PartFrom> partitions;
-    std::shared_ptr<void> share;
+    transport::Semaphore::Permit share;
     std::optional<service::PartsRead> result;
     std::optional<transport::Deadline> expiry;
   };

@@ -10,7 +10,7 @@
 
 namespace bellwether::kafka {
 
-Code FetchSession::on_request(FetchRequest& request, bool is_by_id, Quota& memory) {
+Code FetchSession::on_request(FetchRequest& request, bool is_by_id, transport::Semaphore& memory) {
   constexpr std::int32_t greatest = std::numeric_limits<std::int32_t>::max();
   if (!request.continues_session()) {
     close();
@@ -31,7 +31,7 @@ Code FetchSession::on_request(FetchRequest& request, bool is_by_id, Quota& memor
   return Code::none;
 }
 
-bool FetchSession::update(const FetchRequest& request, Quota& memory) {
+bool FetchSession::update(const FetchRequest& request, transport::Semaphore& memory) {
   bool is_resized = !request.forgotten_topics_data.empty();
   for (const FetchTopic& topic : request.topics) {
     if (topic.partitions.empty()) continue;
@@ -64,7 +64,7 @@ bool FetchSession::update(const FetchRequest& request, Quota& memory) {
 }
 
 // A session may not outgrow what one request could list, since all of its partitions can be active (CA1).
-bool FetchSession::reserve(Quota& memory) {
+bool FetchSession::reserve(transport::Semaphore& memory) {
   // Both sizes include the entry in `active_`.
   constexpr std::size_t topic_bytes = 320;
   constexpr std::size_t partition_bytes = sizeof(Partition) + 2 * sizeof(std::int32_t);
@@ -76,7 +76,7 @@ bool FetchSession::reserve(Quota& memory) {
     bytes += topic_bytes + 2 * key.first.size() + known.capacity() * partition_bytes;
   }
   memory_.reset();
-  memory_ = memory.take(bytes);
+  memory_ = memory.try_acquire(bytes);
   return memory_ && topics_.size() <= limits::request_topics_max &&
          partition_count_ <= limits::request_elements_max;
 }

@@ -17,14 +17,14 @@
 #include <vector>
 
 #include "api/kafka/fetch_messages.hpp"
-#include "api/kafka/quota.hpp"
+#include "transport/semaphore.hpp"
 
 namespace bellwether::kafka {
 
 class FetchSession {
  public:
   // Creates, updates or closes the session.
-  Code on_request(FetchRequest& request, bool is_by_id, Quota& memory);
+  Code on_request(FetchRequest& request, bool is_by_id, transport::Semaphore& memory);
   // The partition need not be in the session.
   void activate(std::string_view topic, const Uuid& topic_id, std::int32_t index);
   void activate_all() { are_all_active_ = true; }
@@ -50,8 +50,8 @@ class FetchSession {
   using TopicKey = std::pair<std::string, Uuid>;
 
   // These two return false if the session has become too large.
-  bool update(const FetchRequest& request, Quota& memory);
-  bool reserve(Quota& memory);
+  bool update(const FetchRequest& request, transport::Semaphore& memory);
+  bool reserve(transport::Semaphore& memory);
   // Requests name a topic either by its name or by its id.
   TopicKey key_of(std::string_view topic, const Uuid& topic_id) const {
     return is_by_id_ ? TopicKey("", topic_id) : TopicKey(topic, Uuid());
@@ -68,7 +68,7 @@ class FetchSession {
   // These indexes are in no order, and may be duplicates or belong to forgotten partitions.
   std::map<TopicKey, std::vector<std::int32_t>> active_;
   bool are_all_active_ = false;
-  std::shared_ptr<void> memory_;
+  transport::Semaphore::Permit memory_;
 };
 
 // Removes the marked partitions that have got no records. Any thread may call this.

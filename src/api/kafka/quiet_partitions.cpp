@@ -21,13 +21,13 @@ QuietPartitions::Block* QuietPartitions::find(std::uint32_t key) {
   return last_ = found == blocks_.end() ? nullptr : &found->second;
 }
 
-bool QuietPartitions::add(PartId id, const FetchPartition& partition, Quota& memory) {
+bool QuietPartitions::add(PartId id, const FetchPartition& partition, transport::Semaphore& memory) {
   // This includes the block's wait.
   constexpr std::size_t block_bytes = 1280;
   const std::uint32_t key = number(id) / block_partitions;
   Block* block = find(key);
   if (block == nullptr) {
-    auto share = memory.take(block_bytes);
+    auto share = memory.try_acquire(block_bytes);
     if (!share) return false;
     block = &blocks_[key];
     block->memory = std::move(share);

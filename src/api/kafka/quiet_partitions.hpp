@@ -17,8 +17,8 @@
 #include <vector>
 
 #include "api/kafka/fetch_messages.hpp"
-#include "api/kafka/quota.hpp"
 #include "service/log_service.hpp"
+#include "transport/semaphore.hpp"
 
 namespace bellwether::kafka {
 
@@ -44,7 +44,7 @@ class QuietPartitions {
   }
   // Takes a partition that ends at its fetch_offset, and has no open transaction.
   // Returns false if there is no memory for it.
-  bool add(PartId id, const FetchPartition& partition, Quota& memory);
+  bool add(PartId id, const FetchPartition& partition, transport::Semaphore& memory);
   bool has_unwatched() const { return !unwatched_.empty(); }
   // Watches as many of the added partitions as fit into one step (CA1).
   void watch(service::LogService& logs, const service::GrantPtr& grant);
@@ -61,7 +61,7 @@ class QuietPartitions {
     std::array<Offsets, block_partitions> partitions;
     bool is_watched = true;
     std::shared_ptr<void> wait;
-    std::shared_ptr<void> memory;
+    transport::Semaphore::Permit memory;
   };
 
   // Returns null if there is no such block.

@@ -11,7 +11,7 @@
 namespace bellwether::kafka {
 
 Server::Server(service::Service& service, const asio::any_io_executor& executor, const Options& options)
-    : shared_(std::make_shared<SharedState>(service, executor, options.limits)),
+    : shared_(std::make_shared<SharedState>(service, options.limits)),
       runtime_(std::make_shared<CoordinatorRuntime>(service, executor, options.initial_rebalance_delay)) {
   shared_->inside = options.inside;
   membership_ = service.when_member([this, &service] {

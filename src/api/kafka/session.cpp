@@ -94,7 +94,8 @@ Session::Session(transport::Stream stream, transport::Standing standing,
       writer_(socket_.get_executor()),
       watch_timer_(socket_.get_executor()),
       memory_(std::move(memory), [this] { close(); }),
-      admission_(shared_->admission, [this] { reader_.notify(); }) {}
+      admission_(memory_.admission(transport::MemoryShare::kafka_appends, socket_.get_executor()),
+                 [this] { reader_.notify(); }) {}
 
 // A waiting request may own itself through its callback, so the callback is cleared.
 Session::~Session() {

@@ -31,9 +31,8 @@ class Session;
 
 // The state that all sessions of a node share.
 struct SharedState {
-  SharedState(service::Service& node, const asio::any_io_executor& executor,
-              const transport::ConnectionLimits& connection_limits)
-      : service(node), limits(connection_limits), admission(executor, limits.clients_bytes_max / 4) {}
+  SharedState(service::Service& node, const transport::ConnectionLimits& connection_limits)
+      : service(node), limits(connection_limits) {}
   // Logs the line unless it was logged within the last minute, because clients retry at once.
   void warn(const std::string& line);
   // Returns 0 at a node that is no member.
@@ -47,7 +46,6 @@ struct SharedState {
   const transport::ConnectionLimits limits;
   std::vector<transport::Network> inside;
   const StepName step{"Kafka"};
-  transport::Admission admission;
   ApiTable apis;
   std::set<Session*> sessions;
   std::map<std::string, transport::Clock::time_point> warned;

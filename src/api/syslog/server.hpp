@@ -7,10 +7,10 @@
 #include <utility>
 
 #include "api/syslog/limits.hpp"
-#include "api/syslog/places.hpp"
 #include "api/syslog/refusal_log.hpp"
 #include "service/service.hpp"
 #include "transport/limits.hpp"
+#include "transport/semaphore.hpp"
 #include "transport/session.hpp"
 
 namespace bellwether::syslog {
@@ -23,7 +23,7 @@ class Server : public transport::SessionMaker {
       : service_(service),
         log_(std::move(log)),
         limits_(limits),
-        places_(std::make_shared<Places>(in_hand_max)),
+        places_(std::make_shared<transport::Semaphore>(in_hand_max)),
         refusals_(std::make_shared<RefusalLog>(service)) {}
 
   std::shared_ptr<transport::Session> make(transport::Stream stream, transport::Standing standing,
@@ -33,7 +33,7 @@ class Server : public transport::SessionMaker {
   service::Service& service_;
   std::string log_;
   transport::ConnectionLimits limits_;
-  std::shared_ptr<Places> places_;
+  std::shared_ptr<transport::Semaphore> places_;
   std::shared_ptr<RefusalLog> refusals_;
 };
 

@@ -40,8 +40,8 @@ std::string address_of(const asio::ip::tcp::socket& socket) {
 }  // namespace
 
 Session::Session(transport::Stream stream, const transport::Standing& standing, Service& service,
-                 std::string log, std::shared_ptr<Places> places, std::shared_ptr<RefusalLog> refusals,
-                 const transport::ConnectionLimits& limits)
+                 std::string log, std::shared_ptr<transport::Semaphore> places,
+                 std::shared_ptr<RefusalLog> refusals, const transport::ConnectionLimits& limits)
     : socket_(std::move(stream)),
       sender_(address_of(socket_.socket())),
       grant_(standing.grant ? std::make_shared<const access::Grant>(*standing.grant) : nullptr),
@@ -69,7 +69,8 @@ void Session::close() {
 asio::awaitable<void> Session::run() {
   for (bool goes_on = true; goes_on;) {
     co_await wait_for_bytes();
-    co_await take_place();
+    const transport::Semaphore::Permit permit = places_->acquire(1, [this] { wakeup_.notify(); });
+    while (is_open_ && !permit) co_await wakeup_.wait();
     if (!is_open_) break;
     syslog_step.begin();
     Records records;
@@ -78,7 +79,6 @@ asio::awaitable<void> Session::run() {
     if (!goes_on) framer_.finish(records);  // Whatever was read is stored before the connection is closed.
     report_cut_records();
     if (records.count() > 0) co_await store(std::move(records));
-    places_->give_back();
     goes_on = goes_on && is_open_;
   }
   close();
@@ -106,19 +106,6 @@ asio::awaitable<void> Session::wait_for_bytes() {
     refuse(ErrorCode::bad_packet,
            "a record did not come to its end in time. It is stored as it came, and the connection is closed; "
            "records end with a line break or NUL, or have their length in front");
-  }
-}
-
-asio::awaitable<void> Session::take_place() {
-  while (is_open_ && !places_->take()) {
-    waits_for_place_ = true;
-    places_->wait([weak = weak_from_this()] {
-      const auto self = weak.lock();
-      if (!self || !self->is_open_ || !std::exchange(self->waits_for_place_, false)) return false;
-      self->wakeup_.notify();
-      return true;
-    });
-    while (is_open_ && waits_for_place_) co_await wakeup_.wait();
   }
 }
 

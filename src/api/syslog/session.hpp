@@ -12,12 +12,12 @@
 #include <string>
 
 #include "api/syslog/framer.hpp"
-#include "api/syslog/places.hpp"
 #include "api/syslog/records.hpp"
 #include "api/syslog/refusal_log.hpp"
 #include "service/service.hpp"
 #include "transport/coroutine.hpp"
 #include "transport/limits.hpp"
+#include "transport/semaphore.hpp"
 #include "transport/session.hpp"
 #include "transport/stream.hpp"
 
@@ -26,7 +26,7 @@ namespace bellwether::syslog {
 class Session : public transport::Session, public std::enable_shared_from_this<Session> {
  public:
   Session(transport::Stream stream, const transport::Standing& standing, service::Service& service,
-          std::string log, std::shared_ptr<Places> places, std::shared_ptr<RefusalLog> refusals,
+          std::string log, std::shared_ptr<transport::Semaphore> places, std::shared_ptr<RefusalLog> refusals,
           const transport::ConnectionLimits& limits);
   void start() override;
   void close() override;
@@ -34,7 +34,6 @@ class Session : public transport::Session, public std::enable_shared_from_this<S
  private:
   asio::awaitable<void> run();
   asio::awaitable<void> wait_for_bytes();
-  asio::awaitable<void> take_place();
   bool read(Records& records);  // Returns whether more may come.
   asio::awaitable<void> store(Records records);
   asio::awaitable<Packet> append(AppendRequest request);
@@ -47,7 +46,7 @@ class Session : public transport::Session, public std::enable_shared_from_this<S
   const service::GrantPtr grant_;
   service::Service& service_;
   const std::string log_;
-  std::shared_ptr<Places> places_;
+  std::shared_ptr<transport::Semaphore> places_;
   std::shared_ptr<RefusalLog> refusals_;
   const transport::ConnectionLimits limits_;
   Framer framer_;
@@ -55,7 +54,6 @@ class Session : public transport::Session, public std::enable_shared_from_this<S
   transport::Clock::duration waited_{};  // for the rest of a record that is not whole
   bool is_open_ = true;
   bool is_late_ = false;  // a record did not come to its end in time
-  bool waits_for_place_ = false;
 };
 
 }  // namespace bellwether::syslog

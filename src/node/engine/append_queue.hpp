@@ -1,48 +1,47 @@
-// node/engine/append_queue.hpp: backpressure. Appends wait here, first come first served, while the leader's disks do not keep up.
-// A refusal would let a later append of the same client overtake the refused one. Whoever waits reads nothing more from its
-// connection, and so has one place in the queue.
+// node/engine/append_queue.hpp: appends take turns here while the leader's window is closed
+// (docs/internals/backpressure.md). A refusal would let a later append of the same client overtake the refused one.
+// A connection that waits is not read, and so has one place in the queue.
 // Threads: the I/O thread.
 #pragma once
 
-#include <asio/io_context.hpp>
-#include <asio/steady_timer.hpp>
-#include <chrono>
 #include <cstdint>
-#include <deque>
 #include <functional>
-#include <utility>
+
+#include "transport/wait_queue.hpp"
 
 namespace bellwether::node {
 
 class AppendQueue {
  public:
-  struct Waiter {
-    std::uint64_t bytes = 0;
-    // The queue calls this function once, outside of any step. The waiter may append within the call while may_append() holds.
-    std::function<void()> go_on;
-    // The queue asks this a few times a second, and calls `go_on` out of turn when it returns true.
-    std::function<bool()> gives_up;
+  struct Capacity {
+    // Returns whether the leader has memory and disk space for so many bytes.
+    std::function<bool(std::uint64_t)> fits;
+    std::function<bool()> is_window_open;
   };
+  // Appends up to this size may pass the queue, while they add no more than an eighth to its bytes.
+  static constexpr std::uint64_t small_bytes_max = std::uint64_t{16} * 1024;
 
-  // `fits` says whether the leader can take so many bytes now.
-  AppendQueue(asio::io_context& io, std::function<bool(std::uint64_t)> fits)
-      : fits_(std::move(fits)), timer_(io) {}
+  AppendQueue(asio::io_context& io, Capacity capacity);
 
-  bool may_append(std::uint64_t bytes) const { return (waiting_.empty() || is_serving_) && fits_(bytes); }
-  void wait(Waiter waiter);
+  bool may_append(std::uint64_t bytes) const {
+    return (is_in_turn() || may_pass(bytes)) && capacity_.fits(bytes);
+  }
+  // The engine calls this function just before each append. It returns false if the append is out of turn.
+  bool on_append(std::uint64_t bytes);
+  // In its turn the waiter may append while may_append() holds. Its deadline counts only while the queue stands still.
+  void wait(transport::WaitQueue::Waiter waiter) { waiters_.wait(std::move(waiter), {}); }
 
  private:
-  using Clock = std::chrono::steady_clock;
+  static constexpr std::uint64_t credit_bytes_max = 8 * small_bytes_max;
 
-  void serve_after(std::chrono::milliseconds pause);
-  void serve();
-  void dismiss_those_who_give_up();
+  bool is_in_turn() const {
+    return (waiters_.is_empty() || waiters_.is_serving()) && capacity_.is_window_open();
+  }
+  bool may_pass(std::uint64_t bytes) const { return bytes <= small_bytes_max && bytes < credit_bytes_; }
 
-  const std::function<bool(std::uint64_t)> fits_;
-  std::deque<Waiter> waiting_;
-  asio::steady_timer timer_;
-  Clock::time_point swept_at_;
-  bool is_serving_ = false;
+  const Capacity capacity_;
+  transport::WaitQueue waiters_;
+  std::uint64_t credit_bytes_ = 0;
 };
 
 }  // namespace bellwether::node

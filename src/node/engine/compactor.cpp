@@ -47,13 +47,47 @@ storage::CleanerEvents Compactor::cleaner_events() {
   });
   events.on_base_due = posted([this](Index base) { move_base(base); });
   events.on_report = posted([this](auto report) { engine_.on_disk_report(std::move(report)); });
+  events.on_purge = posted([this](storage::PurgeProgress progress) { on_purge(std::move(progress)); });
+  events.on_segment_end_due = posted([this] {
+    if (!engine_.is_stopped()) engine_.store().wake_writer();
+  });
   events.on_notice = posted([](const std::string& text) { log::info(text); });
   events.on_warning = posted([](const std::string& text) { log::warn(text); });
   return events;
 }
 
+PurgeAnswer Compactor::purge(Index index) {
+  const Index settled = std::min(engine_.replica().decided(), engine_.replica().durable());
+  if (index > settled)
+    return {.index = settled, .problem = "it is " + std::to_string(index - settled) + " entries behind"};
+  if (index > std::exchange(purge_, std::max(purge_, index))) {
+    checkpoint_failure_.clear();
+    tell_cleaner();
+  }
+  if (purge_progress_.index < index) return {.index = index};
+  return {purge_progress_.is_done, index, purge_progress_.left_bytes, purge_progress_.problem};
+}
+
+void Compactor::on_purge(storage::PurgeProgress progress) {
+  purge_progress_ = std::move(progress);
+  if (purge_progress_.is_done)
+    log::info("purged what was deleted or replaced up to entry " + std::to_string(purge_progress_.index));
+  if (!purge_progress_.needs_checkpoint || writes_checkpoint_) return;
+  // A checkpoint that has failed is tried again by the next purge.
+  purge_progress_.problem = checkpoint_failure_;
+  if (!checkpoint_failure_.empty()) return;
+  const auto step = engine_.step();
+  writes_checkpoint_ = engine_.ask_for_checkpoint(posted([this](const Result<void>& written) {
+    writes_checkpoint_ = false;
+    if (!written) checkpoint_failure_ = written.error().what;
+  }));
+}
+
+// On a full disk commands may be waiting for the cleaner, and during a purge an operator is.
 void Compactor::look_later() {
-  timer_.expires_after(looks_every);
+  const bool is_purging = purge_ > 0 && (purge_progress_.index < purge_ || !purge_progress_.is_done);
+  timer_.expires_after(is_purging || engine_.replica().room() != replication::Room::enough ? looks_every / 5
+                                                                                           : looks_every);
   timer_.async_wait([this](const std::error_code& error) {
     if (error) return;
     look();
@@ -74,7 +108,11 @@ void Compactor::look() {
   engine_.follow_archive();
   tell_cleaner();
   announce_dropped();
-  const bool needs_level = engine_.disk_report().has_dead_segment || replica.keeps_archive();
+  // Without an archive, old commands could never leave the kept space.
+  const auto space = store.space();
+  const bool is_filling = replica.lacks_room_for_messages() || (space && space->is_nearly_full());
+  const bool needs_level = (is_filling && replica.tail_state().has_store()) ||
+                           engine_.disk_report().has_dead_segment || replica.keeps_archive();
   if (needs_level && !replica.tail_state().has_retention()) engine_.step()->enable_retention();
 
   if (const Index due = store.base_due(wall_clock_ms()); due > 0) return move_base(due);
@@ -84,6 +122,7 @@ void Compactor::look() {
 void Compactor::tell_cleaner() {
   const auto now = std::chrono::steady_clock::now().time_since_epoch() / std::chrono::milliseconds(1);
   auto view = storage::view_for_cleaner(engine_.replica(), self_, static_cast<std::uint64_t>(now));
+  view.purge = purge_;
   if (std::exchange(awaited_, view.awaited) != view.awaited && view.awaited > 0) {
     log::info("fetching the messages up to entry " + std::to_string(view.awaited) + " from the archive of " +
               name_of(view.sender));

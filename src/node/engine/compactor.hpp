@@ -23,6 +23,8 @@ class Compactor {
             std::function<void()> on_readable);
 
   void on_step();
+  // Has the cleaner erase what was dead after this entry, and returns how far it has come (RT26).
+  PurgeAnswer purge(Index index);
 
  private:
   storage::CleanerEvents cleaner_events();
@@ -32,6 +34,7 @@ class Compactor {
   void look_later();
   void look();
   void tell_cleaner();
+  void on_purge(storage::PurgeProgress progress);
   void move_base(Index index);
   void on_read(Result<replication::SnapshotPtr> base);
   bool may_be_base(Index index) const;
@@ -48,6 +51,10 @@ class Compactor {
   bool may_read_disk_ = true;
   // The cleaner has been told of the snapshot of this entry.
   Index awaited_ = 0;
+  Index purge_ = 0;
+  storage::PurgeProgress purge_progress_;
+  bool writes_checkpoint_ = false;
+  std::string checkpoint_failure_;
   state::NextOffsets announced_;
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
 };

@@ -40,7 +40,9 @@ Engine::Engine(asio::io_context& io, const replication::Options& options,
       workers_(io, Workers::usual_count()),
       command_thread_(io, 1),
       timer_(io),
-      append_queue_(io, [this](std::uint64_t bytes) { return has_capacity_for(bytes); }),
+      append_queue_(
+          io, {.fits = [this](std::uint64_t bytes) { return has_capacity_for(bytes); },
+               .is_window_open = [this] { return window_.is_open(replica_) || !replica_.is_established(); }}),
 
       handed_on_(replica_.decided()) {
   follow_archive();
@@ -114,13 +116,34 @@ std::optional<replication::RequestId> Engine::append(Asker asker, const Group& g
   asker.asked_at = step_began_;
   if (traced != nullptr) spans_.follow(asker, *traced);
   const auto id = requests_.add(std::move(asker));
+  const bool is_in_turn = append_queue_.on_append(group.bytes);
   core->append(id, group, std::move(messages), terms);
+  if (is_in_turn) window_.on_messages(replica_);
   return id;
 }
 
 std::optional<replication::RequestId> Engine::append(Asker asker, const AppendRequest& request) {
   return append(std::move(asker), group_of(request), request.messages, terms_of(request),
                 request.trace ? &request : nullptr);
+}
+
+// If the disks are stuck, the wait ends before senders take the leader for dead. The append may be told `busy` then.
+void Engine::append_later(Asker asker, AppendRequest request,
+                          std::function<void(std::optional<replication::RequestId>)> on_submitted) {
+  constexpr std::chrono::milliseconds append_wait_ms_max{1'000};
+  const std::size_t bytes = request.messages.size();
+  auto is_gone = [connection = asker.connection] { return connection && !connection->is_open(); };
+  auto submit = [this, asker = std::move(asker), request = std::move(request),
+                 on_submitted = std::move(on_submitted)] { on_submitted(append(asker, request)); };
+  append_queue_.wait(
+      {std::move(submit), std::move(is_gone), std::chrono::steady_clock::now() + append_wait_ms_max, bytes});
+}
+
+void Engine::copy(Asker asker, std::vector<PassEntry> entries, std::uint64_t bytes) {
+  const auto core = step();
+  const bool is_in_turn = append_queue_.on_append(bytes);
+  core->copy(requests_.add(std::move(asker)), std::move(entries));
+  if (is_in_turn) window_.on_messages(replica_);
 }
 
 std::optional<replication::RequestId> Engine::run(Asker asker, const RunRequest& request) {
@@ -165,9 +188,11 @@ bool Engine::has_capacity_for(std::uint64_t bytes) const {
 void Engine::finish() {
   finishing_ = true;
   seal_if_worth_it();
+  window_.follow(replica_, now_);
   for (auto output = replica_.take_output(); !output.empty() && !stopped_; output = replica_.take_output()) {
     hand_on(output);
     seal_if_worth_it();
+    window_.follow(replica_, now_);
   }
   finishing_ = false;
   ticked_ = false;

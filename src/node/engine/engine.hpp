@@ -19,6 +19,7 @@
 #include "node/engine/snapshot_decoder.hpp"
 #include "node/engine/state_attacher.hpp"
 #include "node/engine/workers.hpp"
+#include "replication/append_window.hpp"
 #include "replication/replica.hpp"
 #include "storage/archive/disk_report.hpp"
 #include "storage/log_store.hpp"
@@ -77,7 +78,11 @@ class Engine {
   std::optional<replication::RequestId> run(Asker asker, const RunRequest& request);
   std::optional<replication::RequestId> transact(Asker asker, const txn::Request& request);
   std::optional<replication::RequestId> transact(Asker asker, const AbortTransactionRequest& request);
-  // Producers wait in this queue well before append() fails, which leaves headroom for commands and for HTTP.
+  // Submits the append in its turn, and then calls `on_submitted`. Call it if the queue's may_append() is false.
+  void append_later(Asker asker, AppendRequest request,
+                    std::function<void(std::optional<replication::RequestId>)> on_submitted);
+  void copy(Asker asker, std::vector<PassEntry> entries, std::uint64_t bytes);
+  // Producers and compaction wait in this queue, and commands pass it.
   AppendQueue& append_queue() { return append_queue_; }
 
   void on_durable(RecordNumber upto);  // from the disk, on this thread
@@ -89,6 +94,7 @@ class Engine {
   // When the step that goes on, or the last one, began: the clock is read once for all that comes together.
   std::chrono::steady_clock::time_point step_began() const { return step_began_; }
   const replication::Replica& replica() const { return replica_; }
+  bool is_stopped() const { return stopped_; }
   const EntryCache& cache() const { return cache_; }
   Offset first_offset() const { return first_offset(messages_part); }  // messages before it are dropped
   // The same for any part. The log may have given up more (state::Part::first).
@@ -149,6 +155,7 @@ class Engine {
   const StepName commands_name_{"commands"};
   const StepName checkpoint_name_{"checkpoint"};
   asio::steady_timer timer_;
+  replication::AppendWindow window_{replication::AppendWindow::Limits()};
   AppendQueue append_queue_;
   // Without an archive on the disk, this one is empty and has the base as its cut.
   std::shared_ptr<const storage::Manifest> archive_;

@@ -16,7 +16,8 @@ using client::Attempts;
 
 constexpr std::chrono::milliseconds connect_within{1'000};
 constexpr std::chrono::milliseconds leader_answers_within{3'000};
-constexpr std::chrono::milliseconds renewal_confirmed_within{2'000};
+// A retry would only queue behind the same bytes again, and a change of leader ends the wait at once.
+constexpr std::chrono::milliseconds renewal_confirmed_within{5'000};
 constexpr std::chrono::milliseconds again_after{20};  // a small part of an election
 
 std::size_t body_bytes(const Packet& request) {
@@ -71,6 +72,8 @@ ErrorAnswer unknown_fate(Attempts::Kind kind) {
 
 asio::awaitable<Packet> LeaderLine::carry(Packet request, Clock::time_point began) {
   const Attempts::Kind kind = kind_of_request(request);
+  // The wait behind requests that have succeeded is no sign of a missing leader.
+  began = std::max(began, succeeded_at_);
   Attempts attempts(kind, numbering_);
   ErrorAnswer last = explain({ErrorCode::no_leader, nobody, {}, {}}, engine_.replica());
   auto next = Attempts::Next::repeat;
@@ -105,6 +108,7 @@ asio::awaitable<Packet> LeaderLine::carry(Packet request, Clock::time_point bega
       next = attempts.on_error(ErrorCode::unknown_producer, leader);
     } else {
       attempts.on_carried_out();
+      succeeded_at_ = engine_.step_began();
       co_return *std::move(attempt.answer);
     }
     // A leader that has just given or forgotten the line's name is there, and can be asked at once.
@@ -178,7 +182,7 @@ asio::awaitable<LeaderLine::Attempt> LeaderLine::ask_here(Packet request, std::c
   std::optional<replication::RequestId> id;
   if (std::holds_alternative<AppendRequest>(request) &&
       !engine_.append_queue().may_append(body_bytes(request))) {
-    id = co_await submit_in_turn(std::move(asker), std::move(request), Clock::now() + within);
+    id = co_await submit_in_turn(std::move(asker), std::move(request));
   } else {
     id = submit(std::move(asker), request);
   }
@@ -196,20 +200,18 @@ asio::awaitable<LeaderLine::Attempt> LeaderLine::ask_here(Packet request, std::c
   co_return attempted;
 }
 
-// An append that has waited until `until` is submitted all the same, and the core may refuse it as busy.
-asio::awaitable<std::optional<replication::RequestId>> LeaderLine::submit_in_turn(Asker asker, Packet request,
-                                                                                  Clock::time_point until) {
+asio::awaitable<std::optional<replication::RequestId>> LeaderLine::submit_in_turn(Asker asker,
+                                                                                  Packet request) {
   struct Turn {
     bool is_over = false;
     std::optional<replication::RequestId> id;
   };
   const auto turn = std::make_shared<Turn>();
-  const std::size_t bytes = body_bytes(request);
-  auto go_on = [self = shared_from_this(), turn, asker = std::move(asker), request = std::move(request)] {
-    *turn = {true, self->submit(asker, request)};
-    self->wakeup_.notify();
-  };
-  engine_.append_queue().wait({bytes, std::move(go_on), [until] { return Clock::now() >= until; }});
+  engine_.append_later(std::move(asker), std::get<AppendRequest>(std::move(request)),
+                       [self = shared_from_this(), turn](std::optional<replication::RequestId> id) {
+                         *turn = {true, id};
+                         self->wakeup_.notify();
+                       });
   while (!turn->is_over) co_await wakeup_.wait();
   co_return turn->id;
 }

@@ -49,13 +49,13 @@ class LeaderLine : public std::enable_shared_from_this<LeaderLine> {
   asio::awaitable<Attempt> ask_at(std::string address, Packet request, std::chrono::milliseconds within);
   // Returns nullopt if the asker was refused at once.
   std::optional<replication::RequestId> submit(Asker asker, const Packet& request);
-  asio::awaitable<std::optional<replication::RequestId>> submit_in_turn(Asker asker, Packet request,
-                                                                        Clock::time_point until);
+  asio::awaitable<std::optional<replication::RequestId>> submit_in_turn(Asker asker, Packet request);
 
   asio::io_context& io_;
   NodeId self_;
   Engine& engine_;
   client::Numbering numbering_;
+  Clock::time_point succeeded_at_;
   client::MemberConnection::Pointer connection_;
   transport::Wakeup wakeup_;
 };

@@ -20,6 +20,8 @@ std::string audited(const std::string& remote, const transport::Standing& standi
     what = "node " + std::to_string(number(move->member)) + " as the leader";
   } else if (std::holds_alternative<SnapshotRequest>(packet)) {
     what = "a checkpoint";
+  } else if (const auto* purge = std::get_if<PurgeRequest>(&packet)) {
+    what = purge->topics == 0 && purge->files == 0 ? "a purge" : "";
   } else if (std::holds_alternative<BackupRequest>(packet)) {
     what = "a backup";
   } else if (const auto* revocation = std::get_if<RevokeRequest>(&packet)) {

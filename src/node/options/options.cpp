@@ -211,6 +211,16 @@ void define_membership(std::vector<settings::Flag>& flags, Raw& raw) {
        .usual = "1",
        .help = "the partition count of a topic that is created without one; set it on every member",
        .reader = settings::into_whole_number(raw.options.default_partitions, 1, limits::log_parts_max)});
+  flags.push_back(
+      {.names = "--default-retention",
+       .value = "DURATION",
+       .help = "the retention of a topic that is created without one, such as 7d; set it on every member",
+       .reader = settings::into_duration(raw.options.default_retention, std::nullopt, std::chrono::seconds(1),
+                                         retain_age_max)});
+  flags.push_back({.names = "--default-retention-bytes",
+                   .value = "SIZE",
+                   .help = "the same by the size of each partition, such as 10G",
+                   .reader = settings::into_size(raw.options.default_retention_bytes, 1, INT64_MAX)});
   flags.push_back({.names = "--store-bytes",
                    .value = "SIZE",
                    .usual = "64M",

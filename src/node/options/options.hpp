@@ -64,6 +64,9 @@ struct Options {
   std::vector<std::string> names;               // others by which clients know this node
   bool no_new_logs = false;
   std::uint32_t default_partitions = 1;
+  // With 0, new topics keep everything.
+  std::chrono::milliseconds default_retention{0};
+  std::uint64_t default_retention_bytes = 0;
   std::uint32_t priority = 0;
   std::chrono::milliseconds heartbeat{100};
   std::uint64_t evict_rounds = 0;  // heartbeat rounds of silence; 0: never

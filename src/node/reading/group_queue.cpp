@@ -108,8 +108,9 @@ LogMessages GroupQueue::take(const Room& room) {
     if (item.next < group.count) break;
     // Finding that a batch is unreadable may take as long as decompressing 64 MiB, yet it fills no packet.
     const bool was_in_vain = unpacked_ && !unpacked_->is_readable();
+    const bool was_shared = is_shared_;
     pop();
-    if (was_in_vain) break;
+    if (was_in_vain || was_shared) break;
   }
   return piece.finish();
 }
@@ -141,7 +142,7 @@ std::uint32_t GroupQueue::add_plain(Piece& piece) {
 std::uint32_t GroupQueue::add_unpacked(Piece& piece, MessageForms forms) {
   const auto append = forms == MessageForms::values ? append_message_value : append_detailed_message;
   Item& item = items_.front();
-  if (!unpacked_) unpacked_.emplace(item.group.bytes, item.group.count);
+  if (!unpacked_) unpacked_ = std::make_shared<const records::Unpacked>(item.group.bytes, item.group.count);
   const std::uint32_t first = unpacked_->position_of(item.next);
   item.next = unpacked_->offset_delta(first);
   std::uint32_t number = first;
@@ -162,7 +163,7 @@ void GroupQueue::pop() {
   items_.pop_front();
   walked_ = 0;
   position_ = 0;
-  unpacked_.reset();
+  use_shared(nullptr);
 }
 
 }  // namespace bellwether::node

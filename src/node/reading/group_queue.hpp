@@ -6,6 +6,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <deque>
+#include <memory>
 #include <optional>
 
 #include "base/cost.hpp"
@@ -34,9 +35,17 @@ class GroupQueue {
   // Queues the messages of the batch from the offset `first` on. `part` is the partition's number in its topic.
   void add(StoredGroup group, std::uint32_t part, Offset first);
   bool empty() const { return items_.empty(); }
-  bool has_unpacked() const { return unpacked_.has_value(); }
+  bool has_unpacked() const { return unpacked_ != nullptr; }
+  const StoredGroup& front() const { return items_.front().group; }
+  const std::shared_ptr<const records::Unpacked>& unpacked() const { return unpacked_; }
+  // Sets the messages of the first batch to a copy that is counted elsewhere, or to null. No packet goes beyond such
+  // a batch, since the next one needs memory of its own.
+  void use_shared(std::shared_ptr<const records::Unpacked> messages) {
+    unpacked_ = std::move(messages);
+    is_shared_ = has_unpacked();
+  }
   std::size_t held_bytes() const {
-    return bytes_ + items_.size() * sizeof(Item) + (unpacked_ ? unpacked_->bytes() : 0);
+    return bytes_ + items_.size() * sizeof(Item) + (unpacked_ && !is_shared_ ? unpacked_->bytes() : 0);
   }
 
   // Returns what take() would cost at most. Plain messages are free unless many must be skipped.
@@ -63,7 +72,8 @@ class GroupQueue {
   // These members belong to the first item, whose first `walked_` plain messages end at byte `position_`.
   std::uint32_t walked_ = 0;
   std::size_t position_ = 0;
-  std::optional<records::Unpacked> unpacked_;
+  std::shared_ptr<const records::Unpacked> unpacked_;
+  bool is_shared_ = false;
 };
 
 }  // namespace bellwether::node

@@ -38,14 +38,12 @@ std::size_t request_of(const StoredGroup& group, storage::GroupPicker& picker) {
 
 }  // namespace
 
-// The two budgets leave three eighths of the clients' memory to requests, and to reads whose first batch
-// exceeds their lease.
 MemberParts::MemberParts(asio::io_context& io, Engine& engine, const transport::ConnectionLimits& limits)
     : io_(io),
       engine_(engine),
       waiters_(std::make_shared<PartWaiters>(io, [this]() -> const state::Logs& { return logs(); })),
-      disk_budget_(std::make_shared<ReadBudget>(io, limits.clients_bytes_max / 8 * 3)),
-      cache_budget_(std::make_shared<ReadBudget>(io, limits.clients_bytes_max / 4)),
+      disk_budget_(std::make_shared<ReadBudget>(io, limits.bytes_for(transport::MemoryShare::disk_reads))),
+      cache_budget_(std::make_shared<ReadBudget>(io, limits.bytes_for(transport::MemoryShare::cache_reads))),
       little_bytes_(limits.output_bytes_pause_min) {}
 
 void MemberParts::end() {

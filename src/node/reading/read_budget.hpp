@@ -8,18 +8,17 @@
 #pragma once
 
 #include <asio/io_context.hpp>
-#include <asio/steady_timer.hpp>
 #include <atomic>
 #include <chrono>
 #include <cstddef>
-#include <deque>
 #include <functional>
-#include <map>
 #include <memory>
+
+#include "transport/wait_queue.hpp"
 
 namespace bellwether::node {
 
-class ReadBudget : public std::enable_shared_from_this<ReadBudget> {
+class ReadBudget {
  public:
   using Clock = std::chrono::steady_clock;
   using Counter = std::shared_ptr<std::atomic<std::size_t>>;
@@ -48,20 +47,11 @@ class ReadBudget : public std::enable_shared_from_this<ReadBudget> {
     std::size_t bytes_ = 0;
   };
 
-  struct Waiter {
-    // The budget calls this function when it has free bytes and all earlier waiters have had their turn, or
-    // soon after `until`.
-    std::function<void()> on_turn;
-    // If this function returns true, the waiter is dropped without a call. It may be null.
-    std::function<bool()> is_gone = {};
-    Clock::time_point until = Clock::time_point::max();
-  };
-
   ReadBudget(asio::io_context& io, std::size_t bytes_max,
              std::function<Clock::time_point()> now = Clock::now);
 
   bool has_room() { return running_ < reads_at_once_max && used_bytes() < bytes_max_; }
-  bool has_waiters() const { return !waiters_.empty(); }
+  bool has_waiters() const { return !waiters_.is_empty(); }
   std::size_t used_bytes();
 
   // Returns the lease of a read that begins now, which may be smaller than wanted. The caller checks
@@ -70,28 +60,24 @@ class ReadBudget : public std::enable_shared_from_this<ReadBudget> {
   // The caller has resized the lease to the size of the result.
   void end_read();
   // Waiters get their turns in the order of `since`.
-  void wait(Waiter waiter, Clock::time_point since);
+  void wait(transport::WaitQueue::Waiter waiter, Clock::time_point since) {
+    waiters_.wait(std::move(waiter), since);
+  }
   // Gives all waiters their turn at once, because the member stops.
-  void wake_all();
+  void wake_all() { waiters_.wake_all(); }
 
  private:
-  void admit_soon();
-  void admit_next();
-  void sweep();
-  void expire_soon();
+  transport::WaitQueue::Turn next_turn();
 
   const std::size_t bytes_max_;
   const std::function<Clock::time_point()> now_;
-  asio::steady_timer timer_;
   // These count the leases of this period and of the previous one.
   Counter current_;
   Counter previous_;
   Clock::time_point period_began_;
   std::size_t running_ = 0;
-  std::multimap<Clock::time_point, Waiter> waiters_;
-  std::deque<Waiter> expired_;
-  Clock::time_point swept_at_;
-  bool admits_soon_ = false;
+  // Each waiter gets a step of its own, because its read may take a millisecond (CA1).
+  transport::WaitQueue waiters_;
 };
 
 }  // namespace bellwether::node

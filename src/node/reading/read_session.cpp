@@ -34,11 +34,12 @@ std::uint32_t count_messages_in(const StoredGroup& group) {
 }  // namespace
 
 ReadSession::ReadSession(service::Service& service, std::shared_ptr<TailReader> reader, ReadRequest request,
-                         service::GrantPtr grant)
+                         service::GrantPtr grant, std::shared_ptr<DecompressedBatches> decompressed)
     : LogSession(std::move(reader)),
       service_(service),
       request_(std::move(request)),
-      grant_(std::move(grant)) {}
+      grant_(std::move(grant)),
+      decompressed_(std::move(decompressed)) {}
 
 template <typename Function>
 auto ReadSession::while_running(Function function) {
@@ -224,6 +225,7 @@ std::uint64_t ReadSession::removals() const {
 void ReadSession::on_skipped() {
   constexpr int recounts_max = 3;
   groups_ = {};
+  release_batch();
   if (removals() == removals_at_count_ || ++recounts_ > recounts_max) return begin_sending();
   if (service_.logs()->logs().find(log_) == nullptr) return fail_removed();
   cursors_.clear();
@@ -296,17 +298,6 @@ bool ReadSession::send_piece() {
   if (can_step()) return true;
   if (!is_done() && pause_ == Pause::none) release_memory();
   return false;
-}
-
-// A client that does not read must not make others wait for the read budget. Its connection counts the queued
-// batches, too, and those that far exceed its share are read again later. A half-sent record batch stays, and
-// so does its lease, because it would have to be decompressed again for each packet.
-void ReadSession::release_memory() {
-  if (groups_.has_unpacked()) return;
-  lease_.reset();
-  if (groups_.held_bytes() / 3 <= reader_->share()) return;
-  groups_ = {};
-  reader_->hold(0);
 }
 
 void ReadSession::step() {
@@ -485,8 +476,10 @@ GroupQueue::Room ReadSession::room() const {
 
 void ReadSession::make_piece() {
   const GroupQueue::Room room = this->room();
-  if (service_.workers().takes_at_once(groups_.cost(room))) return send(groups_.take(room));
+  const Cost cost = groups_.cost(room);
+  if (service_.workers().takes_at_once(cost)) return send(groups_.take(room));
   pause_ = Pause::for_callback;
+  if (!reserve_memory(cost)) return;
   auto work = [groups = std::exchange(groups_, {}), room]() mutable {
     LogMessages messages = groups.take(room);
     return std::pair(std::move(groups), std::move(messages));
@@ -500,6 +493,7 @@ void ReadSession::make_piece() {
 }
 
 void ReadSession::send(LogMessages messages) {
+  share_batch();
   for (const MessageRun& run : messages.runs) {
     Cursor& cursor = cursors_[run.part - cursors_.front().number];
     sent_bytes_ += bytes_for_a_group + run.count * bytes_for_a_message;
@@ -519,6 +513,10 @@ void ReadSession::send(LogMessages messages) {
 }
 
 void ReadSession::keep_alive() {
+  // A slow client takes turns with those that wait for memory, and has its batch decompressed again.
+  if (pause_ == Pause::none && reader_->is_full() && decompressed_->has_waiters() &&
+      Clock::now() - batch_since_ >= std::chrono::milliseconds(250))
+    release_batch();
   on_readable();
   const bool is_due = has_passed_ || Clock::now() - last_sent_ >= keep_alive_every;
   if (is_following() && is_due && !reader_->is_full()) send_place();
@@ -571,6 +569,7 @@ void ReadSession::fail_removed() {
 void ReadSession::abandon() {
   phase_ = Phase::done;
   groups_ = {};
+  release_batch();
   lease_.reset();
   waiting_.reset();
   reader_->hold(0);

@@ -20,6 +20,7 @@
 #include <string>
 #include <vector>
 
+#include "node/reading/decompressed_batches.hpp"
 #include "node/reading/group_queue.hpp"
 #include "node/reading/log_session.hpp"
 #include "service/log_service.hpp"
@@ -35,7 +36,7 @@ class ReadSession : public LogSession, public std::enable_shared_from_this<ReadS
  public:
   // The service belongs to a member, and the caller has checked that the grant may read the topic.
   ReadSession(service::Service& service, std::shared_ptr<TailReader> reader, ReadRequest request,
-              service::GrantPtr grant);
+              service::GrantPtr grant, std::shared_ptr<DecompressedBatches> decompressed);
 
   void start() override;
   void on_readable() override;
@@ -109,6 +110,9 @@ class ReadSession : public LogSession, public std::enable_shared_from_this<ReadS
   void go_on();
   GroupQueue::Room room() const;
   void make_piece();
+  bool reserve_memory(const Cost& cost);
+  void share_batch();
+  void release_batch();
   void send(LogMessages messages);
   ReadPlace place() const;
   void send_place();
@@ -119,6 +123,7 @@ class ReadSession : public LogSession, public std::enable_shared_from_this<ReadS
   service::Service& service_;
   const ReadRequest request_;
   const service::GrantPtr grant_;
+  const std::shared_ptr<DecompressedBatches> decompressed_;
   Phase phase_ = Phase::asking;
   Pause pause_ = Pause::for_callback;
   LogId log_ = no_log_id;
@@ -127,6 +132,10 @@ class ReadSession : public LogSession, public std::enable_shared_from_this<ReadS
   // The last read or wait has named these partitions.
   std::vector<service::PartFrom> to_read_;
   GroupQueue groups_;
+  // The session has reserved memory to decompress the queue's batches, or holds the first of them since that time.
+  transport::Semaphore::Permit reserved_;
+  DecompressedBatches::BatchPtr batch_;
+  Clock::time_point batch_since_;
   // The last read counts in the read budget while its messages are being sent (LG14).
   std::shared_ptr<void> lease_;
   std::shared_ptr<void> waiting_;

@@ -57,17 +57,18 @@ std::shared_ptr<LogSession> Tails::make_reading(std::shared_ptr<TailReader> read
   const auto* tail = std::get_if<TailRequest>(&request);
   if (tail == nullptr)
     return std::make_shared<ReadSession>(service_, std::move(reader), std::get<ReadRequest>(request),
-                                         std::move(grant));
+                                         std::move(grant), decompressed_);
   const auto adapter = std::make_shared<TailAdapter>(std::move(reader), *tail, service_.workers());
-  const auto session =
-      std::make_shared<ReadSession>(service_, adapter, read_request_of(*tail), std::move(grant));
+  const auto session = std::make_shared<ReadSession>(service_, adapter, read_request_of(*tail),
+                                                     std::move(grant), decompressed_);
   adapter->on_room = turn_giver(session);
   return session;
 }
 
 std::function<void()> Tails::turn_giver(const std::shared_ptr<LogSession>& session) {
-  return [this, weak = std::weak_ptr(session)] {
-    if (const auto alive = weak.lock()) queue_turn(alive);
+  // A session that is destroyed with this object may grant its memory to another one.
+  return [this, alive = std::weak_ptr(alive_), weak = std::weak_ptr(session)] {
+    if (const auto waiting = weak.lock(); waiting && !alive.expired()) queue_turn(waiting);
   };
 }
 

@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "node/engine/engine.hpp"
+#include "node/reading/decompressed_batches.hpp"
 #include "node/reading/log_session.hpp"
 #include "node/reading/tail_reader.hpp"
 #include "service/log_service.hpp"
@@ -52,6 +53,7 @@ class Tails {
   asio::io_context& io_;
   Engine& engine_;
   service::Service& service_;
+  const std::shared_ptr<DecompressedBatches> decompressed_ = std::make_shared<DecompressedBatches>();
   std::map<const transport::Connection*, Queue> queues_;
   std::vector<std::shared_ptr<LogSession>> others_;  // of readers that are no connections
   std::deque<std::weak_ptr<LogSession>> turns_;      // who may have something to send, in order

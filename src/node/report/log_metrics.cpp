@@ -90,6 +90,14 @@ void LogCensus::add_stored(metrics::Exposition& exposition, const std::vector<co
     if (!stored_[at].is_cut_short || (!logs[at].may_be_named && std::exchange(hides_one, true))) continue;
     cut.push_back({{{"log", logs[at].may_be_named ? logs[at].name : std::string(hidden_name)}}, 1});
   }
+  std::vector<metrics::Exposition::Sample> fastest;
+  for (std::size_t at = 0; at < logs.size(); ++at) {
+    if (const std::uint64_t rate = stored_[at].growth_bytes_per_second)
+      fastest.push_back({{{"log", logs[at].may_be_named ? logs[at].name : std::string(hidden_name)}},
+                         static_cast<double>(rate)});
+  }
+  exposition.gauges("bellwether_log_fastest_bytes_per_second",
+                    "Rate of appends to the topic that grows fastest.", fastest);
   exposition.gauges("bellwether_log_live_bytes", "Bytes that each topic retains on this member.", live);
   exposition.gauges("bellwether_log_disk_bytes", "Live and dead bytes of each topic on this member.",
                     on_disk);

@@ -28,6 +28,8 @@ class LogCensus {
     std::uint64_t live_bytes = 0;
     std::uint64_t disk_bytes = 0;
     bool is_cut_short = false;
+    // Only the topic that grows fastest has a rate.
+    std::uint64_t growth_bytes_per_second = 0;
   };
 
   // Looks once at each part, and at no reader. `stored` is in the order of the topics' names.

@@ -126,7 +126,12 @@ void Notices::watch_majority(const replication::Replica& replica) {
 void Notices::watch_room(const replication::Replica& replica) {
   using replication::Room;
   const Room before = std::exchange(room_, replica.room());
-  if (before == Room::enough && room_ != Room::enough) {
+  if (before == Room::enough && room_ == Room::kept) {
+    log::error(
+        "the disk is full: this node refuses messages (disk-full). Keys, locks, consumer groups and "
+        "deletions go on in the space that is kept for them. Delete a topic, shorten a retention, or enlarge "
+        "the disk");
+  } else if (before < Room::low && room_ >= Room::low) {
     log::error(
         "the disk is full: this node begins no more messages (disk-full), and hands over if it leads and "
         "another voter has room. It still votes, and what is stored stays readable. Make room on the disk; "
@@ -136,9 +141,10 @@ void Notices::watch_room(const replication::Replica& replica) {
   }
   const bool refuses = replica.lacks_room_for_messages() && room_ == Room::enough;
   if (refuses && !refuses_for_others_) {
-    log::error("messages are refused (disk-full): a majority of the voters has no room on its disks: " +
-               names_of(voters_without_room(replica, self_)) +
-               ". Make room there; it goes on by itself then");
+    log::error(
+        "messages are refused (disk-full): no majority of the voters answers and has disk space. These are "
+        "full: " +
+        names_of(voters_without_room(replica, self_)) + ". Make room there; it goes on by itself then");
   } else if (!refuses && refuses_for_others_ && replica.is_established()) {
     log::info("a majority of the voters has room again: messages are taken again");
   }

@@ -18,13 +18,13 @@ void StoreRelay::run(const command::Command& command, service::StoreService::OnO
                      const TraceParent& trace) {
   Call call;
   command::write(call.command, command);
-  if (waiting_bytes_ + call.command.size() > waiting_bytes_max)
+  call.memory = memory_.try_acquire(call.command.size());
+  if (!call.memory)
     return done(tl::unexpected(explain({ErrorCode::busy, nobody, {}, {}}, engine_.replica())));
   call.done = std::move(done);
   call.trace = trace;
   call.goes_alone = engine_.replica().decided_state().level() < state::logs_level &&
                     command::has_one_for_readers(std::as_bytes(std::span(call.command)));
-  waiting_bytes_ += call.command.size();
   lanes_.add(std::move(call));
 }
 
@@ -33,15 +33,14 @@ asio::awaitable<void> StoreRelay::carry_next(LeaderLine::Pointer lane, std::dequ
   // A large command is alone in its group, and is not copied.
   std::string commands = std::exchange(group.front().command, {});
   for (const Call& call : group) commands += call.command;
-  const std::size_t bytes = commands.size();
   Packet request = RunRequest{.count = static_cast<std::uint32_t>(group.size()),
                               .commands = Bytes::of(std::move(commands))};
   for (const Call& call : group) {
     if (call.trace) std::get<RunRequest>(request).traces.push_back(call.trace);
   }
   const Packet answer = co_await lane->carry(std::move(request), group.front().began);
+  for (Call& call : group) call.memory.reset();
   on_answer(std::move(group), answer);
-  waiting_bytes_ -= bytes;
 }
 
 StoreRelay::Group StoreRelay::take_group(std::deque<Call>& waiting) {
@@ -74,11 +73,10 @@ void StoreRelay::on_answer(Group group, const Packet& answer) {
   }
   const auto count = static_cast<std::uint32_t>(group.size());
   auto read = [bytes = ran->outcomes, count] { return read_outcomes(bytes.span(), count); };
-  auto done = [this, group = std::move(group)](std::optional<std::vector<Outcome>> outcomes) {
-    tell(group, std::move(outcomes));
-  };
   // The outcomes of a full group of plain puts are read in less time than a worker needs to wake.
-  if (ran->outcomes.size() <= Workers::small.bytes) return done(read());
+  if (ran->outcomes.size() <= Workers::small.bytes) return tell(group, read());
+  auto done = [this, calls = std::make_shared<Group>(std::move(group))](
+                  std::optional<std::vector<Outcome>> outcomes) { tell(*calls, std::move(outcomes)); };
   engine_.workers().put_aside(std::move(read), std::move(done));
 }
 

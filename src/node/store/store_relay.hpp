@@ -18,6 +18,7 @@
 #include "node/engine/lanes.hpp"
 #include "node/engine/leader_line.hpp"
 #include "service/store_service.hpp"
+#include "transport/semaphore.hpp"
 
 namespace bellwether::node {
 
@@ -41,6 +42,7 @@ class StoreRelay {
     std::string command;  // encoded
     service::StoreService::OnOutcome done;
     TraceParent trace;
+    transport::Semaphore::Permit memory;
     // A leader of an older release refuses a whole group for one command that it does not know (KV11).
     bool goes_alone = false;
     LeaderLine::Clock::time_point began = LeaderLine::Clock::now();
@@ -54,7 +56,7 @@ class StoreRelay {
   void tell(const Group& group, std::optional<std::vector<Outcome>> outcomes);
 
   Engine& engine_;
-  std::size_t waiting_bytes_ = 0;
+  transport::Semaphore memory_{waiting_bytes_max};
   Revision answered_ = 0;
   Lanes<Call> lanes_;
 };

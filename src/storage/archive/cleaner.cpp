@@ -57,12 +57,17 @@ void Cleaner::on_view(CleanerView view) {
   }
   if (view.settled != view_.settled || view.sender != view_.sender) sender_damage_ = {};
   view_ = std::move(view);
+  measure_space();
   choose_table();
   borrow_table();
   tell_base();
   if (const auto stored = archive_.manifest();
       stored && archive_.are_copies_equal() && view_.awaited > 0 && view_.awaited <= stored->end)
     events_.on_progress(stored->end);
+}
+
+void Cleaner::measure_space() {
+  files_.gauge().on_measured(meter_.measure(*manifest(), job_ ? job_->written_bytes() : 0, view_.now_ms));
 }
 
 // A member that takes no entries would never learn what has expired (RT12).
@@ -128,12 +133,14 @@ bool Cleaner::step(Pace pace) {
 
 bool Cleaner::begin_work(Pace pace) {
   if (view_.keeps_archive && !prepare_archive()) return false;
+  begin_purge();
   const DiskLayout layout = survey();
   if (!view_.keeps_archive) return scan_old_segment(layout);
 
   const auto free = files_.folder().free_bytes();
   const std::uint64_t capacity = free.value_or(0) + layout.bytes();
-  files_.leave_room_for_cleaner(capacity);
+  share_out_space(layout, capacity);
+  follow_purge(layout);
   is_low_on_space_ = view_.is_full || (free && *free < 3 * options_.segment_bytes + capacity / 10);
 
   const CleaningRules rules(layout, options_.retention, options_.segment_bytes, is_low_on_space_);
@@ -141,7 +148,61 @@ bool Cleaner::begin_work(Pace pace) {
       !rules.is_pressed() && (!free || *free >= spare_segments * options_.segment_bytes + capacity / 10);
   return remove_dead_files(layout) || apply_cut(layout, rules) || begin_repair(layout) ||
          begin_extension(rules, std::max(pace, slowest_pace())) || begin_rewrite(rules.files_to_rewrite()) ||
-         scan_old_segment(layout);
+         (purge_ && begin_rewrite(purge_->next_file(layout))) || scan_old_segment(layout);
+}
+
+// On a full disk the only dead bytes may be in the newest segment, which has to end before it can go (RT25).
+void Cleaner::share_out_space(const DiskLayout& layout, std::uint64_t capacity) {
+  if (!view_.is_full || !layout.space || !layout.segments.empty())
+    return files_.leave_room_for_cleaner(capacity);
+  const Extent newest = survey_.newest_segment({*manifest(), view_.table});
+  const std::uint64_t worthwhile = files_.gauge().resumes_at_bytes();
+  const bool is_stuck = files_.gauge().room(0) >= replication::Room::low &&
+                        newest.dead_bytes >= worthwhile + newest.live_bytes();
+  // While the log has little to copy, the cleaner can share the space that is left for a checkpoint. A stuck log may
+  // borrow the rest, which comes back with the newest segment.
+  const std::uint64_t unshared_bytes =
+      options_.segment_bytes - std::min(options_.segment_bytes, files_.checkpoints().newest_bytes());
+  files_.leave_room_for_cleaner(capacity, newest.live_bytes() + (is_stuck ? 0 : unshared_bytes));
+  const bool makes_room =
+      layout.space->used_bytes + worthwhile <= layout.space->message_bytes_max() + newest.dead_bytes;
+  if (is_stuck || (makes_room && newest.dead_bytes >= worthwhile)) end_segment(newest.id);
+}
+
+void Cleaner::end_segment(std::uint64_t number) {
+  files_.writer().end_early(number);
+  events_.on_segment_end_due();
+}
+
+void Cleaner::begin_purge() {
+  if (view_.purge <= (purge_ ? purge_->index() : purged_) ||
+      view_.purge > std::min(view_.settled, view_.table.index))
+    return;
+  purge_.emplace(files_, view_.purge);
+  needs_sweep_ = true;
+  next_sweep_ms_ = 0;
+}
+
+void Cleaner::follow_purge(const DiskLayout& layout) {
+  if (!purge_) return;
+  PurgeProgress progress{purge_->index(), purge_->left_bytes(layout), purge_->is_done(layout)};
+  const std::uint64_t newest = files_.map().segments().back().header.number;
+  if (const auto border = purge_->border()) {
+    const std::vector<Index> checkpoints = files_.checkpoints().all();
+    progress.needs_checkpoint =
+        view_.settled >= *border && (checkpoints.empty() || checkpoints.back() < *border);
+  } else {
+    end_segment(newest);
+    progress.problem = "the disk has no space for a new segment";
+  }
+  for (const auto& [id, backoff] : backoffs_) {
+    if (is_backing_off(id)) progress.problem = backoff.cause;
+  }
+  if (progress.is_done) {
+    purged_ = progress.index;
+    purge_.reset();
+  }
+  events_.on_purge(std::move(progress));
 }
 
 // Nothing may rely on a manifest before both copies have it (RT6).
@@ -166,6 +227,8 @@ DiskLayout Cleaner::survey() {
     next_sweep_ms_ = view_.now_ms + 1 + survey_.rest_ms() / (is_low_on_space_ ? 10 : 1);
   }
   DiskLayout layout = survey_.layout(terms);
+  measure_space();
+  layout.space = files_.gauge().space();
   for (Extent& file : layout.files) {
     file.is_backing_off = is_backing_off(file.id);
     // The estimate counts trimmed offsets inside a live batch, which no rewrite would free.
@@ -283,6 +346,10 @@ bool Cleaner::begin_extension(const CleaningRules& rules, Pace pace) {
   const ManifestPtr current = manifest();
   // The sender's table and cut say what need not be copied for its snapshot.
   if (is_backing_off(archive_end) || (view_.awaited > current->end && !senders_cut_)) return false;
+  // With little space, the segments that were just packed have to go before the next ones are.
+  const bool is_base_due = base_due(*current) > 0;
+  const std::optional<DiskSpace>& space = rules.layout().space;
+  if (is_base_due && space && space->free_bytes < 3 * options_.segment_bytes) return false;
   const PackingTerms terms{
       .archive_end = current->end,
       .cut = current->cut.index,
@@ -292,7 +359,12 @@ bool Cleaner::begin_extension(const CleaningRules& rules, Pace pace) {
       .checkpoint_bytes = files_.checkpoints().newest_bytes(),
       .position_after = [this](Index index) { return files_.map().position_behind(index); },
       .may_wait = pace == Pace::gentle && (!packs_by_ms_ || view_.now_ms < *packs_by_ms_),
-      .has_last_attempt_failed = backoffs_.contains(archive_end)};
+      .has_last_attempt_failed = backoffs_.contains(archive_end),
+      .lacks_next_segment = files_.gauge().is_spare_missing() && space &&
+                            space->free_bytes > files_.checkpoints().newest_bytes(),
+      .ends_before_checkpoint =
+          !is_base_due && current->end <= view_.settled && files_.map().frees_a_segment(current->end),
+      .purge_border = purge_ ? purge_->border().value_or(0) : 0};
   const PackingPlan plan = plan_packing(rules, terms);
   if (plan.waits_for_more && !packs_by_ms_) packs_by_ms_ = view_.now_ms + packing_delay_ms_max;
   if (plan.missing_checkpoint) make_checkpoint_(*plan.missing_checkpoint);
@@ -379,15 +451,20 @@ bool Cleaner::commit(Manifest next) {
 void Cleaner::tell_base() {
   const ManifestPtr stored = archive_.manifest();
   if (!stored || !archive_.are_copies_equal() || holds_base(*stored)) return;
-  const std::vector<Index> passed = checkpoints_upto(std::min(stored->end, view_.settled));
-  if (!passed.empty() && files_.map().frees_a_segment(passed.back())) events_.on_base_due(passed.back());
+  if (const Index base = base_due(*stored); base > 0) events_.on_base_due(base);
+}
+
+Index Cleaner::base_due(const Manifest& stored) const {
+  const std::vector<Index> passed = checkpoints_upto(std::min(stored.end, view_.settled));
+  return !passed.empty() && files_.map().frees_a_segment(passed.back()) ? passed.back() : 0;
 }
 
 // A member or backup that catches up needs the entries after its snapshot. Under load it would otherwise need one
 // snapshot after another (RT3). Low disk space and the node's flags come first.
 bool Cleaner::holds_base(const Manifest& stored) const {
   const std::uint64_t bytes_max = options_.retention.bytes;
-  return server_.has_recent_reader() && !is_urgent() && stored.cut.index <= files_.map().base().index &&
+  return server_.has_recent_reader() && !is_urgent() && !purge_ &&
+         stored.cut.index <= files_.map().base().index &&
          (bytes_max == 0 || files_.used_bytes(stored) <= bytes_max);
 }
 
@@ -409,7 +486,7 @@ bool Cleaner::is_backing_off(std::uint64_t id) const {
 void Cleaner::on_failure(std::span<const std::uint64_t> ids, const Error& error) {
   if (!backoffs_.contains(ids.front()))
     events_.on_warning("old messages cannot be archived for now: " + error.what);
-  for (const std::uint64_t id : ids) backoffs_[id] = {view_.now_ms, backoffs_[id].failures + 1};
+  for (const std::uint64_t id : ids) backoffs_[id] = {view_.now_ms, backoffs_[id].failures + 1, error.what};
 }
 
 }  // namespace bellwether::storage

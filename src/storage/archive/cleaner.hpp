@@ -12,6 +12,8 @@
 
 #include "storage/archive/archive_server.hpp"
 #include "storage/archive/packing_job.hpp"
+#include "storage/archive/purge.hpp"
+#include "storage/archive/space_meter.hpp"
 #include "storage/archive/survey.hpp"
 
 namespace bellwether::storage {
@@ -40,6 +42,7 @@ class Cleaner {
   struct Backoff {
     std::uint64_t since_ms = 0;
     unsigned failures = 0;
+    std::string cause = {};
   };
   // Backoffs are kept by the id of a packed file, or by this one for the work at the archive's end.
   static constexpr std::uint64_t archive_end = 0;
@@ -49,6 +52,11 @@ class Cleaner {
   void borrow_table();
   void choose_table();
   DiskLayout survey();
+  void measure_space();
+  void share_out_space(const DiskLayout& layout, std::uint64_t capacity);
+  void end_segment(std::uint64_t number);
+  void begin_purge();
+  void follow_purge(const DiskLayout& layout);
   bool begin_work(Pace pace);
   bool prepare_archive();
   bool apply_cut(const DiskLayout& layout, const CleaningRules& rules);
@@ -63,6 +71,7 @@ class Cleaner {
   bool continue_job(Pace pace);
   bool commit(Manifest next);
   void tell_base();
+  Index base_due(const Manifest& stored) const;
   bool holds_base(const Manifest& stored) const;
   std::vector<Index> checkpoints_upto(Index last) const;
   bool is_backing_off(std::uint64_t id) const;
@@ -80,10 +89,13 @@ class Cleaner {
   BatchSource source_;
   Survey survey_{files_, source_};
   ArchiveServer server_{source_, view_};
+  SpaceMeter meter_{files_, options_.segment_bytes};
   SenderDamage sender_damage_;
   const PackingJob::Context context_{archive_, source_, sender_damage_, view_, events_, options_};
 
   std::optional<PackingJob> job_;
+  std::optional<Purge> purge_;
+  Index purged_ = 0;
   std::vector<std::uint64_t> job_ids_;
   std::optional<SegmentPlace> scanned_;
   std::set<std::uint64_t> unscannable_;

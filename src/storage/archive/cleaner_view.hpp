@@ -30,10 +30,21 @@ struct CleanerView {
   NodeId sender = nobody;
   // These other members answer heartbeats.
   std::vector<NodeId> peers = {};
+  // An operator wants to erase what was dead after this entry (RT26), unless it is 0.
+  Index purge = 0;
 };
 
 // The cost is linear in the partitions.
 CleanerView view_for_cleaner(const replication::Replica& replica, NodeId self, std::uint64_t now_ms);
+
+struct PurgeProgress {
+  Index index = 0;
+  std::uint64_t left_bytes = 0;
+  bool is_done = false;
+  // The runtime has to write a checkpoint of its decided state.
+  bool needs_checkpoint = false;
+  std::string problem = {};
+};
 
 struct CleanerEvents {
   std::function<void(NodeId to, Message message)> send;
@@ -42,6 +53,9 @@ struct CleanerEvents {
   // The base should move to this entry, which has a checkpoint.
   std::function<void(Index base)> on_base_due;
   std::function<void(std::shared_ptr<const DiskReport>)> on_report;
+  std::function<void(PurgeProgress)> on_purge;
+  // The runtime calls LogStore::wake_writer().
+  std::function<void()> on_segment_end_due;
   std::function<void(std::string)> on_notice;
   std::function<void(std::string)> on_warning;
 };

@@ -67,6 +67,33 @@ CleaningRules::Choice CleaningRules::choose_cut(std::uint64_t now_ms) const {
   return choice;
 }
 
+// Segments go only in their order, whereas packed files go singly. So the log shrinks as the disk fills, and dead data
+// on a full disk does not wait for a copy of everything older (RT25).
+std::size_t CleaningRules::segments_to_pack_early() const {
+  const std::optional<DiskSpace>& space = layout_.space;
+  if (!space || space->kept_bytes == 0) return 0;
+  std::size_t count = layout_.segments.size();
+  for (std::uint64_t after = layout_.tail_bytes; count > 0 && after < 3 * space->free_for_messages();)
+    after += layout_.segments[--count].bytes;
+  return count > 0 && space->free_bytes > layout_.segments.front().live_bytes() ? count : 0;
+}
+
+// Copying much to free little is better than refusing messages (RT25).
+std::span<const Extent> CleaningRules::deadest_file() const {
+  constexpr std::uint64_t copied_per_freed_max = 256;
+  if (!layout_.space || layout_.space->free_for_messages() >= segment_bytes_) return {};
+  const Extent* deadest = nullptr;
+  std::uint64_t dead_bytes = 0;
+  for (const Extent& file : layout_.files) {
+    if (file.is_backing_off || file.dead_bytes * copied_per_freed_max < file.bytes) continue;
+    dead_bytes += file.dead_bytes;
+    if (deadest == nullptr || file.dead_bytes * deadest->bytes > deadest->dead_bytes * file.bytes)
+      deadest = &file;
+  }
+  if (deadest == nullptr || dead_bytes < segment_bytes_ / 64) return {};
+  return {deadest, 1};
+}
+
 // The live batches of all older segments are copied, too. Without pressure, the dead bytes have to pay for that.
 std::span<const Extent> CleaningRules::segments_to_pack(Index cut) const {
   const std::size_t old_enough = segments_before_replay();
@@ -83,7 +110,7 @@ std::span<const Extent> CleaningRules::segments_to_pack(Index cut) const {
     count = at + 1;
     dead_bytes = bytes = 0;
   }
-  return std::span(layout_.segments).first(count);
+  return std::span(layout_.segments).first(std::max(count, segments_to_pack_early()));
 }
 
 bool CleaningRules::would_pack_too_little(std::span<const Extent> segments) const {
@@ -117,7 +144,7 @@ std::span<const Extent> CleaningRules::files_to_rewrite() const {
     }
     if (count > 0) return std::span(files).subspan(first, count);
   }
-  return {};
+  return deadest_file();
 }
 
 }  // namespace bellwether::storage

@@ -4,10 +4,12 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <span>
 #include <vector>
 
 #include "protocol/ids.hpp"
+#include "storage/disk_space.hpp"
 #include "storage/retention.hpp"
 
 namespace bellwether::storage {
@@ -32,6 +34,8 @@ struct Extent {
   std::uint64_t expiring_bytes = 0;
   // A wrong clock has dated an entry in the future, so `latest_ms` is that of a later entry (RT24).
   bool is_redated = false;
+  // Unlike the estimate of the dead bytes, this flag misses no batch.
+  bool has_dead_batch = false;
 
   bool is_expiring() const { return expiring_bytes > bytes / 64; }
   bool is_dead() const { return dead_bytes == bytes; }
@@ -44,6 +48,7 @@ struct DiskLayout {
   std::vector<Extent> segments;
   // The rest of the log has so many bytes.
   std::uint64_t tail_bytes = 0;
+  std::optional<DiskSpace> space = {};
 
   std::uint64_t bytes() const;
 };
@@ -81,6 +86,8 @@ class CleaningRules {
  private:
   bool is_worth_it(std::uint64_t dead_bytes, std::uint64_t bytes) const;
   std::size_t segments_before_replay() const;
+  std::size_t segments_to_pack_early() const;
+  std::span<const Extent> deadest_file() const;
   std::uint64_t small_file_bytes() const { return segment_bytes_ / 4; }
 
   const DiskLayout& layout_;

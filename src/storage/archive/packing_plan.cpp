@@ -34,7 +34,73 @@ PackingPlan plan_step(const CleaningRules& rules, const PackingTerms& terms, std
   // The last attempt may have had no space for the live data between the segment's end and the checkpoint.
   const bool is_too_far = plan.to > border && rules.is_low_on_space() && terms.has_last_attempt_failed;
   const bool has_none = plan.to == 0 && segments.size() * rules.segment_bytes() >= slack;
-  if ((is_too_far || has_none) && pays(segments.size())) plan.missing_checkpoint = border;
+  // Even a large checkpoint is worth it if the log would stop otherwise, since it replaces all earlier ones (RT25).
+  const bool is_only_way_out =
+      terms.lacks_next_segment && (terms.checkpoints.empty() || terms.checkpoints.back() < border);
+  if ((is_too_far || has_none) && (is_only_way_out || pays(segments.size())))
+    plan.missing_checkpoint = border;
+  return plan;
+}
+
+PackingPlan plan_to_checkpoint(const PackingTerms& terms, Index least) {
+  const auto found = std::ranges::lower_bound(terms.checkpoints, least);
+  return found == terms.checkpoints.end() ? PackingPlan() : PackingPlan{.to = *found, .next_base = *found};
+}
+
+// The runtime writes the last checkpoint. Earlier ones are only needed so that a long log is not on the disk twice.
+PackingPlan plan_purge(const CleaningRules& rules, const PackingTerms& terms) {
+  const std::vector<Extent>& all = rules.layout().segments;
+  const auto end =
+      std::ranges::find_if(all, [&terms](const Extent& segment) { return segment.to >= terms.purge_border; });
+  const PackingPlan step = plan_step(rules, terms, {all.begin(), end}, true);
+  return step.to > terms.archive_end || step.missing_checkpoint
+             ? step
+             : plan_to_checkpoint(terms, terms.purge_border);
+}
+
+PackingPlan plan_next_base(const CleaningRules& rules, const PackingTerms& terms) {
+  const std::vector<Extent>& all = rules.layout().segments;
+  if (terms.ends_before_checkpoint && rules.is_low_on_space() && !terms.has_last_attempt_failed) {
+    const PackingPlan rest = plan_to_checkpoint(terms, terms.archive_end);
+    if (rest.to > terms.archive_end &&
+        terms.position_after(rest.to) <= terms.position_after(terms.archive_end) + rules.segment_bytes())
+      return rest;
+  }
+  if (terms.purge_border > terms.base) return plan_purge(rules, terms);
+  const std::span<const Extent> segments = rules.segments_to_pack(terms.cut);
+  const bool is_cut = !all.empty() && all.front().to <= terms.cut;
+  // One file for several segments needs fewer syncs than one for each, and no second copy by a merge.
+  if (!is_cut && terms.may_wait && rules.would_pack_too_little(segments)) return {.waits_for_more = true};
+  return plan_step(rules, terms, segments, rules.is_pressed() || is_cut);
+}
+
+// Returns the most that packing up to this entry can write.
+std::uint64_t bytes_to_pack(const DiskLayout& layout, const PackingTerms& terms, Index to) {
+  std::uint64_t bytes = 0;
+  Index from = terms.archive_end;
+  for (const Extent& segment : layout.segments) {
+    if (from >= to) break;
+    bytes += segment.live_bytes();
+    from = std::min(segment.to, to);
+  }
+  return bytes + terms.position_after(to) - terms.position_after(from);
+}
+
+// Segments go only when the base passes them, so a long step could fill the disk with copies. The cleaner then packs
+// one segment, and asks for a checkpoint there (RT25).
+PackingPlan fit_to_free_space(PackingPlan plan, const CleaningRules& rules, const PackingTerms& terms) {
+  const DiskLayout& layout = rules.layout();
+  if (!layout.space) return plan;
+  const PackingPlan follow{.missing_checkpoint = terms.archive_end};
+  if (plan.to <= terms.archive_end)
+    return terms.ends_before_checkpoint && layout.space->free_bytes < 2 * rules.segment_bytes() ? follow
+                                                                                                : plan;
+  std::uint64_t needed_bytes = bytes_to_pack(layout, terms, plan.to);
+  // Beyond the cleaner's own share, the log may take a segment and a checkpoint meanwhile.
+  if (needed_bytes > rules.segment_bytes()) needed_bytes += rules.segment_bytes() + terms.checkpoint_bytes;
+  if (needed_bytes <= layout.space->free_bytes) return plan;
+  if (terms.ends_before_checkpoint) return follow;
+  if (!layout.segments.empty()) plan.to = std::min(plan.to, layout.segments.front().to);
   return plan;
 }
 
@@ -49,11 +115,7 @@ PackingPlan plan_packing(const CleaningRules& rules, const PackingTerms& terms) 
     return plan;
   }
   if (terms.base > terms.archive_end) return {.to = terms.base};
-  const std::span<const Extent> segments = rules.segments_to_pack(terms.cut);
-  const bool is_cut = !all.empty() && all.front().to <= terms.cut;
-  // One file for several segments needs fewer syncs than one for each, and no second copy by a merge.
-  if (!is_cut && terms.may_wait && rules.would_pack_too_little(segments)) return {.waits_for_more = true};
-  return plan_step(rules, terms, segments, rules.is_pressed() || is_cut);
+  return fit_to_free_space(plan_next_base(rules, terms), rules, terms);
 }
 
 }  // namespace bellwether::storage

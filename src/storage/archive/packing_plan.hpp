@@ -24,6 +24,12 @@ struct PackingTerms {
   // Segments that would make a small file may wait for more.
   bool may_wait = false;
   bool has_last_attempt_failed = false;
+  // The disk has space for a checkpoint, but not for the next segment.
+  bool lacks_next_segment = false;
+  // The archive has passed a segment, but not the checkpoint that lets the base pass it.
+  bool ends_before_checkpoint = false;
+  // A purge needs the base to reach this entry, unless it is 0.
+  Index purge_border = 0;
 };
 
 struct PackingPlan {

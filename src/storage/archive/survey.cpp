@@ -21,6 +21,12 @@ bool expires_about_now(const Extent& extent, std::uint64_t retain_ms, std::uint6
   return extent.first_ms <= now_ms - retain_ms && now_ms - retain_ms < extent.latest_ms + overdue_ms_max;
 }
 
+// The rest of a segment that was ended early is dead. A smaller rest is the price of a large last batch.
+std::uint64_t spent_bytes(const SegmentPlace& place) {
+  const std::uint64_t used = place.end - place.header.start;
+  return used < place.header.bytes / 4 * 3 ? place.header.bytes : used;
+}
+
 // Estimates the stored bytes of the line's offsets [first, next).
 std::uint64_t stored_between(const UsageLine& line, Offset first, Offset next) {
   first = std::max(first, line.first);
@@ -49,7 +55,7 @@ DiskLayout Survey::layout(const Terms& terms) {
                                                           .first_ms = place.first.time_ms,
                                                           .latest_ms = segments[at + 1].first.time_ms});
     if (const auto usage = is_new ? source_.usage_of(place, terms.manifest.end) : std::nullopt)
-      measure(known->second, place.end - place.header.start, *usage, terms);
+      measure(known->second, spent_bytes(place), *usage, terms);
     layout.segments.push_back(known->second);
   }
   for (auto file = terms.manifest.files.rbegin(); file != terms.manifest.files.rend(); ++file) {
@@ -106,8 +112,9 @@ void Survey::measure(Extent& extent, std::uint64_t used_bytes, const Usage& usag
   std::uint64_t expiring = 0;
   for (const UsageLine& line : usage.lines) {
     stored += line.stored_bytes;
-    std::uint64_t bytes =
-        stored_between(line, first_live(terms.table, terms.manifest.cut, line.part, usage.to), line.next);
+    const Offset first = first_live(terms.table, terms.manifest.cut, line.part, usage.to);
+    extent.has_dead_batch = extent.has_dead_batch || first > line.first;
+    std::uint64_t bytes = stored_between(line, first, line.next);
     if (bytes > 0 && !terms.counts_partly_dead) bytes = line.stored_bytes;
     live += bytes;
     const state::LiveRange* range = terms.table.find(line.part);
@@ -142,6 +149,13 @@ void Survey::add_to_report(const Usage& usage, const Terms& terms) {
     partition.trim_to = std::max(partition.trim_to, met.first);
     partition.retain_bytes = *range->retain_bytes;
   }
+}
+
+Extent Survey::newest_segment(const Terms& terms) {
+  const SegmentHeader header = files_.map().segments().back().header;
+  Extent extent{.id = header.number, .bytes = files_.map().durable_position() - header.start};
+  measure(extent, extent.bytes, files_.map().newest_usage(), terms);
+  return extent;
 }
 
 DiskReport Survey::sweep(const Terms& terms) {

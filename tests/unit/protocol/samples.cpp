@@ -114,6 +114,9 @@ void add_requests(std::vector<Sample>& all) {
   all.push_back({RevokeRequest{"billing", {"02865e", "f1865e"}},
                  R"({"type":"revoke","name":"billing","secrets":["02865e","f1865e"]})"});
   all.push_back({SnapshotRequest{}, R"({"type":"snapshot"})"});
+  all.push_back({PurgeRequest{.files = 9}, R"({"type":"purge","files":9})"});
+  all.push_back({PurgeAnswer{false, 9, 70, "slow"},
+                 R"({"type":"purging","done":false,"index":9,"left":70,"problem":"slow"})"});
   all.push_back({BackupRequest{}, R"({"type":"backup"})"});
   all.push_back({BackupRequest{.level = 3}, R"({"type":"backup","level":3})"});
   all.push_back({BackupRequest{.after = 99, .ballot = {4, 0, NodeId{3}}},

@@ -94,5 +94,17 @@ TEST(KeyInLog, DiffersFromLogToLogAndStaysInMessages) {
   EXPECT_NE(key_in_log(key, orders), key_in_log(key, LogId{8}));
 }
 
+TEST_F(LogChangesTest, OnlyANewTopicThatDeletesGetsTheDefaultRetention) {
+  const TopicDefaults defaults{2, 60'000, 1'000};
+  EXPECT_EQ(settings_after(nullptr, {.log = "new"}, defaults),
+            (SetLog{"new", 2, 60'000, "retention.bytes=1000\n"}));
+  EXPECT_EQ(settings_after(logs.find("orders"), {.log = "orders"}, defaults), (SetLog{"orders", 3, 5'000}));
+  const std::string unlimited = "retention.bytes=-1\n", compacted = "cleanup.policy=compact\n";
+  EXPECT_EQ(settings_after(nullptr, {.log = "new", .retain_ms = 0, .config_edits = unlimited}, defaults),
+            (SetLog{"new", 2, 0, unlimited}));
+  EXPECT_EQ(settings_after(nullptr, {.log = "new", .config_edits = compacted}, defaults),
+            (SetLog{"new", 2, 0, compacted}));
+}
+
 }  // namespace
 }  // namespace bellwether::replication::log_changes_test

@@ -267,8 +267,19 @@ TEST(RoomRules, ALeaderWithLittleRoomServesConsumerGroupsAndDeletesTopics) {
     EXPECT_EQ(r.changes(trim), room == Room::low);
     EXPECT_EQ(r.changes(remove), room == Room::low);
     EXPECT_FALSE(r.changes(make, "returns"));
-    EXPECT_FALSE(r.runs(command::Transaction{{command::Put{"key"}}}));
+    EXPECT_EQ(r.runs(command::Transaction{{command::Put{"key"}}}), room == Room::low);
+    const std::string large(ReserveShare::group_bytes_max, 'x');
+    EXPECT_FALSE(r.runs(command::Transaction{{command::Put{"key", large}}}));
   }
+}
+
+TEST(RoomRules, TheKeptSpaceTakesEverythingButMessages) {
+  ReignWithTopic r;
+  be(r.table, Room::kept);
+  EXPECT_EQ(r.append(), ErrorCode::disk_full);
+  const std::string large(ReserveShare::bytes_max / 16, 'x');
+  for (int i = 0; i < 20; ++i) EXPECT_TRUE(r.runs(command::Transaction{{command::Put{"key", large}}}));
+  EXPECT_TRUE(r.changes(ChangeLogRequest::Action::make, "returns"));
 }
 
 TEST(RoomRules, ConsumerGroupsGetOnlyAShareOfTheReserveOfFullFollowers) {

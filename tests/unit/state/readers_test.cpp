@@ -3,6 +3,7 @@
 
 #include <gtest/gtest.h>
 
+#include <random>
 #include <string>
 
 #include "protocol/entry_fields.hpp"
@@ -183,6 +184,31 @@ TEST(Readers, TheirCommandsAreToldFromOthersByTheirHeaders) {
     EXPECT_EQ(command::has_one_for_readers(std::as_bytes(std::span(bytes))), i >= 2) << i;
   }
   EXPECT_EQ(command::read(std::as_bytes(std::span(bytes)), 7), commands);
+}
+
+// Throwaway groups once evicted the offset that another application had committed seconds before.
+TEST(Readers, TheApplicationWithTheMostGroupsLosesItsOwn) {
+  std::mt19937 random(1);
+  const auto word = [&random](std::string_view letters, int length) {
+    std::string text;
+    while (length-- > 0) text += letters[random() % letters.size()];
+    return text;
+  };
+  const std::vector<std::function<std::string()>> kinds = {
+      [&] { return "console-consumer-" + std::to_string(random() % 100'000); },
+      [&] { return word("0123456789abcdef", 8) + '-' + word("0123456789abcdef", 4); },
+      [&] { return "test_" + word("ghijklmnopqrstuvwxyz", 9); }};
+  for (const auto& next_name : kinds) {
+    for (const bool is_fair : {false, true}) {
+      state::Readers readers({.readers_max = 50});
+      if (is_fair) readers.evict_fairly();
+      readers.run(SetPlaces{"billing", {{one, 5}}});
+      for (int i = 0; i < 200; ++i)
+        ASSERT_EQ(why(readers.run(SetPlaces{next_name(), {{one, 1}}})), std::nullopt);
+      EXPECT_EQ(readers.find("billing") != nullptr, is_fair) << next_name();
+      EXPECT_EQ(readers.evictions().count, 151u);
+    }
+  }
 }
 
 }  // namespace

@@ -2,6 +2,8 @@
 
 #include <gtest/gtest.h>
 
+#include "storage/archive/packing_plan.hpp"
+
 namespace bellwether::storage::cleaning_rules_test {
 
 constexpr std::uint64_t whole = 1200;
@@ -97,6 +99,51 @@ TEST(CleaningRules, NeitherDeadNorCompactedBytesPushLiveMessagesOut) {
   files[3].exempt_bytes = whole;
   EXPECT_EQ(cut(files, two), 1u);
   EXPECT_EQ(cut(files, {.age_ms = 1000}, 3500), 2u);
+}
+
+// Deleting one of ten equally busy topics once freed nothing.
+TEST(CleaningRules, OnAFullDiskFewDeadBytesAreWorthARewrite) {
+  DiskLayout layout{.files = extents({0, 60, 100, 0}),
+                    .segments = {},
+                    .space = DiskSpace{4 * whole, 20 * whole, 16 * whole, 5 * whole}};
+  EXPECT_TRUE(CleaningRules(layout, {}, whole, true).files_to_rewrite().empty());
+  layout.space->capacity_bytes = 9 * whole;
+  const auto files = CleaningRules(layout, {}, whole, true).files_to_rewrite();
+  ASSERT_EQ(files.size(), 1u);
+  EXPECT_EQ(files.front().id, 3u);
+}
+
+// On the way to a distant checkpoint, the copies once filled the disk before any segment could go.
+TEST(PackingPlan, WithLittleSpaceTheBaseFollowsEachSegment) {
+  DiskLayout layout{.files = {},
+                    .segments = extents({0, 0, 0}),
+                    .space = DiskSpace{5 * whole, 10 * whole, 5 * whole, 5 * whole}};
+  PackingTerms terms{.checkpoints = {20}, .checkpoint_bytes = whole, .position_after = [](Index index) {
+                       return index * whole / 10;
+                     }};
+  const auto plan = [&] { return plan_packing(CleaningRules(layout, {}, whole, true), terms); };
+  EXPECT_EQ(plan().to, 20u);
+  layout.space->free_bytes = 3 * whole / 2;
+  EXPECT_EQ(plan().to, 10u);
+  layout.segments.erase(layout.segments.begin());
+  layout.space->free_bytes = whole / 2;
+  terms.archive_end = 10;
+  terms.ends_before_checkpoint = true;
+  EXPECT_EQ(plan().to, 0u);
+  EXPECT_EQ(plan().missing_checkpoint, 10u);
+}
+
+TEST(CleaningRules, LiveSegmentsArePackedAsTheDiskFills) {
+  const auto packed_with_free = [](std::uint64_t segments) {
+    const DiskLayout layout{
+        .files = {},
+        .segments = extents({0, 0, 0, 0, 0, 0}),
+        .space = DiskSpace{6 * whole, (11 + segments) * whole, (5 + segments) * whole, 5 * whole}};
+    return CleaningRules(layout, {}, whole, false).segments_to_pack(0).size();
+  };
+  EXPECT_EQ(packed_with_free(2), 0u);
+  EXPECT_EQ(packed_with_free(1), 3u);
+  EXPECT_EQ(packed_with_free(0), 6u);
 }
 
 }  // namespace bellwether::storage::cleaning_rules_test

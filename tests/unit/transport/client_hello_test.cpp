@@ -52,12 +52,5 @@ TEST(ClientHello, IsRefusedIfItIsSomethingElseOrTooLong) {
   EXPECT_FALSE(bytes_to_client_hello(in_crumbs));
 }
 
-TEST(ClientHello, TellsWhetherAMemberMayHaveSentIt) {
-  EXPECT_TRUE(
-      offers_bellwether("...\x0c"
-                        "bellwether/1..."));
-  EXPECT_FALSE(offers_bellwether("...\x08http/1.1..."));
-}
-
 }  // namespace
 }  // namespace bellwether::transport::client_hello_test

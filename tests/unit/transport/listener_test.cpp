@@ -211,9 +211,17 @@ TEST_F(FullListener, SoonClosesWhoSaysHelloAndIsNoMember) {
   EXPECT_TRUE(run([&] { return listener->connections() == 1; }));
 }
 
+TEST_F(FullListener, ClosesAClientToLetAnOperatorIn) {
+  RawClient client = connect();
+  client.send(status);
+  EXPECT_TRUE(run_until_received(1));
+  EXPECT_TRUE(first->wait_for_end());
+  EXPECT_EQ(listener->use().evicted, 1U);
+}
+
 TEST_F(FullListener, AnswersHttpInHttp) {
   RawClient client = connect();
-  client.send("GET /healthz HTTP/1.1\r\nHost: x\r\n\r\n");
+  client.send("GET /v1/topics HTTP/1.1\r\nHost: x\r\n\r\n");
   ASSERT_TRUE(client.wait_for_end());
   EXPECT_TRUE(client.text.starts_with("HTTP/1.1 503 ")) << client.text;
   EXPECT_NE(client.text.find("\r\nRetry-After: 1\r\n"), std::string::npos) << client.text;
@@ -229,7 +237,7 @@ TEST_F(FullListener, SendsHttp2Away) {
 
 TEST_F(FullListener, AnswersHeadWithoutABody) {
   RawClient client = connect();
-  client.send("HEAD /healthz HTTP/1.1\r\nHost: x\r\n\r\n");
+  client.send("HEAD /v1/topics HTTP/1.1\r\nHost: x\r\n\r\n");
   ASSERT_TRUE(client.wait_for_end());
   EXPECT_TRUE(client.text.starts_with("HTTP/1.1 503 ")) << client.text;
   EXPECT_TRUE(client.text.ends_with("\r\n\r\n")) << client.text;

@@ -450,7 +450,7 @@ TEST_F(FullClosedListener, MakesRoomByWhoeverSendsSyslogWithoutALogin) {
 }
 
 TEST_F(FullClosedListener, OfProgramsStillTakesAMember) {
-  Credentials::use(*Credentials::of_token(token_for(*keyring, "billing all")));
+  Credentials::use(*Credentials::of_token(token_for(*keyring, "billing append")));
   Stream first(dialled());
   EXPECT_EQ(log_in_and_say(first, std::string(status)), "");
   ASSERT_TRUE(run_until_received(1));

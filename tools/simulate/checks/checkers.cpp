@@ -26,21 +26,19 @@ namespace {
 
 bool is_same(const Entry& a, const Entry& b) { return a.ballot == b.ballot && a.sum == b.sum; }
 
-// Returns true if a leader that is short of disk space may append the entry: it deletes messages, or serves consumer groups (S5).
+// Returns true if a leader may append the entry without its kept space: it deletes messages, or has small commands (S5).
 bool may_use_reserve(const Entry& entry) {
   const auto* commands = std::get_if<Commands>(&entry.content);
   if (commands == nullptr)
     return std::holds_alternative<RemoveLog>(entry.content) || std::holds_alternative<TrimLog>(entry.content);
-  std::string bytes;
-  for (const Bytes& piece : entry.encoded) bytes += piece.text();
-  // The commands stand at the end of the entry.
-  auto rest = std::as_bytes(std::span(bytes));
-  for (auto group = commands->groups.rbegin(); group != commands->groups.rend(); ++group) {
-    if (group->caller != no_caller && !replication::ReserveShare::is_for(rest.last(group->bytes)))
-      return false;
-    rest = rest.first(rest.size() - group->bytes);
-  }
-  return true;
+  return std::ranges::all_of(commands->groups, [](const CommandGroup& group) {
+    return group.caller == no_caller || group.bytes <= replication::ReserveShare::group_bytes_max;
+  });
+}
+
+bool has_new_messages(const Entry& entry) {
+  const auto* batch = std::get_if<Batch>(&entry.content);
+  return batch != nullptr && !batch->step && !std::ranges::all_of(batch->groups, &Group::is_marker);
 }
 
 // A change of settings may use the reserve, too, unless it adds a topic or partitions (RT12).
@@ -133,7 +131,9 @@ void Checkers::check_room(const Machine& machine, Index index, const Entry& entr
   if (!replication::fills_disks(entry)) return;
   if (machine.room == Room::none) fail(machine, "S5: writes messages without room" + at(index));
   const bool is_own = machine.leads && entry.ballot == *machine.leads;
-  if (is_own && machine.room != Room::enough && !may_use_reserve(entry) &&
+  if (is_own && machine.room == Room::kept && has_new_messages(entry))
+    fail(machine, "S5: begins messages in the kept space" + at(index));
+  if (is_own && machine.room == Room::low && !may_use_reserve(entry) &&
       !only_changes_settings(entry, history_.logs_at(machine.memory.base()), machine.memory))
     fail(machine, "S5: begins messages with hardly any room" + at(index));
 }

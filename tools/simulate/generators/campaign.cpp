@@ -218,7 +218,8 @@ struct Campaign : Theatre {
     if (chance.chance(0.7)) ids = chance.sample(ids, 1 + chance.below(ids.size()));
     for (const NodeId id : ids) {
       const double first = chance.between(0, 30), lasts = chance.one_of({10.0, 60.0, 200.0});
-      if (chance.chance(0.5)) fill_disk(id, replication::Room::low, first + lasts);
+      if (chance.chance(0.5))
+        fill_disk(id, first < 15 ? replication::Room::low : replication::Room::kept, first + lasts);
       const bool fills_up = chance.chance(0.7);
       if (fills_up) after(first, [this, id, lasts] { fill_disk(id, replication::Room::none, lasts); });
     }

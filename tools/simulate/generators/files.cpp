@@ -200,6 +200,7 @@ struct FilesWithArchives : Files {
     if (cluster.now() >= units(files_seconds)) return;
     const NodeId id = aims.pick(cluster.ids());
     const double kind = aims.real();
+    if (kind > 0.85) cluster.archives().purge(cluster.machine(id));
     if (kind < 0.1) {
       bounce(id, aims.between(50, 200));
     } else if (kind < 0.4) {

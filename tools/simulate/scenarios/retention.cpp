@@ -4,6 +4,7 @@
 #include "checks/archive_checks.hpp"
 #include "scenarios/questions.hpp"
 #include "world/byte_disk.hpp"
+#include "world/log_clients.hpp"
 #include "world/topic_load.hpp"
 
 namespace bellwether::simulation {
@@ -319,6 +320,33 @@ void a_restart_leaves_the_cleaner_its_space(const Life& life) {
   stage.expect(disk.used_bytes() < used_bytes + stage.cluster.shape.segment_bytes / 2, "no segment is made");
 }
 
+void a_purge_erases_trimmed_messages_and_nothing_else(const Life& life) {
+  ArchiveStage stage(life);
+  Cluster& cluster = stage.cluster;
+  const Tag tag = cluster.next_tag();
+  cluster.ask(stage.leader,
+              append_to_question(cluster, {.log = "secret"}, {.count = 4}, tag, [](const auto&) {}));
+  life.seed % 2 == 0 ? stage.write_into_archives() : stage.write(2);
+  const Bytes secret = messages_with(tag, 4);
+  const auto has_secret = [&](NodeId id) {
+    return std::ranges::any_of(stage.disk(id).copied(), [&](const auto& file) {
+      return !std::ranges::search(file.second, secret.span()).empty();
+    });
+  };
+  stage.expect(has_secret(stage.follower), "the files have the messages");
+  stage.load.trim("secret", 0);
+  cluster.step(stage.leader, &replication::Replica::enable_retention);
+  cluster.run_for(rounds(3));
+  for (const NodeId id : cluster.ids()) {
+    cluster.archives().purge(cluster.machine(id));
+    stage.wait_until([&] { return cluster.archives().is_purged(id); }, 40, "the purge ends");
+    stage.expect(!has_secret(id), "no file has the messages");
+  }
+  cluster.crash(stage.follower);
+  cluster.start(stage.follower);
+  for (const NodeId id : cluster.ids()) stage.expect_everything_at(id);
+}
+
 void one_wrong_clock_deletes_nothing(const Life& life) {
   ArchiveStage stage(life, an_hour_ms);
   Cluster& cluster = stage.cluster;
@@ -433,6 +461,8 @@ std::vector<Scenario> retention_scenarios() {
        a_full_member_packs_only_up_to_the_end_of_a_dead_segment},
       {"restart-when-full", "RT12", "a restart leaves the cleaner its space",
        a_restart_leaves_the_cleaner_its_space},
+      {"purge", "RT26", "a purge erases trimmed messages and nothing else",
+       a_purge_erases_trimmed_messages_and_nothing_else},
       {"wrong-clock", "RT22", "one wrong clock deletes nothing", one_wrong_clock_deletes_nothing},
       {"fast-clock", "RT22", "one fast clock dates no entry", a_fast_clock_dates_no_entry},
       {"misdated-entries", "RT24", "entries from the future expire", misdated_entries_expire},

@@ -25,6 +25,7 @@ std::vector<Scenario> damage_scenarios();
 std::vector<Scenario> disk_scenarios();
 std::vector<Scenario> failover_scenarios();
 std::vector<Scenario> hand_over_scenarios();
+std::vector<Scenario> isolation_scenarios();
 std::vector<Scenario> link_scenarios();
 std::vector<Scenario> log_scenarios();
 std::vector<Scenario> membership_scenarios();

@@ -6,6 +6,7 @@
 #include <variant>
 
 #include "protocol/command.hpp"
+#include "replication/reserve_share.hpp"
 #include "scenarios/questions.hpp"
 #include "scenarios/stage.hpp"
 #include "world/store_clients.hpp"
@@ -338,7 +339,8 @@ void a_repeated_group_needs_no_room(const Life& life) {
   for (const NodeId id : stage.cluster.ids()) stage.cluster.set_room(id, room);
   stage.cluster.run_for(rounds(2));
   const NodeId full = stage.steady_leader();
-  stage.expect(refusal(answer_to(stage, full, put(2, "a", "2"))) == ErrorCode::disk_full,
+  const std::string value(room == Room::low ? replication::ReserveShare::group_bytes_max : 1, '2');
+  stage.expect(refusal(answer_to(stage, full, put(2, "a", value))) == ErrorCode::disk_full,
                "a full disk takes no new commands");
   stage.expect(revision_of(stage, full, put(1, "a", "1")) == first, "what has run is answered");
   for (const NodeId id : stage.cluster.ids()) stage.cluster.set_room(id, Room::enough);

@@ -58,6 +58,11 @@ Index Archives::base_max(const Machine& machine) {
   return manifest ? std::min(settled, std::max(manifest->end, machine.bytes->base_due())) : 0;
 }
 
+void Archives::purge(const Machine& machine) {
+  if (machine.is_running() && machine.replica->keeps_archive())
+    processes_[machine.id].purge = std::min(machine.replica->decided(), machine.replica->durable());
+}
+
 void Archives::later(Machine& machine, double units_max, const std::function<void()>& action) {
   cluster_.after(units(random_.between(0, units_max)),
                  [this, &machine, incarnation = machine.incarnation, action] {
@@ -100,6 +105,13 @@ storage::CleanerEvents Archives::events_of(Machine& machine) {
       return;
     later(machine, 3, [this, &machine] { cluster_.step(machine.id, &Replica::enable_retention); });
   };
+  events.on_purge = [this, &machine](const storage::PurgeProgress& progress) {
+    if (progress.is_done) processes_[machine.id].purged = progress.index;
+    if (progress.needs_checkpoint) later(machine, 3, [this, &machine] { cluster_.checkpoint(machine.id); });
+  };
+  events.on_segment_end_due = [this, &machine] {
+    later(machine, 1, [this, &machine] { cluster_.wake_writer(machine); });
+  };
   events.on_warning = [this, &machine](const std::string& line) {
     cluster_.tell([&] { return "node " + text(machine.id) + " says: " + line; });
   };
@@ -112,7 +124,9 @@ storage::CleanerEvents Archives::events_of(Machine& machine) {
 
 void Archives::tell_cleaner(Machine& machine) {
   if (machine.bytes->threads() == nullptr) machine.bytes->start_threads(events_of(machine));
-  machine.bytes->threads()->on_view(storage::view_for_cleaner(*machine.replica, machine.id, cluster_.now()));
+  auto view = storage::view_for_cleaner(*machine.replica, machine.id, cluster_.now());
+  view.purge = processes_[machine.id].purge;
+  machine.bytes->threads()->on_view(std::move(view));
 }
 
 // Unless the shape has retentions, only a topic starts the cleaner, so that clusters without archives stay covered.

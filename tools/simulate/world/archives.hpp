@@ -27,10 +27,15 @@ class Archives {
   void on_output(Machine& machine, const replication::Output& output);
   // Returns the last entry that may become the base (RT4).
   static Index base_max(const Machine& machine);
+  // Has a running member erase what is dead by now (RT26). A restart ends the purge.
+  void purge(const Machine& machine);
+  bool is_purged(NodeId id) const { return processes_.at(id).purged >= processes_.at(id).purge; }
 
  private:
   struct Process {
     bool is_working = false;
+    Index purge = 0;
+    Index purged = 0;
     // The totals have counted the changes up to this manifest.
     std::shared_ptr<const storage::Manifest> counted;
   };

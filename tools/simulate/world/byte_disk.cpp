@@ -195,6 +195,14 @@ Result<void> ByteDisk::sync(RecordNumber upto) {
   return random_.chance(0.3) && log_->writer().wants_mark() ? log_->writer().write_mark() : Result<void>();
 }
 
+Result<void> ByteDisk::wake_writer() {
+  if (has_failed_) return {};
+  auto done = log_->writer().write({});
+  if (done && log_->writer().has_to_sync()) done = log_->sync().map([](RecordNumber) {});
+  has_failed_ = !done;
+  return done;
+}
+
 // In one batch or in two, as they happen to come. After a failure nothing is written any more (S5).
 Result<void> ByteDisk::write_and_sync(Records records) {
   if (has_failed_) return failure(std::errc::io_error, "the disk has failed before");

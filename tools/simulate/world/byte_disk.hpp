@@ -55,6 +55,7 @@ class ByteDisk {
   void hand_over(const std::vector<replication::NumberedRecord>& records);
   Result<void> sync(RecordNumber upto);  // writes and syncs what was handed over, up to there
   void do_all_jobs();                    // of those done in the background
+  Result<void> wake_writer();
   Index checkpoint_due() const { return log_->checkpoints().due(); }
   void checkpoint(storage::EncodedCheckpoint checkpoint);
   ReadBack read_back(Index last) { return simulation::read_back(*log_, last); }

@@ -376,6 +376,11 @@ void Cluster::drain_checked(Machine& machine, const std::vector<NodeId>& voters_
   const bool wrote = !output.records.empty();
   const auto newest = wrote ? output.records.back().number : 0;
   machine.disk.write(output.records);
+  for (const auto& numbered : output.records) {
+    const auto* append = std::get_if<replication::AppendRecord>(&numbered.record);
+    if (append == nullptr) continue;
+    for (const EntryPtr& entry : append->entries) machine.bytes_for_next_sync += entry->encoded_bytes;
+  }
   if (machine.bytes) machine.bytes->hand_over(output.records);
   if (output.received) decode(machine, output.received);
   for (const auto& run : output.large_runs) run_aside(machine, run);
@@ -482,7 +487,9 @@ void Cluster::plan_sync(Machine& machine) {
   if (!machine.disk.has_to_sync()) return;
   const RecordNumber upto = machine.disk.start_sync();
   const double time = random.between(sync_time.min, sync_time.max) * machine.slowness;
-  after(units(time), [this, id = machine.id, incarnation = machine.incarnation, upto] {
+  const std::uint64_t bytes = std::exchange(machine.bytes_for_next_sync, 0);
+  const Ticks writing = machine.disk_bytes_per_tick == 0 ? 0 : bytes / machine.disk_bytes_per_tick;
+  after(units(time) + writing, [this, id = machine.id, incarnation = machine.incarnation, upto] {
     const Machine& syncing = machines_.at(id);
     if (syncing.incarnation == incarnation && syncing.disk.syncing() == upto) finish_sync_now(id);
   });

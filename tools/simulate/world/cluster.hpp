@@ -168,6 +168,8 @@ class Cluster {
   void finish_sync_now(NodeId id);
   void set_room(NodeId id, replication::Room room);  // on its disk
   void follow_room(Machine& machine);
+  void wake_writer(Machine& machine);
+  Archives& archives() { return archives_; }
   Machine& machine(NodeId id) { return machines_.at(id); }
   Machines& machines() { return machines_; }
   std::vector<NodeId> ids() const;
@@ -273,6 +275,7 @@ class Cluster {
   // ---- messages
   void send(Machine& from, NodeId to, Message message);
   void dispatch(Machine& from, NodeId to, Message message);
+  void transmit(NodeId from, NodeId to, Message message);
   void check_range(const Machine& from, const Message& message, const EntryRange& range) const;
   bool attach(const Machine& from, Message& message);
   bool can_read(Machine& machine, const EntryRange& range);

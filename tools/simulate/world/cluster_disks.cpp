@@ -180,6 +180,13 @@ void Cluster::follow_room(Machine& machine) {
   if (const auto room = machine.bytes->room(); room != machine.room) set_room(machine.id, room);
 }
 
+// Misdirected writes are tracked only by their records, so a harmed disk ends its segment with the next one.
+void Cluster::wake_writer(Machine& machine) {
+  if (is_harmed(machine.id)) return;
+  if (const auto synced = machine.bytes->wake_writer(); !synced) return end_process(machine, synced.error());
+  follow_room(machine);
+}
+
 bool Cluster::is_harmed(NodeId id) const {
   const auto& bytes = machines_.at(id).bytes;
   return bytes && (bytes->is_harmed() || bytes->is_about_to_be());

@@ -202,7 +202,20 @@ void Cluster::store_repaired(Machine& machine, const replication::Output& output
   });
 }
 
+// Heartbeats have a connection of their own, so they pass the queue of a limited uplink.
 void Cluster::post(NodeId from, NodeId to, Message message) {
+  if (network.uplink_bytes_per_tick == 0 || std::holds_alternative<HeartbeatRequest>(message) ||
+      std::holds_alternative<HeartbeatReply>(message))
+    return transmit(from, to, std::move(message));
+  std::uint64_t bytes = 0;
+  if (const EntryRange* range = range_of(message)) {
+    for (const EntryPtr& entry : range->items) bytes += entry->encoded_bytes;
+  }
+  after(network.enqueue(from, bytes, now()),
+        [this, from, to, queued = std::move(message)] { transmit(from, to, queued); });
+}
+
+void Cluster::transmit(NodeId from, NodeId to, Message message) {
   if (!machines_.contains(to) && !elsewhere_.contains(to)) return;
   const auto shared = std::make_shared<const Message>(std::move(message));
   const auto arrivals = network.send(from, to, now());

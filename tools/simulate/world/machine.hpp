@@ -30,6 +30,8 @@ struct Machine {
   std::uint32_t level = state::newest_level;           // which logs its release understands (KV11)
   bool gone = false;                                   // for ever: never started again
   std::uint64_t wall_ahead_ms = 0;
+  // A sync also takes the time to write its entries at this rate, unless it is 0.
+  std::uint64_t disk_bytes_per_tick = 0;
   std::set<NodeId> contacts;
   Disk disk;
   std::unique_ptr<ByteDisk> bytes;                    // null: it has only the one above
@@ -53,6 +55,7 @@ struct Machine {
   bool seal_planned = false;
   bool was_handing_over = false;  // after the last step
   Ticks resumed_at = 0;
+  std::uint64_t bytes_for_next_sync = 0;
   bool leaving = false;         // it serves nobody any more
   bool stops_in_order = false;  // its disk is told so
   bool paused = false;

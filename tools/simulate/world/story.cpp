@@ -159,6 +159,8 @@ const char* name_of(replication::Room room) {
   switch (room) {
     case replication::Room::enough:
       return "enough";
+    case replication::Room::kept:
+      return "only its kept";
     case replication::Room::low:
       return "hardly any";
     case replication::Room::none:

@@ -43,7 +43,7 @@ const settings = [
 const compactionSettings = [
   { id: "keep_tombstones_ms", label: "Keep tombstones", ...asDuration, effect: "A consumer that lags by more than this can miss a deletion." },
   { id: "compact_after_ms", label: "Compact after", ...asDuration, effect: "Only older messages are compacted." },
-  { id: "compact_within_ms", label: "Compact within", ...asDuration, effect: "Replaced messages are deleted within this time." },
+  { id: "compact_within_ms", label: "Compact within", ...asDuration, effect: "Consumers stop seeing replaced messages within this time." },
 ];
 
 const inWords = ({ format }, value) => (value === null ? "default" : format(value));

@@ -37,12 +37,12 @@ class KafkaFetchState : public testing::Test {
   void read_ahead() {
     logs_.groups = {{.part = PartId{1}, .bytes = Bytes::of("1")},
                     {.part = PartId{2}, .bytes = Bytes::of("2")}};
-    ahead_.start({logs_, io_.get_executor(), nullptr, guess_, std::nullopt, {}}, memory_.take(2000));
+    ahead_.start({logs_, io_.get_executor(), nullptr, guess_, std::nullopt, {}}, memory_.try_acquire(2000));
   }
 
   asio::io_context io_;
   Logs logs_;
-  Quota memory_{2000};
+  transport::Semaphore memory_{2000};
   ReadAhead ahead_;
   std::vector<service::PartFrom> guess_{{PartId{1}, 0}, {PartId{2}, 0}};
   const std::chrono::steady_clock::time_point now_{1h};
@@ -110,7 +110,7 @@ TEST_F(KafkaFetchState, AQuietPartitionThatChangesBeforeTheWaitBeginsStillWakesI
 
 TEST_F(KafkaFetchState, ManyQuietPartitionsAreWatchedInStepsAndAChangeInBetweenWakesTheFetch) {
   constexpr std::uint32_t blocks = 600;
-  Quota memory{limits::fetch_cache_bytes_max};
+  transport::Semaphore memory{limits::fetch_cache_bytes_max};
   QuietPartitions quiet;
   const FetchPartition partition{.fetch_offset = 7};
   quiet.begin(now_);
@@ -142,9 +142,9 @@ TEST_F(KafkaFetchState, WhatWasReadAheadServesOnlyTheOffsetsThatWereGuessed) {
 
 TEST_F(KafkaFetchState, WhatWasReadAheadIsReleasedIfNobodyComesForIt) {
   read_ahead();
-  EXPECT_FALSE(memory_.take(1));
+  EXPECT_FALSE(memory_.try_acquire(1));
   io_.run();
-  EXPECT_TRUE(memory_.take(1));
+  EXPECT_TRUE(memory_.try_acquire(1));
   EXPECT_FALSE(ahead_.take(guess_));
 }
 

@@ -14,12 +14,15 @@ class AppendQueueTest : public testing::Test {
       if (queue_.may_append(bytes)) capacity_ -= bytes;
       served_ += name;
     };
-    queue_.wait({bytes, go_on, [gives_up] { return gives_up; }});
+    using Time = transport::WaitQueue::Clock::time_point;
+    queue_.wait({go_on, {}, gives_up ? Time() : Time::max(), bytes});
   }
 
   asio::io_context io_;
   std::uint64_t capacity_ = 5;
-  AppendQueue queue_{io_, [this](std::uint64_t bytes) { return bytes <= capacity_; }};
+  bool is_open_ = true;
+  AppendQueue queue_{
+      io_, {[this](std::uint64_t bytes) { return bytes <= capacity_; }, [this] { return is_open_; }}};
   std::string served_;
 };
 
@@ -40,8 +43,18 @@ TEST_F(AppendQueueTest, ASmallAppendDoesNotStarveALargeOneThatWaits) {
 TEST_F(AppendQueueTest, AWaiterThatGivesUpLeavesOutOfTurn) {
   wait('a', 10);
   wait('b', 10, true);
-  io_.run_one();
+  while (served_.empty()) io_.run_one();
   EXPECT_EQ(served_, "b");
+}
+
+TEST_F(AppendQueueTest, SmallAppendsPassAClosedWindowWithAnEighthOfItsBytes) {
+  capacity_ = 1'000'000;
+  EXPECT_TRUE(queue_.on_append(800'000));
+  is_open_ = false;
+  EXPECT_FALSE(queue_.may_append(AppendQueue::small_bytes_max + 1));
+  int passed = 0;
+  for (; passed < 100 && queue_.may_append(10'000); ++passed) EXPECT_FALSE(queue_.on_append(10'000));
+  EXPECT_EQ(passed, 9);
 }
 
 }  // namespace

@@ -164,7 +164,8 @@ class ReadSessionTest : public testing::Test {
 
   void open(ReadRequest request) {
     heard = std::make_shared<Listener>();
-    session = std::make_shared<ReadSession>(member, heard, std::move(request), nullptr);
+    session = std::make_shared<ReadSession>(member, heard, std::move(request), nullptr,
+                                            std::make_shared<DecompressedBatches>());
     session->events = {[this] { wants_turn = true; }, [] {}};
     session->start();
   }

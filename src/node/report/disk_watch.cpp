@@ -1,0 +1,123 @@
+#include "node/report/disk_watch.hpp"
+
+#include "base/size_text.hpp"
+#include "node/report/log.hpp"
+
+namespace bellwether::node {
+
+namespace {
+
+std::string disk_warning(const DiskStatus& disk) {
+  const std::string what =
+      disk.free_for_messages_bytes == 0
+          ? "no disk space is left for messages"
+          : "only " + size_in_words(disk.free_for_messages_bytes) + " of disk space is left for messages";
+  return what + "; give a topic a retention, delete one, or enlarge the disk";
+}
+
+}  // namespace
+
+DiskWatch::DiskWatch(asio::io_context& io, const replication::Replica& replica,
+                     const storage::LogStore& store, std::function<std::uint64_t()> dead_bytes)
+    : replica_(replica),
+      store_(store),
+      dead_bytes_(std::move(dead_bytes)),
+      timer_(io),
+      older_(take_sizes()),
+      newer_(older_) {
+  look_later();
+}
+
+void DiskWatch::look_later() {
+  timer_.expires_after(std::chrono::milliseconds(250));
+  timer_.async_wait([this, alive = std::weak_ptr(alive_)](const std::error_code& error) {
+    if (error || alive.expired()) return;
+    look();
+    look_later();
+  });
+}
+
+// The warning is repeated each hour, and whenever half of the space is gone again.
+void DiskWatch::look() {
+  const auto now = Clock::now();
+  if (now - compared_at_ >= std::chrono::seconds(5)) find_fastest();
+  const auto space = store_.space();
+  if (!space || !space->is_nearly_full()) return;
+  if (now < warns_again_at_ && 2 * space->free_for_messages() >= free_at_warning_) return;
+  warns_again_at_ = now + std::chrono::hours(1);
+  free_at_warning_ = space->free_for_messages();
+  find_fastest();
+  const DiskStatus disk = status_of(*space);
+  std::string text = disk_warning(disk) + " (" + size_in_words(disk.used_bytes) + " used, " +
+                     size_in_words(disk.dead_bytes) + " of that dead, " + size_in_words(disk.free_bytes) +
+                     " free";
+  if (!disk.fastest_topic.empty())
+    text +=
+        "; the topic " + disk.fastest_topic + " grows fastest, by " + size_in_words(bytes_per_second_) + "/s";
+  log::warn(text + ")");
+}
+
+DiskWatch::Sizes DiskWatch::take_sizes() const {
+  const state::Logs& logs = replica_.decided_state().logs();
+  Sizes sizes{Clock::now(), {{messages_log, logs.messages().bytes}}};
+  for (const state::PartitionTable::Run& run : logs.partitions().runs()) {
+    std::uint64_t& bytes = sizes.appended_bytes[run.partitions.front().log];
+    for (const state::Part& part : run.partitions) bytes += part.bytes;
+  }
+  return sizes;
+}
+
+void DiskWatch::find_fastest() {
+  Sizes sizes = take_sizes();
+  compared_at_ = sizes.at;
+  std::pair<std::uint64_t, LogId> most{0, no_log_id};
+  for (const auto& [id, bytes] : sizes.appended_bytes) {
+    const std::uint64_t growth = bytes - std::min(bytes, older_.appended_bytes[id]);
+    if (growth > most.first) most = {growth, id};
+  }
+  // Nothing grows on a full disk, so the topic that has filled it stays the fastest.
+  const auto space = store_.space();
+  if (most.first > 0 || !space || !space->is_nearly_full()) {
+    fastest_ = most.second;
+    const auto ms = static_cast<std::uint64_t>((sizes.at - older_.at) / std::chrono::milliseconds(1));
+    bytes_per_second_ = most.first * 1000 / (ms + 1);
+  }
+  if (sizes.at - newer_.at >= std::chrono::minutes(1)) older_ = std::exchange(newer_, std::move(sizes));
+}
+
+DiskStatus DiskWatch::status_of(const storage::DiskSpace& space) const {
+  const bool has_room = replica_.room() == replication::Room::enough;
+  DiskStatus disk{space.used_bytes, std::min(space.used_bytes, dead_bytes_()), space.free_bytes,
+                  space.kept_bytes, has_room ? space.free_for_messages() : 0};
+  if (const state::NamedLog* topic = replica_.decided_state().logs().find(fastest_);
+      topic != nullptr && bytes_per_second_ > 0) {
+    disk.fastest_topic = topic->name;
+    disk.fastest_bytes_per_second = bytes_per_second_;
+  }
+  return disk;
+}
+
+void DiskWatch::add_to(StatusAnswer& status) const {
+  const auto space = store_.space();
+  if (!space) return;
+  DiskStatus& disk = status.disk.emplace(status_of(*space));
+  if (!status.secrets.empty()) disk.fastest_topic.clear();
+  if (space->is_nearly_full() || disk.free_for_messages_bytes == 0)
+    status.warnings.push_back(disk_warning(disk));
+}
+
+void DiskWatch::tell_metrics(metrics::Exposition& exposition) const {
+  const auto space = store_.space();
+  if (!space) return;
+  const DiskStatus disk = status_of(*space);
+  exposition.gauge("bellwether_disk_used_bytes", "Live and dead bytes of the log and the archive.",
+                   static_cast<double>(disk.used_bytes));
+  exposition.gauge("bellwether_disk_free_bytes", "Free bytes of the file system.",
+                   static_cast<double>(disk.free_bytes));
+  exposition.gauge("bellwether_disk_kept_bytes", "Disk space that is kept for everything but messages.",
+                   static_cast<double>(disk.kept_bytes));
+  exposition.gauge("bellwether_disk_free_for_messages_bytes", "Disk space that messages may still take.",
+                   static_cast<double>(disk.free_for_messages_bytes));
+}
+
+}  // namespace bellwether::node
