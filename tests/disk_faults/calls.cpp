@@ -6,6 +6,7 @@
 // three numbers of 32 bits in the machine's order: whether it hangs, for as long as that is not 0; the milliseconds that it
 // takes longer; the errno with which it fails, 0 for none. Whoever writes there changes the disk at once. What
 // already hangs when the number turns 0 goes on. Calls outside of the directory are as they are.
+// With DISK_FAULTS_MB_PER_S, a sync also takes the time to write what its thread has passed to pwritev since the last one.
 #include <dlfcn.h>
 #include <fcntl.h>
 #include <sys/mman.h>
@@ -61,6 +62,7 @@ struct Disk {
   }
 
   const std::string root;
+  const long bytes_per_ms = 1000 * std::strtol(text_of("DISK_FAULTS_MB_PER_S").c_str(), nullptr, 10);
   const Trouble* troubles = nullptr;
 };
 
@@ -72,6 +74,8 @@ const Disk& disk() {
 
 [[maybe_unused]] const Disk& made_when_loaded = disk();
 
+thread_local long unsynced_bytes = 0;
+
 void pass_ms(std::uint32_t ms) {
   const timespec time{.tv_sec = ms / 1000, .tv_nsec = static_cast<long>(ms % 1000) * 1'000'000};
   ::nanosleep(&time, nullptr);
@@ -82,6 +86,10 @@ int trouble_of(Kind kind) {
   constexpr std::uint32_t look_again_ms = 2;
   const Trouble& trouble = disk().troubles[kind];
   if (const auto delay = trouble.delay_ms.load(); delay > 0) pass_ms(delay);
+  if (kind == syncing && disk().bytes_per_ms > 0) {
+    pass_ms(static_cast<std::uint32_t>(unsynced_bytes / disk().bytes_per_ms));
+    unsynced_bytes %= disk().bytes_per_ms;
+  }
   while (trouble.hangs.load() != 0) pass_ms(look_again_ms);
   return static_cast<int>(trouble.error.load());
 }
@@ -159,7 +167,10 @@ ssize_t pwrite64(int file, const void* from, size_t count, off_t at) { return pw
 
 ssize_t pwritev(int file, const iovec* pieces, int count, off_t at) {
   return on_file(file, writing, [&] {
-    return next<ssize_t (*)(int, const iovec*, int, off_t)>("pwritev")(file, pieces, count, at);
+    const ssize_t bytes =
+        next<ssize_t (*)(int, const iovec*, int, off_t)>("pwritev")(file, pieces, count, at);
+    if (bytes > 0) unsynced_bytes += bytes;
+    return bytes;
   });
 }
 

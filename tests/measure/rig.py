@@ -79,6 +79,14 @@ class Appends:
         return self.beside(lambda: time.sleep(seconds))
 
 
+def start_flood(node: Node) -> "subprocess.Popen[bytes]":
+    """Starts a kcat that writes messages of 10 KB to the topic `flood` as fast as it can."""
+    lines = processes.start(["yes", "x" * 10_000], stdout=subprocess.PIPE)
+    with lines.stdout:
+        return processes.start(["kcat", "-b", node.address, "-Pt", "flood", "-X", "queue.buffering.max.kbytes=65536"],
+                               stdin=lines.stdout, stderr=subprocess.DEVNULL)
+
+
 def start_etcd(directory: pathlib.Path, number: int, client: str, peers: list[str],
                entrance: Sequence[str] = ()) -> "subprocess.Popen[bytes]":
     """Starts the member of etcd whose address is peers[number]. It serves clients at the address `client`."""

@@ -83,6 +83,13 @@ class Host:
         spared = ["ip", "saddr", "!=", but_from.ip] if but_from else []
         self.run("nft", "add", "rule", "inet", "faults", "loss", *spared, "numgen", "random", "mod", 100, "<", percent, "drop")
 
+    def limit_uplink(self, mbit: int) -> None:
+        """Limits all that this host sends. The link's queue holds 30 ms."""
+        self.run("tc", "qdisc", "add", "dev", "eth0", "root", "handle", "1:", "htb", "default", 1)
+        self.run("tc", "class", "add", "dev", "eth0", "parent", "1:", "classid", "1:1", "htb", "rate", f"{mbit}mbit",
+                 "burst", "256k", "cburst", "256k", "quantum", 60_000)
+        self.run("tc", "qdisc", "add", "dev", "eth0", "parent", "1:1", "bfifo", "limit", mbit * 125 * 30)
+
     def run(self, *command, stdin=None):
         _run(*self.entrance, *command, stdin=stdin)
 
