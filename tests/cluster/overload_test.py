@@ -21,6 +21,9 @@ PEAK_MIB_MAX = 600
 
 
 class Overload(ClusterTest):
+    # Hundreds of clients take the whole machine. Beside other tests they are so slow that they count as stalled.
+    alone = True
+
     def setUp(self) -> None:
         super().setUp()
         self.node = self.cluster.new_node()

@@ -99,24 +99,32 @@ asio::awaitable<void> Session::read_loop() {
   while (goes_on && is_open_) {
     const std::size_t taken = co_await take_first_bytes();
     if (!turn_.take()) co_await turn_.wait();
+    if (is_open_ && multiplexer_.input_bytes() >= limits::admitted_from_bytes) co_await wait_for_admission();
     goes_on = is_open_ && read(taken);
-    if (goes_on && is_open_ && multiplexer_.input_bytes() >= limits::admitted_from_bytes)
-      co_await wait_for_admission();
   }
   close();
 }
 
 // Calls that block, as for a lock, may hold the share for long. So after the deadline the message is read all the same.
 asio::awaitable<void> Session::wait_for_admission() {
-  if (!share_)
-    share_.emplace(memory_.admission(transport::MemoryShare::key_writes, socket_.get_executor()),
-                   [this] { admitted_.notify(); });
+  auto& admission = memory_.admission(transport::MemoryShare::key_writes, socket_.get_executor());
+  const auto notify = [this] { admitted_.notify(); };
+  if (!share_) share_.emplace(admission, notify);
   if (share_->is_waiting()) co_return;
+  bool is_late = false;
+  const Deadline deadline(socket_.get_executor(), transport::admission_within, [&is_late, notify] {
+    is_late = true;
+    notify();
+  });
   share_->request(limits::stream_window_bytes);
-  if (share_->is_admitted()) co_return;
-  const Deadline deadline(socket_.get_executor(), transport::admission_within,
-                          [this] { admitted_.notify(); });
-  co_await admitted_.wait();
+  while (is_open_ && !is_late && share_->is_waiting()) co_await admitted_.wait();
+  // Slow uploads let others in. So an admitted one still pauses while whole messages fill the share.
+  while (is_open_ && !is_late) {
+    transport::Admission::Share gate(admission, notify);
+    gate.hold_when_possible(0);
+    if (!gate.is_waiting()) break;
+    co_await admitted_.wait();
+  }
 }
 
 // An idle connection has room for a small call alone. It could do without if it waited first and read then, but a socket on which
