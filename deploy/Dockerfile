@@ -2,6 +2,8 @@
 FROM debian:12-slim AS build
 COPY . /src
 WORKDIR /src
+# A compiler needs up to 2 GiB, and by default one runs on each core. With less memory, pass --build-arg JOBS=1.
+ARG JOBS
 RUN tools/setup && apt-get install --yes --no-install-recommends dpkg-dev nasm && tools/archive /archive \
     && mkdir /unpacked && tar --extract --strip-components 1 --directory /unpacked --file /archive/*.tar.gz
 

@@ -12,6 +12,7 @@ spec:
   selector: {app.kubernetes.io/name: bellwether}
   ports:
     - {name: bellwether, port: 8001}
+    - {name: dns, port: 8001, protocol: UDP}
 ---
 # This service is for clients, and leads to ready members only.
 apiVersion: v1
@@ -22,6 +23,19 @@ spec:
   selector: {app.kubernetes.io/name: bellwether}
   ports:
     - {name: bellwether, port: 8001}
+    - {name: dns, port: 8001, protocol: UDP}
+---
+# This service is for DNS. No pod is ready without a majority, but each still answers from its own copy.
+apiVersion: v1
+kind: Service
+metadata:
+  name: bellwether-dns
+spec:
+  publishNotReadyAddresses: true
+  selector: {app.kubernetes.io/name: bellwether}
+  ports:
+    - {name: dns, port: 53, targetPort: 8001, protocol: UDP}
+    - {name: dns-tcp, port: 53, targetPort: 8001}
 ---
 apiVersion: policy/v1
 kind: PodDisruptionBudget
@@ -75,7 +89,7 @@ spec:
             - case $POD in *-0) set -- --makeMasterOnError "$@";; esac; exec bellwether-node "$@"
             - sh
           # A pod 0 that has lost its volume has to find the others first. So --join-timeout is longer than the 30 s for which
-          # CoreDNS keeps an old answer.
+          # CoreDNS keeps an old answer. DNS has no authentication: narrow --dns-from to your pods' network, or remove it.
           args:
             - --bind=0.0.0.0
             - --advertise=$(POD).bellwether-members.$(NAMESPACE).svc
@@ -85,6 +99,10 @@ spec:
             - --name=bellwether
             - --name=bellwether.$(NAMESPACE).svc
             - --data-dir=/data/node
+            - --dns-from=10.0.0.0/8
+            - --dns-from=172.16.0.0/12
+            - --dns-from=192.168.0.0/16
+            - --dns-from=100.64.0.0/10
             - --quiet
           env:
             - name: POD
@@ -94,8 +112,12 @@ spec:
             # As a variable it also serves bellwetherctl in `kubectl exec`.
             - name: BELLWETHER_SECRET
               value: /etc/bellwether-secret/cluster.secret
+            # The root is read-only, and `import` and `restore --topic` write temporary files.
+            - name: TMPDIR
+              value: /tmp
           ports:
             - {name: bellwether, containerPort: 8001}
+            - {name: dns, containerPort: 8001, protocol: UDP}
           # A node listens only when it has read its log. It gets ten minutes for that.
           startupProbe:
             httpGet: {path: /healthz, port: bellwether}
@@ -115,8 +137,11 @@ spec:
             capabilities: {drop: [ALL]}
           volumeMounts:
             - {name: data, mountPath: /data}
+            - {name: tmp, mountPath: /tmp}
             - {name: secret, mountPath: /etc/bellwether-secret, readOnly: true}
       volumes:
+        - name: tmp
+          emptyDir: {}
         - name: secret
           secret: {secretName: bellwether, defaultMode: 0440}
   volumeClaimTemplates:

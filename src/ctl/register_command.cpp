@@ -26,8 +26,10 @@ Json checks_of(const ServiceOptions& service) {
   for (const std::string& url : service.http_checks) checks.push_back(Json::object({{"HTTP", url}}));
   for (const std::string& address : service.tcp_checks) checks.push_back(Json::object({{"TCP", address}}));
   for (Json& check : checks) {
-    check["Interval"] = consul_duration(service.interval.value_or(usual_check_interval));
-    if (service.check_timeout) check["Timeout"] = consul_duration(*service.check_timeout);
+    const std::chrono::milliseconds interval = service.interval.value_or(usual_check_interval);
+    check["Interval"] = consul_duration(interval);
+    if (service.check_timeout || interval < usual_check_interval)
+      check["Timeout"] = consul_duration(service.check_timeout.value_or(interval));
   }
   // A member takes the status of a TTL check as a report, also when the service is registered already.
   if (service.ttl)

@@ -89,10 +89,10 @@ service::Service::Check MemberService::check_catch_up() const {
   const bool has_its_role = member != nullptr && (member->votes || member->stays_learner ||
                                                   members.voters().size() >= limits::voters_max);
   // Without a leader the member cannot know what it lacks, and check_leader() fails.
-  const bool has_the_log = !replica.leader() || members_.of(status_.self).is_in_sync;
+  const bool has_the_log = !replica.leader() || sync_state() == service::SyncState::in_sync;
   const Index behind = members_.committed() - std::min(replica.decided(), members_.committed());
   return {"caught-up", has_its_role && has_the_log, "catching-up",
-          "this member gets what the others have, " + std::to_string(behind) + " entries behind"};
+          "this member is catching up, " + std::to_string(behind) + " entries behind"};
 }
 
 service::Service::Check MemberService::check_disk() const {

@@ -82,6 +82,9 @@ class MemberService : public service::Service {
     return status_.door == nullptr ? std::vector<TokenInUse>() : status_.door->tokens();
   }
   std::vector<Check> readiness() override;
+  service::SyncState sync_state() const override {
+    return store_.is_loaded() ? members_.own_state() : service::SyncState::behind;
+  }
   bool is_known_as(std::string_view host) override;
   LogMetrics log_metrics(const service::GrantPtr& grant) override;
   void learn_revoked(OnAnswered done) override { revocations_.learn(std::move(done)); }

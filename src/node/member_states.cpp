@@ -3,9 +3,7 @@
 namespace bellwether::node {
 namespace {
 
-// A member that misses a few heartbeats should not lose all its clients. The others need about as long to elect a new leader.
-constexpr std::chrono::milliseconds cut_off_after{300};
-constexpr std::chrono::milliseconds in_sync_within{2'000};
+constexpr std::chrono::milliseconds in_sync_within{1'500};
 // A busy member makes many steps between two heartbeats, and has no news of the others in most of them.
 constexpr std::chrono::milliseconds others_observed_every{10};
 
@@ -13,8 +11,8 @@ constexpr std::chrono::milliseconds others_observed_every{10};
 
 // A member tells its progress once in a heartbeat, so long heartbeats need a longer time.
 MemberStates::MemberStates(NodeId self, const std::string& outside_address, const std::string& rack,
-                           std::chrono::milliseconds heartbeat)
-    : self_(self), lag_max_(std::max(in_sync_within, 4 * heartbeat)) {
+                           std::chrono::milliseconds heartbeat, std::function<bool(NodeId)> is_down)
+    : self_(self), lag_max_(std::max(in_sync_within, 4 * heartbeat)), is_down_(std::move(is_down)) {
   on_hello(self, outside_address, rack);
 }
 
@@ -27,20 +25,44 @@ void MemberStates::on_hello(NodeId from, const std::string& outside_address, con
 void MemberStates::on_heartbeat(NodeId from, const HeartbeatRequest& heartbeat) {
   Member& member = members_[from];
   member.has = heartbeat.sure ? heartbeat.sure->index : 0;
+  member.reported_at = stepped_at_;
   if (heartbeat.stops) member.has_stopped = true;
 }
 
+void MemberStates::on_accept(const Accept& accept) {
+  committed_by_accept_ = accept.decided;
+  accepted_at_ = stepped_at_;
+}
+
 void MemberStates::on_step(const replication::Replica& replica, Time now) {
-  committed_ = std::max(committed_, replica.decided());
+  stepped_at_ = now;
   follow_majority(replica, now);
-  InSync& own = members_[self_].in_sync;
-  replica.leader() ? own.observe(replica.decided(), committed_, now, lag_max_) : own.on_silence();
-  if (now - others_observed_at_ < others_observed_every) return;
+  if (now - others_observed_at_ >= others_observed_every) observe_others(replica, now);
+  committed_ = std::max(replica.decided(), committed_by_others_);
+  OwnSync::Progress own{.has = replica.ran(), .hears_majority = !without_majority_since_};
+  if (const auto leader = replica.leader(); leader == self_) {
+    // If long commands hold up all members alike, the leader goes on answering.
+    own.has = replica.decided();
+    own.leader_reported_at = now;
+  } else if (leader) {
+    const Member& leading = members_[*leader];
+    committed_ = std::max({committed_, committed_by_accept_, leading.has});
+    own.leader_reported_at = std::max(accepted_at_, leading.reported_at);
+  }
+  own.committed = committed_;
+  own_.observe(own, now);
+}
+
+void MemberStates::observe_others(const replication::Replica& replica, Time now) {
   others_observed_at_ = now;
+  committed_by_others_ = 0;
   for (auto& [id, member] : members_) {
-    if (id == self_) continue;
-    const bool answers = replica.peer(id).answered && !member.has_stopped;
-    answers ? member.in_sync.observe(member.has, committed_, now, lag_max_) : member.in_sync.on_silence();
+    if (id == self_ || member.has_stopped || !replica.peer(id).answered) {
+      member.in_sync.on_silence();
+      continue;
+    }
+    member.in_sync.observe(member.has, std::max(committed_, replica.decided()), now, lag_max_);
+    committed_by_others_ = std::max(committed_by_others_, member.has);
   }
 }
 
@@ -49,16 +71,27 @@ void MemberStates::follow_majority(const replication::Replica& replica, Time now
     without_majority_since_ = cut_off_since_ = std::nullopt;
   } else if (!without_majority_since_) {
     without_majority_since_ = now;
-  } else if (now - *without_majority_since_ >= cut_off_after) {
+  } else if (now - *without_majority_since_ >= OwnSync::cut_off_after) {
     cut_off_since_ = without_majority_since_;
   }
+  const state::Members& members = replica.tail_state().members();
+  is_majority_down_ =
+      without_majority_since_ &&
+      std::cmp_less(std::ranges::count_if(members.voters(), std::not_fn(is_down_)), members.majority());
+}
+
+service::SyncState MemberStates::own_state() const {
+  const service::SyncState state = own_.state(Time::clock::now());
+  return state == service::SyncState::unknown && is_majority_down_ ? service::SyncState::no_majority : state;
 }
 
 service::LogService::MemberState MemberStates::of(NodeId member) const {
   const auto found = members_.find(member);
   if (found == members_.end()) return {.is_in_sync = false};
   const Member& known = found->second;
-  return {known.in_sync.holds(), known.has_stopped, known.outside_address, known.rack};
+  const bool is_in_sync =
+      member == self_ ? own_state() == service::SyncState::in_sync : known.in_sync.holds();
+  return {is_in_sync, known.has_stopped, known.outside_address, known.rack, known.reached_at};
 }
 
 }  // namespace bellwether::node

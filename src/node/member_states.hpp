@@ -5,11 +5,13 @@
 
 #include <algorithm>
 #include <chrono>
+#include <functional>
 #include <map>
 #include <optional>
 #include <string>
 
 #include "node/links/in_sync.hpp"
+#include "node/links/own_sync.hpp"
 #include "replication/replica.hpp"
 #include "service/log_service.hpp"
 
@@ -19,15 +21,19 @@ class MemberStates {
  public:
   using Time = InSync::Time;
 
-  MemberStates(NodeId self, const std::string& outside_address, const std::string& rack,
-               std::chrono::milliseconds heartbeat);
+  MemberStates(
+      NodeId self, const std::string& outside_address, const std::string& rack,
+      std::chrono::milliseconds heartbeat,
+      std::function<bool(NodeId)> is_down = [](NodeId) { return false; });
 
   void on_hello(NodeId from, const std::string& outside_address, const std::string& rack);
   void on_heartbeat(NodeId from, const HeartbeatRequest& heartbeat);
-  void on_accept(const Accept& accept) { committed_ = std::max(committed_, accept.decided); }
+  void on_accept(const Accept& accept);
+  void on_reached(NodeId member, const std::string& address) { members_[member].reached_at = address; }
   void on_step(const replication::Replica& replica, Time now);
 
   service::LogService::MemberState of(NodeId member) const;
+  service::SyncState own_state() const;
   // Returns the last entry that this node knows to be committed, whether it has that entry or not.
   Index committed() const { return committed_; }
   std::optional<Time> cut_off_since() const { return cut_off_since_; }
@@ -36,18 +42,31 @@ class MemberStates {
   struct Member {
     // The entries up to this one are committed and on the member's disk.
     Index has = 0;
+    Time reported_at = Time::min();
     InSync in_sync;
     bool has_stopped = false;
     std::string outside_address;
     std::string rack;
+    std::string reached_at;
   };
 
   void follow_majority(const replication::Replica& replica, Time now);
+  void observe_others(const replication::Replica& replica, Time now);
 
   const NodeId self_;
   const std::chrono::milliseconds lag_max_;
   std::map<NodeId, Member> members_;
+  const std::function<bool(NodeId)> is_down_;
+  bool is_majority_down_ = false;
+  OwnSync own_{lag_max_};
   Index committed_ = 0;
+  // The leader's last Accept said that the log is committed up to this index.
+  Index committed_by_accept_ = 0;
+  Time accepted_at_ = Time::min();
+  // This is the highest committed index in the heartbeats of the members that answer.
+  Index committed_by_others_ = 0;
+  // Messages arrive between two steps, and count as received at the earlier one.
+  Time stepped_at_ = Time::min();
   Time others_observed_at_;
   std::optional<Time> without_majority_since_;
   std::optional<Time> cut_off_since_;

@@ -102,7 +102,8 @@ Node::Node(asio::io_context& io, const Options& options, storage::DataDirectory&
       repairs_(io, engine_, [this] { on_readable(); }),
       compactor_(io, own_.id, engine_, engine_events().send, [this] { on_readable(); }),
       catch_up_(identity_.id),
-      member_states_(own_.id, own_.outside_address, own_.rack, options.heartbeat),
+      member_states_(own_.id, own_.outside_address, own_.rack, options.heartbeat,
+                     [this](NodeId peer) { return peers_.is_down(peer); }),
       service_(io, status_source(options, door), engine_, member_states_, options.keyring, events_.on_revoked,
                events_.other_limits),
       dispatcher_(io, own_, engine_, service_, inbound_, metrics, dispatcher_events()),
@@ -155,6 +156,7 @@ Peers::Events Node::peer_events() {
     refusals_.erase(peer);
     recovered_elsewhere_.forget(peer);
     id_conflict_.on_up(peer);
+    member_states_.on_reached(peer, peers_.remembered().of(peer));
     engine_.step()->on_link_up(peer);
   };
   events.on_down = [this](NodeId peer) {

@@ -120,7 +120,9 @@ bool Program::listen() {
   metrics_.add([this](metrics::Exposition& exposition) { tell_connections(exposition); });
   metrics_.add([this](metrics::Exposition& exposition) { steps_.tell_metrics(exposition); });
   metrics_.add([this](metrics::Exposition& exposition) { traces_.tell_metrics(exposition); });
-  door_ = std::make_unique<DoorWatch>(io_, listener_->principals(), options_.keyring, options_.allow_open);
+  metrics_.add(std::move(languages.tell_metrics));
+  door_ = std::make_unique<DoorWatch>(io_, listener_->principals(), options_.keyring, options_.allow_open,
+                                      std::move(languages.dns_notes));
   if (options_.keyring) {
     close_door();
   }
@@ -132,7 +134,10 @@ bool Program::listen() {
 
 bool Program::listen_for_dns(const Languages& languages) {
   listener_->speak_dns(languages.dns);
-  if (options_.dns_from.empty()) return true;
+  if (options_.dns_from.empty()) {
+    log::info("DNS is off: a node with --secret answers only the clients that --dns-from names");
+    return true;
+  }
   std::error_code error = languages.open_dns_udp(listener_->address(), options_.port);
   // Older releases needed no UDP port, so a node still starts where another program has it.
   if (error && options_.dns_port != options_.port) {
@@ -146,7 +151,9 @@ bool Program::listen_for_dns(const Languages& languages) {
   }
   if (error) {
     fail("cannot answer DNS on port " + std::to_string(*options_.dns_port) + " of " + options_.bind + ": " +
-         error.message() + ". Choose another --dns-port; one below 1024 needs CAP_NET_BIND_SERVICE");
+         error.message() +
+         ". Choose another --dns-port; one below 1024 needs CAP_NET_BIND_SERVICE, and under systemd also "
+         "PrivateUsers=no (docs/dns.md)");
   }
   return !error;
 }

@@ -47,6 +47,8 @@ class Program {
     std::function<std::error_code(const asio::ip::address&, std::uint16_t port)> open_dns_udp;
     std::shared_ptr<void> companion;  // lives as long as the program
     std::function<LimitUse(const state::Store&)> services_in_use;
+    DoorWatch::Notes dns_notes;
+    std::function<void(metrics::Exposition&)> tell_metrics;
   };
   using MakeLanguages = std::function<Languages(service::Service&, asio::any_io_executor)>;
 
@@ -111,7 +113,7 @@ class Program {
   SmallWrites small_writes_{io_, steps_, [this](RecordNumber upto) { on_durable(upto); }};
   OwnData data_;
   Reception reception_{metrics_};
-  ServiceReception service_{metrics_, own_names(options_)};
+  ServiceReception service_{metrics_, own_names(options_), options_.datacenter};
   std::unique_ptr<transport::Listener> listener_;
   std::unique_ptr<DoorWatch> door_;
   std::unique_ptr<AccessFiles> access_files_;  // of a closed node

@@ -37,7 +37,6 @@ class AppendWindow {
   }
   // The runtime calls this function before it takes the replica's output. It may append a probe.
   void follow(Replica& replica, Ticks now);
-  std::uint64_t bytes() const { return bytes_; }
 
  private:
   // Under steady load no commit is idle. So the window closes now and then, until the last batch and then one

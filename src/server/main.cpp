@@ -50,6 +50,13 @@ bellwether::node::LimitUse services_in_use(const bellwether::state::Store& store
           bellwether::catalog::Registry::services_max, "deregister unused services"};
 }
 
+void tell_dns_metrics(const bellwether::dns::Server& dns, bellwether::metrics::Exposition& exposition) {
+  std::vector<bellwether::metrics::Exposition::Sample> samples;
+  for (const auto& [code, count] : dns.response_counts())
+    samples.push_back({{{"code", name_of(code)}}, static_cast<double>(count)});
+  exposition.counters("bellwether_dns_responses_total", "DNS responses by their code.", samples);
+}
+
 int run(const bellwether::node::Options& options) {
   namespace log = bellwether::node::log;
   if (const auto started = log::start({options.log_level, options.log_json, options.log_file}); !started) {
@@ -68,7 +75,8 @@ int run(const bellwether::node::Options& options) {
       checker->start();
       auto consul = std::make_shared<bellwether::consul::FrontEnd>(service, options.session_ttl_min,
                                                                    dns_address(options));
-      const bellwether::dns::Settings dns_settings{options.dns_domain, options.dns_ttl, options.dns_from};
+      const bellwether::dns::Settings dns_settings{options.dns_domain, options.dns_ttl, options.dns_from,
+                                                   options.keyring && !options.dns_from_is_given};
       const auto dns = std::make_shared<bellwether::dns::Server>(service, executor, dns_settings);
       const bellwether::etcd::Service::Options etcd_options{options.keyring, options.store_bytes};
       auto etcd = std::make_shared<bellwether::etcd::Service>(service, executor, etcd_options);
@@ -89,7 +97,9 @@ int run(const bellwether::node::Options& options) {
           dns,
           std::bind_front(&bellwether::dns::Server::open_udp, dns),
           std::move(checker),
-          services_in_use};
+          services_in_use,
+          [dns] { return dns->notes(); },
+          [dns](auto& exposition) { tell_dns_metrics(*dns, exposition); }};
     };
     Program program(options, make_languages, &environment);
     status = program.run();

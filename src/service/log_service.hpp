@@ -97,6 +97,8 @@ class LogService {
     // These are empty if the member has no --advertise-outside or --rack, or has not connected to this node yet.
     std::string outside_address = {};
     std::string rack = {};
+    // This node last reached the member at this IP:PORT. It is empty unless the member has a host name.
+    std::string reached_at = {};
   };
 
   // One Kafka record batch, which the caller has validated (KA4).

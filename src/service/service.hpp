@@ -16,6 +16,7 @@
 #include "protocol/error_code.hpp"
 #include "protocol/packets.hpp"
 #include "service/rights.hpp"
+#include "service/sync_state.hpp"
 #include "service/work_service.hpp"
 
 namespace bellwether::service {
@@ -63,6 +64,9 @@ class Service {
   elections() = 0;  // since it became a member in this process, oldest first; bounded
   virtual std::vector<TokenInUse> tokens() { return {}; }  // none at an open node
   virtual std::vector<Check> readiness() = 0;
+  virtual SyncState sync_state() const { return SyncState::in_sync; }
+  // Returns the name that Consul's clients know this cluster by, in lower case.
+  virtual std::string datacenter() const { return "dc1"; }
   // Whether that is the host of a member, or another name of this node; whatever the case of its letters.
   virtual bool is_known_as(std::string_view host) = 0;
   virtual std::string metrics() { return {}; }  // Prometheus' text format, version 0.0.4

@@ -66,8 +66,6 @@ class StoreService {
   virtual bool is_too_old(const state::Store&) const { return false; }
   // Returns true if this member is about to stop, so that a blocking query should not wait.
   virtual bool is_ending() const { return false; }
-  // Returns false until this member has applied its own join, or after a restart its committed entries.
-  virtual bool is_loaded() const { return true; }
   // Returns the index of the last committed entry that changed the membership.
   virtual Index members_changed_at() const { return 0; }
   // Returns a member that is known to run a release below level 4, or nullopt.

@@ -43,6 +43,15 @@ Rejection rejection_in(std::string_view json) {
   return rejection;
 }
 
+// A collector responds with JSON, with Protobuf or with nothing. Many web servers have a page for every path.
+bool is_from_collector(const transport::HttpResponse& response) {
+  const std::string type = header_of(response, "Content-Type");
+  if (type.starts_with("text/html")) return false;
+  const std::size_t first = response.body.find_first_not_of(" \t\r\n");
+  return first == std::string::npos || response.body[first] == '{' ||
+         type.find("protobuf") != std::string::npos;
+}
+
 }  // namespace
 
 bool has_verdict(const transport::HttpResponseParser& parser) {
@@ -55,6 +64,11 @@ Result<Rejection> verdict_of(const transport::HttpResponse& response) {
         std::errc::io_error,
         "it gives no answer in HTTP/1.1. Look at the scheme and the port: collectors usually take OTLP over "
         "HTTP at 4318, and gRPC at 4317");
+  }
+  if (response.status < 300 && !is_from_collector(response)) {
+    return failure(std::errc::io_error,
+                   "it answers with a web page or other text instead of OTLP. Check the port and the path of "
+                   "--traces, and whether a proxy asks for a login");
   }
   if (response.status < 300) return rejection_in(response.body);
   return failure(std::errc::io_error,

@@ -63,6 +63,9 @@ struct PeerLink::Impl : std::enable_shared_from_this<Impl> {
   std::shared_ptr<LinkSession> successor_;       // connected, not greeted
   milliseconds round_trip_{0};
   bool is_stalled_ = false;
+  // Packets were lost since the last connection was made, so a refusal may come from a firewall.
+  bool has_stalled_ = false;
+  bool is_down_ = false;
   bool is_closed_ = false;
   bool is_up_ = false;
   bool is_reported_up_ = false;   // stays while a lost connection is replaced at once
@@ -122,6 +125,8 @@ asio::awaitable<bool> PeerLink::Impl::dial(std::shared_ptr<LinkSession> session,
   std::string address = is_without_name_ ? last_reached_ : address_;
   const std::error_code error =
       co_await session->connect(std::move(address), within + 2 * round_trip_, looks_every + round_trip_);
+  has_stalled_ = error && (has_stalled_ || is_stalled_);
+  is_down_ = error == asio::error::connection_refused && !has_stalled_;
   // A machine that refuses a connection gets the packets.
   if (!error || error == asio::error::connection_refused) is_stalled_ = false;
   co_return !error;
@@ -254,6 +259,7 @@ bool PeerLink::is_without_name() const { return impl_->is_without_name_; }
 
 bool PeerLink::is_up() const { return impl_->is_up_; }
 bool PeerLink::is_stalled() const { return impl_->is_stalled_; }
+bool PeerLink::is_down() const { return impl_->is_down_; }
 std::size_t PeerLink::output_bytes() const { return is_up() ? impl_->session_->output_bytes() : 0; }
 
 }  // namespace bellwether::transport

@@ -45,6 +45,8 @@ class PeerLink {
   bool is_up() const;                     // what is sent now goes out
   // Returns true if the packets to the other machine get lost, whether the link counts as up or not.
   bool is_stalled() const;
+  // Returns true if the peer's machine says that nothing listens at the port.
+  bool is_down() const;
   std::size_t output_bytes() const;
 
   // The IP:PORT at which the member last answered. It is empty if it is not known, or if somebody else is there now.

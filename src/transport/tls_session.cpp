@@ -76,10 +76,13 @@ TlsSession::~TlsSession() = default;
 
 // The name of a server is never an IP address (RFC 6066, section 3).
 void TlsSession::expect_host(const std::string& host) {
+  // Any trusted certificate ends the chain, also an intermediate CA, as for curl and Go.
+  X509_VERIFY_PARAM_set_flags(SSL_get0_param(ssl_.get()), X509_V_FLAG_PARTIAL_CHAIN);
   if (X509_VERIFY_PARAM_set1_ip_asc(SSL_get0_param(ssl_.get()), host.c_str()) == 1) return;
-  access::done(SSL_set1_host(ssl_.get(), host.c_str()));
-  // This is SSL_set_tlsext_host_name(), whose macro has a cast in the style of C.
   std::string name = host;
+  if (name.size() > 1 && name.ends_with('.')) name.pop_back();
+  access::done(SSL_set1_host(ssl_.get(), name.c_str()));
+  // This is SSL_set_tlsext_host_name(), whose macro has a cast in the style of C.
   SSL_ctrl(ssl_.get(), SSL_CTRL_SET_TLSEXT_HOSTNAME, TLSEXT_NAMETYPE_host_name, name.data());
 }
 
@@ -144,8 +147,11 @@ TlsSession::Step TlsSession::result_of(int status) {
     default:
       break;
   }
-  if (const char* reason = ERR_reason_error_string(ERR_peek_error()); reason != nullptr && problem.empty())
+  if (const char* reason = ERR_reason_error_string(ERR_peek_error()); reason != nullptr && problem.empty()) {
     problem = reason;
+    if (ERR_GET_REASON(ERR_peek_error()) == SSL_R_CERTIFICATE_VERIFY_FAILED)
+      problem.append(": ").append(X509_verify_cert_error_string(verify_result()));
+  }
   return {0, Wait::nothing, std::make_error_code(std::errc::protocol_error)};
 }
 

@@ -40,6 +40,8 @@ class TlsSession {
   // its peers.
   void expect_host(const std::string& host);
   Step shake_hands();
+  // Returns X509_V_OK, or what is wrong with the peer's certificate.
+  long verify_result() const { return SSL_get_verify_result(ssl_.get()); }
 
   // Reads until the buffer is full or nothing more has arrived: a record has 16 KiB at most, and to hand over one at a time
   // would turn large batches into small ones.

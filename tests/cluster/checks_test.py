@@ -3,6 +3,8 @@ import http.server
 import os
 import socket
 import socketserver
+import ssl
+import subprocess
 import threading
 import urllib.parse
 from typing import Any
@@ -30,8 +32,10 @@ class Redirects(http.server.BaseHTTPRequestHandler):
         pass
 
 
-def serve_redirects(test: ClusterTest, host: str) -> str:
+def serve_redirects(test: ClusterTest, host: str, tls: ssl.SSLContext | None = None) -> str:
     server = test.enterContext(socketserver.ThreadingTCPServer((host, 0), Redirects))
+    if tls:
+        server.socket = tls.wrap_socket(server.socket, server_side=True)
     threading.Thread(target=server.serve_forever, daemon=True).start()
     test.addCleanup(server.shutdown)
     return f"{host}:{server.server_address[1]}"
@@ -62,10 +66,13 @@ class Checks(ClusterTest):
         cases: list[tuple[dict[str, Any], str]] = [
             ({"HTTP": f"https://{known}/healthz"}, "passing HTTP GET https://.*: 200"),
             ({"HTTP": f"https://{known}/healthz", "TLSServerName": "localhost"}, "passing"),
-            ({"HTTP": f"https://{known}/healthz", "TLSServerName": "other.example"}, "critical.*verify failed"),
+            ({"HTTP": f"https://{known}/healthz", "TLSServerName": "other.example"}, "critical.*mismatch.*ServerName"),
             ({"HTTP": f"https://{unknown}/healthz"}, "critical.*verify failed.*TLSSkipVerify"),
             ({"HTTP": f"https://{unknown}/healthz", "TLSSkipVerify": True}, "passing"),
             ({"HTTP": f"https://{silent}/", "Timeout": "200ms"}, "critical.*(timeout|not answer|in time)"),
+            ({"TCP": known, "TCPUseTLS": True}, r"passing TCP\+TLS"),
+            ({"TCP": unknown, "TCPUseTLS": True}, "critical.*CA is unknown"),
+            ({"TCP": silent, "TCPUseTLS": True, "Timeout": "200ms"}, "critical"),
             ({"GRPC": known}, f"passing gRPC check {known}: success"),
             ({"GRPC": known, "GRPCUseTLS": True}, "passing"),
             ({"GRPC": unknown, "GRPCUseTLS": True}, "critical.*verify failed"),
@@ -84,6 +91,26 @@ class Checks(ClusterTest):
         for number, (check, expected) in enumerate(cases):
             with self.subTest(check):
                 self.assertRegex(result_of(node, str(number)), f"^{expected}")
+
+    def test_trust_an_intermediate_ca_and_name_an_expired_certificate(self) -> None:
+        folder = self.cluster.directory
+        script = """
+            request() { openssl req -new -key key -subj /CN=$1 -addext $2; }
+            sign() { openssl x509 -req -copy_extensions copy -CAkey key -CA $1 -days $2; }
+            openssl ecparam -genkey -name prime256v1 > key
+            openssl req -x509 -key key -subj /CN=root > root
+            request issuer basicConstraints=CA:TRUE | sign root 9 > issuer
+            request good subjectAltName=IP:127.0.0.1 | sign issuer 9 > good
+            request old subjectAltName=IP:127.0.0.1 | sign issuer 0 > old"""
+        subprocess.run(["sh", "-ec", script], cwd=folder, check=True, capture_output=True)
+        with mock.patch.dict(os.environ, SSL_CERT_FILE=str(folder / "issuer")):
+            node = self.cluster.add_node()
+        for name, expected in (("good", "^passing"), ("old", "^critical.*has expired. Renew")):
+            tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+            tls.load_cert_chain(folder / name, folder / "key")
+            url = f"https://{serve_redirects(self, '127.0.0.1', tls)}/0"
+            register(node.address, name, "", Check={"HTTP": url, "Interval": "1s", "Timeout": "30s"})
+            self.assertRegex(result_of(node, name), expected)
 
 
 class RedirectedChecks(ClusterTest):

@@ -9,6 +9,8 @@ import subprocess
 from typing import Any, NamedTuple
 
 A, SRV = 1, 33
+# The node resolves these names with tests/host_names.
+HOST_NAMES = "db.example= api.example= cloud.example=192.0.2.20,2001:db8::20"
 
 
 def put(address: str, path: str, body: Any = None) -> None:
@@ -46,6 +48,12 @@ def fill(address: str) -> None:
                                      ("saas", "api.example", "api", "passing")):
         put(address, "catalog/register", {"Node": node, "Address": host, "Service": {"Service": name, "Port": 80},
                                           "Check": {"Name": "up", "Status": status}})
+    for name, host in (("hosted", "Cloud.example"), ("hosted", "db.example"), ("mixed", "cloud.example"),
+                       ("mixed", "192.0.2.21")):
+        register(address, name, host)
+    register(address, "tagged", "192.0.2.30", TaggedAddresses={"lan_ipv6": {"Address": "2001:db8::30", "Port": 80}})
+    put(address, "catalog/register", {"Node": "both", "Address": "192.0.2.31", "Service": {"Service": "both"},
+                                      "TaggedAddresses": {"lan_ipv4": "192.0.2.32", "lan_ipv6": "2001:db8::32"}})
     register_many(address, "many", 100)
 
 
@@ -106,6 +114,15 @@ ROWS = {
     **dict.fromkeys(("dual.service.consul AAAA", f"20010db8{1:024}.addr.consul AAAA"), "NOERROR, AAAA 2001:db8::1"),
     "named.service.consul": "NOERROR, CNAME db.example.",
     "named.service.consul SRV": "NOERROR, SRV 1 1 80 db.example.",
+    "hosted.service.consul": "NOERROR, A 192.0.2.20, CNAME cloud.example.",
+    "hosted.service.consul AAAA": "NOERROR, AAAA 2001:db8::20, CNAME cloud.example.",
+    "hosted.service.consul SRV":
+        "NOERROR, A 192.0.2.20, AAAA 2001:db8::20, SRV 1 1 80 cloud.example., SRV 1 1 80 db.example.",
+    "mixed.service.consul": "NOERROR, A 192.0.2.20, A 192.0.2.21",
+    "cloud.example": "REFUSED",
+    "tagged.service.consul": "NOERROR, A 192.0.2.30",
+    "tagged.service.consul AAAA": "NOERROR, AAAA 2001:db8::30",
+    **dict.fromkeys(("both.service.consul ANY", "both.node.consul ANY"), "NOERROR, A 192.0.2.32, AAAA 2001:db8::32"),
     "saas.node.consul": "NOERROR, CNAME api.example.",
     "api.service.consul SRV": "NOERROR, SRV 1 1 80 api.example.",
     "alias.service.consul": "NOERROR, A 192.0.2.7, CNAME rds.eu.node.consul.",

@@ -8,10 +8,13 @@ from typing import Any
 
 from case import ClusterTest, SharedClusterTest, programs, slow_down_heartbeats
 from closed import Access
-from dns_cases import NXDOMAIN, ROWS, dig, fill, framed, put, query, register, register_many
+from dns_cases import HOST_NAMES, NXDOMAIN, ROWS, dig, fill, framed, put, query, register, register_many
 from harness import network, processes
 from harness.cluster import Node
+from harness.curl import curl
 from harness.waiting import until
+from preload import preloaded
+from resolvers import Resolver
 
 MEMBER = "node-1.node.consul"
 needs_dig = unittest.skipUnless(shutil.which("dig"), "tools/setup --tests brings dig")
@@ -23,7 +26,11 @@ class Dns(SharedClusterTest):
 
     @classmethod
     def start_nodes(cls) -> None:
-        fill(cls.cluster.add_node().address)
+        node = cls.cluster.new_node()
+        node.environment = {**preloaded(node, "host_names.so"), "HOST_NAMES": HOST_NAMES}
+        node.start("--makeMasterOnError", "--clusterip", node.address, "--join-timeout", "1")
+        until(lambda: cls.cluster.is_voter(node), "the node leads")
+        fill(node.address)
 
     def test_follows_each_rule_by_udp_and_tcp(self) -> None:
         for question, expected in ROWS.items():
@@ -85,6 +92,30 @@ class DnsSettings(ClusterTest):
         self.assertRegex(" ".join(reply.records[0]),
                          r"^sd.example. 0 IN SOA ns.sd.example. hostmaster.sd.example. \d+ 3600 600 86400 0$")
 
+    def test_name_the_datacenter_for_dns_and_http(self) -> None:
+        node = self.cluster.add_node("--datacenter", "Prod")
+        register(node.address, "web", "", ID="web")
+        put(node.address, "catalog/register", {"Datacenter": "prod", "Node": "rds", "Address": "192.0.2.7"})
+        self.assertEqual("NOERROR, A 127.0.0.1, SRV 1 1 80 node-1.node.prod.consul.",
+                         dig(node.address, "web.service.prod.consul SRV").summary())
+        self.assertEqual("SERVFAIL", dig(node.address, "web.service.dc1.consul").status)
+        self.assertEqual(500, curl(node, "/v1/catalog/nodes?dc=dc1").status)
+        for path in ("catalog/datacenters", "catalog/nodes", "catalog/service/web", "health/service/web", "agent/self",
+                     "agent/members", "agent/services", "agent/service/web", "agent/health/service/name/web"):
+            self.assertEqual({"prod"}, set(re.findall("'(prod|dc1)'", str(curl(node, f"/v1/{path}?dc=prod").json()))))
+
+    def test_status_names_the_clients_that_securing_would_shut_out(self) -> None:
+        node = self.cluster.add_node("--secret", Access(self.addCleanup).secret, "--allow-open")
+        until(lambda: dig(node.address, f"-b 127.0.0.44 {MEMBER}").records, "the node answers")
+        self.assertRegex(self.cluster.ctl("status").stdout.decode(), "no DNS unless --dns-from .* 127.0.0.44")
+        node.stop()
+        node.start(*node.flags, "--dns-from", "127.0.0.44")
+        until(lambda: dig(node.address, f"-b 127.0.0.44 {MEMBER}").records, "the node answers again")
+        dig(node.address, f"-b 127.0.0.45 {MEMBER}")
+        [line] = re.findall(".*DNS.*", self.cluster.ctl("status").stdout.decode())
+        self.assertRegex(line, "refused DNS clients .*: 127.0.0.45$")
+        self.assertIn(b'bellwether_dns_responses_total{code="NOERROR"} 1\n', curl(node, "/metrics").body)
+
     def test_a_taken_udp_port_stops_only_a_node_that_was_told_to_use_it(self) -> None:
         node = self.cluster.add_node()
         node.stop()
@@ -100,7 +131,7 @@ class DnsSettings(ClusterTest):
     def test_a_node_that_has_not_joined_denies_no_name(self) -> None:
         absent, node = self.cluster.new_node(), self.cluster.new_node()
         node.start("--clusterip", absent.address, "--join-timeout", "60")
-        self.assertEqual("SERVFAIL", until(lambda: dig(node.address, MEMBER).status, "the node answers"))
+        self.assertEqual("REFUSED", until(lambda: dig(node.address, MEMBER).status, "the node answers"))
 
     def test_a_secured_node_answers_only_the_named_networks(self) -> None:
         Access(self.addCleanup).use(self.addCleanup)
@@ -109,6 +140,7 @@ class DnsSettings(ClusterTest):
         with socket.socket(type=socket.SOCK_DGRAM) as unused:
             unused.bind(("127.0.0.1", silent.port))
         self.assertEqual("REFUSED", dig(silent.address, f"{MEMBER} +tcp").summary())
+        self.assertIn("DNS is off", silent.said())
         for address in (told.address, f"127.0.0.1:{port}"):
             for transport in ("+notcp", "+tcp"):
                 refused = dig(address, f"{MEMBER} +noedns {transport}")
@@ -158,20 +190,18 @@ class DnsPrograms(ClusterTest):
         nameservers = "\n".join(f"nameserver {node.name} {node.address}" for node in nodes)
         (folder / "haproxy.cfg").write_text(HAPROXY.format(nameservers=nameservers))
         (folder / "nginx.conf").write_text(NGINX)
-        (folder / "resolv.conf").write_text("nameserver 127.0.0.1\n")
-        servers = [f"--server=/consul/{node.address.replace(':', '#')}" for node in nodes]
-        commands = (["dnsmasq", "--no-daemon", "--conf-file=/dev/null", "--no-resolv", "--all-servers", *servers],
-                    ["nginx", "-p", folder, "-e", "stderr", "-c", "nginx.conf"], ["haproxy", "-f", "haproxy.cfg"])
-        children = [processes.start([*self.host.entrance, *command], cwd=folder, stderr=subprocess.DEVNULL)
-                    for command in commands]
+        self.resolver = Resolver("dnsmasq", self.cluster, self.host)
+        commands = (["nginx", "-p", folder, "-e", "stderr", "-c", "nginx.conf"], ["haproxy", "-f", "haproxy.cfg"])
+        children = [self.resolver.start()]
+        children += [processes.start([*self.host.entrance, *command], cwd=folder, stderr=subprocess.DEVNULL)
+                     for command in commands]
         for child in children:
             self.addCleanup(processes.kill, child)
         return children
 
     def printed_by(self, command: str) -> str:
-        script = f"mount --bind resolv.conf /etc/resolv.conf && {command}"
-        return subprocess.run([*self.host.entrance, "unshare", "--mount", "sh", "-c", script], text=True,
-                              cwd=self.cluster.directory, capture_output=True, timeout=60, check=False).stdout
+        return subprocess.run([*self.resolver.entrance, "sh", "-c", command], text=True, capture_output=True,
+                              timeout=60, check=False).stdout
 
     def wait_until_all_find(self, address: str) -> None:
         for command in ("curl --noproxy '*' -m 5 127.0.0.1:81", "curl --noproxy '*' -m 5 127.0.0.1:82",

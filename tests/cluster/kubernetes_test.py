@@ -58,7 +58,7 @@ class Pods(ClusterTest):
         name = f"bellwether-{self.pods.index(pod)}"
         words = "\n".join(listed("args"))
         for theirs, ours in (("$(POD)", name), ("$(NAMESPACE)", "test"), (":8001", f":{self.port}"),
-                             ("0.0.0.0", pod.address), ("/data/node", str(pod.data)),
+                             ("=0.0.0.0", f"={pod.address}"), ("/data/node", str(pod.data)),
                              ("--join-timeout=45", f"--join-timeout={join_timeout}")):
             self.assertIn(theirs, words)
             words = words.replace(theirs, ours)

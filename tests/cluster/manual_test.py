@@ -47,7 +47,7 @@ def with_free_ports(script: str) -> str:
     return re.sub(rf"\b({'|'.join(ports)})\b", lambda port: ports[port[0]], script)
 
 
-@unittest.skipUnless(shutil.which("kcat") and shutil.which("etcdctl"), "tools/setup --tests brings kcat and etcdctl")
+@unittest.skipUnless(all(map(shutil.which, ("kcat", "etcdctl", "dig"))), "tools/setup --tests brings the clients")
 class Manual(unittest.TestCase):
     def setUp(self) -> None:
         self.folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix="bellwether-manual-")))
@@ -66,7 +66,7 @@ class Manual(unittest.TestCase):
     def test_quick_start_and_the_guides_that_use_its_cluster(self) -> None:
         *steps, clean_up = steps_of(QUICK_START)
         self.assertGreater(len(steps), 6)
-        for guide in ("topics", "kafka", "store", "services", "jobs", "shippers"):
+        for guide in ("topics", "kafka", "store", "services", "dns", "jobs", "shippers"):
             found = steps_of(f"docs/{guide}.md")
             self.assertTrue(found, guide)
             steps += found

@@ -18,7 +18,7 @@ SUBJECTS = {
     "src/api/catalog": "services checks dns",
     "src/api/consul": f"{STORE} services checks jobs rights",
     "src/api/dashboard": "dashboard* secret",
-    "src/api/dns": "dns",
+    "src/api/dns": "dns*",
     "src/api/etcd": "etcd* grpc patroni rights",
     "src/api/grpc": "etcd* grpc checks",
     "src/api/http": "http bad_http log_calls console_calls committed_reads proxy readme shippers spellings rights",

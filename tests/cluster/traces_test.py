@@ -200,7 +200,7 @@ class Collectors(ClusterTest):
 
         for host, trusts in (("localhost", False), ("127.0.0.1", True)):
             append_after_start(host, trusts)
-            until(lambda: "TLS fails (certificate verify failed)" in node.said(), "the node refuses the certificate")
+            until(lambda: "TLS fails (certificate verify failed: " in node.said(), "the node refuses the certificate")
         self.assertEqual([], collector.requests)
         collector.child_of(append_after_start("localhost", True).id)
         path, sent, _ = collector.requests[0]

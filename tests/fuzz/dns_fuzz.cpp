@@ -51,9 +51,13 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
 
   dns::Response response(*query, dns::Transport::udp);
   BELLWETHER_ASSERT(response.finish(dns::Rcode::refused).size() <= size);
-  std::mt19937 random;
+  dns::Random random;
+  const auto dual_stack = [](const dns::Host&) {
+    return std::vector{std::string(4, '4'), std::string(16, '6')};
+  };
   const bool is_valid = query->error == dns::Rcode::noerror;
-  const std::string bytes = response.finish(is_valid ? answer(zone, *query, random, response) : query->error);
+  const std::string bytes =
+      response.finish(is_valid ? answer(zone, *query, dual_stack, random, response) : query->error);
   BELLWETHER_ASSERT(bytes.size() <=
                     std::max<std::size_t>(dns::plain_udp_bytes_max, query->edns_bytes.value_or(0)));
   ldns_pkt* parsed = nullptr;

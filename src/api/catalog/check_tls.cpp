@@ -25,6 +25,8 @@ std::unique_ptr<TlsSession> new_session(const Check& check, const std::string& h
   const auto context = transport::new_tls_context(TLS_client_method(), TLS1_2_VERSION);
   // TLS 1.2 refuses a certificate whose curve the client has not offered.
   SSL_CTX_set1_groups_list(context.get(), "X25519:P-256:P-384:P-521");
+  // A service with older ciphers than a node's own is still healthy.
+  SSL_CTX_set_cipher_list(context.get(), "DEFAULT");
   if (!check.tls_skips_verify) {
     SSL_CTX_set_verify(context.get(), SSL_VERIFY_PEER, nullptr);
     SSL_CTX_set1_cert_store(context.get(), system_authorities());
@@ -35,6 +37,25 @@ std::unique_ptr<TlsSession> new_session(const Check& check, const std::string& h
   session->dials();
   session->expect_host(check.tls_server_name.empty() ? host : check.tls_server_name);
   return session;
+}
+
+const char* advice_on_certificate(long verify_result) {
+  switch (verify_result) {
+    case X509_V_ERR_CERT_HAS_EXPIRED:
+    case X509_V_ERR_CERT_NOT_YET_VALID:
+      return ". Renew it, or correct the member's clock";
+    case X509_V_ERR_HOSTNAME_MISMATCH:
+    case X509_V_ERR_IP_ADDRESS_MISMATCH:
+      return ". Set TLSServerName to a name in the certificate";
+    case X509_V_ERR_DEPTH_ZERO_SELF_SIGNED_CERT:
+    case X509_V_ERR_SELF_SIGNED_CERT_IN_CHAIN:
+    case X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT_LOCALLY:
+    case X509_V_ERR_UNABLE_TO_VERIFY_LEAF_SIGNATURE:
+      return ". Its CA is unknown: add that to the member's system and restart the member, or set "
+             "TLSSkipVerify";
+    default:
+      return "";
+  }
 }
 
 // The work may refer to the caller's variables, because a node joins its workers before it destroys coroutines.
@@ -67,8 +88,8 @@ asio::awaitable<std::string> start_tls(transport::Stream& stream, const Check& c
   }
   if (step.error) {
     std::string why = session && !session->problem.empty() ? session->problem : step.error.message();
-    if (why == "certificate verify failed")
-      why += ". Add the service's CA to the member's system, or set TLSServerName or TLSSkipVerify";
+    if (why == "wrong version number") why += ". The port does not seem to use TLS";
+    if (session && !check.tls_skips_verify) why += advice_on_certificate(session->verify_result());
     co_return "the TLS handshake failed: " + why;
   }
   stream.use(std::move(session));

@@ -128,13 +128,10 @@ asio::awaitable<void> Checker::look(RunPointer run) {
 // The store is told of news only. What could not be written is still news after the next look.
 void Checker::judge(Run& run, Finding finding) {
   const Duty& duty = *run.duty;
-  const bool is_failure = finding.health == Health::critical;
-  run.failures = is_failure ? run.failures + 1 : 0;
-  run.successes = is_failure ? 0 : run.successes + 1;
-  const auto in_row = is_failure ? run.failures : run.successes;
-  const auto needed =
-      is_failure ? duty.check->failures_before_critical : duty.check->successes_before_passing;
-  if (in_row < needed || !is_news(duty.last, finding)) return;
+  const auto health = run.streak.add(*duty.check, duty.last, finding.health);
+  if (!health) return;
+  finding.health = *health;
+  if (!is_news(duty.last, finding)) return;
   registry_.note(duty.place, duty.check, std::move(finding), [](const auto&) {});
 }
 

@@ -18,6 +18,7 @@
 #include "api/catalog/members.hpp"
 #include "api/catalog/registry.hpp"
 #include "api/catalog/roll_call.hpp"
+#include "api/catalog/streak.hpp"
 #include "base/step_name.hpp"
 #include "service/service.hpp"
 #include "transport/reach.hpp"
@@ -41,8 +42,7 @@ class Checker : public std::enable_shared_from_this<Checker> {
     std::shared_ptr<const Duty> duty;
     Clock::time_point due;
     bool is_running = false;
-    std::uint64_t failures = 0;  // in a row
-    std::uint64_t successes = 0;
+    Streak streak;
     std::optional<Clock::time_point> critical_since;
   };
   using RunPointer = std::shared_ptr<Run>;

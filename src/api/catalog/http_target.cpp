@@ -23,12 +23,14 @@ bool is_word(std::string_view text) {
   });
 }
 
-bool has_header(const Check& check, std::string_view name) {
-  return std::ranges::any_of(check.headers, [&](const auto& header) {
-    return std::ranges::equal(header.first, name, [](char left, char right) {
-      return (left >= 'A' && left <= 'Z' ? static_cast<char>(left - 'A' + 'a') : left) == right;
-    });
+bool is_named(std::string_view header, std::string_view lower_case) {
+  return std::ranges::equal(header, lower_case, [](char left, char right) {
+    return (left >= 'A' && left <= 'Z' ? static_cast<char>(left - 'A' + 'a') : left) == right;
   });
+}
+
+bool has_header(const Check& check, std::string_view name) {
+  return std::ranges::any_of(check.headers, [&](const auto& header) { return is_named(header.first, name); });
 }
 
 std::string_view scheme_of(std::string_view url) { return needs_tls(url) ? https_scheme : http_scheme; }
@@ -116,8 +118,14 @@ std::string http_request_of(const Check& check) {
   if (!has_header(check, "host")) request += "Host: " + target.host + "\r\n";
   if (!has_header(check, "user-agent")) request += "User-Agent: Bellwether Health Check\r\n";
   if (!has_header(check, "accept")) request += "Accept: text/plain, text/*, */*\r\n";
-  for (const auto& [name, value] : check.headers) request += name + ": " + value + "\r\n";
-  if (!check.body.empty()) request += "Content-Length: " + std::to_string(check.body.size()) + "\r\n";
+  for (const auto& [name, value] : check.headers) {
+    // The body alone decides how the request is framed.
+    if (!is_named(name, "content-length") && !is_named(name, "transfer-encoding"))
+      request += name + ": " + value + "\r\n";
+  }
+  // Strict servers want a length with these methods, even for an empty body (RFC 9110, section 8.6).
+  if (!check.body.empty() || check.method == "POST" || check.method == "PUT" || check.method == "PATCH")
+    request += "Content-Length: " + std::to_string(check.body.size()) + "\r\n";
   return request + "Connection: close\r\n\r\n" + check.body;
 }
 

@@ -138,9 +138,10 @@ asio::awaitable<transport::HttpResponse> Probe::send_request() {
 }
 
 asio::awaitable<Finding> Probe::by_tcp() {
-  const std::string why = co_await open(check_.target, false);
+  const std::string why = co_await open(check_.target, check_.tcp_uses_tls);
   if (!why.empty()) co_return finding(Health::critical, why);
-  co_return finding(Health::passing, "TCP connect " + check_.target + ": Success");
+  const std::string protocol = check_.tcp_uses_tls ? "TCP+TLS" : "TCP";
+  co_return finding(Health::passing, protocol + " connect " + check_.target + ": Success");
 }
 
 asio::awaitable<Finding> Probe::by_http() {

@@ -3,7 +3,7 @@
 //
 // Format, little-endian: u8 version (1), and the fields in the order of service.cpp. A text is a u32 length and its bytes, a list
 // a u32 count and its items, and a check a text that has the check's fields. A reader passes over what follows the fields that
-// it knows, so that a later release can add some. The additions of level 4 follow as one text, unless all have their defaults.
+// it knows, so that a later release can add some. The additions since level 4 follow as one text, unless all have their defaults.
 // Errors:  bytes that no release writes are no service.
 // Threads: values.
 #pragma once
@@ -53,6 +53,9 @@ struct Check {
   bool tls_skips_verify = false;
   std::string tls_server_name = {};
   bool disables_redirects = false;
+  bool tcp_uses_tls = false;
+  // So many failures in a row are a warning, until the check is critical. 0 means that there is no such stage.
+  std::uint64_t failures_before_warning = 0;
 
   bool is_run_by_members() const { return kind == Kind::http || kind == Kind::tcp || kind == Kind::grpc; }
   friend bool operator==(const Check&, const Check&) = default;

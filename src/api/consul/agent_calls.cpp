@@ -1,6 +1,7 @@
 #include "api/consul/agent_calls.hpp"
 
 #include <array>
+#include <functional>
 #include <optional>
 #include <utility>
 #include <variant>
@@ -154,7 +155,8 @@ void AgentCalls::register_external(const http::Request& request, Reply done) {
     registry_.add_external(std::get<catalog::Registry::External>(std::move(read)), {.bytes = bytes}, grant,
                            answered_true(done));
   };
-  read_body(service_.workers(), request, read_external, std::move(add));
+  read_body(service_.workers(), request, std::bind_front(read_external, service_.datacenter()),
+            std::move(add));
 }
 
 void AgentCalls::deregister_external(const http::Request& request, Reply done) {
@@ -166,7 +168,8 @@ void AgentCalls::deregister_external(const http::Request& request, Reply done) {
     if (!check_id.empty()) return registry_.remove_external_check(node, check_id, grant, answered_true(done));
     registry_.remove_external_node(node, grant, answered_true(done));
   };
-  read_body(service_.workers(), request, read_deregistration, std::move(remove));
+  read_body(service_.workers(), request, std::bind_front(read_deregistration, service_.datacenter()),
+            std::move(remove));
 }
 
 void AgentCalls::maintain(const std::string& service_id, std::string_view query,

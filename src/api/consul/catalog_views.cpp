@@ -92,13 +92,15 @@ void add_checks(const Instance& instance, const Sight& sight, Piece& piece) {
 
 // ---- /v1/agent/: what was registered at this member
 
-http::Response aggregated(const Instances& instances, const MemberHealth& health, bool is_text) {
+http::Response aggregated(const Instances& instances, const Sight& sight, bool is_text) {
+  const MemberHealth& health = sight.health;
   Health worst = instances.empty() ? Health::critical : Health::passing;
   JsonList list;
   for (const Instance& instance : instances) {
     worst = std::max(worst, health.of(instance));
     list.add(R"({"AggregatedStatus":")" + std::string(name_of(health.of(instance))) + R"(","Service":)" +
-             agent_service_json(instance) + R"(,"Checks":)" + health.checks_json(instance, false) + "}");
+             agent_service_json(instance, sight.nodes) + R"(,"Checks":)" +
+             health.checks_json(instance, false) + "}");
   }
   http::Response response = json_response(list.take());
   if (is_text) {
@@ -124,16 +126,16 @@ Instances own_instances(Sight& sight, const std::string& id) {
 // Either the name or the id is empty.
 View aggregated_of(const std::string& name, const std::string& id, bool is_text) {
   return {name.empty() ? Reads::all : Reads::service_and_members, Items::none,
-          [id, is_text](Sight sight) { return aggregated(own_instances(sight, id), sight.health, is_text); },
-          name};
+          [id, is_text](Sight sight) { return aggregated(own_instances(sight, id), sight, is_text); }, name};
 }
 
 // Adds the member's services by their ids.
-Fill fill_with_services(Sight sight, NodeId member, std::string (*json_of)(const Instance&),
-                        AddMember add_member = {}) {
-  const auto add = [member, json_of](const Instance& instance, const Sight& seen, Piece& piece) {
+Fill fill_with_services(Sight sight, NodeId member, Items items, AddMember add_member = {}) {
+  const auto add = [member, items](const Instance& instance, const Sight& seen, Piece& piece) {
     if (instance.member == member && !instance.service.name.empty())
-      seen.add(piece, instance.service.id, json_of(instance));
+      seen.add(
+          piece, instance.service.id,
+          items == Items::agent_services ? agent_service_json(instance, seen.nodes) : service_json(instance));
   };
   return fill_with(std::move(sight), add, std::move(add_member));
 }
@@ -141,7 +143,7 @@ Fill fill_with_services(Sight sight, NodeId member, std::string (*json_of)(const
 View own_services() {
   return {Reads::all, Items::agent_services, [](Sight sight) {
             const NodeId self = sight.nodes.self();
-            return long_answer("{", fill_with_services(std::move(sight), self, agent_service_json), "}");
+            return long_answer("{", fill_with_services(std::move(sight), self, Items::agent_services), "}");
           }};
 }
 
@@ -154,10 +156,11 @@ View own_checks() {
           [add](Sight sight) { return long_answer("{", fill_with(std::move(sight), add), "}"); }};
 }
 
-http::Response with_content_hash(const Instance& instance) {
+http::Response with_content_hash(const Instance& instance, const Nodes& nodes) {
   std::string json = service_json(instance);
   const std::string hash = std::to_string(Checksum::of(std::as_bytes(std::span(json)), 0));
-  json.insert(json.size() - 1, R"(,"ContentHash":")" + hash + R"(","Datacenter":"dc1")");
+  json.insert(json.size() - 1,
+              R"(,"ContentHash":")" + hash + R"(","Datacenter":)" + json_string(nodes.datacenter()));
   http::Response response = json_response(std::move(json));
   response.headers.push_back({"X-Consul-ContentHash", hash});
   return response;
@@ -167,7 +170,7 @@ View own_service(const std::string& id) {
   return {Reads::all, Items::none, [id](Sight sight) {
             const Instances found = own_instances(sight, id);
             return found.empty() ? refuse(404, "unknown service ID: " + id)
-                                 : with_content_hash(found.front());
+                                 : with_content_hash(found.front(), sight.nodes);
           }};
 }
 
@@ -241,7 +244,7 @@ View node_with_services(const std::string& name) {
             };
             std::string front = R"({"Node":)" + sight.nodes.json_of(*member) + R"(,"Services":{)";
             return long_answer(std::move(front),
-                               fill_with_services(std::move(sight), *member, service_json, add_own), "}}");
+                               fill_with_services(std::move(sight), *member, Items::services, add_own), "}}");
           }};
 }
 
@@ -365,7 +368,7 @@ std::string sample_of(View::Items items, const Nodes& nodes) {
     case Items::services:
       return service_json(instance);
     case Items::agent_services:
-      return agent_service_json(instance);
+      return agent_service_json(instance, nodes);
     case Items::catalog_entries:
       return catalog_json(instance, nodes);
     case Items::health_entries:

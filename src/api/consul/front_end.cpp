@@ -96,7 +96,8 @@ std::shared_ptr<void> FrontEnd::answer(const http::Request& request, asio::any_i
   names_.begin(request.method, target);
   Reply done =
       reply_to(service_, http::query_value(target.query, "pretty").has_value(), std::move(on_response));
-  if (auto refusal = refuse_not_built(request, target)) return done(*std::move(refusal)), nullptr;
+  if (auto refusal = refuse_not_built(request, target, service_.datacenter()))
+    return done(*std::move(refusal)), nullptr;
   if (auto known = answer_at_once(target.path)) {
     done(is_read(request.method) ? *std::move(known) : not_for("GET, HEAD"));
     return nullptr;
@@ -132,7 +133,7 @@ std::optional<http::Response> FrontEnd::answer_at_once(std::string_view path) {
   if (path == leader_path) return leader();
   if (path == peers_path) return peers();
   if (path == self_path) return self();
-  if (path == datacenters_path) return json_response("[\"dc1\"]");
+  if (path == datacenters_path) return json_response("[" + json_string(service_.datacenter()) + "]");
   return std::nullopt;
 }
 
@@ -219,7 +220,10 @@ http::Response FrontEnd::peers() {
 http::Response FrontEnd::self() {
   const Nodes nodes(service_);
   JsonWriter writer;
-  writer.open_object().open_object("Config").word("Datacenter", "dc1").word("PrimaryDatacenter", "dc1");
+  writer.open_object()
+      .open_object("Config")
+      .word("Datacenter", nodes.datacenter())
+      .word("PrimaryDatacenter", nodes.datacenter());
   writer.word("NodeName", name_of_node(nodes.self())).word("NodeID", nodes.uuid_of(nodes.self()));
   writer.word("Revision", "bellwether").flag("Server", true);
   writer.number("SessionTTLMin",

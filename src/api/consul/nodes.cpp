@@ -16,7 +16,7 @@ std::string name_of_node(const catalog::Instance& instance) {
                                                : name_of_node(instance.member);
 }
 
-Nodes::Nodes(service::Service& service) {
+Nodes::Nodes(service::Service& service) : datacenter_(service.datacenter()) {
   Packet answer = service.status();
   if (auto* status = std::get_if<StatusAnswer>(&answer)) status_ = std::move(*status);
 }
@@ -86,7 +86,7 @@ std::string Nodes::json_of(NodeId id) const {
   JsonWriter writer;
   writer.open_object().text("ID", uuid_of(id));
   writer.text("Node", catalog::is_external(id) ? record.service.external_node : name_of_node(id));
-  writer.text("Address", host_of(id)).word("Datacenter", "dc1");
+  writer.text("Address", host_of(id)).word("Datacenter", datacenter_);
   writer.raw("TaggedAddresses", tagged_addresses_json_of(id)).raw("Meta", json_of_texts(meta_of(id)));
   writer.number("CreateIndex", std::max<Revision>(record.created, 1));
   writer.number("ModifyIndex", std::max<Revision>(record.modified, 1)).close_object();
@@ -101,7 +101,8 @@ std::string Nodes::member_json_of(NodeId id) const {
   JsonWriter writer;
   writer.open_object().word("Name", name_of_node(id)).text("Addr", host_of(id)).number("Port", port_of(id));
   // Nomad takes what precedes the colon in `build` for the version, and derives the features from it.
-  writer.raw("Tags", R"({"role":"consul","dc":"dc1","segment":"","build":"1.15.0:bellwether","vsn":"2"})");
+  writer.open_object("Tags").word("role", "consul").word("dc", datacenter_).word("segment", "");
+  writer.word("build", "1.15.0:bellwether").word("vsn", "2").close_object();
   writer.number("Status", member != nullptr && hears(*member) ? alive : failed);
   writer.number("ProtocolMin", 1).number("ProtocolMax", 5).number("ProtocolCur", 2);
   writer.number("DelegateMin", 2).number("DelegateMax", 5).number("DelegateCur", 4).close_object();

@@ -26,6 +26,7 @@ class Nodes {
   // Returns a copy that also knows the external nodes of the store.
   Nodes with_external(const state::Store& store) const;
 
+  const std::string& datacenter() const { return datacenter_; }
   NodeId self() const { return status_.id; }
   bool has_leader() const { return status_.leader.has_value(); }
   const std::vector<MemberStatus>& all() const { return status_.members; }
@@ -50,6 +51,7 @@ class Nodes {
   // Returns an empty instance for a member.
   const catalog::Instance& external(NodeId id) const;
 
+  std::string datacenter_;
   StatusAnswer status_;
   std::optional<catalog::NodeRecords> records_;
 };

@@ -92,7 +92,14 @@ std::optional<http::Response> refuse_scope(const http::Request& request, std::st
 
 bool is_call_not_built(std::string_view path) { return missing_calls_at(path) != nullptr; }
 
-std::optional<http::Response> refuse_not_built(const http::Request& request, const http::Target& target) {
+std::optional<http::Response> refuse_datacenter(std::string_view requested, const std::string& own) {
+  if (requested.empty() || http::is_same_word(requested, own)) return std::nullopt;
+  return refuse(500,
+                "No path to datacenter: there is one, " + own + "; the nodes' --datacenter sets its name");
+}
+
+std::optional<http::Response> refuse_not_built(const http::Request& request, const http::Target& target,
+                                               const std::string& datacenter) {
   if (const MissingCalls* calls = missing_calls_at(target.path))
     return refuse(501, std::string(calls->path) + " is not built: " + std::string(calls->instead));
   for (const Scope& scope : scopes) {
@@ -101,8 +108,8 @@ std::optional<http::Response> refuse_not_built(const http::Request& request, con
   if (target.query.empty()) return std::nullopt;
   // An agent answers these calls by itself, whatever datacenter its client is set up for.
   const bool is_local = target.path.starts_with("/v1/agent/") || target.path == "/v1/catalog/datacenters";
-  if (const std::string dc = parameter(target.query, "dc"); !is_local && !dc.empty() && dc != "dc1")
-    return refuse(500, "No path to datacenter: there is one, dc1");
+  if (auto refusal = refuse_datacenter(is_local ? "" : parameter(target.query, "dc"), datacenter))
+    return refusal;
   if (!parameter(target.query, "peer").empty())
     return refuse(501, "peer is not built: " + std::string(one_cluster));
   if (!parameter(target.query, "hash").empty())

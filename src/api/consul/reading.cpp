@@ -59,6 +59,10 @@ class Reading : public std::enable_shared_from_this<Reading> {
   void wait(const std::vector<KeyRange>& ranges);
   void set_timer(std::chrono::steady_clock::time_point end);
   void look_again();
+  // A member that is behind serves no stale read: the read waits until the member has caught up, or fails.
+  Freshness unless_behind(Freshness wanted) const {
+    return service_.sync_state() == service::SyncState::behind ? Freshness::latest : wanted;
+  }
   // Returns what the membership adds to the index. Both parts only grow, and are the same at all members.
   Revision members_index() const {
     return question_->lists_members() ? service_.store()->members_changed_at() : 0;
@@ -86,6 +90,7 @@ void Reading::look(Freshness freshness) {
     const bool is_over = self->is_late_ || self->service_.store()->is_ending();
     unchanged->empty() || is_over ? self->answer(Freshness::present) : self->wait(*unchanged);
   };
+  if (watches_.empty()) freshness = unless_behind(freshness);
   service_.store()->ask(freshness, grant_, question_->need(), service::StoreService::glance,
                         std::move(unchanged_ranges), std::move(judge));
 }
@@ -143,8 +148,8 @@ void Reading::answer(Freshness freshness) {
     question->take_along(service);
     return question->size(store);
   };
-  service_.store()->ask(freshness, grant_, question_->need(), size, std::move(make), std::move(send),
-                        std::move(requester));
+  service_.store()->ask(unless_behind(freshness), grant_, question_->need(), size, std::move(make),
+                        std::move(send), std::move(requester));
 }
 
 }  // namespace

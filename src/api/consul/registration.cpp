@@ -7,9 +7,11 @@
 #include <utility>
 
 #include "api/catalog/http_target.hpp"
+#include "api/consul/check_url.hpp"
 #include "api/consul/json_fields.hpp"
 #include "api/consul/json_text.hpp"
 #include "api/consul/kv_query.hpp"
+#include "api/consul/not_built.hpp"
 #include "api/consul/service_json.hpp"
 #include "base/json_bounds.hpp"
 #include "base/wall_clock.hpp"
@@ -72,7 +74,10 @@ class ObjectReader {
   }
   bool flag(const char* name) const {
     const Json* value = find(name);
-    return value != nullptr && *value == true;
+    if (value == nullptr || *value == false || *value == "false" || *value == "" || *value == 0) return false;
+    if (*value != true && *value != "true" && *value != 1)
+      complain(std::string(name) + " must be true or false");
+    return true;
   }
   catalog::NamedTexts named_texts(const char* name) const {
     catalog::NamedTexts texts;
@@ -141,15 +146,15 @@ catalog::NamedTexts headers_in(const ObjectReader& fields) {
   for (const auto& [name, values] : all->items()) {
     if (!values.is_array()) fields.complain("Header \"" + name + "\" is no list of values");
     for (const Json& value : values) {
-      if (value.is_string()) headers.emplace_back(name, value.get<std::string>());
+      headers.emplace_back(name, value.is_string() ? value.get<std::string>() : value.dump());
     }
   }
   return headers;
 }
 
 void read_kind(const ObjectReader& fields, Check& check) {
-  for (const char* name :
-       {"Args", "Script", "DockerContainerID", "AliasNode", "AliasService", "UDP", "H2PING", "OSService"}) {
+  for (const char* name : {"Args", "Script", "ScriptArgs", "DockerContainerID", "AliasNode", "AliasService",
+                           "UDP", "H2PING", "OSService"}) {
     if (const Json* value = fields.find(name); value != nullptr && !value->empty() && *value != "")
       return fields.complain(
           std::string("checks with ") + name + " are not built; there are TTL, HTTP, TCP and GRPC", 501);
@@ -170,6 +175,7 @@ void read_kind(const ObjectReader& fields, Check& check) {
   }
   check.kind = !url.empty() ? Check::Kind::http : grpc.empty() ? Check::Kind::tcp : Check::Kind::grpc;
   check.grpc_uses_tls = fields.flag("GRPCUseTLS");
+  check.tcp_uses_tls = fields.flag("TCPUseTLS");
   check.tls_skips_verify = fields.flag("TLSSkipVerify");
   check.tls_server_name = fields.name("TLSServerName");
   check.disables_redirects = fields.flag("DisableRedirects");
@@ -181,8 +187,8 @@ void read_kind(const ObjectReader& fields, Check& check) {
   if (check.every_ms == 0)
     return fields.complain("Invalid check: Interval must be set for HTTP, TCP and GRPC");
   check.timeout_ms = fields.ms_unless_zero("Timeout", milliseconds(1));
-  if (check.timeout_ms == 0)
-    check.timeout_ms = std::min(check.every_ms, static_cast<std::uint64_t>(usual_timeout.count()));
+  if (check.timeout_ms == 0) check.timeout_ms = usual_timeout.count();
+  normalize_target(check);
   if (const std::string why = catalog::why_not_possible(check); !why.empty()) fields.complain(why);
 }
 
@@ -193,6 +199,7 @@ catalog::Registry::NewCheck check_in(const ObjectReader& fields) {
   check.name = fields.name("Name");
   check.notes = fields.text("Notes");
   check.failures_before_critical = fields.number("FailuresBeforeCritical", 0);
+  check.failures_before_warning = fields.number("FailuresBeforeWarning", 0);
   check.successes_before_passing = fields.number("SuccessBeforePassing", 0);
   check.removes_after_ms = fields.ms_unless_zero("DeregisterCriticalServiceAfter", removal_min);
   read_kind(fields, check);
@@ -206,7 +213,8 @@ std::vector<catalog::Registry::NewCheck> checks_in(const ObjectReader& fields,
   std::vector<catalog::Registry::NewCheck> checks;
   const Json* one = fields.find("Check");
   if (one != nullptr && !one->empty()) checks.push_back(check_in(ObjectReader(*one, complaint)));
-  if (const Json* several = fields.find("Checks"); several != nullptr && several->is_array()) {
+  if (const Json* several = fields.find("Checks"); several != nullptr && !several->empty()) {
+    if (!several->is_array()) fields.complain("Checks must be a list; a single check goes into Check");
     for (const Json& each : *several) checks.push_back(check_in(ObjectReader(each, complaint)));
   }
   for (std::size_t i = 0; i < checks.size(); ++i) {
@@ -272,8 +280,6 @@ std::string external_name_in(const ObjectReader& fields) {
     fields.complain(
         "the name " + name +
         " is reserved for a member: choose another Node, or use /v1/agent/service at that member");
-  if (const std::string dc = fields.text("Datacenter"); !dc.empty() && dc != "dc1")
-    fields.complain("No path to datacenter: there is one, dc1", 500);
   return name;
 }
 
@@ -337,11 +343,13 @@ std::variant<CheckRegistration, http::Response> read_check(std::string_view body
   return read;
 }
 
-std::variant<catalog::Registry::External, http::Response> read_external(std::string_view body) {
+std::variant<catalog::Registry::External, http::Response> read_external(const std::string& datacenter,
+                                                                        std::string_view body) {
   Json object;
   if (auto refusal = parse_body(body, object)) return *std::move(refusal);
   std::optional<http::Response> complaint;
   const ObjectReader fields(object, complaint);
+  if (auto refusal = refuse_datacenter(fields.text("Datacenter"), datacenter)) return *std::move(refusal);
   catalog::Registry::External read;
   read.node = external_node_in(fields);
   read.skips_node_update = fields.flag("SkipNodeUpdate");
@@ -357,15 +365,29 @@ std::variant<catalog::Registry::External, http::Response> read_external(std::str
   return read;
 }
 
-std::variant<Deregistration, http::Response> read_deregistration(std::string_view body) {
+std::variant<Deregistration, http::Response> read_deregistration(const std::string& datacenter,
+                                                                 std::string_view body) {
   Json object;
   if (auto refusal = parse_body(body, object)) return *std::move(refusal);
   std::optional<http::Response> complaint;
   const ObjectReader fields(object, complaint);
+  if (auto refusal = refuse_datacenter(fields.text("Datacenter"), datacenter)) return *std::move(refusal);
   Deregistration read{catalog::external_id_of(external_name_in(fields)), fields.name("ServiceID"),
                       fields.name("CheckID")};
   if (complaint) return *std::move(complaint);
   return read;
+}
+
+std::vector<std::string> lan_addresses_in(std::string_view json) {
+  std::vector<std::string> addresses;
+  Json tagged;
+  if (json.find("lan_ipv") == std::string_view::npos || parse_body(json, tagged)) return addresses;
+  for (const char* tag : {"lan_ipv4", "lan_ipv6"}) {
+    // A node tags a string, and a service an object with a port.
+    if (const auto value = tagged.find(tag); value != tagged.end())
+      addresses.push_back(value->is_string() ? value->get<std::string>() : text_of(*value, "Address"));
+  }
+  return addresses;
 }
 
 std::variant<Finding, http::Response> read_report(std::string_view body) {

@@ -28,13 +28,18 @@ struct CheckRegistration {
 std::variant<CheckRegistration, http::Response> read_check(std::string_view body);
 
 // These two read the bodies of /v1/catalog/register and /deregister.
-std::variant<catalog::Registry::External, http::Response> read_external(std::string_view body);
+std::variant<catalog::Registry::External, http::Response> read_external(const std::string& datacenter,
+                                                                        std::string_view body);
 struct Deregistration {
   NodeId node = nobody;
   std::string service_id;
   std::string check_id;
 };
-std::variant<Deregistration, http::Response> read_deregistration(std::string_view body);
+std::variant<Deregistration, http::Response> read_deregistration(const std::string& datacenter,
+                                                                 std::string_view body);
+
+// Returns lan_ipv4 and lan_ipv6, as far as the stored TaggedAddresses of a service or a node have them.
+std::vector<std::string> lan_addresses_in(std::string_view json);
 
 // {"Status":"passing","Output":"…"}
 std::variant<catalog::Finding, http::Response> read_report(std::string_view body);

@@ -84,9 +84,9 @@ std::string service_json(const Instance& instance) {
   return text_of(writer);
 }
 
-std::string agent_service_json(const Instance& instance) {
+std::string agent_service_json(const Instance& instance, const Nodes& nodes) {
   std::string json = service_json(instance);
-  json.insert(json.size() - 1, R"(,"Datacenter":"dc1")");
+  json.insert(json.size() - 1, R"(,"Datacenter":)" + json_string(nodes.datacenter()));
   return json;
 }
 
@@ -95,7 +95,7 @@ std::string catalog_json(const Instance& instance, const Nodes& nodes) {
   const std::string host = nodes.host_of(instance.member);
   JsonWriter writer;
   writer.open_object().text("ID", nodes.uuid_of(instance.member)).text("Node", name_of_node(instance));
-  writer.text("Address", host).word("Datacenter", "dc1");
+  writer.text("Address", host).word("Datacenter", nodes.datacenter());
   writer.raw("TaggedAddresses", nodes.tagged_addresses_json_of(instance.member));
   writer.raw("NodeMeta", json_of_texts(nodes.meta_of(instance.member)));
   writer.word("ServiceKind", "").text("ServiceID", service.id).text("ServiceName", service.name);

@@ -19,7 +19,7 @@ std::optional<catalog::Health> health_named(std::string_view name);
 // Returns the service as the calls about health and about a node show it.
 std::string service_json(const catalog::Instance& instance);
 // The same with its datacenter, as an agent lists it.
-std::string agent_service_json(const catalog::Instance& instance);
+std::string agent_service_json(const catalog::Instance& instance, const Nodes& nodes);
 // With the fields of its node, as the catalogue lists it.
 std::string catalog_json(const catalog::Instance& instance, const Nodes& nodes);
 std::string check_json(const catalog::Instance& instance, std::size_t check);

@@ -4,6 +4,7 @@
 #include <charconv>
 #include <functional>
 #include <span>
+#include <unordered_set>
 #include <utility>
 
 #include "api/dns/limits.hpp"
@@ -57,12 +58,15 @@ Meaning meaning_of_service(const Zone& zone, Labels labels) {
   return meaning_of(std::move(found), true);
 }
 
+bool is_below(Labels labels, const Zone& zone) {
+  const std::size_t depth = zone.domain_labels().size();
+  return labels.size() >= depth && std::ranges::equal(labels.last(depth), zone.domain_labels());
+}
+
 // A name is SUBJECT.KIND[.DATACENTER[.dc]].DOMAIN. The form of RFC 2782 may leave out the kind.
 Meaning meaning_of_name(const Zone& zone, Labels labels) {
-  const std::size_t depth = zone.domain_labels().size();
-  if (labels.size() < depth || !std::ranges::equal(labels.last(depth), zone.domain_labels()))
-    return {Rcode::refused};
-  labels = labels.first(labels.size() - depth);
+  if (!is_below(labels, zone)) return {Rcode::refused};
+  labels = labels.first(labels.size() - zone.domain_labels().size());
   const auto kind = std::find_if(labels.rbegin(), labels.rend(), [](std::string_view label) {
     return label == "service" || label == "node" || label == "addr";
   });
@@ -72,7 +76,7 @@ Meaning meaning_of_name(const Zone& zone, Labels labels) {
   Labels datacenter = labels.subspan(subject.size() + (has_kind ? 1 : 0));
   if (!datacenter.empty() && datacenter.back() == "dc") datacenter = datacenter.first(datacenter.size() - 1);
   if (datacenter.size() > 1) return {Rcode::nxdomain};
-  if (!datacenter.empty() && datacenter[0] != "dc1")
+  if (!datacenter.empty() && datacenter[0] != zone.datacenter())
     return {subject.empty() ? Rcode::nxdomain : Rcode::servfail};
   if (subject.empty()) return {};
   if (!has_kind || *kind == "service") return meaning_of_service(zone, subject);
@@ -93,8 +97,13 @@ Record soa_of(const Zone& zone) {
 
 class Resolution {
  public:
-  Resolution(const Zone& zone, const Query& query, std::mt19937& random, Response& response)
-      : zone_(zone), query_(query), random_(random), response_(response) {}
+  Resolution(const Zone& zone, const Query& query, const AddressesOfName& addresses_of_name, Random& random,
+             Response& response)
+      : zone_(zone),
+        query_(query),
+        addresses_of_name_(addresses_of_name),
+        random_(random),
+        response_(response) {}
 
   Rcode run();
 
@@ -105,14 +114,21 @@ class Resolution {
   void add_apex();
   void add_instances(Endpoints endpoints);
   void find_addresses(const std::string& owner, Meaning meaning, Type type, const Sink& sink);
-  void follow_alias(const std::string& target, Type type, const Sink& sink);
+  // Returns false if none of the endpoints has any address.
+  bool add_addresses(const std::string& owner, Endpoints endpoints, Type type, const Sink& sink);
+  void add_alias(const std::string& owner, Endpoints endpoints, Type type, const Sink& sink);
+  void follow_target(const Endpoint& endpoint, Type type, const Sink& sink);
+  const Host& host_of(const Endpoint& endpoint) const { return zone_.hosts()[endpoint.host]; }
+  bool is_in_zone(const Host& host) const { return is_below(labels_of(wire_name(host.name)), zone_); }
+  std::vector<std::string> addresses_of(const Host& host) const;
   std::vector<Record> additional_for(const Endpoint& endpoint);
   // Removes a random endpoint, so that a short response shuffles no more endpoints than it holds.
   const Endpoint& draw(Endpoints& endpoints);
 
   const Zone& zone_;
   const Query& query_;
-  std::mt19937& random_;
+  const AddressesOfName& addresses_of_name_;
+  Random& random_;
   Response& response_;
   int aliases_ = 0;
 };
@@ -168,42 +184,81 @@ void Resolution::add_instances(Endpoints endpoints) {
 void Resolution::find_addresses(const std::string& owner, Meaning meaning, Type type, const Sink& sink) {
   if (!meaning.address.empty() && selects(type, type_of(meaning.address)))
     sink({owner, type_of(meaning.address), meaning.address});
-  Endpoints& endpoints = meaning.endpoints;
-  if (endpoints.empty() || !(selects(type, Type::a) || type == Type::aaaa || type == Type::cname)) return;
-  if (std::ranges::all_of(endpoints, [](const Endpoint* one) { return one->address.empty(); })) {
-    const std::string& target = draw(endpoints).target;
-    if (sink({owner, Type::cname, target}) && type != Type::cname && target != owner)
-      follow_alias(target, type, sink);
+  if (meaning.endpoints.empty() || !(selects(type, Type::a) || type == Type::aaaa || type == Type::cname))
+    return;
+  // Duplicates go before the shuffle, or a host with many instances would come first more often.
+  std::vector<bool> seen(zone_.hosts().size());
+  Endpoints distinct;
+  for (const Endpoint* one : meaning.endpoints) {
+    if (!seen[one->host]) distinct.push_back(one);
+    seen[one->host] = true;
+  }
+  // A CNAME excludes all other records. It is also the last resort for a member whose name does not resolve here.
+  const auto is_alias = [this](const Endpoint* one) { return host_of(*one).is_alias(); };
+  if (std::ranges::all_of(distinct, is_alias) || !add_addresses(owner, distinct, type, sink))
+    add_alias(owner, std::move(distinct), type, sink);
+}
+
+bool Resolution::add_addresses(const std::string& owner, Endpoints endpoints, Type type, const Sink& sink) {
+  bool has_any = false;
+  std::size_t names = 0;
+  std::unordered_set<std::string> added;
+  for (Record record{owner, type, {}}; !endpoints.empty();) {
+    const Host& host = host_of(draw(endpoints));
+    if (host.is_alias() && ++names > response_hosts_max) continue;
+    for (const std::string& address : addresses_of(host)) {
+      has_any = true;
+      record.type = type_of(address);
+      record.data = address;
+      if (selects(type, record.type) && added.insert(address).second && !sink(record)) return true;
+    }
+  }
+  return has_any;
+}
+
+void Resolution::add_alias(const std::string& owner, Endpoints endpoints, Type type, const Sink& sink) {
+  // One name that does not resolve should not fail a share of the lookups while other names do.
+  const Endpoint* chosen = &draw(endpoints);
+  for (std::size_t tried = 1; tried < response_hosts_max && !endpoints.empty(); ++tried) {
+    if (is_in_zone(host_of(*chosen)) || !addresses_of(host_of(*chosen)).empty()) break;
+    chosen = &draw(endpoints);
+  }
+  const std::string target = wire_name(host_of(*chosen).name);
+  if (sink({owner, Type::cname, target}) && type != Type::cname && target != owner)
+    follow_target(*chosen, type, sink);
+}
+
+void Resolution::follow_target(const Endpoint& endpoint, Type type, const Sink& sink) {
+  const Host& host = zone_.hosts()[endpoint.target_host];
+  if (host.is_alias() && is_in_zone(host)) {
+    if (++aliases_ <= aliases_max)
+      find_addresses(endpoint.target, meaning_of_name(zone_, labels_of(endpoint.target)), type, sink);
     return;
   }
-  // Duplicates go before the shuffle, or an address with many instances would come first more often.
-  std::vector<bool> seen(zone_.size());
-  Endpoints distinct;
-  for (const Endpoint* one : endpoints) {
-    if (one->address.empty() || !selects(type, type_of(one->address)) || seen[one->address_number]) continue;
-    seen[one->address_number] = true;
-    distinct.push_back(one);
-  }
-  for (Record record{owner, type, {}}; !distinct.empty();) {
-    record.data = draw(distinct).address;
-    record.type = type_of(record.data);
-    if (!sink(record)) return;
+  for (const std::string& address : addresses_of(host)) {
+    if (selects(type, type_of(address)) && !sink({endpoint.target, type_of(address), address})) return;
   }
 }
 
-void Resolution::follow_alias(const std::string& target, Type type, const Sink& sink) {
-  if (++aliases_ <= aliases_max)
-    find_addresses(target, meaning_of_name(zone_, labels_of(target)), type, sink);
+std::vector<std::string> Resolution::addresses_of(const Host& host) const {
+  std::vector<std::string> addresses;
+  if (!host.name.empty() && (host.owner != Host::Owner::registration || !is_in_zone(host)))
+    addresses = addresses_of_name_(host);
+  // The system's resolver sorts the addresses, which would send all clients to the same one. The generator is
+  // copied, so that the result of a lookup does not change which endpoints are drawn after it.
+  std::shuffle(addresses.begin(), addresses.end(), Random(random_));
+  for (const std::string* fixed : {&host.ipv4, &host.ipv6}) {
+    if (fixed->empty()) continue;
+    std::erase_if(addresses, [&](const std::string& address) { return address.size() == fixed->size(); });
+    addresses.push_back(*fixed);
+  }
+  return addresses;
 }
 
 std::vector<Record> Resolution::additional_for(const Endpoint& endpoint) {
   std::vector<Record> records;
-  if (!endpoint.address.empty()) {
-    records.push_back({endpoint.target, type_of(endpoint.address), endpoint.address});
-    return records;
-  }
   // A target with many addresses would crowd out its own SRV record, so the client has to ask for them.
-  follow_alias(endpoint.target, Type::any, [&](const Record& record) {
+  follow_target(endpoint, Type::any, [&](const Record& record) {
     records.push_back(record);
     return records.size() <= additional_records_max;
   });
@@ -219,8 +274,9 @@ const Endpoint& Resolution::draw(Endpoints& endpoints) {
 
 }  // namespace
 
-Rcode answer(const Zone& zone, const Query& query, std::mt19937& random, Response& response) {
-  return Resolution(zone, query, random, response).run();
+Rcode answer(const Zone& zone, const Query& query, const AddressesOfName& addresses_of_name, Random& random,
+             Response& response) {
+  return Resolution(zone, query, addresses_of_name, random, response).run();
 }
 
 }  // namespace bellwether::dns

@@ -5,10 +5,12 @@
 #include <ldns/ldns.h>
 
 #include <algorithm>
+#include <array>
 #include <memory>
 
 #include "api/dns/limits.hpp"
 #include "settings/plain_text.hpp"
+#include "transport/network.hpp"
 
 namespace bellwether::dns {
 namespace {
@@ -58,6 +60,11 @@ Rcode read_question(const std::uint8_t* bytes, std::size_t size, Query& query) {
 
 }  // namespace
 
+std::string name_of(Rcode code) {
+  constexpr std::array names = {"NOERROR", "FORMERR", "SERVFAIL", "NXDOMAIN", "NOTIMP", "REFUSED"};
+  return code == Rcode::badvers ? "BADVERS" : names.at(static_cast<std::size_t>(code));
+}
+
 std::string wire_name(std::string_view text) {
   if (text.ends_with('.')) text.remove_suffix(1);
   if (text.size() + 2 > LDNS_MAX_DOMAINLEN) return {};
@@ -78,6 +85,12 @@ std::vector<std::string> labels_of(std::string_view name) {
     name.remove_prefix(1 + labels.back().size());
   }
   return labels;
+}
+
+std::string wire_address(const asio::ip::address& address) {
+  const auto plain = transport::plain(address);
+  const auto text = [](const auto& bytes) { return std::string(bytes.begin(), bytes.end()); };
+  return plain.is_v4() ? text(plain.to_v4().to_bytes()) : text(plain.to_v6().to_bytes());
 }
 
 std::string wire_number(std::uint64_t number, std::size_t bytes) {
@@ -127,6 +140,7 @@ bool Response::add(const Record& answer, const std::vector<Record>& additional) 
     return false;
   }
   ++answers_;
+  ends_with_alias_ = answer.type == Type::cname;
   additionals_ += additional.size();
   return true;
 }

@@ -4,6 +4,7 @@
 // Threads: any.
 #pragma once
 
+#include <asio/ip/address.hpp>
 #include <cstddef>
 #include <cstdint>
 #include <optional>
@@ -29,10 +30,15 @@ enum class Type : std::uint16_t {
 enum class Rcode { noerror, formerr, servfail, nxdomain, notimp, refused, badvers = 16 };
 enum class Transport { udp, tcp };
 
+// Returns the name that dig shows, such as NXDOMAIN.
+std::string name_of(Rcode code);
+
 // Returns the uncompressed wire format of "a.b" or "a.b.", or an empty string if DNS cannot express the name.
 std::string wire_name(std::string_view text);
 // Returns the labels of such a name, in lower case.
 std::vector<std::string> labels_of(std::string_view name);
+// Returns the 4 or 16 bytes of an A or AAAA record.
+std::string wire_address(const asio::ip::address& address);
 // Returns the lowest bytes of the number, in network order.
 std::string wire_number(std::uint64_t number, std::size_t bytes = 2);
 
@@ -67,6 +73,7 @@ class Response {
   // Adds the authority of a negative response, with the TTL 0.
   void add_authority(const Record& soa);
   bool is_empty() const { return answers_ == 0 && !is_truncated_; }
+  bool ends_with_alias() const { return ends_with_alias_; }
   std::string finish(Rcode code) const;
 
  private:
@@ -80,6 +87,7 @@ class Response {
   std::size_t authorities_ = 0;
   std::size_t additionals_ = 0;
   bool is_truncated_ = false;
+  bool ends_with_alias_ = false;
 };
 
 }  // namespace bellwether::dns

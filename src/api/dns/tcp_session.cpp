@@ -16,6 +16,7 @@ TcpSession::TcpSession(std::shared_ptr<Server> server, transport::Stream stream,
 void TcpSession::start() {
   std::error_code ignored;
   client_ = stream_.socket().remote_endpoint(ignored).address();
+  destination_ = stream_.socket().local_endpoint(ignored).address();
   transport::set_stream_options(stream_.socket());
   transport::spawn(stream_.get_executor(), shared_from_this(), &TcpSession::run, "a DNS session");
 }
@@ -39,7 +40,8 @@ asio::awaitable<bool> TcpSession::exchange() {
   if (length > query_bytes_max) co_return false;
   memory_.hold(length);
   const std::string query = co_await read(length);
-  std::string response = co_await server_->respond(query, client_, Transport::tcp);
+  const Request request{query, client_, destination_, Transport::tcp};
+  std::string response = (co_await server_->respond(request, true)).value_or("");
   if (response.empty()) co_return false;
   response = wire_number(response.size()).append(response);
   memory_.hold(length + response.capacity());

@@ -29,6 +29,7 @@ class TcpSession : public transport::Session, public std::enable_shared_from_thi
   transport::Stream stream_;
   transport::MemoryBudget::Part memory_;
   asio::ip::address client_;
+  asio::ip::address destination_;
 };
 
 }  // namespace bellwether::dns

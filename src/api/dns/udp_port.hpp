@@ -1,5 +1,5 @@
-// api/dns/udp_port.hpp: answers the queries at one UDP socket, one at a time. The socket's buffer is the only
-// queue, so the kernel drops what a flood brings beyond it.
+// api/dns/udp_port.hpp: answers the queries at one UDP socket, one at a time. The kernel drops what a flood brings
+// beyond the socket's buffer. A query that has to wait is set aside, so that it holds up no other.
 // Threads: the I/O thread.
 #pragma once
 

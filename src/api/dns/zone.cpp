@@ -5,10 +5,10 @@
 #include <optional>
 
 #include "api/consul/member_health.hpp"
+#include "api/consul/registration.hpp"
 #include "api/dns/limits.hpp"
 #include "api/dns/message.hpp"
 #include "settings/plain_text.hpp"
-#include "transport/network.hpp"
 
 namespace bellwether::dns {
 namespace {
@@ -24,10 +24,24 @@ std::string backwards(std::string_view name) {
 std::string address_in(std::string host) {
   if (host.starts_with('[') && host.ends_with(']')) host = host.substr(1, host.size() - 2);
   std::error_code error;
-  const auto address = transport::plain(asio::ip::make_address(host, error));
-  if (error) return {};
-  const auto text = [](const auto& bytes) { return std::string(bytes.begin(), bytes.end()); };
-  return address.is_v4() ? text(address.to_v4().to_bytes()) : text(address.to_v6().to_bytes());
+  const auto address = asio::ip::make_address(host, error);
+  return error ? std::string() : wire_address(address);
+}
+
+Host host_at(const std::string& text) {
+  const std::string address = address_in(text);
+  if (address.size() == 4) return {.ipv4 = address};
+  if (!address.empty()) return {.ipv6 = address};
+  return wire_name(text).empty() ? Host() : Host{.name = settings::lower_case(text)};
+}
+
+// As in Consul, a tagged address replaces the host's own one of that family.
+Host with_tagged_addresses(Host host, const std::string& json) {
+  for (const std::string& tagged : consul::lan_addresses_in(json)) {
+    const std::string address = address_in(tagged);
+    if (!address.empty()) (address.size() == 4 ? host.ipv4 : host.ipv6) = address;
+  }
+  return host;
 }
 
 std::string hex_of(std::string_view address) {
@@ -55,8 +69,11 @@ std::uint16_t saturated(std::uint64_t number) {
 
 class Zone::Builder {
  public:
-  Builder(Zone& zone, const state::Store& store, const consul::Nodes& members)
-      : zone_(zone), nodes_(members.with_external(store)), health_(store, members, false) {}
+  Builder(Zone& zone, const state::Store& store, const consul::Nodes& members, const ReachedMembers& reached)
+      : zone_(zone),
+        reached_(reached),
+        nodes_(members.with_external(store)),
+        health_(store, members, false) {}
 
   void add_member(NodeId id) {
     const Instance own = nodes_.own_service_of(id);
@@ -68,8 +85,8 @@ class Zone::Builder {
   // Adds the node of the instance, and returns the number of its endpoint.
   std::optional<std::size_t> add_node(const Instance& instance) {
     const std::string name = consul::name_of_node(instance);
-    const Endpoint endpoint = endpoint_at(nodes_.host_of(instance.member), name);
-    add_pointer(endpoint.address, in_zone(name, "node"));
+    const Endpoint& endpoint = endpoint_of_node(instance);
+    add_pointers(endpoint, in_zone(name, "node"));
     const auto number = add(endpoint);
     if (number) zone_.nodes_.emplace_back(backwards(name), *number);
     return number;
@@ -80,10 +97,10 @@ class Zone::Builder {
     // As in Consul, an instance whose address is its own DNS name has the address of its node.
     const bool is_at_node =
         service.address.empty() || service.address == service.name + ".service." + zone_.domain_;
-    Endpoint endpoint = is_at_node
-                            ? endpoint_at(nodes_.host_of(instance.member), consul::name_of_node(instance))
-                            : endpoint_at(service.address, {});
-    if (!is_at_node) add_pointer(endpoint.address, in_zone(service.name, "service"));
+    Endpoint endpoint = is_at_node ? endpoint_of_node(instance) : endpoint_at(host_at(service.address), {});
+    if (!service.tagged_addresses.empty())
+      endpoint.host = number_of(with_tagged_addresses(zone_.hosts_[endpoint.host], service.tagged_addresses));
+    if (!is_at_node) add_pointers(endpoint, in_zone(service.name, "service"));
     const Health health = health_.of(instance);
     if (health == Health::critical) return;
     endpoint.port = saturated(service.port);
@@ -99,43 +116,73 @@ class Zone::Builder {
 
  private:
   std::string in_zone(const std::string& name, const char* kind) const {
-    return wire_name(name + "." + kind + ".dc1." + zone_.domain_);
+    return wire_name(name + "." + kind + "." + zone_.datacenter_ + "." + zone_.domain_);
   }
 
-  Endpoint endpoint_at(const std::string& host, const std::string& node_name) const {
-    Endpoint endpoint{address_in(host), {}};
-    if (endpoint.address.empty()) return {{}, wire_name(host)};
-    if (!node_name.empty()) endpoint.target = in_zone(node_name, "node");
-    if (endpoint.target.empty()) endpoint.target = in_zone(hex_of(endpoint.address), "addr");
-    return endpoint;
+  std::size_t number_of(const Host& host) {
+    const auto [entry, is_new] = host_numbers_.try_emplace(host, zone_.hosts_.size());
+    if (is_new) zone_.hosts_.push_back(host);
+    return entry->second;
+  }
+
+  Host host_of_node(NodeId node) const {
+    Host host = host_at(nodes_.host_of(node));
+    if (catalog::is_external(node))
+      return with_tagged_addresses(std::move(host), nodes_.tagged_addresses_json_of(node));
+    if (host.name.empty()) return host;
+    host.owner = node == nodes_.self() ? Host::Owner::self : Host::Owner::member;
+    if (const auto reached = reached_.find(node); reached != reached_.end())
+      host.last_reached = address_in(reached->second.substr(0, reached->second.rfind(':')));
+    return host;
+  }
+
+  const Endpoint& endpoint_of_node(const Instance& instance) {
+    const auto [entry, is_new] = node_endpoints_.try_emplace(instance.member);
+    if (is_new) entry->second = endpoint_at(host_of_node(instance.member), consul::name_of_node(instance));
+    return entry->second;
+  }
+
+  Endpoint endpoint_at(const Host& host, const std::string& node_name) {
+    const std::size_t number = number_of(host);
+    if (host.is_alias()) return {wire_name(host.name), number, number};
+    std::string target = node_name.empty() ? "" : in_zone(node_name, "node");
+    if (target.empty()) target = in_zone(hex_of(host.ipv4.empty() ? host.ipv6 : host.ipv4), "addr");
+    return {std::move(target), number, number};
   }
 
   // The first owner of an address keeps it, and nodes are added before services.
-  void add_pointer(const std::string& address, std::string target) {
-    if (!address.empty() && !target.empty())
-      zone_.pointers_.try_emplace(reverse_name_of(address), std::move(target));
+  void add_pointers(const Endpoint& endpoint, const std::string& target) {
+    const Host& host = zone_.hosts_[endpoint.host];
+    for (const std::string* address : {&host.ipv4, &host.ipv6, &host.last_reached}) {
+      if (!address->empty() && !target.empty())
+        zone_.pointers_.try_emplace(reverse_name_of(*address), target);
+    }
   }
 
   // Returns nullopt for a host that is neither an IP address nor a valid name.
   std::optional<std::size_t> add(Endpoint endpoint) {
     if (endpoint.target.empty()) return std::nullopt;
     const std::size_t number = zone_.size();
-    endpoint.address_number = addresses_.try_emplace(endpoint.address, number).first->second;
     endpoint.target_number = targets_.try_emplace({endpoint.port, endpoint.target}, number).first->second;
     zone_.endpoints_.push_back(std::move(endpoint));
     return number;
   }
 
   Zone& zone_;
+  const ReachedMembers& reached_;
   const consul::Nodes nodes_;
   const consul::MemberHealth health_;
-  std::map<std::string, std::size_t> addresses_;
+  std::map<Host, std::size_t> host_numbers_;
+  std::map<NodeId, Endpoint> node_endpoints_;
   std::map<std::pair<std::uint16_t, std::string>, std::size_t> targets_;
 };
 
-Zone::Zone(const state::Store& store, const consul::Nodes& members, std::string domain)
-    : domain_(std::move(domain)), domain_labels_(labels_of(wire_name(domain_))) {
-  Builder builder(*this, store, members);
+Zone::Zone(const state::Store& store, const consul::Nodes& members, std::string domain,
+           const ReachedMembers& reached)
+    : domain_(std::move(domain)),
+      domain_labels_(labels_of(wire_name(domain_))),
+      datacenter_(members.datacenter()) {
+  Builder builder(*this, store, members, reached);
   for (const MemberStatus& member : members.all()) builder.add_member(member.id);
   KeyRange all = catalog::range_of_all();
   catalog::take_instances(store, all, [&](const Instance& instance) {

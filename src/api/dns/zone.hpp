@@ -2,6 +2,7 @@
 // Threads: built on any thread, and constant from then on.
 #pragma once
 
+#include <compare>
 #include <cstdint>
 #include <map>
 #include <string>
@@ -14,19 +15,38 @@
 
 namespace bellwether::dns {
 
+// A host is where a node or an instance can be reached. All addresses are in wire format, or empty.
+struct Host {
+  enum class Owner { registration, member, self };
+
+  std::string ipv4 = {};
+  std::string ipv6 = {};
+  // The name, in lower case, supplies the addresses of the families that are missing above.
+  std::string name = {};
+  Owner owner = Owner::registration;
+  // A member was last reached at this address, which stands in while its name does not resolve.
+  std::string last_reached = {};
+
+  // Returns true if the host is answered with a CNAME. A member is not, as an agent of Consul is not.
+  bool is_alias() const { return owner == Owner::registration && ipv4.empty() && ipv6.empty(); }
+  friend auto operator<=>(const Host&, const Host&) = default;
+};
+
 // An endpoint is a healthy instance, or a node.
 struct Endpoint {
-  // The address has 4 or 16 bytes. It is empty if the target is a registered host name.
-  std::string address;
   // The target of SRV, NS and CNAME records is in wire format.
   std::string target;
+  // These index Zone::hosts(). They differ for a service with tagged addresses, which its target does not have.
+  std::size_t host = 0;
+  std::size_t target_host = 0;
   std::uint16_t port = 0;
   std::uint16_t weight = 1;
-  // Endpoints with equal values have the same address, or the same target and port. Both are below
-  // Zone::size(), so a bitmap finds duplicates.
-  std::size_t address_number = 0;
+  // Endpoints with the same target and port have the same number, which is below Zone::size().
   std::size_t target_number = 0;
 };
+
+// This map has the IP:PORT at which each member was last reached.
+using ReachedMembers = std::map<NodeId, std::string>;
 
 class Zone {
  public:
@@ -36,11 +56,15 @@ class Zone {
     bool exists = false;
   };
 
-  Zone(const state::Store& store, const consul::Nodes& members, std::string domain);
+  Zone(const state::Store& store, const consul::Nodes& members, std::string domain,
+       const ReachedMembers& reached = {});
 
   const std::string& domain() const { return domain_; }
   const std::vector<std::string>& domain_labels() const { return domain_labels_; }
+  const std::string& datacenter() const { return datacenter_; }
   std::size_t size() const { return endpoints_.size(); }
+  // No two hosts are equal.
+  const std::vector<Host>& hosts() const { return hosts_; }
 
   // All names are in lower case. An empty tag selects all healthy instances.
   Found service(const std::string& name, std::string_view tag) const;
@@ -58,6 +82,8 @@ class Zone {
 
   const std::string domain_;
   const std::vector<std::string> domain_labels_;
+  const std::string datacenter_;
+  std::vector<Host> hosts_;
   std::vector<Endpoint> endpoints_;
   std::map<std::string, Names> tags_by_service_;
   Names nodes_;

@@ -27,14 +27,15 @@ class ZoneCache {
   // Begins a rebuild if one is needed. Returns false if the zone is too old to use until then: call wait().
   bool refresh();
   asio::awaitable<void> wait();
-  // Returns null while this node has not loaded its state.
-  const Zone* zone() const { return zone_.get(); }
+  // Returns null if the last refresh() found this member too far behind to answer.
+  const Zone* zone() const { return current_at_ == transport::Clock::time_point() ? nullptr : zone_.get(); }
 
  private:
   // Two zones from equal sources are equal.
   struct Source {
     Revision catalog_index = 0;
     std::vector<std::tuple<NodeId, std::string, catalog::Health>> members;
+    ReachedMembers reached;
 
     friend bool operator==(const Source&, const Source&) = default;
   };

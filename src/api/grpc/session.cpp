@@ -112,18 +112,24 @@ asio::awaitable<void> Session::wait_for_admission() {
   if (!share_) share_.emplace(admission, notify);
   if (share_->is_waiting()) co_return;
   bool is_late = false;
-  const Deadline deadline(socket_.get_executor(), transport::admission_within, [&is_late, notify] {
-    is_late = true;
-    notify();
-  });
+  std::optional<Deadline> deadline;
+  const auto next_notice = [&] {
+    if (!deadline) {
+      deadline.emplace(socket_.get_executor(), transport::admission_within, [&is_late, notify] {
+        is_late = true;
+        notify();
+      });
+    }
+    return admitted_.wait();
+  };
   share_->request(limits::stream_window_bytes);
-  while (is_open_ && !is_late && share_->is_waiting()) co_await admitted_.wait();
+  while (is_open_ && !is_late && share_->is_waiting()) co_await next_notice();
   // Slow uploads let others in. So an admitted one still pauses while whole messages fill the share.
   while (is_open_ && !is_late) {
     transport::Admission::Share gate(admission, notify);
     gate.hold_when_possible(0);
     if (!gate.is_waiting()) break;
-    co_await admitted_.wait();
+    co_await next_notice();
   }
 }
 

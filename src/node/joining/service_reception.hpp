@@ -18,8 +18,8 @@ namespace bellwether::node {
 
 class ServiceReception : public service::Service {
  public:
-  ServiceReception(Metrics& metrics, std::vector<std::string> own_names)
-      : metrics_(metrics), own_names_(std::move(own_names)) {}
+  ServiceReception(Metrics& metrics, std::vector<std::string> own_names, std::string datacenter)
+      : metrics_(metrics), own_names_(std::move(own_names)), datacenter_(std::move(datacenter)) {}
 
   void hand_over_to(service::Service& member);
 
@@ -31,6 +31,10 @@ class ServiceReception : public service::Service {
     return member_ == nullptr ? std::vector<TokenInUse>() : member_->tokens();
   }
   std::vector<Check> readiness() override;
+  service::SyncState sync_state() const override {
+    return member_ == nullptr ? service::SyncState::behind : member_->sync_state();
+  }
+  std::string datacenter() const override { return datacenter_; }
   bool is_known_as(std::string_view host) override;
   std::string metrics() override { return metrics_.text(); }
   LogMetrics log_metrics(const service::GrantPtr& grant) override {
@@ -60,6 +64,7 @@ class ServiceReception : public service::Service {
  private:
   Metrics& metrics_;
   const std::vector<std::string> own_names_;
+  const std::string datacenter_;
   service::Service* member_ = nullptr;
   // The callers of when_member().
   std::vector<std::weak_ptr<std::function<void()>>> waiting_;

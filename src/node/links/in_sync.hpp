@@ -1,12 +1,12 @@
-// node/links/in_sync.hpp: whether one member keeps up with the log. The member is given the end of the committed log as a target, and
-// is in sync while it reaches one target after the other in time. A count of entries would not do, since an entry has anything from a
-// few bytes to megabytes, and only the leader knows the sizes of the entries that a member lacks.
+// node/links/in_sync.hpp: whether one member keeps up with the log. A member is in sync unless it lacks an entry that
+// was committed too long ago. A count of entries would not do, since an entry has anything from a few bytes to
+// megabytes, and only the leader knows the sizes of the entries that a member lacks.
 // Source:  Kafka's replica.lag.time.max.ms.
 // Threads: values.
 #pragma once
 
 #include <chrono>
-#include <optional>
+#include <vector>
 
 #include "protocol/ids.hpp"
 
@@ -17,23 +17,34 @@ class InSync {
   using Time = std::chrono::steady_clock::time_point;
 
   // The member has the entries up to `has`, while the cluster has committed those up to `committed`.
-  // It may take `lag_max` for a target.
   void observe(Index has, Index committed, Time now, std::chrono::milliseconds lag_max) {
-    const bool has_reached = target_ && has >= *target_;
-    const bool is_late = !target_ || now - target_set_at_ > lag_max;
-    if (has_reached || is_late) is_in_sync_ = !is_late || has >= committed;
-    if (target_ && !has_reached) return;
-    target_ = committed;
-    target_set_at_ = now;
+    std::erase_if(missing_, [has](const Missing& range) { return range.last <= has; });
+    if (committed > (missing_.empty() ? has : missing_.back().last)) {
+      if (missing_.empty() || missing_.back().since + lag_max / ranges_max <= observed_at_)
+        missing_.push_back({committed, observed_at_});
+      missing_.back().last = committed;
+    }
+    const Time overdue_before = now - lag_max;
+    while (missing_.size() > 1 && missing_[1].since < overdue_before) missing_.erase(missing_.begin());
+    is_in_sync_ = missing_.empty() || missing_.front().since >= overdue_before;
+    observed_at_ = now;
   }
-  // A member that was out of contact has to reach a new target, since it may have missed any amount.
+  // A member that was out of contact needs all that it has missed, since nobody knows how old that is.
   void on_silence() { *this = {}; }
 
   bool holds() const { return is_in_sync_; }
 
  private:
-  std::optional<Index> target_;
-  Time target_set_at_;
+  // The entries up to `last` were committed no earlier than `since`.
+  struct Missing {
+    Index last = 0;
+    Time since;
+  };
+  // Entries that are close in time share a range, so that the list stays about this short.
+  static constexpr int ranges_max = 32;
+
+  std::vector<Missing> missing_;
+  Time observed_at_ = Time::min();
   bool is_in_sync_ = false;
 };
 

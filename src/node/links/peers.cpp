@@ -58,6 +58,11 @@ void Peers::send(NodeId to, Message message) {
   }
 }
 
+bool Peers::is_down(NodeId peer) const {
+  const auto found = peers_.find(peer);
+  return found != peers_.end() && !found->second.is_heard && found->second.link->is_down();
+}
+
 bool Peers::is_stalled(NodeId id) const {
   const auto found = peers_.find(id);
   return found != peers_.end() && found->second.link->is_stalled();

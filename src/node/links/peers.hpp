@@ -40,6 +40,9 @@ class Peers {
   void send(NodeId to, Message message);  // drops it while there is no link
   // Returns true if the packets to that node's machine get lost.
   bool is_stalled(NodeId peer) const;
+  // Returns true if that node's process is known not to run.
+  bool is_down(NodeId peer) const;
+  const RememberedAddresses& remembered() const { return remembered_; }
 
  private:
   using Time = std::chrono::steady_clock::time_point;

@@ -100,6 +100,21 @@ settings::Reader into_domain(std::string& to) {
   }};
 }
 
+// The name is a label of DNS names, where it must not be mistaken for one of the labels before it.
+settings::Reader into_datacenter(std::string& to) {
+  return {[&to](std::string_view text) -> Result<void> {
+    constexpr std::size_t datacenter_bytes_max = 63;
+    to = settings::lower_case(text);
+    if (to.empty() || to.size() > datacenter_bytes_max || to.starts_with('_') ||
+        to.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789-_") != std::string::npos)
+      return failure(std::errc::invalid_argument,
+                     "write up to 63 letters, digits and dashes, such as eu-west");
+    if (to == "service" || to == "node" || to == "addr")
+      return failure(std::errc::invalid_argument, "DNS names use this word already; choose another name");
+    return {};
+  }};
+}
+
 void define_joining(std::vector<settings::Flag>& flags, Raw& raw) {
   flags.push_back({.names = "--myport",
                    .value = "N",
@@ -275,6 +290,11 @@ void define_membership(std::vector<settings::Flag>& flags, Raw& raw) {
 }
 
 void define_dns(std::vector<settings::Flag>& flags, Raw& raw) {
+  flags.push_back({.names = "--datacenter",
+                   .value = "NAME",
+                   .usual = "dc1",
+                   .help = "the datacenter in DNS names and in Consul's API",
+                   .reader = into_datacenter(raw.options.datacenter)});
   flags.push_back({.names = "--dns-from",
                    .value = "NETWORK",
                    .help = "answer DNS queries only from this network (default: loopback and private "
@@ -338,9 +358,10 @@ std::vector<settings::HelpSection> help_sections() {
           {"Addresses",
            {"--myport", "--bind", "--advertise", "--advertise-outside", "--inside", "--name", "--rack"}},
           {"Topics and retention",
-           {"--retain-bytes", "--retain-age", "--replay-bytes", "--default-partitions", "--no-new-topics",
-            "--rebalance-delay", "--syslog-topic"}},
-          {"Key-value store and services", {"--store-bytes", "--session-ttl-min", "--check-hosts"}},
+           {"--retain-bytes", "--retain-age", "--replay-bytes", "--default-partitions", "--default-retention",
+            "--default-retention-bytes", "--no-new-topics", "--rebalance-delay", "--syslog-topic"}},
+          {"Key-value store and services",
+           {"--store-bytes", "--session-ttl-min", "--check-hosts", "--datacenter"}},
           {"DNS", {"--dns-from", "--dns-port", "--dns-domain", "--dns-ttl"}},
           {"TLS and authentication", {"--secret", "--allow-open", "--certificate", "--syslog-from"}},
           {"Membership and leader election",
@@ -462,7 +483,8 @@ void derive_traces(Raw& raw) {
 }
 
 void derive_dns(Options& options) {
-  if (!options.dns_from.empty()) return;
+  options.dns_from_is_given = !options.dns_from.empty();
+  if (options.dns_from_is_given) return;
   if (options.is_closed()) {
     if (options.dns_port)
       throw UsageError{"--dns-port: a node with --secret answers no DNS until --dns-from names the clients"};

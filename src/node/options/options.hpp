@@ -48,12 +48,14 @@ struct Options {
   std::chrono::milliseconds initial_rebalance_delay{1'000};
   // The hosts that the checks of services may reach, by their name in transport/reach.hpp.
   std::string check_hosts = "own";
+  std::string datacenter = "dc1";
   // The domain is in lower case, without a final dot.
   std::string dns_domain = "consul";
   std::chrono::seconds dns_ttl{0};
   std::optional<std::uint16_t> dns_port;
   // The node answers DNS queries from these networks. A secured node has none by default.
   std::vector<transport::Network> dns_from;
+  bool dns_from_is_given = false;
   // Null: the node was started without a secret, and is open to everybody who reaches it.
   std::shared_ptr<access::Keyring> keyring;
   std::string secret_file;  // the keyring is from it; read again while the node runs

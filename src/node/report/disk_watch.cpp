@@ -22,20 +22,9 @@ DiskWatch::DiskWatch(asio::io_context& io, const replication::Replica& replica,
     : replica_(replica),
       store_(store),
       dead_bytes_(std::move(dead_bytes)),
-      timer_(io),
       older_(take_sizes()),
-      newer_(older_) {
-  look_later();
-}
-
-void DiskWatch::look_later() {
-  timer_.expires_after(std::chrono::milliseconds(250));
-  timer_.async_wait([this, alive = std::weak_ptr(alive_)](const std::error_code& error) {
-    if (error || alive.expired()) return;
-    look();
-    look_later();
-  });
-}
+      newer_(older_),
+      ticker_(io, std::chrono::milliseconds(250), [this] { look(); }) {}
 
 // The warning is repeated each hour, and whenever half of the space is gone again.
 void DiskWatch::look() {

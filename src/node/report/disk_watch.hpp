@@ -4,12 +4,11 @@
 #pragma once
 
 #include <asio/io_context.hpp>
-#include <asio/steady_timer.hpp>
 #include <functional>
-#include <memory>
 #include <unordered_map>
 
 #include "metrics/exposition.hpp"
+#include "node/report/ticker.hpp"
 #include "protocol/packets.hpp"
 #include "replication/replica.hpp"
 #include "storage/log_store.hpp"
@@ -33,7 +32,6 @@ class DiskWatch {
     std::unordered_map<LogId, std::uint64_t> appended_bytes;
   };
 
-  void look_later();
   void look();
   Sizes take_sizes() const;
   void find_fastest();
@@ -42,7 +40,6 @@ class DiskWatch {
   const replication::Replica& replica_;
   const storage::LogStore& store_;
   const std::function<std::uint64_t()> dead_bytes_;
-  asio::steady_timer timer_;
   // Growth counts from the older sizes, which are one to two minutes old.
   Sizes older_;
   Sizes newer_;
@@ -51,7 +48,7 @@ class DiskWatch {
   std::uint64_t bytes_per_second_ = 0;
   Clock::time_point warns_again_at_;
   std::uint64_t free_at_warning_ = 0;
-  const std::shared_ptr<bool> alive_ = std::make_shared<bool>();
+  Ticker ticker_;
 };
 
 }  // namespace bellwether::node

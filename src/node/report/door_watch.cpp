@@ -54,6 +54,7 @@ void DoorWatch::look() {
 std::vector<std::string> DoorWatch::in_words() const {
   std::vector<std::string> texts = {open_door(), former_secrets(), ends(), end_of_certificate()};
   std::erase(texts, std::string());
+  if (notes_) std::ranges::move(notes_(), std::back_inserter(texts));
   return texts;
 }
 

@@ -7,6 +7,7 @@
 #include <asio/steady_timer.hpp>
 #include <chrono>
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -23,10 +24,16 @@ namespace bellwether::node {
 class DoorWatch {
  public:
   static constexpr std::chrono::days announced_ahead{30};
+  // Returns a front end's own lines for the status.
+  using Notes = std::function<std::vector<std::string>()>;
 
   DoorWatch(asio::io_context& io, const transport::RecentLogins& principals,
-            std::shared_ptr<const access::Keyring> keyring, bool allows_plain)
-      : principals_(principals), keyring_(std::move(keyring)), allows_plain_(allows_plain), timer_(io) {}
+            std::shared_ptr<const access::Keyring> keyring, bool allows_plain, Notes notes = {})
+      : principals_(principals),
+        keyring_(std::move(keyring)),
+        allows_plain_(allows_plain),
+        notes_(std::move(notes)),
+        timer_(io) {}
 
   void certificate_ends(std::uint64_t ms) { certificate_ends_ms_ = ms; }  // that of --certificate
   void start();                               // says it in the log, again each hour or day
@@ -50,6 +57,7 @@ class DoorWatch {
   const transport::RecentLogins& principals_;
   std::shared_ptr<const access::Keyring> keyring_;
   const bool allows_plain_;
+  const Notes notes_;
   asio::steady_timer timer_;
   std::optional<std::uint64_t> certificate_ends_ms_;
   int hours_ = 0;

@@ -48,14 +48,9 @@ std::vector<LimitUse> LimitWatch::uses() const {
   return all;
 }
 
-void LimitWatch::look_later() {
-  timer_.expires_after(std::chrono::seconds(1));
-  timer_.async_wait([this, alive = std::weak_ptr(alive_)](const std::error_code& error) {
-    if (error || alive.expired()) return;
-    warnings_.clear();
-    for (const LimitUse& use : uses()) look(use);
-    look_later();
-  });
+void LimitWatch::look() {
+  warnings_.clear();
+  for (const LimitUse& use : uses()) look(use);
 }
 
 void LimitWatch::look(const LimitUse& use) {

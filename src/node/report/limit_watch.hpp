@@ -3,12 +3,12 @@
 #pragma once
 
 #include <asio/io_context.hpp>
-#include <asio/steady_timer.hpp>
 #include <functional>
 #include <map>
 #include <vector>
 
 #include "metrics/exposition.hpp"
+#include "node/report/ticker.hpp"
 #include "replication/replica.hpp"
 
 namespace bellwether::node {
@@ -33,9 +33,9 @@ using OtherLimits = std::function<std::vector<LimitUse>(const state::Store&)>;
 class LimitWatch {
  public:
   LimitWatch(asio::io_context& io, const replication::Replica& replica, OtherLimits others)
-      : replica_(replica), others_(std::move(others)), timer_(io) {
-    look_later();
-  }
+      : replica_(replica),
+        others_(std::move(others)),
+        ticker_(io, std::chrono::seconds(1), [this] { look(); }) {}
 
   // The warnings are up to a second old.
   const std::vector<std::string>& warnings() const { return warnings_; }
@@ -50,15 +50,14 @@ class LimitWatch {
   };
 
   std::vector<LimitUse> uses() const;
-  void look_later();
+  void look();
   void look(const LimitUse& use);
 
   const replication::Replica& replica_;
   const OtherLimits others_;
-  asio::steady_timer timer_;
   std::map<std::string, Logged> logged_;
   std::vector<std::string> warnings_;
-  const std::shared_ptr<bool> alive_ = std::make_shared<bool>();
+  Ticker ticker_;
 };
 
 }  // namespace bellwether::node

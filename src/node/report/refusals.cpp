@@ -32,10 +32,8 @@ Words words_for(ErrorCode code) {
     case ErrorCode::busy:
       return {"the cluster takes no more at the moment", "try again a little later"};
     case ErrorCode::disk_full:
-      return {
-          "there is no room for messages on the disk of this node or on those of a majority",
-          "nothing was stored; it goes on by itself as soon as there is room: send it again, make room, or "
-          "add a member that has some"};
+      return {"the disk of this node, or those of a majority, are too full for this write",
+              "nothing was stored; free disk space, delete a topic or shorten its retention, and try again"};
     case ErrorCode::lock_lost:
       return {"the session does not hold the lock that this append depends on",
               "nothing was stored: another process may hold the lock by now"};

@@ -22,15 +22,6 @@ void RetentionWatch::add_to(StatusAnswer& status) const {
       warning_about_cut(status.secrets.empty() ? names_ : "the topics that this node's log names"));
 }
 
-void RetentionWatch::look_later() {
-  timer_.expires_after(std::chrono::seconds(1));
-  timer_.async_wait([this, alive = std::weak_ptr(alive_)](const std::error_code& error) {
-    if (error || alive.expired()) return;
-    look();
-    look_later();
-  });
-}
-
 void RetentionWatch::look() {
   constexpr std::size_t named_max = 5;
   const state::Logs& topics = logs_.logs();

@@ -39,7 +39,8 @@ class MemberStore : public service::StoreService {
   service::WorkService& workers() override { return engine_.workers(); }
   bool is_too_old(const state::Store& copy) const override;
   bool is_ending() const override { return is_ending_; }
-  bool is_loaded() const override { return is_loaded_; }
+  // Returns false until this member has applied its own join, or after a restart its committed entries.
+  bool is_loaded() const { return is_loaded_; }
   Index members_changed_at() const override;
   std::optional<NodeId> outdated_member() const override;
   void read(Freshness freshness, OnStore done) override;

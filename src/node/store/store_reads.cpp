@@ -76,9 +76,10 @@ void StoreReads::give_up_late_ones() {
     if (!waiting->done) continue;
     engine_.forget(waiting->request);
     const std::string why = why_nobody_leads(engine_.replica(), self_);
-    std::exchange(waiting->done, nullptr)(
-        tl::unexpected(refusal(ErrorCode::no_leader, why.empty() ? "the leader does not answer" : why,
-                               "try again soon, or ask for a stale read")));
+    std::exchange(waiting->done, nullptr)(tl::unexpected(
+        why.empty() ? refusal(ErrorCode::no_leader, "this member is behind, or the leader does not answer",
+                              "ask another member, or try again soon")
+                    : refusal(ErrorCode::no_leader, why, "try again soon, or ask for a stale read")));
   }
 }
 

@@ -119,12 +119,14 @@ class FakeNode : public IdleService {
     return answer;
   }
   bool is_known_as(std::string_view) override { return true; }
+  SyncState sync_state() const override { return sync; }
   WorkService& workers() override { return keys.workers(); }
   StoreService* store() override { return is_member ? &keys : nullptr; }
 
   NodeId self{1};
   bool is_member = true;
   bool has_leader = true;
+  SyncState sync = SyncState::in_sync;
   std::function<void(StatusAnswer&)> change_status;
   FakeStore keys;
 };

@@ -29,6 +29,13 @@ TEST(CollectorResponse, RejectsNothingWithoutACount) {
     EXPECT_EQ(verdict_of(parsed(ok + "\r\n" + body).response()).value().spans, 0U) << body;
 }
 
+TEST(CollectorResponse, IsNoWebPage) {
+  for (const char* rest :
+       {"Content-Type: text/html; charset=utf-8\r\n\r\n", "\r\n <html>", "\r\nPlease log in"})
+    EXPECT_FALSE(verdict_of(parsed(ok + rest).response())) << rest;
+  EXPECT_TRUE(verdict_of(parsed(ok + "Content-Type: application/x-protobuf\r\n\r\n\n\2\10\1").response()));
+}
+
 TEST(CollectorResponse, IsCompleteWithItsBody) {
   for (const std::string& response :
        {ok + "content-LENGTH: 20\r\n\r\n{\"rejectedSpans\":12}",

@@ -96,5 +96,14 @@ TEST(HttpTarget, HeadersOfTheCheckTakeThePlaceOfTheUsualOnes) {
             "Host: shop.example\r\nContent-Length: 4\r\nConnection: close\r\n\r\nping");
 }
 
+TEST(HttpTarget, APostHasTheLengthOfItsBodyEvenIfThatIsEmpty) {
+  Check check;
+  check.target = "http://web";
+  check.method = "POST";
+  check.headers = {{"content-length", "77"}};
+  EXPECT_THAT(http_request_of(check), HasSubstr("\r\nContent-Length: 0\r\n"));
+  EXPECT_THAT(http_request_of(check), testing::Not(HasSubstr("77")));
+}
+
 }  // namespace
 }  // namespace bellwether::catalog

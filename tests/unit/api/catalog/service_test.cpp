@@ -3,6 +3,8 @@
 
 #include <gtest/gtest.h>
 
+#include "api/catalog/streak.hpp"
+
 namespace bellwether::catalog {
 namespace {
 
@@ -66,6 +68,20 @@ TEST(Findings, AreNewsForAnotherHealthAtOnceAndForAnotherOutputAfterAWhile) {
   EXPECT_TRUE(is_news(before, {Health::passing, "13 ms", 1'300'000}));
   EXPECT_FALSE(is_news(before, {Health::passing, "12 ms", 9'000'000}));
   EXPECT_TRUE(is_news(before, {Health::passing, "13 ms", 5})) << "the clock was set back";
+}
+
+TEST(Findings, FollowTheThresholdsAfterTheFirstResult) {
+  Check check = full_service().checks.front();
+  check.failures_before_warning = 2;
+  Streak streak;
+  Finding last;
+  std::string seen;
+  for (const char result : std::string_view("+-+---+--++")) {
+    if (const auto health = streak.add(check, last, result == '+' ? Health::passing : Health::critical))
+      last = {*health, "output"};
+    seen += "pwc"[static_cast<int>(last.health)];
+  }
+  EXPECT_EQ(seen, "ppppwcccccp");
 }
 
 }  // namespace

@@ -236,12 +236,42 @@ TEST_F(ServicesTest, FieldsMayBeWrittenWithUnderscores) {
   EXPECT_THAT(answered->body, HasSubstr(R"("EnableTagOverride":true)"));
 }
 
+TEST_F(ServicesTest, AMemberThatIsBehindServesNoStaleRead) {
+  using Freshness = service::StoreService::Freshness;
+  node.sync = service::SyncState::unknown;
+  get("/v1/health/service/web?stale");
+  EXPECT_EQ(node.keys.asked, Freshness::stale);
+  node.sync = service::SyncState::behind;
+  for (const char* target : {"/v1/health/service/web?stale", "/v1/kv/a?stale&index=9"}) {
+    get(target);
+    EXPECT_EQ(node.keys.asked, Freshness::latest) << target;
+  }
+}
+
+TEST_F(ServicesTest, AChecksUrlMayBeAsLooseAsForConsul) {
+  register_service(
+      R"({"Name":"web","Checks":[{"HTTP":"HTTP://u:%70@:80/a b@","Interval":"1s"},{"TCP":":80","Interval":"1s"}]})");
+  EXPECT_EQ(checks_of_web().at(0).target, "http://localhost:80/a%20b@");
+  EXPECT_EQ(checks_of_web().at(0).headers, (catalog::NamedTexts{{"Authorization", "Basic dTpw"}}));
+  EXPECT_EQ(checks_of_web().at(1).target, "localhost:80");
+}
+
+TEST_F(ServicesTest, NoFieldThatChangesAVerdictIsIgnored) {
+  const std::string begin = R"({"Name":"web","Check":{"TCP":"a:1","Interval":"1s",)";
+  register_service(begin + R"("tcp_use_tls":"true","FailuresBeforeWarning":2}})");
+  EXPECT_TRUE(checks_of_web().at(0).tcp_uses_tls);
+  EXPECT_EQ(checks_of_web().at(0).failures_before_warning, 2U);
+  EXPECT_EQ(put("/v1/agent/service/register", begin + R"("TCPUseTLS":"please"}})").status, 400);
+  EXPECT_EQ(put("/v1/agent/service/register", begin + R"("ScriptArgs":["true"]}})").status, 501);
+  EXPECT_EQ(put("/v1/agent/service/register", R"({"Name":"web","Checks":{"TTL":"5s"}})").status, 400);
+}
+
 // Such a service was removed after a minute of being critical.
 TEST_F(ServicesTest, ADurationOfZeroIsNone) {
   register_service(
       R"({"Name":"web","Check":{"TCP":"a:1","Interval":"5s","TTL":"0s","Timeout":"0s","DeregisterCriticalServiceAfter":"0s"}})");
   EXPECT_EQ(checks_of_web().at(0).removes_after_ms, 0U);
-  EXPECT_EQ(checks_of_web().at(0).timeout_ms, 5'000U);
+  EXPECT_EQ(checks_of_web().at(0).timeout_ms, 10'000U);
 }
 
 TEST_F(ServicesTest, NamesAndTagsAreFoundWhateverTheirCase) {

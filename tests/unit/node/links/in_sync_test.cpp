@@ -37,8 +37,16 @@ TEST_F(InSyncTest, AfterALongCatchUpItAlsoNeedsWhatCameMeanwhile) {
 TEST_F(InSyncTest, UnderLoadItStaysInSyncUntilItStopsKeepingUp) {
   EXPECT_TRUE(holds_after(0s, 0, 0));
   for (Index has = 0; has < 50'000; has += 5'000) EXPECT_TRUE(holds_after(100ms, has, has + 5'000));
-  EXPECT_TRUE(holds_after(2s, 49'999, 90'000));
+  EXPECT_TRUE(holds_after(1900ms, 49'999, 90'000));
   EXPECT_FALSE(holds_after(1ms, 49'999, 90'000));
+}
+
+TEST_F(InSyncTest, ProgressOnOlderEntriesBuysNoTimeForNewerOnes) {
+  EXPECT_TRUE(holds_after(0s, 0, 0));
+  EXPECT_TRUE(holds_after(100ms, 0, 1));
+  EXPECT_TRUE(holds_after(100ms, 0, 2));
+  EXPECT_TRUE(holds_after(1700ms, 1, 2));
+  EXPECT_FALSE(holds_after(201ms, 1, 2));
 }
 
 }  // namespace
