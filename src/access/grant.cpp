@@ -145,11 +145,11 @@ Result<void> Grant::add(std::string_view word) {
       return add_logs(right, verb, word);
   }
   if (verb != get && verb != put) {
-    return bad_grant(
-        "'" + printable(word) +
-        "' is no right: there are read, append, manage, get and put, each alone or with =PREFIX, "
-        "read-topic, append-topic and manage-topic with =NAME, and "
-        "services, backup, operate and all");
+    return bad_grant("unknown permission '" + printable(word) + "'" +
+                     (verb == "write" || verb == "produce" ? " (did you mean append?)" : "") +
+                     ": there are read, append, manage, get and put, each alone or with =PREFIX, "
+                     "read-topic, append-topic and manage-topic with =NAME, and "
+                     "services, backup, operate and all");
   }
   const auto prefix = read_prefix(word.substr(std::min(equals + 1, word.size())));
   if (equals < word.size() && (!prefix || prefix->empty())) {

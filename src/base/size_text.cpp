@@ -20,4 +20,12 @@ std::string size_in_words(std::uint64_t bytes) {
   return with_unit(value, units.at(unit));
 }
 
+std::string duration_in_words(std::uint64_t ms) {
+  const double seconds = static_cast<double>(ms) / 1000;
+  if (seconds < 120) return with_unit(seconds, "s");
+  if (seconds < 120 * 60) return with_unit(seconds / 60, "min");
+  if (seconds < 48 * 3600) return with_unit(seconds / 3600, "h");
+  return with_unit(seconds / 86400, "days");
+}
+
 }  // namespace bellwether

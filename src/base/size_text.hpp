@@ -1,4 +1,4 @@
-// base/size_text.hpp: writes sizes for people.
+// base/size_text.hpp: writes sizes and durations for people.
 // Threads: any; no state.
 #pragma once
 
@@ -11,5 +11,7 @@ namespace bellwether {
 std::string with_unit(double value, const char* unit);
 // Returns a text such as "1.2 GiB".
 std::string size_in_words(std::uint64_t bytes);
+// Returns a text such as "0.4 s", "3 min" or "2 days".
+std::string duration_in_words(std::uint64_t ms);
 
 }  // namespace bellwether

@@ -1,4 +1,5 @@
 #include <fcntl.h>
+#include <sys/ioctl.h>
 #include <unistd.h>
 
 #include <asio/executor_work_guard.hpp>
@@ -6,15 +7,19 @@
 #include <cerrno>
 #include <chrono>
 #include <memory>
+#include <nlohmann/json.hpp>
 #include <optional>
 #include <random>
 #include <string>
 #include <system_error>
 
+#include "base/base64.hpp"
 #include "client/appender.hpp"
 #include "client/text_source.hpp"
 #include "ctl/commands.hpp"
+#include "ctl/http_calls.hpp"
 #include "ctl/output.hpp"
+#include "ctl/terminal.hpp"
 
 namespace bellwether::ctl {
 namespace {
@@ -28,6 +33,32 @@ bool begins_like_exported_messages(int input) {
   if (::pread(input, head.data(), head.size(), 0) <= 0 || !head.starts_with('{')) return false;
   const auto offset = head.find(R"("offset":)");
   return offset != std::string::npos && head.find(R"(,"time":")", offset) != std::string::npos;
+}
+
+void warn_of_likely_mistakes(const Options& options) {
+  if (!options.message) return;
+  if (options.message->empty() && options.log.message_key)
+    warn("an empty value does not delete the key from a compacted topic; use --tombstone for that");
+  int unread = 0;
+  if (!options.log.is_named && is_log_name(*options.message) &&
+      ::ioctl(STDIN_FILENO, FIONREAD, &unread) == 0 && unread > 0)
+    warn("the word " + *options.message +
+         " was stored in the topic messages; to append the standard input to a topic, use --topic " +
+         *options.message);
+}
+
+// The request is not retried, because a second tombstone could delete a newer value.
+int append_tombstone(const Options& options) {
+  nlohmann::json record = {{"key_base64", to_base64(options.log.message_key.value_or(""))},
+                           {"message", nullptr}};
+  if (options.log.part) record["partition"] = *options.log.part;
+  const client::HttpCall call{"POST", "/v1/topics/" + log_name_in(options) + "/records", record.dump()};
+  const auto response = ask_http(options.members, options.timeout, call).and_then(json_about_logs);
+  if (!response) return not_done(response.error().what);
+  auto stored = nlohmann::json::parse(*response);
+  return print(options.json ? *response
+                            : "stored a tombstone at offset " + stored["offset"].dump() + " of partition " +
+                                  std::to_string(stored.value("partition", 0)) + "\n");
 }
 
 class Append {
@@ -92,6 +123,7 @@ class Append {
   void on_finished() {
     if (lines_ && !lines_->problem().empty()) return end(not_done(lines_->problem()));
     if (!options_.json) write_to_stdout(in_words());
+    warn_of_likely_mistakes(options_);
     end(0);
   }
 
@@ -109,6 +141,7 @@ class Append {
     std::string place = first_.offset ? " at offset " + std::to_string(*first_.offset) : "";
     if (first_.offset && !options_.log.name.empty())
       place += std::string(" of ") + options_.words().partition + " " + std::to_string(first_.part);
+    if (Terminal::is_there()) place += " in the topic " + log_name_in(options_);
     if (stored_ == 1) return "stored" + place + "\n";
     return std::to_string(stored_) + " messages are stored" + (stored_ == 0 ? "" : ", the first" + place) +
            "\n";
@@ -134,6 +167,7 @@ class Append {
 }  // namespace
 
 int run_append(const Options& options) {
+  if (options.log.is_tombstone) return append_tombstone(options);
   if (options.file.empty()) return Append(options, STDIN_FILENO).run();
   const int file = ::open(options.file.c_str(), O_RDONLY | O_CLOEXEC);
   if (file < 0) return not_done(options.file + " cannot be read: " + std::generic_category().message(errno));

@@ -11,6 +11,7 @@
 #include "ctl/member_choice.hpp"
 #include "ctl/member_status.hpp"
 #include "ctl/output.hpp"
+#include "ctl/problems_view.hpp"
 #include "ctl/status_view.hpp"
 #include "protocol/plain_json.hpp"
 
@@ -44,7 +45,8 @@ int run_status(const Options& options) {
   const auto show = [&](const StatusAnswer& answer) {
     // The status matters most when the cluster is in trouble, so it does not wait long for the topics.
     const auto topics = ask_http({asked}, std::chrono::seconds(1), {.target = "/v1/topics?local&brief"});
-    return show_status(answer, viewer_of(options), topics ? summarize_topics(topics->body) : "");
+    return show_status(answer, viewer_of(options), topics ? summarize_topics(topics->body) : "",
+                       problems_at(asked, options));
   };
   return ask_and_show<StatusAnswer>(options, StatusRequest(), show, &asked);
 }
@@ -136,6 +138,7 @@ struct CommandEntry {
 
 constexpr CommandEntry command_table[] = {
     {Command::status, "status", run_status},
+    {Command::doctor, "doctor", run_doctor},
     {Command::members, "members", run_members},
     {Command::leader, "leader", run_leader},
     {Command::watch, "watch", run_any_watch},
@@ -207,6 +210,9 @@ int not_done(const std::string& why) {
   return 1;
 }
 
-int run(const Options& options) { return entry_of(options.command).run(options); }
+int run(const Options& options) {
+  if (options.json) treat_stdout_as_json();
+  return entry_of(options.command).run(options);
+}
 
 }  // namespace bellwether::ctl

@@ -16,6 +16,7 @@ std::optional<Command> command_called(std::string_view name);
 int run(const Options& options);
 
 // The longer ones have files of their own.
+int run_doctor(const Options& options);
 int run_watch(const Options& options);
 int run_bench(const Options& options);
 int run_tail(const Options& options);

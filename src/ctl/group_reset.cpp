@@ -6,6 +6,7 @@
 #include "client/offset_commits.hpp"
 #include "ctl/commands.hpp"
 #include "ctl/confirmation.hpp"
+#include "ctl/group_view.hpp"
 #include "ctl/http_calls.hpp"
 #include "protocol/plain_json.hpp"
 
@@ -78,6 +79,26 @@ std::string show_reset(const Json& response, const Options& options) {
          (response.value("members", 0) > 0 ? "; stop the group's consumers before the reset\n" : "\n");
 }
 
+// A group that waits for a transaction looks stuck. Moving it further only skips messages that it would still get.
+bool is_skip_meant(const Options& options, Json body) {
+  if (options.log.shift.value_or(0) <= 0 && !body.value("next", Json()).is_number()) return true;
+  body["dry_run"] = true;
+  Options for_people = options;
+  for_people.json = false;
+  const Json preview = Json::parse(send_reset(for_people, body).value_or("{}"));
+  GroupOffsets skipped;
+  for (const Json& place : preview.value("places", Json::array())) {
+    if (place.at("next") > 0 && place.value("previous", Json()) < place.at("next"))
+      skipped[{log_name_in(options), place.value("part", 0U)}] = place.at("next").get<Offset>() - 1;
+  }
+  const std::string held = transactions_holding(skipped, options);
+  if (held.empty()) return true;
+  warn(held +
+       "Moving the group does not help, and may skip good messages. Restart the producer, or use "
+       "bellwetherctl transactions abort");
+  return options.log.dry_run || is_meant(options, "Move the group anyway?");
+}
+
 }  // namespace
 
 int run_group_reset(const Options& options) {
@@ -91,6 +112,7 @@ int run_group_reset(const Options& options) {
     }
   }
   Json body = body_of_reset(log);
+  if (!is_skip_meant(options, body)) return 1;
   auto response = send_reset(options, body);
   // Older members call a group a reader.
   if (is_refused_with(response, "there is no group") || is_refused_with(response, "there is no reader")) {

@@ -37,7 +37,10 @@ Result<client::MemberResponse> ask_store(const Options& options, const client::H
   auto response = ask_http(options.members, options.timeout, call, {}, retry);
   if (!response || response->status == 200 || std::ranges::count(expected, response->status) > 0)
     return response;
-  return failure(std::errc::operation_not_permitted, client::reason_of(*response));
+  // Bellwether's own refusals are JSON, and those of Consul's API are a line of text.
+  const bool is_own = response->body.starts_with('{') && response->body.find("\"hint\"") != std::string::npos;
+  return failure(std::errc::operation_not_permitted,
+                 is_own ? json_about_logs(*response).error().what : client::reason_of(*response));
 }
 
 Result<std::string> json_about_logs(const client::MemberResponse& response) {

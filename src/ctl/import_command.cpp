@@ -68,10 +68,13 @@ class Import {
     }
     tell_locked();
     if (options_.json) return print(in_json());
-    return print(
-        counted(stored_) + (stored_ == 1 ? " is stored" : " are stored") +
-        (unchanged_ == 0 ? "" : ", of which " + std::to_string(unchanged_) + " had this value already") +
-        "\n");
+    const bool is_dry = options_.log.dry_run;
+    std::string text = counted(stored_) + (is_dry         ? " would be stored"
+                                           : stored_ == 1 ? " is stored"
+                                                          : " are stored");
+    if (unchanged_ > 0) text += ", of which " + std::to_string(unchanged_) + " had this value already";
+    if (replaced_ > 0) text += ", replacing " + counted(replaced_) + " with another value";
+    return print(text + "\n");
   }
 
  private:
@@ -116,6 +119,7 @@ class Import {
       if (!*is_done) continue;
       stored_ += batch.size() - locked.size();
       unchanged_ += batch.size() - locked.size() - changes.size();
+      for (const auto& [line, modified] : changes) replaced_ += modified > 0 ? 1 : 0;
       for (const KeyLine* line : locked) locked_.push_back(line->key);
       return {};
     }
@@ -175,7 +179,7 @@ class Import {
 
   // Returns false if a key was changed since it was read. Then nothing is written.
   Result<bool> write(const std::vector<std::pair<const KeyLine*, std::uint64_t>>& changes) const {
-    if (changes.empty()) return true;
+    if (changes.empty() || options_.log.dry_run) return true;
     const auto& [first, first_modified] = changes.front();
     if (first->value.size() > consul_value_bytes_max || is_beyond_target(*first))
       return write_by_etcd(*first, first_modified);
@@ -236,7 +240,10 @@ class Import {
   std::string in_json() const {
     Json locked = Json::array();
     for (const std::string& key : locked_) locked.push_back(key);
-    const Json told = {{"stored", stored_}, {"unchanged", unchanged_}, {"locked", std::move(locked)}};
+    const Json told = {{"stored", stored_},
+                       {"unchanged", unchanged_},
+                       {"replaced", replaced_},
+                       {"locked", std::move(locked)}};
     return told.dump(-1, ' ', false, Json::error_handler_t::replace) + "\n";
   }
 
@@ -251,6 +258,7 @@ class Import {
   const Options& options_;
   std::size_t stored_ = 0;
   std::size_t unchanged_ = 0;  // of the stored ones
+  std::size_t replaced_ = 0;
   std::vector<std::string> locked_;
   std::chrono::steady_clock::time_point next_progress_ =
       std::chrono::steady_clock::now() + std::chrono::seconds(1);

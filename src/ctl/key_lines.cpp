@@ -59,9 +59,16 @@ Result<KeyEntries> entries_of(std::string_view text, std::vector<std::string>& w
     InputJson value;
     try {
       in >> value;
-    } catch (const InputJson::exception&) {
+    } catch (const InputJson::exception& error) {
+      // The library's text has the form "[id] parse error at line 1, column 9: context - cause".
+      const std::string what = error.what();
+      const std::size_t column = what.find("column "), cause = what.find(" - ");
+      const std::string detail = column == std::string::npos || cause == std::string::npos
+                                     ? ""
+                                     : " (" + what.substr(column, what.find(':', column) - column) + ": " +
+                                           printable(what.substr(cause + 3, 80)) + ")";
       return wrong((is_list ? line_now() : place) +
-                   R"(: it is no JSON like {"key":"app/limit","value":"5"})");
+                   R"(: it is no JSON like {"key":"app/limit","value":"5"})" + detail);
     }
     if (value.contains("header") || value.contains("kvs")) {
       if (value["more"] == true) warnings.emplace_back("etcd has more keys than etcdctl --limit has printed");
@@ -160,6 +167,10 @@ Result<KeyLine> read_key(const InputJson& object, std::string_view format) {
 
 Result<KeyFile> read_key_file(std::string_view text, std::string_view format) {
   if (const auto other = other_encoding_of(text)) return wrong(other->what + "; " + other->hint);
+  if (text.find('\0') != std::string_view::npos)
+    return wrong(
+        "it is a binary file, perhaps a snapshot; export the keys with etcdctl get '' --prefix -w json, or "
+        "with consul kv export");
   if (is_too_complex(text))
     return wrong(
         R"(it has more levels or values than a list of keys like {"key":"app/limit","value":"5"}; messages need --topic NAME)");

@@ -11,9 +11,13 @@
 #include "client/offset_commits.hpp"
 #include "ctl/commands.hpp"
 #include "ctl/confirmation.hpp"
+#include "ctl/group_view.hpp"
 #include "ctl/http_calls.hpp"
+#include "ctl/member_status.hpp"
+#include "ctl/problems_view.hpp"
 #include "ctl/progress_line.hpp"
 #include "ctl/table.hpp"
+#include "ctl/terminal.hpp"
 #include "protocol/plain_json.hpp"
 
 namespace bellwether::ctl {
@@ -77,7 +81,7 @@ std::string duration_cell(const Json& log, const char* name) {
 TableRow log_heading(const Options& options) {
   const Vocabulary& words = options.words();
   TableRow row = {words.topic, words.partitions, "messages", "bytes", "oldest", words.retention};
-  if (!options.has_older_name) row.insert(row.end(), {"limit", "cleanup", "live", "disk"});
+  if (!options.has_older_name) row.insert(row.end(), {"max size", "cleanup", "size", "on disk"});
   return row;
 }
 
@@ -138,14 +142,20 @@ std::uint64_t messages_lost_by(const Options& options, const std::string& path, 
   return std::min(lost, messages);
 }
 
-bool is_change_meant(const Options& options, const std::string& path, const Json& change) {
-  if (change.empty() || !asks_first(options)) return true;
-  const auto log = ask_for_json(options, {.target = path});
+bool is_change_meant(const Options& options, const std::string& path, const Result<Json>& log,
+                     const Json& change) {
+  if (!asks_first(options)) return true;
   if (!log) {
     // A refusal means that the topic is new, or that the change will be refused, too.
     return log.error().code == std::errc::operation_not_permitted ||
            is_meant(options, "The topic's messages cannot be counted: " + log.error().what + ". Go on?");
   }
+  const bool begins_compaction =
+      log->value("cleanup", "delete") == "delete" && change.value("cleanup", "delete") != "delete";
+  if (begins_compaction && log->at("messages") != 0 &&
+      !is_meant(options, "Of the " + cell(*log, "messages") + " messages of " + cell(*log, "name") +
+                             ", compaction keeps only the last of each key. Go on?"))
+    return false;
   const std::uint64_t lost = messages_lost_by(options, path, *log, change);
   return lost == 0 ||
          is_meant(options, "This retention deletes about " + std::to_string(lost) + " of the " +
@@ -188,7 +198,32 @@ std::string show_log(const Json& log, const Options& options) {
   for (const Json& part : log.at("offsets"))
     parts.push_back({cell(part, "part"), cell(part, "first"), cell(part, "next")});
   return as_table({log_heading(options), row_of_log(log, options)}) + "\n" + compaction_table(log) +
-         as_table(parts);
+         as_table(parts) + problems_of("topic", log_name_in(options), options);
+}
+
+int empty_topic(const Options& options) {
+  const std::string name = log_name_in(options);
+  const auto topic = ask_about_topic(options, name);
+  if (!topic) return not_done(topic.error().what);
+  if (!is_meant(options, "Delete all " + count_of_messages(topic->messages) + " of the topic " + name + "?"))
+    return 1;
+  const auto done = ask_for_json(options, {.method = "DELETE", .target = "/v1/topics/" + name + "/records"});
+  return done ? print_done(options, "the topic " + name + " is empty") : not_done(done.error().what);
+}
+
+// Explains why the topics' sizes add up to less than the data directory. Scripts hear of it only if it matters.
+void tell_disk_use(const Options& options) {
+  constexpr std::uint64_t notable_dead_bytes = 16 * limits::mib;
+  const auto status = status_of_any(options);
+  if (!status || !status->disk) return;
+  const DiskStatus& disk = *status->disk;
+  const bool is_notable = disk.dead_bytes >= notable_dead_bytes;
+  if (!is_notable && !Terminal::is_there()) return;
+  std::fprintf(stderr, "\ndisk: %s used (%s dead), %s free\n%s", size_in_words(disk.used_bytes).c_str(),
+               size_in_words(disk.dead_bytes).c_str(), size_in_words(disk.free_bytes).c_str(),
+               is_notable ? "Dead data is deleted or expired. It stays for backups within the nodes' "
+                            "--replay-bytes; bellwetherctl purge frees it now.\n"
+                          : "");
 }
 
 // ---- readers
@@ -237,24 +272,41 @@ std::string show_reader(const Json& reader, const Options& options) {
   std::vector<TableRow> rows = {{words.topic, words.partition, words.offset, "end", words.lag}};
   if (!options.has_older_name) rows.back().insert(rows.back().end(), {"last commit", "client", "host"});
   const Vocabulary& fields = reader.contains(older_words.topics) ? older_words : standard_words;
-  for (const Json& log : reader.at(fields.topics)) {
-    for (const Json& place : log.at(fields.offsets)) {
-      rows.push_back({cell(log, fields.topic), cell(place, fields.partition), cell(place, fields.offset),
-                      cell(place, "end"), cell(place, fields.lag)});
-      if (options.has_older_name) continue;
-      const Json owner = place.value("owner", Json());
+  std::uint64_t lag = 0;
+  const auto add_row = [&](const std::string& topic, const Json& place) {
+    lag += number_at(place, fields.lag).value_or(0);
+    rows.push_back({topic, cell(place, fields.partition), cell(place, fields.offset), cell(place, "end"),
+                    cell(place, fields.lag)});
+    const Json owner = place.value("owner", Json());
+    if (!options.has_older_name)
       rows.back().insert(rows.back().end(),
                          {cell(place, "committed"), cell(owner, "client_id"), cell(owner, "host")});
+  };
+  GroupOffsets lagging;
+  for (const Json& log : reader.at(fields.topics)) {
+    for (const Json& place : log.at(fields.offsets)) {
+      add_row(cell(log, fields.topic), place);
+      // The offset may be that of the previous transaction's marker.
+      if (place.at(fields.lag) != 0 && !options.has_older_name)
+        lagging[{cell(log, fields.topic), place.value(fields.partition, 0U)}] =
+            place.at(fields.offset).get<Offset>() + 1;
     }
   }
+  for (const Json& place : reader.value("uncommitted", Json::array())) add_row(cell(place, "topic"), place);
+  lag = std::max(lag, number_at(reader, fields.lag).value_or(0));
   return as_table({{words.group, "members", words.lag},
-                   {cell(reader, "name"), cell(reader, "members"), cell(reader, fields.lag)}}) +
-         "\n" + as_table(rows) + losses_of(reader, fields) + consumers_table(reader);
+                   {cell(reader, "name"), cell(reader, "members"), std::to_string(lag)}}) +
+         "\n" + as_table(rows) + losses_of(reader, fields) + transactions_holding(lagging, options) +
+         consumers_table(reader) + problems_of("group", options.log.reader, options);
 }
 
 }  // namespace
 
-int run_logs(const Options& options) { return print_answer(options, {.target = "/v1/logs"}, show_logs); }
+int run_logs(const Options& options) {
+  const int status = print_answer(options, {.target = "/v1/logs"}, show_logs);
+  if (status == 0 && !options.json && !options.has_older_name) tell_disk_use(options);
+  return status;
+}
 
 int run_log(const Options& options) {
   const LogOptions& log = options.log;
@@ -264,6 +316,7 @@ int run_log(const Options& options) {
                            std::string("the ") + options.words().topic + " " + log_name_in(options),
                            [](const Json& found) { return "its " + cell(found, "messages") + " messages"; });
   }
+  if (log.empties) return empty_topic(options);
   Json change = Json::object();
   if (log.parts) change["parts"] = *log.parts;
   if (log.retain) change["retain_ms"] = log.retain->count() == 0 ? Json() : Json(log.retain->count());
@@ -272,10 +325,15 @@ int run_log(const Options& options) {
   if (log.keep_tombstones) change["keep_tombstones_ms"] = log.keep_tombstones->count();
   if (log.compact_after) change["compact_after_ms"] = log.compact_after->count();
   if (log.compact_within) change["compact_within_ms"] = log.compact_within->count();
-  if (!is_change_meant(options, path, change)) return 1;
-  const client::HttpCall call =
-      change.empty() ? client::HttpCall{"GET", path} : client::HttpCall{"PUT", path, change.dump()};
-  return print_answer(options, call, show_log);
+  if (change.empty()) return print_answer(options, {.target = path}, show_log);
+  const auto before = ask_for_json(options, {.target = path + "?brief"});
+  if (!is_change_meant(options, path, before, change)) return 1;
+  // A mistyped name creates a topic. The note goes to stderr, because scripts read the table.
+  return print_answer(options, {"PUT", path, change.dump()}, [&](const Json& topic, const Options&) {
+    if (!options.has_older_name)
+      warn((before ? "changed the topic " : "created the topic ") + log_name_in(options));
+    return show_log(topic, options);
+  });
 }
 
 int run_readers(const Options& options) {

@@ -40,11 +40,11 @@ void add_policy_flags(settings::Command& command, LogOptions& log) {
                            .value = "SIZE",
                            .help = "keep this much of each partition, such as 10G; none removes the limit",
                            .reader = into_retention_bytes(log.retain_bytes)});
-  command.flags.push_back(
-      {.names = "--cleanup",
-       .value = "POLICY",
-       .help = "expire messages, keep the last of each key, or both",
-       .reader = settings::into_choice(log.cleanup, {"delete", "compact", "compact,delete"})});
+  command.flags.push_back({.names = "--cleanup",
+                           .value = "POLICY",
+                           .help = "expire messages, keep the last of each key, or both",
+                           .reader = settings::into_choice(
+                               log.cleanup, {"delete", "compact", "compact,delete", "delete,compact"})});
   const auto add_duration = [&command](const char* name, const char* help,
                                        std::optional<std::chrono::milliseconds>& to) {
     command.flags.push_back({.names = name,
@@ -149,9 +149,15 @@ settings::Command define_log(Options& options) {
                        .reader = settings::into_switch(options.log.removes),
                        .excludes = {"--partitions", "--retention", "--retention-bytes", "--cleanup",
                                     "--keep-tombstones", "--compact-after", "--compact-within"}});
+  settings::Flag empty{.names = "--empty",
+                       .help = "delete all messages, but keep the topic and its settings",
+                       .reader = settings::into_switch(options.log.empties),
+                       .excludes = log.flags.back().excludes};
+  empty.excludes.emplace_back("--remove");
+  log.flags.push_back(std::move(empty));
   log.flags.push_back(yes_flag(options, "do not ask"));
   log.footer =
-      "Without a setting or --remove, the topic is only shown.\n"
+      "Without a setting, --empty or --remove, the topic is only shown.\n"
       "  bellwetherctl topic orders --partitions 4 --retention 7d";
   return log;
 }

@@ -10,8 +10,11 @@
 #include "client/group_builder.hpp"
 #include "client/keyed_group.hpp"
 #include "ctl/access_options.hpp"
+#include "ctl/backup_options.hpp"
+#include "ctl/command_hint.hpp"
 #include "ctl/common_flags.hpp"
 #include "ctl/log_options.hpp"
+#include "ctl/problems_view.hpp"
 #include "ctl/service_options.hpp"
 #include "settings/address.hpp"
 #include "settings/command_line.hpp"
@@ -147,6 +150,12 @@ settings::Command define_append(Options& options) {
        .value = "KEY",
        .help = "the key of each message; messages with the same key go to the same partition",
        .reader = {[&options](std::string_view text) { return take_message_key(text, options); }}});
+  append.flags.push_back(
+      {.names = "--tombstone",
+       .help = "append a message without a value, which deletes the key from a compacted topic",
+       .reader = settings::into_switch(options.log.is_tombstone),
+       .excludes = {"MESSAGE", "--file"},
+       .needs = "--key"});
   return append;
 }
 
@@ -231,6 +240,10 @@ settings::Command define_import(Options& options) {
        .help = "the keys come from export, consul kv export or etcdctl get -w json (default: recognized)",
        .reader = settings::into_choice(options.key_format, {"bellwether", "consul", "etcd"}),
        .excludes = {"--topic"}});
+  imported.flags.push_back({.names = "--dry-run",
+                            .help = "count the keys that would be stored and replaced, but change nothing",
+                            .reader = settings::into_switch(options.log.dry_run),
+                            .excludes = {"--topic"}});
   imported.flags.push_back(yes_flag(options, "append although the topic already has messages"));
   return imported;
 }
@@ -339,95 +352,6 @@ settings::Command define_recover(Options& options) {
                     confirm_flag(options)}};
 }
 
-// A URL such as s3://bucket/x, and the HOST:/x of scp, would be taken for a local folder whose name ends with a colon.
-settings::Reader into_local_folder(std::string& to) {
-  return {[&to](std::string_view text) -> Result<void> {
-    if (auto taken = settings::into_path(to).take(text); !taken) return taken;
-    const auto slash = to.find('/');
-    if (slash == std::string::npos || !std::string_view(to).substr(0, slash).ends_with(':')) return {};
-    return failure(std::errc::invalid_argument,
-                   "this is a URL or a path on another machine, and backups are written to and read from "
-                   "local folders only. "
-                   "Name a local folder, and copy it with a tool such as rsync, rclone or aws s3 sync. If a "
-                   "local folder has this name, write ./ before it");
-  }};
-}
-
-Flag backup_path(Options& options, std::string help) {
-  return {.names = "PATH",
-          .help = std::move(help),
-          .reader = into_local_folder(options.backup),
-          .is_required = true};
-}
-
-settings::Command define_backup(Options& options) {
-  auto backup =
-      talking(Command::backup, "back up a running cluster to a folder; later runs are incremental", options);
-  backup.flags.push_back(backup_path(options, "the folder, which only its owner can read"));
-  return backup;
-}
-
-settings::Command define_check(Options& options) {
-  return {.name = name_of(Command::check),
-          .what = "verify a backup offline",
-          .flags = {backup_path(options, "the folder of the backup"), json_flag(options)}};
-}
-
-settings::Command define_restore(Options& options) {
-  const auto add_time = [&options](std::string_view text) -> Result<void> {
-    return read_since_now(text).map([&](const ReadFrom& place) { options.log_limit.time_ms = place.value; });
-  };
-  auto restore =
-      talking(Command::restore, "create a new cluster from a backup, or bring one --topic back", options);
-  restore.footer =
-      "Without --data-dir, the topic goes into the cluster at --clusterip.\n\n"
-      "  bellwetherctl restore /backup/bw --data-dir restored    a new cluster of one node\n"
-      "  bellwetherctl restore /backup/bw --topic orders         into the running cluster, with its groups' "
-      "offsets";
-  restore.flags.insert(
-      restore.flags.begin(),
-      {backup_path(options, "the folder of the backup"),
-       {.names = "--data-dir",
-        .value = "DIR",
-        .help = "a new directory, for the --data-dir of the new member",
-        .reader = into_local_folder(options.directory),
-        .is_never_empty = true,
-        // This also ignores the environment's credentials, whose files may be lost with the cluster.
-        .excludes = {"--as", "--json", "--clusterip", "--token", "--secret"}},
-       {.names = "--to-offset",
-        .value = "N",
-        .help = "restore up to, but not including, offset N",
-        .reader = settings::into_whole_number(options.log_limit.offset)},
-       {.names = "--topic",
-        .value = "NAME",
-        .help = "the topic to restore into the running cluster; with --data-dir, the one "
-                "that --to-offset refers to (default: messages)",
-        .reader = settings::into_text(options.log_limit.log),
-        .is_never_empty = true,
-        .older_name = "--log"},
-       {.names = "--as",
-        .value = "NAME",
-        .help = "restore the topic under this name",
-        .reader = settings::into_text(options.restore_as),
-        .is_never_empty = true,
-        .needs = "--topic"},
-       {.names = "--partition",
-        .value = "N",
-        .help = "the partition that --to-offset refers to (default: 0)",
-        .reader = settings::into_whole_number(options.log_limit.part),
-        .needs = "--to-offset",
-        .older_name = "--part"},
-       {.names = "--to-time",
-        .value = "TIME",
-        .help = "restore up to, but not including, this time, such as 10m (ago) or "
-                "2026-12-18T10:00Z; local time if it has no zone",
-        .reader = {add_time}},
-       {.names = "--no-retention",
-        .help = "remove the retention of all topics, so that no restored message expires",
-        .reader = settings::into_switch(options.no_retention)}});
-  return restore;
-}
-
 settings::Command formerly(std::string older_name, settings::Command command) {
   command.older_name = std::move(older_name);
   return command;
@@ -440,7 +364,8 @@ std::vector<settings::HelpSection> help_sections() {
           {"Locks and cron jobs", {"lock", "locks", "jobs"}},
           {"Service discovery", {"services", "register", "deregister"}},
           {"Cluster",
-           {"status", "members", "leader", "watch", "remove", "move-leader", "snapshot", "purge", "bench"}},
+           {"status", "doctor", "members", "leader", "watch", "remove", "move-leader", "snapshot", "purge",
+            "bench"}},
           {"Backup and recovery", {"backup", "check", "restore", "inspect", "recover"}},
           {"TLS and authentication",
            {"secret", "token", "certificate", "authority", "tokens", "revoke", "proxy"}}};
@@ -452,6 +377,7 @@ settings::Command define(Options& options) {
               "The command-line tool for a Bellwether cluster: its Kafka topics, etcd and Consul keys, and "
               "members.",
           .commands = {talking(Command::status, "show the cluster as the contacted member sees it", options),
+                       define_doctor(options),
                        talking(Command::members, "list the members", options),
                        talking(Command::leader, "show the leader", options),
                        define_watch(options),
@@ -552,6 +478,8 @@ ParsedOptions parse_options(int argc, char** argv) {
   const bool is_lock = outcome.command == name_of(Command::lock);
   if (is_lock && parsed.exit_status.value_or(0) != 0 && own_arguments == argc)
     std::fputs("bellwetherctl: put -- in front of the command: bellwetherctl lock KEY -- COMMAND\n", stderr);
+  if (parsed.exit_status.value_or(0) != 0)
+    std::fputs(command_hint({argv + 1, argv + own_arguments}).c_str(), stderr);
   if (parsed.exit_status) return parsed;
   options.command = command_called(outcome.command).value();
   options.has_older_name = outcome.has_older_name;

@@ -19,6 +19,7 @@ namespace bellwether::ctl {
 
 enum class Command {
   status,
+  doctor,
   members,
   leader,
   watch,
@@ -104,6 +105,8 @@ struct LogOptions {
   bool dry_run = false;
   bool creates = false;
   bool removes = false;
+  bool empties = false;
+  bool is_tombstone = false;
   // These are the two arguments of `transactions abort ID`.
   std::string transaction_action;
   std::string transactional_id;
@@ -134,7 +137,8 @@ struct Options {
   bool offsets = false;
   bool local = false;
 
-  std::chrono::milliseconds every{1'000};  // watch
+  std::chrono::milliseconds every{1'000};          // watch
+  std::optional<std::chrono::milliseconds> after;  // doctor
 
   std::optional<std::string> message;  // append; none: the lines of `file`, or of the standard input
   std::string file;                    // append, put, import; none: the standard input. tokens
@@ -179,6 +183,7 @@ struct Options {
   std::uint16_t port = 8001;  // proxy: programs that are told nothing look there
 
   bool no_retention = false;           // restore
+  bool no_groups = false;              // restore
   bool accept_loss = false;            // recover
   std::optional<std::string> confirm;  // recover, secret
 };

@@ -7,7 +7,35 @@
 
 namespace bellwether::ctl {
 
+namespace {
+
+bool is_stdout_json = false;
+
+// Escapes U+007F to U+009F.
+std::string with_controls_escaped(std::string_view json) {
+  constexpr std::string_view digits = "0123456789abcdef";
+  std::string escaped;
+  for (const char byte : json) {
+    const bool is_c1 = (byte & 0xe0) == 0x80 && escaped.ends_with('\xc2');
+    if (is_c1) escaped.pop_back();
+    if (is_c1 || byte == '\x7f') {
+      escaped += {'\\', 'u', '0', '0', digits[(byte >> 4) & 0xf], digits[byte & 0xf]};
+    } else {
+      escaped += byte;
+    }
+  }
+  return escaped;
+}
+
+}  // namespace
+
+void treat_stdout_as_json() { is_stdout_json = true; }
+
 Written write_to_stdout(std::string_view text) {
+  std::string escaped;
+  if (is_stdout_json &&
+      (text.find('\xc2') != std::string_view::npos || text.find('\x7f') != std::string_view::npos))
+    text = escaped = with_controls_escaped(text);
   while (!text.empty()) {
     const ssize_t written = ::write(STDOUT_FILENO, text.data(), text.size());
     if (written < 0 && errno == EINTR) continue;

@@ -44,14 +44,6 @@ std::string count_of_messages(std::uint64_t count) {
   return std::to_string(count) + (count == 1 ? " message" : " messages");
 }
 
-std::string duration_in_words(std::uint64_t ms) {
-  const double seconds = static_cast<double>(ms) / 1000;
-  if (seconds < 120) return with_unit(seconds, "s");
-  if (seconds < 120 * 60) return with_unit(seconds / 60, "min");
-  if (seconds < 48 * 3600) return with_unit(seconds / 3600, "h");
-  return with_unit(seconds / 86400, "days");
-}
-
 std::string utc_time_in_words(std::uint64_t ms) {
   const auto seconds = static_cast<std::time_t>(ms / 1000);
   std::tm parts{};

@@ -28,7 +28,6 @@ class ProgressLine {
 };
 
 std::string count_of_messages(std::uint64_t count);  // 1 message
-std::string duration_in_words(std::uint64_t ms);     // 0.4 s, 12 s, 3 min, 5 h, 2 days
 std::string utc_time_in_words(std::uint64_t ms);     // 2026-12-18 10:00:00 UTC
 
 }  // namespace bellwether::ctl

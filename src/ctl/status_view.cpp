@@ -128,7 +128,7 @@ std::string round_trips(const StatusAnswer& status) {
   return text.empty() ? text : text + "\n";
 }
 
-std::string disk_and_warnings(const StatusAnswer& status, const Viewer& viewer) {
+std::string disk_lines(const StatusAnswer& status) {
   std::string text;
   if (const auto& disk = status.disk) {
     text = "\ndisk of member " + std::to_string(number(status.id)) + ": " + size_in_words(disk->used_bytes) +
@@ -138,6 +138,11 @@ std::string disk_and_warnings(const StatusAnswer& status, const Viewer& viewer) 
       text += "the topic " + printable(disk->fastest_topic) + " grows fastest, by " +
               size_in_words(disk->fastest_bytes_per_second) + "/s\n";
   }
+  return text;
+}
+
+std::string warning_lines(const StatusAnswer& status, const Viewer& viewer) {
+  std::string text;
   for (const std::string& warning : status.warnings)
     text += "\n" + painted("warning: " + printable(warning), red, viewer.has_colour) + "\n";
   return text;
@@ -200,9 +205,12 @@ std::string show_members(const std::vector<MemberStatus>& members, bool colour) 
   return table;
 }
 
-std::string show_status(const StatusAnswer& status, const Viewer& viewer, const std::string& topics) {
-  std::string text = "cluster " + status.cluster + ", as member " + std::to_string(number(status.id)) + " (" +
-                     role_name(status.role) + ") sees it\n";
+std::string show_status(const StatusAnswer& status, const Viewer& viewer, const std::string& topics,
+                        const std::optional<std::string>& problems) {
+  std::string text = problems.value_or("");
+  if (!text.empty()) text += "\n";
+  text += "cluster " + status.cluster + ", as member " + std::to_string(number(status.id)) + " (" +
+          role_name(status.role) + ") sees it\n";
   if (status.leader) {
     text += "member " + std::to_string(number(status.leader->id)) + " leads, at " + status.leader->address +
             ", since ballot round " + std::to_string(status.ballot.round) + "\n";
@@ -212,9 +220,9 @@ std::string show_status(const StatusAnswer& status, const Viewer& viewer, const 
   }
   text += (topics.empty() ? readable(status) : topics) + "; the log is final up to entry " +
           std::to_string(status.decided) + "\n\n";
-  return text + show_members(status.members, viewer.has_colour) + round_trips(status) +
-         disk_and_warnings(status, viewer) + under_way(status, viewer) + refused_clients(status) +
-         advice(status, viewer);
+  return text + show_members(status.members, viewer.has_colour) + round_trips(status) + disk_lines(status) +
+         under_way(status, viewer) + refused_clients(status) +
+         (problems ? "" : warning_lines(status, viewer) + advice(status, viewer));
 }
 
 }  // namespace bellwether::ctl

@@ -21,8 +21,9 @@ Viewer viewer_of(const Options& options);
 
 // Sums up the response to GET /v1/topics. Returns an empty text if it lists no topic but `messages`.
 std::string summarize_topics(std::string_view listing);
-// `topics` is such a summary.
-std::string show_status(const StatusAnswer& status, const Viewer& viewer, const std::string& topics = {});
+// `topics` is such a summary. `problems` is nullopt for a member of an older release, which has no such list.
+std::string show_status(const StatusAnswer& status, const Viewer& viewer, const std::string& topics = {},
+                        const std::optional<std::string>& problems = {});
 // The members, and what to do about those that are silent for long.
 std::string show_members_and_advice(const StatusAnswer& status, const Viewer& viewer);
 std::string show_members(const std::vector<MemberStatus>& members, bool colour);

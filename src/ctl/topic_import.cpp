@@ -12,22 +12,22 @@
 #include "ctl/confirmation.hpp"
 #include "ctl/http_calls.hpp"
 #include "ctl/progress_line.hpp"
-#include "ctl/scratch_directory.hpp"
 #include "ctl/topic_file.hpp"
 #include "ctl/topic_writer.hpp"
 #include "records/key_hash.hpp"
+#include "storage/scratch_directory.hpp"
 
 namespace bellwether::ctl {
 namespace {
 
 // Returns the path of a file with the input. A pipe cannot be read twice, so it is copied.
-Result<std::filesystem::path> rereadable_input(const std::string& path, ScratchDirectory& scratch) {
+Result<std::filesystem::path> rereadable_input(const std::string& path, storage::ScratchDirectory& scratch) {
   const auto failed = [](const std::string& what) {
     return failure(std::errc::io_error, what + ": " + std::generic_category().message(errno));
   };
   if (!path.empty() && std::freopen(path.c_str(), "rb", stdin) == nullptr) return failed("it cannot be read");
   if (std::filesystem::is_regular_file(path)) return path;
-  const auto directory = scratch.create();
+  const auto directory = scratch.create("bellwetherctl");
   if (!directory) return tl::unexpected(directory.error());
   const std::filesystem::path copy = *directory / "input";
   std::ofstream out(copy, std::ios::binary);
@@ -92,7 +92,7 @@ Result<std::uint64_t> append_topic_file(const Options& options, const std::files
 }  // namespace
 
 int run_topic_import(const Options& options) {
-  ScratchDirectory scratch;
+  storage::ScratchDirectory scratch;
   const auto path = rereadable_input(options.file, scratch);
   auto file = path.and_then(validate_topic_file);
   if (!file)

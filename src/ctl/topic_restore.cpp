@@ -14,12 +14,12 @@
 #include "ctl/http_calls.hpp"
 #include "ctl/member_status.hpp"
 #include "ctl/progress_line.hpp"
-#include "ctl/scratch_directory.hpp"
 #include "ctl/topic_writer.hpp"
 #include "protocol/config_definitions.hpp"
 #include "protocol/plain_json.hpp"
 #include "records/unpacked.hpp"
 #include "settings/shell_word.hpp"
+#include "storage/scratch_directory.hpp"
 
 namespace bellwether::ctl {
 namespace {
@@ -49,6 +49,8 @@ class TopicRestore {
     set_configs_of_copy(options_, name_, later_configs_);
     const auto failures = std::erase_if(
         groups_, [&](const auto& group) { return !commit(group.first, group.second, topic->id); });
+    if (failures > 0)
+      warn("all messages are restored; --no-groups restores a topic without touching its groups");
     return print(options_.json ? in_json() : in_words()) != 0 || failures > 0 ? 1 : 0;
   }
 
@@ -107,6 +109,7 @@ class TopicRestore {
 
   void begin_partition(const state::Part& part) {
     next_ = 0;
+    if (options_.no_groups) return;
     source_.state().store().readers().visit([&](const state::Reader& group) {
       if (const state::Place* place = group.find(part.id)) untranslated_.emplace(place->next, group.name());
     });
@@ -197,8 +200,8 @@ class TopicRestore {
 int run_topic_restore(const Options& options) {
   const std::string name = options.restore_as.value_or(options.log_limit.log);
   if (!is_log_name(name)) return not_done(std::string(log_name_rule));
-  ScratchDirectory scratch;
-  const auto directory = scratch.create();
+  storage::ScratchDirectory scratch;
+  const auto directory = scratch.create("bellwetherctl");
   if (!directory) return not_done(directory.error().what);
   auto reader = backup::Reader::open(options.backup);
   if (!reader) return not_done(reader.error().what);

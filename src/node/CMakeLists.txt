@@ -7,7 +7,7 @@ bellwether_runs_once(node_options)
 
 bellwether_layer(node
   SOURCES
-    access_files.cpp departure.cpp descriptors.cpp dispatcher.cpp member_logs.cpp member_service.cpp node.cpp program.cpp relay.cpp
+    access_files.cpp departure.cpp dev_mode.cpp descriptors.cpp dispatcher.cpp member_logs.cpp member_service.cpp node.cpp program.cpp relay.cpp
     append_check.cpp compaction_runner.cpp member_states.cpp service_manager.cpp
     options/host_names.cpp
     report/catch_up.cpp report/clock_watch.cpp report/door_watch.cpp report/election_history.cpp report/log.cpp

@@ -61,6 +61,37 @@ void MemberService::tell_capacity(metrics::Exposition& exposition) const {
                    static_cast<double>(compaction_.overdue_passes()));
 }
 
+MemberReport MemberService::own_report() const {
+  MemberReport report = disk_watch_.report();
+  report.overdue_compactions = compaction_.overdue_passes();
+  return report;
+}
+
+void MemberService::add_reports(std::vector<MemberStatus>& members) const {
+  for (MemberStatus& member : members) {
+    member.version = members_.release_of(member.id);
+    if (member.reachable) member.free_for_messages_bytes = report_of(member.id).free_for_messages_bytes;
+  }
+}
+
+service::Vitals MemberService::vitals() {
+  service::Vitals vitals;
+  for (const auto& [id, member] : engine_.replica().tail_state().members().all()) {
+    const bool refuses = status_.refusals != nullptr && status_.refusals->contains(id);
+    vitals.members[id] = {report_of(id), members_.of(id).is_in_sync, refuses ? status_.refusals->at(id) : "",
+                          status_.is_cut_off(id)};
+  }
+  for (const auto& [name, topic] : logs_.logs().all()) {
+    if (retention_watch_.is_cut_short(topic.id)) vitals.topics_cut_short.push_back(name);
+    if (disk_watch_.growth_if_fastest(topic.id) > 0) vitals.fastest_topic = name;
+  }
+  vitals.near_limits = limit_watch_.warnings();
+  if (status_.door != nullptr) vitals.expiries = status_.door->expiries();
+  vitals.damaged_files = engine_.disk_report().damaged_files;
+  vitals.is_disk_stalled = engine_.replica().disk_stalled();
+  return vitals;
+}
+
 bool MemberService::is_known_as(std::string_view host) {
   const auto& members = engine_.replica().tail_state().members().all();
   return std::ranges::any_of(members,

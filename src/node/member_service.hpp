@@ -72,10 +72,17 @@ class MemberService : public service::Service {
     retention_watch_.add_to(answer);
     answer.warnings = limit_watch_.warnings();
     disk_watch_.add_to(answer);
+    add_reports(answer.members);
     return answer;
   }
   Packet status() override { return standing(); }
-  Packet members() override { return members_of(status_); }
+  Packet members() override {
+    MembersAnswer answer = members_of(status_);
+    add_reports(answer.members);
+    return answer;
+  }
+  MemberReport own_report() const;
+  service::Vitals vitals() override;
   Packet leader() override { return leader_of(status_); }
   std::vector<Sighting> elections() override { return elections_.all(); }
   std::vector<TokenInUse> tokens() override {
@@ -100,6 +107,10 @@ class MemberService : public service::Service {
   std::size_t store_watches() const { return store_.watches(); }
 
  private:
+  MemberReport report_of(NodeId id) const {
+    return id == status_.self ? own_report() : members_.report_of(id);
+  }
+  void add_reports(std::vector<MemberStatus>& members) const;
   Check check_leader() const;
   Check check_catch_up() const;
   Check check_disk() const;

@@ -1,5 +1,7 @@
 #include "node/member_states.hpp"
 
+#include "base/version.hpp"
+
 namespace bellwether::node {
 namespace {
 
@@ -13,11 +15,13 @@ constexpr std::chrono::milliseconds others_observed_every{10};
 MemberStates::MemberStates(NodeId self, const std::string& outside_address, const std::string& rack,
                            std::chrono::milliseconds heartbeat, std::function<bool(NodeId)> is_down)
     : self_(self), lag_max_(std::max(in_sync_within, 4 * heartbeat)), is_down_(std::move(is_down)) {
-  on_hello(self, outside_address, rack);
+  on_hello(self, outside_address, rack, version_with_commit());
 }
 
-void MemberStates::on_hello(NodeId from, const std::string& outside_address, const std::string& rack) {
+void MemberStates::on_hello(NodeId from, const std::string& outside_address, const std::string& rack,
+                            const std::string& release) {
   members_[from].rack = rack;
+  members_[from].release = release;
   members_[from].outside_address = outside_address;
   members_[from].has_stopped = false;
 }
@@ -26,6 +30,7 @@ void MemberStates::on_heartbeat(NodeId from, const HeartbeatRequest& heartbeat) 
   Member& member = members_[from];
   member.has = heartbeat.sure ? heartbeat.sure->index : 0;
   member.reported_at = stepped_at_;
+  member.report = heartbeat.report;
   if (heartbeat.stops) member.has_stopped = true;
 }
 
@@ -83,6 +88,14 @@ void MemberStates::follow_majority(const replication::Replica& replica, Time now
 service::SyncState MemberStates::own_state() const {
   const service::SyncState state = own_.state(Time::clock::now());
   return state == service::SyncState::unknown && is_majority_down_ ? service::SyncState::no_majority : state;
+}
+
+MemberReport MemberStates::report_of(NodeId member) const {
+  return members_.contains(member) ? members_.at(member).report : MemberReport();
+}
+
+std::string MemberStates::release_of(NodeId member) const {
+  return members_.contains(member) ? members_.at(member).release : std::string();
 }
 
 service::LogService::MemberState MemberStates::of(NodeId member) const {

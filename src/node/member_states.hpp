@@ -26,13 +26,16 @@ class MemberStates {
       std::chrono::milliseconds heartbeat,
       std::function<bool(NodeId)> is_down = [](NodeId) { return false; });
 
-  void on_hello(NodeId from, const std::string& outside_address, const std::string& rack);
+  void on_hello(NodeId from, const std::string& outside_address, const std::string& rack,
+                const std::string& release);
   void on_heartbeat(NodeId from, const HeartbeatRequest& heartbeat);
   void on_accept(const Accept& accept);
   void on_reached(NodeId member, const std::string& address) { members_[member].reached_at = address; }
   void on_step(const replication::Replica& replica, Time now);
 
   service::LogService::MemberState of(NodeId member) const;
+  MemberReport report_of(NodeId member) const;
+  std::string release_of(NodeId member) const;
   service::SyncState own_state() const;
   // Returns the last entry that this node knows to be committed, whether it has that entry or not.
   Index committed() const { return committed_; }
@@ -48,6 +51,8 @@ class MemberStates {
     std::string outside_address;
     std::string rack;
     std::string reached_at;
+    std::string release;
+    MemberReport report;
   };
 
   void follow_majority(const replication::Replica& replica, Time now);

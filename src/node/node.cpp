@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "base/random_name.hpp"
+#include "base/version.hpp"
 #include "base/wall_clock.hpp"
 #include "node/joining/kept_copies.hpp"
 #include "node/options/host_names.hpp"
@@ -35,6 +36,7 @@ OwnName own_name(const Options& options, const storage::Identity& identity,
   own.name = member_name(options);
   own.outside_address = options.advertise_outside;
   own.rack = options.rack;
+  own.release = version_with_commit();
   return own;
 }
 
@@ -133,7 +135,10 @@ StatusSource Node::status_source(const Options& options, const DoorWatch& door) 
 
 Engine::Events Node::engine_events() {
   Engine::Events events;
-  events.send = [this](NodeId to, Message message) { peers_.send(to, std::move(message)); };
+  events.send = [this](NodeId to, Message message) {
+    if (auto* heartbeat = std::get_if<HeartbeatRequest>(&message)) heartbeat->report = service_.own_report();
+    peers_.send(to, std::move(message));
+  };
   events.on_installed = [this](const replication::Snapshot& snapshot) { on_installed(snapshot); };
   events.on_decided = [this](const replication::DecidedEntry& decided) { on_decided(decided); };
   events.on_answer = [this](const Asker& asker, const replication::Answer& answer) {
@@ -262,7 +267,7 @@ void Node::on_hello(const Hello& hello) {
   peers_.on_hello(hello);
   names_.hear(hello.from, hello.address, hello.priority);
   people_call_[hello.from] = hello.name;
-  member_states_.on_hello(hello.from, hello.outside_address, hello.rack);
+  member_states_.on_hello(hello.from, hello.outside_address, hello.rack, hello.release);
   engine_.step()->on_level(hello.from, hello.version_max);
   if (const auto wrong = clocks_.hear(hello.from, hello.clock_ms, wall_clock_ms())) log::warn(*wrong);
 }

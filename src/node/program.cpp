@@ -9,7 +9,9 @@
 #include <utility>
 #include <variant>
 
+#include "base/version.hpp"
 #include "node/descriptors.hpp"
+#include "node/dev_mode.hpp"
 #include "node/joining/introduction.hpp"
 #include "node/joining/kept_copies.hpp"
 #include "node/joining/other_machines.hpp"
@@ -44,6 +46,15 @@ std::function<void(double)> progress_reports(const ServiceManager& manager) {
   };
 }
 
+std::string start_summary(const Options& options) {
+  const char* tls = !options.keyring ? "off" : options.allow_open ? "optional (--allow-open)" : "on";
+  const std::string dns = options.dns_from.empty() ? "off, because --secret is set and --dns-from is not"
+                                                   : "on, for the zone " + options.dns_domain;
+  return std::string("Bellwether ") + version_with_commit() + "; dashboard at " +
+         (options.is_closed() ? "https://" : "http://") + options.advertise + "/; TLS is " + tls +
+         "; DNS is " + dns;
+}
+
 const StepName start_step("start");
 const StepName durable_step("disk");
 
@@ -72,7 +83,7 @@ int Program::run() {
     watch_signals();
     watch_rotations();
     manager_.ready([this] { return standing(); });
-    begin();
+    options_.is_dev ? begin_alone() : begin();
     run_handlers();
   }
   data_.close();
@@ -134,10 +145,7 @@ bool Program::listen() {
 
 bool Program::listen_for_dns(const Languages& languages) {
   listener_->speak_dns(languages.dns);
-  if (options_.dns_from.empty()) {
-    log::info("DNS is off: a node with --secret answers only the clients that --dns-from names");
-    return true;
-  }
+  if (options_.dns_from.empty()) return true;
   std::error_code error = languages.open_dns_udp(listener_->address(), options_.port);
   // Older releases needed no UDP port, so a node still starts where another program has it.
   if (error && options_.dns_port != options_.port) {
@@ -193,6 +201,13 @@ void Program::tell_connections(metrics::Exposition& exposition) const {
                    "Held for clients: requests under way, answers not taken, what was read for them.",
                    static_cast<double>(listener_->clients_bytes()));
   door_->tell_metrics(exposition);
+}
+
+void Program::begin_alone() {
+  reception_.admit_no_node();
+  if (!did(data_.found_cluster())) return;
+  start_node();
+  transport::start_coroutine(io_.get_executor(), announce_when_ready(service_, options_.advertise));
 }
 
 // ---- what the others say before this node does anything
@@ -407,6 +422,7 @@ void Program::start_node() {
   // The state that was read at the start would keep in memory whatever is changed from now on.
   const replication::StableState stable = std::exchange(opened.state, {});
   log::set_node(identity.id);
+  log::info(start_summary(options_));
   log::info("listening on " + options_.bind + ":" + std::to_string(options_.port) +
             (stable.last() == 0 ? ", joined" : ""));
   if (!options_.keyring && !is_loopback(options_.bind)) {

@@ -69,6 +69,7 @@ class Program {
   void close_door();
   void tell_connections(metrics::Exposition& exposition) const;  // of a scrape
   using Findings = std::vector<Inquiry::Finding>;
+  void begin_alone();
   void begin();
   void on_findings(Findings findings);
   std::vector<std::string> known_members();

@@ -176,6 +176,8 @@ void fields(auto& io, Is<MemberStatus> auto& member) {
   io.defaulted("learner", member.learner);
   io.optional("name", member.name);
   io.optional("round_trip_ms", member.round_trip_ms);
+  io.optional("version", member.version);
+  io.optional("free_for_messages_bytes", member.free_for_messages_bytes);
 }
 
 template <typename Io>

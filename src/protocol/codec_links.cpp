@@ -41,6 +41,7 @@ void fields(auto& io, Is<Hello> auto& hello) {
   io.optional("name", hello.name);
   io.optional("outside", hello.outside_address);
   io.optional("rack", hello.rack);
+  io.optional("release", hello.release);
 }
 
 void fields(auto& io, Is<Join> auto& join) {

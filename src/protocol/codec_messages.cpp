@@ -120,6 +120,9 @@ void fields(auto& io, Is<HeartbeatRequest> auto& request) {
   io.optional("sure", request.sure);
   io.optional("doubt", request.in_doubt);
   io.optional("stops", request.stops);
+  io.optional("free", request.report.free_for_messages_bytes);
+  io.optional("filling", request.report.is_disk_nearly_full);
+  io.optional("overdue", request.report.overdue_compactions);
 }
 
 void fields(auto& io, Is<HeartbeatReply> auto& reply) {

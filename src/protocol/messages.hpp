@@ -47,6 +47,12 @@ struct EntryName {
   friend bool operator==(const EntryName&, const EntryName&) = default;
 };
 
+struct MemberReport {
+  std::optional<std::uint64_t> free_for_messages_bytes = {};
+  bool is_disk_nearly_full = false;
+  std::uint64_t overdue_compactions = 0;
+};
+
 struct HeartbeatRequest {
   std::uint64_t round = 0;
   std::optional<Ballot> lost;  // the sender just lost the leader of this ballot
@@ -56,6 +62,8 @@ struct HeartbeatRequest {
   bool in_doubt = false;
   // The sender has stopped in order, and this is its last message. The core does not look at the field.
   bool stops = false;
+  // The node fills this in for the operator, and the core does not look at it either.
+  MemberReport report = {};
 };
 
 // What a member tells one that is in doubt.

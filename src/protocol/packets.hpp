@@ -45,6 +45,8 @@ struct Hello {  // the first packet each way on a link between members
   // These are the member's --advertise-outside and --rack, or empty.
   std::string outside_address = {};
   std::string rack = {};
+  // This is what --version prints. Older releases send none.
+  std::string release = {};
 };
 struct Join {
   std::string token;  // the joiner's own random name: a repeated join gives one member
@@ -279,6 +281,9 @@ struct MemberStatus {
   std::string name;                  // what people call it; empty: the answering node has not heard it yet
   // A heartbeat of the answering node takes so long there and back. It is known while the member answers.
   std::optional<std::uint64_t> round_trip_ms = {};
+  // These two are empty for a member of an older release, and for one that has not been heard yet.
+  std::string version = {};
+  std::optional<std::uint64_t> free_for_messages_bytes = {};
 };
 struct DiskStatus {
   // The used bytes are those of the log and the archive, and include the dead ones.

@@ -22,8 +22,10 @@
 #include "api/http/front_ends.hpp"
 #include "api/http/server.hpp"
 #include "api/kafka/server.hpp"
+#include "api/problems/monitor.hpp"
 #include "api/syslog/server.hpp"
 #include "node/descriptors.hpp"
+#include "node/dev_mode.hpp"
 #include "node/options/options.hpp"
 #include "node/program.hpp"
 #include "node/report/log.hpp"
@@ -73,6 +75,8 @@ int run(const bellwether::node::Options& options) {
       auto checker = std::make_shared<bellwether::catalog::Checker>(
           service, executor, bellwether::transport::reach_named(options.check_hosts));
       checker->start();
+      auto problems = std::make_shared<bellwether::problems::Monitor>(service, executor);
+      problems->start();
       auto consul = std::make_shared<bellwether::consul::FrontEnd>(service, options.session_ttl_min,
                                                                    dns_address(options));
       const bellwether::dns::Settings dns_settings{options.dns_domain, options.dns_ttl, options.dns_from,
@@ -99,7 +103,10 @@ int run(const bellwether::node::Options& options) {
           std::move(checker),
           services_in_use,
           [dns] { return dns->notes(); },
-          [dns](auto& exposition) { tell_dns_metrics(*dns, exposition); }};
+          [dns, problems](auto& exposition) {
+            tell_dns_metrics(*dns, exposition);
+            problems->tell_metrics(exposition);
+          }};
     };
     Program program(options, make_languages, &environment);
     status = program.run();
@@ -123,5 +130,11 @@ int main(int count, char** arguments) {
     std::fputs(early->text.c_str(), early->status == 0 ? stdout : stderr);
     return early->status;
   }
-  return run(std::get<bellwether::node::Options>(options));
+  auto& parsed = std::get<bellwether::node::Options>(options);
+  bellwether::storage::ScratchDirectory temporary;
+  if (const auto made = bellwether::node::use_temporary_data(parsed, temporary); !made) {
+    std::fprintf(stderr, "bellwether-node: %s\n", made.error().what.c_str());
+    return bellwether::node::exit_status::failed;
+  }
+  return run(parsed);
 }

@@ -15,6 +15,7 @@
 
 #include "protocol/error_code.hpp"
 #include "protocol/packets.hpp"
+#include "service/problems.hpp"
 #include "service/rights.hpp"
 #include "service/sync_state.hpp"
 #include "service/work_service.hpp"
@@ -65,6 +66,7 @@ class Service {
   virtual std::vector<TokenInUse> tokens() { return {}; }  // none at an open node
   virtual std::vector<Check> readiness() = 0;
   virtual SyncState sync_state() const { return SyncState::in_sync; }
+  virtual Vitals vitals() { return {}; }
   // Returns the name that Consul's clients know this cluster by, in lower case.
   virtual std::string datacenter() const { return "dc1"; }
   // Whether that is the host of a member, or another name of this node; whatever the case of its letters.
@@ -109,6 +111,8 @@ class Service {
   // The Kafka front end offers what it knows of consumers to the other front ends. Without it the result is null.
   void offer_group_members(std::weak_ptr<GroupMembers> members) { group_members_ = std::move(members); }
   std::shared_ptr<GroupMembers> group_members() const { return group_members_.lock(); }
+  void offer_problems(std::weak_ptr<ProblemList> problems) { problems_ = std::move(problems); }
+  std::shared_ptr<ProblemList> problems() const { return problems_.lock(); }
 
  protected:
   // This function runs after the permission check. Front ends cannot call it, so none can skip the check.
@@ -117,6 +121,7 @@ class Service {
  private:
   WorkService at_once_;
   std::weak_ptr<GroupMembers> group_members_;
+  std::weak_ptr<ProblemList> problems_;
 };
 
 }  // namespace bellwether::service

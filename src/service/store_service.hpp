@@ -58,6 +58,12 @@ class StoreService {
   template <typename Size, typename Look, typename Done>
   void ask(Freshness freshness, const GrantPtr& grant, const Need& need, Size size, Look look, Done done,
            Requester requester = {});
+  // Returns what this member has now, for the node's own work. The caller answers for its cost and for what it shows.
+  state::Store snapshot() {
+    state::Store copy;
+    read(Freshness::present, [&copy](const auto& present) { copy = *present; });
+    return copy;
+  }
   // Returns the cost of reading single keys, sessions or numbers without copying values.
   static Cost glance(const state::Store&) { return {.records = 1}; }
   virtual WorkService& workers() = 0;

@@ -102,9 +102,13 @@ Reader into_path(std::string& to) {
 
 Reader into_choice(std::string& to, const std::vector<std::string>& choices) {
   const std::string listed = joined(choices);
-  const auto take = [&to, choices, listed](std::string_view text) -> Result<void> {
+  const auto take = [&to, choices](std::string_view text) -> Result<void> {
     const std::string word = lower_case(unquoted(text));
-    if (std::ranges::count(choices, word) == 0) return unfit(text, " is none of " + listed);
+    if (std::ranges::count(choices, word) == 0) {
+      std::string quoted;
+      for (const std::string& choice : choices) quoted += (quoted.empty() ? "'" : ", '") + choice + "'";
+      return unfit(text, " is not one of " + quoted);
+    }
     to = word;
     return {};
   };

@@ -6,6 +6,7 @@ bellwether_layer(storage
     checkpoint_choice.cpp
     checkpoint_keeper.cpp
     data_directory.cpp
+    scratch_directory.cpp
     disk_writer.cpp
     doubt.cpp
     entry_reader.cpp

@@ -32,7 +32,9 @@ Result<LogStore::Opened> LogStore::open(const std::filesystem::path& directory, 
   if (options.may_create || std::filesystem::exists(directory, error)) {
     if (auto made = make_directory(directory); !made) return tl::unexpected(std::move(made.error()));
   }
-  return SegmentedLog::open(std::make_unique<PosixFolder>(directory), options, std::move(events), progress);
+  const auto access = options.is_sparse ? PosixFolder::Access::sparse : PosixFolder::Access::read_write;
+  return SegmentedLog::open(std::make_unique<PosixFolder>(directory, access), options, std::move(events),
+                            progress);
 }
 
 }  // namespace bellwether::storage

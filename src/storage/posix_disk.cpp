@@ -130,7 +130,11 @@ Result<void> PosixDisk::write(std::uint64_t position, std::span<const Piece> pie
 
 Result<void> PosixDisk::reserve(std::uint64_t bytes) {
   do {
-    errno = ::posix_fallocate(file_.get(), 0, static_cast<off_t>(bytes));  // it returns the error
+    if (is_sparse_) {
+      errno = ::ftruncate(file_.get(), static_cast<off_t>(bytes)) == 0 ? 0 : errno;
+    } else {
+      errno = ::posix_fallocate(file_.get(), 0, static_cast<off_t>(bytes));  // it returns the error
+    }
   } while (errno == EINTR);
   if (errno != 0) return system_failure("reserve room for", name_);
   size_ = bytes;
@@ -141,6 +145,7 @@ Result<void> PosixDisk::reserve(std::uint64_t bytes) {
 // zeros go through the page cache and not around it: the pages that stay there make the records' own writes
 // cheaper than anything else that was tried. docs/internals/decisions.md has the figures.
 Result<void> PosixDisk::write_zeros(std::uint64_t position, std::uint64_t bytes) {
+  if (is_sparse_) return {};
   // Linux caches a large write in one large folio, and each later append and sync walks over all blocks of its folio.
   static constexpr std::array<std::byte, std::size_t{32} * 1024> zeros{};
   for (std::uint64_t done = 0; done < bytes; done += zeros.size()) {

@@ -28,6 +28,8 @@ class PosixDisk final : public Disk {
   Result<void> sync() override;
   Result<void> write_back() override;
   void drop_cached() override;
+  // From now on, only what write() has written takes disk space.
+  void keep_sparse() { is_sparse_ = true; }
 
  private:
   PosixDisk(std::string name, FileHandle file, std::uint64_t size)
@@ -37,6 +39,7 @@ class PosixDisk final : public Disk {
   std::string name_;
   FileHandle file_;
   std::uint64_t size_;
+  bool is_sparse_ = false;
 };
 
 }  // namespace bellwether::storage

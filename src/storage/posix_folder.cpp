@@ -25,6 +25,7 @@ Result<std::unique_ptr<Disk>> PosixFolder::open(const std::string& file) {
   auto disk =
       access_ == Access::read_only ? PosixDisk::open_to_read(path_ / file) : PosixDisk::open(path_ / file);
   if (!disk) return tl::unexpected(std::move(disk.error()));
+  if (access_ == Access::sparse) (*disk)->keep_sparse();
   return *std::move(disk);
 }
 
@@ -32,6 +33,7 @@ Result<std::unique_ptr<Disk>> PosixFolder::create(const std::string& file) {
   if (auto may = check_writable(file); !may) return tl::unexpected(std::move(may.error()));
   auto disk = PosixDisk::create(path_ / file);
   if (!disk) return tl::unexpected(std::move(disk.error()));
+  if (access_ == Access::sparse) (*disk)->keep_sparse();
   return *std::move(disk);
 }
 
@@ -57,7 +59,7 @@ std::optional<std::uint64_t> PosixFolder::free_bytes() const {
 }
 
 Result<void> PosixFolder::check_writable(const std::string& file) const {
-  if (access_ == Access::read_write) return {};
+  if (access_ != Access::read_only) return {};
   return failure(std::errc::read_only_file_system, (path_ / file).string() + " is only to be read here");
 }
 

@@ -14,7 +14,8 @@ namespace bellwether::storage {
 
 class PosixFolder final : public Folder {
  public:
-  enum class Access { read_only, read_write };  // read_only: what would write fails
+  // With `read_only`, writes fail. With `sparse`, files reserve no space, so a write may find the disk full.
+  enum class Access { read_only, read_write, sparse };
 
   explicit PosixFolder(const std::filesystem::path& path, Access access = Access::read_write)
       : path_(path), name_(path.string()), access_(access) {}

@@ -44,6 +44,7 @@ FRONT_ENDS = {
     "api/catalog": {"base", "protocol", "state", "transport", "service", "api/grpc"},
     "api/consul": {"base", "access", "protocol", "state", "transport", "settings", "service", "api/http", "api/catalog"},
     "api/dns": {"base", "protocol", "state", "transport", "settings", "service", "api/catalog", "api/consul"},
+    "api/problems": {"base", "metrics", "protocol", "state", "settings", "service", "api/catalog", "api/consul"},
     "api/grpc": {"base", "transport", "tracing"},
     "api/etcd": {"base", "access", "protocol", "state", "transport", "settings", "service", "api/http", "api/grpc"},
     "api/syslog": {"base", "protocol", "transport", "service"},
@@ -68,6 +69,7 @@ MAY_INCLUDE["server"] = {"node", *INSIDE_NODE, *FRONT_ENDS}
 # Where a file sees more than its layer may: the codec's writer of JSON and its check of UTF-8, the check that keeps simulated
 # clusters apart, and files in memory.
 EXTRA = {("src/api/consul/*", "protocol/json_writer.hpp"), ("src/api/http/*", "protocol/json_writer.hpp"),
+         ("src/api/problems/*", "protocol/json_writer.hpp"),
          ("src/tracing/otlp.cpp", "protocol/json_writer.hpp"), ("src/api/consul/key_line.cpp", "protocol/json_text.hpp"),
          ("src/settings/config_file.cpp", "protocol/json_text.hpp"), ("tools/simulate/*", "node/links/hello_check.hpp"),
          ("tools/simulate/world/*", "memory_folder.hpp"), ("tools/micro_bench/log_cases.cpp", "memory_folder.hpp")}

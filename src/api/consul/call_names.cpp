@@ -55,6 +55,7 @@ constexpr auto names_of_calls = std::to_array<std::string_view>({
     "GET /v1/status/peers",
     "GET /v1/services",
     "GET /v1/locks",
+    "GET /v1/leases",
 });
 
 std::string_view word_for(http::Method method) {

@@ -20,6 +20,7 @@ namespace {
 
 constexpr std::string_view services_path = "/v1/services";
 constexpr std::string_view locks_path = "/v1/locks";
+constexpr std::string_view leases_path = "/v1/leases";
 constexpr std::size_t usual_limit = 1'000;
 constexpr std::size_t shown_bytes_max = 200;
 
@@ -95,9 +96,49 @@ Answer locks(const state::Store& store, std::size_t limit, const service::GrantP
   return answer;
 }
 
+// Returns the first few keys of the lease that the token may read.
+std::vector<std::string_view> shown_keys_of(const state::Store& store, const Session& lease,
+                                            const service::GrantPtr& grant) {
+  constexpr std::size_t shown_keys = 5;
+  std::vector<std::string_view> keys;
+  store.sessions().visit_held_while(lease.id, [&](const std::string& key) {
+    if (service::may_see_key(grant, key)) keys.emplace_back(key);
+    return keys.size() < shown_keys;
+  });
+  return keys;
+}
+
+Answer leases(const state::Store& store, std::size_t limit, const service::GrantPtr& grant) {
+  std::size_t count = 0;
+  std::vector<const Session*> shown;
+  store.sessions().visit_leases([&](const Session& lease) {
+    const bool may_see = service::may_see_key(grant, "") || !shown_keys_of(store, lease, grant).empty();
+    if (may_see && count++ < limit) shown.push_back(&lease);
+  });
+  const std::size_t kept_bytes = shown.size() * sizeof(void*);
+  auto fill = [store, grant, shown = std::move(shown), told = std::size_t{0}](Piece& piece) mutable {
+    for (; told < shown.size() && !piece.is_full(); ++told) {
+      JsonWriter writer;
+      // The id is a string, because JavaScript would round a number of 63 bits.
+      writer.open_object()
+          .word("id", std::to_string(shown[told]->id.low))
+          .number("ttl_ms", shown[told]->ttl_ms)
+          .open_list("keys");
+      for (const std::string_view key : shown_keys_of(store, *shown[told], grant)) writer.item(key);
+      piece.add(text_of(writer.close_list().close_object()));
+    }
+    return told < shown.size();
+  };
+  Answer answer = counted("leases", count, std::move(fill));
+  answer.kept_bytes = kept_bytes;
+  return answer;
+}
+
 }  // namespace
 
-bool is_overview(std::string_view path) { return path == services_path || path == locks_path; }
+bool is_overview(std::string_view path) {
+  return path == services_path || path == locks_path || path == leases_path;
+}
 
 void answer_overview(service::Service& service, const http::Target& target, const service::GrantPtr& grant,
                      Reply done) {
@@ -108,11 +149,11 @@ void answer_overview(service::Service& service, const http::Target& target, cons
     return catalog::size_of(store, is_of_services ? catalog::range_of_all() : keys_with_prefix("")) +
            Cost{.records = store.sessions().size()};
   };
-  auto look = [is_of_services, limit = limit_in(target.query), nodes = Nodes(service),
-               grant](const state::Store& store) {
+  auto look = [is_of_services, list = target.path == leases_path ? leases : locks,
+               limit = limit_in(target.query), nodes = Nodes(service), grant](const state::Store& store) {
     Answer answer = is_of_services
                         ? services(store, nodes.with_external(store), limit, service::may_see_outputs(grant))
-                        : locks(store, limit, grant);
+                        : list(store, limit, grant);
     if (answer.rest) answer.source = store;
     return answer;
   };

@@ -15,6 +15,7 @@
 #include "api/http/log_calls.hpp"
 #include "api/http/message_pieces.hpp"
 #include "api/http/openapi.hpp"
+#include "api/http/problems_call.hpp"
 #include "api/http/query_names.hpp"
 #include "api/http/reader_calls.hpp"
 #include "api/http/tokens_text.hpp"
@@ -99,7 +100,7 @@ const std::map<std::string_view, std::string_view> older_paths = {
 
 const std::string log_read_parameters =
     "offset,from,since,limit,follow,partition,part,group,reader,topic_id,log_id,local,uncommitted";
-const std::string topic_read_parameters = log_read_parameters + ",key,before,value_bytes";
+const std::string topic_read_parameters = log_read_parameters + ",key,contains,before,value_bytes";
 
 // Adds a copy of each route that has an older path, so that both paths have the same handler and permission.
 std::vector<Route> with_older_paths(std::vector<Route> table) {
@@ -121,6 +122,11 @@ const std::vector<Route> all = with_older_paths({
     Route{"/v1/status", Method::get, Right::token, status},
     Route{"/v1/members", Method::get, Right::token, members},
     Route{"/v1/leader", Method::get, Right::token, leader},
+    Route{"/v1/problems",
+          Method::get,
+          Right::token,
+          list_problems,
+          {.judges_grant = true, .parameters = "topic,group,after"}},
     Route{"/v1/messages",
           Method::get,
           Right::read,
@@ -150,13 +156,14 @@ const std::vector<Route> all = with_older_paths({
           Method::get,
           Right::token,
           show_log,
-          {.judges_grant = true, .parameters = "local,brief"}},
+          {.judges_grant = true, .parameters = "local,brief,defaults"}},
     Route{"/v1/topics/{topic}",
           Method::put,
           Right::token,
           put_log,
           {.needs_body = false, .judges_grant = true, .parameters = "brief"}},
     Route{"/v1/topics/{topic}", Method::remove, Right::manage, remove_log, {.parameters = ""}},
+    Route{"/v1/topics/{topic}/records", Method::remove, Right::manage, empty_topic, {.parameters = ""}},
     Route{"/v1/topics/{topic}/messages",
           Method::get,
           Right::read,
@@ -260,8 +267,9 @@ std::variant<const Route*, Refusal> resolve(const Request& request) {
   const bool exists =
       path == "*" ? request.method == Method::options : std::ranges::count(all, pattern, &Route::path) > 0;
   if (!exists) {
-    return refuse(404, ErrorCode::unknown_type, "there is nothing at " + std::string(path),
-                  "GET /v1/openapi.json says what there is");
+    return refuse(
+        404, ErrorCode::unknown_type, "there is nothing at " + std::string(path),
+        path.starts_with("/ui") ? "the dashboard is at /" : "GET /v1/openapi.json lists the endpoints");
   }
   if (request.method == Method::options) return &options_route;
   const auto method = request.method == Method::head ? Method::get : request.method;

@@ -118,12 +118,23 @@ std::string json_of_logs(const std::vector<LogFacts>& logs, const Vocabulary& wo
   return out.close_list().close_object().take_line();
 }
 
-std::string json_of_log(const LogFacts& log, std::string_view configs, const Vocabulary& words) {
+std::string json_of_log(const LogFacts& log, std::string_view configs, const Request& request) {
+  const Vocabulary& words = vocabulary_of(request);
   JsonWriter out;
   write_facts(out.open_object(), log, words);
   out.open_object("configs");
   for (const auto& [name, value] : list_configs(configs)) {
     if (name == replication_factor_config || find_definition(name) != nullptr) out.text(name, value);
+  }
+  if (flag_of(query_value(target_of(request).query, "defaults").value_or("false")).value_or(false)) {
+    out.close_object().open_object("defaults");
+    for (const ConfigDefinition& config : config_definitions()) {
+      if (config.default_value)
+        out.open_object(config.name)
+            .text("value", *config.default_value)
+            .text("effect", config.documentation)
+            .close_object();
+    }
   }
   out.close_object().open_list("offsets");
   for (std::size_t part = 0; part < log.spans.size(); ++part) {
@@ -151,7 +162,7 @@ void answer_with_log(const LogCall::Ptr& call, const std::string& name) {
   if (log == nullptr) return;
   gather_facts(call, {log},
                [call, configs = configs_as_set(log->configs, log->retain_ms)](const AllFacts& gathered) {
-                 call->answer(json_of_log(gathered->front(), configs, vocabulary_of(call->request())));
+                 call->answer(json_of_log(gathered->front(), configs, call->request()));
                });
 }
 
@@ -204,16 +215,25 @@ void begin_to_put_log(const LogCall::Ptr& call) {
   call->confirm([change = *change](const LogCall::Ptr& same) { apply_settings(same, change); });
 }
 
-void begin_to_remove_log(const LogCall::Ptr& call) {
+// The action is `remove` for the topic, or `trim` for all of its messages.
+void begin_to_delete(ChangeLogRequest::Action action, const LogCall::Ptr& call) {
   const auto name = log_in_path(call->request());
   if (!name) return call->refuse(name.error());
   if (const auto why = service::refuse(call->grant(), service::OfLog{access::Right::manage, *name}))
     return call->refuse(*why);
-  call->confirm([name = *name](const LogCall::Ptr& same) {
+  call->confirm([action, name = *name](const LogCall::Ptr& same) {
     const state::NamedLog* log = same->find_or_refuse(name);
     if (log == nullptr) return;
-    same->change({ChangeLogRequest::Action::remove, name, log->id},
-                 same->then([](const LogCall::Ptr& done) { done->answer("{}\n"); }));
+    ChangeLogRequest change{action, name, log->id};
+    if (action == ChangeLogRequest::Action::trim) {
+      // As with Kafka's DeleteRecords, the only value of a key is protected.
+      if (!log->policy.deletes)
+        return same->refuse(refuse(409, ErrorCode::refused,
+                                   "the topic " + name + " keeps the last message of each key",
+                                   "set its cleanup to compact,delete first"));
+      for (const PartId partition : log->parts) change.firsts.push_back(same->logs().find(partition)->next);
+    }
+    same->change(change, same->then([](const LogCall::Ptr& done) { done->answer("{}\n"); }));
   });
 }
 
@@ -232,7 +252,13 @@ asio::awaitable<Response> put_log(Request request, Manner& /*manner*/, Exchange&
 }
 
 asio::awaitable<Response> remove_log(Request request, Manner& /*manner*/, Exchange& exchange) {
-  return LogCall::serve(std::move(request), exchange, begin_to_remove_log);
+  return LogCall::serve(std::move(request), exchange,
+                        std::bind_front(begin_to_delete, ChangeLogRequest::Action::remove));
+}
+
+asio::awaitable<Response> empty_topic(Request request, Manner& /*manner*/, Exchange& exchange) {
+  return LogCall::serve(std::move(request), exchange,
+                        std::bind_front(begin_to_delete, ChangeLogRequest::Action::trim));
 }
 
 }  // namespace bellwether::http

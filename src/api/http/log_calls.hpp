@@ -15,5 +15,6 @@ asio::awaitable<Response> list_logs(Request request, Manner& manner, Exchange& e
 asio::awaitable<Response> show_log(Request request, Manner& manner, Exchange& exchange);
 asio::awaitable<Response> put_log(Request request, Manner& manner, Exchange& exchange);
 asio::awaitable<Response> remove_log(Request request, Manner& manner, Exchange& exchange);
+asio::awaitable<Response> empty_topic(Request request, Manner& manner, Exchange& exchange);
 
 }  // namespace bellwether::http

@@ -125,7 +125,8 @@ class MessagePieces final : public Pieces, public std::enable_shared_from_this<M
 
   // The node takes a stream for busy even if none of its messages has the key.
   void keep_alive() {
-    if (!query_.selection.key || is_ordered_ || maker_.text.scanned() == 0 || Clock::now() < idle_text_at_)
+    if (!query_.selection.filters() || is_ordered_ || maker_.text.scanned() == 0 ||
+        Clock::now() < idle_text_at_)
       return;
     idle_text_at_ = Clock::now() + idle_text_every;
     if (made_.empty()) made_ = maker_.pack(maker_.text.idle());

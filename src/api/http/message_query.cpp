@@ -132,6 +132,7 @@ std::optional<Refusal> go_on_behind(std::string_view event_id, ReadRequest& read
 
 std::optional<Refusal> read_selection(std::string_view query, ReadRequest& read, Selection& selection) {
   if (const auto key = query_value(query, "key")) selection.key = decoded(*key);
+  if (const auto text = query_value(query, "contains")) selection.contains = decoded(*text);
   if (const auto list = query_value(query, "before")) {
     read.before = selection.before = offsets_in(decoded(*list), number_of);
     if (read.before.empty() || read.follow)
@@ -142,7 +143,8 @@ std::optional<Refusal> read_selection(std::string_view query, ReadRequest& read,
     if (!selection.value_bytes) return wrong("value_bytes", "a number");
   }
   // The node would also count the messages that are not sent.
-  if (selection.key || !selection.before.empty()) selection.limit = std::exchange(read.limit, std::nullopt);
+  if (selection.filters() || !selection.before.empty())
+    selection.limit = std::exchange(read.limit, std::nullopt);
   return std::nullopt;
 }
 

@@ -24,7 +24,7 @@ struct MessageQuery {
   const Vocabulary* words = &standard_words;
   Selection selection = {};
 
-  bool is_search() const { return selection.key && !as_events && !tail.follow; }
+  bool is_search() const { return selection.filters() && !as_events && !tail.follow; }
 };
 
 // `now_ms` is what a time such as since=10m counts from.

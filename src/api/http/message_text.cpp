@@ -1,7 +1,9 @@
 #include "api/http/message_text.hpp"
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
+#include <cstring>
 #include <string_view>
 #include <utility>
 
@@ -66,12 +68,25 @@ std::string StreamText::of(const ReadPlace& place) {
 
 std::string StreamText::idle() { return as_events_ ? ":\n" + id_line() + "\n" : blank(); }
 
+bool Selection::matches(const LogMessage& message) const {
+  if (key && message.key != *key) return false;
+  if (!contains) return true;
+  // Unlike find(), memmem() takes linear time for any input.
+  const auto is_in = [this](std::optional<std::string_view> text) {
+    return text && !text->empty() &&
+           ::memmem(text->data(), text->size(), contains->data(), contains->size()) != nullptr;
+  };
+  return is_in(message.value) || std::ranges::any_of(message.headers, [&](const auto& header) {
+           return is_in(header.name) || is_in(header.value);
+         });
+}
+
 bool StreamText::select(const Stamp& stamp, const LogMessage& message) {
   const std::size_t at = place_.next.size() == 1 ? 0 : stamp.part;
   if (is_at_limit() || (at < selection_.before.size() && stamp.offset >= selection_.before[at])) return false;
   if (at < place_.next.size()) place_.next[at] = stamp.offset + 1;
   ++scanned_;
-  if (selection_.key && message.key != *selection_.key) return false;
+  if (!selection_.matches(message)) return false;
   ++selected_;
   return true;
 }

@@ -27,6 +27,11 @@ struct Selection {
   std::vector<Offset> before = {};
   std::optional<std::uint64_t> limit = {};
   std::optional<std::uint64_t> value_bytes = {};
+  // A message is selected if its value, or the name or value of a header, has these bytes.
+  std::optional<std::string> contains = {};
+
+  bool filters() const { return key || contains; }
+  bool matches(const LogMessage& message) const;
 };
 
 // What a reader of one stream gets for each piece, also for an empty one, which comes while there is nothing new: programs on

@@ -32,7 +32,9 @@ class ReadersText::Writer {
       if (members != nullptr) add_places(reader, logs[log]);
       out.close_object();
     }
-    out.close_list().close_object();
+    out.close_list();
+    if (members != nullptr && shows_consumers()) add_uncommitted(reader, behind_by_log);
+    out.close_object();
     return true;
   }
 
@@ -82,6 +84,28 @@ class ReadersText::Writer {
     out.open_object("owner");
     add_identity(*owner->second);
     out.close_object();
+  }
+
+  // Lists the partitions without a committed offset that have an owner, or that count for the group's lag.
+  void add_uncommitted(const state::Reader& group, const std::map<std::size_t, std::uint64_t>& lag_by_topic) {
+    bool is_open = false;
+    for (const state::LogView::Log& topic : text_.view_.logs()) {
+      const auto partitions = text_.view_.parts_of(topic);
+      for (std::size_t number = 0; number < partitions.size(); ++number) {
+        const state::LogView::Part& partition = partitions[number];
+        const bool has_lag = lag_by_topic.contains(partition.log) && partition.kept_from(0) > 0;
+        if ((!has_lag && !owners_.contains(partition.id)) || group.find(partition.id) != nullptr) continue;
+        if (!std::exchange(is_open, true)) out.open_list("uncommitted");
+        out.open_object()
+            .word("topic", topic.name)
+            .number("partition", number)
+            .number("end", partition.next)
+            .number("lag", partition.kept_from(0));
+        add_owner(partition.id);
+        out.close_object();
+      }
+    }
+    if (is_open) out.close_list();
   }
 
   void add_places(const state::Reader& reader, const state::LogView::Log& log) {

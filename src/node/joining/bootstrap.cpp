@@ -32,11 +32,11 @@ Result<storage::Identity> found_cluster(storage::DataDirectory& directory, const
   identity.token = random_name();
   identity.id = first_member;
   identity.is_closed = options.is_closed();
-  auto written =
-      storage::write_once(directory.log_path(), {}, [&](const replication::StableState& nothing_yet) {
-        static_cast<void>(nothing_yet);
-        return first_records(identity, options);
-      });
+  auto written = storage::write_once(directory.log_path(), {.is_sparse = options.is_dev},
+                                     [&](const replication::StableState& nothing_yet) {
+                                       static_cast<void>(nothing_yet);
+                                       return first_records(identity, options);
+                                     });
   if (!written) return tl::unexpected(std::move(written.error()));
   auto kept = directory.write_identity(identity);
   if (!kept) return tl::unexpected(std::move(kept.error()));

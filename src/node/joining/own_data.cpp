@@ -151,6 +151,7 @@ Result<void> OwnData::open_log() {
   storage::LogOptions log_options;
   log_options.backlog_cache_bytes = storage::usual_backlog_cache_bytes();
   log_options.may_create = !identity_;
+  log_options.is_sparse = options_.is_dev;
   log_options.retention = options_.retention;
   if (identity_) {
     log_options.self = identity_->id;
@@ -206,7 +207,7 @@ void OwnData::say_what_was_found(const storage::LogStore::Opened& opened) const 
       (next <= first ? std::string("no message")
                      : "messages " + std::to_string(first) + " to " + std::to_string(next - 1));
   if (topics.all().size() > 1)
-    text += " in the topic messages, which is one of " + std::to_string(topics.all().size());
+    text += " in the topic \"messages\"; loaded " + std::to_string(topics.all().size()) + " topics";
   if (opened.report.checkpoint > 0) {
     text += "; read from the checkpoint of entry " + std::to_string(opened.report.checkpoint) + " on";
   }
@@ -265,7 +266,8 @@ OwnData::Done OwnData::found_cluster() {
   auto identity = node::found_cluster(*directory_, options_);
   if (!identity) return stop({identity.error().code, why_no_log(identity.error())});
   identity_ = *std::move(identity);
-  log::info("nobody could be reached: this node starts the new cluster " + identity_->cluster);
+  log::info(std::string(options_.is_dev ? "--dev" : "nobody could be reached") +
+            ": this node starts the new cluster " + identity_->cluster);
   const auto opened = open_log();
   return opened ? Done() : stop(opened.error());
 }

@@ -52,6 +52,11 @@ void Reception::on_packet(const ConnectionPtr& connection, std::uint64_t slot, P
                 "try again in a moment, or ask another member");
     return connection->answer(slot, why);
   }
+  if (!admits_nodes_ && std::holds_alternative<Join>(packet)) {
+    return connection->answer(
+        slot, Packet(refusal(ErrorCode::refused, "that node runs with --dev, and admits no other node",
+                             "stop it, or use another --clusterip")));
+  }
   service::name_client(standing, packet);
   if (auto text = audited(connection->remote(), standing, packet); !text.empty()) log::info(text);
   if (member_ != nullptr) return member_->on_packet(connection, slot, std::move(packet));

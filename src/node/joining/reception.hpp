@@ -23,6 +23,7 @@ class Reception : public transport::PacketHandler {
 
   void close_to_strangers(std::shared_ptr<const access::Keyring> keyring) { keyring_ = std::move(keyring); }
 
+  void admit_no_node() { admits_nodes_ = false; }
   void joins_as(std::string token, std::string address) {
     own_token_ = std::move(token);
     own_address_ = std::move(address);
@@ -56,6 +57,7 @@ class Reception : public transport::PacketHandler {
   std::shared_ptr<const access::Keyring> keyring_;  // null: nobody needs a token
   std::string own_token_;
   std::string own_address_;
+  bool admits_nodes_ = true;
   bool may_start_cluster_ = false;
   transport::PacketHandler* member_ = nullptr;
   std::vector<Waiting> waiting_;

@@ -35,6 +35,7 @@ class ServiceReception : public service::Service {
     return member_ == nullptr ? service::SyncState::behind : member_->sync_state();
   }
   std::string datacenter() const override { return datacenter_; }
+  service::Vitals vitals() override { return member_ == nullptr ? service::Vitals() : member_->vitals(); }
   bool is_known_as(std::string_view host) override;
   std::string metrics() override { return metrics_.text(); }
   LogMetrics log_metrics(const service::GrantPtr& grant) override {

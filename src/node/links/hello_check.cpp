@@ -21,6 +21,7 @@ Hello hello_to(const OwnName& own, NodeId to) {
   hello.name = own.name;
   hello.outside_address = own.outside_address;
   hello.rack = own.rack;
+  hello.release = own.release;
   return hello;
 }
 

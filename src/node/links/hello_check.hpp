@@ -29,6 +29,7 @@ struct OwnName {
   std::string name;  // what people call this member
   std::string outside_address = {};
   std::string rack = {};
+  std::string release = {};
 };
 
 Hello hello_to(const OwnName& own, NodeId to);

@@ -41,6 +41,7 @@ struct Raw {
   std::string traces_headers;
   std::string config;
   std::optional<milliseconds> join_timeout;
+  std::optional<milliseconds> rebalance_delay;
   milliseconds evict_after{};
 };
 
@@ -119,8 +120,13 @@ void define_joining(std::vector<settings::Flag>& flags, Raw& raw) {
   flags.push_back({.names = "--myport",
                    .value = "N",
                    .usual = "8001",
-                   .help = "the port to listen on",
-                   .reader = settings::into_whole_number(raw.port, 1)});
+                   .help = "the port to listen on; with --dev, 0 picks a free one",
+                   .reader = settings::into_whole_number(raw.port)});
+  flags.push_back(
+      {.names = "--dev",
+       .help = "run alone with temporary data, for an application's tests; prints \"ready HOST:PORT\"",
+       .reader = settings::into_switch(raw.options.is_dev),
+       .excludes = {"--clusterip", "--data-dir", "--learner", "--rejoin"}});
   flags.push_back(
       settings::members_flag(raw.clusterip, "any live member to join through; may be given several times"));
   flags.push_back({.names = "--makeMasterOnError",
@@ -252,8 +258,8 @@ void define_membership(std::vector<settings::Flag>& flags, Raw& raw) {
                    .usual = "1s",
                    .help = "how long an empty consumer group waits for more members before it assigns "
                            "partitions; set it on every member",
-                   .reader = settings::into_duration(raw.options.initial_rebalance_delay, milliseconds(1),
-                                                     milliseconds(0), std::chrono::minutes(5))});
+                   .reader = settings::into_duration(raw.rebalance_delay, milliseconds(1), milliseconds(0),
+                                                     std::chrono::minutes(5))});
   flags.push_back(
       {.names = "--check-hosts",
        .value = "HOSTS",
@@ -354,7 +360,7 @@ void define_diagnostics(std::vector<settings::Flag>& flags, Raw& raw) {
 
 std::vector<settings::HelpSection> help_sections() {
   return {{"Starting and joining",
-           {"--makeMasterOnError", "--clusterip", "--join-timeout", "--data-dir", "--config"}},
+           {"--dev", "--makeMasterOnError", "--clusterip", "--join-timeout", "--data-dir", "--config"}},
           {"Addresses",
            {"--myport", "--bind", "--advertise", "--advertise-outside", "--inside", "--name", "--rack"}},
           {"Topics and retention",
@@ -395,6 +401,19 @@ Address checked_address(const std::string& flag, const std::string& text, const 
   auto address = settings::read_address(text, missing);
   if (!address) throw UsageError{flag + ": " + address.error().what};
   return *std::move(address);
+}
+
+void derive_dev(Raw& raw) {
+  auto& options = raw.options;
+  options.initial_rebalance_delay =
+      raw.rebalance_delay.value_or(options.is_dev ? milliseconds(0) : options.initial_rebalance_delay);
+  options.quiet = options.quiet || options.is_dev;
+  if (raw.port != 0) return;
+  if (!options.is_dev)
+    throw UsageError{"--myport 0 requires --dev, because a member has to keep its address"};
+  options.free_port = std::make_shared<transport::FreePort>();
+  raw.port = options.free_port->number();
+  if (raw.port == 0) throw UsageError{"--myport 0: no port is free"};
 }
 
 // --bind 0.0.0.0:8002 says the port, too.
@@ -496,9 +515,10 @@ void derive_dns(Options& options) {
 }
 
 Options derive(Raw raw) {
+  derive_dev(raw);
   derive_bound_address(raw);
   derive_own_address(raw);
-  derive_seeds(raw);
+  if (!raw.options.is_dev) derive_seeds(raw);
   derive_retention(raw);
   derive_traces(raw);
   derive_dns(raw.options);
@@ -519,7 +539,7 @@ Options derive(Raw raw) {
         "for them. Raise its limit: ulimit -l 2048, or LimitMEMLOCK=2M for a service");
   }
   options.log_json = raw.log_format == "json";
-  options.data_directory_is_given = !raw.data_dir.empty();
+  options.data_directory_is_given = !raw.data_dir.empty() || options.is_dev;
   options.data_directory = raw.data_dir.empty()
                                ? std::filesystem::path("bellwether-data") / std::to_string(options.port)
                                : std::filesystem::path(raw.data_dir);

@@ -19,6 +19,7 @@
 #include "settings/environment.hpp"
 #include "storage/retention.hpp"
 #include "tracing/collector.hpp"
+#include "transport/free_port.hpp"
 #include "transport/network.hpp"
 
 namespace bellwether::node {
@@ -27,7 +28,11 @@ using settings::Address;
 using settings::is_loopback;
 
 struct Options {
+  // The node stays alone, and main() replaces the data directory with a temporary one.
+  bool is_dev = false;
   std::uint16_t port = 8001;
+  // This object holds the port of --myport 0.
+  std::shared_ptr<const transport::FreePort> free_port;
   std::vector<Address> seeds;    // members to join through, this node's own address left out
   bool seeds_are_given = false;  // by the user, in some way
   bool make_master_on_error = false;

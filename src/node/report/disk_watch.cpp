@@ -31,6 +31,7 @@ void DiskWatch::look() {
   const auto now = Clock::now();
   if (now - compared_at_ >= std::chrono::seconds(5)) find_fastest();
   const auto space = store_.space();
+  if (space) report_ = {status_of(*space).free_for_messages_bytes, space->is_nearly_full()};
   if (!space || !space->is_nearly_full()) return;
   if (now < warns_again_at_ && 2 * space->free_for_messages() >= free_at_warning_) return;
   warns_again_at_ = now + std::chrono::hours(1);

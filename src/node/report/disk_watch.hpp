@@ -22,6 +22,8 @@ class DiskWatch {
 
   // Returns the topic's bytes per second if it grows fastest, and otherwise 0.
   std::uint64_t growth_if_fastest(LogId topic) const { return topic == fastest_ ? bytes_per_second_ : 0; }
+  // The report is up to a quarter of a second old.
+  const MemberReport& report() const { return report_; }
   void add_to(StatusAnswer& status) const;
   void tell_metrics(metrics::Exposition& exposition) const;
 
@@ -48,6 +50,7 @@ class DiskWatch {
   std::uint64_t bytes_per_second_ = 0;
   Clock::time_point warns_again_at_;
   std::uint64_t free_at_warning_ = 0;
+  MemberReport report_;
   Ticker ticker_;
 };
 

@@ -41,6 +41,8 @@ class DoorWatch {
   std::vector<std::string> secrets() const;   // their marks, the newest first; empty at an open node
   std::vector<service::Service::TokenInUse> tokens() const;
   std::vector<std::string> refused() const { return principals_.refused(Clock::now()); }
+  // Returns a sentence about the tokens that expire soon, and one about the certificate. Either may be empty.
+  std::vector<std::string> expiries() const { return {ends(), end_of_certificate()}; }
   void tell_metrics(metrics::Exposition& exposition) const;
 
  private:

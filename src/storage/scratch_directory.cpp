@@ -1,4 +1,4 @@
-#include "ctl/scratch_directory.hpp"
+#include "storage/scratch_directory.hpp"
 
 #include <sys/wait.h>
 #include <unistd.h>
@@ -10,12 +10,12 @@
 #include <string>
 #include <tuple>
 
-namespace bellwether::ctl {
+namespace bellwether::storage {
 
-Result<std::filesystem::path> ScratchDirectory::create() {
+Result<std::filesystem::path> ScratchDirectory::create(const std::string& prefix) {
   const char* chosen = std::getenv("TMPDIR");
   const std::string parent = chosen != nullptr && *chosen != '\0' ? chosen : "/var/tmp";
-  std::string path = parent + "/bellwetherctl-XXXXXX";
+  std::string path = parent + "/" + prefix + "-XXXXXX";
   std::array<int, 2> ends{};
   if (::pipe(ends.data()) == 0 && ::mkdtemp(path.data()) != nullptr) remover_ = ::fork();
   if (remover_ < 0) {
@@ -25,6 +25,8 @@ Result<std::filesystem::path> ScratchDirectory::create() {
   }
   if (remover_ == 0) {
     for (const int signal : {SIGINT, SIGTERM, SIGHUP, SIGQUIT}) std::signal(signal, SIG_IGN);
+    // Test runners kill a whole process group.
+    ::setpgid(0, 0);
     ::close(ends[1]);
     char nothing = 0;
     std::ignore = ::read(ends[0], &nothing, 1);
@@ -43,4 +45,4 @@ ScratchDirectory::~ScratchDirectory() {
   ::waitpid(remover_, nullptr, 0);
 }
 
-}  // namespace bellwether::ctl
+}  // namespace bellwether::storage

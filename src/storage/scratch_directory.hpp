@@ -1,4 +1,4 @@
-// ctl/scratch_directory.hpp: a private directory below $TMPDIR or /var/tmp. It may hold gigabytes of the user's data,
+// storage/scratch_directory.hpp: a private directory below $TMPDIR or /var/tmp. It may hold gigabytes of the user's data,
 // so a child process removes it however this process ends.
 // Threads: create it before any thread is started.
 #pragma once
@@ -9,7 +9,7 @@
 
 #include "base/result.hpp"
 
-namespace bellwether::ctl {
+namespace bellwether::storage {
 
 class ScratchDirectory {
  public:
@@ -19,7 +19,7 @@ class ScratchDirectory {
   ScratchDirectory& operator=(const ScratchDirectory&) = delete;
 
   // Call this at most once.
-  Result<std::filesystem::path> create();
+  Result<std::filesystem::path> create(const std::string& prefix);
 
  private:
   pid_t remover_ = -1;
@@ -27,4 +27,4 @@ class ScratchDirectory {
   int pipe_ = -1;
 };
 
-}  // namespace bellwether::ctl
+}  // namespace bellwether::storage

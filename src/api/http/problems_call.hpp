@@ -1,0 +1,11 @@
+// api/http/problems_call.hpp: GET /v1/problems (docs/doctor.md).
+// Threads: the I/O thread.
+#pragma once
+
+#include "api/http/exchange.hpp"
+
+namespace bellwether::http {
+
+asio::awaitable<Response> list_problems(Request request, Manner& manner, Exchange& exchange);
+
+}  // namespace bellwether::http

@@ -1,0 +1,39 @@
+// api/problems/monitor.hpp: applies the rules to this member's own copy, for each request and every few seconds. The
+// regular looks keep the history, and the counts for the metrics.
+// Threads: the I/O thread. A worker applies the rules to a large cluster (docs/internals/calm.md, CA1).
+#pragma once
+
+#include <asio/steady_timer.hpp>
+#include <memory>
+
+#include "api/problems/rules.hpp"
+#include "base/step_name.hpp"
+#include "metrics/exposition.hpp"
+#include "service/service.hpp"
+
+namespace bellwether::problems {
+
+class Monitor : public service::ProblemList, public std::enable_shared_from_this<Monitor> {
+ public:
+  Monitor(service::Service& service, const asio::any_io_executor& executor)
+      : service_(service), timer_(executor) {}
+
+  void start();
+  void list(service::ProblemQuery query, std::function<void(std::string)> done) override;
+  void tell_metrics(metrics::Exposition& exposition) const;
+
+ private:
+  struct Facts;
+
+  Facts gather() const;
+  void look_later();
+  void look();
+
+  service::Service& service_;
+  const StepName name_{"GET /v1/problems"};
+  asio::steady_timer timer_;
+  std::shared_ptr<const History> history_ = std::make_shared<History>();
+  Counts counts_{};
+};
+
+}  // namespace bellwether::problems

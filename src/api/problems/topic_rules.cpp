@@ -1,0 +1,184 @@
+// The problems of transactions and consumer groups.
+#include <algorithm>
+#include <unordered_map>
+
+#include "api/problems/rules.hpp"
+
+namespace bellwether::problems {
+namespace {
+
+using Partition = state::LogView::Part;
+using std::chrono::milliseconds;
+
+class TopicRules {
+ public:
+  TopicRules(const TopicFacts& facts, const History& history, Time now)
+      : facts_(facts), history_(history), now_(now) {
+    for (const state::LogView::Log& topic : facts.topics.logs()) {
+      for (const Partition& partition : facts.topics.parts_of(topic)) partitions_[partition.id] = &partition;
+    }
+  }
+
+  void follow(const state::Reader& group, History& next) const;
+  // All transactions have to be checked before the groups.
+  void check(const state::OpenTransaction& open, Report& report);
+  void check(const state::Reader& group, Report& report) const;
+
+ private:
+  // The oldest open transaction of a partition holds back everything from this offset on.
+  struct Hold {
+    const state::OpenTransaction* by = nullptr;
+    Offset from = 0;
+  };
+
+  const Partition* find(PartId id) const { return partitions_.contains(id) ? partitions_.at(id) : nullptr; }
+  const std::string& topic_of(const Partition& partition) const {
+    return facts_.topics.logs()[partition.log].name;
+  }
+  std::string number_of(const Partition& partition) const {
+    return std::to_string(&partition - facts_.topics.parts_of(facts_.topics.logs()[partition.log]).data());
+  }
+  milliseconds age_of(const state::OpenTransaction& open) const {
+    return milliseconds(facts_.wall_clock_ms - std::min(facts_.wall_clock_ms, open.opened_wall_ms));
+  }
+  Time unchanged_since(const state::Reader& group, const state::Place& offset) const;
+  Problem about(const state::OpenTransaction& open, const Partition& partition, const Report& report) const;
+  std::optional<Problem> stall_of(const state::Reader& group, const state::Place& offset,
+                                  const Partition& partition, const Report& report) const;
+
+  const TopicFacts& facts_;
+  const History& history_;
+  const Time now_;
+  std::unordered_map<PartId, const Partition*> partitions_;
+  std::unordered_map<PartId, Hold> holds_;
+};
+
+// The time of the last commit would not do, because a stuck consumer may commit the same offset again and again.
+Time TopicRules::unchanged_since(const state::Reader& group, const state::Place& offset) const {
+  const auto known = history_.standstills.find(group.name());
+  if (known == history_.standstills.end()) return now_;
+  const auto standstill = known->second.find(offset.part);
+  return standstill != known->second.end() && standstill->second.offset == offset.next
+             ? standstill->second.since
+             : now_;
+}
+
+void TopicRules::follow(const state::Reader& group, History& next) const {
+  group.visit_places([&](const state::Place& offset) {
+    const Partition* partition = find(offset.part);
+    if (partition != nullptr && partition->kept_from(offset.next) > 0)
+      next.standstills[group.name()][offset.part] = {offset.next, unchanged_since(group, offset)};
+  });
+}
+
+Problem TopicRules::about(const state::OpenTransaction& open, const Partition& partition,
+                          const Report& report) const {
+  const bool may_name = !service::refuse_transactional_id(report.query().grant, open.id);
+  return {.kind = Kind::old_transaction,
+          .summary = (may_name ? "the transaction " + open.id : "a transaction") + " has been open for " +
+                     age_in_words(age_of(open)) + ", and holds back partition " + number_of(partition) +
+                     " of " + topic_of(partition),
+          .advice = may_name ? "Restart its producer. If that is gone, abort the transaction, which discards "
+                               "only its own messages:"
+                             : "Ask an operator to find its producer, or to abort it.",
+          .command = may_name ? command_on("transactions abort", open.id) : "",
+          .topic = topic_of(partition)};
+}
+
+void TopicRules::check(const state::OpenTransaction& open, Report& report) {
+  std::map<std::size_t, const Partition*> first_of_topic;
+  for (const state::AddedPartition& added : facts_.transactions.partitions_of(open.producer.id)) {
+    const Partition* partition = find(added.partition);
+    if (partition == nullptr || !added.has_records()) continue;
+    if (Hold& hold = holds_[added.partition]; hold.by == nullptr || added.first < hold.from)
+      hold = {&open, added.first};
+    const bool holds_others = partition->kept_from(added.first) > 0;
+    if (report.has_lasted(age_of(open), holds_others ? stalled_after : abandoned_after))
+      first_of_topic.try_emplace(partition->log, partition);
+  }
+  for (const auto& [topic, partition] : first_of_topic) report.add(about(open, *partition, report));
+}
+
+std::optional<Problem> TopicRules::stall_of(const state::Reader& group, const state::Place& offset,
+                                            const Partition& partition, const Report& report) const {
+  const std::uint64_t lag = partition.kept_from(offset.next);
+  if (lag == 0) return std::nullopt;
+  // A consumer may have committed the offset of the previous transaction's marker.
+  if (const auto hold = holds_.find(partition.id);
+      hold != holds_.end() && offset.next + 1 >= hold->second.from) {
+    if (!report.has_lasted(age_of(*hold->second.by), stalled_after)) return std::nullopt;
+    // A group beyond that offset reads uncommitted messages, and is not held back.
+    if (offset.next <= hold->second.from) {
+      Problem problem = about(*hold->second.by, partition, report);
+      problem.kind = Kind::stalled_group;
+      problem.summary.insert(0, "the group " + group.name() + " cannot advance: ");
+      return problem;
+    }
+  }
+  const milliseconds age = time_between(unchanged_since(group, offset), now_);
+  const bool has_consumers = group.members() > 0;
+  if (!report.has_lasted(age, has_consumers ? stalled_after : abandoned_after)) return std::nullopt;
+  return Problem{.kind = Kind::stalled_group,
+                 .summary = "the group " + group.name() + " has stayed at offset " +
+                            std::to_string(offset.next) + " in partition " + number_of(partition) + " of " +
+                            topic_of(partition) + " for " + age_in_words(age) + ", with a lag of " +
+                            std::to_string(lag) + (has_consumers ? "" : " and no active consumer"),
+                 .advice = has_consumers ? "Check the consumer's log. If it fails on that message, stop the "
+                                           "consumers and skip the message:"
+                                         : "Start its consumers. If the group is no longer used:",
+                 .command = command_on("group", group.name(),
+                                       has_consumers ? "--topic " + topic_of(partition) + " --partition " +
+                                                           number_of(partition) + " --shift +1"
+                                                     : "--remove"),
+                 .topic = topic_of(partition)};
+}
+
+// A group has at most one problem of each kind for each topic.
+void TopicRules::check(const state::Reader& group, Report& report) const {
+  std::map<std::size_t, bool> is_stalled;
+  std::map<std::size_t, std::pair<const Partition*, std::uint64_t>> losses;
+  group.visit_places([&](const state::Place& offset) {
+    const Partition* partition = find(offset.part);
+    if (partition == nullptr) return;
+    if (const std::uint64_t lost = partition->gaps.count(offset.next, partition->deleted_end)) {
+      losses.try_emplace(partition->log, partition, 0).first->second.second += lost;
+    } else if (auto stall =
+                   is_stalled[partition->log] ? std::nullopt : stall_of(group, offset, *partition, report)) {
+      is_stalled[partition->log] = true;
+      stall->group = group.name();
+      report.add(*std::move(stall));
+    }
+  });
+  for (const auto& [index, loss] : losses) {
+    const std::string& topic = topic_of(*loss.first);
+    report.add({.kind = Kind::lost_messages,
+                .summary = "the group " + group.name() + " has lost " + plural(loss.second, "message") +
+                           " of " + topic + ", deleted before the group read so far",
+                .advice = "Lengthen the topic's retention, or add consumers. To go on with the oldest "
+                          "message that is left:",
+                .command = command_on(
+                    "group", group.name(),
+                    "--topic " + topic + " --partition " + number_of(*loss.first) + " --to earliest"),
+                .topic = topic,
+                .group = group.name()});
+  }
+}
+
+}  // namespace
+
+void follow_groups(const TopicFacts& facts, const History& before, Time now, History& next) {
+  const TopicRules rules(facts, before, now);
+  facts.groups.visit([&](const state::Reader& group) { rules.follow(group, next); });
+}
+
+void check_topics(const TopicFacts& facts, const History& history, Time now, Report& report) {
+  TopicRules rules(facts, history, now);
+  facts.transactions.visit_open(
+      [&](const state::OpenTransaction& open) { return rules.check(open, report), true; });
+  const std::string& wanted = report.query().group;
+  facts.groups.visit([&](const state::Reader& group) {
+    if (wanted.empty() || wanted == group.name()) rules.check(group, report);
+  });
+}
+
+}  // namespace bellwether::problems

@@ -1,0 +1,27 @@
+#include "node/dev_mode.hpp"
+
+#include <cstdio>
+
+#include "service/log_service.hpp"
+#include "transport/coroutine.hpp"
+
+namespace bellwether::node {
+
+Result<void> use_temporary_data(Options& options, storage::ScratchDirectory& directory) {
+  if (!options.is_dev) return {};
+  return directory.create("bellwether-dev").map([&](const auto& path) { options.data_directory = path; });
+}
+
+asio::awaitable<void> announce_when_ready(service::Service& service, std::string address) {
+  asio::steady_timer timer(co_await asio::this_coro::executor);
+  service::LogService& topics = *service.logs();
+  while (!topics.is_prepared() || service.sync_state() != service::SyncState::in_sync) {
+    if (topics.leadership().is_here()) topics.prepare([](const Packet&) {});
+    timer.expires_after(std::chrono::milliseconds(5));
+    co_await timer.async_wait(transport::as_result);
+  }
+  std::printf("ready %s\n", address.c_str());
+  std::fflush(stdout);
+}
+
+}  // namespace bellwether::node
