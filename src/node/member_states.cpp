@@ -28,8 +28,11 @@ void MemberStates::on_hello(NodeId from, const std::string& outside_address, con
 
 void MemberStates::on_heartbeat(NodeId from, const HeartbeatRequest& heartbeat) {
   Member& member = members_[from];
-  member.has = heartbeat.sure ? heartbeat.sure->index : 0;
-  member.reported_at = stepped_at_;
+  // A repeated heartbeat says nothing about the log. In the oldest release no heartbeat does.
+  if (heartbeat.sure || heartbeat.in_doubt || member.release.empty()) {
+    member.has = heartbeat.sure ? heartbeat.sure->index : 0;
+    member.reported_at = stepped_at_;
+  }
   member.report = heartbeat.report;
   if (heartbeat.stops) member.has_stopped = true;
 }

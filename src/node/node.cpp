@@ -111,6 +111,7 @@ Node::Node(asio::io_context& io, const Options& options, storage::DataDirectory&
       dispatcher_(io, own_, engine_, service_, inbound_, metrics, dispatcher_events()),
       recovered_elsewhere_(options.seeds_are_given ? seed_addresses(options) : std::vector<std::string>()),
       rejoins_(options.rejoin),
+      is_dev_(options.is_dev),
       search_(io, seed_addresses(options),
               [this](const std::vector<Inquiry::Finding>& findings) { on_answers(findings); }),
       other_clusters_(io, seed_addresses(options), hello_to(own_, nobody),
@@ -119,6 +120,8 @@ Node::Node(asio::io_context& io, const Options& options, storage::DataDirectory&
   people_call_[own_.id] = own_.name;
   follow_configuration();
   engine_.step();  // the first one
+  // The first round of heartbeats listens for other members, which a node with --dev never has.
+  if (is_dev_) engine_.advance_clock(options.heartbeat);
   metrics_.add([this](metrics::Exposition& exposition) { tell_metrics(exposition); });
 }
 
@@ -190,8 +193,8 @@ Dispatcher::Events Node::dispatcher_events() {
 void Node::on_installed(const replication::Snapshot& snapshot) {
   service_.on_installed();
   if (engine_.replica().keeps_archive())
-    return log::info("a snapshot took the place of the log up to entry " + std::to_string(snapshot.index));
-  log::info("a snapshot took the place of the log up to message " + std::to_string(snapshot.next_offset()) +
+    return log::info("a snapshot has replaced the log up to entry " + std::to_string(snapshot.index));
+  log::info("a snapshot has replaced the log up to message " + std::to_string(snapshot.next_offset()) +
             ": the messages before it are not kept here" + (printer_ ? ", nor printed" : ""));
 }
 
@@ -206,7 +209,7 @@ void Node::on_decided(const replication::DecidedEntry& decided) {
 // ---- entries that cannot be read any more
 void Node::on_damage(const storage::Damage& damage) {
   if (repairs_.on_damage(damage)) return;
-  log::fatal("this node cannot read what is not decided yet, and stops: " + damage.what);
+  log::fatal("this node cannot read its uncommitted entries, and stops: " + damage.what);
   engine_.stop();
   events_.on_exit(exit_status::failed);
 }
@@ -324,14 +327,14 @@ void Node::on_departed(Departure::Result result) {
   if (result == Departure::Result::left) {
     mark(storage::Membership::left);
     constexpr std::uint64_t mib = 1024 * 1024;
-    log::info("left the cluster. A next start joins it as a new member, and keeps the " +
-              std::to_string(bytes_on_disk(directory_.path()) / mib) + " MiB in " +
-              directory_.path().string() +
-              " as a copy. To restart a node as the member that it is, stop it by SIGTERM: kill, or "
-              "systemctl stop");
+    log::info(
+        "left the cluster. A next start joins it as a new member, and keeps the " +
+        std::to_string(bytes_on_disk(directory_.path()) / mib) + " MiB in " + directory_.path().string() +
+        " as a copy. To restart a node as the same member, stop it with SIGTERM: kill, or systemctl stop");
   } else if (result == Departure::Result::stopped) {
     if (identity_.membership == storage::Membership::leaving) write_membership(storage::Membership::member);
-    log::info("stopped; this node stays a member and goes on where it was when it is started again");
+    log::info(is_dev_ ? "stopped; the temporary data is removed"
+                      : "stopped; this node stays a member and resumes when it is started again");
   }
   events_.on_exit(result == Departure::Result::still_member ? exit_status::failed : exit_status::done);
 }
@@ -362,12 +365,12 @@ void Node::on_other_history() {
     first = std::min(first, index);
   }
   log::fatal(
-      "this node has decided other entries than " + names_of(others) + ", entry " + std::to_string(first) +
+      "this node has committed other entries than " + names_of(others) + ", entry " + std::to_string(first) +
       " among them, and stops: its disk or theirs went back to an old copy. Messages near that entry may be "
       "nowhere else: bellwetherctl inspect " +
       settings::shell_word(directory_.path().string()) + " --dump FROM TO shows them. " +
-      (rejoins_ ? "--rejoin: this node joins anew, and what it has is kept aside"
-                : "Started with --rejoin it joins anew, and what it has is kept aside"));
+      (rejoins_ ? "--rejoin: this node joins as a new member, and its old data is kept aside"
+                : "Started with --rejoin it joins as a new member, and its old data is kept aside"));
   gives_up_its_log_ = rejoins_;
   service_.tails().end_all("leaving");
   events_.on_exit(exit_status::other_history);
@@ -376,8 +379,9 @@ void Node::on_other_history() {
 // Without --rejoin it waits for the voter that may know more.
 void Node::on_left_behind() {
   if (departure_) return;
-  log::warn(why_in_doubt(engine_.replica()) +
-            ". A majority goes on. --rejoin: this node joins anew, and what it has is kept aside");
+  log::warn(
+      why_in_doubt(engine_.replica()) +
+      ". A majority goes on. --rejoin: this node joins as a new member, and its old data is kept aside");
   gives_up_its_log_ = true;
   service_.tails().end_all("leaving");
   events_.on_exit(exit_status::failed);

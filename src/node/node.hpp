@@ -114,6 +114,7 @@ class Node {
   std::map<NodeId, std::string> people_call_;  // each member that was heard, by its own word
   RecoveredElsewhere recovered_elsewhere_;
   const bool rejoins_;  // --rejoin
+  const bool is_dev_;
   std::optional<Successor> successor_;
   bool is_given_up_ = false;
   MemberSearch search_;

@@ -189,7 +189,11 @@ void Engine::finish() {
   finishing_ = true;
   seal_if_worth_it();
   window_.follow(replica_, now_);
-  for (auto output = replica_.take_output(); !output.empty() && !stopped_; output = replica_.take_output()) {
+  // The timer's step is reported even without output. An idle member without peers has none, and OwnSync would take
+  // it for a paused process.
+  for (auto output = replica_.take_output();
+       (std::exchange(is_timers_step_, false) || !output.empty()) && !stopped_;
+       output = replica_.take_output()) {
     hand_on(output);
     seal_if_worth_it();
     window_.follow(replica_, now_);
@@ -358,8 +362,15 @@ void Engine::arm_timer() {
     BELLWETHER_ASSERT(open_steps_ == 0);
     armed_for_ = 0;
     if (replica_.ran() < replica_.decided()) commands_name_.begin();
+    is_timers_step_ = true;
     step();
   });
+}
+
+void Engine::advance_clock(std::chrono::milliseconds time) {
+  started_ -= time;
+  armed_for_ = 0;
+  arm_timer();
 }
 
 }  // namespace bellwether::node

@@ -87,7 +87,8 @@ class Engine {
 
   void on_durable(RecordNumber upto);  // from the disk, on this thread
   void stop();                         // no step after it: the disk failed, or the node ends
-  void write_checkpoint();             // of what is decided, for a shorter next start
+  void advance_clock(std::chrono::milliseconds time);
+  void write_checkpoint();  // of what is decided, for a shorter next start
   // The same after this step, and tells when it is on the disk. False: nothing is decided yet.
   bool ask_for_checkpoint(storage::LogStore::CheckpointDone done);
 
@@ -170,6 +171,7 @@ class Engine {
   std::optional<replication::Ticks> seals_at_;
   std::size_t open_steps_ = 0;
   bool ticked_ = false;  // since the last finish()
+  bool is_timers_step_ = false;
   bool finishing_ = false;
   bool stopped_ = false;
 };
