@@ -132,7 +132,7 @@ class Dashboard(InBrowser):
         self.see(page, "#history", "without a leader")
         self.picture(page, "master-killed")
         other.kill()
-        self.see(page, "#verdict-title", "Nobody leads")
+        self.see(page, "#verdict-title", "There is no leader")
         self.see(page, "#verdict-detail", "no majority")
         page.click("messages")
         self.see(page, "#messages", "typed into the page")
@@ -149,7 +149,7 @@ class Dashboard(InBrowser):
         until(lambda: page.value("document.querySelectorAll('#members .wrong').length") == 3, "the table says that none answers")
         self.picture(page, "member-gone")
         follower.start()
-        self.see(page, "#verdict-title", "Nobody leads")
+        self.see(page, "#verdict-title", "There is no leader")
         for node in (leader, other):
             node.start()
         self.assertEqual([], [complaint for complaint in page.complaints if not complaint.startswith("network:")])

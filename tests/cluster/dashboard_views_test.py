@@ -1,10 +1,12 @@
 """The dashboard's views of topics, groups, keys and services. secret_test.py has them with tokens."""
 import json
 import struct
+import unittest
 from typing import Any
 from urllib.parse import quote
 
 import dashboard_test
+import proxy_test
 from dashboard_test import ENTER, ESCAPE, HOSTILE, TAB
 from harness.browser import Page
 from harness.curl import curl
@@ -63,7 +65,7 @@ class DashboardViews(dashboard_test.InBrowser):
 
     def see_matches(self, values: list[str]) -> None:
         """On a busy machine, even the search of a small topic can stop at its time limit."""
-        self.see(self.page, "#messages-state", "with this key")
+        self.see(self.page, "#messages-state", "matching message")
         if "Search the rest" in self.page.text("#view"):
             self.page.click("Search the rest")
         self.see_column("Messages", 4, values)
@@ -116,7 +118,7 @@ class DashboardViews(dashboard_test.InBrowser):
         page.fill(amount="7", unit="86400000")
         page.click("Review")
         page.click("Apply")
-        self.see_column("Settings", 1, ["2", "7 days", "default", "delete"])
+        self.see_column("Settings", 1, ["2", "7 days", "unlimited", "delete"])
         self.check_view("settings")
         page.click("Delete topic")
         page.click("Delete")
@@ -200,7 +202,7 @@ class DashboardViews(dashboard_test.InBrowser):
         self.assertEqual(0, commit(member.kafka, log="orders", offset=21, **member.name))
         page = self.show("topics/orders?tab=groups")
         page.click("billing")
-        self.see_column("Offsets in orders", 1, ["9", "–"])
+        self.see_column("Offsets in orders", 1, ["9", "10"])
         self.see_column("Offsets in orders", 4, ["test 127.0.0.1"] * 2)
         self.assertEqual(["ago", "never"], [row[5].split()[-1] for row in page.rows("Offsets in orders")])
         self.assertIn("now 19", page.value("document.querySelector('#view .plot').ariaLabel"))
@@ -288,6 +290,71 @@ class DashboardViews(dashboard_test.InBrowser):
         self.see(page, "#view", MARKUP)
         self.see(page, "#view .badge.warn", "warning")
         self.check_view("service")
+
+    def test_begins_with_the_problems_and_shows_those_of_a_group_and_a_topic(self) -> None:
+        self.create("emptied", 100)
+        self.call("PUT", "groups/slow/emptied", {"offset": 10})
+        self.addCleanup(self.call, "DELETE", "groups/slow")
+        page = self.show("topics/emptied?tab=settings")
+        page.click("Empty topic")
+        page.click("Empty")
+        self.see(page, "dialog output", "Type emptied")
+        self.assertEqual(100, self.get("topics/emptied")["messages"])
+        page.fill(topic="emptied")
+        page.click("Empty")
+        self.see(page, "#problems", "The group slow has lost 90 messages")
+        self.show("")
+        self.see(page, "#verdict:not(.good)", "problem")
+        self.see(page, "#members", self.get("status")["members"][0]["version"])
+        self.assertRegex(page.text("#members td:last-child"), r"\d.[MGT]iB")
+        self.check_view("problems")
+        page.click("Show the group")
+        self.see(page, "h1", "slow")
+        self.see(page, "#problems", "--to earliest")
+
+    def test_searches_values_and_headers_shows_own_timestamps_and_sends_a_tombstone(self) -> None:
+        self.call("PUT", "topics/haystack", {"configs": {"max.message.bytes": "5000"}})
+        self.produce("haystack", 0, {"message": "a red pin", "own_time": "2020-06-15T12:00:00.000Z"},
+                     {"message": "hay"}, {"message": "tagged", "headers": [{"name": "h", "value": "red pins"}]})
+        page = self.show("topics/haystack")
+        page.fill(contains="red pin")
+        page.click("Show")
+        self.see_matches(["a red pin", "tagged"])
+        self.assertRegex(page.rows("Messages")[0][2], "^2020-06-1")
+        self.check_view("search")
+        page.click("Send a message")
+        page.value("document.querySelector('[name=tombstone]').click()")
+        page.click("Send")
+        self.see(page, "dialog output", "needs a key")
+        self.check_view("tombstone")
+        page.fill(key="gone")
+        page.click("Send")
+        self.see(page, "#notice", "offset 3")
+        self.assertIsNone(self.get("topics/haystack/messages?offset=3")["message"])
+        page.click("Settings")
+        configs = dict(row[:2] for row in until(lambda: page.rows("Kafka configs"), "the configs are shown"))
+        self.assertEqual(("5000", "CreateTime"), (configs["max.message.bytes"], configs["message.timestamp.type"]))
+
+    def test_lists_leases_with_their_keys(self) -> None:
+        lease = str(2**62 + 1)
+        for path, body in (("lease/grant", {"ID": lease, "TTL": 600}), ("kv/put", {"key": "bG9jaw==", "lease": lease})):
+            self.assertEqual(200, curl(self.leader, f"/v3/{path}", "-d", json.dumps(body)).status)
+        self.show("keys")
+        self.see_column("Leases", 0, ["4000000000000001"])
+        self.see_column("Leases", 2, ["lock"])
+        self.check_view("leases")
+
+    @unittest.skipUnless(proxy_test.NGINX, "there is no nginx here: apt-get install nginx-light")
+    def test_works_behind_a_proxy_below_a_path(self) -> None:
+        self.create("proxied", 1)
+        port = proxy_test.start_nginx(self, f"location /bellwether/ {{ proxy_pass http://{self.leader.address}/; "
+                                            "proxy_set_header Host $http_host; }")
+        self.addCleanup(self.page.open, f"http://{self.leader.address}/")
+        self.page.open(f"http://127.0.0.1:{port}/bellwether/")
+        for label in ("Topics", "proxied"):
+            self.page.click(label)
+        self.send(self.page, "through the proxy")
+        self.see_column("Messages", 4, ["through the proxy", "0:0"])
 
     def test_is_used_by_keyboard(self) -> None:
         def tab_to(label: str) -> None:

@@ -47,24 +47,26 @@ class StreamsWhileJoining(Streams):
         self.assertEqual("hello", self.next_message(stream))
 
 
+def start_nginx(test, location):
+    """Returns the port of an nginx with that location block, which runs until the test ends."""
+    folder = tempfile.TemporaryDirectory()
+    test.addCleanup(folder.cleanup)
+    top = pathlib.Path(folder.name)
+    port = processes.free_port()
+    kinds = ("client_body", "proxy", "fastcgi", "uwsgi", "scgi")
+    paths = "".join(f"{kind}_temp_path {top}/{kind};" for kind in kinds)
+    (top / "nginx.conf").write_text(
+        f"daemon off; master_process off; pid {top}/pid; events {{}}\nhttp {{ access_log off; {paths}\n"
+        f"server {{ listen 127.0.0.1:{port}; {location} }} }}\n")
+    proxy = processes.start([NGINX, "-p", top, "-e", top / "errors", "-c", top / "nginx.conf"],
+                            stdin=subprocess.DEVNULL)
+    test.addCleanup(processes.kill, proxy)
+    until(lambda: (top / "pid").exists(), "nginx runs")
+    return port
+
+
 @unittest.skipUnless(NGINX, "there is no nginx here: apt-get install nginx-light")
 class BehindNginx(Streams):
-    def start_proxy(self, node):
-        folder = tempfile.TemporaryDirectory()
-        self.addCleanup(folder.cleanup)
-        top = pathlib.Path(folder.name)
-        port = processes.free_port()
-        kinds = ("client_body", "proxy", "fastcgi", "uwsgi", "scgi")
-        paths = "".join(f"{kind}_temp_path {top}/{kind};" for kind in kinds)
-        (top / "nginx.conf").write_text(
-            f"daemon off; master_process off; pid {top}/pid; events {{}}\nhttp {{ access_log off; {paths}\n"
-            f"server {{ listen 127.0.0.1:{port}; location / {{ proxy_pass http://{node.address}; }} }} }}\n")
-        proxy = processes.start([NGINX, "-p", top, "-e", top / "errors", "-c", top / "nginx.conf"],
-                                stdin=subprocess.DEVNULL)
-        self.addCleanup(processes.kill, proxy)
-        until(lambda: (top / "pid").exists(), "nginx runs")
-        return port
-
     def ask(self, port, method, path, body=None):
         connection = http.client.HTTPConnection("127.0.0.1", port, timeout=30)
         self.addCleanup(connection.close)
@@ -73,7 +75,7 @@ class BehindNginx(Streams):
         return answer.status, answer.read()
 
     def test_calls_and_streams_pass(self):
-        port = self.start_proxy(self.cluster.add_node())
+        port = start_nginx(self, f"location / {{ proxy_pass http://{self.cluster.add_node().address}; }}")
         streams = [self.open(port, "/v1/messages", EVENTS), self.open(port, "/v1/messages?follow=true")]
         for number, method in enumerate(("POST", "PUT", "POST")):
             answer = self.ask(port, method, "/v1/messages", f"message {number}")

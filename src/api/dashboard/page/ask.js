@@ -1,9 +1,10 @@
-// Questions to the member that served this page.
+// Requests to the member that served this page.
 import { headers } from "./login.js";
 
 // Returns {status, body, text}; body is the parsed JSON, or the text. Throws when nobody answers in time.
 export async function ask(path, { seconds = 3, ...options } = {}) {
-  const answer = await fetch(path, { ...options, headers: { ...options.headers, ...headers() }, cache: "no-store",
+  // The path is made relative, because a proxy may serve the page below a path of its own.
+  const answer = await fetch(`.${path}`, { ...options, headers: { ...options.headers, ...headers() }, cache: "no-store",
     signal: AbortSignal.timeout(seconds * 1000) });
   const text = await answer.text();
   const isJson = (answer.headers.get("content-type") ?? "").startsWith("application/json");

@@ -10,11 +10,13 @@ const labelled = (label, control) => html("label", { class: "field" }, html("spa
 
 export const field = (label, name, attributes = {}) => labelled(label, html("input", { name, autocomplete: "off", autocapitalize: "off", spellcheck: "false", ...attributes }));
 export const textField = (label, name, rows, text = "") => labelled(label, html("textarea", { name, rows, autocapitalize: "off", spellcheck: "false" }, text));
+export const checkbox = (label, name) => html("label", {}, html("input", { name, type: "checkbox" }), label);
 // The choices are pairs of a value and its label.
 export const options = (choices, chosen) => choices.map(([value, text]) => html("option", { value, selected: value === chosen }, text));
 export const choice = (label, name, choices, chosen) => labelled(label, html("select", { name }, options(choices, chosen)));
 export const partitionChoices = (partitions, none) => [["", none], ...Array.from({ length: partitions }, (_, i) => [`${i}`, `${i}`])];
-export const valuesOf = (form) => Object.fromEntries([...form.elements].filter(({ name }) => name).map(({ name, value }) => [name, value]));
+export const valuesOf = (form) => Object.fromEntries([...form.elements].filter(({ name }) => name)
+  .map(({ name, type, checked, value }) => [name, type === "checkbox" ? checked : value]));
 
 function notify(text) {
   setText(byId("notice"), visible(text));

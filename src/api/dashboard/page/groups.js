@@ -4,10 +4,12 @@ import { call, getLatest, path } from "./ask.js";
 import { html, patch } from "./dom.js";
 import { openDialog } from "./forms.js";
 import { may } from "./permissions.js";
+import { getProblems, problemList } from "./problems.js";
 import { openReset } from "./reset.js";
 import { historyCard } from "./samples.js";
+import { heldBackIn, heldBackNote } from "./transactions.js";
 import { badge, bar, button, card, facts, heading, link, listing, nameColumn, numberColumn, quiet, share, stack, sum, table, warning } from "./widgets.js";
-import { ago, count, duration, plural, visible } from "./words.js";
+import { ago, count, duration, visible } from "./words.js";
 
 const topicsInRowMax = 3, topicsInFullMax = 5;
 
@@ -54,34 +56,31 @@ const remove = (name) => openDialog({
   },
 });
 
-// Adds the partitions that have an owner but no commit, because a consumer that is stuck at its first message looks like that.
+// Adds the partitions without a commit, because a consumer that is stuck at its first message looks like that.
 function topicsOf(group) {
   const topics = new Map(group.topics.map((entry) => [entry.topic, entry]));
-  for (const owner of group.consumers) {
-    for (const { topic, partitions } of owner.assigned) {
-      if (!topics.has(topic)) topics.set(topic, { topic, offsets: [] });
-      const { offsets } = topics.get(topic);
-      offsets.push(...partitions.filter((number) => !offsets.some(({ partition }) => partition === number)).map((partition) => ({ partition, owner })));
-    }
+  for (const row of group.uncommitted ?? []) {
+    if (!topics.has(row.topic)) topics.set(row.topic, { topic: row.topic, offsets: [] });
+    topics.get(row.topic).offsets.push(row);
   }
+  for (const entry of topics.values()) entry.lag ??= sum(entry.offsets, "lag");
   return [...topics.values()];
 }
 
-function topicCard(group, { topic, lag, lost, offsets }) {
-  const largest = Math.max(...offsets.map((row) => row.lag ?? 0)), uncommitted = lag - sum(offsets, "lag");
+function topicCard(group, { topic, offsets }, heldBack) {
+  const largest = Math.max(...offsets.map((row) => row.lag));
   const ifCommitted = (cell) => (row) => (row.offset === undefined ? "–" : cell(row));
   return card(stack(bar(html("h2", {}, link("topics", topic)), may("read", topic) && button("Reset offsets", () => openReset(group, topic))),
-    lost > 0 && warning(`Retention deleted ${plural(lost, "message")} that this group had not read.`)),
+    heldBackNote({ name: topic, heldBack })),
   table(`Offsets in ${topic}`, [
     { title: "Partition", cell: ({ partition }) => partition },
-    { title: "Lag", kind: "number", cell: ifCommitted((row) => share(row.lag, largest)) },
+    { title: "Lag", kind: "number", cell: ({ lag }) => share(lag, largest) },
     { title: "Offset", kind: "number",
       cell: ifCommitted(({ partition, offset }) => (may("read", topic) ? link("topics", topic, { partition, from: offset, open: offset }, count(offset)) : count(offset))) },
-    { title: "End", kind: "number minor", cell: ifCommitted(({ end }) => count(end)) },
+    { title: "End", kind: "number minor", cell: ({ end }) => count(end) },
     { title: "Owner", cell: ({ owner }) => (owner ? [html("bdi", { title: visible(owner.id) }, visible(owner.client_id)), " ", quiet(owner.host)] : quiet("none")) },
     { title: "Last commit", cell: ({ offset, committed }) => (committed ? ago(committed) : quiet(offset === undefined ? "never" : "unknown")) },
-  ], offsets.sort((a, b) => a.partition - b.partition)),
-  uncommitted > 0 && html("p", { class: "legend" }, `Partitions without a commit add ${count(uncommitted)} to the lag.`));
+  ], offsets.sort((a, b) => a.partition - b.partition)));
 }
 
 const memberColumns = [
@@ -95,15 +94,17 @@ const memberColumns = [
 export function groupView({ name, query }) {
   const actions = bar(), summary = stack(), plot = historyCard("Lag", name), details = stack(), members = card();
   // A group can have thousands of partitions. With many topics it lists them, and shows the partitions of the chosen one.
-  const list = listing("Topics", [{ ...nameColumn("Topic"), cell: ({ topic }) => link("groups", name, { topic }, topic) }, numberColumn("Lag", ({ lag }) => lag ?? 0)]);
+  const list = listing("Topics", [{ ...nameColumn("Topic"), cell: ({ topic }) => link("groups", name, { topic }, topic) }, numberColumn("Lag", ({ lag }) => lag)]);
   list.element.hidden = true;
   async function refresh() {
-    const group = await getLatest(path`/v1/groups/${name}`), topics = topicsOf(group);
-    const hasMany = topics.length > topicsInFullMax;
+    const [group, problems] = await Promise.all([getLatest(path`/v1/groups/${name}`), getProblems({ group: name })]);
+    const topics = topicsOf(group), hasMany = topics.length > topicsInFullMax, totalLag = sum(topics, "lag");
+    const shown = topics.filter(({ topic }) => !hasMany || topic === query.topic);
+    const heldBack = await Promise.all(shown.map(({ topic }) => heldBackIn(topic)));
     patch(actions, group.members === 0 && topics.every(({ topic }) => may("read", topic)) && button("Delete group", () => remove(name), { class: "danger" }));
-    patch(summary, facts({ Lag: count(group.lag), Members: count(group.members), Topics: count(topics.length) }));
-    plot.add(group.lag);
-    patch(details, topics.filter(({ topic }) => !hasMany || topic === query.topic).map((entry) => topicCard(name, entry)));
+    patch(summary, facts({ Lag: count(totalLag), Members: count(group.members), Topics: count(topics.length) }), problemList(problems));
+    plot.add(totalLag);
+    patch(details, shown.map((entry, i) => topicCard(name, entry, heldBack[i])));
     list.element.hidden = !hasMany;
     if (hasMany) list.show(topics.map((entry) => ({ ...entry, name: entry.topic })));
     patch(members, group.consumers.length > 0 && [html("h2", {}, "Members"), table("Members", memberColumns, group.consumers)]);

@@ -28,7 +28,7 @@ function item(stretch, before) {
   const words = stretch.leader
     ? [html("strong", {}, `member ${stretch.leader.id} leads`), length,
       html("span", { class: "quiet" }, `, ballot round ${round}${priority > 0 ? `, priority ${priority}` : ""}${gap}`)]
-    : [html("strong", { class: "bad" }, "nobody leads"), " since then",
+    : [html("strong", { class: "bad" }, "no leader"), " since then",
       html("span", { class: "quiet" }, `; the last ballot is round ${round}, of member ${id}`)];
   return html("li", {},
     html("time", { datetime: new Date(stretch.from).toISOString(), title: new Date(stretch.from).toLocaleString() }, clock(stretch.from)),
@@ -45,7 +45,7 @@ function strip(span, now) {
   });
   // Gaps on top.
   parts.sort((a, b) => a.classList.contains("leader-none") - b.classList.contains("leader-none"));
-  return svg("svg", { viewBox: `0 0 ${width} 14`, height: 14, preserveAspectRatio: "none", role: "img", "aria-label": `Who led in the last ${duration(span)}` }, ...parts);
+  return svg("svg", { viewBox: `0 0 ${width} 14`, height: 14, preserveAspectRatio: "none", role: "img", "aria-label": `Leaders in the last ${duration(span)}` }, ...parts);
 }
 
 let shown = "";
@@ -67,5 +67,5 @@ export function drawStrip() {
   const now = Math.max(Date.now(), stretches.at(-1).from);
   const span = Math.min(Math.max(now - stretches[0].from, minute), stripMs);
   byId("history-strip").replaceChildren(strip(span, now));
-  setText(byId("history-legend"), `Who led in the last ${duration(span)}, as this member saw it`);
+  setText(byId("history-legend"), `Leaders in the last ${duration(span)}, as this member saw it`);
 }

@@ -1,4 +1,4 @@
-// The key-value store: the keys under a prefix, the locks, and one key. Every write is a check-and-set.
+// The key-value store: the keys under a prefix, the locks, the leases, and one key. Every write is a check-and-set.
 import { addressOf, go } from "./address.js";
 import { Refusal, ask, call, get, ifLeaderless, path, withQuery } from "./ask.js";
 import { downloadButton, formatChoice, fromBase64, showBytes, toHex, toText, typedBytes } from "./bytes.js";
@@ -6,9 +6,9 @@ import { html, patch } from "./dom.js";
 import { field, openDialog, textField } from "./forms.js";
 import { may, mayAny, readablePrefixes } from "./permissions.js";
 import { bar, button, card, facts, heading, link, listing, quiet, stack, table, warning } from "./widgets.js";
-import { count, size, visible } from "./words.js";
+import { count, duration, size, visible } from "./words.js";
 
-const locksMax = 100, carriageReturn = 13;
+const heldMax = 100, carriageReturn = 13;
 
 const keyPath = (key) => path`/v1/kv/${key}`;
 const folderOf = (key) => key.slice(0, key.lastIndexOf("/") + 1);
@@ -84,18 +84,30 @@ const lockColumns = [
   { title: "Key", kind: "text", cell: ({ key }) => link("keys", key) },
   { title: "Held by", kind: "text", cell: ({ value, name, session }) => visible(value || name || session) },
 ];
+const leaseColumns = [
+  // etcdctl writes a lease's id in hex.
+  { title: "Lease", cell: ({ id }) => BigInt(id).toString(16).padStart(16, "0") },
+  { title: "TTL", kind: "number", cell: ({ ttl_ms }) => duration(ttl_ms) },
+  { title: "First keys", kind: "text", cell: ({ keys }) => (keys.length === 0 ? quiet("none") : keys.map((key) => html("div", {}, link("keys", key)))) },
+];
+
+// Fills a card with the first locks or leases.
+async function showHeld(holder, title, columns) {
+  const name = title.toLowerCase(), held = await get(`/v1/${name}`, { stale: true, limit: heldMax });
+  patch(holder, held.count > 0 && [html("h2", {}, title), table(title, columns, held[name]),
+    held.count > heldMax && quiet(`… and ${count(held.count - heldMax)} more`)]);
+}
 
 export function keysView({ query: { prefix = "" } }) {
-  const list = listing("Keys", entryColumns, "There are no keys here."), locks = card();
+  const list = listing("Keys", entryColumns, "There are no keys here."), locks = card(), leases = card();
   async function refresh() {
-    const [entries, held] = await Promise.all([entriesUnder(prefix), prefix === "" ? get("/v1/locks", { stale: true, limit: locksMax }) : null]);
+    const entries = await entriesUnder(prefix);
     list.show(entries.map((entry) => ({ ...entry, name: entry.key.slice(folderOf(prefix).length) || entry.key })));
-    patch(locks, held?.count > 0 && [html("h2", {}, "Locks"), table("Locks", lockColumns, held.locks),
-      held.count > locksMax && quiet(`… and ${count(held.count - locksMax)} more`)]);
+    if (prefix === "") await Promise.all([showHeld(locks, "Locks", lockColumns), showHeld(leases, "Leases", leaseColumns)]);
   }
   const mayCreate = prefix === "" ? mayAny("put") : may("put", prefix);
   return { refresh, content: [
-    heading(prefix === "" ? ["Keys"] : stepsTo(prefix), mayCreate && button("Create key", () => create(prefix), { class: "primary" })), list.element, locks] };
+    heading(prefix === "" ? ["Keys"] : stepsTo(prefix), mayCreate && button("Create key", () => create(prefix), { class: "primary" })), list.element, locks, leases] };
 }
 
 export function keyView({ name: key }) {

@@ -2,20 +2,24 @@
 // it; when it does not answer any more the page says so, and where the others are.
 import { ask, get, onLeader, pause, readMetrics } from "./ask.js";
 import { showBusiest } from "./busiest.js";
-import { byId, html, memberLink, setText } from "./dom.js";
+import { byId, html, memberLink, patch, setText } from "./dom.js";
 import { drawStrip, onElections } from "./history.js";
 import { askForToken, onWelcome } from "./login.js";
 import { loadPermissions } from "./permissions.js";
 import { drawPicture, fillTable } from "./picture.js";
+import { getProblems, problemList } from "./problems.js";
 import { addGap, drawRates, messagesPerSecond, onLeaderChange, onMetrics } from "./rates.js";
 import { closeViews, isOpen, openViews, setVerdictTitle } from "./router.js";
-import { duration, verdict, waysToStart } from "./words.js";
+import { stack } from "./widgets.js";
+import { duration, plural, verdict, waysToStart } from "./words.js";
 
 const everyMs = 1000;
 let last = null;         // the last status that was answered
 let answeredAt = null;   // when
 let isAnswering = true;
 let leader = undefined;
+// Only the first page asks for all problems, so this list is empty in the other views.
+let problems = [];
 
 const helpLine = ({ words, command }) => html("li", {}, words, html("code", {}, command));
 
@@ -31,12 +35,22 @@ function showVerdict({ level, title, detail, help = [] }, changes = []) {
   setVerdictTitle(mark, title);
 }
 
+// The verdict on the members alone could be green above a list of problems.
+function showStatusVerdict(status) {
+  const shown = verdict(status);
+  if (shown.level === "good" && problems.length > 0) {
+    Object.assign(shown, { level: "warn", title: `${plural(problems.length, "problem")}. ${shown.title}` });
+  }
+  if (problems.some(({ severity }) => severity === "critical")) shown.level = "bad";
+  showVerdict(shown, [...status.changes ?? [], ...status.refused ?? []]);
+}
+
 function onStatus(status) {
   isAnswering = true;
   last = status;
   answeredAt = Date.now();
   setText(byId("whereabouts"), `member ${status.id} (${status.role}) of cluster ${status.cluster.slice(0, 8)}`);
-  showVerdict(verdict(status), [...status.changes ?? [], ...status.refused ?? []]);
+  showStatusVerdict(status);
   fillTable(status, false);
   onLeader(status.leader);
   const now = status.leader?.id ?? null;
@@ -59,7 +73,7 @@ function onSilence() {
   const since = answeredAt === null ? "" : ` It last answered ${duration(Date.now() - answeredAt)} ago.`;
   const isAlone = last !== null && last.members.length === 1;
   showVerdict({ level: "bad", title: last ? `Member ${last.id}, which this page asks, does not answer` : "This member does not answer",
-    detail: `What is shown below is old.${since}${isAlone ? "" : " The others may well go on without it:"}`,
+    detail: `The data below is outdated.${since}${isAlone ? "" : " The other members may still be working:"}`,
     help: last === null ? [] : waysToStart(last, last.members.filter((member) => member.id === last.id)) });
   const others = last === null ? [] : last.members.filter((member) => member.id !== last.id);
   const list = byId("verdict-changes");
@@ -70,7 +84,7 @@ function onSilence() {
 
 function onRefusal(body) {
   answeredAt = Date.now();
-  showVerdict({ level: "warn", title: "This node is no member of a cluster yet", detail: `${body?.message ?? ""}` });
+  showVerdict({ level: "warn", title: "This node is not a member of a cluster yet", detail: `${body?.message ?? ""}` });
 }
 
 function onStranger(body) {
@@ -78,7 +92,7 @@ function onStranger(body) {
   closeViews();
   askForToken(body?.message);
   showVerdict({ level: "warn", title: "This cluster requires authentication",
-    detail: "Log in with a token. Whoever has the cluster's secret makes one:",
+    detail: "Log in with a token. To create one from the cluster's secret:",
     help: [{ words: "", command: "bellwetherctl token NAME all --secret cluster.secret" }] });
 }
 
@@ -105,16 +119,22 @@ function draw() {
 }
 
 // The first page is part of index.html. Only this view needs the metrics, which are large with many topics.
-function overview() {
+function overview({ signal }) {
+  const holder = stack();
+  signal.addEventListener("abort", () => { problems = []; });
   async function refresh() {
-    const [metrics, elections] = await Promise.all([get("/metrics"), get("/v1/elections")]);
+    const [metrics, elections, found] = await Promise.all([get("/metrics"), get("/v1/elections"), getProblems()]);
+    if (signal.aborted) return;
+    ({ problems } = found);
+    patch(holder, problemList(found, true));
+    showStatusVerdict(last);
     const values = readMetrics(metrics);
     onMetrics(values, last.leader?.id === last.id);
     showBusiest(values);
     onElections(elections.elections);
     draw();
   }
-  return { content: [], refresh };
+  return { content: holder, refresh };
 }
 
 async function run() {

@@ -52,8 +52,8 @@ export async function readPage(topic, { partition, from, start, before }) {
   return { messages, older: hasOlder && older, newer: hasNewer && newer };
 }
 
-// Runs one bounded step of a search by key. Returns {messages, next, scanned, end}.
-export async function searchStep(topic, { partition, from, key }, position, limit) {
-  const lines = await read(topic.name, { partition, key, limit, ...(position ? { offset: position } : placeOf(from || "earliest")) });
+// Runs one bounded step of a search. Returns {messages, next, scanned, end}.
+export async function searchStep(topic, { partition, from, key, contains }, position, limit) {
+  const lines = await read(topic.name, { partition, key, contains, limit, ...(position ? { offset: position } : placeOf(from || "earliest")) });
   return { ...lines.pop(), messages: lines };
 }

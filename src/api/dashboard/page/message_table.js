@@ -6,7 +6,7 @@ import { bar, button, link, quiet, table, warning } from "./widgets.js";
 import { count, dateAndClock, size } from "./words.js";
 
 const headersMax = 200;
-const columns = [{ title: "Offset" }, { title: "Partition" }, { title: "Time" }, { title: "Key" }, { title: "Value" }];
+const columns = [{ title: "Offset" }, { title: "Partition" }, { title: "Timestamp" }, { title: "Key" }, { title: "Value" }];
 
 const bytesOf = (text, base64) => (typeof text === "string" ? fromText(text) : base64 ? fromBase64(base64) : null);
 const keyOf = (message) => bytesOf(message.key, message.key_base64);
@@ -31,7 +31,7 @@ function showDetails(cell, topic, message, asHex) {
 function rowOf(topic, message) {
   const opener = button(`${message.offset}`, null, { class: "plain", "aria-expanded": "false" });
   const row = html("tr", { class: "message", onclick }, html("td", {}, opener), html("td", {}, message.partition),
-    html("td", { class: "quiet" }, dateAndClock(message.time)),
+    html("td", { class: "quiet" }, dateAndClock(message.own_time ?? message.time)),
     [keyOf(message), valueOf(message)].map((bytes) => html("td", { class: "excerpt" }, excerpt(bytes))));
   async function onclick() {
     const wasOpen = opener.ariaExpanded === "true";

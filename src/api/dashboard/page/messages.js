@@ -1,4 +1,4 @@
-// The message browser of a topic. It shows one page, searches by key, or follows the end.
+// The message browser of a topic. It shows one page, searches, or follows the end.
 // Each of these three modes returns the function that refreshes it.
 import { addressOf, go } from "./address.js";
 import { html, patch } from "./dom.js";
@@ -10,6 +10,8 @@ import { bar, button, card, stack } from "./widgets.js";
 import { plural } from "./words.js";
 
 const followedMatchesMax = 1000;
+
+const isSearch = ({ key, contains }) => Boolean(key || contains);
 
 function paging({ query, list, say, pageButton }) {
   let isLoaded = false;
@@ -23,7 +25,7 @@ function paging({ query, list, say, pageButton }) {
   };
 }
 
-// Keys have no index. A search therefore reads a large topic to its end only if the user asks for that.
+// Messages have no index. A search therefore reads a large topic to its end only if the user asks for that.
 function searching({ query, signal, list, say, pageButton }) {
   let position = query.start, found = 0, scanned = 0, end = null, wantsAll = false, isRunning = false;
 
@@ -33,7 +35,7 @@ function searching({ query, signal, list, say, pageButton }) {
       if (!isRunning) search(topic).catch((error) => { wantsAll = false; report(topic, error.message); });
       report(topic);
     };
-    say(`${plural(found, "message")} with this key among ${plural(scanned, "message")}${end === "caught-up" ? ", up to the end" : " so far"}. ${problem}`,
+    say(`${plural(found, "matching message")} among ${plural(scanned, "message")}${end === "caught-up" ? ", up to the end" : " so far"}. ${problem}`,
       end === "scan-limit" ? button(wantsAll ? "Stop" : "Search the rest", toggle) : pageButton("Newer", "start", end === "limit" && position));
   }
 
@@ -57,7 +59,7 @@ function following({ query, list, say }) {
   return async (topic) => {
     const end = endOf(topic, query.partition);
     if (`${end}` !== `${position}`) {
-      if (query.key) {
+      if (isSearch(query)) {
         const step = await searchStep(topic, query, position?.length === end.length ? position : end, followedMatchesMax);
         [messages, position] = [[...messages, ...step.messages].slice(-pageSize), step.next];
       } else {
@@ -66,7 +68,7 @@ function following({ query, list, say }) {
       isDrawn = false;
     }
     if (list.isInUse()) return say("Paused while you look at a message.");
-    say(query.key ? "Following new messages with this key." : `Following the newest ${pageSize} messages.`);
+    say(isSearch(query) ? "Following new messages that match." : `Following the newest ${pageSize} messages.`);
     if (isDrawn) return;
     list.clear();
     list.add(topic, [...messages].reverse());
@@ -81,18 +83,19 @@ function typedQuery(form) {
 }
 
 export function messagesTab({ name, query, signal }) {
-  const { partition, from, key, follow } = query;
+  const { partition, from, key, contains, follow } = query;
   const show = (next) => go(addressOf("topics", name, next));
   const form = html("form", { class: "bar", onsubmit(event) { event.preventDefault(); show(typedQuery(form)); } },
     choice("Partition", "partition", []),
     field("From offset or time", "from", { id: "from", value: from, placeholder: "earliest, 1000, 10:30, 2h" }),
     field("Key", "key", { id: "key", value: key, placeholder: "any" }),
+    field("Value or header contains", "contains", { id: "contains", value: contains, placeholder: "anything" }),
     html("button", { id: "show" }, "Show"),
     button("Follow", () => show({ ...valuesOf(form), from: null, follow: follow ? null : true }), { id: "follow", "aria-pressed": `${Boolean(follow)}` }));
   const list = messageTable(query.open), state = bar();
   const say = (text, ...buttons) => patch(state, html("p", { id: "messages-state", class: "legend", role: "status" }, text), buttons);
-  const pageButton = (label, cursor, position) => button(label, () => show({ partition, from, key, [cursor]: position }), { id: `page-${cursor}`, disabled: !position });
-  const refreshList = (follow ? following : key ? searching : paging)({ query, signal, list, say, pageButton });
+  const pageButton = (label, cursor, position) => button(label, () => show({ partition, from, key, contains, [cursor]: position }), { id: `page-${cursor}`, disabled: !position });
+  const refreshList = (follow ? following : isSearch(query) ? searching : paging)({ query, signal, list, say, pageButton });
   function refresh(topic) {
     patch(form.elements.partition, options(partitionChoices(topic.partitions, "All"), partition));
     return refreshList(topic);

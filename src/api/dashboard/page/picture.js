@@ -1,6 +1,6 @@
 // The members as a picture, and as a table of the same.
 import { byId, html, memberLink, setText, svg } from "./dom.js";
-import { count, duration, partOf, visible } from "./words.js";
+import { count, duration, partOf, size, visible } from "./words.js";
 
 const bell = "M0-8a1.5 1.5 0 0 1 1.5 1.6C4.2-5.7 5.6-3.5 5.6-.6c0 3.1.9 4.5 2 5.6.3.3.1.8-.3.8H-7.3c-.4 0-.6-.5-.3-.8 1.1-1.1 2-2.5 2-5.6 0-2.9 1.4-5.1 4.1-5.8A1.5 1.5 0 0 1 0-8zM-2.2 6.7h4.4a2.2 2.2 0 0 1-4.4 0z";
 
@@ -84,14 +84,15 @@ export function drawPicture(status, isFlowing, isStale) {
     viewBox: `0 0 ${width} ${height}`, height, role: "img", "aria-label": describe(status), class: isStale ? "is-stale" : "" },
   ...edges, ...status.members.map((member, i) => node(status, member, places[i], names[i]))));
   setText(byId("picture-legend"), number === 1 ? "" :
-    `You look from member ${status.id}, the one with two rings: strong lines are its links; dashes are messages on their way, red dots get no answer. It cannot see the links between the others.`);
+    `This is the view of member ${status.id}, which has two rings. Strong lines are its links: dashed with traffic, and dotted red if down. It cannot see the links between the others.`);
 }
 
 const rows = new Map();
 
 function rowOf(id) {
-  const cells = { part: html("td", { class: "part" }), answers: html("td"), lag: html("td", { class: "number" }), address: html("td", { class: "address" }) };
-  const row = html("tr", {}, html("th", { scope: "row" }, String(id)), cells.address, cells.part, cells.answers, cells.lag);
+  const cells = { part: html("td", { class: "part" }), answers: html("td"), lag: html("td", { class: "number lag" }), address: html("td", { class: "address" }),
+    version: html("div", { class: "quiet" }), free: html("td", { class: "number" }) };
+  const row = html("tr", {}, html("th", { scope: "row" }, String(id)), cells.address, cells.part, cells.answers, cells.lag, cells.free);
   return { row, cells };
 }
 
@@ -122,12 +123,14 @@ export function fillTable(status, isStale) {
     const name = areNamed(status.members) && status.members.length > 1 ? `${visible(member.name)} ` : "";
     if (cells.address.dataset.address !== name + member.address) {
       cells.address.dataset.address = name + member.address;
-      cells.address.replaceChildren(name, isHere ? `${member.address} (this one)` : memberLink(member.address));
+      cells.address.replaceChildren(name, isHere ? `${member.address} (this one)` : memberLink(member.address), cells.version);
     }
     const priority = member.priority > 0 ? `, priority ${member.priority}` : "";
     setText(cells.part, partOf(member) + priority + (member.room ? "" : ", disk full"));
     cells.answers.className = member.reachable ? "" : "wrong";
     setText(cells.answers, answersOf(member));
     setText(cells.lag, member.lag === null ? "–" : count(member.lag));
+    setText(cells.version, visible(member.version ?? ""));
+    setText(cells.free, member.free_for_messages_bytes === undefined ? "–" : size(member.free_for_messages_bytes));
   }
 }

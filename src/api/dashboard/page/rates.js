@@ -73,19 +73,19 @@ export function drawRates(status) {
   const highest = Math.max(0, ...rate.map((sample) => sample.values[0] ?? 0));
   byId("rate-now").replaceChildren(html("b", {}, typeof nowRate === "number" ? count(nowRate) : "–"), ` now, at most ${count(highest)}`);
   drawPlot(byId("rate-plot"), { samples: rate, marks, smallest: 10, format: (value) => (value >= 10_000 ? `${count(value / 1000)}k` : count(value)),
-    label: `Messages decided a second at this member, the last two minutes: now ${count(nowRate ?? 0)}, at most ${count(highest)}` });
+    label: `Messages committed per second at this member, the last two minutes: now ${count(nowRate ?? 0)}, at most ${count(highest)}` });
 
   const [p50, p99] = latency.at(-1)?.values ?? [];
   byId("latency-title").textContent = isLeader ? "Acknowledgement" : "Disk sync here";
-  byId("latency-now").replaceChildren(html("span", { class: "key" }), "half within ", html("b", {}, ms(p50)), "  ",
-    html("span", { class: "key second" }), "99 % within ", html("b", {}, ms(p99)));
+  byId("latency-now").replaceChildren(html("span", { class: "key" }), "p50 ", html("b", {}, ms(p50)), "  ",
+    html("span", { class: "key second" }), "p99 ", html("b", {}, ms(p99)));
   drawPlot(byId("latency-plot"), { samples: latency, marks, smallest: 0.0005, format: (value) => (value >= 1 ? `${value} s` : `${+(value * 1000).toPrecision(3)} ms`),
-    label: `${isLeader ? "Time from an append to its acknowledgement" : "Time of a sync of this member's disk"}: half within ${ms(p50)}, 99 % within ${ms(p99)}` });
+    label: `${isLeader ? "Time from an append to its acknowledgement" : "Time of a sync of this member's disk"}: p50 ${ms(p50)}, p99 ${ms(p99)}` });
   byId("latency-legend").replaceChildren(...legend(status, isLeader));
 }
 
 function legend(status, isLeader) {
-  if (isLeader) return ["From an append's arrival here to the acknowledgement by a majority's disks. Upright lines: another leader."];
+  if (isLeader) return ["From an append's arrival here to the acknowledgement by a majority's disks. Vertical lines mark leader changes."];
   const where = status?.leader ? [", at ", memberLink(status.leader.address, `member ${status.leader.id}`)] : [""];
-  return ["Acknowledgements are timed by whoever leads", ...where, ". Upright lines: another leader."];
+  return ["Acknowledgements are timed by the leader", ...where, ". Vertical lines mark leader changes."];
 }

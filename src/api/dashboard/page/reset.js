@@ -3,6 +3,7 @@ import { go } from "./address.js";
 import { call, get, path } from "./ask.js";
 import { choice, field, openDialog } from "./forms.js";
 import { placeOf } from "./place.js";
+import { heldBackIn } from "./transactions.js";
 import { bar, numberColumn, table, warning } from "./widgets.js";
 import { count, plural } from "./words.js";
 
@@ -36,9 +37,12 @@ async function preview(group, topic, { to, value, partition }) {
   const move = (fields) => call("PUT", path`/v1/groups/${group}/${topic}`,
     { ...fields, partition: partition === "" ? undefined : Number(partition), topic_id: id, back: true, create: false });
   const { members, offsets } = await move({ ...moveOf(to, value), dry_run: true });
+  const heldBack = await heldBackIn(topic);
+  const skipsHeld = offsets.some((row) => row.offset > Math.max(row.previous, heldBack.get(row.partition) ?? Infinity));
   return openDialog({
     title: `Reset ${group} in ${topic}?`,
     content: [table("Preview", previewColumns, offsets),
+      skipsHeld && warning("An open transaction holds back these messages. Moving the group does not help, and may skip good messages. Abort the transaction instead."),
       members > 0 && warning(`The group has ${plural(members, "active member")}. Stop its consumers first, or the reset is refused.`)],
     action: "Reset",
     destroys: true,

@@ -6,7 +6,7 @@ import { choice, field, openDialog } from "./forms.js";
 import { offsetsAt } from "./message_pages.js";
 import { may } from "./permissions.js";
 import { bar, button, card, quiet, stack, table, warning } from "./widgets.js";
-import { count, plural, size } from "./words.js";
+import { count, plural, size, visible } from "./words.js";
 
 const partitionsMax = 256;
 const timeUnits = [[86_400_000, "day"], [3_600_000, "hour"], [60_000, "minute"], [1000, "second"], [1, "millisecond"]];
@@ -30,13 +30,13 @@ const amountFields = (units) => (value) => {
 export const partitionsField = (value) => field("Partitions", "amount", { type: "number", value, min: value, max: partitionsMax, required: true });
 
 export const retentionOf = ({ cleanup, retention_ms: ms, retention_bytes: bytes }) =>
-  (cleanup === "compact" ? "by key" : [ms && exactDuration(ms), bytes && size(bytes)].filter(Boolean).join(", ") || "default");
+  (cleanup === "compact" ? "by key" : [ms && exactDuration(ms), bytes && size(bytes)].filter(Boolean).join(", ") || "forever");
 
 const asDuration = { format: exactDuration, fields: amountFields(timeUnits.map(([factor, word]) => [factor, `${word}s`])) };
 const settings = [
   { id: "partitions", label: "Partitions", format: count, fields: partitionsField, effect: "Partitions cannot be removed, and adding some moves keys to other partitions." },
-  { id: "retention_ms", label: "Retention time", ...asDuration, effect: "Older messages are deleted for good." },
-  { id: "retention_bytes", label: "Retention size", format: size, fields: amountFields(sizeUnits), effect: "A larger partition loses its oldest messages for good." },
+  { id: "retention_ms", label: "Retention time", unset: "forever", ...asDuration, effect: "Older messages are deleted for good." },
+  { id: "retention_bytes", label: "Retention size", unset: "unlimited", format: size, fields: amountFields(sizeUnits), effect: "A larger partition loses its oldest messages for good." },
   { id: "cleanup", label: "Cleanup", format: String, effect: "“delete” applies the retention; “compact” deletes all but the last message of each key.",
     fields: (value) => choice("Policy", "policy", ["delete", "compact", "compact,delete"].map((policy) => [policy, policy]), value) },
 ];
@@ -46,7 +46,7 @@ const compactionSettings = [
   { id: "compact_within_ms", label: "Compact within", ...asDuration, effect: "Consumers stop seeing replaced messages within this time." },
 ];
 
-const inWords = ({ format }, value) => (value === null ? "default" : format(value));
+const inWords = ({ format, unset = "default" }, value) => (value === null ? unset : format(value));
 
 async function lossByRetention(topic, ms) {
   const kept = await offsetsAt(topic.name, { since: `${ms}ms` });
@@ -89,6 +89,43 @@ const remove = ({ name, messages }) => openDialog({
   },
 });
 
+const empty = ({ name, messages }) => openDialog({
+  title: `Empty the topic ${name}?`,
+  content: [warning(`This deletes all of its messages for good, now ${count(messages)}. The topic keeps its settings and its groups.`),
+    field("Type the topic's name to confirm", "topic")],
+  action: "Empty",
+  destroys: true,
+  async act({ topic }) {
+    if (topic !== name) throw new Error(`Type ${name} to empty this topic.`);
+    await call("DELETE", path`/v1/topics/${name}/records`);
+    go();
+    return `Emptied ${name}.`;
+  },
+});
+
+// Returns the configs that are set, under Kafka's names. The member reports some of them as settings.
+const configsOf = (topic) => Object.entries({
+  "cleanup.policy": topic.cleanup === "delete" ? null : topic.cleanup,
+  "retention.ms": topic.retention_ms,
+  "retention.bytes": topic.retention_bytes,
+  ...(topic.cleanup !== "delete" && {
+    "delete.retention.ms": topic.keep_tombstones_ms,
+    "min.compaction.lag.ms": topic.compact_after_ms,
+    "max.compaction.lag.ms": topic.compact_within_ms,
+  }),
+  ...topic.configs,
+}).filter(([, value]) => value !== null);
+
+function configsCard(topic) {
+  const own = new Map(configsOf(topic));
+  return card(html("h2", {}, "Kafka configs"), table("Kafka configs", [
+    { title: "Config", kind: "text", cell: (name) => visible(name) },
+    { title: "Value", kind: "text", cell: (name) => (own.has(name) ? html("strong", {}, visible(`${own.get(name)}`)) : topic.defaults[name].value) },
+    { title: "Effect", kind: "text minor", cell: (name) => quiet(topic.defaults[name]?.effect ?? "") },
+  ], [...new Set([...own.keys(), ...Object.keys(topic.defaults)])]),
+  html("p", { class: "legend" }, "Bold values are set for this topic, and the others are defaults. Kafka's tools change them."));
+}
+
 export function settingsTab({ name }) {
   const holder = stack();
   // The built-in topic has one partition, and cannot be compacted or deleted.
@@ -101,6 +138,8 @@ export function settingsTab({ name }) {
     { title: "", kind: "number", cell: (setting) => mayChange(setting) && button("Change", () => change(topic, setting), { "aria-label": `Change ${setting.label}` }) },
   ], topic.cleanup === "delete" ? settings : [...settings, ...compactionSettings]),
   html("p", { class: "legend" }, "By default, only the nodes' retention flags limit a topic.")),
-  may("manage", name) && !isBuiltIn && bar(button("Delete topic", () => remove(topic), { class: "danger" })));
+  may("manage", name) && bar(button("Empty topic", () => empty(topic), { class: "danger" }),
+    !isBuiltIn && button("Delete topic", () => remove(topic), { class: "danger" })),
+  configsCard(topic));
   return { refresh, content: holder };
 }

@@ -6,6 +6,7 @@ import { field, openDialog } from "./forms.js";
 import { groupsTab } from "./groups.js";
 import { messagesTab } from "./messages.js";
 import { may, mayAny } from "./permissions.js";
+import { getProblems, problemList } from "./problems.js";
 import { Rates, historyCard } from "./samples.js";
 import { openSend } from "./send.js";
 import { partitionsField, retentionOf, settingsTab } from "./settings.js";
@@ -79,13 +80,14 @@ export function topicView(route) {
   const chosen = tabs.find(({ id }) => id === query.tab) ?? tabs[0], tab = chosen.view(route);
   const rates = new Rates(), actions = bar(), summary = stack();
   async function refresh() {
-    const [topic, heldBack] = await Promise.all([getLatest(path`/v1/topics/${name}`), heldBackIn(name)]);
+    const [topic, heldBack, problems] = await Promise.all([getLatest(path`/v1/topics/${name}`, { defaults: chosen.id === "settings" || null }),
+      heldBackIn(name), getProblems({ topic: name })]);
     topic.heldBack = heldBack;
     rates.add([["all", topic.next], ...topic.offsets.map(({ partition, next }) => [partition, next])]);
     patch(actions, may("append", name) && button("Send a message", () => openSend(topic), { class: "primary" }));
     patch(summary, facts({ Messages: `${topic.messages_is_upper_bound ? "up to " : ""}${count(topic.messages)}`,
       "Per second": perSecond(rates.of("all")), Size: size(topic.live_bytes),
-      Partitions: topic.partitions, Retention: retentionOf(topic), Oldest: ago(topic.oldest) }), heldBackNote(topic));
+      Partitions: topic.partitions, Retention: retentionOf(topic), Oldest: ago(topic.oldest) }), heldBackNote(topic), problemList(problems));
     await tab.refresh(topic, rates);
   }
   return { refresh, content: [heading([link("topics", "", {}, "Topics"), visible(name)], actions), summary,

@@ -23,7 +23,7 @@ export async function heldBackIn(topic) {
   return held;
 }
 
-export const heldBackNote = ({ name, heldBack }) => heldBack.size > 0 && html("p", { id: "held-back", class: "warning" },
+export const heldBackNote = ({ name, heldBack }) => heldBack.size > 0 && html("p", { class: "warning" },
   link("transactions", "", { topic: name }, "Open transactions"), ` hold back the read_committed consumers of ${plural(heldBack.size, "partition")}.`);
 
 const abort = (id) => openDialog({

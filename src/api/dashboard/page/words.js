@@ -43,10 +43,10 @@ function room(members) {
   const needed = Math.floor(voters.length / 2) + 1;
   const answering = voters.filter((member) => member.reachable).length;
   const spare = answering - needed;
-  if (voters.length === 1) return "It is the only voter: messages are on one disk, and nobody takes its place.";
+  if (voters.length === 1) return "It is the only voter: messages are on one disk, and there is no failover.";
   const votes = `${answering} of ${voters.length} voters answer and ${needed} are needed`;
   if (spare <= 0) return `${votes}: none may fail now, or messages are refused.`;
-  return `${votes}: ${["one", "two", "three", "four"][spare - 1]} may fail, and messages go on.`;
+  return `${votes}: ${["one", "two", "three", "four"][spare - 1]} may fail without an outage.`;
 }
 
 // The flags with which a node is reached at its address. Without them it listens on 127.0.0.1.
@@ -72,7 +72,7 @@ export function waysToStart(status, silent) {
 function waysToLeader(status, silent) {
   if (silent.length > 0) return waysToStart(status, silent);
   const self = status.members.find((member) => member.id === status.id);
-  return self ? [{ words: "See how the election goes on: ", command: `bellwetherctl watch --clusterip ${self.address}` }] : [];
+  return self ? [{ words: "Watch the election: ", command: `bellwetherctl watch --clusterip ${self.address}` }] : [];
 }
 
 // {level, title, detail, help}
@@ -82,8 +82,8 @@ export function verdict(status) {
   if (!status.leader) {
     return {
       level: "bad",
-      title: "Nobody leads",
-      detail: `${status.no_leader || "an election is going on"}. Messages are refused until somebody leads, so that none is lost; what is stored stays readable.`,
+      title: "There is no leader",
+      detail: `${status.no_leader || "an election is in progress"}. Writes are refused until one is elected, so that none is lost; stored data stays readable.`,
       help: waysToLeader(status, silent),
     };
   }
@@ -93,7 +93,7 @@ export function verdict(status) {
     const word = silent.length === 1 ? `member ${silent[0].id} does not answer` : `members ${list(silent)} do not answer`;
     return { level: "warn", title: `${leads}; ${word}`, detail: `Silent for ${duration(longest)}, as member ${status.id} sees it. ${room(status.members)}`, help: waysToStart(status, silent) };
   }
-  if (full.length > 0) return { level: "warn", title: `${leads}; no room on the disk of ${list(full)}`, detail: "Make room there; it goes on by itself then." };
+  if (full.length > 0) return { level: "warn", title: `${leads}; the disk of member ${list(full)} is full`, detail: "Free some disk space there, and the member resumes by itself." };
   const all = status.members.length === 1 ? "the only member" : `all ${plural(status.members.length, "member")} answer`;
   return { level: "good", title: `${leads}, ${all}`, detail: room(status.members) };
 }
