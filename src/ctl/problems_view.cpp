@@ -97,6 +97,8 @@ int run_doctor(const Options& options) {
   auto list = ask_for_problems(options.members, options.timeout, query);
   if (!list) return not_done(list.error().what);
   const StatusAnswer status = status_of_any(options).value_or(StatusAnswer());
+  if (status.members.empty())
+    return not_done("no member has listed the members, so the check is incomplete; try again");
   for (const MemberStatus& member : status.members) {
     if (member.id == status.id || !member.reachable || member.version.empty()) continue;
     if (const auto theirs = ask_for_problems({member.address}, optional_list_within, query)) {

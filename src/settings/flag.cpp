@@ -15,7 +15,8 @@ bool is_same_name(std::string_view known, std::string_view typed) {
 }
 
 bool has_variable(const Command& command, const Flag& flag) {
-  return !is_argument(flag) && (flag.has_variable || !command.config_flag.empty());
+  return !flag.is_for_command_line_only &&
+         (!is_argument(flag) && (flag.has_variable || !command.config_flag.empty()));
 }
 
 }  // namespace bellwether::settings

@@ -34,6 +34,8 @@ struct Flag {
   std::string needs{};                  // the flag without which it says nothing
   // A former spelling that is accepted wherever the name is. --help does not show it.
   std::string older_name{};
+  // The flag is too dangerous to be inherited from a variable or a configuration file.
+  bool is_for_command_line_only = false;
 };
 
 // A heading of --help, with the flags or commands that are listed below it.

@@ -80,8 +80,9 @@ Result<void> Sources::add_file() {
     if (flag == command_.flags.end())
       return wrong(line.place, "unknown name " + in_quotes(line.name) + did_you_mean(line.name, names));
     const std::string place = line.place + ": " + name_in_file(*flag);
+    if (flag->is_for_command_line_only) return wrong(place, "this flag works only on the command line");
     if (is_switch(*flag) && line.value && line.value->empty())
-      return wrong(place, "nothing stands behind the =; write true or false");
+      return wrong(place, "there is no value after the =; write true or false");
     const std::string value = line.value ? *line.value : is_switch(*flag) ? "true" : "";
     if (open[place_of(*flag)] && (!value.empty() || flag->is_never_empty))
       given_[place_of(*flag)].push_back({value, place});
@@ -92,17 +93,16 @@ Result<void> Sources::add_file() {
 Result<void> Sources::check_together() const {
   for (const Flag& flag : command_.flags) {
     const auto& values = given_[place_of(flag)];
-    if (flag.is_required && values.empty())
-      return together(long_name(flag) + " has to be given: " + flag.help);
+    if (flag.is_required && values.empty()) return together(long_name(flag) + " is required: " + flag.help);
     const auto differs = [&](const GivenValue& value) { return value.text != values.front().text; };
     if (!flag.may_repeat && flag.values == 1 && std::ranges::any_of(values, differs))
       return together(values.back().place + " is given twice, as " + in_quotes(values.front().text) +
                       " and as " + in_quotes(values.back().text));
     if (!values.empty() && !flag.needs.empty() && !is_given(flag.needs))
-      return together(values.front().place + " says something only beside " + flag.needs);
+      return together(values.front().place + " requires " + flag.needs);
     for (const Flag& other : command_.flags) {
       if (!values.empty() && !given_[place_of(other)].empty() && exclude_each_other(flag, other))
-        return together(values.front().place + " cannot stand beside " +
+        return together(values.front().place + " cannot be combined with " +
                         given_[place_of(other)].front().place);
     }
   }

@@ -334,9 +334,9 @@ def deletion_beside_waiting_queries(store: FullStore) -> None:
             assert client.recv(4096).startswith(b"HTTP/1.1 404")
 
 
-@case("GET /v1/session/list", "GET /v1/session/node/", "GET /v1/locks")
+@case("GET /v1/session/list", "GET /v1/session/node/", "GET /v1/locks", "GET /v1/leases")
 def lists_of_sessions(store: FullStore) -> None:
-    for path in ("/v1/session/list?pretty", f"/v1/session/node/node-{store.leader.id}", "/v1/locks"):
+    for path in ("/v1/session/list?pretty", f"/v1/session/node/node-{store.leader.id}", "/v1/locks", "/v1/leases"):
         store.call("GET", path, headers=GZIP)
 
 
@@ -483,6 +483,7 @@ def lease_with_many_keys(store: FullStore) -> None:
     store.each(attach, range(0, DOOMED_KEYS, 128))
     grpc(store, "Lease/LeaseTimeToLive", message((1, lease), (2, 1)))
     grpc(store, "Lease/LeaseLeases")
+    store.call("GET", "/v1/leases")
     with small_grpc.Call(store.follower.address, "/etcdserverpb.Lease/LeaseKeepAlive") as stream:
         stream.send(*[message((1, lease))] * 3_000, is_last=True)
         assert len(list(itertools.islice(stream.answers(), 3_000))) == 3_000

@@ -18,7 +18,8 @@ def remove_logs(store: FullStore) -> None:
 
 
 @case("GET /v1/logs", "GET /v1/readers", *(f"{method} /v1/logs/*" for method in ("GET", "PUT", "DELETE")),
-      "GET /v1/readers/*", "DELETE /v1/readers/*", "PUT /v1/readers/*/*")
+      "GET /v1/readers/*", "DELETE /v1/readers/*", "PUT /v1/readers/*/*", "GET /v1/problems",
+      "DELETE /v1/topics/*/records")
 def lists_of_the_most_logs_and_places(store: FullStore) -> None:
     remove_logs(store)
     names = [f"{number:0249}" for number in range(WIDE_LOGS + NARROW_LOGS)]
@@ -30,12 +31,14 @@ def lists_of_the_most_logs_and_places(store: FullStore) -> None:
     store.each(lambda number: store.call("PUT", f"/v1/readers/{number:0255}/{wide[0]}", {"next": [1] * PARTS}),
                range(READERS))
     store.each(lambda name: store.call("PUT", f"/v1/readers/of-all/{name}", {"since": "1h"}), wide)
-    for path in ("/v1/logs", f"/v1/logs/{wide[0]}", "/v1/readers", "/v1/readers/of-all"):
+    for path in ("/v1/logs", f"/v1/logs/{wide[0]}", "/v1/readers", "/v1/readers/of-all", "/v1/groups/of-all",
+                 "/v1/problems?after=0s"):
         store.call("GET", path, at=store.follower, headers=GZIP)
     # This scrapes the metrics of all these logs and readers at every member.
     store.note_steps()
     store.call("GET", f"/v1/logs/{'x' * 249}", status=404)
     store.call("PUT", f"/v1/logs/{wide[0]}", b'{"parts":[' + b"0," * 8_000 + b"0]}", status=400)
+    store.call("DELETE", f"/v1/topics/{wide[0]}/records")
     store.call("DELETE", "/v1/readers/of-all")
     remove_logs(store)
 

@@ -126,6 +126,8 @@ class Cases:
             "GET /v1/logs/*/messages": [Http(method, "/v1/logs/app-log/messages")],
             "POST /v1/logs/*/messages": [Http(way, "/v1/logs/app-log/messages", "hello") for way in ("POST", "PUT")],
             "POST /v1/topics/*/records": [Http(method, "/v1/topics/app-log/records", {"message": "hello"})],
+            "DELETE /v1/topics/*/records": [Http(method, MAKE_LOG.target.replace("logs", "topics") + "/records",
+                                                 before=(MAKE_LOG,))],
             "PUT /v1/readers/*/*": [SET_READER],
             "GET /v1/readers/*": [Http(method, "/v1/readers/app-reader", before=(SET_READER,), is_hidden=True)],
             "DELETE /v1/readers/*": [Http(method, "/v1/readers/app-reader", before=(SET_READER,))],

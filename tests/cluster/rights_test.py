@@ -238,6 +238,7 @@ class Rights(ClusterTest):
         def said_to(token: str) -> dict[str, bytes]:
             said = {path: self.send(Http("GET", path), token)[1] for path in (
                 "/metrics", "/v1/logs", "/v1/readers", "/v1/readers/both", "/v1/logs/payrol1", "/v1/transactions",
+                "/v1/problems?after=0s",
                 "/v1/logs/payrol1/messages", "/v1/topics", "/v1/groups", "/v1/groups/both", "/v1/topics/payrol1")}
             with self.log_in_and_say(b'{"type":"read","log":"payrol1"}\n', token) as connection:
                 said["read"] = connection.makefile("rb").readline()

@@ -78,6 +78,17 @@ class Upgrade(ClusterTest):
         self.assertEqual([coordinator_not_available] * 2, [found["error"], begun["error"]])
         self.assertIn(f"node {older.id}", found["message"])
 
+    def test_doctor_reports_mixed_versions_until_the_upgrade_is_finished(self) -> None:
+        new = self.cluster.programs
+        self.cluster.programs = OLD_PROGRAMS
+        older = self.cluster.add_node()
+        self.cluster.programs = new
+        newer = self.cluster.add_node()
+        until(lambda: b"run different versions" in self.cluster.ctl("doctor", at=newer).stdout, "doctor reports it")
+        older.stop()
+        older.start()
+        until(lambda: self.cluster.ctl("doctor", at=newer).returncode == 0, "doctor reports nothing")
+
     def test_an_older_leader_serves_traced_requests(self) -> None:
         collector = Collector()
         self.addCleanup(collector.close)

@@ -84,7 +84,11 @@ void Monitor::look() {
   auto follow = [facts = std::move(facts)]() mutable {
     auto next = std::make_shared<History>();
     follow_members(facts.members, *facts.history, facts.now, *next);
-    if (facts.is_current()) follow_groups(facts.topics, *facts.history, facts.now, *next);
+    if (facts.is_current()) {
+      follow_groups(facts.topics, *facts.history, facts.now, *next);
+    } else {
+      next->standstills = facts.history->standstills;
+    }
     facts.history = next;
     return std::pair(std::move(next), facts.report({}).counts());
   };

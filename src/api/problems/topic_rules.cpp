@@ -17,11 +17,12 @@ class TopicRules {
     for (const state::LogView::Log& topic : facts.topics.logs()) {
       for (const Partition& partition : facts.topics.parts_of(topic)) partitions_[partition.id] = &partition;
     }
+    facts.transactions.visit_open(
+        [this](const state::OpenTransaction& open) { return note_holds(open), true; });
   }
 
   void follow(const state::Reader& group, History& next) const;
-  // All transactions have to be checked before the groups.
-  void check(const state::OpenTransaction& open, Report& report);
+  void check(const state::OpenTransaction& open, Report& report) const;
   void check(const state::Reader& group, Report& report) const;
 
  private:
@@ -41,6 +42,9 @@ class TopicRules {
   milliseconds age_of(const state::OpenTransaction& open) const {
     return milliseconds(facts_.wall_clock_ms - std::min(facts_.wall_clock_ms, open.opened_wall_ms));
   }
+  void note_holds(const state::OpenTransaction& open);
+  // Returns the transaction for which a consumer at this offset waits, or null.
+  const state::OpenTransaction* holder_of(const state::Place& offset) const;
   Time unchanged_since(const state::Reader& group, const state::Place& offset) const;
   Problem about(const state::OpenTransaction& open, const Partition& partition, const Report& report) const;
   std::optional<Problem> stall_of(const state::Reader& group, const state::Place& offset,
@@ -52,6 +56,22 @@ class TopicRules {
   std::unordered_map<PartId, const Partition*> partitions_;
   std::unordered_map<PartId, Hold> holds_;
 };
+
+void TopicRules::note_holds(const state::OpenTransaction& open) {
+  for (const state::AddedPartition& added : facts_.transactions.partitions_of(open.producer.id)) {
+    if (!added.has_records()) continue;
+    if (Hold& hold = holds_[added.partition]; hold.by == nullptr || added.first < hold.from)
+      hold = {&open, added.first};
+  }
+}
+
+// A consumer may have committed the offset of the previous transaction's marker. A group beyond the transaction's
+// first offset reads uncommitted messages, and is not held back.
+const state::OpenTransaction* TopicRules::holder_of(const state::Place& offset) const {
+  const auto hold = holds_.find(offset.part);
+  if (hold == holds_.end()) return nullptr;
+  return offset.next == hold->second.from || offset.next + 1 == hold->second.from ? hold->second.by : nullptr;
+}
 
 // The time of the last commit would not do, because a stuck consumer may commit the same offset again and again.
 Time TopicRules::unchanged_since(const state::Reader& group, const state::Place& offset) const {
@@ -66,7 +86,8 @@ Time TopicRules::unchanged_since(const state::Reader& group, const state::Place&
 void TopicRules::follow(const state::Reader& group, History& next) const {
   group.visit_places([&](const state::Place& offset) {
     const Partition* partition = find(offset.part);
-    if (partition != nullptr && partition->kept_from(offset.next) > 0)
+    // Waiting for a transaction does not count, or the group would look stuck as soon as that has ended.
+    if (partition != nullptr && partition->kept_from(offset.next) > 0 && holder_of(offset) == nullptr)
       next.standstills[group.name()][offset.part] = {offset.next, unchanged_since(group, offset)};
   });
 }
@@ -85,13 +106,11 @@ Problem TopicRules::about(const state::OpenTransaction& open, const Partition& p
           .topic = topic_of(partition)};
 }
 
-void TopicRules::check(const state::OpenTransaction& open, Report& report) {
+void TopicRules::check(const state::OpenTransaction& open, Report& report) const {
   std::map<std::size_t, const Partition*> first_of_topic;
   for (const state::AddedPartition& added : facts_.transactions.partitions_of(open.producer.id)) {
     const Partition* partition = find(added.partition);
     if (partition == nullptr || !added.has_records()) continue;
-    if (Hold& hold = holds_[added.partition]; hold.by == nullptr || added.first < hold.from)
-      hold = {&open, added.first};
     const bool holds_others = partition->kept_from(added.first) > 0;
     if (report.has_lasted(age_of(open), holds_others ? stalled_after : abandoned_after))
       first_of_topic.try_emplace(partition->log, partition);
@@ -103,17 +122,12 @@ std::optional<Problem> TopicRules::stall_of(const state::Reader& group, const st
                                             const Partition& partition, const Report& report) const {
   const std::uint64_t lag = partition.kept_from(offset.next);
   if (lag == 0) return std::nullopt;
-  // A consumer may have committed the offset of the previous transaction's marker.
-  if (const auto hold = holds_.find(partition.id);
-      hold != holds_.end() && offset.next + 1 >= hold->second.from) {
-    if (!report.has_lasted(age_of(*hold->second.by), stalled_after)) return std::nullopt;
-    // A group beyond that offset reads uncommitted messages, and is not held back.
-    if (offset.next <= hold->second.from) {
-      Problem problem = about(*hold->second.by, partition, report);
-      problem.kind = Kind::stalled_group;
-      problem.summary.insert(0, "the group " + group.name() + " cannot advance: ");
-      return problem;
-    }
+  if (const state::OpenTransaction* holder = holder_of(offset)) {
+    if (!report.has_lasted(age_of(*holder), stalled_after)) return std::nullopt;
+    Problem problem = about(*holder, partition, report);
+    problem.kind = Kind::stalled_group;
+    problem.summary.insert(0, "the group " + group.name() + " cannot advance: ");
+    return problem;
   }
   const milliseconds age = time_between(unchanged_since(group, offset), now_);
   const bool has_consumers = group.members() > 0;
@@ -122,10 +136,11 @@ std::optional<Problem> TopicRules::stall_of(const state::Reader& group, const st
                  .summary = "the group " + group.name() + " has stayed at offset " +
                             std::to_string(offset.next) + " in partition " + number_of(partition) + " of " +
                             topic_of(partition) + " for " + age_in_words(age) + ", with a lag of " +
-                            std::to_string(lag) + (has_consumers ? "" : " and no active consumer"),
+                            std::to_string(lag) + (has_consumers ? "" : " and no Kafka consumer"),
                  .advice = has_consumers ? "Check the consumer's log. If it fails on that message, stop the "
                                            "consumers and skip the message:"
-                                         : "Start its consumers. If the group is no longer used:",
+                                         : "Start or repair its consumers. If the whole group is unused, "
+                                           "delete its offsets in all topics:",
                  .command = command_on("group", group.name(),
                                        has_consumers ? "--topic " + topic_of(partition) + " --partition " +
                                                            number_of(partition) + " --shift +1"
@@ -153,7 +168,7 @@ void TopicRules::check(const state::Reader& group, Report& report) const {
     const std::string& topic = topic_of(*loss.first);
     report.add({.kind = Kind::lost_messages,
                 .summary = "the group " + group.name() + " has lost " + plural(loss.second, "message") +
-                           " of " + topic + ", deleted before the group read so far",
+                           " of " + topic + ", deleted before the group read them",
                 .advice = "Lengthen the topic's retention, or add consumers. To go on with the oldest "
                           "message that is left:",
                 .command = command_on(
@@ -172,7 +187,7 @@ void follow_groups(const TopicFacts& facts, const History& before, Time now, His
 }
 
 void check_topics(const TopicFacts& facts, const History& history, Time now, Report& report) {
-  TopicRules rules(facts, history, now);
+  const TopicRules rules(facts, history, now);
   facts.transactions.visit_open(
       [&](const state::OpenTransaction& open) { return rules.check(open, report), true; });
   const std::string& wanted = report.query().group;

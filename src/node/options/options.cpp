@@ -126,7 +126,8 @@ void define_joining(std::vector<settings::Flag>& flags, Raw& raw) {
       {.names = "--dev",
        .help = "run alone with temporary data, for an application's tests; prints \"ready HOST:PORT\"",
        .reader = settings::into_switch(raw.options.is_dev),
-       .excludes = {"--clusterip", "--data-dir", "--learner", "--rejoin"}});
+       .excludes = {"--clusterip", "--data-dir", "--learner", "--rejoin"},
+       .is_for_command_line_only = true});
   flags.push_back(
       settings::members_flag(raw.clusterip, "any live member to join through; may be given several times"));
   flags.push_back({.names = "--makeMasterOnError",
