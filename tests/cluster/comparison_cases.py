@@ -1,6 +1,6 @@
 """The requests that comparison_test.py sends to Apache Kafka and to Bellwether.
 
-A case gets a Probe and returns a response, or a list of responses. docs/kafka-differences.md refers to it by its name.
+A case gets a Probe and returns a response, or a list of responses. kafka-comparison.md refers to it by its name.
 """
 import functools
 from collections.abc import Callable
@@ -235,7 +235,7 @@ CALLS: dict[str, dict[str, Case]] = {
         "chosen replicas and a count": lambda k: k.create(parts=2, places=[{"members": [1]}])[0],
         "retention.ms": lambda k: after(k.create(settings=[setting("retention.ms", "999999999")]),
                                         k.settings("retention.ms", name=k.missing)),
-        "retention.ms is no number": lambda k: k.create(settings=[setting("retention.ms", "soon")]),
+        "retention.ms is not a number": lambda k: k.create(settings=[setting("retention.ms", "soon")]),
         "null setting": lambda k: k.create(settings=[setting("retention.ms", None)])[0],
         "unknown setting": lambda k: k.create(settings=[setting("retension.ms", "1")])[0],
         "unknown cleanup.policy": lambda k: k.create(settings=[setting("cleanup.policy", "never")])[0],

@@ -18,7 +18,7 @@ from small_kafka import Connection
 from small_kafka_groups import FIND_COORDINATOR, OFFSET_FETCH, places
 
 TESTS = pathlib.Path(__file__).resolve().parents[1]
-PAGE = TESTS.parent / "docs/kafka-differences.md"
+PAGE = TESTS.parent / "docs/internals/kafka-comparison.md"
 
 
 class Difference(NamedTuple):

@@ -14,7 +14,8 @@ import tempfile
 import unittest
 from typing import NamedTuple
 
-from case import programs
+import apache_kafka
+from case import programs, with_apache_kafka
 from harness import processes
 
 TOP = pathlib.Path(__file__).resolve().parents[2]
@@ -36,6 +37,10 @@ def steps_of(page: str) -> list[Step]:
 
 def normalized(output: str) -> str:
     return "\n".join(" ".join(line.split()) for line in output.strip().splitlines())
+
+
+def has_own_network() -> bool:
+    return subprocess.run([*OWN_NETWORK, "true"], capture_output=True, check=False).returncode == 0
 
 
 def with_free_ports(script: str) -> str:
@@ -72,6 +77,37 @@ class Manual(unittest.TestCase):
             steps += found
         self.check([*steps, clean_up], f"{programs().resolve()}:{os.environ['PATH']}")
 
+    def check_page(self, name: str, preparation: str = "") -> None:
+        if not has_own_network():
+            self.skipTest("the page's output names its port, so the test needs a network namespace")
+        steps = steps_of(f"docs/{name}.md")
+        self.assertTrue(any(step.output for step in steps))
+        self.check([Step(preparation, ""), *steps], f"{programs().resolve()}:{os.environ['PATH']}")
+
+    def test_doctor(self) -> None:
+        self.check_page("doctor")
+
+    def test_compaction(self) -> None:
+        self.check_page("compaction")
+
+    def test_transactions(self) -> None:
+        self.check_page("transactions")
+
+    def test_dashboard(self) -> None:
+        self.check_page("dashboard")
+
+    def test_production(self) -> None:
+        self.check_page("production")
+
+    @unittest.skipUnless(shutil.which("pytest-3"), "tools/setup --tests brings pytest")
+    def test_testing_applications(self) -> None:
+        self.check_page("testing-applications")
+
+    @with_apache_kafka
+    def test_stream_processing(self) -> None:
+        jars = apache_kafka.class_path((f"org.apache.kafka:kafka-streams:{apache_kafka.VERSION}", apache_kafka.LOGGER))
+        self.check_page("stream-processing", f"export CLASSPATH='{jars}' JDK_JAVA_OPTIONS=-Djava.io.tmpdir=$PWD\n")
+
     def test_readme_and_quick_start_have_no_block_that_is_left_out(self) -> None:
         for page in ("README.md", QUICK_START):
             text = (TOP / page).read_text()
@@ -81,7 +117,9 @@ class Manual(unittest.TestCase):
     def check(self, steps: list[Step], path: str) -> list[str]:
         """Runs the steps, and returns the output of each."""
         status = self.run_script("".join(f"{step.commands}echo '{END_OF_STEP}'\n" for step in steps), path)
-        outputs = [normalized(text) for text in (self.folder / "stdout").read_text().split(END_OF_STEP)]
+        # A node with --dev prints its first line whenever it is ready, between those of other commands.
+        stdout = re.sub(r"ready 127\S+\n", "", (self.folder / "stdout").read_text())
+        outputs = [normalized(text) for text in stdout.split(END_OF_STEP)]
         errors = (self.folder / "stderr").read_text()
         self.assertEqual((0, len(steps) + 1), (status, len(outputs)), errors[-3000:])
         for step, output in zip(steps, outputs):
@@ -92,10 +130,10 @@ class Manual(unittest.TestCase):
 
     def run_script(self, script: str, path: str) -> int:
         shell = ["bash", "-euxo", "pipefail", "-c"]
-        isolated = subprocess.run([*OWN_NETWORK, "true"], capture_output=True, check=False).returncode == 0
-        command = [*OWN_NETWORK, *shell, script] if isolated else [*shell, with_free_ports(script)]
+        command = [*OWN_NETWORK, *shell, script] if has_own_network() else [*shell, with_free_ports(script)]
         # Beside other tests a node may get no processor for a while, which must cause no election.
-        environment = {"PATH": path, "HOME": str(self.folder), "BELLWETHER_HEARTBEAT": "300",
+        environment = {"PATH": path, "HOME": str(self.folder), "TMPDIR": str(self.folder),
+                       "BELLWETHER_HEARTBEAT": "300",
                        **{name: value for name, value in os.environ.items() if name.endswith("SAN_OPTIONS")}}
         with open(self.folder / "stdout", "ab") as stdout, open(self.folder / "stderr", "ab") as stderr:
             child = processes.start(command, cwd=self.folder, env=environment, stdin=subprocess.DEVNULL,
