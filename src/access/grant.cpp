@@ -101,7 +101,7 @@ Result<Grant> Grant::read(std::string_view text) {
                        std::ranges::all_of(grant.name_, is_letter_of_name);
   if (!is_name)
     return bad_grant("'" + printable(grant.name_) +
-                     "' is no name: a name has 1 to 64 letters, digits, dots, dashes, _ or @");
+                     "' is not a valid name: a name has 1 to 64 letters, digits, dots, dashes, _ or @");
   text.remove_prefix(name_end);
   grant.text_of_rights_ = text.substr(std::min<std::size_t>(1, text.size()));
   std::set<std::string_view> seen;
@@ -109,8 +109,8 @@ Result<Grant> Grant::read(std::string_view text) {
     text.remove_prefix(1);  // the blank
     const auto word = text.substr(0, text.find(' '));
     text.remove_prefix(word.size());
-    if (!seen.insert(word).second) return bad_grant("'" + printable(word) + "' is there twice");
-    if (grant.ends_ms_) return bad_grant("nothing may stand behind the end");
+    if (!seen.insert(word).second) return bad_grant("'" + printable(word) + "' is given twice");
+    if (grant.ends_ms_) return bad_grant("the token's grant has text after until=");
     if (const auto added = grant.add(word); !added) return tl::unexpected(added.error());
   }
   return grant;
@@ -121,7 +121,7 @@ Result<void> Grant::add(std::string_view word) {
   constexpr std::string_view get = "get", put = "put";
   if (word.starts_with(until)) {
     ends_ms_ = end_of_day(word.substr(until.size()));
-    if (!ends_ms_) return bad_grant("'" + printable(word) + "' names no day: write until=2027-06-30");
+    if (!ends_ms_) return bad_grant("'" + printable(word) + "' is not a date: write until=2027-06-30");
     return {};
   }
   if (word == "all") {

@@ -41,16 +41,16 @@ std::string_view without_blanks(std::string_view text) {
 
 Result<Secret> read_line(std::string_view line, int number) {
   if (!is_secret(line))
-    return wrong_line(number, "is no secret: a secret begins with " + std::string(secret_prefix));
+    return wrong_line(number, "is not a secret: a secret begins with " + std::string(secret_prefix));
   auto bytes = from_base32(line.substr(secret_prefix.size()));
   if (!bytes || bytes->size() != secret_bytes + check_bytes)
-    return wrong_line(number, "is not a whole secret: copy the file again");
+    return wrong_line(number, "is an incomplete secret: copy the file again");
   Secret secret{KeyBytes(secret_bytes)};
   std::copy_n(bytes->begin(), secret_bytes, secret.bytes.span().begin());
   const bool is_right =
       std::equal(bytes->begin() + secret_bytes, bytes->end(), check_of(secret.bytes.span()).begin());
   OPENSSL_cleanse(bytes->data(), bytes->size());
-  if (!is_right) return wrong_line(number, "has a mistake in it: copy the file again");
+  if (!is_right) return wrong_line(number, "is damaged: copy the file again");
   return secret;
 }
 
@@ -84,7 +84,7 @@ Result<std::vector<Secret>> read_secrets(std::string_view text) {
     secrets.push_back(*std::move(secret));
   }
   if (secrets.empty())
-    return failure(std::errc::invalid_argument, "holds no secret: bellwetherctl secret makes such a file");
+    return failure(std::errc::invalid_argument, "holds no secret: create one with bellwetherctl secret");
   return secrets;
 }
 

@@ -24,7 +24,9 @@ struct TokenParts {
 };
 
 Result<TokenParts> parts_of(std::string_view token) {
-  const auto no_token = [] { return failure(std::errc::invalid_argument, "that is not a whole token"); };
+  const auto no_token = [] {
+    return failure(std::errc::invalid_argument, "the token is incomplete or malformed");
+  };
   if (!token.starts_with(token_prefix)) return no_token();
   token.remove_prefix(token_prefix.size());
   if (token.size() > letters_max) return no_token();

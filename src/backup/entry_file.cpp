@@ -73,7 +73,7 @@ Result<EntryFileReader> EntryFileReader::open(storage::Folder& folder, Index fir
 tl::unexpected<Error> EntryFileReader::damaged(const std::string& why) const {
   return failure(std::errc::bad_message, file_->name() + " is damaged at byte " + std::to_string(position_) +
                                              ", where entry " + std::to_string(index_) +
-                                             " should stand: " + why);
+                                             " is expected: " + why);
 }
 
 Result<void> EntryFileReader::read_more() {

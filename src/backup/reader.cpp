@@ -17,7 +17,7 @@ Result<Reader> Reader::open(const std::filesystem::path& path) {
   const auto text = storage::read_whole_file(path / contents_name);
   if (!text && text.error().code == std::errc::no_such_file_or_directory) {
     return failure(text.error().code, path.string() +
-                                          " is no backup, or its first run has not come far enough: " +
+                                          " is not a backup, or its first run was interrupted early: " +
                                           "it has no " + contents_name);
   }
   if (!text) return tl::unexpected(text.error());
@@ -40,7 +40,7 @@ Result<void> Reader::for_each_entry(const Stretch& stretch, const VisitEntry& vi
     const Index first = index + 1;
     if (!std::ranges::binary_search(*files, first)) {
       return failure(std::errc::bad_message,
-                     folder_->name() + " is not whole: " + entry_file_name(first) + " is missing");
+                     folder_->name() + " is incomplete: " + entry_file_name(first) + " is missing");
     }
     const bool is_newest = first == contents_.newest_file;
     auto file = is_newest ? EntryFileReader::open(*folder_, first, contents_.newest_end)
@@ -88,8 +88,8 @@ Result<void> Reader::read(Index last, const Visitor& visitor, const Progress& pr
   }
   if (last < contents_.last || chain == contents_.chain) return read_archives_to(last);
   return failure(std::errc::bad_message, folder_->name() +
-                                             " is damaged: its files are whole, but they are not " +
-                                             "the ones that " + contents_name + " speaks of");
+                                             " is damaged: its files are intact, but they are not " +
+                                             "the ones that " + contents_name + " lists");
 }
 
 std::uint64_t stored_bytes(const std::filesystem::path& path, const Contents& contents) {

@@ -41,7 +41,7 @@ Result<storage::FileHandle> lock_folder(const fs::path& path) {
   if (::flock(lock->get(), LOCK_EX | LOCK_NB) == 0) return lock;
   if (errno != EWOULDBLOCK) return storage::system_failure("lock", path / lock_name);
   return failure(std::errc::device_or_resource_busy,
-                 "another backup into " + path.string() + " is at work: wait until it is done");
+                 "another backup into " + path.string() + " is running: wait until it is done");
 }
 
 }  // namespace

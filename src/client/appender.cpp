@@ -164,7 +164,7 @@ asio::awaitable<void> Appender::register_producer() {
   const auto* registered = std::get_if<Registered>(&*answer);
   if (registered == nullptr) {
     co_return fail(AppendFailure::Kind::refused,
-                   leader_->address() + " answers a register with something else");
+                   leader_->address() + " sent an unexpected response to a registration");
   }
   producer_ = registered->producer;
   tell_registration(1, true);
@@ -178,7 +178,7 @@ asio::awaitable<void> Appender::check_cluster() {
   const auto* status = std::get_if<StatusAnswer>(&*answer);
   if (status == nullptr) {
     co_return fail(AppendFailure::Kind::refused,
-                   leader_->address() + " answers a question for its status with something else");
+                   leader_->address() + " sent an unexpected response to a status request");
   }
   const bool is_known =
       cluster_.empty() || cluster_ == status->cluster ||
@@ -198,7 +198,8 @@ asio::awaitable<void> Appender::ask_for_next_sequence() {
   Packet request = request_for(probe);
   const std::optional<Packet> answer = co_await ask(std::move(request));
   if (answer)
-    fail(AppendFailure::Kind::refused, leader_->address() + " takes a group that no producer can send");
+    fail(AppendFailure::Kind::refused,
+         leader_->address() + " acknowledged a batch that no producer can send");
 }
 
 // Returns nullopt if the connection has broken or the leader has refused. What follows from that is done.
@@ -370,7 +371,7 @@ void Appender::on_answer(const Tagged& answer) {
   const bool fits = appended != nullptr && window.in_flight() > 0 &&
                     (options_.has_named_groups || appended->count == window.oldest().count);
   if (fits) return on_appended(*appended);
-  fail(AppendFailure::Kind::refused, leader_->address() + " gave an answer that fits no request");
+  fail(AppendFailure::Kind::refused, leader_->address() + " sent an unexpected response");
 }
 
 void Appender::ask_for_members() {
@@ -433,7 +434,7 @@ void Appender::on_gap(const ErrorAnswer& answer) {
   if (ours) return part(true, Pause::election);
   fail(AppendFailure::Kind::refused,
        describe_refusal(leader_->address(), answer) +
-           "; but earlier groups were acknowledged: the cluster has lost them",
+           "; but earlier batches were acknowledged: the cluster has lost them",
        answer.code);
 }
 

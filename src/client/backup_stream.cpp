@@ -18,11 +18,12 @@ std::errc code_for(ErrorCode code) {
 
 std::string words_for(const std::string& address, const ErrorAnswer& answer) {
   if (answer.code != ErrorCode::unknown_type) return describe_refusal(address, answer);
-  return address + " runs an older release, which knows no backups: upgrade that member";
+  return address + " runs an older release, which does not support backups: upgrade that member";
 }
 
 tl::unexpected<Error> unfit(const std::string& address) {
-  return failure(std::errc::protocol_error, address + " sent something else than what comes next in its log");
+  return failure(std::errc::protocol_error,
+                 address + " sent something other than what comes next in its log");
 }
 
 }  // namespace

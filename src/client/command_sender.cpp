@@ -198,7 +198,7 @@ asio::awaitable<void> CommandSender::send_command(Caller& caller, Job& job) {
     co_return job.ended.cancel();
   }
   job.why = outcomes ? "so many other programs have written that the cluster has forgotten this one"
-                     : address + " gives an answer that fits no write";
+                     : address + " sent an unexpected response to a write";
   if (!outcomes) job.attempts->on_silence({});
   if (job.attempts->on_error(ErrorCode::unknown_producer, {}) != Attempts::Next::repeat)
     give_up(job, CommandFailure::Kind::unknown);

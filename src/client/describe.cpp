@@ -72,7 +72,7 @@ std::string describe_no_leader(const StatusAnswer& status) {
   }
   const std::uint64_t needed = votes / 2 + 1;
   if (answering < needed) return missing_votes(needed, answering, missing);
-  return "an election is going on";
+  return "an election is in progress";
 }
 
 }  // namespace bellwether::client

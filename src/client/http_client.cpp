@@ -66,7 +66,7 @@ std::string words_of_refusal(const std::string& address, const HttpAnswer& answe
 }
 
 std::string words_of_foreign_answer(const MemberResponse& answer) {
-  return answer.member + " gives an answer that no Bellwether node gives. Is that the right address?";
+  return answer.member + " does not respond like a Bellwether node. Is that the right address?";
 }
 
 HttpVerdict verdict_on(const HttpAnswer& answer) {

@@ -44,11 +44,11 @@ std::optional<Error> problem_of(const std::string& address, const transport::Htt
     return error(std::errc::message_size, " gives an answer of more than 1 GiB");
   if (answer.status != 0 && answer.head.starts_with("HTTP/1.1 ")) {
     if (parser.is_complete()) return std::nullopt;
-    return error(std::errc::protocol_error, " broke off its answer");
+    return error(std::errc::protocol_error, " closed the connection during its response");
   }
   const auto decoded = decode(parser.unparsed().substr(0, parser.unparsed().find('\n')), {});
   const auto* refusal = decoded ? std::get_if<ErrorAnswer>(&decoded->packet) : nullptr;
-  if (refusal == nullptr) return error(std::errc::protocol_error, " gave no whole answer by HTTP");
+  if (refusal == nullptr) return error(std::errc::protocol_error, " sent no complete HTTP response");
   return error(refusal->code == ErrorCode::busy ? std::errc::resource_unavailable_try_again
                                                 : std::errc::operation_not_permitted,
                ": " + describe(*refusal));

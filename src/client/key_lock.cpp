@@ -112,7 +112,7 @@ Result<bool> KeyLock::note(const Result<HttpAnswer>& answer) {
     entry_ = std::move(entry);
   } catch (const nlohmann::json::exception&) {
     return failure(std::errc::permission_denied,
-                   "the answer is no key of a store. Is the address that of a Bellwether node?");
+                   "the response is not a key-value entry. Is the address that of a Bellwether node?");
   }
   return !session_.empty() && entry_.session == session_;
 }

@@ -114,7 +114,7 @@ asio::awaitable<MemberConnection::Pointer> LeaderFinder::follow(std::string addr
       ballot_ = known->ballot;
       co_return *member;
     }
-    why_ = leader + " should lead, but does not say so itself";
+    why_ = leader + " is named as the leader, but does not confirm it";
     address = leader;
   }
   co_return nullptr;

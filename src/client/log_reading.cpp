@@ -24,20 +24,20 @@ LogReading::Passed LogReading::on_place(const ReadPlace& place) {
 }
 
 Result<void> LogReading::on_messages(const LogMessages& messages) {
-  if (!request_.log_id) return failure(std::errc::protocol_error, "sent messages before it told their place");
+  if (!request_.log_id) return failure(std::errc::protocol_error, "sent messages without their offsets");
   std::vector<Offset> next = request_.offsets;
   std::uint64_t count = 0;
   for (const MessageRun& run : messages.runs) {
     if (run.part >= limits::log_parts_max || request_.part.value_or(run.part) != run.part)
       return failure(std::errc::protocol_error,
-                     "sent part " + std::to_string(run.part) + ", which nobody asked for");
+                     "sent partition " + std::to_string(run.part) + ", which was not requested");
     // The log may have got more parts since the last place.
     const std::size_t i = request_.part ? 0 : run.part;
     next.resize(std::max(next.size(), i + 1));
     // A greater offset is no mistake, since a forced recovery leaves offsets out (LG13).
     if (run.offset < next[i]) {
-      return failure(std::errc::protocol_error, "sent offset " + std::to_string(run.offset) + " of part " +
-                                                    std::to_string(run.part) + " where " +
+      return failure(std::errc::protocol_error, "sent offset " + std::to_string(run.offset) +
+                                                    " of partition " + std::to_string(run.part) + " where " +
                                                     std::to_string(next[i]) + " comes next");
     }
     next[i] = run.offset + run.count;

@@ -24,9 +24,10 @@ std::string why_useless(const std::string& text) {
   // A program may be named like a permission, as in `token backup backup`. Only a lone permission is surely a mistake.
   const bool has_rights = text != grant->name() && !text.starts_with(grant->name() + " until=");
   if (is_right && !has_rights) {
-    return grant->name() + " is a right. Who is this for? The name of the program comes first: NAME " + text;
+    return grant->name() +
+           " is a permission. Who is this token for? The name of the program comes first: NAME " + text;
   }
-  if (grant->has_ended(wall_clock_ms())) return "the day of until= is over already";
+  if (grant->has_ended(wall_clock_ms())) return "the date of until= is in the past";
   return {};
 }
 
@@ -35,11 +36,10 @@ void warn_about_readers(const char* what) {
   struct stat status {};
   const bool is_file = ::fstat(STDOUT_FILENO, &status) == 0 && S_ISREG(status.st_mode);
   if (!is_file || (status.st_mode & S_IROTH) == 0) return;
-  std::fprintf(
-      stderr,
-      "bellwetherctl: every user of this machine can read the file with this %s: chmod 600 ends that, and "
-      "umask 077 prevents it\n",
-      what);
+  std::fprintf(stderr,
+               "bellwetherctl: every user of this machine can read the file with this %s: chmod 600 fixes "
+               "that, and umask 077 prevents it\n",
+               what);
 }
 
 }  // namespace

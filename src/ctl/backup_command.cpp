@@ -124,8 +124,8 @@ class Run {
     }
     if (is_dropped) {
       return failure(std::errc::result_out_of_range,
-                     "no member keeps the messages any more that come behind those in " + options_.backup +
-                         ". It stays good as it is: begin another backup in a new folder");
+                     "no member still has the messages that follow those in " + options_.backup +
+                         ". That backup stays valid: begin another backup in a new folder");
     }
     return failure(may_pass ? std::errc::resource_unavailable_try_again : std::errc::not_supported, why);
   }

@@ -24,7 +24,7 @@ std::string show_backup(const std::string& path, const backup::Contents& content
       " of cluster " + contents.cluster + ", with its " + (contents.version > 1 ? "groups, " : "") +
       "keys, locks, services and producers: " + size_in_words(backup::stored_bytes(path, contents)) + "\n";
   if (contents.complete_to_ms == 0)
-    return text + "its first run has not come to its end: run bellwetherctl backup again\n";
+    return text + "its first run has not finished: run bellwetherctl backup again\n";
   const std::uint64_t age_ms = now_ms - std::min(now_ms, contents.complete_to_ms);
   return text + "it has everything that was acknowledged before " +
          utc_time_in_words(contents.complete_to_ms) + ", " + duration_in_words(age_ms) + " ago\n";

@@ -35,7 +35,7 @@ int ask_and_show(const Options& options, const Packet& question, Show show, std:
   const Result<Packet> packet = ask_any(options, question, asked);
   if (!packet) return not_done(packet.error().what);
   const auto* answer = std::get_if<Answer>(&*packet);
-  if (answer == nullptr) return not_done("the member gave an answer that fits no such question");
+  if (answer == nullptr) return not_done("the member sent an unexpected response");
   if (options.json) return print(json_of(*answer));
   return print(show(*answer));
 }
@@ -70,12 +70,12 @@ int run_leader(const Options& options) {
            "\n";
   });
   if (status != 0 || is_known || options.json) return status;
-  return not_done("nobody leads; bellwetherctl status says more");
+  return not_done("there is no leader; bellwetherctl status says why");
 }
 
 int show_done(const Options& options, const Result<Packet>& answer, const std::string& success) {
   if (!answer) return not_done(answer.error().what);
-  if (!std::holds_alternative<Done>(*answer)) return not_done("the answer fits no such request");
+  if (!std::holds_alternative<Done>(*answer)) return not_done("the member sent an unexpected response");
   return print_done(options, success);
 }
 
@@ -98,7 +98,7 @@ Result<std::vector<MemberStatus>> members_known(const Options& options) {
   if (!answer) return tl::unexpected(answer.error());
   const auto* known = std::get_if<MembersAnswer>(&*answer);
   if (known != nullptr) return known->members;
-  return failure(std::errc::protocol_error, "the member gave an answer that fits no such question");
+  return failure(std::errc::protocol_error, "the member sent an unexpected response");
 }
 
 int run_move_leader(const Options& options) {
@@ -126,8 +126,8 @@ int run_any_watch(const Options& options) {
 
 int run_snapshot(const Options& options) {
   return show_done(options, ask_any(options, SnapshotRequest()),
-                   "its state is on its disk, so that its next start is shorter. This is no backup: "
-                   "bellwetherctl backup makes one");
+                   "the member has written a checkpoint, which shortens its next start. This is not a "
+                   "backup: bellwetherctl backup makes one");
 }
 
 struct CommandEntry {

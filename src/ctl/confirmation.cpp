@@ -15,7 +15,7 @@ std::string why_unconfirmed(const Options& options, const std::string& word, con
     std::fprintf(stderr, "Type %s, %s, to do it: ", word.c_str(), what_it_is.c_str());
     std::getline(std::cin, given);
   }
-  return given == word ? "" : "nothing was changed: the word would have been " + word;
+  return given == word ? "" : "nothing was changed: the confirmation word is " + word;
 }
 
 bool asks_first(const Options& options) {

@@ -30,10 +30,9 @@ std::string listed(const std::vector<std::string>& names) {
 }
 
 int refuse_locked(const std::string& locks) {
-  return not_done(
-      "nothing was deleted: " + locks +
-      ". Another machine could begin beside the one that has the lock. --force deletes it all the "
-      "same, and ends the command of a bellwetherctl lock");
+  return not_done("nothing was deleted: " + locks +
+                  ". Another machine could start while the lock's holder still runs. --force deletes it "
+                  "anyway, and ends the command of a bellwetherctl lock");
 }
 
 // Returns 0 if none of the keys that begin with options.key is locked, or if that does not count.
@@ -72,8 +71,7 @@ int delete_one(const Options& options) {
     if (!deleted) return not_done(deleted.error().what);
     if (deleted->body.starts_with("true")) return print_done(options, options.key + " is deleted");
   }
-  return not_done("nothing was deleted: " + options.key +
-                  " changes all the time; --force deletes it all the same");
+  return not_done("nothing was deleted: " + options.key + " changes all the time; --force deletes it anyway");
 }
 
 std::string question(const Options& options, const std::vector<std::string>& names) {
@@ -100,7 +98,7 @@ int delete_all(const Options& options) {
   const std::string count = std::to_string(names.size());
   if (options.key.empty() && !options.yes) {
     return not_done("nothing was deleted: the prefix is empty, and every key begins with that, all " + count +
-                    ". Is a variable unset? --yes if it is meant");
+                    ". Is a variable unset? Use --yes if that is intended");
   }
   if (names.empty()) return print_done(options, "there was no key that begins with " + options.key);
   if (const int status = refuse_if_locked(options); status != 0) return status;

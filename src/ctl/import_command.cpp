@@ -123,7 +123,7 @@ class Import {
       for (const KeyLine* line : locked) locked_.push_back(line->key);
       return {};
     }
-    return "others change these keys all the time";
+    return "other clients keep changing these keys";
   }
 
   Result<client::MemberResponse> call(std::string method, std::string target, std::string body = {}) const {

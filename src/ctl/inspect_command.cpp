@@ -62,7 +62,7 @@ int dump(const Options& options, storage::Folder& folder, const storage::Inspect
                               [&](Offset offset, const Entry& entry) { return dump.print(offset, entry); });
   if (!visited) return not_done(visited.error().what);
   if (dump.failed()) return not_done("stdout cannot be written");
-  if (options.dump[1] > end) return not_done("decided messages end before " + std::to_string(end));
+  if (options.dump[1] > end) return not_done("committed messages end before " + std::to_string(end));
   return 0;
 }
 
@@ -82,8 +82,8 @@ int verify(const Options& options, storage::Folder& folder, const storage::Inspe
   for (const std::string& problem : verified.problems) text += "problem: " + problem + "\n";
   if (verified.problems.empty())
     text += verified.repaired.empty()
-                ? "verified: every record of every segment is whole\n"
-                : "verified: every entry can be read, what is damaged from its repair\n";
+                ? "verified: every record of every segment is intact\n"
+                : "verified: every entry can be read, damaged ones from their repair files\n";
   return written(text, status);
 }
 

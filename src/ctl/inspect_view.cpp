@@ -28,7 +28,7 @@ std::vector<SegmentView> views_of(const storage::Inspection& found) {
   for (std::size_t at = 0; at < found.segments.size(); ++at) {
     const storage::SegmentHeader& header = found.segments[at].header;
     const auto& opening = found.segments[at].opening;
-    SegmentView view{.number = header.number, .what = "room made ahead", .ballot = {}};
+    SegmentView view{.number = header.number, .what = "preallocated", .ballot = {}};
     if (opening) {
       const bool is_full = at + 1 < found.segments.size() && found.segments[at + 1].opening;
       view.what = is_full ? "full" : "newest";
@@ -90,14 +90,14 @@ std::string archive_lines(const storage::Manifest& archive) {
 std::string state_lines(const storage::LogReading& reading, Offset first_offset) {
   const replication::StableState& state = reading.state;
   std::string text = "promised: " + text_of(state.promised()) + "\n";
-  if (state.is_removed()) text += "removed: this node is no member any more\n";
-  text += "decided: entry " + std::to_string(state.decided()) + " of " + std::to_string(state.last()) +
+  if (state.is_removed()) text += "removed: this node is no longer a member\n";
+  text += "committed: entry " + std::to_string(state.decided()) + " of " + std::to_string(state.last()) +
           ", as far as this node has noted\n";
   const storage::BaseMark base = reading.map->base();
   text += "first message kept: " + std::to_string(first_offset) +
-          (base.index > 0 ? "; entries up to " + std::to_string(base.index) +
-                                " are dropped, a snapshot stands for them\n"
-                          : ", nothing was dropped\n");
+          (base.index > 0
+               ? "; entries up to " + std::to_string(base.index) + " are dropped, a snapshot replaces them\n"
+               : ", nothing was dropped\n");
   if (reading.torn_end > reading.position) {
     text += "unfinished: " + std::to_string(reading.torn_end - reading.position) +
             " bytes of a write that was never acknowledged, at the end; the next start cuts them off\n";

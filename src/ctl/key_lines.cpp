@@ -68,7 +68,7 @@ Result<KeyEntries> entries_of(std::string_view text, std::vector<std::string>& w
                                      : " (" + what.substr(column, what.find(':', column) - column) + ": " +
                                            printable(what.substr(cause + 3, 80)) + ")";
       return wrong((is_list ? line_now() : place) +
-                   R"(: it is no JSON like {"key":"app/limit","value":"5"})" + detail);
+                   R"(: it is not JSON like {"key":"app/limit","value":"5"})" + detail);
     }
     if (value.contains("header") || value.contains("kvs")) {
       if (value["more"] == true) warnings.emplace_back("etcd has more keys than etcdctl --limit has printed");

@@ -70,7 +70,7 @@ std::string hint_at_other_address() {
   if (found.empty() || is_reached) return {};
   return "a program listens at " + found.front() + " on this machine: --clusterip " + found.front() +
          " asks that one, and a line clusterip = " + found.front() +
-         " in ~/.config/bellwether/ctl.conf makes it the usual one";
+         " in ~/.config/bellwether/ctl.conf makes it the default";
 }
 
 }  // namespace bellwether::ctl

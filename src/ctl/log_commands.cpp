@@ -328,10 +328,11 @@ int run_log(const Options& options) {
   if (change.empty()) return print_answer(options, {.target = path}, show_log);
   const auto before = ask_for_json(options, {.target = path + "?brief"});
   if (!is_change_meant(options, path, before, change)) return 1;
+  const bool is_new = !before && before.error().what.starts_with("there is no topic");
   // A mistyped name creates a topic. The note goes to stderr, because scripts read the table.
   return print_answer(options, {"PUT", path, change.dump()}, [&](const Json& topic, const Options&) {
     if (!options.has_older_name)
-      warn((before ? "changed the topic " : "created the topic ") + log_name_in(options));
+      warn((is_new ? "created the topic " : "changed the topic ") + log_name_in(options));
     return show_log(topic, options);
   });
 }

@@ -41,7 +41,7 @@ Result<MemberStatus> choose_member(const std::vector<MemberStatus>& members, con
   std::string why = "the cluster has no member " + (id ? word : "at " + address);
   for (const MemberStatus& member : members)
     if (id && member.address.ends_with(":" + word)) why += "; this is the port of member " + in_words(member);
-  return failure(std::errc::invalid_argument, why + "; bellwetherctl members shows those it has");
+  return failure(std::errc::invalid_argument, why + "; bellwetherctl members lists the members");
 }
 
 std::string question_before_removal(const std::vector<MemberStatus>& members, const MemberStatus& chosen) {

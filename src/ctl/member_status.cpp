@@ -19,7 +19,7 @@ Result<StatusAnswer> status_of(const std::string& address, std::chrono::millisec
   const auto answer = ask_one(address, StatusRequest(), within);
   if (!answer) return tl::unexpected(answer.error());
   const auto* status = std::get_if<StatusAnswer>(&*answer);
-  if (status == nullptr) return failure(std::errc::protocol_error, address + " is no member yet");
+  if (status == nullptr) return failure(std::errc::protocol_error, address + " is not a member yet");
   return *status;
 }
 

@@ -447,9 +447,8 @@ std::string mistake_among_flags(const Options& options) {
   if (options.command != Command::restore) return mistake_in(options.service);
   const bool has_topic = !options.log_limit.log.empty();
   if (options.directory.empty())
-    return has_topic
-               ? ""
-               : "--data-dir has to be given for a new cluster, or --topic to restore into a running one";
+    return has_topic ? ""
+                     : "--data-dir is required for a new cluster, or --topic to restore into a running one";
   if (!has_topic || options.log_limit.offset) return "";
   return "--data-dir restores all topics; leave it out to restore one --topic into a running cluster";
 }
@@ -488,7 +487,7 @@ ParsedOptions parse_options(int argc, char** argv) {
     parsed.exit_status = 2;
   }
   if (options.command == Command::lock && options.program.empty()) {
-    std::fputs("bellwetherctl: a command has to be given: bellwetherctl lock KEY -- COMMAND\n", stderr);
+    std::fputs("bellwetherctl: a command is required: bellwetherctl lock KEY -- COMMAND\n", stderr);
     parsed.exit_status = 2;
   }
   if (const std::string mistake = mistake_among_flags(options); !mistake.empty()) {

@@ -193,7 +193,7 @@ int run_proxy(const Options& options) {
                     "; choose another one by --port");
   const std::string port = std::to_string(acceptor.local_endpoint(error).port());
   const int shown =
-      print("http://127.0.0.1:" + port + "/ leads to the cluster, for programs of this user alone\n");
+      print("http://127.0.0.1:" + port + "/ leads to the cluster, for this user's programs only\n");
   if (shown != 0) return shown;
   transport::start_coroutine(io.get_executor(), serve(acceptor, options), [](const std::exception_ptr&) {});
   io.run();

@@ -31,7 +31,7 @@ struct PurgedMember {
 Result<PurgeAnswer> purge_answer_in(const Result<Packet>& response) {
   if (!response) return tl::unexpected(response.error());
   if (const auto* answer = std::get_if<PurgeAnswer>(&*response)) return *answer;
-  return failure(std::errc::protocol_error, "the response fits no such request");
+  return failure(std::errc::protocol_error, "the member sent an unexpected response");
 }
 
 // Shows how much of the most that was ever left is done.

@@ -21,19 +21,19 @@ std::string doubt(const Options& options) {
   const auto equals = key.find('=');
   if (!options.value && !options.reads_stdin && options.file.empty() && equals != std::string::npos) {
     return "this would read a value for the key " + key + ". To store " + key.substr(equals + 1) + " under " +
-           key.substr(0, equals) + ", put a blank in the place of the =";
+           key.substr(0, equals) + ", use a space instead of the =";
   }
   std::error_code error;
   if (options.value && options.value->starts_with('@') &&
       std::filesystem::is_regular_file(options.value->substr(1), error)) {
-    return "this would store the text " + *options.value + ". For what the file has: bellwetherctl put " +
-           key + " --file " + options.value->substr(1);
+    return "this would store the text " + *options.value +
+           ". To store the file's contents: bellwetherctl put " + key + " --file " + options.value->substr(1);
   }
   return {};
 }
 
 int refuse(const std::string& why) {
-  return not_done("nothing was stored: " + why + ". --yes if it is meant");
+  return not_done("nothing was stored: " + why + ". Use --yes if that is intended");
 }
 
 }  // namespace

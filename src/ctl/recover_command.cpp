@@ -49,7 +49,7 @@ std::string what_is_there(const Survivor& survivor, const std::filesystem::path&
   }
   text += "its log ends with entry " + std::to_string(end.index) + " of ballot round " +
           std::to_string(end.ballot.round) + "; it knows entries up to " + std::to_string(survivor.decided) +
-          " as decided\n" + messages_line(survivor);
+          " as committed\n" + messages_line(survivor);
   if (!survivor.damage.empty()) text += "damage: " + survivor.damage + "; what it took is lost as well\n";
   if (survivor.is_cleaned_beyond_log) {
     text +=
@@ -64,7 +64,8 @@ std::string what_is_there(const Survivor& survivor, const std::filesystem::path&
 }
 
 constexpr const char* what_it_means =
-    "\nThis makes the node the only member of a new cluster that goes on with its log.\n"
+    "\n"
+    "This makes the node the only member of a new cluster that goes on with its log.\n"
     "What may be missing: every message that was acknowledged and that this node does not hold is lost for "
     "the\n"
     "new cluster. Nobody can tell from this directory whether there is any, and how many.\n"
@@ -72,10 +73,10 @@ constexpr const char* what_it_means =
     "survivors\n"
     "the one whose log ends with the greater round has the most, then the one with the greater entry\n"
     "(this command, without --accept-loss, shows both). As long as a leader is there, no node has to be\n"
-    "recovered: bellwetherctl remove ID is the way to be rid of a dead member.\n"
-    "All other members are refused from then on, and say so; each can join anew with --rejoin, which keeps "
-    "what\n"
-    "is in its directory aside, where bellwetherctl inspect still shows it.\n";
+    "recovered: bellwetherctl remove ID removes a dead member.\n"
+    "All other members are refused from then on, and say so; each can join again with --rejoin, which moves "
+    "its old\n"
+    "data aside, where bellwetherctl inspect still shows it.\n";
 
 std::string what_was_done(const Survivor& survivor) {
   const std::string id = std::to_string(number(survivor.identity.id));
@@ -113,14 +114,14 @@ int run_recover(const Options& options) {
   const std::filesystem::path path = options.directory;
   std::error_code error;
   if (!std::filesystem::is_directory(path / "log", error))
-    return not_done(path.string() + " is no data directory of a node: it has no directory named log");
+    return not_done(path.string() + " is not a data directory of a node: it has no directory named log");
   auto directory = storage::DataDirectory::open(path);
   if (!directory) return not_done(directory.error().what);
   const int status = recover(options, *directory);
   // What root has written, now or in an attempt that was cut short, the node's own user could not open.
   if (::geteuid() == 0 && !give_all_to_owner(directory->path().string()))
     return not_done("what was written in " + path.string() +
-                    " is root's: give it to the node's user by chown -R");
+                    " belongs to root: give it to the node's user with chown -R");
   return status;
 }
 

@@ -33,9 +33,9 @@ std::string what_was_restored(const Options& options, const backup::Contents& co
             std::to_string(state::offsets_passed_over) + " offsets\n";
   }
   if (contents.complete_to_ms == 0)
-    text += "more is missing: the first run of this backup has not come to its end\n";
+    text += "more is missing: the first run of this backup has not finished\n";
   if (options.log_limit.offset || options.log_limit.time_ms)
-    text += "the last change that was kept is of " + utc_time_in_words(restored.last_time_ms) + "\n";
+    text += "the last restored change is from " + utc_time_in_words(restored.last_time_ms) + "\n";
   if (restored.later_revocations > 0)
     text += "names that were revoked after that are revoked here, too: " +
             std::to_string(restored.later_revocations) + "\n";
@@ -58,7 +58,7 @@ int run_check(const Options& options) {
   if (!topics) return not_done(topics.error().what);
   if (options.json) return print(backup_json(options.backup, reader->contents(), 0));
   return print(show_backup(options.backup, reader->contents(), wall_clock_ms()) + *topics +
-               "every byte of it is as it was written\n");
+               "all checksums are correct\n");
 }
 
 int run_restore(const Options& options) {
@@ -79,7 +79,7 @@ int run_restore(const Options& options) {
                                              give_all_to_owner(options.directory));
   if (!is_given) {
     return not_done("the backup is restored, but what was written in " + options.directory +
-                    " is root's: give it to the node's user by chown -R");
+                    " belongs to root: give it to the node's user with chown -R");
   }
   warn_of_unreached_limit(options.log_limit, *restored);
   return print(what_was_restored(options, reader->contents(), *restored));

@@ -25,7 +25,7 @@ void add_seen(const Options& options, const std::string& address, std::set<std::
 
 // A name that was mistyped leaves the leaked token good. But a token may have leaked before its first use, too.
 std::string question_before(const std::string& name, const std::set<std::string>& seen) {
-  const std::string revoke = "Take back the tokens of " + name + " for good?";
+  const std::string revoke = "Revoke the tokens of " + name + " for good?";
   if (seen.contains(name)) return revoke + " It was logged in within the last hour.";
   std::string others;
   for (const std::string& other : seen) others += (others.empty() ? "" : ", ") + other;
@@ -73,8 +73,7 @@ int run_revoke(const Options& options) {
   if (!is_revoked) return not_done(options.name + " is not revoked: " + why);
   if (missed.empty())
     return print_done(
-        options,
-        options.name + " is revoked: no member takes its tokens any more, and what it had open has ended");
+        options, options.name + " is revoked: no member accepts its tokens, and its connections are closed");
   return print_done(options, options.name +
                                  " is revoked, but these members do not know it yet, and refuse its "
                                  "tokens as soon as they hear from the others: " +

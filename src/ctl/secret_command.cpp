@@ -53,7 +53,7 @@ std::string replace_file(const std::string& named, std::string_view text) {
   const std::string staged = path + ".new";
   error = write_new_file(staged, text, &before);
   if (error == std::errc::file_exists)
-    return staged + " is left of a command that was interrupted: remove it, and run this again";
+    return staged + " is left over from an interrupted command: remove it, and run this again";
   if (error) return staged + " cannot be written: " + error.message();
   std::filesystem::rename(staged, path, error);
   if (!error) return {};
@@ -95,7 +95,7 @@ int make(const std::string& path) {
   const std::error_code error = write_new_file(path, line_of(access::new_secret()) + "\n", nullptr);
   if (error == std::errc::file_exists)
     return not_done(path +
-                    " is there already, and a cluster may use it: name another file, or remove it first. "
+                    " already exists, and a cluster may use it: name another file, or remove it first. "
                     "--next puts a new secret in front of the one that it has");
   if (error) return not_done(path + " cannot be written: " + error.message());
   return print(path + " holds a new secret. Copy it to each machine, and start each node with --secret " +
@@ -105,14 +105,13 @@ int make(const std::string& path) {
 int add_next(const std::string& path) {
   const std::string error = replace_file(path, line_of(access::new_secret()) + "\n" + text_of(path));
   if (!error.empty()) return not_done(error);
-  return print(
-      path +
-      " begins with a new secret, and the old one works as well.\n"
-      "1. Copy the file to each machine, in any order: nodes read it within ten seconds.\n"
-      "2. Make new tokens, and a new ca.pem by bellwetherctl authority.\n"
-      "3. When bellwetherctl status, asked at each node, names nobody any more who logs in with the old\n"
-      "   secret, run bellwetherctl secret " +
-      path + " --drop-old --clusterip HOST:PORT\n");
+  return print(path +
+               " begins with a new secret, and the old one works as well.\n"
+               "1. Copy the file to each machine, in any order: nodes read it within ten seconds.\n"
+               "2. Make new tokens, and a new ca.pem by bellwetherctl authority.\n"
+               "3. When bellwetherctl status, asked at each node, no longer lists any client of the old\n"
+               "   secret, run bellwetherctl secret " +
+               path + " --drop-old --clusterip HOST:PORT\n");
 }
 
 void log_in_with(const access::Keyring& keyring) {
@@ -143,15 +142,15 @@ int drop_old(const Options& options, const access::Keyring& keyring) {
   const std::string all_of_them = std::to_string(status->members.size());
   const int shown =
       print(show_members(status->members, stdout_has_colour()) + advice + "Each of these " + all_of_them +
-            " has the newest secret. Whoever joined by the old one stays a member: take out who is not yours "
-            "by bellwetherctl remove ID, and begin again with a new secret.\n");
+            " has the newest secret. A node that joined with the old one stays a member: remove any that is "
+            "not yours with bellwetherctl remove ID, and begin again with a new secret.\n");
   if (shown != 0) return shown;
   const std::string why = why_unconfirmed(options, all_of_them, "the number of members, if all are yours");
   if (!why.empty()) return not_done(why);
   if (const std::string error = replace_file(path, text); !error.empty()) return not_done(error);
   return print(path +
                " has only the newest secret now. Copy it to each machine: within ten seconds the node there "
-               "ends what is logged in with the old one\n");
+               "closes the connections that use the old one\n");
 }
 
 }  // namespace

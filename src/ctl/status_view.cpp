@@ -101,8 +101,8 @@ std::string under_way(const StatusAnswer& status, const Viewer& viewer) {
   for (const std::string& change : status.changes) {
     const bool names_viewer = !viewer.name.empty() && change.find(viewer.name) != std::string::npos;
     text +=
-        "\nunder way: " + change +
-        (names_viewer ? " (" + viewer.name + " is you, who asks this with the secret in" + viewer.login + ")"
+        "\nwarning: " + change +
+        (names_viewer ? " (" + viewer.name + " is this command, which uses the secret in" + viewer.login + ")"
                       : "") +
         "\n";
   }
@@ -215,11 +215,11 @@ std::string show_status(const StatusAnswer& status, const Viewer& viewer, const 
     text += "member " + std::to_string(number(status.leader->id)) + " leads, at " + status.leader->address +
             ", since ballot round " + std::to_string(status.ballot.round) + "\n";
   } else {
-    text += painted("nobody leads: " + client::describe_no_leader(status), red, viewer.has_colour) +
-            "\nmessages are refused until somebody does, so that none is lost\n";
+    text += painted("there is no leader: " + client::describe_no_leader(status), red, viewer.has_colour) +
+            "\nwrites are refused until one is elected, so that none is lost\n";
   }
-  text += (topics.empty() ? readable(status) : topics) + "; the log is final up to entry " +
-          std::to_string(status.decided) + "\n\n";
+  text += (topics.empty() ? readable(status) : topics) + "; commit index " + std::to_string(status.decided) +
+          "\n\n";
   return text + show_members(status.members, viewer.has_colour) + round_trips(status) + disk_lines(status) +
          under_way(status, viewer) + refused_clients(status) +
          (problems ? "" : warning_lines(status, viewer) + advice(status, viewer));

@@ -95,7 +95,7 @@ class TailCommand {
     };
     if (options_.follow) {
       events.on_waiting = [](const std::string& reason) {
-        std::fprintf(stderr, "bellwetherctl: %s; going on elsewhere\n", reason.c_str());
+        std::fprintf(stderr, "bellwetherctl: %s; continuing at another member\n", reason.c_str());
       };
     }
     return events;

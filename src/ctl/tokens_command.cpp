@@ -44,10 +44,10 @@ int explain(const std::string& path) {
   file >> token;
   const auto text = access::grant_in(token);
   const auto grant = text ? access::Grant::read(*text) : tl::unexpected(text.error());
-  if (!grant) return not_done(path + " holds no whole token");
+  if (!grant) return not_done(path + " holds no valid token");
   const std::string& rights = grant->rights();
   return print("the token of " + grant->name() +
-               (grant->has_ended(wall_clock_ms()) ? ", which has ended" : "") + ": " +
+               (grant->has_ended(wall_clock_ms()) ? ", which has expired" : "") + ": " +
                (rights.empty() ? "status and metrics only" : rights) + "\n");
 }
 
@@ -63,8 +63,7 @@ int run_tokens(const Options& options) {
   if (!options.file.empty()) return explain(options.file);
   const auto status = status_of_any(options);
   if (!status) return not_done(status.error().what);
-  if (status->secrets.empty())
-    return not_done("this cluster is open to everybody, and asks nobody for a token");
+  if (status->secrets.empty()) return not_done("this cluster is not secured, so it uses no tokens");
   std::map<std::string, InUse> by_name;
   std::string missed;
   for (const MemberStatus& member : status->members) {

@@ -28,9 +28,8 @@ Result<StatusAnswer> ask_for_status(client::Members& members, std::chrono::milli
       for (const MemberStatus& member : answer->members) members.learn(member.address);
       return std::move(*answer);
     }
-    failed = packet
-                 ? failure(std::errc::protocol_error, address + " gave an answer that fits no such question")
-                 : tl::unexpected(packet.error());
+    failed = packet ? failure(std::errc::protocol_error, address + " sent an unexpected response")
+                    : tl::unexpected(packet.error());
     members.doubt(address);
   }
   return failed;

@@ -25,7 +25,7 @@ std::string clock_of(std::uint64_t now_ms) {  // of the person who looks
 }
 
 std::string leader_in_words(const StatusAnswer& status) {
-  if (!status.leader) return "nobody leads: " + client::describe_no_leader(status);
+  if (!status.leader) return "there is no leader: " + client::describe_no_leader(status);
   return "member " + std::to_string(number(status.leader->id)) + " leads, ballot round " +
          std::to_string(status.ballot.round);
 }
@@ -93,7 +93,7 @@ std::optional<double> WatchView::rate() const {
 }
 
 std::string WatchView::screen(std::uint64_t now_ms, const Viewer& viewer) const {
-  std::string text = clock_of(now_ms) + "  q or Ctrl-C ends\n";
+  std::string text = clock_of(now_ms) + "  q or Ctrl-C quits\n";
   if (!missed_.empty()) {
     const std::string age =
         last_ ? "; what is below is " + std::to_string((now_ms - last_ms_) / 1000) + " s old" : "";

@@ -212,8 +212,8 @@ bool Bully::is_urgent_round_over(std::span<const NodeId> voters) const {
 
 std::string Bully::why_nobody_leads() const {
   if (leader_.id == nobody) return "the cluster has had no leader yet";
-  if (leader_.id == options_.self) return "it was the last to lead or to stand";
-  const std::string last = name_of(leader_.id) + ", the last to lead or to stand,";
+  if (leader_.id == options_.self) return "it was the last leader or candidate";
+  const std::string last = name_of(leader_.id) + ", the last leader or candidate,";
   if (!has_answered(leader_.id) && !has_link(leader_.id)) return last + " cannot be reached";
   std::string why = last + (has_answered(leader_.id) ? " does not lead" : " is silent");
   if (round_.patience_with(leader_.id) == 0) return why;

@@ -15,7 +15,7 @@ tl::unexpected<Error> wrong(std::string what) {
 
 Result<void> check_fields(const InputJson& object, std::initializer_list<std::string_view> known) {
   constexpr std::size_t shown_bytes_max = 64;
-  if (!object.is_object()) return wrong("it is no JSON object");
+  if (!object.is_object()) return wrong("it is not a JSON object");
   for (auto field = object.begin(); field != object.end(); ++field) {
     if (std::ranges::find(known, field.key()) == known.end())
       return wrong("it has the unknown field \"" + printable(field.key().substr(0, shown_bytes_max)) + "\"");
@@ -32,10 +32,10 @@ Result<std::optional<std::string>> bytes_in(const InputJson& object, const char*
     return wrong("it has both \"" + text.key() + "\" and \"" + base64_name + "\"");
   const auto& field = has_text ? text : encoded;
   if (field == object.end() || field->is_null()) return std::nullopt;
-  if (!field->is_string()) return wrong("\"" + field.key() + "\" has to be a text in quotes");
+  if (!field->is_string()) return wrong("\"" + field.key() + "\" has to be a string in quotes");
   if (has_text) return field->get<std::string>();
   auto bytes = from_base64(field->get_ref<const std::string&>());
-  if (!bytes) return wrong("\"" + field.key() + "\" is no base64");
+  if (!bytes) return wrong("\"" + field.key() + "\" is not base64");
   return bytes;
 }
 

@@ -41,13 +41,14 @@ Result<InputJson> parse_line(std::string_view text, std::size_t headers_max) {
                        .plain_bytes_max = 64 * limits::kib + headers_max * plain_bytes_of_a_header,
                        .fields_max = fields_max});
   if (excess == JsonExcess::depth)
-    return wrong("it is nested more deeply than a message; a value has to be a text in quotes");
+    return wrong("it is nested more deeply than a message; a value has to be a string in quotes");
   if (excess != JsonExcess::none)
     return wrong("it has more values or white space than one message with " + std::to_string(headers_max) +
                  " headers; each message takes one line, as with jq -c");
   InputJson line = InputJson::parse(text, nullptr, false);
   if (line.is_object()) return Result<InputJson>(tl::in_place, std::move(line));
-  return wrong(R"(it is no JSON like {"key":"a","message":"5"}; each message takes one line, as with jq -c)");
+  return wrong(
+      R"(it is not JSON like {"key":"a","message":"5"}; each message takes one line, as with jq -c)");
 }
 
 Result<std::optional<std::uint32_t>> number_in(const InputJson& line, const char* name, std::size_t max) {
@@ -82,7 +83,7 @@ Result<void> MessageLine::keep(Result<std::optional<std::string>> bytes, records
 
 Result<void> MessageLine::read_headers(const InputJson& headers) {
   if (!(headers.is_array() || headers.is_null()) || headers.size() > records::headers_max)
-    return wrong(R"("headers" is no list of up to 65,536 objects like {"name":"id","value":"7"})");
+    return wrong(R"("headers" is not a list of up to 65,536 objects like {"name":"id","value":"7"})");
   for (const InputJson& header : headers) {
     const auto done = check_fields(header, {"name", "name_base64", "value", "base64"})
                           .and_then([&] { return required_bytes_in(header, "name", "name_base64"); })

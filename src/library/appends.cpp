@@ -24,10 +24,9 @@ std::optional<ClientError> refuse_sizes(std::string_view message, const AppendOp
   const std::size_t bytes_max =
       client::message_bytes_max - (options.key ? options.key->size() + batch_fields_bytes_max : 0);
   if (message.size() <= bytes_max) return std::nullopt;
-  return ClientError(ClientError::Kind::invalid,
-                     "the message has " + std::to_string(message.size()) + " bytes, and may have " +
-                         std::to_string(bytes_max) +
-                         ": cut it into pieces, or store it elsewhere and append its name");
+  return ClientError(ClientError::Kind::invalid, "the message has " + std::to_string(message.size()) +
+                                                     " bytes, and may have " + std::to_string(bytes_max) +
+                                                     ": split it, or store it elsewhere and append its name");
 }
 
 std::optional<ClientError> refuse_name(std::string_view once, bool is_sent) {

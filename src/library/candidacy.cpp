@@ -87,8 +87,8 @@ asio::awaitable<std::string> Candidacy::keep(Leadership& leadership, client::Can
     auto step = renews ? lock_.renew() : may_watch ? lock_.watch(until_renewal) : lock_.read();
     const Result<bool> is_held = co_await std::move(step);
     if (is_held && !*is_held)
-      co_return renews ? "its session has ended"
-                       : "its key was deleted or unlocked, or its session has ended";
+      co_return renews ? "its session has expired"
+                       : "its key was deleted or unlocked, or its session has expired";
     if (is_held && renews) leadership.extend(ends());
     may_watch = is_held.has_value();
     if (is_held) continue;

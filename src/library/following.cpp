@@ -27,7 +27,7 @@ std::optional<ClientError> refuse_following(std::string_view log, const FollowOp
   if (options.reader.size() > command::reader_name_bytes_max)
     return ClientError(
         ClientError::Kind::invalid,
-        "the name of a reader may have " + std::to_string(command::reader_name_bytes_max) + " bytes");
+        "the name of a consumer group may have " + std::to_string(command::reader_name_bytes_max) + " bytes");
   return library::refuse_log_name(log, options.part);
 }
 

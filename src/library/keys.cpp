@@ -23,7 +23,7 @@ ClientError error_of_write(const Runtime& runtime, const client::CommandFailure&
   if (failure.kind == Kind::refused) return {ClientError::Kind::refused, failure.why};
   if (failure.kind == Kind::unknown) {
     return {ClientError::Kind::unknown,
-            "it could not be told whether the key was changed, so read it before you go on: " +
+            "it is unknown whether the key was changed, so read it before you go on: " +
                 (runtime.is_closed() ? "the client was closed" : failure.why)};
   }
   if (runtime.is_closed()) return library::closed_error();

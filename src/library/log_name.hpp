@@ -19,7 +19,7 @@ inline std::optional<ClientError> refuse_log_name(std::string_view log, std::opt
   if (!is_log_name(log)) {
     return ClientError(ClientError::Kind::invalid,
                        "\"" + printable(log.substr(0, limits::log_name_bytes_max)) +
-                           "\" is no name of a topic: " + std::string(log_name_rule));
+                           "\" is not a valid topic name: " + std::string(log_name_rule));
   }
   if (part.value_or(0) < limits::log_parts_max) return std::nullopt;
   return ClientError(ClientError::Kind::invalid, "no topic has a partition " + std::to_string(*part) +

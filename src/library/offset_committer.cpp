@@ -34,7 +34,7 @@ Expected<void> OffsetCommitter::wait_until_committed(std::chrono::milliseconds w
   if (refusal_) return *refusal_;
   if (committed_marks_ >= goal) return {};
   return ClientError(ClientError::Kind::unknown,
-                     "the cluster has not confirmed yet how far this reader has come in " + log_ +
+                     "the cluster has not yet confirmed this group's offsets in " + log_ +
                          (waiting_for_.empty() ? "" : ": " + waiting_for_));
 }
 
@@ -83,7 +83,7 @@ asio::awaitable<Expected<void>> OffsetCommitter::commit(LogId log_id, client::Of
   const std::string why =
       outcome ? client::words_of_refusal(outcome->member, *outcome) : outcome.error().error.what;
   co_return ClientError(ClientError::Kind::refused,
-                        "the cluster does not note how far this reader has come in " + log_ + ": " + why);
+                        "the cluster does not commit this group's offsets in " + log_ + ": " + why);
 }
 
 void OffsetCommitter::on_waiting(const std::string& why) {

@@ -82,8 +82,9 @@ Expected<Login> login_of(const ClientOptions& options) {
 
 Expected<std::shared_ptr<Runtime>> open_runtime(ClientOptions options) {
   if (options.patience.count() <= 0)
-    return ClientError(ClientError::Kind::invalid,
-                       "the patience is not greater than 0, so every call would fail: leave it out for 30 s");
+    return ClientError(
+        ClientError::Kind::invalid,
+        "the timeout (patience) is not greater than 0, so every call would fail: leave it out for 30 s");
   options.patience = std::min(options.patience, patience_max);
   Expected<client::Members> members = members_of(options);
   if (!members) return members.error();

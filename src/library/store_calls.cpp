@@ -18,7 +18,7 @@ std::optional<ClientError> refuse_name(std::string_view noun, std::string_view t
   if (is_own_key(text))
     return invalid(printable(text) + " begins with a zero byte, as only the cluster's own do");
   if (!client::is_utf8(text))
-    return invalid(printable(text) + " is no text in UTF-8: write such bytes as hexadecimal digits");
+    return invalid(printable(text) + " is not UTF-8 text: write such bytes as hexadecimal digits");
   return std::nullopt;
 }
 

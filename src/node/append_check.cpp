@@ -17,7 +17,7 @@ tl::expected<TopicRules::Batch, ErrorAnswer> validate_record_batch(const Bytes& 
   const auto header = records::check_batch(batch.span());
   if (!header) return malformed(header.error().what, "send one record batch of format 2");
   if (header->count != count || header->is_transactional || header->is_control) {
-    return malformed("the record batch has not \"count\" messages, or belongs to a transaction",
+    return malformed("the record batch does not have \"count\" messages, or belongs to a transaction",
                      "send a batch of plain messages, and its own count");
   }
   bool lacks_key = false;

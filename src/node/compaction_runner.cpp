@@ -76,6 +76,7 @@ class CompactionRunner::Impl : public std::enable_shared_from_this<Impl> {
   void append();
   void read();
   void work(const std::vector<service::PartFrom>& from, service::PartsRead read);
+  void log_finished_passes();
   void end_job();
   void fail(PartId id, const std::string& reason);
 
@@ -91,6 +92,7 @@ class CompactionRunner::Impl : public std::enable_shared_from_this<Impl> {
   Clock::time_point passes_paid_until_ = Clock::time_point::min();
   Clock::time_point copies_at_;
   Clock::time_point warns_at_;
+  Clock::time_point logs_passes_at_;
   std::size_t produced_bytes_ = 0;
 
   Ballot ballot_;
@@ -302,7 +304,10 @@ void CompactionRunner::Impl::read() {
   for (const auto& [id, reason] : job_->take_failures()) fail(id, reason);
   std::vector<service::PartFrom> from;
   for (const auto& [id, offset] : job_->wants(logs_.logs())) from.push_back({id, offset});
-  if (job_->is_done()) return end_job();
+  if (job_->is_done()) {
+    log_finished_passes();
+    return end_job();
+  }
   logs_.read(from, {}, service::own_work,
              while_alive([this, from](auto read) { read ? work(from, *std::move(read)) : end_job(); }));
 }
@@ -325,6 +330,18 @@ void CompactionRunner::Impl::work(const std::vector<service::PartFrom>& from, se
                       std::ranges::move(entries, std::back_inserter(entries_));
                       after({}, &Impl::append);
                     }));
+}
+
+// A busy topic is compacted every few seconds, so at most one job a minute is logged.
+void CompactionRunner::Impl::log_finished_passes() {
+  std::erase_if(partitions_,
+                [this](PartId id) { return failed_.contains(id) || logs_.logs().find(id) == nullptr; });
+  if (partitions_.empty() || Clock::now() < logs_passes_at_) return;
+  logs_passes_at_ = Clock::now() + std::chrono::minutes(1);
+  const state::Part& part = *logs_.logs().find(partitions_.front());
+  const std::size_t more = partitions_.size() - 1;
+  log::info("compacted partition " + std::to_string(part.number) + " of " +
+            logs_.logs().find(part.log)->name + (more > 0 ? ", and " + std::to_string(more) + " more" : ""));
 }
 
 // Freeing the key map would hold up the I/O thread.

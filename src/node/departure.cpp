@@ -73,7 +73,7 @@ asio::awaitable<Departure::Result> Departure::leave() {
   while (can_be_missed()) {
     if (engine_.replica().is_removed()) co_return Result::left;
     if (Clock::now() >= deadline) {
-      log::error("still a member: the leave was not decided: " + last_obstacle_);
+      log::error("still a member: the removal was not committed: " + last_obstacle_);
       co_return Result::still_member;
     }
     if (somebody_else_leads()) {

@@ -148,8 +148,7 @@ void Dispatcher::take(const Asker& asker, Hello hello) {
 void Dispatcher::take(const Asker& asker, Message message) {
   const auto from = inbound_.sender(*asker.connection);
   if (!from) {
-    return refuse_and_close(
-        asker, refusal(ErrorCode::not_a_member, "members' messages are taken after a hello only"));
+    return refuse_and_close(asker, refusal(ErrorCode::not_a_member, "a member must send a hello first"));
   }
   asker.connection->no_answer(asker.slot);
   const auto step = engine_.step();
@@ -307,7 +306,8 @@ void Dispatcher::take(const Asker& asker, const SnapshotRequest&) {
   };
   if (engine_.ask_for_checkpoint(std::move(written))) return;
   engine_.requests().take(request);
-  answer(asker, Packet(refusal(ErrorCode::retry, "nothing is decided here yet", "try again in a moment")));
+  answer(asker, Packet(refusal(ErrorCode::retry, "this node has not committed anything yet",
+                               "try again in a moment")));
 }
 
 void Dispatcher::take(const Asker& asker, const LeaderRequest&) { answer(asker, service_.leader()); }
@@ -321,14 +321,14 @@ void Dispatcher::take(const Asker& asker, const ArticlePacket& packet) {
   reply.dest = packet.source;
   reply.message = "this is node " + reply.source.node_id + " of cluster " + own_.cluster + "; " +
                   (leader ? name_of(leader->id) + " at " + leader->address + " leads"
-                          : std::string("nobody leads at the moment"));
+                          : std::string("there is no leader at the moment"));
   answer(asker, Packet(std::move(reply)));
   asker.connection->close_after_output();
 }
 
 template <typename AnswerPacket>
 void Dispatcher::take(const Asker& asker, const AnswerPacket&) {
-  answer(asker, Packet(refusal(ErrorCode::unknown_type, "this is an answer and no request")));
+  answer(asker, Packet(refusal(ErrorCode::unknown_type, "this packet is a response, not a request")));
 }
 
 }  // namespace bellwether::node

@@ -104,7 +104,7 @@ std::vector<service::Service::Check> MemberService::readiness() {
 
 service::Service::Check MemberService::check_staying() const {
   const bool goes = is_leaving_ || engine_.replica().is_removed();
-  return {"staying", !goes, "leaving", "this node is on its way out of the cluster, or stops"};
+  return {"staying", !goes, "leaving", "this node is leaving the cluster or stopping"};
 }
 
 service::Service::Check MemberService::check_leader() const {
@@ -128,9 +128,9 @@ service::Service::Check MemberService::check_catch_up() const {
 
 service::Service::Check MemberService::check_disk() const {
   const auto& replica = engine_.replica();
-  if (replica.disk_stalled()) return {"disk", false, "disk-refusing", "the disk takes no writes"};
+  if (replica.disk_stalled()) return {"disk", false, "disk-refusing", "the disk does not complete writes"};
   return {"disk", replica.room() != replication::Room::none, "disk-refusing",
-          "there is no room for messages on the disk"};
+          "there is no disk space for messages"};
 }
 
 }  // namespace bellwether::node

@@ -198,7 +198,7 @@ void Program::tell_connections(metrics::Exposition& exposition) const {
                      "Connections that came in, those included that were turned away.",
                      static_cast<double>(listener_->accepted()));
   exposition.gauge("bellwether_clients_bytes",
-                   "Held for clients: requests under way, answers not taken, what was read for them.",
+                   "Held for clients: requests in flight, unsent responses and read buffers.",
                    static_cast<double>(listener_->clients_bytes()));
   door_->tell_metrics(exposition);
 }
@@ -280,32 +280,31 @@ storage::LogStore::Events Program::disk_events() {
   events.on_failure = [](const Error& error) {  // S5: nothing more is sent, so nothing is tidied up either
     const bool is_full = storage::is_no_room(error.code);
     log::fatal((is_full ? "the disk is full, this node stops at once: "
-                        : "the disk is not to be trusted any more, this node stops at once: ") +
+                        : "the disk can no longer be trusted, so this node stops at once: ") +
                error.what);
     std::_Exit(is_full ? exit_status::failed : exit_status::disk_failed);
   };
   events.on_side_failure = [](const Error& error) {
     log::warn(
-        "a file that the log does without for now could not be written; the next start may take longer. "
-        "Look whether the disk has room and is well: " +
+        "an optional file of the log could not be written; the next start may take longer. Check the disk's "
+        "free space and health: " +
         error.what);
   };
   events.on_room_missing = [segment = storage::LogOptions{}.segment_bytes,
                             beside = storage::LogStore::left_for_side_files](const Error& error,
                                                                              std::uint64_t left) {
-    log::warn(
-        error.what + ". " + in_mib(left) +
-        " are left for messages, then none are taken here any more; the rest is kept for votes and members. "
-        "Make " +
-        in_mib(segment + beside) +
-        " of room on that disk: it is looked for every second, and this node goes on by itself");
+    log::warn(error.what + ". " + in_mib(left) +
+              " are left for messages, after which this node refuses them; the rest is reserved for votes "
+              "and membership. Free " +
+              in_mib(segment + beside) +
+              " on that disk: this node checks every second, and resumes by itself");
   };
   events.on_damage = [this](const storage::Damage& damage) {
     asio::post(io_, [this, damage] {
       if (node_) node_->on_damage(damage);
     });
   };
-  events.on_room = [] { log::info("there was room for the log's next segment"); };
+  events.on_room = [] { log::info("there is disk space for the log's next segment again"); };
   events.on_sync = [this](std::chrono::nanoseconds took) {
     metrics_.on_sync(took);
     if (took <= storage::LogStore::slow_sync) return;
@@ -357,7 +356,7 @@ void Program::on_joined(Joiner::Outcome outcome) {
     return fail(
         "stopped while it joined, and no member said in time whether this node is one now. It is one if "
         "bellwetherctl members shows " +
-        options_.advertise + ": then start it again, or take it out by bellwetherctl remove ID");
+        options_.advertise + ": then start it again, or remove it with bellwetherctl remove ID");
   }
   if (ends_by_) return exit(exit_status::done);
   if (const auto* refused = std::get_if<Joiner::Refused>(&outcome))
@@ -385,7 +384,7 @@ void Program::on_nobody(const Joiner::Unreached& outcome) {
   }
   if (plan_.search.starts_cluster_otherwise) return start_cluster();
   if (outcome.has_met_strangers) {
-    return fail("no member took this node: " + tried +
+    return fail("no member admitted this node: " + tried +
                     ". A node of the same cluster needs the same --secret file: copy it from a member to "
                     "this machine",
                 exit_status::nobody_to_join);

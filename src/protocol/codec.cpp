@@ -222,7 +222,7 @@ std::optional<std::uint64_t> count_messages(std::span<const std::byte> bytes) {
 void check_messages(JsonReader& in, std::span<const std::byte> body, std::uint32_t count) {
   if (count_messages(body) == count) return;
   in.fail("the body is not exactly " + std::to_string(count) + " messages (\"count\")",
-          "send each message as a 4-byte little-endian length and its bytes, and nothing behind the last");
+          "send each message as a 4-byte little-endian length and its bytes, and nothing after the last");
 }
 
 }  // namespace bellwether

@@ -194,8 +194,8 @@ void fields(Io& io, Is<SnapshotChunk> auto& chunk) {
   io.optional("archive", chunk.has_archive);
   io.body(chunk.bytes);
   const bool fits = chunk.position <= chunk.of.total && chunk.bytes.size() <= chunk.of.total - chunk.position;
-  io.require(fits, "\"pos\" and the body reach behind \"total\"",
-             "send the bytes of the state, and none behind them");
+  io.require(fits, "\"pos\" and the body reach beyond \"total\"",
+             "send the bytes of the state, and none after them");
   if constexpr (!Io::reads) BELLWETHER_ASSERT(fits);
 }
 

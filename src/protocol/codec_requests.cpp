@@ -21,7 +21,7 @@ constexpr std::array<std::string_view, 6> log_actions = {"prepare", "ensure", "m
 bool needs_logs(const Packet& append) { return std::get<AppendRequest>(append).needs_logs(); }
 
 void check_log_name(PacketReader& in, const std::string& name) {
-  if (!is_log_name(name)) in.fail("\"log\" is no name of a log", std::string(log_name_rule));
+  if (!is_log_name(name)) in.fail("\"log\" is not a valid topic name", std::string(log_name_rule));
 }
 
 // A message typed into the line, in the form that a body has.
@@ -73,7 +73,7 @@ void read_field(PacketReader& in, std::string_view name, HeldLock& lock) {
   lock.key = inner.text("key");
   lock.session = session_id_in(inner.text("session")).value_or(no_session);
   in.require(!lock.key.empty() && lock.session != no_session,
-             "\"lock\" has not a \"key\" and a \"session\", which is a UUID",
+             "\"lock\" lacks a \"key\" or a \"session\", which is a UUID",
              "name the key that the session has acquired");
 }
 
@@ -84,7 +84,7 @@ void write_field(PacketWriter& out, std::string_view name, const HeldLock& lock)
 void read_field(PacketReader& in, std::string_view name, std::vector<SessionId>& sessions) {
   for (const std::string& text : in.texts(name)) {
     const auto session = session_id_in(text);
-    if (!session) return in.fail("\"" + text + "\" is no UUID", "send the ids of sessions");
+    if (!session) return in.fail("\"" + text + "\" is not a UUID", "send the ids of sessions");
     sessions.push_back(*session);
   }
 }
@@ -123,8 +123,7 @@ void read_field(PacketReader& in, std::string_view name, ReadFrom& from) {
     from.kind = ReadFrom::Kind::end;
   } else if (in.is_object(name)) {
     JsonReader place = in.object(name);
-    in.require(place.has("last") != place.has("time"),
-               "\"from\" has not exactly one of \"last\" and \"time\"",
+    in.require(place.has("last") != place.has("time"), "\"from\" needs exactly one of \"last\" and \"time\"",
                R"(send an offset, "end", {"last":10} or {"time":1700000000000}, in ms since 1970)");
     from = place.has("last") ? ReadFrom{ReadFrom::Kind::last, place.number("last")}
                              : ReadFrom{ReadFrom::Kind::time, place.number("time")};

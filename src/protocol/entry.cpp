@@ -149,7 +149,7 @@ Result<EntryPtr> parse_entry(Index index, const Bytes& bytes) {
 
   const Bytes encoded = bytes.slice(0, size);
   if (sum_of(index, encoded.span()) != header.sum) {
-    return bad_entry(index, std::errc::illegal_byte_sequence, "wrong sum: damaged, or not at its own place");
+    return bad_entry(index, std::errc::illegal_byte_sequence, "wrong checksum: damaged or misplaced");
   }
   if (header.flags != 0 || header.reserved != 0)
     return bad_entry(index, std::errc::not_supported, "unknown flag");

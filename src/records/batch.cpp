@@ -41,7 +41,7 @@ Result<BatchHeader> read_header(std::span<const std::byte> batch) {
       std::int64_t{load_big_endian<std::int32_t>(header + at::length)} + std::int64_t{at::epoch};
   if (said_bytes != static_cast<std::int64_t>(batch.size()) || said_bytes > INT_MAX) {
     return corrupt_batch("the batch says that it has " + to_string(said_bytes) + " bytes, but " +
-                         to_string(batch.size()) + " came; send exactly one batch for a part");
+                         to_string(batch.size()) + " came; send exactly one batch for a partition");
   }
   const unsigned attributes = load_big_endian<std::uint16_t>(header + at::attributes);
   const auto compression = static_cast<Compression>(attributes & compression_bits);
@@ -77,7 +77,7 @@ Result<BatchHeader> check_batch(std::span<const std::byte> batch) {
     return wrong_last_offset(header->count, header->offsets - 1);
   if (header &&
       crc32c(batch.subspan(at::attributes)) != load_big_endian<std::uint32_t>(batch.data() + at::crc)) {
-    return corrupt_batch("the batch does not fit its CRC, so it was damaged on its way; send it again");
+    return corrupt_batch("the batch does not match its CRC, so it was damaged in transit; send it again");
   }
   return header;
 }

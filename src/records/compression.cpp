@@ -27,8 +27,8 @@ auto is_not(std::string_view compression) {
 }
 auto grows_beyond(std::size_t bytes_max) {
   const bool is_round = bytes_max % limits::mib == 0;
-  return failure(std::errc::message_size,
-                 "it unpacks to more than " + (is_round ? std::to_string(bytes_max / limits::mib) + " MiB"
+  return failure(std::errc::message_size, "it decompresses to more than " +
+                                              (is_round ? std::to_string(bytes_max / limits::mib) + " MiB"
                                                         : std::to_string(bytes_max) + " bytes"));
 }
 

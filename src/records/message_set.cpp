@@ -34,7 +34,7 @@ Result<OldMessage> read_old_message(FieldReader& set) {
   const auto crc = fields.fixed<std::uint32_t>();
   if (!fields.is_good()) return corrupt_set("a message of the set is cut short");
   if (crc != crc32_of(fields.rest()))
-    return corrupt_set("a message does not fit its CRC, so it was damaged on its way; send it again");
+    return corrupt_set("a message does not match its CRC, so it was damaged in transit; send it again");
   OldMessage old;
   old.format = static_cast<OldFormat>(fields.fixed<std::uint8_t>());
   if (old.format > OldFormat::with_time)

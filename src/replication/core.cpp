@@ -210,8 +210,8 @@ void Core::estrange(NodeId member, Index index) {
   histories.estrange(member, index);
   notice("the logs of " + name_of(member) + " and of this node are of two histories: entry " +
          std::to_string(index) +
-         " or one before it differs, although both had decided it. Neither hears the other "
-         "any more. One of them went back to an old copy of its disk or its files");
+         " or one before it differs, although both had committed it. Neither hears the other any more. One "
+         "of them went back to an old copy of its disk or its files");
 }
 
 void Core::notice_unreadable(const Decoding& decoded, const Error& error) {

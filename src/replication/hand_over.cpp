@@ -88,7 +88,7 @@ NodeId HandOver::successor_for_disk() {
   const NodeId successor = best_successor();
   if (successor != nobody) {
     core_.notice("this node's disk does not keep up with those of the others: " + name_of(successor) +
-                 " is to lead in its place");
+                 " takes over the leadership");
   }
   return successor;
 }

@@ -319,8 +319,8 @@ bool Leader::raise_level(RequestId request, std::uint32_t level) {
              "work once every member runs a release that has them: "
        : level >= state::configs_level
            ? "topic configs are stored once every member runs a release that has them: "
-           : "named logs, readers, Kafka's producers and a store of more than 256 MiB are "
-             "served once every member runs a release that has them: ") +
+           : "topics, consumer groups, Kafka's producers and a store of more than 256 MiB are served once "
+             "every member runs a release that has them: ") +
           older);
   return false;
 }

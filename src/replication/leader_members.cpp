@@ -67,7 +67,7 @@ void Leader::move_leader(RequestId request, NodeId member) {
   if (!core_.config().is_voter(member)) {
     return core_.refuse(
         request, ErrorCode::refused,
-        name_of(member) + " is no voter of this cluster; bellwetherctl members shows those it has");
+        name_of(member) + " is not a voter of this cluster; bellwetherctl members lists the members");
   }
   if (std::string obstacle = hand_over_.obstacle(member); !obstacle.empty())
     return core_.refuse(request, ErrorCode::retry, std::move(obstacle));

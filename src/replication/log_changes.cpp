@@ -35,7 +35,7 @@ LogDecision decide_set(const state::Logs& logs, const state::NamedLog* log, cons
                           "a topic has 1 to " + std::to_string(limits::log_parts_max) + " partitions");
   if (set.parts < had) {
     return refused_change(ErrorCode::log_limit, "the topic " + change.log + " has " + std::to_string(had) +
-                                                    " partitions, and a topic never gets fewer");
+                                                    " partitions, and their number cannot be reduced");
   }
   if (logs.has_room_for(log == nullptr ? 1 : 0, set.parts - had)) return set;
   return refused_change(ErrorCode::log_limit, "a cluster has at most " + std::to_string(limits::logs_max) +
@@ -78,7 +78,7 @@ std::variant<Answer, EntryContent> decide_change(const state::Logs& logs, const 
     if (log != nullptr) return AdminDone{};
     if (makes_logs) return decide_set(logs, log, change, defaults);
     return refused_change(ErrorCode::no_log, "there is no topic " + change.log +
-                                                 ", and the leader makes none by itself (--no-new-topics)");
+                                                 ", and automatic creation is off (--no-new-topics)");
   }
   if (change.action == make) {
     if (log == nullptr) return decide_set(logs, log, change, defaults);
@@ -86,7 +86,7 @@ std::variant<Answer, EntryContent> decide_change(const state::Logs& logs, const 
   }
   if (change.action == set && change.id == no_log_id) return decide_set(logs, log, change, defaults);
   if (change.id == no_log_id)
-    return refused_change(ErrorCode::bad_packet, "to remove or trim a topic takes its id, too");
+    return refused_change(ErrorCode::bad_packet, "removing or trimming a topic requires its id");
   if (log == nullptr || log->id != change.id) {
     if (change.action == remove) return AdminDone{};
     return no_such_log({.log = change.log}, nullptr);

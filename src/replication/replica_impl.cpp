@@ -385,7 +385,7 @@ void Replica::Impl::on(NodeId from, const Removed&) {  // X2
   step_down();
   core.answer_all(core.waiters.refuse_all(ErrorCode::unknown));
   reads.refuse_all(ErrorCode::removed);
-  core.notice(name_of(from) + " says that this node is no member of the cluster any more");
+  core.notice(name_of(from) + " says that this node is no longer a member of the cluster");
 }
 
 void Replica::Impl::on(NodeId from, const ReadIndexRequest& request) {

@@ -57,8 +57,7 @@ Result<SnapshotAssembly::Whole> SnapshotAssembly::decode() {
   parts_->all.clear();
   if (!state) return tl::unexpected(std::move(state.error()));
   if (state->applied() != name_.index) {
-    return failure(std::errc::bad_message,
-                   "it is the state behind entry " + std::to_string(state->applied()));
+    return failure(std::errc::bad_message, "it is the state after entry " + std::to_string(state->applied()));
   }
   auto open = state::encode_in_pieces(*state);
   // Equal states have equal bytes. They are counted all the same, so that no sender can make a base differ from its file.

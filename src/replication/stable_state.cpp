@@ -15,7 +15,7 @@ tl::unexpected<Error> does_not_follow(const std::string& what) {
 
 // A release that did not compare decided entries could write such a log, from members whose logs differed.
 tl::unexpected<Error> of_another_history(Index index) {
-  return does_not_follow("entry " + std::to_string(index) + " cannot stand behind the entries before it");
+  return does_not_follow("entry " + std::to_string(index) + " cannot follow the entries before it");
 }
 
 }  // namespace
@@ -38,12 +38,13 @@ StableState::StableState(Checkpoint checkpoint, const LogStart& start)
 
 Result<void> StableState::check_complete() const {
   if (ballots_.base().index != index_of(base_)) {
-    return does_not_follow("it begins behind entry " + std::to_string(index_of(base_)) +
-                           ", a checkpoint behind entry " + std::to_string(ballots_.base().index));
+    return does_not_follow("it begins after entry " + std::to_string(index_of(base_)) +
+                           ", a checkpoint after entry " + std::to_string(ballots_.base().index));
   }
   if (replayed_last_ < decided_) {
     return does_not_follow("it ends with entry " + std::to_string(replayed_last_) +
-                           ", and a checkpoint says that entry " + std::to_string(decided_) + " was decided");
+                           ", and a checkpoint says that entry " + std::to_string(decided_) +
+                           " was committed");
   }
   if (undecided_.empty()) return {};
   state::Tables tail = decided_state_;
@@ -84,7 +85,7 @@ Result<void> StableState::replay_one(const AppendRecord& record) {
 
 Result<void> StableState::replay_one(const TruncateRecord& record) {
   if (record.from <= replayed_decided_)
-    return does_not_follow("decided entry " + std::to_string(record.from) + " is dropped");
+    return does_not_follow("committed entry " + std::to_string(record.from) + " is dropped");
   if (record.from > replayed_last_) return {};
   replayed_last_ = record.from - 1;
   // What was dropped and written anew before the checkpoint's entry was decided.
@@ -96,7 +97,7 @@ Result<void> StableState::replay_one(const TruncateRecord& record) {
 
 Result<void> StableState::replay_one(const DecidedRecord& record) {
   if (record.decided > replayed_last_) {
-    return does_not_follow("entry " + std::to_string(record.decided) + " is decided but not there");
+    return does_not_follow("entry " + std::to_string(record.decided) + " is committed but missing");
   }
   return decide(record.decided);
 }
@@ -135,7 +136,7 @@ Result<void> StableState::replay_one(const CompactRecord& record) {
 Result<void> StableState::replay_one(const InstallRecord& record) {
   const Index index = record.base->index;
   if (index <= replayed_decided_) {
-    return does_not_follow("a snapshot of entry " + std::to_string(index) + " replaces decided entries");
+    return does_not_follow("a snapshot of entry " + std::to_string(index) + " replaces committed entries");
   }
   if (index > decided_) {
     if (auto begun = begin_with(*record.base); !begun) return begun;

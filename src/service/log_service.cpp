@@ -44,7 +44,7 @@ void LogService::prepare(OnAnswered done) {
 void LogService::change(ChangeLogRequest request, const GrantPtr& grant, OnAnswered done) {
   if (auto refusal = refuse_change(grant, request)) return done(*std::move(refusal));
   if (request.action != ChangeLogRequest::Action::prepare && !is_log_name(request.log))
-    return done(refusal(ErrorCode::bad_packet, "that is no name of a topic", std::string(log_name_rule)));
+    return done(refusal(ErrorCode::bad_packet, "that is not a valid topic name", std::string(log_name_rule)));
   change(std::move(request), std::move(done));
 }
 

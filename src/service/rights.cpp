@@ -36,8 +36,8 @@ struct Missing {
   Text to_put(std::string_view front) const { return grant.may_put(front) ? Text() : of_keys("put", front); }
 
   Text operator()(Right right) const {
-    if (right == Right::manage) return unless(grant.has(right), "the right operate or manage=PREFIX");
-    return grant.has(right) ? Text() : "the right " + std::string(to_string(right));
+    if (right == Right::manage) return unless(grant.has(right), "the permission operate or manage=PREFIX");
+    return grant.has(right) ? Text() : "the permission " + std::string(to_string(right));
   }
   Text operator()(const OfLog& log) const {
     constexpr std::size_t shown_bytes_max = 256;
@@ -107,7 +107,7 @@ std::optional<ErrorAnswer> refuse_for(const Grant* grant, const Variant& wanted)
   const auto right = grant == nullptr ? std::nullopt : std::visit(Missing{*grant}, wanted);
   if (!right) return std::nullopt;
   return denial("the token of " + grant->name() + " lacks " + *right,
-                "make a token with that right, under another name");
+                "make a token with that permission, under another name");
 }
 
 // The response to an append that depends on a lock reveals who holds the key.
@@ -247,7 +247,7 @@ std::optional<ErrorAnswer> refuse_packet(const transport::Standing& standing, co
     return std::nullopt;
   const Right right = right_of(packet);
   if (right == Right::member || !standing.grant) {
-    return denial("only a member may say that, and a token makes none",
+    return denial("only a member may say that, and a token does not grant membership",
                   "start the node with the cluster's --secret");
   }
   const Grant* grant = &*standing.grant;

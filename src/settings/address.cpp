@@ -35,7 +35,7 @@ Result<std::string_view> without_url(std::string_view text) {
   if (colon == text.npos) return text.substr(0, text.find('/'));
   const std::string scheme = lower_case(text.substr(0, colon));
   if (scheme != "http" && scheme != "https" && scheme != "tcp")
-    return no_address(text, std::string(" is no address of a node; ") + address_form);
+    return no_address(text, std::string(" is not a node's address; ") + address_form);
   const auto rest = text.substr(colon + 3);
   const auto place = rest.substr(0, rest.find_first_of("/?#"));
   const auto behind_host = place.substr(place.starts_with('[') ? std::min(place.find(']'), place.size()) : 0);
@@ -72,9 +72,9 @@ Result<std::string> completed(std::string_view text, const Address& missing) {
 // Nothing, or what is wrong with a host.
 std::string problem_of(std::string_view host) {
   if (host.find(':') != host.npos)
-    return is_ip(AF_INET6, host) ? "" : std::string(" is no address; ") + address_form;
+    return is_ip(AF_INET6, host) ? "" : std::string(" is not an address; ") + address_form;
   if (is_of(host, "0123456789.") && !is_ip(AF_INET, host))
-    return " has no IP address: that is four numbers from 0 to 255, without zeros in front";
+    return " has no IP address: that is four numbers from 0 to 255, without leading zeros";
   const bool is_name = is_of(host, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789.-_") &&
                        !host.starts_with('-');
   return is_name || is_wildcard(host) ? "" : " has no host name: that is letters, digits, dots and dashes";
@@ -83,7 +83,7 @@ std::string problem_of(std::string_view host) {
 Result<Address> read_bare(std::string_view text, const Address& missing) {
   const auto place = without_url(text);
   if (!place) return tl::unexpected(place.error());
-  if (place->empty()) return no_address(text, std::string(" is no address; ") + address_form);
+  if (place->empty()) return no_address(text, std::string(" is not an address; ") + address_form);
   const auto form = completed(*place, missing);
   if (!form) return tl::unexpected(form.error());
   auto address = transport::parse_address(*form);
@@ -110,7 +110,7 @@ Result<std::vector<Address>> read_members(std::string_view text) {
       member->host = member->host.find(':') == std::string::npos ? "127.0.0.1" : "::1";
     members.push_back(*std::move(member));
   }
-  if (members.empty()) return no_address("", std::string(" is no address; ") + address_form);
+  if (members.empty()) return no_address("", std::string(" is not an address; ") + address_form);
   return members;
 }
 

@@ -27,7 +27,7 @@ Result<std::string> read_bytes(const std::string& path) {
   file.read(bytes.data(), static_cast<std::streamsize>(bytes.size()));
   bytes.resize(static_cast<std::size_t>(file.gcount()));
   if (bytes.size() > file_bytes_max)
-    return bad_file(path, "is longer than 1 MiB, so it is no configuration file");
+    return bad_file(path, "is longer than 1 MiB, so it is not a configuration file");
   return bytes;
 }
 
@@ -89,7 +89,7 @@ Result<std::vector<FileLine>> read_config_file(const std::string& path) {
   if (!bytes) return tl::unexpected(bytes.error());
   if (is_utf16(*bytes))
     return bad_file(path, "is in UTF-16, which Windows also calls Unicode: save it as UTF-8");
-  if (bytes->find('\0') != bytes->npos) return bad_file(path, "is no text: it has bytes that are zero");
+  if (bytes->find('\0') != bytes->npos) return bad_file(path, "is not text: it contains zero bytes");
   std::vector<FileLine> lines;
   int number = 0;
   for (const std::string_view raw : lines_of(*bytes)) {

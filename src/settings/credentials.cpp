@@ -71,7 +71,7 @@ using SharedCredentials = std::shared_ptr<const transport::Credentials>;
 
 Result<SharedCredentials> login_by_token(std::string_view text) {
   auto credentials = transport::Credentials::of_token(std::string(trimmed(text)));
-  if (!credentials) return bad_credentials("holds no whole token: bellwetherctl token makes one");
+  if (!credentials) return bad_credentials("holds no valid token: create one with bellwetherctl token");
   return credentials;
 }
 
@@ -172,7 +172,7 @@ Reader into_keyring(std::shared_ptr<access::Keyring>& to) {
 std::string warning_about_readers(const std::string& path) {
   struct stat status {};
   if (::stat(path.c_str(), &status) != 0 || (status.st_mode & S_IROTH) == 0) return {};
-  return "every user of this machine can read the secret in " + path + ": chmod 600 " + path + " ends that";
+  return "every user of this machine can read the secret in " + path + ": chmod 600 " + path + " fixes that";
 }
 
 Result<Renewal> login_by_token_file(std::string_view path) {

@@ -30,10 +30,10 @@ std::string digits_of(std::string_view text) {
 
 // Nothing, or why a text is no number although a person may take it for one.
 std::string known_mistake(std::string_view digits) {
-  if (digits.size() > 1 && digits.front() == '-' && is_digit(digits[1])) return " is below zero";
+  if (digits.size() > 1 && digits.front() == '-' && is_digit(digits[1])) return " is negative";
   if (!digits.empty() && digits.find(',') != digits.npos &&
       std::ranges::all_of(digits, [](char c) { return is_digit(c) || c == ',' || c == '.'; })) {
-    return " has a comma, which may part thousands or begin a fraction: write 1000 or 0.5";
+    return " has a comma, which may separate thousands or begin a fraction: write 1000 or 0.5";
   }
   return {};
 }
@@ -48,7 +48,7 @@ Result<std::uint64_t> read_whole_number(std::string_view text) {
   if (is_whole && error == std::errc()) return number;
   if (is_whole && error == std::errc::result_out_of_range) return no_number(text, " is too large");
   if (const std::string mistake = known_mistake(digits); !mistake.empty()) return no_number(text, mistake);
-  return no_number(text, " is no whole number");
+  return no_number(text, " is not a whole number");
 }
 
 Result<long double> read_number(std::string_view text) {
@@ -59,7 +59,7 @@ Result<long double> read_number(std::string_view text) {
   const auto [end, error] = std::from_chars(digits.data(), digits.data() + digits.size(), number);
   if (begins && error == std::errc() && end == digits.data() + digits.size()) return number;
   if (const std::string mistake = known_mistake(digits); !mistake.empty()) return no_number(text, mistake);
-  return no_number(text, " is no number");
+  return no_number(text, " is not a number");
 }
 
 }  // namespace bellwether::settings

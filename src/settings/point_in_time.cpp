@@ -17,7 +17,7 @@ tl::unexpected<Error> no_time(std::string_view text, const std::string& why) {
 }
 
 constexpr const char* time_forms =
-    " is no time; write it as 10m (that long ago), 2026-12-18, 2026-12-18T10:00 (of this machine) or "
+    " is not a time; write it as 10m (that long ago), 2026-12-18, 2026-12-18T10:00 (of this machine) or "
     "2026-12-18T10:00Z";
 
 struct CalendarTime {
@@ -98,11 +98,13 @@ Result<TimePoint> read_time(std::string_view text, TimePoint now) {
              time->fraction;
     const auto moments = local_moments(time->fields);
     if (moments.empty())
-      return no_time(
-          text, " never was here, as the clocks were put forward then: write it with its offset, +01:00");
+      return no_time(text,
+                     " does not exist in this time zone, as the clocks were put forward then: write it with "
+                     "its offset, +01:00");
     if (moments.size() > 1)
       return no_time(text,
-                     " was twice here, as the clocks were put back then: write it with its offset, +01:00");
+                     " occurred twice in this time zone, as the clocks were put back then: write it with its "
+                     "offset, +01:00");
     return std::chrono::system_clock::from_time_t(moments.front()) + time->fraction;
   }
   const auto ago = read_duration(bare.ends_with(" ago") ? bare.substr(0, bare.size() - 4) : bare);

@@ -116,7 +116,7 @@ Result<void> seal_what_was_written(StagedFile& file, std::vector<std::byte>& fro
     at += *count;
   }
   if (read.value() != written)
-    return failure(std::errc::io_error, file.disk().name() + " reads back otherwise than it was written");
+    return failure(std::errc::io_error, file.disk().name() + " reads back differently from what was written");
   sum.seal(front);
   return file.overwrite(0, front);
 }
@@ -199,12 +199,11 @@ std::vector<std::byte> encode_checkpoint(StorageId log, const EncodedCheckpoint&
 
 Result<std::size_t> checkpoint_front_bytes(Index index, std::span<const std::byte> header,
                                            std::uint64_t file_bytes) {
-  if (!has_side_header(header, checkpoint_magic))
-    return broken(index, "it does not start as a checkpoint does");
+  if (!has_side_header(header, checkpoint_magic)) return broken(index, "it has no checkpoint header");
   const std::size_t bytes =
       side_header_bytes + ballot_run_bytes * load_little_endian<std::uint32_t>(header.data() + runs_at);
   if (bytes > file_bytes || bytes > front_bytes_max || file_bytes > file_bytes_max)
-    return broken(index, "it has not the size and index that it says");
+    return broken(index, "its size or index differs from its header");
   return bytes;
 }
 
@@ -218,7 +217,7 @@ Result<CheckpointFront> decode_checkpoint_front(StorageId log, Index index, std:
   const auto state_bytes = load_little_endian<std::uint64_t>(front.data() + state_bytes_at);
   if (load_little_endian<std::uint64_t>(front.data() + 24) != index ||
       file_bytes - front.size() != state_bytes) {
-    return broken(index, "it has not the size and index that it says");
+    return broken(index, "its size or index differs from its header");
   }
   auto runs = decode_runs(front.subspan(side_header_bytes), index, its_version == checkpoint_version);
   if (!runs) return broken(index, "its ballots contradict themselves");

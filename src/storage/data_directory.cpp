@@ -80,7 +80,7 @@ Result<fs::path> free_name(const fs::path& wanted) {
 }
 
 tl::unexpected<Error> cannot_tell(const fs::path& file, const Error& why) {
-  return failure(why.code, "cannot tell who this node is from " + file.string() + ": " + why.what);
+  return failure(why.code, "cannot read this node's identity from " + file.string() + ": " + why.what);
 }
 
 template <typename Decoded>
@@ -119,7 +119,7 @@ Result<FileHandle> lock_to_inspect(const fs::path& directory) {
   std::error_code error;
   if (!fs::is_directory(directory / "log", error)) {
     return failure(std::errc::no_such_file_or_directory,
-                   directory.string() + " is no data directory: it has no directory named log");
+                   directory.string() + " is not a data directory: it has no directory named log");
   }
   auto lock = open_file(directory / "lock", O_RDONLY);
   if (!lock)

@@ -26,7 +26,7 @@ Result<void> end_segment(Folder& folder, Disk& disk, LogReading& reading, FileId
   BatchEncoder batch(reading.segment.file, reading.position, reading.position);
   batch.add_ending(reading.spare->file);
   if (batch.end() > reading.segment.limit())
-    return failure(std::errc::bad_message, disk.name() + " has no room to say that the log goes on");
+    return failure(std::errc::bad_message, disk.name() + " has no space to record that the log goes on");
   if (auto written = disk.write(reading.position - reading.segment.start, batch.pieces()); !written)
     return written;
   if (auto synced = disk.sync(); !synced) return synced;

@@ -77,7 +77,7 @@ Error EntryReader::explained(Error error, bool is_dropped) {
     return error;
   }
   const BaseMark base = map_.base();
-  return {LogError::dropped, "the log begins behind entry " + std::to_string(base.index) + ", with message " +
+  return {LogError::dropped, "the log begins after entry " + std::to_string(base.index) + ", with message " +
                                  std::to_string(base.next_offset)};
 }
 

@@ -60,7 +60,7 @@ Result<Identity> decode_identity(std::string_view text) {
                     .is_closed = fields.flag("closed")};
   const auto membership = membership_from(fields.text("membership"));
   if (auto whole = fields.check(); !whole) return tl::unexpected(std::move(whole.error()));
-  if (!membership) return damaged_json("its membership is none that there is");
+  if (!membership) return damaged_json("its membership is invalid");
   identity.membership = *membership;
   return identity;
 }

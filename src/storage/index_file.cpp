@@ -93,10 +93,10 @@ void put_parts(const SegmentHeader& segment, const PartIndex& parts, std::byte* 
 }
 
 Result<void> check_index_front(const SegmentHeader& segment, std::span<const std::byte> bytes) {
-  if (!has_side_header(bytes, index_magic)) return broken(segment, "it does not start as an index does");
+  if (!has_side_header(bytes, index_magic)) return broken(segment, "it has no index header");
   const std::uint64_t front_bytes = counts_in(bytes).bytes();
   if (front_bytes > bytes.size() || !has_its_sum(bytes.first(front_bytes)))
-    return broken(segment, "it fails its check");
+    return broken(segment, "it fails its checksum");
   if (version_in(bytes) < version_without_parts || version_in(bytes) > index_version)
     return broken(segment, "its version is unknown");
   if (load_little_endian<std::uint64_t>(bytes.data() + 16) != static_cast<std::uint64_t>(segment.file) ||
@@ -140,17 +140,19 @@ Result<IndexFront> decode_index_front(const SegmentHeader& segment, std::span<co
         .list_at = list_at,
         .point_bytes = version_in(bytes) == 2 ? part_point_bytes_of_version_2 : part_point_bytes};
     const PartId before = front.lines.empty() ? messages_part : front.lines.back().part;
-    if (line.part <= before || line.points == 0) return broken(segment, "its parts contradict each other");
+    if (line.part <= before || line.points == 0)
+      return broken(segment, "its partitions contradict each other");
     front.lines.push_back(line);
     list_at += line.list_bytes();
   }
-  if (list_at != file_bytes) return broken(segment, "it has not the size that it says");
+  if (list_at != file_bytes) return broken(segment, "its size differs from its header");
   return front;
 }
 
 Result<std::vector<PartPoint>> decode_part_list(const SegmentHeader& segment, const PartLine& line,
                                                 std::span<const std::byte> bytes) {
-  if (sum_of_list(segment, bytes) != line.sum) return broken(segment, "the list of a part fails its check");
+  if (sum_of_list(segment, bytes) != line.sum)
+    return broken(segment, "the list of a partition fails its checksum");
   std::vector<PartPoint> list;
   list.reserve(line.points);
   for (const std::byte* at = bytes.data(); list.size() < line.points;) {
@@ -169,7 +171,7 @@ Result<std::vector<PartPoint>> decode_part_list(const SegmentHeader& segment, co
     const bool ascends =
         list.empty() || (point.index >= list.back().index && point.position > list.back().position);
     if (!is_inside || !ascends || point.kind > PartPoint::Kind::record_batch)
-      return broken(segment, "the points of a part contradict each other");
+      return broken(segment, "the points of a partition contradict each other");
     list.push_back(point);
   }
   return list;

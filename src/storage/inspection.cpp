@@ -81,7 +81,7 @@ std::vector<RepairFound> find_repairs(Folder& folder, const std::vector<ListedSe
 std::string verify_index(Folder& folder, const SegmentHeader& segment) {
   const auto index = read_index(folder, segment);
   if (index || index.error().code == std::errc::no_such_file_or_directory) return {};
-  return index.error().what + "; it is made anew when it is needed";
+  return index.error().what + "; it is rebuilt when it is needed";
 }
 
 // Other checkpoints may be missing; one that is broken was told.
@@ -90,7 +90,7 @@ std::string verify_base(const Inspection& inspection) {
   const bool is_there = std::ranges::any_of(
       inspection.checkpoints, [&](const CheckpointFound& found) { return found.index == base.index; });
   if (base.index == 0 || is_there) return {};
-  return checkpoint_name(base.index) + " is missing: it stands for the entries that were dropped";
+  return checkpoint_name(base.index) + " is missing: it replaces the entries that were dropped";
 }
 
 Result<void> verify_packed(Folder& folder, const PackedFile& file) {
@@ -204,7 +204,7 @@ Verification verify_log(Folder& folder, const Inspection& inspection,
     if (is_full(inspection.segments, at)) {  // the newest one was read as a start reads it
       const auto whole = verify_segment(folder, segment);
       if (!whole && inspection.reading && is_repaired(folder, *inspection.reading, segment)) {
-        found.repaired.push_back(whole.error().what + "; what stood there is in " +
+        found.repaired.push_back(whole.error().what + "; the repaired data is in " +
                                  repair_name(segment.number));
       } else if (!whole) {
         note(whole.error().what);

@@ -62,7 +62,7 @@ Result<std::vector<ListedSegment>> list_or_make_segments(Folder& folder, const L
 
 constexpr const char* still_missing =
     "entries that an earlier start could not read are not back yet: this node gets them from the others, and "
-    "until it has them it stands for no election and votes only for who has them";
+    "until it has them it stands for no election and votes only for a member that has them";
 
 constexpr const char* in_doubt =
     "this data directory was copied or restored, and nobody can tell from it what this node has promised and "

@@ -136,7 +136,7 @@ Result<void> PosixDisk::reserve(std::uint64_t bytes) {
       errno = ::posix_fallocate(file_.get(), 0, static_cast<off_t>(bytes));  // it returns the error
     }
   } while (errno == EINTR);
-  if (errno != 0) return system_failure("reserve room for", name_);
+  if (errno != 0) return system_failure("reserve disk space for", name_);
   size_ = bytes;
   return {};
 }

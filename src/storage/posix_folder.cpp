@@ -60,7 +60,7 @@ std::optional<std::uint64_t> PosixFolder::free_bytes() const {
 
 Result<void> PosixFolder::check_writable(const std::string& file) const {
   if (access_ != Access::read_only) return {};
-  return failure(std::errc::read_only_file_system, (path_ / file).string() + " is only to be read here");
+  return failure(std::errc::read_only_file_system, (path_ / file).string() + " is opened read-only");
 }
 
 }  // namespace bellwether::storage

@@ -128,13 +128,12 @@ Result<void> Recovery::check_front(Index covered, const Opening& first) const {
 tl::unexpected<Error> Recovery::no_checkpoint_for(Index base) const {
   return damaged_log(folder_.name(),
                      "its entries up to " + std::to_string(base) +
-                         " were dropped, and no checkpoint that could stand for them can be read");
+                         " were dropped, and no checkpoint that could replace them can be read");
 }
 
 tl::unexpected<Error> Recovery::missing_first() const {
-  return damaged_log(folder_.name(),
-                     segment_name(segments_.front().header.number - 1) +
-                         " is missing, and no checkpoint that could stand for it can be read");
+  return damaged_log(folder_.name(), segment_name(segments_.front().header.number - 1) +
+                                         " is missing, and no checkpoint that could replace it can be read");
 }
 
 // One is written only of what the log holds durably, but for a base that the log had not got to name.
@@ -206,7 +205,7 @@ replication::SnapshotPtr Recovery::whole_snapshot_of(const BaseMark& base) {
 
 Result<void> Recovery::replay_base(const StoredRecord& stored) {
   const auto base = stored.base();
-  if (!base || base->index == 0) return failure(std::errc::bad_message, "it is not as it is written");
+  if (!base || base->index == 0) return failure(std::errc::bad_message, "it is malformed");
   unplaced_.give_up(*reading_.map);
   if (stored.header.kind == RecordKind::compact) return compact(*base);
   const bool is_known = base->index <= reading_.state.decided();
@@ -233,7 +232,8 @@ Result<void> Recovery::check_ballots() const {
   const auto said_at = std::ranges::find_if(said.runs(), differs);
   if (stored_at == stored.runs().end() && said_at == said.runs().end()) return {};
   const Index index = std::max(stored_at != stored.runs().end() ? stored_at->first : said_at->first, from);
-  return failure(std::errc::bad_message, "entry " + std::to_string(index) + " has not the ballot that " +
+  return failure(std::errc::bad_message, "entry " + std::to_string(index) +
+                                             " does not have the ballot that " +
                                              checkpoint_name(reading_.checkpoint) + " says");
 }
 
@@ -250,11 +250,10 @@ Result<void> Recovery::settle_base() {
   if (!snapshot) {
     return failure(std::errc::bad_message,
                    "its entries up to " + std::to_string(base->index) +
-                       " were dropped, and no checkpoint that could stand for them can "
-                       "be read");
+                       " were dropped, and no checkpoint that could replace them can be read");
   }
   reading_.report.notes.push_back(checkpoint_name(base->index) +
-                                  " cannot be used: the log begins behind entry " +
+                                  " cannot be used: the log begins after entry " +
                                   std::to_string(snapshot->index) + " instead");
   reading_.chosen_base =
       BaseMark{.index = snapshot->index, .ballot = snapshot->ballot, .next_offset = snapshot->next_offset()};
@@ -308,7 +307,7 @@ Result<Recovery::SegmentEnd> Recovery::replay_segment(std::size_t at) {
 // Every record before it was read: it can only repeat what they say.
 Result<void> Recovery::begin_segment(const StoredRecord& first) {
   const auto said = decode_opening(first.payload.span());
-  if (!said) return failure(std::errc::bad_message, "its first record is not as it is written");
+  if (!said) return failure(std::errc::bad_message, "its first record is malformed");
   const bool knows_previous = reading_.map->segments().size() > 1;        // the oldest one left does not
   const bool begins_doubt = said->lost == replication::beyond_every_log;  // only an opening does (doubt.hpp)
   const bool fits = said->promised == opening_.promised && said->removed == opening_.removed &&
@@ -470,7 +469,7 @@ Result<void> settle_base(Disk& disk, LogReading& reading) {
   if (reading.opening) batch.add_opening(*reading.opening);
   batch.add_base(RecordKind::compact, *reading.chosen_base);
   if (batch.end() + ending_record_bytes > reading.segment.limit()) {
-    return failure(std::errc::bad_message, disk.name() + " has no room to say where the log begins now");
+    return failure(std::errc::bad_message, disk.name() + " has no space to record where the log begins now");
   }
   const auto pieces = batch.pieces();
   if (auto written = disk.write(reading.position - reading.segment.start, pieces); !written) return written;

@@ -149,8 +149,7 @@ Result<void> Recovery::watch(const StoredRecord& stored) {
   }
   if (stored.header.kind == RecordKind::compact) {
     const auto base = stored.base();
-    if (!base || base->index > map.last())
-      return failure(std::errc::bad_message, "it is not as it is written");
+    if (!base || base->index > map.last()) return failure(std::errc::bad_message, "it is malformed");
     map.compact(*base);
     return {};
   }
@@ -222,17 +221,16 @@ Opening Recovery::opening_behind(std::size_t at) const {
 void Recovery::tell_damage() {
   if (damage_.empty()) return;
   std::string places = damage_.front();
-  if (damage_.size() > 1) places += ", and " + std::to_string(damage_.size() - 1) + " more places behind it";
+  if (damage_.size() > 1) places += ", and " + std::to_string(damage_.size() - 1) + " more places after it";
   const std::string first = std::to_string(reading_.state.last() + 1);
   reading_.report.notes.push_back(
-      lost_
-          ? "the entries from " + first + " on (the log ended with entry " + std::to_string(lost_->index) +
-                ") could not be read: damage in " + places +
-                ". This node gets them again from the others; until it has them it stands for no election "
-                "and votes only for who has them"
-          : "there is damage in " + places +
-                ". A checkpoint stands for what was there, so nothing is missing for this node's part in the "
-                "cluster; what is read there is fetched from the others first");
+      lost_ ? "the entries from " + first + " on (the log ended with entry " + std::to_string(lost_->index) +
+                  ") could not be read: damage in " + places +
+                  ". This node gets them again from the others; until it has them it stands for no election "
+                  "and votes only for a member that has them"
+            : "there is damage in " + places +
+                  ". A checkpoint covers the damaged entries, so nothing is missing for this node's part in "
+                  "the cluster; what is read there is fetched from the others first");
 }
 
 std::string Recovery::place(const SegmentHeader& segment, std::uint64_t position) const {

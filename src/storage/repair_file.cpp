@@ -30,8 +30,8 @@ std::vector<std::byte> header_of(const SegmentHeader& segment, std::size_t count
 }
 
 Result<void> check_header(const SegmentHeader& segment, std::span<const std::byte> bytes) {
-  if (!has_side_header(bytes, repair_magic)) return broken(segment, "it does not start as a repair does");
-  if (!has_its_sum(bytes)) return broken(segment, "it fails its check");
+  if (!has_side_header(bytes, repair_magic)) return broken(segment, "it has no repair file header");
+  if (!has_its_sum(bytes)) return broken(segment, "it fails its checksum");
   if (load_little_endian<std::uint32_t>(bytes.data() + 8) != repair_version)
     return broken(segment, "its version is unknown");
   if (load_little_endian<std::uint64_t>(bytes.data() + 16) != static_cast<std::uint64_t>(segment.file) ||
@@ -87,7 +87,7 @@ Result<RepairedEntries> decode_repair(const SegmentHeader& segment, const Bytes&
     at += (*entry)->encoded_bytes;
     entries.emplace_hint(entries.end(), index, *std::move(entry));
   }
-  if (at != bytes.size()) return broken(segment, "it has not the size that it says");
+  if (at != bytes.size()) return broken(segment, "its size differs from its header");
   return entries;
 }
 

@@ -38,7 +38,7 @@ Result<json> open_sealed_json(std::string_view text, std::uint64_t format) {
   }
   object.erase("sum");
   if (sum_of(object, format) != sum)
-    return damaged_json("its sum does not fit, it was changed by something else");
+    return damaged_json("its checksum is wrong, so another program has changed it");
   return object;
 }
 

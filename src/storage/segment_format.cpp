@@ -56,7 +56,7 @@ std::array<std::byte, segment_header_bytes> encode_segment_header(const SegmentH
 Result<SegmentHeader> decode_segment_header(std::span<const std::byte> bytes) {
   if (bytes.size() < segment_header_bytes ||
       std::memcmp(bytes.data(), segment_magic.data(), segment_magic.size()) != 0) {
-    return failure(std::errc::bad_message, "it does not start as a segment of Bellwether's log does");
+    return failure(std::errc::bad_message, "it has no segment header");
   }
   if (load_little_endian<std::uint64_t>(bytes.data() + sum_at) != Checksum::of(bytes.first(sum_at), 0)) {
     return failure(std::errc::bad_message, "its first 64 bytes fail their check");

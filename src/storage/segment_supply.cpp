@@ -32,7 +32,8 @@ Result<void> write_staging(Folder& folder, const std::string& staging, SegmentHe
 
 Error not_made(const Error& error) {
   const bool is_full = is_no_room(error.code);
-  const std::string what = is_full ? "no room for the next segment" : "the next segment could not be made";
+  const std::string what =
+      is_full ? "no disk space for the next segment" : "the next segment could not be made";
   return {error.code, what + ": " + error.what};
 }
 

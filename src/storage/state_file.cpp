@@ -18,7 +18,7 @@ constexpr std::uint64_t state_block_bytes = 256 * limits::kib;
 constexpr std::uint64_t blocks_at_once = 16;
 
 tl::unexpected<Error> not_as_written(Index index) {
-  return failure(std::errc::bad_message, checkpoint_name(index) + " cannot be used: it fails its check");
+  return failure(std::errc::bad_message, checkpoint_name(index) + " cannot be used: it fails its checksum");
 }
 
 Result<std::vector<std::byte>> read_front(Disk& disk, Index index) {

@@ -45,7 +45,7 @@ Result<Collector> read_collector(std::string_view url) {
     return bad_collector("the URL has to begin with http:// or https://, as in http://localhost:4318");
   url.remove_prefix(url.find("//") + 2);
   if (!std::ranges::all_of(url, is_visible) || url.find_first_of("?#") != std::string_view::npos)
-    return bad_collector("the URL has a blank, a query or a letter that is no ASCII: give a host and a path");
+    return bad_collector("the URL has a space, a query or a non-ASCII character: give a host and a path");
   // A password may have a slash in it, so the sign is looked for behind the first slash, too.
   if (url.find('@') != std::string_view::npos)
     return bad_collector("the URL names a user: put the header Authorization into --traces-headers instead");
@@ -70,7 +70,7 @@ Result<std::string> read_headers(std::string_view text) {
     if (line.empty() || line.starts_with('#')) continue;
     const std::size_t colon = line.find(':');
     if (colon == std::string_view::npos || !is_header(line.substr(0, colon), line.substr(colon + 1)))
-      return bad_collector("line " + std::to_string(number) + " is no header: write NAME: VALUE");
+      return bad_collector("line " + std::to_string(number) + " is not a header: write NAME: VALUE");
     headers.append(line).append("\r\n");
   }
   return headers;

@@ -163,9 +163,9 @@ void Exporter::count(std::size_t spans, Result<Rejection> delivered) {
     }
   }
   if (std::exchange(is_away_, !delivered) == !delivered) return;
-  if (delivered) return events_.on_back(who + " takes spans again");
-  events_.on_away(who + " takes no spans: " + delivered.error().what +
-                  ". Spans are dropped until it does; requests are served as ever");
+  if (delivered) return events_.on_back(who + " accepts spans again");
+  events_.on_away(who + " accepts no spans: " + delivered.error().what +
+                  ". Spans are dropped until it does; requests are still served");
 }
 
 }  // namespace bellwether::tracing

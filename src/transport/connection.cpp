@@ -317,8 +317,8 @@ void Connection::Impl::give_way() {
 void Connection::Impl::refuse_busy() {
   PacketError busy;
   busy.answer.code = ErrorCode::busy;
-  busy.answer.message = "all clients together have more under way than this node holds in memory";
-  busy.answer.hint = "wait, then repeat it: nothing of this packet was stored";
+  busy.answer.message = "the requests in flight exceed this node's memory budget";
+  busy.answer.hint = "wait, then retry: nothing of this packet was stored";
   busy.id = input_.id();
   is_input_over_ = true;
   std::error_code ignored;

@@ -143,10 +143,10 @@ std::string Credentials::why_not(const TlsSession& session) const {
   if (finds_no_tls(session)) {
     return std::string("it speaks no TLS, because it was started without --secret; ") +
            (keyring_ == nullptr ? "leave the token or secret out here, or start the node with --secret"
-                                : "while a cluster is being closed, start the nodes that have the secret "
+                                : "while a cluster is being secured, start the nodes that have the secret "
                                   "with --secret FILE --allow-open, until all have it");
   }
-  return session.problem.empty() ? "it broke off while the two agreed on TLS" : session.problem;
+  return session.problem.empty() ? "it closed the connection during the TLS handshake" : session.problem;
 }
 
 }  // namespace bellwether::transport

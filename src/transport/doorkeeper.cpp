@@ -206,7 +206,7 @@ std::variant<Standing, ErrorAnswer> Doorkeeper::judge(const Login& login, Stream
     const auto grant = access::check_token(*keyring_, login.token);
     if (!grant) return refusal(ErrorCode::refused, grant.error().what, "make one with bellwetherctl token");
     if (grant->has_ended(wall_clock_ms()))
-      return refusal(ErrorCode::refused, "the token of " + grant->name() + " has ended",
+      return refusal(ErrorCode::refused, "the token of " + grant->name() + " has expired",
                      "make a new one with bellwetherctl token");
     standing.kind = Standing::Kind::program;
     standing.grant = *grant;
@@ -219,7 +219,7 @@ std::variant<Standing, ErrorAnswer> Doorkeeper::judge(const Login& login, Stream
   const bool is_proved = session.speaks_to_bellwether() && keys != nullptr &&
                          access::is_proof(*keys, link, session.exported(), login.proof);
   if (!is_proved)
-    return refusal(ErrorCode::refused, "this is no proof of the secret on this connection",
+    return refusal(ErrorCode::refused, "the proof of the secret is not valid on this connection",
                    "start the node with the same --secret");
   standing.kind = Standing::Kind::member;
   standing.link = link;

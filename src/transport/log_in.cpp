@@ -20,7 +20,7 @@ asio::awaitable<Result<std::string>> log_in(Stream& stream, access::LinkName lin
   if (in_use_before != Credentials::in_use())
     co_return failure(std::errc::operation_canceled, "this node has got another secret meanwhile");
   if (!stream.tls()->speaks_to_bellwether())
-    co_return failure(std::errc::protocol_error, "it is no Bellwether node");
+    co_return failure(std::errc::protocol_error, "it is not a Bellwether node");
   stream.tls()->trust();
   const Packet login = credentials->login(*stream.tls(), link);
   co_return encode(login).header;

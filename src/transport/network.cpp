@@ -34,7 +34,7 @@ Result<Network> Network::read(std::string_view text) {
   }
   if (error || bits > bits_max)
     return failure(std::errc::invalid_argument,
-                   "'" + printable(text) + "' is no network: write 10.1.0.0/16, or a single address");
+                   "'" + printable(text) + "' is not a network: write 10.1.0.0/16, or a single address");
   return Network(address, bits);
 }
 

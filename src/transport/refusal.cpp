@@ -67,7 +67,7 @@ std::string refusal_of(Speech speech) {
       break;
   }
   return error_line(ErrorCode::bad_packet,
-                    "the first byte is none of a packet's, HTTP's, TLS's, syslog's or Kafka's",
+                    "the first byte starts neither a packet nor HTTP, TLS, syslog or Kafka",
                     R"(a packet is one line of JSON, for example {"type":"status"})");
 }
 
@@ -94,7 +94,7 @@ asio::awaitable<void> refuse_speech(Stream& stream, Speech speech, ConnectionLim
 }
 
 asio::awaitable<void> refuse_busy(Stream& stream, std::string first_words, ConnectionLimits limits) {
-  const Packet why = refusal(ErrorCode::busy, "this node has all the connections that it takes",
+  const Packet why = refusal(ErrorCode::busy, "this node has reached its connection limit",
                              "try again later, or ask another member");
   const auto speech = recognise(first_words).speech;
   // A client of Kafka would take the first four bytes of any text for a length, and reserve gigabytes (KAFKA-4090).
@@ -102,7 +102,7 @@ asio::awaitable<void> refuse_busy(Stream& stream, std::string first_words, Conne
   const bool has_body = !first_words.starts_with("HEAD ");
   std::string text = speech == Speech::http ? unavailable(why, has_body) : encode(why).header;
   if (speech == Speech::http2)
-    text = go_away(Http2Error::enhance_your_calm, "this node has all the connections that it takes");
+    text = go_away(Http2Error::enhance_your_calm, "this node has reached its connection limit");
   co_await say_and_end(stream, std::move(text), limits);
 }
 
@@ -142,15 +142,13 @@ std::string describe_client(const asio::ip::address& address, Speech speech, std
 }
 
 ErrorAnswer needs_tls() {
-  return refusal(ErrorCode::refused,
-                 "this node is closed to strangers, and takes nothing on a connection without TLS",
-                 "start a node with --secret FILE, a copy of the other members' secret file (while a cluster "
-                 "is being closed, those with the secret need --allow-open as well); give a program a token "
-                 "by --token; others use TLS and send a token");
+  return refusal(ErrorCode::refused, "this cluster requires TLS and authentication",
+                 "pass --token FILE to a program, or --secret FILE to a node (while a cluster is being "
+                 "secured, the nodes with the secret also need --allow-open)");
 }
 
 ErrorAnswer needs_login() {
-  return refusal(ErrorCode::refused, "this node takes no packet from somebody whom it does not know",
+  return refusal(ErrorCode::refused, "this cluster requires authentication",
                  R"(send {"type":"login","token":"..."} first; bellwetherctl token makes a token)");
 }
 

@@ -49,7 +49,7 @@ class AppendTo(ClusterTest):
         for faulty in (skipping, small_kafka.with_gzip(skipping)):
             self.assertIn("its message 2 has the offset 1000", node.ask(append, faulty)["message"])
         huge = small_kafka.with_gzip(batch, gzip.compress(bytes(1 << 20)) * 65)
-        self.assertIn("unpacks to more than 64 MiB", node.ask(append, huge)["message"])
+        self.assertIn("decompresses to more than 64 MiB", node.ask(append, huge)["message"])
         self.assertEqual(0, node.ask(append, batch)["offset"])
 
     def test_no_append_overtakes_a_batch_that_a_worker_checks(self):

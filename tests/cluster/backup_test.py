@@ -222,7 +222,7 @@ class RestoredCluster(BackupTest):
         restored = self.restore()
         self.assertIn("recovered or restored", self.back_up(restored, status=1))
         self.assertIn("is not empty", self.ctl("restore", self.folder, "--data-dir", self.leader.data, status=1))
-        self.assertIn("is no backup", self.ctl("check", self.leader.data, status=1))
+        self.assertIn("is not a backup", self.ctl("check", self.leader.data, status=1))
         self.assertIn("other files", self.back_up(folder=self.leader.data, status=1))
         path = min(self.folder.glob("*.entries"))
         data = bytearray(path.read_bytes())
@@ -248,7 +248,7 @@ class BackupOfAClusterThatDrops(BackupTest, Dropping):
         restored.kill()
         self.fill(300)
         self.wait_until_dropped(node, beyond=end)
-        self.assertIn("no member keeps the messages any more", self.back_up(status=1))
+        self.assertIn("no member still has the messages", self.back_up(status=1))
         self.ctl("check", self.folder)
 
 
@@ -280,7 +280,7 @@ class BackupOfAClosedCluster(BackupTest):
                                  "--data-dir", restored.data],
                                 env=no_secret, capture_output=True, text=True, timeout=60)
         self.assertEqual(2, opened.returncode, opened.stderr)
-        self.assertIn("closed cluster", opened.stderr)
+        self.assertIn("secured cluster", opened.stderr)
 
     def log_in(self, node, token):
         before = os.environ[packets.TOKEN_VARIABLE]

@@ -236,7 +236,7 @@ class Churn:
         while len(self.nodes_that("runs")) > 1:
             node = self.random.choice(self.nodes_that("runs"))
             self.random.choice([self.leave, self.remove])(node)
-            until(lambda: len(self.members()) == len(self.nodes_that("runs")), f"{node.name} is no member any more")
+            until(lambda: len(self.members()) == len(self.nodes_that("runs")), f"{node.name} is no longer a member")
             self.load.wait_for(MESSAGES_BETWEEN)
 
     def run(self, seconds):

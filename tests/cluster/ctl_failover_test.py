@@ -7,7 +7,7 @@ import threading
 from case import SharedClusterTest
 
 NO_LEADER = (500, b"No cluster leader")
-UNKNOWN = (504, b'{"message":"it could not be told in time whether this was stored"}')
+UNKNOWN = (504, b'{"message":"the request timed out, and it is unknown whether this was stored"}')
 
 
 class CtlFailover(SharedClusterTest):
@@ -60,7 +60,7 @@ class CtlFailover(SharedClusterTest):
     def test_write_in_doubt_is_not_sent_again_but_a_read_is(self) -> None:
         """A second copy of a put could undo what another client had written after the first."""
         self.assertEqual(0, self.cluster.ctl("put", "once", "old").returncode)
-        for response, words in ((None, "may have been made or not"), (UNKNOWN, "could not be told")):
+        for response, words in ((None, "may have been made or not"), (UNKNOWN, "is unknown whether")):
             first = self.failing_member(response)
             for write in (("put", "once", "new"), ("log", "orders", "--parts", "2")):
                 status, said = self.ctl_after(first, *write)

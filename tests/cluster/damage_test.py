@@ -193,7 +193,7 @@ class OneDamaged(ClusterTest):
         self.assertTrue(self.node.is_running(), self.node.said()[-2000:])
         self.cluster.wait_until_whole(3)
         self.assertEqual(SERVED_ALL, self.what_it_serves())
-        until(lambda: len(self.cluster.nodes[0].status()["members"]) == 3, "the old id is no member any more")
+        until(lambda: len(self.cluster.nodes[0].status()["members"]) == 3, "the old id is no longer a member")
 
     def one_case(self, place, kind, apply, file):
         apply()

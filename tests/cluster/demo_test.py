@@ -35,7 +35,7 @@ class Demo(unittest.TestCase):
         shown, _ = demo.communicate(timeout=120)
         self.assertEqual(0, demo.returncode, shown)
         self.assertRegex(shown, r"(?m)^lost +0$")
-        self.assertRegex(shown, r"(?m)^doubled +0$")
+        self.assertRegex(shown, r"(?m)^duplicated +0$")
         self.assertNotIn("\033", shown, "no colour where there is no terminal")
 
     def start_and_send(self, number):

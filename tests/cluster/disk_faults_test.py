@@ -78,7 +78,7 @@ class HungDiskInTime(FaultyDisks):
         longest = load.longest_gap()
         print(f"another leader after {self.moved_after:.2f} s, longest gap between acknowledgements {longest * 1000:.0f} ms")
         self.assertLess(longest, GAP_MAX_S)
-        self.assert_told("this node's disk has finished no write for 8 heartbeats", "is to lead in its place")
+        self.assert_told("this node's disk has finished no write for 8 heartbeats", "takes over the leadership")
         until(lambda: "has finished a write again, after" in self.leader.said(), "it says how long it took")
         self.cluster.wait_until_whole(3)
         for node in self.cluster.nodes:
@@ -100,7 +100,7 @@ class HungDiskInTime(FaultyDisks):
               f"{more // 2 ** 20} MiB of memory more")
         self.assertLess(longest, GAP_MAX_S)
         self.assertLess(more, MEMORY_MORE_MAX)
-        self.assert_told("is to lead in its place")
+        self.assert_told("takes over the leadership")
         self.cluster.wait_until_whole(3)
         for node in self.cluster.nodes:
             self.assertEqual([], load.missing(node))

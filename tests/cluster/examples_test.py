@@ -42,7 +42,7 @@ class Examples(ExampleTest):
     def holds(self, example: str, language: str) -> None:
         status, said = self.play(example, language, "--kills", str(self.kills), *self.flags)
         self.assertEqual(0, status, said)
-        self.assertIn(f"kills of the master: {self.kills},", said)
+        self.assertIn(f"kills of the leader: {self.kills},", said)
         print(said.splitlines()[-1], flush=True)
 
     def test_orders_in_cpp(self) -> None:

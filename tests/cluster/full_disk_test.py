@@ -113,7 +113,7 @@ class FullDisk(ClusterTest):
                 stored += messages
                 self.assertLess(len(stored), MORE_THAN_FITS)
             elif answer["code"] == "disk-full":
-                self.assertIn("goes on by itself", answer["hint"])
+                self.assertIn("free disk space", answer["hint"])
                 if count == 1 and not any(self.room_of(node, node) for node in nodes):
                     return stored
                 count = 1  # for what room is left
@@ -151,7 +151,7 @@ class FullDisk(ClusterTest):
         first.disk.free()
         self.cluster.wait_until_whole(3)
         self.expect_everywhere(messages)
-        self.assertIn("there was room for the log's next segment", first.said())
+        self.assertIn("there is disk space for the log's next segment again", first.said())
         self.assertIs(leader, self.cluster.wait_for_leader())
 
     @thorough("the simulator shows it: scenario full-follower")
@@ -249,5 +249,5 @@ class FullDisk(ClusterTest):
         self.disks.append(SmallDisk(node.data, "10m"))
         node.start("--makeMasterOnError", "--clusterip", node.address, "--join-timeout", "1")
         self.assertEqual(1, node.wait_for_exit())
-        self.assertIn("there is no room for the log", node.said())
+        self.assertIn("there is no disk space for the log", node.said())
         self.assertIn("a first start needs 64 MiB", node.said())

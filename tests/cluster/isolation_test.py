@@ -53,7 +53,7 @@ class KeptSpace(ClusterTest):
     def test_a_full_disk_is_announced_and_refuses_only_messages(self) -> None:
         node = self.fill("640m")
         until(lambda: "the topic flood grows fastest" in node.said(), "the log names the topic")
-        self.assertRegex(self.cluster.ctl("status").stdout.decode(), r"warning: .* disk space is left for messages")
+        self.assertRegex(self.cluster.ctl("status").stdout.decode(), r"^critical: no disk space is left for messages")
         self.assertIn(b'bellwether_log_fastest_bytes_per_second{log="flood"}', curl(node, "/metrics").body)
         self.go_on_and_get_out(node, puts=1_000)
 

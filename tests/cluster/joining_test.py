@@ -58,7 +58,7 @@ class FourNodes(SharedClusterTest):
 
     def test_say_who_they_are_and_who_leads(self):
         who = rf"node {self.leader.id} \({re.escape(self.leader.address)}\)"
-        leads = re.compile(rf"this node leads now|{who} leads|master: {who}")
+        leads = re.compile(rf"this node leads now|{who} leads|leader: {who}")
         for node in self.cluster.nodes:
             until(lambda: f"node {node.id}" in node.said().lower() or f"id {node.id}" in node.said().lower(),
                   f"{node.name} says its id")

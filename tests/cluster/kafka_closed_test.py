@@ -76,8 +76,8 @@ class KafkaAtClosedNode(SharedClusterTest):
     def test_wrong_login_is_told_why_and_has_no_second_try(self) -> None:
         foreign = Access(self.addCleanup).token("app", "all")
         for login, words in ((plain(foreign), "another cluster"), (plain(""), "token"),
-                             (self.token.encode(), "no login of SASL PLAIN"),
-                             (plain(self.token) + b"\0", "no login of SASL PLAIN")):
+                             (self.token.encode(), "not a SASL PLAIN login"),
+                             (plain(self.token) + b"\0", "not a SASL PLAIN login")):
             kafka = self.stranger()
             kafka.ask(SASL_HANDSHAKE, 1, mechanism="PLAIN")
             refusal = kafka.ask(SASL_AUTHENTICATE, 1, login=login)

@@ -367,4 +367,4 @@ class KafkaDuringUpgrade(WithClients):
         self.assertEqual(NOT_ENOUGH, refused["error"])
         self.assertIn(f"node {last.id} ({last.address}) runs an older release", refused["message"])
         self.assertEqual(NO_LEADER, self.connect(first, "orders").describe()["error"])
-        until(lambda: "cannot have the topic orders made" in first.said(), "the node says why")
+        until(lambda: "cannot create the topic orders" in first.said(), "the node says why")

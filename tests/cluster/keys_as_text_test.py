@@ -54,7 +54,7 @@ class KeysAsText(SharedClusterTest):
     def test_every_byte_comes_back(self):
         for number, value in enumerate(VALUES + BYTES):
             self.put(f"app/{number:02}", value, f"?flags={2 ** 64 - 1 - number if number % 2 else 0}")
-        self.put(b"app/\xff\n", "a key that is no text")
+        self.put(b"app/\xff\n", "a key that is not a string")
         self.put("apple", "1")
         text = self.export("app/")
         self.assertEqual(len(VALUES + BYTES) + 1, text.count(b"\n"))
@@ -78,11 +78,11 @@ class KeysAsText(SharedClusterTest):
 
     def test_a_mistake_is_named_with_its_line_and_nothing_is_stored(self):
         good = b'{"key":"a","value":"1"}\n\n'
-        for wrong, words in {b'{"key":"b","value":"2"': "no JSON", b'{"key":"b"}': 'lacks "value"',
-                             b'{"key":"b","value":2}': "text in quotes",
+        for wrong, words in {b'{"key":"b","value":"2"': "not JSON", b'{"key":"b"}': 'lacks "value"',
+                             b'{"key":"b","value":2}': "string in quotes",
                              b'{"key":"b","value":"2","flag":1}': '"flag"',
                              b'{"key":"a","value":"2"}': "of line 1 once more", b'{"key":"","value":""}': "is empty",
-                             b'{"key":"b","base64":"?"}': "no base64",
+                             b'{"key":"b","base64":"?"}': "not base64",
                              b'{"key":"b","value":"","flags":-1}': "whole number",
                              b'{"key":"b","value":"","base64":""}': "both"}.items():
             said = self.read_in(good + wrong, 1)
@@ -102,8 +102,8 @@ class KeysAsText(SharedClusterTest):
             self.assertEqual("3 keys are stored\n", self.read_in(text.encode()))
             self.assertEqual(b'{"key":"a/","value":""}\n{"key":"a/b","value":"5","flags":7}\n'
                              b'{"key":"a/c","base64":"/wD+"}\n', self.export())
-        self.assertIn('entry 2: "value" is no base64', self.read_in(whole.replace("NQ==", "6").encode(), 1))
-        self.assertIn("line 10: it is no JSON", self.read_in(whole.replace("7,", "7").encode(), 1))
+        self.assertIn('entry 2: "value" is not base64', self.read_in(whole.replace("NQ==", "6").encode(), 1))
+        self.assertIn("line 10: it is not JSON", self.read_in(whole.replace("7,", "7").encode(), 1))
 
     def test_the_json_of_etcdctl_is_decoded_without_leased_keys(self):
         revisions = {"create_revision": 2, "mod_revision": 2, "version": 1}

@@ -212,7 +212,7 @@ class NamedLogs(SharedClusterTest):
             ("GET", f"{messages}?from=1", None, 400, "each has offsets of its own"),
             ("GET", f"{messages}?from=0,0,0", None, 400, "more offsets than partitions"),
             ("PUT", "/v1/logs/strict", {"parts": 1}, 409, "partitions"),
-            ("PUT", "/v1/logs/strict", b"[" * 16_000, 400, "no object"),
+            ("PUT", "/v1/logs/strict", b"[" * 16_000, 400, "not an object"),
             ("PUT", "/v1/logs/messages", {"parts": 2}, 400, "messages"),
             ("DELETE", "/v1/logs/messages", None, 400, "messages"),
             ("PUT", reader, {"next": [0, 0]}, 409, "is at 1 in partition 1"),

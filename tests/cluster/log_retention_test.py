@@ -86,5 +86,5 @@ class DroppedParts(Dropping):
         kept = self.expect_parts(node)
         self.assertTrue((1, 0) <= told[0] <= kept[0], (told, kept))
         joined = self.cluster.add_node()
-        self.assertIn("a snapshot took the place of the log", joined.said())
+        self.assertIn("a snapshot has replaced the log", joined.said())
         self.assertEqual(kept, self.expect_parts(joined))

@@ -2,6 +2,7 @@
 import json
 import os
 import pathlib
+import re
 import socket
 import subprocess
 
@@ -18,7 +19,8 @@ class WithCtl:
 
     def ctl(self, *arguments: str, stdin: str = "") -> str:
         done = self.cluster.ctl(*arguments, stdin=stdin.encode())
-        assert (done.returncode, done.stderr) == (0, b""), done
+        assert done.returncode == 0, done
+        assert re.fullmatch(rb"(bellwetherctl: (created|changed) the topic \S+\n)?", done.stderr), done
         return done.stdout.decode()
 
     def objects(self, *arguments: str, stdin: str = "") -> list[dict]:

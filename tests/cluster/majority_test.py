@@ -33,7 +33,7 @@ class LostMajority(ClusterTest):
         for node in others:
             self.assertIn(node.address, leader.said())
         shown = self.cluster.ctl("status", at=leader).stdout.decode()
-        self.assertRegex(shown, r"nobody leads: no majority: of 3 voters 2 are needed, and this node reaches 1; missing: node")
+        self.assertRegex(shown, r"there is no leader: no majority: of 3 voters 2 are needed, and this node reaches 1; missing: node")
 
         for node in others:
             node.start()

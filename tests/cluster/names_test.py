@@ -62,7 +62,7 @@ class RememberedAddress(NamesTest):
         for node in self.members:
             node.start()
         self.cluster.wait_until_whole(2)
-        until(lambda: f"leads nowhere; node 2 answers at {self.two.address}" in self.one.said(), "the log says so")
+        until(lambda: f"does not resolve; node 2 answers at {self.two.address}" in self.one.said(), "the log says so")
 
     def test_that_belongs_to_another_cluster_by_now_misleads_nobody(self):
         stranger = self.cluster.new_node(self.two.port)

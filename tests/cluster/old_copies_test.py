@@ -81,7 +81,7 @@ class OldCopy(ClusterTest):
         kept.rename(odd.data)  # a rename keeps the births of files, as a machine that goes back does
         odd.start()
         self.assertEqual(6, odd.wait_for_exit(), odd.said())
-        self.assertIn("this node has decided other entries than node 1", odd.said())
+        self.assertIn("this node has committed other entries than node 1", odd.said())
         odd.start("--rejoin")
         self.cluster.wait_until_whole(3)
         until(lambda: self.texts(odd) == [b"common", b"of the originals", b"and more"], "it has what the others have")

@@ -114,7 +114,7 @@ class TwoNodes(Recovering):
         self.exits_with(self.dead, f"recovered as cluster {new}", "--rejoin", flags=to_survivor)
         self.dead.start(*FLAGS, "--rejoin")
         until(lambda: self.dead.is_running() and self.dead.status()["id"] == 3, "it is a new member")
-        self.assertIn("--rejoin: it joins that cluster anew", self.dead.said())
+        self.assertIn("--rejoin: it joins that cluster as a new member", self.dead.said())
         self.dead.id = 3
         self.cluster.wait_until_whole(2)
         self.assertEqual([*MESSAGES, b"after"], packets.tail(self.dead.address))
@@ -152,7 +152,7 @@ class TwoNodes(Recovering):
         self.refused(self.dead, *agreed, words=["only voter", "just start it"])
         status, said = self.recover(self.cluster.new_node(), *agreed)
         self.assertEqual(1, status)
-        self.assertIn("no data directory", said)
+        self.assertIn("not a data directory", said)
 
     def test_run_as_root_leaves_all_to_the_nodes_user(self):
         if os.geteuid() != 0:

@@ -52,7 +52,7 @@ class Repair(ClusterTest):
         self.start_again(node, next(other for other in self.cluster.running()))
 
     def expect_repaired(self, node):
-        until(lambda: "what stood there is fetched from the other members" in node.said(), "it says so")
+        until(lambda: "the data is fetched from the other members" in node.said(), "it says so")
         # The zeroed block hits one entry, or the end of one and the beginning of the next.
         until(lambda: node.said().count(" repaired: another member had") == node.said().count("cannot be read back") >= 2,
               "all are repaired")

@@ -208,7 +208,7 @@ class Snapshot(Dropping):
         away.start()
         self.wait_until_dropped(away, beyond=end)
         self.cluster.wait_until_whole(3)
-        self.assertIn("a snapshot took the place of the log", away.said())
+        self.assertIn("a snapshot has replaced the log", away.said())
         self.fill(10)
         until(lambda: away.status()["next_offset"] == self.next, "it has everything")
         self.assertEqual(self.next, self.expect_rest(away))

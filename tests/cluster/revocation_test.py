@@ -52,7 +52,7 @@ class Revoked(ClusterTest):
                 connection.sendall(f"GET {path} HTTP/1.1\r\nHost: x\r\nAuthorization: Bearer {token}\r\n\r\n".encode())
             open_ends += tail, stream, query
         began = time.monotonic()
-        self.assertIn("no member takes its tokens any more", self.revoke("billing"))
+        self.assertIn("no member accepts its tokens", self.revoke("billing"))
         for connection in open_ends:
             while connection.recv(65536):
                 pass

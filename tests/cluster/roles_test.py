@@ -39,7 +39,7 @@ class Learner(SharedClusterTest):
         self.assertRegex(self.cluster.ctl("status", at=self.learner).stdout.decode(), r"\(learner\) sees it")
         refused = self.cluster.ctl("move-leader", "3", "--timeout", "2")
         self.assertEqual(1, refused.returncode)
-        self.assertIn(b"no voter", refused.stderr)
+        self.assertIn(b"not a voter", refused.stderr)
 
     def test_does_not_make_a_majority(self):
         voter = next(node for node in self.cluster.nodes[:2] if node is not self.leader)
@@ -231,7 +231,8 @@ class SilentMember(ClusterTest):
             text = self.cluster.ctl("status").stdout.decode()
             return text if "gone for good" in text else None
         text = until(shown, "the status suggests what to do")
-        self.assertRegex(text, r"member 3 has not answered for \d+ s; if it is gone for good: bellwetherctl remove 3 --clusterip \S+\n")
+        self.assertRegex(text, r"member 3 \S+ has not answered for .* s\n.* If it is gone for good:\n"
+                               r" +bellwetherctl remove 3 --clusterip \S+\n")
         self.assertEqual(1, text.count("gone for good"))
         removed = self.cluster.ctl("remove", "3")
         self.assertEqual(0, removed.returncode, removed.stderr)

@@ -117,7 +117,7 @@ class ClosedCluster(SharedClusterTest):
         self.assertEqual("the token of billing: append put=billing/ until=2099-06-30\n",
                          self.program("bellwetherctl", "tokens", billing).stdout)
         refused = self.program("bellwetherctl", "tokens", *at, "--token", billing)
-        self.assertIn("the token of billing lacks the right operate", refused.stderr)
+        self.assertIn("the token of billing lacks the permission operate", refused.stderr)
 
     def test_tells_the_rights_of_each_token_of_one_name(self):
         at = "--clusterip", self.leader.address
@@ -158,7 +158,7 @@ class ClosedCluster(SharedClusterTest):
         elsewhere = Cluster(programs())
         self.addCleanup(elsewhere.close)
         for secret, words in ((Access(self.addCleanup).secret, "needs the same --secret file: copy it"),
-                              (None, "closed to strangers.*start a node with --secret FILE, a copy")):
+                              (None, "requires TLS and authentication.*--secret FILE to a node")):
             node = elsewhere.new_node()
             node.environment = {"BELLWETHER_SECRET": str(secret)} if secret else {}
             with mock.patch.dict(os.environ):
@@ -209,7 +209,7 @@ class Secret(ClusterTest):
         line = access.secret.read_text().strip()
         for flags, environment, words in (
                 (("--secret", "/nowhere/cluster.secret"), {}, "/nowhere/cluster.secret cannot be read"),
-                (("--secret", half), {}, "half line 1 is not a whole secret"),
+                (("--secret", half), {}, "half line 1 is an incomplete secret"),
                 (("--secret", line), {}, "this is a secret itself"),
                 (("--secret", ""), {}, "no file is named"),
                 ((), {"BELLWETHER_SECRET": ""}, "no file is named"),
@@ -237,9 +237,9 @@ class Token(ClusterTest):
                               stdout=into, stderr=subprocess.PIPE, text=True, timeout=60)
 
     def test_is_not_made_if_nobody_could_use_it(self):
-        for words, why in ((("read",), "read is a right. Who is this for?"),
-                           (("put", "until=2999-06-30"), "put is a right"),
-                           (("web", "read", "until=2020-06-30"), "the day of until= is over")):
+        for words, why in ((("read",), "read is a permission. Who is this token for?"),
+                           (("put", "until=2999-06-30"), "put is a permission"),
+                           (("web", "read", "until=2020-06-30"), "until= is in the past")):
             done = self.make(*words)
             self.assertEqual((1, ""), (done.returncode, done.stdout))
             self.assertIn(why, done.stderr)
@@ -395,7 +395,7 @@ class TokenWithAnEnd(ClusterTest):
             while end.recv(65536):
                 pass
         self.assertLess(time.monotonic() - began, 60)
-        self.assertIn("has ended", log_in(Connection(node.port, tls=tls), token)["message"])
+        self.assertIn("has expired", log_in(Connection(node.port, tls=tls), token)["message"])
         self.assertIn(b" 401 ", said_to(with_tls(node), f"GET /v1/status HTTP/1.1\r\nHost: x\r\nConnection: close\r\n"
                                                         f"Authorization: Bearer {token}\r\n\r\n".encode()))
 
@@ -461,7 +461,7 @@ class DashboardOfAClosedCluster(dashboard_test.InBrowser):
         self.check_width(page)
         page.look()
         self.log_in("bwt1_wrong")
-        self.see(page, "#login-answer", "not a whole token")
+        self.see(page, "#login-answer", "incomplete or malformed")
         self.log_in(self.access.token("anna", "all"))
         self.see(page, "#whereabouts", "member 1 (leader)")
         self.assertFalse(page.value("document.getElementById('login').checkVisibility()"))

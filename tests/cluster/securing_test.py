@@ -55,7 +55,7 @@ class Securing(ClusterTest):
         until(lambda: "start the nodes that have the secret with --secret FILE --allow-open" in first.said(),
               "it says what to do")
         until(lambda: "no link to node 1" in self.changes(others[0]), "the others say why it is missing")
-        self.assertIn("those with the secret need --allow-open as well", self.changes(others[0]))
+        self.assertIn("with the secret also need --allow-open", self.changes(others[0]))
 
 
 class NewSecret(ClusterTest):
@@ -106,7 +106,7 @@ class NewSecret(ClusterTest):
         for node in others:
             self.wait_for_file(node, 1)
         load.stop()
-        self.assertIn("tokens of an older secret are in use, which end with it: test",
+        self.assertIn("tokens of an older secret are in use, which expire with it: test",
                       " ".join(first.status()["changes"]))
         os.environ[packets.TOKEN_VARIABLE] = self.access.token("test", "all")
         newer = Load(self.cluster, threads=2, pause_s=0.02, name="newer")

@@ -49,7 +49,7 @@ class ServiceManager(ClusterTest):
         first.environment["NOTIFY_SOCKET"] = self.listen(f"\0bellwether-{first.port}")  # an abstract name
         first.start()
         self.hear("READY=1")
-        self.hear("STATUS=member 1 of 2, nobody leads: no majority")
+        self.hear("STATUS=member 1 of 2, there is no leader: no majority")
 
     def test_a_log_file_is_opened_anew_after_a_rotation(self):
         node = self.cluster.new_node()
@@ -60,7 +60,7 @@ class ServiceManager(ClusterTest):
         log.rename(moved)
         before = moved.read_text()
         node.signal(signal.SIGHUP)
-        until(lambda: log.exists() and "the log file is opened anew" in log.read_text(), "there is a new file")
+        until(lambda: log.exists() and "the log file was reopened" in log.read_text(), "there is a new file")
         node.stop()
         self.assertEqual(before, moved.read_text())
         self.assertIn("stopped", log.read_text())

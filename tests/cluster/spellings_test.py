@@ -20,7 +20,8 @@ class Spellings(WithCtl, SharedClusterTest):
     def test_commands_print_the_words_that_were_typed(self) -> None:
         self.assertIn("--no-new-topics", self.refusal(1, "append", "--topic", "orders", "a"))
         table = cells(self.ctl("topic", "orders", "--partitions", "2", "--retention", "7d"))
-        self.assertEqual("topic partitions messages bytes oldest retention limit cleanup live disk".split(), table[0])
+        self.assertEqual("topic partitions messages bytes oldest retention max size cleanup size on disk".split(),
+                         table[0])
         self.assertEqual("log parts messages bytes oldest retain".split(), cells(self.ctl("log", "orders"))[0])
         self.assertEqual("stored at offset 0 of partition 1\n",
                          self.ctl("append", "--topic", "orders", "--partition", "1", "a"))

@@ -78,7 +78,7 @@ class Inspect(OneNode):
         done = subprocess.run([self.cluster.program("bellwetherctl"), "inspect", self.node.directory],
                               capture_output=True, timeout=60)
         self.assertEqual(1, done.returncode)
-        self.assertIn(b"is no data directory", done.stderr)
+        self.assertIn(b"is not a data directory", done.stderr)
 
     def test_shows_what_is_there_and_changes_nothing(self):
         before = self.contents()
@@ -89,7 +89,7 @@ class Inspect(OneNode):
         self.assertRegex(shown, r"checkpoint of entry \d+: good\n")
         self.assertRegex(shown, r"promised: round \d+, priority 0, node 1\n")
         self.assertIn(f"1  {self.node.address}  votes", shown)
-        self.assertIn("every record of every segment is whole", shown)
+        self.assertIn("every record of every segment is intact", shown)
         told = json.loads(self.inspect("--json").stdout)
         self.assertEqual(200, told["next_offset"])
         self.assertEqual([{"id": 1, "address": self.node.address, "vote": True}], told["members"])

@@ -132,10 +132,11 @@ class TopicCopies(WithCtl, SharedClusterTest):
         self.assertEqual("more", json.loads(self.ctl("export", "--topic", "messages").splitlines()[-1])["message"])
 
     def test_a_mistake_is_named_with_its_line_and_nothing_is_stored(self) -> None:
-        for wrong, words in {b'{"message":"cut': "no JSON", b'{"key":"a","value":"1"}': '"value"',
+        for wrong, words in {b'{"message":"cut': "not JSON", b'{"key":"a","value":"1"}': '"value"',
                              b'{"key":"a"}': 'lacks "message"', b'{"message":{}}': "in quotes",
                              b'{"message":"","partition":256}': "up to 255", b'{"message":"","time":"10m"}': '"time"',
-                             b'{"message":"","headers":{"a":"b"}}': "no list", b'{"base64":"?"}': "no base64"}.items():
+                             b'{"message":"","headers":{"a":"b"}}': "not a list",
+                             b'{"base64":"?"}': "not base64"}.items():
             self.assertRegex(self.refused_import("wrong", b'{"message":"good"}\n\n' + wrong), f"line 3: .*{words}")
         self.assertIn("iconv", self.refused_import("wrong", '{"message":""}'.encode("utf-16")))
         self.assertIn("is empty", self.refused_import("wrong", b""))
@@ -234,7 +235,9 @@ class OneTopicRestored(BackupTest):
         self.back_up()
         with small_kafka.Connection(self.node.port) as kafka:
             member = Member(kafka, "billing", ["orders"], session_ms=120_000).join_alone()
-            command = self.bring_back("orders", "--as", "copy", status=1).splitlines()[-1]
+            *_, command, hint = self.bring_back("orders", "--as", "copy", status=1).splitlines()
+            self.assertIn("--no-groups", hint)
+            self.bring_back("orders", "--as", "plain", "--no-groups")
             member.leave()
         until(lambda: call(self.node, "GET", "groups/billing")[0]["members"] == 0, "the group is empty")
         self.ctl(*command.split()[1:])

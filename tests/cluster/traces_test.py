@@ -158,11 +158,11 @@ class Collectors(ClusterTest):
         collector = self.collector(port)
         collector.child_of(append_traced(node).id)
         until(lambda: value(node, "bellwether_spans_sent_total") == 2, "the spans are counted")
-        until(lambda: "takes spans again" in node.said(), "the node tells that the collector is back")
-        self.assertEqual(1, node.said().count("takes no spans: it cannot be reached"), node.said())
+        until(lambda: "accepts spans again" in node.said(), "the node tells that the collector is back")
+        self.assertEqual(1, node.said().count("accepts no spans: it cannot be reached"), node.said())
         collector.status = 401
         append_traced(node)
-        until(lambda: "takes no spans: it answers 401" in node.said(), "the node tells the status")
+        until(lambda: "accepts no spans: it answers 401" in node.said(), "the node tells the status")
 
     def test_one_that_hangs_holds_up_neither_requests_nor_the_end(self) -> None:
         collector = self.collector()
@@ -173,7 +173,7 @@ class Collectors(ClusterTest):
         append_traced(node, 100)
         node.stop()
         # A node that had waited for the collector would have run into its time limit, and said so.
-        self.assertNotIn("takes no spans", node.said())
+        self.assertNotIn("accepts no spans", node.said())
 
     def test_by_tls_only_one_with_a_good_certificate_gets_spans_and_headers(self) -> None:
         if shutil.which("openssl") is None:

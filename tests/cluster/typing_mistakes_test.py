@@ -61,7 +61,7 @@ class TypingMistakes(SharedClusterTest):
         file = self.cluster.directory / "conf.json"
         file.write_text("{}")
         for words, why in ((["limit"], "the standard input is empty"),
-                           (["limit=8"], "put a blank in the place of the ="),
+                           (["limit=8"], "use a space instead of the ="),
                            (["conf", f"@{file}"], f"bellwetherctl put conf --file {file}"),
                            (["", "8"], "the key is empty")):
             with self.subTest(words):
@@ -75,6 +75,40 @@ class TypingMistakes(SharedClusterTest):
                 self.assertEqual((0, f"{words[0]} is stored\n"), self.run_ctl("put", *words, stdin=stdin))
         self.assertEqual(["a=b", "dash", "empty", "meant", "of-stdin", "user"], self.keys())
         self.run_ctl("delete", "", "--recurse", "--yes")
+
+    def test_say_what_was_done_or_what_was_probably_meant(self) -> None:
+        for command, stdin, status, words in (
+                ("topic ordres --retention 30d", None, 0, "created the topic ordres"),
+                ("topic ordres --cleanup delete,compact", None, 0, "changed the topic ordres"),
+                ("append --topic ordres --key bob ", None, 0, "--tombstone"),
+                ("topic create orders", None, 2, "bellwetherctl topic orders --partitions"),
+                ("tail orders", None, 2, "bellwetherctl tail --topic orders"),
+                ("produce", None, 2, "bellwetherctl append --topic"),
+                ("import", b"\0\0\0\0\xed\xda", 1, "etcdctl get")):
+            with self.subTest(command):
+                done = self.cluster.ctl(*command.split(" "), stdin=stdin)
+                self.assertEqual(status, done.returncode)
+                self.assertIn(words, done.stderr.decode())
+
+    def test_ask_before_compaction_and_count_what_an_import_replaces(self) -> None:
+        self.run_ctl("append", "--topic", "events", "--key", "k", "v")
+        self.assertIn("only the last of each key", self.at_terminal("n", "topic", "events", "--cleanup", "compact"))
+        self.assertNotIn("compact", self.run_ctl("topic", "events")[1])
+        self.run_ctl("put", "imported", "old")
+        self.addCleanup(self.run_ctl, "delete", "imported")
+        for flags, value in ((["--dry-run"], "old"), ([], "new!")):
+            _, said = self.run_ctl("import", *flags, stdin=b'{"key":"imported","value":"new!"}')
+            self.assertIn("replacing 1 key", said)
+            self.assertEqual((0, value), self.run_ctl("get", "imported"))
+
+    def test_json_has_no_control_characters(self) -> None:
+        text = "a\x1b\x7f\x9bz"
+        self.run_ctl("append", "--topic", "controls", text)
+        self.run_ctl("put", text, "v")
+        self.addCleanup(self.run_ctl, "delete", text)
+        for command in (["tail", "--topic", "controls", "--group", text], ["groups"], ["keys"], ["get", text]):
+            with self.subTest(command):
+                self.assertIn(r"a\u001b\u007f\u009bz", self.run_ctl(*command, "--json")[1])
 
 
 class TypingMistakesOfAnOperator(ClusterTest):

@@ -128,7 +128,7 @@ class Watch(SharedClusterTest):
         for node in self.followers:
             node.kill()
         child = self.watch_in_a_pipe()
-        until(lambda: b"nobody leads: no majority" in child.stdout.readline(), "it says why nobody leads")
+        until(lambda: b"there is no leader: no majority" in child.stdout.readline(), "it says why nobody leads")
         for node in self.followers:
             node.start()
 

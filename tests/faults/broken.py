@@ -48,7 +48,7 @@ def finds(programs, options):
                    "--minutes", str(RUN_MINUTES), "--seed", str(seed)]
         run = subprocess.run(command, capture_output=True, text=True, errors="replace")
         # That it took too long is no proof: the machine may have been too busy.
-        what = [line for line in re.findall("^WRONG (.+)$", run.stdout, re.MULTILINE) if "did not come to its end" not in line]
+        what = [line for line in re.findall("^WRONG (.+)$", run.stdout, re.MULTILINE) if "did not arrive completely" not in line]
         if what:
             print(f"found after {time.monotonic() - began:.0f} s, {seed - options.seed + 1} runs, seed {seed}: "
                   + "".join(f"\n  {line[:250]}" for line in what[:5]))

@@ -163,7 +163,7 @@ def run(options):
         return wrong
     except (AssertionError, OSError) as end:  # of a client; or a node does not come back, or answers no more
         print(cluster.describe())
-        late = "it did not come to its end: " if isinstance(end, (TimedOut, OSError)) else ""
+        late = "it did not arrive completely: " if isinstance(end, (TimedOut, OSError)) else ""
         wrong = [*dict.fromkeys(cluster.faults()), f"{late}{end}"]
         # Members whose logs have diverged stop hearing each other, so a violation of safety often ends in a timeout.
         if run:

@@ -199,7 +199,7 @@ TEST(FollowingThroughDeaths, ClosingTheClientEndsTheWaitForAPlace) {
   auto done = std::async(std::launch::async, [&] { return following.try_done(); });
   EXPECT_EQ(done.wait_for(100ms), std::future_status::timeout);
   client.close();
-  EXPECT_TRUE(fails(done.get(), Kind::unknown, "has not confirmed"));
+  EXPECT_TRUE(fails(done.get(), Kind::unknown, "has not yet confirmed"));
   order({"bring_back"});
 }
 

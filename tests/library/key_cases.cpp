@@ -215,7 +215,7 @@ TEST(Closed, ATokenReachesItsKeysAndIsToldWhichRightItLacks) {
   EXPECT_TRUE(fails(client.try_get("other"), Kind::refused, "get=other"));
   EXPECT_TRUE(fails(client.try_list(""), Kind::refused, "get for all keys"));
   EXPECT_TRUE(fails(client.watch("other").try_next(), Kind::refused, "get=other"));
-  EXPECT_TRUE(fails(client.try_lead("shared/leader"), Kind::refused, "lacks a right"));
+  EXPECT_TRUE(fails(client.try_lead("shared/leader"), Kind::refused, "lacks a permission"));
   EXPECT_TRUE(fails(client.try_announce("web", {}), Kind::refused, "services"));
   EXPECT_TRUE(fails(Client().try_get("app/a"), Kind::refused, ""));
   EXPECT_TRUE(fails(Client().try_put("app/a", "3"), Kind::refused, "token"));

@@ -26,7 +26,7 @@ from scale_cost import append_for_ever  # noqa: E402
 MIB = 1024 * 1024
 PATIENCE_S = 600
 LARGE_VALUE_BYTES = 100_000
-INSTALLED = "a snapshot took the place of the log"
+INSTALLED = "a snapshot has replaced the log"
 
 
 def disk_bytes(node: Node) -> int:

@@ -63,8 +63,7 @@ asio::awaitable<void> KafkaStream::run() {
     const Result<void> more = co_await receive();
     if (!more) co_return fail(FailureKind::refused, more.error().what);
     for (auto answer = take_answer(); answer && !is_stopped_; answer = take_answer()) {
-      if (under_way_.empty())
-        co_return fail(FailureKind::refused, "the leader gave an answer that fits no request");
+      if (under_way_.empty()) co_return fail(FailureKind::refused, "the leader sent an unexpected response");
       const Result<void> stored = check_produced(*answer);
       if (!stored) co_return fail(FailureKind::refused, stored.error().what);
       const TimePoint arrived = under_way_.front();

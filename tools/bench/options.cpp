@@ -215,7 +215,7 @@ std::string contradiction(const std::set<std::string>& given, const LoadOptions&
   if (texts.versus.is_of_store() && texts.versus.peers != std::vector<std::string>{"etcd"})
     return "--what " + texts.versus.what + " goes with --vs etcd alone";
   if (load.protocol == "kafka" && settings::has_login())
-    return "--protocol kafka cannot log in to a closed cluster";
+    return "--protocol kafka cannot log in to a secured cluster";
   const std::size_t body = load.batch * (client::length_prefix_bytes + load.message_bytes);
   if (body > limits::client_body_bytes_max) return "--batch messages of --size bytes are more than 8 MiB";
   return {};

@@ -1,6 +1,6 @@
-"""Three nodes and a producer in one terminal. Every few seconds the master is killed with kill -9 and started again.
+"""Three nodes and a producer in one terminal. Every few seconds the leader is killed with kill -9 and started again.
 
-At the end: how many lines were sent, acknowledged, lost and doubled, and how long each kill interrupted the flow.
+At the end: how many lines were sent, acknowledged, lost and duplicated, and how long each kill interrupted the flow.
 """
 import argparse
 import collections
@@ -132,14 +132,14 @@ class Demo:
         self.say(f"a producer sends a numbered line every {FEED_EVERY_S * 1000:.0f} ms")
         self.run_until(lambda: self.messages.count, "the first message is stored")
 
-    def kill_the_master(self, number):
-        master = self.leader
+    def kill_the_leader(self, number):
+        leader = self.leader
         self.messages.longest_gap = 0.0
-        self.say(f"round {number} of {self.options.rounds}: kill -9 {master.name}, the master", BAD)
-        master.kill()
+        self.say(f"round {number} of {self.options.rounds}: kill -9 {leader.name}, the leader", BAD)
+        leader.kill()
         self.step()  # its last words
         stored = self.messages.count
-        self.run_until(lambda: self.has_leader() and self.messages.count > stored, "another master takes messages")
+        self.run_until(lambda: self.has_leader() and self.messages.count > stored, "another leader accepts messages")
         self.gaps.append(self.messages.longest_gap)
         self.say(f"{self.leader.name} leads; the flow was interrupted for {self.gaps[-1] * 1000:.0f} ms", GOOD)
 
@@ -150,35 +150,35 @@ class Demo:
 
     def finish(self):
         self.feed.process.stdin.close()
-        self.say("the producer waits for its last answers")
+        self.say("the producer waits for its last acknowledgements")
         self.run_until(lambda: self.feed.process.poll() is not None, "the producer ends")
         self.step()
         self.messages.show()
 
     def summary(self):
-        """Prints it; true when nothing was lost and nothing doubled, at any member."""
-        lost = doubled = 0
+        """Prints it; true when nothing was lost and nothing duplicated, at any member."""
+        lost = duplicated = 0
         for node in self.cluster.nodes:
             stored = collections.Counter(text.decode(errors="replace") for text in packets.tail(node.address))
             lost = max(lost, sum(line not in stored for line in self.feed.sent))
-            doubled = max(doubled, sum(times - 1 for times in stored.values()))
+            duplicated = max(duplicated, sum(times - 1 for times in stored.values()))
         sent, acknowledged = len(self.feed.sent), self.feed.acknowledged()
-        good = acknowledged == sent and not lost and not doubled and self.feed.process.returncode == 0
+        good = acknowledged == sent and not lost and not duplicated and self.feed.process.returncode == 0
         print()
-        for name, value in (("sent", sent), ("acknowledged", acknowledged), ("lost", lost), ("doubled", doubled)):
+        for name, value in (("sent", sent), ("acknowledged", acknowledged), ("lost", lost), ("duplicated", duplicated)):
             print(f"{name:14}{value}")
         print(f"{'gap at a kill':14}{'  '.join(f'{gap * 1000:.0f} ms' for gap in self.gaps)}")
-        print(self.screen.paint("nothing lost, nothing doubled" if good else "NOT as promised", GOOD if good else BAD))
+        print(self.screen.paint("nothing lost, nothing duplicated" if good else "NOT as promised", GOOD if good else BAD))
         return good
 
     def run(self):
         self.start()
         for number in range(1, self.options.rounds + 1):
             self.run_for(self.options.interval / 2)
-            master = self.leader
-            self.kill_the_master(number)
+            leader = self.leader
+            self.kill_the_leader(number)
             self.run_for(self.options.interval / 2)
-            self.bring_back(master)
+            self.bring_back(leader)
         self.finish()
         return self.summary()
 
@@ -191,8 +191,8 @@ class Demo:
 def options():
     parser = argparse.ArgumentParser(prog="tools/demo", description=__doc__,
                                      formatter_class=argparse.RawDescriptionHelpFormatter,
-                                     epilog="Exit status: 0 if nothing was lost or doubled, 1 if something was.")
-    parser.add_argument("--rounds", type=int, default=5, help="how often the master is killed (default: %(default)s)")
+                                     epilog="Exit status: 0 if nothing was lost or duplicated, 1 if something was.")
+    parser.add_argument("--rounds", type=int, default=5, help="how often the leader is killed (default: %(default)s)")
     parser.add_argument("--interval", type=float, default=4, help="seconds from round to round (default: %(default)s)")
     parser.add_argument("--keep", action="store_true", help="keep the nodes' data and logs and say where they are")
     parser.add_argument("--no-setup", action="store_true", help="do not look for missing packages")
@@ -207,7 +207,7 @@ def main():
     try:
         return 0 if demo.run() else 1
     except KeyboardInterrupt:
-        print("\ninterrupted; every process is ended", file=sys.stderr)
+        print("\ninterrupted; every process is stopped", file=sys.stderr)
         return 130
     except AssertionError as failure:  # TimedOut too
         print(f"{failure}\n{demo.cluster.describe()}", file=sys.stderr)

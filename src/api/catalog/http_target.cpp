@@ -89,7 +89,7 @@ std::string why_not_possible(const Check& check) {
     return "a gRPC check needs HOST:PORT or HOST:PORT/SERVICE, and not \"" + check.target + "\"";
   if (check.kind != Check::Kind::http) return {};
   if (const auto target = http_target_in(check.target); !target) return target.error();
-  if (!is_word(check.method)) return "the check's Method \"" + check.method + "\" is no method of HTTP";
+  if (!is_word(check.method)) return "the check's Method \"" + check.method + "\" is not an HTTP method";
   for (const auto& [name, value] : check.headers) {
     if (!is_word(name) || !is_one_line(value)) return "the check's header \"" + name + "\" cannot be sent";
   }

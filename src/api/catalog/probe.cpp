@@ -50,10 +50,10 @@ std::string why_not(const asio::ip::address& target, const Vantage& vantage,
 // The addresses are judged first, and dialled as numbers: the name may lead elsewhere a moment later.
 asio::awaitable<Connected> connect(std::string address, Vantage vantage, transport::Clock::time_point until) {
   const auto where = transport::parse_address(address);
-  if (!where) co_return address + " is no HOST:PORT";
+  if (!where) co_return address + " is not HOST:PORT";
   const auto clients = co_await transport::addresses_of(vantage.client, left_until(until));
   const auto found = co_await transport::addresses_of(where->host, left_until(until));
-  if (!found) co_return "the look-up of " + where->host + " has not ended in time";
+  if (!found) co_return "the look-up of " + where->host + " has timed out";
   if (found->empty()) co_return "there is no host " + where->host;
   const auto executor = co_await asio::this_coro::executor;
   std::string why;
@@ -155,7 +155,7 @@ asio::awaitable<Finding> Probe::by_http() {
     if (!why.empty()) co_return finding(Health::critical, context + why.substr(0, shown_body_bytes_max));
     const transport::HttpResponse response = co_await send_request();
     const int status = response.status;
-    if (status == 0) co_return finding(Health::critical, what + timeout_or("no answer of HTTP"));
+    if (status == 0) co_return finding(Health::critical, what + timeout_or("no HTTP response"));
     const std::string location = header_of(response, "Location");
     const bool is_redirect = (status >= 301 && status <= 303) || status == 307 || status == 308;
     if (is_redirect && !location.empty() && !check_.disables_redirects) {

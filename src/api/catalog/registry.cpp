@@ -199,7 +199,7 @@ void Registry::attempt(const std::shared_ptr<const Task>& task, Done done, int t
       }
       for (const Session& session : edit->new_sessions()) end(session.id);
       if (tries > 1) return attempt(task, done, tries - 1);
-      done(refused(ErrorCode::busy, "others change the same service all the time", "try again soon"));
+      done(refused(ErrorCode::busy, "other clients keep changing this service", "try again soon"));
     };
     write_edit(edit, 0, std::move(on_outcome));
   };

@@ -61,7 +61,7 @@ void RollCall::carry_out(const Chores& chores) {
     store.run(command::End{session}, service::own_work, [&service = service_, session](const auto& outcome) {
       if (outcome && outcome->verdict == Outcome::Verdict::done)
         service.warn("session " + to_string(session) +
-                     " is ended: it has no TTL, and its member is dead or removed");
+                     " is invalidated: it has no TTL, and its member is dead or removed");
     });
   }
   for (const Place& place : chores.to_remove) registry_.remove_at(place, ignore);

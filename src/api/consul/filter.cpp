@@ -131,7 +131,7 @@ class ExpressionReader {
       test.kind = Expression::Kind::contains;
       test.is_negated = take_word("not");
       if (take_word("matches"))
-        refusal = refuse(501, "`matches` is not built: a filter has ==, !=, in, contains and is empty");
+        refusal = refuse(501, "`matches` is not supported: a filter has ==, !=, in, contains and is empty");
       if (!take_word("contains")) complain("an operator is missing");
     }
     test.value = value();
@@ -167,7 +167,7 @@ class ExpressionReader {
       text += rest_[at];
     }
     complain(
-        "a text lacks its closing quote, or has a backslash before something else than a quote or a "
+        "a text lacks its closing quote, or has a backslash before something other than a quote or a "
         "backslash");
     return text;
   }

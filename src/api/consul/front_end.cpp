@@ -48,7 +48,7 @@ service::Need need_of(Method method, std::string_view path) {
 
 http::Response answer_txn_error(ErrorAnswer error, const service::GrantPtr& grant) {
   if (grant && error.code == ErrorCode::refused)
-    error.message = "the token of " + grant->name() + " lacks a right for one of the transaction's keys";
+    error.message = "the token of " + grant->name() + " lacks a permission for one of the transaction's keys";
   return answer_error(error, grant);
 }
 

@@ -37,7 +37,8 @@ http::Response refuse(int status, std::string why) {
 }
 
 http::Response refuse_filter() {
-  return refuse(501, "filter is not built for this call, only for the lists of services, checks and nodes");
+  return refuse(501,
+                "filter is not supported for this call, only for the lists of services, checks and nodes");
 }
 
 std::string parameter(std::string_view query, std::string_view name) {
@@ -85,12 +86,12 @@ std::variant<KvQuery, http::Response> read_kv_query(std::string_view path, std::
   if (const auto flags = value("flags")) {
     const auto number = number_in(*flags);
     if (!number)
-      return refuse(400, "Invalid flags: '" + http::decoded(*flags) + "' is no number from 0 to 2^64-1");
+      return refuse(400, "Invalid flags: '" + http::decoded(*flags) + "' is not a number from 0 to 2^64-1");
     read.flags = *number;
   }
   if (const auto cas = value("cas")) {
     const auto number = number_in(*cas);
-    if (!number) return refuse(400, "Invalid cas: '" + http::decoded(*cas) + "' is no index");
+    if (!number) return refuse(400, "Invalid cas: '" + http::decoded(*cas) + "' is not an index");
     read.cas = *number;
   }
   for (const auto& [name, session] :

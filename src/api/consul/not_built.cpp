@@ -15,11 +15,10 @@ struct MissingCalls {
   std::string_view instead;
 };
 
-constexpr std::string_view by_ctl = "members come and go by bellwetherctl";
+constexpr std::string_view by_ctl = "bellwetherctl manages the members";
 constexpr std::string_view no_mesh = "there is no service mesh";
-constexpr std::string_view by_tokens = "bellwetherctl makes the tokens of a closed cluster";
-constexpr std::string_view by_metrics =
-    "a node tells about itself at /metrics and /v1/status, and in its log";
+constexpr std::string_view by_tokens = "bellwetherctl creates the tokens of a secured cluster";
+constexpr std::string_view by_metrics = "a node reports on itself at /metrics and /v1/status, and in its log";
 constexpr std::string_view one_cluster = "there is one datacenter, without namespaces, partitions or peers";
 
 constexpr auto missing_calls = std::to_array<MissingCalls>({
@@ -39,7 +38,7 @@ constexpr auto missing_calls = std::to_array<MissingCalls>({
     {"/v1/catalog/node-services", "/v1/catalog/node/NODE lists the services of a member"},
     {"/v1/config", no_mesh},
     {"/v1/connect", no_mesh},
-    {"/v1/coordinate", "/v1/members tells how long the way to each member takes"},
+    {"/v1/coordinate", "/v1/members shows the round-trip time to each member"},
     {"/v1/discovery-chain", no_mesh},
     {"/v1/event", "append a message to /v1/messages, or change a key"},
     {"/v1/health/connect", no_mesh},
@@ -81,7 +80,8 @@ std::optional<http::Response> refuse_scope(const http::Request& request, std::st
   };
   const auto refusal = [&](std::string_view kind, std::string_view name) {
     return refuse(400, "Invalid " + std::string(kind) + ": \"" + std::string(name) + "\" - " +
-                           std::string(scope.plural) + " are a Consul Enterprise feature, and are not built");
+                           std::string(scope.plural) +
+                           " are a Consul Enterprise feature, and are not supported");
   };
   if (is_other(request.header(scope.header))) return refusal("header", scope.shown_header);
   if (is_other(parameter(query, scope.parameter))) return refusal("query parameter", scope.parameter);
@@ -101,7 +101,7 @@ std::optional<http::Response> refuse_datacenter(std::string_view requested, cons
 std::optional<http::Response> refuse_not_built(const http::Request& request, const http::Target& target,
                                                const std::string& datacenter) {
   if (const MissingCalls* calls = missing_calls_at(target.path))
-    return refuse(501, std::string(calls->path) + " is not built: " + std::string(calls->instead));
+    return refuse(501, std::string(calls->path) + " is not supported: " + std::string(calls->instead));
   for (const Scope& scope : scopes) {
     if (auto refusal = refuse_scope(request, target.query, scope)) return refusal;
   }
@@ -111,9 +111,9 @@ std::optional<http::Response> refuse_not_built(const http::Request& request, con
   if (auto refusal = refuse_datacenter(is_local ? "" : parameter(target.query, "dc"), datacenter))
     return refusal;
   if (!parameter(target.query, "peer").empty())
-    return refuse(501, "peer is not built: " + std::string(one_cluster));
+    return refuse(501, "peer is not supported: " + std::string(one_cluster));
   if (!parameter(target.query, "hash").empty())
-    return refuse(501, "hash is not built: wait for a change by index");
+    return refuse(501, "hash is not supported: wait for a change by index");
   return std::nullopt;
 }
 

@@ -43,7 +43,7 @@ class ObjectReader {
  public:
   ObjectReader(const Json& object, std::optional<http::Response>& complaint)
       : object_(object), complaint_(complaint) {
-    if (!object.is_object()) complain("the body is no JSON object");
+    if (!object.is_object()) complain("the body is not a JSON object");
   }
 
   void complain(const std::string& why, int status = 400) const {
@@ -54,13 +54,13 @@ class ObjectReader {
   const Json* find_object(const char* name) const {
     const Json* value = find(name);
     if (value == nullptr || value->is_object()) return value;
-    return complain(std::string(name) + " is no object"), nullptr;
+    return complain(std::string(name) + " is not an object"), nullptr;
   }
 
   std::string text(const char* name) const {
     const Json* value = find(name);
     if (value == nullptr) return {};
-    if (!value->is_string()) return complain(std::string(name) + " is no text"), std::string();
+    if (!value->is_string()) return complain(std::string(name) + " is not a string"), std::string();
     auto text = value->get<std::string>();
     if (text.find('\0') != std::string::npos) complain(std::string(name) + " has a zero byte");
     return text;
@@ -84,7 +84,7 @@ class ObjectReader {
     const Json* all = find_object(name);
     if (all == nullptr) return texts;
     for (const auto& [key, value] : all->items()) {
-      if (!value.is_string()) return complain(std::string(name) + " \"" + key + "\" is no text"), texts;
+      if (!value.is_string()) return complain(std::string(name) + " \"" + key + "\" is not a string"), texts;
       texts.emplace_back(key, value.get<std::string>());
     }
     return texts;
@@ -92,7 +92,7 @@ class ObjectReader {
   std::uint64_t number(const char* name, std::uint64_t otherwise) const {
     const Json* value = find(name);
     if (value == nullptr) return otherwise;
-    if (!value->is_number_unsigned()) return complain(std::string(name) + " is no number"), otherwise;
+    if (!value->is_number_unsigned()) return complain(std::string(name) + " is not a number"), otherwise;
     return value->get<std::uint64_t>();
   }
   // "10s", or a number of nanoseconds as Go counts them. Returns 0 if the field is absent.
@@ -106,7 +106,7 @@ class ObjectReader {
           std::min(value->get<std::uint64_t>(), static_cast<std::uint64_t>(nanoseconds::max().count()));
       duration = std::chrono::duration_cast<milliseconds>(nanoseconds(static_cast<std::int64_t>(count)));
     }
-    if (!duration) complain(std::string(name) + " is no duration: write it as 10s or 1m30s");
+    if (!duration) complain(std::string(name) + " is not a duration: write it as 10s or 1m30s");
     return static_cast<std::uint64_t>(std::clamp(duration.value_or(least), least, longest).count());
   }
   // As ms(), but "0s" means that there is none, as clients write it that always send the field.
@@ -117,9 +117,9 @@ class ObjectReader {
     std::vector<std::string> texts;
     const Json* list = find(name);
     if (list == nullptr) return texts;
-    if (!list->is_array()) complain(std::string(name) + " is no list");
+    if (!list->is_array()) complain(std::string(name) + " is not a list");
     for (const Json& one : *list) {
-      if (!one.is_string()) return complain(std::string(name) + " has something that is no text"), texts;
+      if (!one.is_string()) return complain(std::string(name) + " has something that is not a string"), texts;
       texts.push_back(one.get<std::string>());
     }
     return texts;
@@ -144,7 +144,7 @@ catalog::NamedTexts headers_in(const ObjectReader& fields) {
   const Json* all = fields.find_object("Header");
   if (all == nullptr) return headers;
   for (const auto& [name, values] : all->items()) {
-    if (!values.is_array()) fields.complain("Header \"" + name + "\" is no list of values");
+    if (!values.is_array()) fields.complain("Header \"" + name + "\" is not a list of values");
     for (const Json& value : values) {
       headers.emplace_back(name, value.is_string() ? value.get<std::string>() : value.dump());
     }
@@ -157,7 +157,7 @@ void read_kind(const ObjectReader& fields, Check& check) {
                            "UDP", "H2PING", "OSService"}) {
     if (const Json* value = fields.find(name); value != nullptr && !value->empty() && *value != "")
       return fields.complain(
-          std::string("checks with ") + name + " are not built; there are TTL, HTTP, TCP and GRPC", 501);
+          std::string("checks with ") + name + " are not supported; there are TTL, HTTP, TCP and GRPC", 501);
   }
   const std::string url = fields.text("HTTP");
   const std::string address = fields.text("TCP");
@@ -242,7 +242,7 @@ std::string tagged_addresses_in(Json tagged) {
 // A proxy of Consul's service mesh would be stored, and would silently do nothing.
 void refuse_mesh(const ObjectReader& fields) {
   if (!fields.text("Kind").empty() || fields.find("Proxy") != nullptr)
-    fields.complain("proxies of the service mesh are not built", 501);
+    fields.complain("proxies of the service mesh are not supported", 501);
 }
 
 catalog::Service service_in(const ObjectReader& fields, const char* name_field,

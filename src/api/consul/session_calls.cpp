@@ -57,7 +57,8 @@ std::optional<http::Response> refuse_wrong_types(const Json& object) {
     const Json* value = field_of(object, name);
     const bool is_list = name.ends_with("Checks");
     if (value != nullptr && (is_list ? !value->is_array() : !value->is_string()))
-      return refuse(400, "Request decode failed: " + name + (is_list ? " is no list" : " is no text"));
+      return refuse(400,
+                    "Request decode failed: " + name + (is_list ? " is not a list" : " is not a string"));
   }
   return std::nullopt;
 }
@@ -72,7 +73,7 @@ std::variant<bool, http::Response> health_check_in(const Json& object) {
     has_list = true;
     for (const Json& check : *checks) {
       if (check != health_check)
-        return refuse(501, "a session can name the check serfHealth alone; others are not built");
+        return refuse(501, "a session can name the check serfHealth alone; others are not supported");
       is_named = true;
     }
   }
@@ -173,7 +174,7 @@ std::variant<Session, http::Response> SessionCalls::read_session(std::string_vie
                                                                  milliseconds ttl_min) {
   Json object;
   if (auto refusal = parse_body(body.empty() ? "{}" : body, object)) return *std::move(refusal);
-  if (!object.is_object()) return refuse(400, "Request decode failed: the body is no JSON object");
+  if (!object.is_object()) return refuse(400, "Request decode failed: the body is not a JSON object");
   if (auto refusal = refuse_wrong_types(object)) return *std::move(refusal);
   Session session;
   session.id = session_id_of(random_number(), random_number());

@@ -63,7 +63,7 @@ http::Response bad(std::size_t operation, const std::string& why) {
 http::Response refuse_other_than_key(const Json& operation, std::size_t at) {
   for (const std::string kind : {"Node", "Service", "Check", "Session"}) {
     if (field_of(operation, kind) != nullptr)
-      return refuse(501, "operations on a " + kind + " are not built: a transaction has only \"KV\"");
+      return refuse(501, "operations on a " + kind + " are not supported: a transaction has only \"KV\"");
   }
   return bad(at, "has no \"KV\"");
 }
@@ -120,7 +120,7 @@ Answer answer_with(TxnResults results) {
 std::variant<Txn, http::Response> Txn::read(std::string_view body) {
   Json operations;
   if (auto refusal = parse_body(body, operations)) return *std::move(refusal);
-  if (!operations.is_array()) return refuse(400, "Failed to parse body: it is no JSON list of operations");
+  if (!operations.is_array()) return refuse(400, "Failed to parse body: it is not a JSON list of operations");
   if (operations.size() > operations_max) {
     return refuse(413, "Transaction contains too many operations (" + std::to_string(operations.size()) +
                            " > " + std::to_string(operations_max) + ")");

@@ -102,8 +102,8 @@ void ClusterCalls::status(const Ptr<etcdserverpb::StatusRequest>&, const Asker& 
 // There is one alarm, which comes and goes by itself.
 void ClusterCalls::alarm(const Ptr<etcdserverpb::AlarmRequest>& request, const Asker& asker) {
   if (request->action() == etcdserverpb::AlarmRequest::ACTIVATE) {
-    return asker.fail({Code::unimplemented,
-                       "etcdserver: nobody can raise an alarm: the store says by itself that it is full"});
+    return asker.fail(
+        {Code::unimplemented, "etcdserver: clients cannot raise alarms: a full store raises its own"});
   }
   with_figures(asker, [this, request, asker](const Figures& store) {
     etcdserverpb::AlarmResponse response;

@@ -40,8 +40,8 @@ inline constexpr KnownError lease_not_found{Code::not_found, "requested lease no
 inline constexpr KnownError permission_denied{Code::permission_denied, "permission denied"};
 inline constexpr KnownError no_space{Code::resource_exhausted, "mvcc: database space exceeded"};
 inline constexpr KnownError too_many_requests{Code::resource_exhausted, "too many requests"};
-inline constexpr KnownError answer_too_large{
-    Code::resource_exhausted, "the answer is over 64 MiB: ask with a limit, or for a narrower range"};
+inline constexpr KnownError answer_too_large{Code::resource_exhausted,
+                                             "the response is over 64 MiB: use a limit or a narrower range"};
 inline constexpr KnownError too_many_compared{Code::resource_exhausted,
                                               "the compares look at over 100000 keys: name narrower ranges"};
 inline constexpr KnownError lease_exists{Code::failed_precondition, "lease already exists"};

@@ -73,7 +73,8 @@ command::Open opening_of_lease(LeaseId id, std::uint64_t ttl_ms) {
 
 void LeaseCalls::grant(const Ptr<etcdserverpb::LeaseGrantRequest>& request, const Asker& asker) {
   if (request->ttl() > seconds(lease_ttl_ms_max)) return asker.fail(errors::ttl_too_large);
-  if (request->id() < 0) return asker.fail({Code::invalid_argument, "etcdserver: a lease ID is above 0"});
+  if (request->id() < 0)
+    return asker.fail({Code::invalid_argument, "etcdserver: a lease ID must be positive"});
   const LeaseId id = request->id() == 0 ? drawn_lease_id() : static_cast<LeaseId>(request->id());
   const std::int64_t ttl = std::max(request->ttl(), seconds(lease_ttl_ms_min));
   const command::Command command = opening_of_lease(id, static_cast<std::uint64_t>(ttl) * ms_per_s);

@@ -44,8 +44,8 @@ tl::expected<GrantPtr, Status> Permission::judge(grpc::Call& call, access::Right
     if (!standing->grant) return nullptr;
     grant = std::make_shared<const access::Grant>(*standing->grant);
   } else if (client.standing.kind == Standing::Kind::plain) {
-    return tl::unexpected(Status{Code::permission_denied,
-                                 "etcdserver: permission denied: this node takes nothing without TLS"});
+    return tl::unexpected(
+        Status{Code::permission_denied, "etcdserver: permission denied: this cluster requires TLS"});
   } else if (right == access::Right::none) {
     return nullptr;
   } else {

@@ -227,7 +227,7 @@ std::unique_ptr<grpc::Handler> Service::open(grpc::Call& call) {
   if (method == all_methods.end()) {
     const auto other = std::ranges::find(elsewhere, request.path, &Elsewhere::path);
     if (other != elsewhere.end())
-      call.finish({Code::unimplemented, "etcdserver: not built: " + std::string(other->advice)});
+      call.finish({Code::unimplemented, "etcdserver: not supported: " + std::string(other->advice)});
     return nullptr;
   }
   names_[static_cast<std::size_t>(method - all_methods.begin())].begin();

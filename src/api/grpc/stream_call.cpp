@@ -58,11 +58,11 @@ void StreamCall::add_header(std::string_view name, std::string_view value) {
 void StreamCall::begin(Service* service) {
   if (header_bytes_ > connection_.header_bytes_max()) return refuse(431, "the headers are too long\n");
   if (!is_post_ || !is_grpc_)
-    return refuse(415, "over HTTP/2 this port speaks gRPC alone; ask by HTTP/1.1 (curl --http1.1)\n");
-  if (has_bad_timeout_) return finish({Code::invalid_argument, "grpc-timeout is no time"});
+    return refuse(415, "over HTTP/2 this port serves only gRPC; use HTTP/1.1 (curl --http1.1)\n");
+  if (has_bad_timeout_) return finish({Code::invalid_argument, "grpc-timeout is not a time"});
   if (timeout_) {
     request_.deadline = connection_.now() + std::chrono::duration_cast<Clock::duration>(*timeout_);
-    finish_at(*request_.deadline, {Code::deadline_exceeded, "the time that the client gave is over"});
+    finish_at(*request_.deadline, {Code::deadline_exceeded, "the client's deadline has passed"});
   }
   if (service != nullptr) handler_ = service->open(*this);
   forget_metadata();
@@ -114,7 +114,7 @@ void StreamCall::read(std::string_view& bytes) {
     handler_->on_message(*message);
   }
   if (reader_.problem() == MessageReader::Problem::compressed)
-    finish({Code::unimplemented, "compressed messages are not taken here: send them as they are"});
+    finish({Code::unimplemented, "compressed messages are not supported: turn compression off"});
   if (reader_.problem() == MessageReader::Problem::too_large)
     finish({Code::resource_exhausted, "a message has at most 2 MiB"});
   if (is_over()) bytes = {};
@@ -172,7 +172,7 @@ void StreamCall::send(std::string message) {
   if (is_over()) return;
   if (!connection_.may_queue()) {
     return finish({Code::resource_exhausted,
-                   "too much waits on this connection for its client: take it, or ask for less at once"});
+                   "too many responses wait on this connection: read them, or request less at once"});
   }
   const std::string prefix = prefix_of_message(message.size());
   connection_.on_queued(prefix.size() + message.size());
@@ -231,7 +231,7 @@ void StreamCall::end_if_overdue(Clock::time_point now) {
 void StreamCall::end_if_slow(Clock::time_point now, std::chrono::milliseconds within) {
   if (is_over() || !held_.empty() || is_input_waiting() || !reader_.is_within_message()) return;
   if (now - message_began_ > within)
-    finish({Code::deadline_exceeded, "a message did not come to its end in time"});
+    finish({Code::deadline_exceeded, "a message did not arrive completely in time"});
 }
 
 void StreamCall::drop_handler() {

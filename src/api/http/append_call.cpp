@@ -45,8 +45,8 @@ std::optional<Refusal> read_producer(const Request& request, AppendRequest& appe
   const auto number = positive(request.header("bellwether-sequence"));
   if (!id || !number) {
     return refuse(400, ErrorCode::bad_packet,
-                  "Bellwether-Producer and Bellwether-Sequence are two numbers from 1 on",
-                  "POST /v1/producers gives a producer; its groups are 1, 2, 3 and so on");
+                  "Bellwether-Producer and Bellwether-Sequence must both be positive numbers",
+                  "POST /v1/producers registers a producer; number its batches 1, 2, 3 and so on");
   }
   append.producer = ProducerId{*id};
   append.sequence = *number;
@@ -177,8 +177,8 @@ std::optional<Refusal> unpack_whole(Request& request) {
   const auto step = unpack(request, limits::body_bytes_max);
   if (step == Decompressor::Step::done) return std::nullopt;
   if (step == Decompressor::Step::no_gzip)
-    return refuse(400, ErrorCode::bad_packet, "the body is no gzip, or not whole");
-  return refuse(413, ErrorCode::too_large, "what the body becomes is over 8 MiB",
+    return refuse(400, ErrorCode::bad_packet, "the body is not valid gzip, or is truncated");
+  return refuse(413, ErrorCode::too_large, "the decompressed body is over 8 MiB",
                 "split it into several requests");
 }
 

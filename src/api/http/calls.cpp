@@ -278,7 +278,7 @@ std::variant<const Route*, Refusal> resolve(const Request& request) {
     const bool takes_it = route.method == method || (route.method == Method::post && method == Method::put);
     if (route.path == pattern && takes_it) return &route;
   }
-  auto refusal = refuse(405, ErrorCode::unknown_type, "this method is not for " + std::string(path));
+  auto refusal = refuse(405, ErrorCode::unknown_type, "this method is not allowed for " + std::string(path));
   refusal.allowed = allowed_at(pattern);
   refusal.why.hint = "use one of " + refusal.allowed;
   return refusal;

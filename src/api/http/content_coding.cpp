@@ -58,7 +58,7 @@ std::variant<Coding, Refusal> coding_of(const Request& request) {
   const auto name = request.header("content-encoding");
   if (name.empty() || is_same_word(name, "identity")) return Coding::none;
   if (is_same_word(name, "gzip") || is_same_word(name, "x-gzip")) return Coding::gzip;
-  return refuse(415, ErrorCode::not_built, "this Content-Encoding is not known here",
+  return refuse(415, ErrorCode::not_built, "this Content-Encoding is not supported",
                 "send the body as it is, or as gzip");
 }
 

@@ -76,12 +76,13 @@ std::optional<Refusal> refuse_from_elsewhere(const Request& request, const IsOwn
   const auto host = host_of(request.header("host"));
   if (!host.empty() && !is_address(host) && !is_this_machine(host) && !is_own_name(host)) {
     return refuse(403, ErrorCode::refused, "no member goes by the name " + std::string(host),
-                  "in a browser, ask by an address, by localhost or by a name that a member advertises");
+                  "in a browser, use an IP address, localhost or a name that a member advertises, or add "
+                  "this name with --name");
   }
   if (request.method == Method::options || follows_a_link(request) || !is_from_elsewhere(request)) {
     return std::nullopt;
   }
-  return refuse(403, ErrorCode::refused, "a web page from elsewhere asks for this in its visitor's browser",
+  return refuse(403, ErrorCode::refused, "a web page of another origin has sent this request",
                 "use the page at / of this member, or a program");
 }
 

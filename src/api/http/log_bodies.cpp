@@ -43,9 +43,9 @@ tl::expected<Json, Refusal> parse_object(std::string_view body, std::initializer
     return tl::unexpected(refuse(413, ErrorCode::too_large, "the body is over 16 KiB", std::string(example)));
   constexpr std::ptrdiff_t brackets_max = 64;
   if (std::ranges::count(body, '[') + std::ranges::count(body, '{') > brackets_max)
-    return not_understood("the body is no object with plain fields", example);
+    return not_understood("the body is not an object with plain fields", example);
   Json object = body.empty() ? Json::object() : Json::parse(body, nullptr, false);
-  if (!object.is_object()) return not_understood("the body is no object of JSON", example);
+  if (!object.is_object()) return not_understood("the body is not a JSON object", example);
   for (const BodyField& field : fields) {
     if (field.older_name.empty() || !object.contains(field.older_name)) continue;
     if (!object.emplace(field.name, object.at(field.older_name)).second)
@@ -92,7 +92,7 @@ tl::expected<std::string, Refusal> policy_edits_in(const Json& object) {
     const auto bytes = size_in(*size);
     // A size of 0 would delete everything, whereas a "retention_ms" of 0 keeps everything.
     if (!size->is_null() && bytes.value_or(0) == 0)
-      return not_understood(R"("retention_bytes" is no size above 0)",
+      return not_understood(R"("retention_bytes" is not a size above 0)",
                             R"(send a number, "10G", or null for no limit)");
     add("retention.bytes", *size, std::to_string(bytes.value_or(0)));
   }
@@ -100,7 +100,8 @@ tl::expected<std::string, Refusal> policy_edits_in(const Json& object) {
     const std::string text = cleanup->is_string() ? cleanup->get<std::string>() : "";
     if (!cleanup->is_null() && text != "delete" && text != "compact" && text != "compact,delete" &&
         text != "delete,compact")
-      return not_understood(R"("cleanup" is no policy)", R"(send "delete", "compact" or "compact,delete")");
+      return not_understood(R"("cleanup" is not a policy)",
+                            R"(send "delete", "compact" or "compact,delete")");
     add("cleanup.policy", *cleanup, text);
   }
   for (const PolicyDuration& duration : policy_durations) {
@@ -112,7 +113,7 @@ tl::expected<std::string, Refusal> policy_edits_in(const Json& object) {
     if (value == object.end()) continue;
     const auto ms = retention_in(*value, is_in_words);
     if (!ms)
-      return not_understood('"' + value.key() + "\" is no duration",
+      return not_understood('"' + value.key() + "\" is not a duration",
                             R"(send "12h", or a number in the field with _ms)");
     add(duration.config, *value, std::to_string(*ms));
   }
@@ -180,7 +181,7 @@ const Vocabulary& vocabulary_of(const Request& request) {
 tl::expected<std::string, Refusal> log_in_path(const Request& request) {
   std::string name =
       decoded(name_in_path(request, name_in_path(request, 1) == vocabulary_of(request).groups ? 3 : 2));
-  if (!is_log_name(name)) return not_understood("the path has no name of a topic", log_name_rule);
+  if (!is_log_name(name)) return not_understood("the path has no valid topic name", log_name_rule);
   return name;
 }
 
@@ -191,7 +192,7 @@ tl::expected<std::string, Refusal> reader_in_path(const Request& request) {
 tl::expected<std::string, Refusal> reader_name_in(std::string_view encoded) {
   std::string name = decoded(encoded);
   if (!command::is_reader_name(name))
-    return not_understood("that is no name of a group",
+    return not_understood("that is not a valid group name",
                           "the name of a group has 1 to 255 bytes, percent-encoded");
   return name;
 }
@@ -222,7 +223,7 @@ tl::expected<TopicChange, Refusal> read_log_settings(std::string_view body) {
   }
   if (const auto parts = object->find("partitions"); parts != object->end()) {
     if (!is_number_up_to(*parts, bellwether::limits::log_parts_max) || *parts == 0)
-      return not_understood("\"partitions\" is no number from 1 to 256", example);
+      return not_understood("\"partitions\" is not a number from 1 to 256", example);
     change.parts = parts->get<std::uint32_t>();
   }
   const bool is_in_words = object->contains("retention");
@@ -230,7 +231,7 @@ tl::expected<TopicChange, Refusal> read_log_settings(std::string_view body) {
     return not_understood(R"(there is a "retention" and a "retention_ms")", "send one of them, not both");
   if (const auto retain = object->find(is_in_words ? "retention" : "retention_ms"); retain != object->end()) {
     change.retain_ms = retention_in(*retain, is_in_words);
-    if (!change.retain_ms) return not_understood('"' + retain.key() + "\" is no duration", example);
+    if (!change.retain_ms) return not_understood('"' + retain.key() + "\" is not a duration", example);
   }
   auto edits = policy_edits_in(*object);
   if (!edits) return tl::unexpected(edits.error());
@@ -255,7 +256,7 @@ tl::expected<ReaderMove, Refusal> read_reader_move(std::string_view body, std::u
                                    example);
   if (!object) return tl::unexpected(object.error());
   if (object->count("offset") + object->count("since") + object->count("shift") != 1)
-    return not_understood(R"(the body has not exactly one of "offset", "since" and "shift")", example);
+    return not_understood(R"(the body needs exactly one of "offset", "since" and "shift")", example);
   ReaderMove move;
   move.is_reset = object->contains("shift") || object->contains("dry_run") || object->contains("create");
   for (const auto& [name, value] : object->get_ref<const Json::object_t&>()) {
@@ -263,7 +264,8 @@ tl::expected<ReaderMove, Refusal> read_reader_move(std::string_view body, std::u
     if (name == "since" && value.is_string()) {
       const auto from = read_since(value.get_ref<const std::string&>(), now_ms);
       if (!from)
-        return not_understood("\"since\" is no time", "write 2026-12-18T10:00Z, or how long ago it was, 2h");
+        return not_understood("\"since\" is not a time",
+                              "write 2026-12-18T10:00Z, or how long ago it was, 2h");
       move.to = ReaderMove::To::time;
       move.time_ms = from->value;
     } else if (name == "partition" && is_number_up_to(value, UINT32_MAX)) {
@@ -271,7 +273,7 @@ tl::expected<ReaderMove, Refusal> read_reader_move(std::string_view body, std::u
     } else if (name == "topic_id" && value.is_number_unsigned()) {
       move.log_id = LogId{value.get<std::uint64_t>()};
     } else if (!read_reset_field(name, value, move)) {
-      return not_understood('"' + name + "\" has a value that it does not take", example);
+      return not_understood('"' + name + "\" has an invalid value", example);
     }
   }
   move.back = move.back || move.shift < 0;

@@ -72,9 +72,9 @@ std::optional<Refusal> Permission::refuse(const Request& request, std::optional<
   if (is_plain_) {
     const std::string token = token_of(request, is_of_front_end);
     has_exposed_token_ = has_exposed_token_ || (!token.empty() && access::check_token(*keyring_, token));
-    Refusal refusal =
-        http::refuse(403, ErrorCode::refused, "this node takes nothing on a connection without TLS",
-                     "ask by https, with a token; bellwetherctl authority prints the certificate to trust");
+    Refusal refusal = http::refuse(
+        403, ErrorCode::refused, "this cluster requires TLS and authentication",
+        "pass --token FILE, or use https with a token; bellwetherctl authority prints the CA certificate");
     refusal.ends_connection = true;
     return refusal;
   }

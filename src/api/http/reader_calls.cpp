@@ -114,13 +114,12 @@ FailedOperation failure_of(const Outcome& failed) {
 Refusal refusal_of(const FailedOperation& failure, std::string_view reader) {
   if (failure.why == FailedOperation::Why::reader_absent) return no_such_reader(reader);
   if (failure.why == FailedOperation::Why::readers_full) {
-    return refuse(507, ErrorCode::store_full, "groups that have members use up all the room for groups",
+    return refuse(507, ErrorCode::store_full,
+                  "groups with active consumers have reached the limit for groups",
                   "stop the consumers of a group that is not needed, and remove it");
   }
-  return refuse(
-      409, ErrorCode::refused,
-      "the group " + printable(reader) + " has members, which are clients of Kafka and move it by themselves",
-      "stop them first");
+  return refuse(409, ErrorCode::refused, "the group " + printable(reader) + " has active consumers",
+                "stop them first");
 }
 
 void refuse_change(const LogCall::Ptr& call, const FailedOperation& failure, const std::string& name) {

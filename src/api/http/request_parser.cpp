@@ -70,16 +70,16 @@ Refusal too_large_body(std::size_t bytes_max) {
 
 Refusal refusal_of(llhttp_errno_t error, const char* reason) {
   if (error == HPE_INVALID_METHOD) {
-    return refuse(501, ErrorCode::not_built, "no such method is known here",
+    return refuse(501, ErrorCode::not_built, "this method is not supported",
                   "use GET, HEAD, POST or OPTIONS");
   }
   const std::string why = reason == nullptr ? std::string(llhttp_errno_name(error)) : std::string(reason);
   // llhttp reports a wrong line break after a good version as a wrong version, too. From release 9 on, a bare LF is one.
   const bool is_other_version = error == HPE_INVALID_VERSION && why != "Expected CRLF after version";
   if (is_other_version || error == HPE_PAUSED_H2_UPGRADE) {
-    return refuse(505, ErrorCode::not_built, "this version of HTTP is not spoken here", "use HTTP/1.1");
+    return refuse(505, ErrorCode::not_built, "this version of HTTP is not supported", "use HTTP/1.1");
   }
-  return refuse(400, ErrorCode::bad_packet, "that is no HTTP/1.1 request: " + why);
+  return refuse(400, ErrorCode::bad_packet, "that is not an HTTP/1.1 request: " + why);
 }
 
 // Those that are read here and may come in several lines, which count together (RFC 9110, section 5.3).
@@ -240,7 +240,7 @@ std::optional<Refusal> RequestParser::Impl::check_head() const {
 std::optional<Refusal> RequestParser::Impl::check_coding() const {
   const auto coding = request.header("transfer-encoding");
   if (!coding.empty() && !is_same_word(coding, "chunked")) {
-    return refuse(501, ErrorCode::not_built, "this transfer coding is not known here",
+    return refuse(501, ErrorCode::not_built, "this transfer coding is not supported",
                   "send the body plain or chunked");
   }
   const bool has_length = (parser.flags & F_CONTENT_LENGTH) != 0;

@@ -27,9 +27,8 @@ using transport::Clock;
 using transport::Deadline;
 
 Refusal no_memory() {
-  return refuse(429, ErrorCode::busy,
-                "all clients together have more under way than this node holds in memory",
-                "wait, then repeat it: nothing was stored");
+  return refuse(429, ErrorCode::busy, "the requests in flight exceed this node's memory budget",
+                "wait, then retry: nothing was stored");
 }
 
 constexpr std::size_t written_at_once_bytes_max = 4 * bellwether::limits::kib;
@@ -187,7 +186,7 @@ asio::awaitable<RequestParser::Next> Session::receive() {
     if (is_idle || !is_open_) break;
     if (parser_.is_refused()) continue;
     if (is_late_) {
-      co_return refuse(408, ErrorCode::bad_packet, "the request did not come to its end within 60 s");
+      co_return refuse(408, ErrorCode::bad_packet, "the request did not arrive completely within 60 s");
     }
     if (is_eof_)
       co_return refuse(400, ErrorCode::bad_packet, "the connection ended in the middle of a request");

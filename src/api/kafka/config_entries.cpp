@@ -35,7 +35,7 @@ tl::expected<std::string, ApiError> value_after(const AlterableConfig& config,
   std::string value(trim_blanks(*config.value));
   if (config.config_operation != AlterableConfig::set) {
     if (definition.type != ConfigType::list)
-      return tl::unexpected(invalid_config(name + " is no list: set it instead"));
+      return tl::unexpected(invalid_config(name + " is not a list: set it instead"));
     value = edit_list(find_config(configs, name).value_or(*definition.default_value), value,
                       config.config_operation == AlterableConfig::append);
   }

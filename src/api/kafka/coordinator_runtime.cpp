@@ -242,7 +242,7 @@ void CoordinatorRuntime::store(const Coordinator::Write& write) {
     const bool is_stored = outcome && outcome->failures.empty();
     std::string warning = outcome ? "" : outcome.error().message;
     if (outcome && !is_stored && outcome->failures.front().why == FailedOperation::Why::readers_full)
-      warning = "groups with members take all the room that readers have (docs/limits.md)";
+      warning = "groups with active consumers have reached the limit for groups (docs/limits.md)";
     // Clients are not told the reason and retry at once, so each cause is logged once.
     if (!warning.empty() && warning != self->last_warning_)
       self->service_.warn("the group " + printable(group_id) + " cannot store its rebalance: " + warning);

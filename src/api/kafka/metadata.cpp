@@ -157,7 +157,7 @@ class Metadata : public std::enable_shared_from_this<Metadata> {
       if (error->code == ErrorCode::log_limit) outcomes_[name] = Code::policy_violation;
       // The response has no error_message, so the reason is logged.
       if (error->code == ErrorCode::log_limit || error->code == ErrorCode::version)
-        context_->warn("cannot have the topic " + std::string(name) + " made: " + error->message);
+        context_->warn("cannot create the topic " + std::string(name) + ": " + error->message);
     }
     count_down();
   }

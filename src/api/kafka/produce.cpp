@@ -210,7 +210,7 @@ class Produce : public std::enable_shared_from_this<Produce> {
       // The client drops or splits such a batch, so the later batches follow a sequence gap.
       remember(target, Code::out_of_order_sequence_number);
     } else if (is_unchecked_ || !leadership.is_here() || may_overtake) {
-      refuse(target, Code::not_leader_or_follower, "this member does not lead");
+      refuse(target, Code::not_leader_or_follower, "this member is not the leader");
     } else if (const bool exists = find_target(target).has_value(); !exists || earlier) {
       // The earlier refusal's cause is over, but only a new connection shows where the retries begin (KA14).
       if (exists && !batch_of(target).is_idempotent() && !logs_.is_out_of_space())

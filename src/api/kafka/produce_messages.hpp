@@ -184,7 +184,7 @@ struct ProduceRequest {
         if (partition.error_code != Code::none || partition.header.compression == records::Compression::none)
           continue;
         if (bytes >= limits::request_decompressed_bytes_max) {
-          partition.refuse(Code::message_too_large, "the batches of one request may unpack to 256 MiB");
+          partition.refuse(Code::message_too_large, "the batches of one request may decompress to 256 MiB");
         } else {
           bytes += partition.check_records();
         }
@@ -200,7 +200,7 @@ struct ProduceRequest {
         if (partition.error_code != Code::none || !records::is_message_set(partition.records.span()))
           continue;
         if (bytes > limits::request_bytes_max) {
-          partition.refuse(Code::message_too_large, "the messages of one request may unpack to 16 MiB");
+          partition.refuse(Code::message_too_large, "the messages of one request may decompress to 16 MiB");
           continue;
         }
         partition.convert(now_ms);

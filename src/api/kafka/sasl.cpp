@@ -56,12 +56,12 @@ enum class Framing { raw, request };
 // The message is an identity, a user and a password, separated by NUL. The token alone identifies the client.
 Result<transport::Standing> check_plain(const access::Keyring& keyring, std::string_view auth_bytes) {
   if (std::ranges::count(auth_bytes, '\0') != 2)
-    return failure(std::errc::invalid_argument, "this is no login of SASL PLAIN");
+    return failure(std::errc::invalid_argument, "this is not a SASL PLAIN login");
   const std::string_view token = auth_bytes.substr(auth_bytes.rfind('\0') + 1);
   auto grant = access::check_token(keyring, token);
   if (!grant) return tl::unexpected(grant.error());
   if (grant->has_ended(wall_clock_ms()))
-    return failure(std::errc::timed_out, "the token of " + grant->name() + " has ended");
+    return failure(std::errc::timed_out, "the token of " + grant->name() + " has expired");
   transport::Standing standing;
   standing.kind = transport::Standing::Kind::program;
   standing.grant = *std::move(grant);
@@ -141,7 +141,7 @@ void add_sasl_apis(ApiTable& apis, std::shared_ptr<const access::Keyring> keyrin
       [keyring](const ContextPtr& context, const SaslAuthenticateRequest& request) {
         if (!context->client().has_sasl_handshake || context->client().standing.is_known()) {
           return fail_authentication(context, Framing::request, Code::illegal_sasl_state,
-                                     "a connection logs in once, behind SaslHandshake");
+                                     "a connection logs in once, after SaslHandshake");
         }
         authenticate_plain(keyring, context, request.auth_bytes, Framing::request);
       });

@@ -241,7 +241,7 @@ void Session::start_requests() {
   } else if (pauses_ > 0) {
     // The remaining input is examined when the last pause ends.
   } else if (const auto length = input_.refused_length(); length && slots_.is_empty()) {
-    refuse({}, "sends a request of " + std::to_string(*length) + " bytes, which is more than a node takes" +
+    refuse({}, "sends a request of " + std::to_string(*length) + " bytes, which is more than a node accepts" +
                    (client_->standing.is_known() ? "" : " before a login"));
   } else if (is_input_over_ && (slots_.is_empty() || last_api_ == nullptr || !last_api_->is_pipelined)) {
     disconnect();
@@ -300,7 +300,7 @@ void Session::start_request(const Bytes& frame) {
   }
   if (api_key != produce_key && frame.size() > limits::request_bytes_max)
     return refuse(header.client_id, "sends " + std::to_string(frame.size()) + " bytes for " +
-                                        std::string(api.name) + ", which is more than a node takes");
+                                        std::string(api.name) + ", which is more than a node accepts");
   if (!api.allows_unauthenticated && !std::exchange(is_past_handshake_, true)) reset_at_close(true);
   // After a disconnect the client tries another broker, or this one again.
   if (!api.allows_unauthenticated && shared_->service.logs() == nullptr) return disconnect();

@@ -104,8 +104,8 @@ asio::awaitable<void> Session::wait_for_bytes() {
   if (is_within_record) waited_ += Clock::now() - began;
   if (is_late_ && is_open_) {
     refuse(ErrorCode::bad_packet,
-           "a record did not come to its end in time. It is stored as it came, and the connection is closed; "
-           "records end with a line break or NUL, or have their length in front");
+           "a record did not arrive completely in time. It is stored as it came, and the connection is "
+           "closed; records end with a line break or NUL, or have their length in front");
   }
 }
 
@@ -140,9 +140,9 @@ asio::awaitable<void> Session::store(Records records) {
     if (error == nullptr || !is_open_) co_return;
     const bool is_lost = is_final(error->code);
     refuse(error->code,
-           error->message + (is_lost ? "; what came is lost, and the connection is closed"
-                                     : "; what came is kept here and tried again, and nothing more is "
-                                       "read from this sender until it is stored"));
+           error->message + (is_lost ? "; the received records are lost, and the connection is closed"
+                                     : "; the received records are kept and retried, and this sender waits "
+                                       "until they are stored"));
     if (is_lost) co_return close();
     co_await pause();
   }

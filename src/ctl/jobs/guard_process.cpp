@@ -182,7 +182,7 @@ void GuardProcess::lose(const std::string& why) {
   const bool is_too_late = *lost_at_ >= tenure_.killed_at(*lost_at_);  // the machine was suspended
   signal_all(is_too_late ? SIGKILL : SIGTERM);
   tells_of_rest_at_ = *lost_at_ + rest_is_told_after;
-  std::fprintf(stderr, "bellwetherctl: %s, and the command is ended\n", why.c_str());
+  std::fprintf(stderr, "bellwetherctl: %s, and the command is terminated\n", why.c_str());
 }
 
 BootClock::time_point GuardProcess::next_look() const {

@@ -21,7 +21,7 @@ using std::chrono::milliseconds;
 // std::errc::interrupted, so that a member that hangs keeps nobody from ending the command.
 template <typename Value>
 Result<Value> until_signal(asio::awaitable<Result<Value>> work, const Signals* signals) {
-  Result<Value> result = failure(std::errc::interrupted, "a signal has come");
+  Result<Value> result = failure(std::errc::interrupted, "interrupted by a signal");
   asio::io_context io(1);
   asio::co_spawn(io, std::move(work), [&](const std::exception_ptr& error, Result<Value> given) {
     if (error) std::rethrow_exception(error);

@@ -136,8 +136,7 @@ int LockedRun::run_if_due() {
   // A value that is locked while somebody edits it is no job, and gets no key beside it.
   is_job_ = memory && (options_.once_every || !key_.has_value());
   if (!options_.once_every) return run_command();
-  if (!memory)
-    return not_done("nobody can tell whether " + options_.key + " has run: " + memory.error().what);
+  if (!memory) return not_done("it is unknown whether " + options_.key + " has run: " + memory.error().what);
   const Call call = {
       .made = called_, .now = record_.started, .every = *options_.once_every, .once = options_.once};
   decision_ = decide(record_.plan, memory->last_success, call, zone_of_this_machine);
@@ -156,7 +155,7 @@ int LockedRun::run_command() {
   if (is_job_) {
     const auto noted = write_memory(key_, record_);
     if (!noted && options_.once)
-      return not_done("the command is not run, since it could not be stored that this machine tries it: " +
+      return not_done("the command is not run, since the attempt could not be recorded: " +
                       noted.error().what);
   }
   ::setenv("BELLWETHER_LOCK", client::percent_encoded(options_.key).c_str(), 1);

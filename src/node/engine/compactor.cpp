@@ -159,13 +159,13 @@ void Compactor::announce_dropped() {
     return part.first != messages_part && part.second > storage::offset_in(before, part.first);
   });
   if (parts > 0) {
-    log::info("the oldest messages of topics are past what this node keeps and are dropped, in " +
+    log::info("the oldest messages of topics exceed this node's retention and are dropped, in " +
               std::to_string(parts) + (parts == 1 ? " partition" : " partitions"));
   }
   const Offset first = storage::offset_in(before, messages_part);
   if (engine_.first_offset() <= first) return;
   log::info("messages " + std::to_string(first) + " to " + std::to_string(engine_.first_offset() - 1) +
-            " are past what this node keeps and are dropped");
+            " exceed this node's retention and are dropped");
 }
 
 }  // namespace bellwether::node

@@ -63,11 +63,12 @@ ErrorAnswer in_own_words(const ErrorAnswer& error) {
 
 ErrorAnswer unknown_fate(Attempts::Kind kind) {
   if (kind == Attempts::Kind::commands)
-    return refusal(ErrorCode::unknown, "it could not be told in time whether this was carried out",
-                   "look at the store before you send it again");
-  return refusal(ErrorCode::unknown, "it could not be told in time whether this was stored",
+    return refusal(ErrorCode::unknown,
+                   "the request timed out, and it is unknown whether this was carried out",
+                   "read the key before you retry");
+  return refusal(ErrorCode::unknown, "the request timed out, and it is unknown whether this was stored",
                  kind == Attempts::Kind::named_append ? "send it again under the same name: it is stored once"
-                                                      : "sent again it may be stored twice");
+                                                      : "a retry may store it twice");
 }
 
 asio::awaitable<Packet> LeaderLine::carry(Packet request, Clock::time_point began) {
@@ -100,7 +101,7 @@ asio::awaitable<Packet> LeaderLine::carry(Packet request, Clock::time_point bega
     } else if (!belongs_to(*answer, request)) {
       // A leader that does not know `only_asks` answers without the times, and has refused nothing by that.
       if (kind != Attempts::Kind::renewal)
-        last = refusal(ErrorCode::refused, "the leader's answer fits no request");
+        last = refusal(ErrorCode::refused, "the leader sent an unexpected response");
       next = attempts.on_error(ErrorCode::refused, leader);
     } else if (const auto* ran = std::get_if<Ran>(answer);
                ran != nullptr && !begins_with_known_outcome(ran->outcomes.span())) {
@@ -116,8 +117,9 @@ asio::awaitable<Packet> LeaderLine::carry(Packet request, Clock::time_point bega
   }
   if (next == Attempts::Next::unknown) last = unknown_fate(kind);
   if (next == Attempts::Next::unknown && std::holds_alternative<ChangeLogRequest>(request))
-    last = refusal(ErrorCode::unknown, "it could not be told in time whether the topic was changed",
-                   "look at the topic, or ask again");
+    last =
+        refusal(ErrorCode::unknown, "the request timed out, and it is unknown whether the topic was changed",
+                "look at the topic, or ask again");
   co_return Packet(std::move(last));
 }
 

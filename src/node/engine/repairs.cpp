@@ -45,7 +45,7 @@ void Repairs::say(const storage::Damage& damage) {
   known_[damage.first] = {.last = damage.last, .missing = damage.last - damage.first + 1};
   const bool is_alone = engine_.replica().tail_state().members().all().size() < 2;
   log::warn(damage.what + (is_alone ? "; there is no other member that could have it"
-                                    : "; what stood there is fetched from the other members"));
+                                    : "; the data is fetched from the other members"));
 }
 
 void Repairs::on_repaired(std::vector<replication::RepairedEntry> entries) {

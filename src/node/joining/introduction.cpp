@@ -25,7 +25,8 @@ std::string joins(const Options& options, const Inquiry::Finding& member) {
 
 std::string looks_around(const Joiner::Search& search) {
   if (search.seeds.empty())
-    return search.starts_cluster_otherwise ? "this node starts a new cluster" : "this node has nobody to ask";
+    return search.starts_cluster_otherwise ? "this node starts a new cluster"
+                                           : "this node has no member to contact";
   std::string text = "this node looks for a member at " + listed(search.seeds, " and ");
   if (!search.starts_cluster_otherwise) return text;
   const auto seconds = std::chrono::duration_cast<std::chrono::seconds>(search.timeout).count();
@@ -43,7 +44,7 @@ std::string introduction(const Options& options, const std::filesystem::path& di
 std::string nobody_to_join(const Joiner::Search& search, const std::string& tried, bool is_service) {
   const std::string first_node = is_service ? "makeMasterOnError = true" : "--makeMasterOnError";
   if (search.seeds.empty()) {
-    return "this node has nobody to join. Name a member of the cluster" +
+    return "this node has no cluster to join. Name a member of the cluster" +
            std::string(is_service ? " in its configuration: clusterip = HOST:PORT. "
                                   : " by --clusterip HOST:PORT. ") +
            "Or, if it is the first node of a new cluster, start it with " + first_node;

@@ -104,7 +104,7 @@ Joiner::Step Joiner::on_answer(const std::string& seed, const std::string& targe
   }
   if (const auto* error = std::get_if<ErrorAnswer>(&*answer)) return on_error(seed, target, *error);
   if (const auto* joined = std::get_if<Joined>(&*answer)) finish(*joined);
-  return not_reached(seed, target + ": it gave an answer that does not belong here");
+  return not_reached(seed, target + ": it sent an unexpected response");
 }
 
 Joiner::Step Joiner::on_error(const std::string& seed, const std::string& target, const ErrorAnswer& error) {

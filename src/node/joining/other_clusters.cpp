@@ -49,7 +49,7 @@ void OtherClusters::on_findings(const std::vector<Inquiry::Finding>& findings) {
     if (!known_.insert(other.status.cluster).second) continue;
     log::warn("there are two clusters: " + other.own_address() + " (--clusterip) is a member of " +
               other.status.cluster + ", and this node one of " + own_.cluster +
-              ". Each takes messages of its own, and they never mix. To have one, choose which one stays; "
+              ". Each stores its own messages, and they never merge. To have one, choose which one stays; "
               "stop the nodes of the other one, and start them with a new --data-dir and the --clusterip of "
               "a member that stays");
     greet(other);

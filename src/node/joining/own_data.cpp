@@ -22,7 +22,7 @@ std::string in_mib(std::uint64_t bytes) { return std::to_string(bytes / (1024 * 
 
 std::string why_no_log(const Error& error) {
   if (!storage::is_no_room(error.code)) return error.what;
-  return "there is no room for the log: " + error.what + "; a first start needs " +
+  return "there is no disk space for the log: " + error.what + "; a first start needs " +
          in_mib(storage::LogOptions{}.segment_bytes) + " on that disk, and as much again soon after";
 }
 
@@ -76,13 +76,12 @@ OwnData::Done OwnData::open_directory() {
 // Without the secret this node would show all messages and keys of a closed cluster to every stranger.
 OwnData::Done OwnData::check_secret(const storage::Identity& identity) const {
   if (!identity.is_closed || options_.keyring) return {};
-  return Stop(Obstacle{
-      directory_->path().string() +
-          " has the data of a closed cluster, and --secret is missing: without "
-          "it, whoever reaches this node could read all messages and keys. Start it with --secret FILE, "
-          "the same file as on the other members (a line secret = FILE of a configuration). To open the "
-          "cluster to everybody, start it once with --secret FILE --allow-open",
-      exit_status::usage});
+  return Stop(Obstacle{directory_->path().string() +
+                           " has the data of a secured cluster, and --secret is missing: without it, whoever "
+                           "reaches this node could read all messages and keys. Start it with --secret FILE, "
+                           "the same file as on the other members (a line secret = FILE of a configuration). "
+                           "To open the cluster to everybody, start it once with --secret FILE --allow-open",
+                       exit_status::usage});
 }
 
 // A rejoin writes the new identity just before it removes the note of the rejoin. If an identity with the rejoin's token is
@@ -106,7 +105,7 @@ OwnData::Done OwnData::open_log_of_member() {
   }
   const auto opened = open_log();
   if (!opened) return join_anew_after(opened.error());
-  if (options_.rejoin) log::info("every record of the log is whole: --rejoin changes nothing");
+  if (options_.rejoin) log::info("every record of the log is intact: --rejoin changes nothing");
   return {};
 }
 
@@ -116,7 +115,7 @@ OwnData::Done OwnData::join_anew_after(const Error& damage) {
   if (!options_.rejoin) return stop({damage.code, with_way_out(damage)});
   auto begun = begin_rejoin(*directory_, identity_, token_);
   if (!begun) return stop(begun.error());
-  log::warn(damage.what + ". --rejoin: this node joins as a new member in the place of " +
+  log::warn(damage.what + ". --rejoin: this node joins as a new member in place of " +
             (begun->old == nobody ? "the one that had its address" : name_of(begun->old)));
   rejoin_ = *std::move(begun);
   identity_.reset();
@@ -142,7 +141,7 @@ void OwnData::note_whether_closed() {
   const auto written = directory_->write_identity(*identity_);
   if (written) return;
   log::warn(std::string("this directory could not note that its cluster is ") +
-            (identity_->is_closed ? "closed, so a start without --secret would not be refused: "
+            (identity_->is_closed ? "secured, so a start without --secret would not be refused: "
                                   : "open now, so a start without --secret will be refused: ") +
             written.error().what);
 }
@@ -266,7 +265,7 @@ OwnData::Done OwnData::found_cluster() {
   auto identity = node::found_cluster(*directory_, options_);
   if (!identity) return stop({identity.error().code, why_no_log(identity.error())});
   identity_ = *std::move(identity);
-  log::info(std::string(options_.is_dev ? "--dev" : "nobody could be reached") +
+  log::info(std::string(options_.is_dev ? "--dev" : "no member could be reached") +
             ": this node starts the new cluster " + identity_->cluster);
   const auto opened = open_log();
   return opened ? Done() : stop(opened.error());

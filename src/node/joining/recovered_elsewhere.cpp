@@ -25,11 +25,11 @@ std::string given_up(const std::string& cluster, const std::vector<Successor>& s
   text += " without this node: what only this node has is not in it. ";
   if (successors.size() > 1) {
     text +=
-        "These are two, which never mix: start it with --rejoin and --clusterip of a member of "
-        "one of them to join that one anew;";
+        "These are two separate clusters: start it with --rejoin and --clusterip of a member of one of them "
+        "to join that one as a new member;";
   } else {
-    text += rejoins ? "--rejoin: it joins that cluster anew;"
-                    : "Start it with --rejoin to join that cluster anew;";
+    text += rejoins ? "--rejoin: it joins that cluster as a new member;"
+                    : "Start it with --rejoin to join that cluster as a new member;";
   }
   return text +
          " what is in its directory is kept aside then, and bellwetherctl inspect still shows it. (If a "

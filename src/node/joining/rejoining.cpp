@@ -23,10 +23,10 @@ bool is_damage(const Error& error) {
 
 std::string with_way_out(const Error& damage) {
   return damage.what +
-         ". This node must not vote any more as who it was, and does not start. If a majority of its cluster "
+         ". This node must not vote under its old identity, and does not start. If a majority of its cluster "
          "runs without it, start it with --rejoin: it keeps what is in its directory in a folder there and "
-         "joins as a new member in the place of the old one, which gets everything from the others. If it "
-         "was the only member, its directory is the only copy, and --rejoin cannot help";
+         "joins as a new member in place of the old one, which gets everything from the others. If it was "
+         "the only member, its directory is the only copy, and --rejoin cannot help";
 }
 
 Result<void> check_log_of_nobody(const storage::DataDirectory& directory) {
@@ -45,7 +45,7 @@ Result<void> check_log_of_nobody(const storage::DataDirectory& directory) {
   const bool is_unfinished = found.problem.empty() && found.reading && found.reading->state.last() <= 1 &&
                              found.reading->state.promised().round <= 1;
   if (is_unfinished) return {};
-  return failure(std::errc::bad_message, "cannot tell who this node is: " + directory.path().string() +
+  return failure(std::errc::bad_message, "this node's identity is unknown: " + directory.path().string() +
                                              " holds a log that was in use, and identity.json is missing");
 }
 

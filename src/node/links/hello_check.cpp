@@ -42,7 +42,7 @@ std::optional<ErrorAnswer> refusal_of(const Hello& hello, const OwnName& own, co
     auto why = refusal(ErrorCode::wrong_cluster,
                        "cluster " + hello.cluster + " had lost its majority and was recovered as this one, " +
                            own.cluster + ", without " + name_of(hello.from),
-                       "start " + name_of(hello.from) + " with --rejoin to join it anew");
+                       "start " + name_of(hello.from) + " with --rejoin to join it as a new member");
     why.recovered_as = own.cluster;
     return why;
   }
@@ -50,7 +50,7 @@ std::optional<ErrorAnswer> refusal_of(const Hello& hello, const OwnName& own, co
     return refusal(ErrorCode::wrong_cluster,
                    name_of(hello.from) + " (" + hello.address + ") is a member of another cluster, " +
                        hello.cluster + ", than this node, which is one of " + own.cluster +
-                       ". Each takes messages of its own, and they never mix",
+                       ". Each stores its own messages, and they never merge",
                    "check the address and the data directory of the node that dialled");
   }
   if (hello.to != own.id) {

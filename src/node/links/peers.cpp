@@ -77,7 +77,7 @@ Peers::Peer& Peers::find_or_add(NodeId id, const std::string& address) {
   events.on_refused = [this, id](const ErrorAnswer& why) { events_.on_refused(id, why); };
   events.on_stalled = [this, id] { tell_stalled(id); };
   events.on_packet = [id](const Packet&) {
-    log::debug(name_of(id) + " says something on a link that it should only listen to");
+    log::debug(name_of(id) + " has sent a packet on a one-way link");
   };
   auto link = std::make_unique<transport::PeerLink>(io_, address, hello_to(own_, id), std::move(events));
   link->set_last_reached(remembered_.of(id));
@@ -90,7 +90,7 @@ Peers::Peer& Peers::find_or_add(NodeId id, const std::string& address) {
 void Peers::on_up(NodeId id, const Hello& theirs) {
   const Peer& peer = peers_.at(id);
   if (peer.link->is_without_name()) {
-    log::warn("the name in " + peer.address + " leads nowhere; " + name_of(id) + " answers at " +
+    log::warn("the name in " + peer.address + " does not resolve; " + name_of(id) + " answers at " +
               peer.link->last_reached() + ", where it was before");
   }
   remembered_.note(id, theirs.address, peer.link->last_reached());
@@ -104,7 +104,7 @@ void Peers::tell_stalled(NodeId id) {
   if (now < peer.tells_stalled_from) return;
   peer.tells_stalled_from = now + std::chrono::minutes(1);
   log::warn("the packets to " + name_of(id) + " get lost: the network to " + peer.address +
-            " is bad, or that machine is off. It is dialled anew until it answers");
+            " is bad, or that machine is off. This node reconnects until it answers");
 }
 
 void Peers::change_address(Peer& peer, const std::string& address) {

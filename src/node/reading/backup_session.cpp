@@ -44,7 +44,7 @@ void BackupSession::begin(Index upto) {
   const std::uint32_t archive_level = engine_.replica().keeps_archive() ? state::retention_level : 0;
   if (std::max(engine_.replica().decided_state().level(), archive_level) > client_level_) {
     return fail(refusal(ErrorCode::version,
-                        "the log has what this release of bellwetherctl cannot read, such as named logs",
+                        "the log has what this release of bellwetherctl cannot read, such as topics",
                         "upgrade bellwetherctl, which goes on with the same backup"));
   }
   const replication::BallotRuns& ballots = engine_.replica().ballots();
@@ -229,7 +229,7 @@ void BackupSession::fail_dropped() {
   const Offset first = engine_.first_offset();
   auto error =
       refusal(ErrorCode::offset_dropped,
-              "the entries behind entry " + std::to_string(last_sent_) +
+              "the entries after entry " + std::to_string(last_sent_) +
                   " are no longer kept here; the first message that is kept is " + std::to_string(first),
               "ask a member that keeps more, or begin another backup");
   error.first_offset = first;

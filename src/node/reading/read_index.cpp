@@ -39,7 +39,7 @@ void ReadIndex::ask_leader() {
     const auto self = weak.lock();
     if (error || !self) return;
     self->finish(tl::unexpected(
-        refusal(ErrorCode::no_leader, "no leader could be asked within 5 s what is decided", self->hint_)));
+        refusal(ErrorCode::no_leader, "no leader has confirmed the commit index within 5 s", self->hint_)));
   });
   // This call comes last, because the core may respond at once.
   engine_.step()->read(*asked_);

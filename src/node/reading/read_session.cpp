@@ -543,7 +543,7 @@ void ReadSession::end(const std::string& reason) {
   if (is_done()) return;
   if (phase_ != Phase::sending) {
     return fail(refusal(reason == "removed" ? ErrorCode::removed : ErrorCode::leaving,
-                        "this member stops, or is no member any more", "ask another member"));
+                        "this member stops, or is no longer a member", "ask another member"));
   }
   ReadPlace last = place();
   last.end = reason;

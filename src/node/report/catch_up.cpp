@@ -60,7 +60,7 @@ void CatchUp::watch_member(NodeId id, const replication::Replica& replica, const
   if (found == behind_.end()) {
     if (end - std::min(at, end) < bytes_worth_a_word || *view.lag <= entries_near) return;
     behind_[id] = {.from = at, .said = Clock::now()};
-    return log::info(name_of(id) + " has " + amount(end - at) + " of the log to get");
+    return log::info(name_of(id) + " has " + amount(end - at) + " of the log to fetch");
   }
   Progress& progress = found->second;
   if (*view.lag <= entries_near) {

@@ -23,8 +23,8 @@ std::optional<std::string> ClockWatch::hear(NodeId member, std::uint64_t theirs_
   if (!wrong_.insert(member).second) return std::nullopt;
   return "the clock of node " + std::to_string(number(member)) + " is " + in_words(more - less) +
          (theirs_ms < ours_ms ? " behind" : " ahead of") +
-         " this node's. The cluster works by no clock, but messages carry the time of their leader, and "
-         "--retain-age goes by it: set the clocks right";
+         " this node's. Elections and replication do not depend on clocks, but messages carry the time of "
+         "their leader, and --retain-age uses it: synchronize the clocks";
 }
 
 }  // namespace bellwether::node

@@ -2,6 +2,7 @@
 
 #include "base/size_text.hpp"
 #include "node/report/log.hpp"
+#include "protocol/limits.hpp"
 
 namespace bellwether::node {
 
@@ -32,6 +33,7 @@ void DiskWatch::look() {
   if (now - compared_at_ >= std::chrono::seconds(5)) find_fastest();
   const auto space = store_.space();
   if (space) report_ = {status_of(*space).free_for_messages_bytes, space->is_nearly_full()};
+  if (space) log_cleaning(space->used_bytes, now);
   if (!space || !space->is_nearly_full()) return;
   if (now < warns_again_at_ && 2 * space->free_for_messages() >= free_at_warning_) return;
   warns_again_at_ = now + std::chrono::hours(1);
@@ -45,6 +47,16 @@ void DiskWatch::look() {
     text +=
         "; the topic " + disk.fastest_topic + " grows fastest, by " + size_in_words(bytes_per_second_) + "/s";
   log::warn(text + ")");
+}
+
+// Cleaning runs all the time under load, so what it frees is summed up and logged at most once a minute.
+void DiskWatch::log_cleaning(std::uint64_t used_bytes, Clock::time_point now) {
+  freed_bytes_ += last_used_bytes_ - std::min(last_used_bytes_, used_bytes);
+  last_used_bytes_ = used_bytes;
+  if (freed_bytes_ < limits::mib || now < logs_cleaning_at_) return;
+  logs_cleaning_at_ = now + std::chrono::minutes(1);
+  log::info("cleaning has freed about " + size_in_words(std::exchange(freed_bytes_, 0)) + " of disk space; " +
+            size_in_words(used_bytes) + " are used");
 }
 
 DiskWatch::Sizes DiskWatch::take_sizes() const {

@@ -35,6 +35,7 @@ class DiskWatch {
   };
 
   void look();
+  void log_cleaning(std::uint64_t used_bytes, Clock::time_point now);
   Sizes take_sizes() const;
   void find_fastest();
   DiskStatus status_of(const storage::DiskSpace& space) const;
@@ -50,6 +51,9 @@ class DiskWatch {
   std::uint64_t bytes_per_second_ = 0;
   Clock::time_point warns_again_at_;
   std::uint64_t free_at_warning_ = 0;
+  std::uint64_t last_used_bytes_ = 0;
+  std::uint64_t freed_bytes_ = 0;
+  Clock::time_point logs_cleaning_at_;
   MemberReport report_;
   Ticker ticker_;
 };

@@ -99,7 +99,7 @@ std::string DoorWatch::former_secrets() const {
   std::set<std::string> names;
   for (const auto& principal : principals())
     if (principal.secret && *principal.secret != keyring_->newest().mark()) names.insert(principal.name);
-  return names.empty() ? "" : "tokens of an older secret are in use, which end with it: " + listed(names);
+  return names.empty() ? "" : "tokens of an older secret are in use, which expire with it: " + listed(names);
 }
 
 std::string DoorWatch::ends() const {
@@ -109,7 +109,7 @@ std::string DoorWatch::ends() const {
   for (const auto& principal : principals())
     if (principal.ends_ms && *principal.ends_ms > now_ms && *principal.ends_ms - now_ms < ahead)
       names.insert(principal.name + " " + day_of(*principal.ends_ms));
-  return names.empty() ? "" : "tokens in use end soon; their last days, UTC: " + listed(names);
+  return names.empty() ? "" : "tokens in use expire soon; their last days, UTC: " + listed(names);
 }
 
 std::string DoorWatch::end_of_certificate() const {
@@ -129,10 +129,10 @@ void DoorWatch::tell_metrics(metrics::Exposition& exposition) const {
       next_ms = std::min(*principal.ends_ms, next_ms.value_or(*principal.ends_ms));
   std::vector<metrics::Exposition::Sample> samples;
   if (next_ms) samples.push_back({{}, static_cast<double>(*next_ms) / 1000});
-  exposition.gauges(
-      "bellwether_next_end_timestamp_seconds",
-      "When the certificate of --certificate ends, or the next token that was in use within the last hour.",
-      samples);
+  exposition.gauges("bellwether_next_end_timestamp_seconds",
+                    "When the certificate of --certificate expires, or the next token that was in use within "
+                    "the last hour.",
+                    samples);
   std::set<std::string> programs;
   for (const auto& principal : principals())
     if (principal.secret) programs.insert(principal.name);

@@ -127,7 +127,7 @@ Result<void> start(const Settings& settings) {
 void reopen() {
   if (!log_file) return;
   log_file->reopen();
-  info("the log file is opened anew");
+  info("the log file was reopened");
 }
 
 void set_node(NodeId id) { node_id = number(id); }

@@ -130,21 +130,19 @@ std::string LogCensus::text() const {
                     static_cast<double>(lag.messages)});
 
   metrics::Exposition exposition;
-  exposition.gauge("bellwether_logs", "Logs of the cluster, messages included.",
+  exposition.gauge("bellwether_logs", "Topics of the cluster, including the topic messages.",
                    static_cast<double>(view_.logs().size()));
-  exposition.gauges("bellwether_log_parts", "Parts of each log.", by_log(&Log::parts));
-  exposition.counters("bellwether_log_messages_total", "Messages that each log has taken since it was made.",
+  exposition.gauges("bellwether_log_parts", "Partitions of each topic.", by_log(&Log::parts));
+  exposition.counters("bellwether_log_messages_total", "Messages appended to each topic since its creation.",
                       by_log(&Log::messages));
   exposition.counters("bellwether_log_message_bytes_total", "Bytes of these messages, as they are stored.",
                       by_log(&Log::bytes));
-  exposition.gauges("bellwether_log_kept_messages", "Messages of each log that this member still has.",
+  exposition.gauges("bellwether_log_kept_messages", "Messages of each topic that this member still has.",
                     by_log(&Log::kept_messages));
-  exposition.gauge("bellwether_readers", "Readers that the cluster remembers.",
+  exposition.gauge("bellwether_readers", "Consumer groups of the cluster.",
                    static_cast<double>(readers_.size()));
-  exposition.gauges("bellwether_reader_behind_messages", "Messages of a log that a reader has not read yet.",
-                    behind);
-  exposition.gauges("bellwether_reader_members", "Members of a reader that is a group of Kafka's clients.",
-                    members);
+  exposition.gauges("bellwether_reader_behind_messages", "The lag of a consumer group in a topic.", behind);
+  exposition.gauges("bellwether_reader_members", "Active Kafka consumers of each group.", members);
   exposition.gauges("bellwether_reader_lost_messages", "Messages that were deleted before a group read them.",
                     lost);
   add_stored(exposition, busiest);

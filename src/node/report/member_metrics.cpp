@@ -22,7 +22,7 @@ void add_role(metrics::Exposition& exposition, const StatusAnswer& status) {
       std::pair{MemberRole::follower, "follower"}, std::pair{MemberRole::learner, "learner"}};
   Samples samples;
   for (const auto& [role, name] : roles) samples.push_back({{{"role", name}}, value(status.role == role)});
-  exposition.gauges("bellwether_role", "1 for what this member is, 0 for what it is not.", samples);
+  exposition.gauges("bellwether_role", "1 for this member's role, 0 for the other roles.", samples);
   exposition.gauge("bellwether_leader_known", "1 while this member knows who leads.",
                    value(status.leader.has_value()));
   exposition.gauge("bellwether_ballot_round",
@@ -76,7 +76,7 @@ bool has_room(const StatusAnswer& status) {
 void add_member(metrics::Exposition& exposition, const StatusAnswer& status, const Holdings& holdings) {
   add_role(exposition, status);
   add_members(exposition, status);
-  exposition.gauge("bellwether_log_decided_index", "The last entry that this member knows to be decided.",
+  exposition.gauge("bellwether_log_decided_index", "The last entry that this member knows to be committed.",
                    value(status.decided));
   exposition.gauge("bellwether_log_first_offset", "The first message that this member still has.",
                    value(status.first_offset));
@@ -85,11 +85,11 @@ void add_member(metrics::Exposition& exposition, const StatusAnswer& status, con
                    value(status.next_offset));
   exposition.gauge("bellwether_log_bytes", "Size of the log that this member keeps.",
                    value(holdings.log_bytes));
-  exposition.gauge("bellwether_disk_room", "1 while this member's disk has room for messages.",
+  exposition.gauge("bellwether_disk_room", "1 while this member's disk has space for messages.",
                    value(has_room(status)));
   exposition.gauge("bellwether_unsynced_bytes", "Handed to the disk and not durable yet.",
                    value(holdings.unsynced_bytes));
-  exposition.gauge("bellwether_undecided_bytes", "Of entries that are not decided yet, in memory.",
+  exposition.gauge("bellwether_undecided_bytes", "Bytes of uncommitted entries in memory.",
                    value(holdings.undecided_bytes));
 }
 

@@ -125,7 +125,7 @@ void Metrics::add_counts(metrics::Exposition& exposition) const {
       "Times that this node learned of another leader than the last one, the first one included.",
       as_double(leader_changes_));
   exposition.counter("bellwether_appended_messages_total",
-                     "Messages that became decided at this member since it was started.",
+                     "Messages that were committed at this member since it was started.",
                      as_double(appended_messages_));
   exposition.counter("bellwether_appended_bytes_total", "Bytes in the log of these messages' entries.",
                      as_double(appended_bytes_));

@@ -40,7 +40,7 @@ void Notices::on_decided(const replication::DecidedEntry& decided, const replica
       log::info("two members survive no failure: if either stops, no message is accepted; three survive one");
     }
   } else if (const auto* removed = std::get_if<RemoveMember>(&content)) {
-    log::info(name_of(removed->id) + " is no member any more");
+    log::info(name_of(removed->id) + " is no longer a member");
   } else if (const auto* updated = std::get_if<UpdateMember>(&content)) {
     log::info(name_of(updated->id) + " is at " + updated->address + " now, priority " +
               std::to_string(updated->priority));
@@ -73,7 +73,7 @@ void Notices::introduce(const replication::Replica& replica) {
   introduced_ = true;
   log::info("this is node " + std::to_string(number(self_)) + " of cluster " +
             replica.tail_state().cluster() + "; members: " + all_members(replica) +
-            "; master: " + names_of({member_info(replica, *leader)}));
+            "; leader: " + names_of({member_info(replica, *leader)}));
   compare_learner(*replica.tail_state().members().find(self_));
 }
 
@@ -96,7 +96,7 @@ void Notices::watch_leader(const replication::Replica& replica) {
   } else if (leader) {
     log::info(name(*leader, replica) + " leads");
   } else {
-    log::info("nobody leads at the moment");
+    log::info("there is no leader at the moment");
   }
 }
 
@@ -133,20 +133,21 @@ void Notices::watch_room(const replication::Replica& replica) {
         "the disk");
   } else if (before < Room::low && room_ >= Room::low) {
     log::error(
-        "the disk is full: this node begins no more messages (disk-full), and hands over if it leads and "
-        "another voter has room. It still votes, and what is stored stays readable. Make room on the disk; "
-        "it goes on by itself then");
+        "the disk is full: this node refuses messages (disk-full), and hands its leadership to a voter that "
+        "has disk space. It still votes, and what is stored stays readable. Free some disk space, and it "
+        "resumes by itself");
   } else if (before != Room::enough && room_ == Room::enough) {
-    log::info("there is room on the disk again: messages are taken again");
+    log::info("the disk has space again: messages are accepted again");
   }
   const bool refuses = replica.lacks_room_for_messages() && room_ == Room::enough;
   if (refuses && !refuses_for_others_) {
     log::error(
         "messages are refused (disk-full): no majority of the voters answers and has disk space. These are "
         "full: " +
-        names_of(voters_without_room(replica, self_)) + ". Make room there; it goes on by itself then");
+        names_of(voters_without_room(replica, self_)) +
+        ". Free disk space there, and writes resume by themselves");
   } else if (!refuses && refuses_for_others_ && replica.is_established()) {
-    log::info("a majority of the voters has room again: messages are taken again");
+    log::info("a majority of the voters has disk space again: messages are accepted again");
   }
   refuses_for_others_ = refuses;
 }
@@ -161,7 +162,7 @@ void Notices::say_majority_missing(const replication::Replica& replica) {
               ". Messages are refused until then, so that none is lost. " + way_out(replica));
   } else {
     log::info("this node waits for " + missing + "; " + votes +
-              ". Messages are taken as soon as a majority runs");
+              ". Messages are accepted as soon as a majority runs");
   }
 }
 

@@ -21,16 +21,17 @@ Words words_for(ErrorCode code) {
     case ErrorCode::retry:
       return {"not done: the cluster is in the middle of a change", "send the request again"};
     case ErrorCode::unknown:
-      return {"it could not be told in time whether this was stored",
-              "repeat it only with the same producer and sequence, else it may be stored twice"};
+      return {"the request timed out, and it is unknown whether this was stored",
+              "retry only with the same producer and sequence, or it may be stored twice"};
     case ErrorCode::unknown_producer:
       return {"the cluster does not know this producer",
-              "what was not acknowledged may or may not be stored: register anew only if storing it twice is "
-              "acceptable"};
+              "what was not acknowledged may or may not be stored: register again only if storing it twice "
+              "is acceptable"};
     case ErrorCode::sequence_gap:
-      return {"a sequence number was left out", "send the groups of a producer in order, from `expected` on"};
+      return {"a sequence number was left out",
+              "send the batches of a producer in order, from `expected` on"};
     case ErrorCode::busy:
-      return {"the cluster takes no more at the moment", "try again a little later"};
+      return {"the cluster is overloaded", "try again a little later"};
     case ErrorCode::disk_full:
       return {"the disk of this node, or those of a majority, are too full for this write",
               "nothing was stored; free disk space, delete a topic or shorten its retention, and try again"};
@@ -38,23 +39,23 @@ Words words_for(ErrorCode code) {
       return {"the session does not hold the lock that this append depends on",
               "nothing was stored: another process may hold the lock by now"};
     case ErrorCode::store_full:
-      return {"the store holds as much as it may (--store-bytes)",
+      return {"the key-value store is full (--store-bytes)",
               "nothing was changed; delete what is not needed any more, or restart the members with a higher "
               "limit"};
     case ErrorCode::no_log:
       return {"there is no such topic",
               "bellwetherctl topics shows the topics, and bellwetherctl topic NAME --partitions N makes one"};
     case ErrorCode::log_exists:
-      return {"there is such a topic already", "use it, or choose another name"};
+      return {"the topic already exists", "use it, or choose another name"};
     case ErrorCode::log_limit:
-      return {"that is beyond the limits of topics",
+      return {"this exceeds a limit on topics",
               "nothing was changed; bellwetherctl topics shows the topics and their partitions"};
     case ErrorCode::stale_epoch:
       return {"the producer has sent batches with a greater epoch", "nothing was stored"};
     case ErrorCode::leaving:
       return {"this node is leaving the cluster", "ask another member"};
     case ErrorCode::removed:
-      return {"this node is no member any more", "ask another member"};
+      return {"this node is no longer a member", "ask another member"};
     case ErrorCode::refused:
       return {"refused", ""};
     default:
@@ -145,7 +146,7 @@ ErrorAnswer explain(const replication::Refused& refused, const replication::Repl
     answer.message =
         "the cluster was recovered or restored, and lacks what this producer had stored from sequence " +
         std::to_string(*refused.expected) + " on";
-    answer.hint = "register anew, and send again what has no answer: nothing of it is stored";
+    answer.hint = "register again, and send again what has no answer: nothing of it is stored";
   } else if (refused.expected) {
     answer.expected = refused.expected;
     answer.message += "; expected " + std::to_string(*refused.expected);

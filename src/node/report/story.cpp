@@ -46,7 +46,7 @@ std::string strangers_among_them(const replication::Replica& replica) {
   std::vector<LeaderInfo> strangers;
   for (const auto& [id, index] : replica.strangers()) strangers.push_back(member_info(replica, id));
   return strangers.empty() ? std::string()
-                           : "; not heard, since other entries were decided there: " + names_of(strangers);
+                           : "; not heard, since other entries were committed there: " + names_of(strangers);
 }
 
 }  // namespace
@@ -62,7 +62,7 @@ std::string why_in_doubt(const replication::Replica& replica) {
 
 std::string why_nobody_leads(const replication::Replica& replica, NodeId self) {
   if (replica.leader()) return {};
-  if (replica.is_removed()) return "this node is no member any more";
+  if (replica.is_removed()) return "this node is no longer a member";
   if (replica.is_in_doubt()) return why_in_doubt(replica);
   const Members& members = replica.tail_state().members();
   const std::size_t answering = replica.answering_voters().size();
@@ -73,12 +73,12 @@ std::string why_nobody_leads(const replication::Replica& replica, NodeId self) {
            strangers_among_them(replica);
   }
   if (!replica.is_whole()) {
-    return "this node may not stand for election, since damage took entries from its disk; it waits for "
-           "another one to lead and to send them again";
+    return "this node may not stand for election, since disk damage has destroyed some of its entries; it "
+           "waits for another one to lead and to send them again";
   }
   if (replica.disk_stalled()) {
-    return "this node does not stand for election while its disk takes no writes; it waits for another one "
-           "to lead";
+    return "this node does not stand for election while its disk does not complete writes; it waits for "
+           "another one to lead";
   }
   for (const NodeId voter : members.voters()) {
     const replication::PeerView view = replica.peer(voter);
@@ -89,8 +89,8 @@ std::string why_nobody_leads(const replication::Replica& replica, NodeId self) {
   }
   if (!members.is_voter(self)) return "this node has no vote; it waits for the voters to elect a leader";
   if (replica.role() == replication::Role::candidate)
-    return "an election is going on: this node stands and waits for the promises of a majority";
-  return "an election is going on";
+    return "an election is in progress: this node is a candidate and waits for a majority";
+  return "an election is in progress";
 }
 
 std::vector<std::string> changes_under_way(const replication::Replica& replica) {
@@ -109,7 +109,7 @@ std::vector<std::string> changes_under_way(const replication::Replica& replica) 
 std::string in_short(const StatusAnswer& status) {
   const std::string self =
       "member " + std::to_string(number(status.id)) + " of " + std::to_string(status.members.size()) + ", ";
-  if (!status.leader) return self + "nobody leads: " + status.no_leader;
+  if (!status.leader) return self + "there is no leader: " + status.no_leader;
   if (status.leader->id == status.id) return self + "leads";
   const char* const does = status.role == MemberRole::learner ? "learns from" : "follows";
   return self + does + " member " + std::to_string(number(status.leader->id)) + " at " +

@@ -23,15 +23,15 @@ bool is_mark(std::string_view text) {
 
 void Revocations::revoke(const RevokeRequest& request, service::Service::OnAnswered done) {
   if (!keyring_) {
-    return done(refusal(ErrorCode::refused, "this cluster is open to everybody, so nobody needs a token",
-                        "docs/security.md says how to close it"));
+    return done(refusal(ErrorCode::refused, "this cluster is not secured, so it uses no tokens",
+                        "docs/security.md says how to secure it"));
   }
   const auto grant = access::Grant::read(request.name);
   if (!grant || grant->name() != request.name)
     return done(
         refusal(ErrorCode::refused, "no token can have that name", "name it as bellwetherctl token did"));
   if (request.secrets.size() > secrets_max || !std::ranges::all_of(request.secrets, is_mark))
-    return done(refusal(ErrorCode::refused, "\"secrets\" has something else than the marks of secrets"));
+    return done(refusal(ErrorCode::refused, "\"secrets\" has something other than the marks of secrets"));
   command::Revoke command{.name = request.name, .secrets = {}, .drops_others = !request.secrets.empty()};
   std::vector<std::string> secrets = request.secrets;
   for (const access::Keys& keys : keyring_->all()) secrets.push_back(access::to_string(keys.mark()));
@@ -44,8 +44,9 @@ void Revocations::revoke(const RevokeRequest& request, service::Service::OnAnswe
     if (outcome->verdict == Outcome::Verdict::done) return learn(done);
     done(refusal(
         ErrorCode::store_full,
-        "as many names are revoked as the cluster remembers, " + std::to_string(state::Revoked::names_max),
-        "give the cluster a new secret, which ends all former tokens: bellwetherctl secret FILE --next"));
+        "the cluster has reached its limit of revoked names, " + std::to_string(state::Revoked::names_max),
+        "give the cluster a new secret, which invalidates all former tokens: bellwetherctl secret FILE "
+        "--next"));
   });
 }
 

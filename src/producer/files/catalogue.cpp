@@ -174,7 +174,7 @@ Listing Catalogue::list(const std::string& path, Log& log) {
     on_problem(path, "is " + current->not_a_file + ", and no file");
   if (!current && !is_missing(current.error())) on_problem(path, "cannot be read: " + current.error().what);
   if (!current && is_missing(current.error()) && log.files.empty())
-    on_problem(path, "is not there; it is shipped as soon as it comes");
+    on_problem(path, "does not exist; it is shipped as soon as it appears");
   const bool is_same_file =
       listing.current && log.listing.current && is_same(*listing.current, *log.listing.current);
   if (log.resolved.empty() || (listing.current && !is_same_file)) log.resolved = files_.resolved(path);
@@ -312,7 +312,7 @@ void Catalogue::find_copy(Log& log, Followed& displaced) {
   }
   if (longest != nullptr) return move_to_copy(log, displaced, *longest);
   displaced.is_gone = true;
-  if (displaced.is_current) say_lost(displaced, "was truncated or written anew");
+  if (displaced.is_current) say_lost(displaced, "was truncated or rewritten");
 }
 
 // What is written between the copy and the truncation is in no file any more. This producer may have read it before, so that
@@ -378,7 +378,7 @@ void Catalogue::say_lost(const Followed& each, const std::string& what_happened)
   const bool was_seen = each.info.id == each.record.id;  // in this run
   const bool may_have_more = was_seen ? each.info.size > place : each.record.path == each.record.log;
   if (!may_have_more || each.is_refused) return;
-  const std::string how_many = was_seen ? std::to_string(each.info.size - place) + " bytes behind byte " +
+  const std::string how_many = was_seen ? std::to_string(each.info.size - place) + " bytes after byte " +
                                               std::to_string(place) + " are lost"
                                         : "whatever followed byte " + std::to_string(place) + " is lost";
   say_(each.record.path + " " + what_happened + ", and no copy of it was found: " + how_many);

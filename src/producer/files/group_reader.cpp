@@ -50,7 +50,7 @@ Result<std::optional<Piece>> GroupReader::next(const OpenFile& file, const Reque
     const Result<Bytes> bytes = read(file, content.place - known, known + bytes_max);
     if (!bytes) return tl::unexpected(bytes.error());
     const bool is_it = bytes->size() >= known && fingerprint_of(bytes->span().first(known)) == content.tail;
-    if (!is_it) return failure(std::errc::illegal_byte_sequence, "it was written anew");
+    if (!is_it) return failure(std::errc::illegal_byte_sequence, "it was rewritten");
     const auto other = content.place == 0 ? other_encoding_of(bytes->text()) : std::nullopt;
     if (other)
       return failure(std::errc::not_supported, "is not shipped: " + other->what + "; " + other->hint);

@@ -78,11 +78,11 @@ Result<bool> Shipper::settle_registration() {
   if (registration.is_new) may_lack_name_ = false;
   if (registration.was_restored && registration.next < first_unanswered()) {
     say_(
-        "the cluster was recovered or restored, and lacks lines that it had acknowledged: the groups from "
+        "the cluster was recovered or restored, and lacks lines that it had acknowledged: the batches from "
         "number " +
         std::to_string(registration.next) + " to " + std::to_string(first_unanswered() - 1) +
         " of producer " + std::to_string(number(producer_)) +
-        ". Shipping goes on behind them, under a new number");
+        ". Shipping continues after them, under a new number");
     registration_.reset();
     outlet_.register_anew();
     return false;
@@ -120,14 +120,14 @@ Result<void> Shipper::drop_stored_groups() {
   const Sequence first = first_unanswered();
   if (stored_before < first) {
     return failure(std::errc::state_not_recoverable,
-                   "the cluster lacks groups that it had acknowledged: it expects number " +
+                   "the cluster lacks batches that it had acknowledged: it expects number " +
                        std::to_string(stored_before) + " of producer " + std::to_string(number(producer_)) +
                        ", and the state file goes on with " + std::to_string(first));
   }
   if (stored_before > next_) {
     return failure(
         std::errc::state_not_recoverable,
-        "the state file is older than what was shipped by it: the cluster has groups up to number " +
+        "the state file is older than what was shipped by it: the cluster has batches up to number " +
             std::to_string(stored_before - 1) + " of producer " + std::to_string(number(producer_)) +
             ", and the state file ends with " + std::to_string(next_ - 1));
   }

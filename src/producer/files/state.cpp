@@ -200,7 +200,7 @@ Result<State> parse_state(std::string_view text) {
     if (number == 1 && line != first_line) {
       const bool is_newer = line.starts_with(first_words);
       return unreadable(is_newer ? "it is of another release (\"" + std::string(line) + "\")"
-                                 : std::string("it is no state file of bellwether-producer"));
+                                 : std::string("it is not a state file of bellwether-producer"));
     }
     if (line == "end") return state;
     if (number > 1 && !read_line(line, state))

@@ -39,10 +39,10 @@ TEST(Secret, TheNewestOfAFileStandsFirst) {
 TEST(Secret, AMistakeIsNamedByItsLineAndNeverRepeated) {
   std::string wrong(example_line);
   wrong[10] = wrong[10] == 'a' ? 'b' : 'a';
-  EXPECT_THAT(why_not("#\n" + wrong), HasSubstr("line 2 has a mistake"));
+  EXPECT_THAT(why_not("#\n" + wrong), HasSubstr("line 2 is damaged"));
   EXPECT_THAT(why_not("#\n" + wrong), Not(HasSubstr(wrong.substr(5, 10))));
-  EXPECT_THAT(why_not(example_line.substr(0, 40)), HasSubstr("line 1 is not a whole secret"));
-  EXPECT_THAT(why_not("hunter2"), HasSubstr("line 1 is no secret"));
+  EXPECT_THAT(why_not(example_line.substr(0, 40)), HasSubstr("line 1 is an incomplete secret"));
+  EXPECT_THAT(why_not("hunter2"), HasSubstr("line 1 is not a secret"));
   EXPECT_THAT(why_not("hunter2"), Not(HasSubstr("hunter2")));
   EXPECT_THAT(why_not(""), HasSubstr("holds no secret"));
   EXPECT_THAT(why_not("# only a comment\n"), HasSubstr("holds no secret"));

@@ -34,7 +34,7 @@ TEST(Describe, WithAMajorityANewLeaderIsBeingElected) {
   StatusAnswer status;
   status.id = NodeId{1};
   status.members = {voter(1, true), voter(2, true), voter(3, false)};
-  EXPECT_EQ(describe_no_leader(status), "an election is going on");
+  EXPECT_EQ(describe_no_leader(status), "an election is in progress");
 }
 
 TEST(Describe, AnErrorWithoutWordsIsNamedByItsCode) {

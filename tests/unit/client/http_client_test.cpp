@@ -125,7 +125,7 @@ TEST_F(HttpClientTest, AResponseThatNoMemberWouldSendIsAnError) {
     first.raw_answer = text;
     const auto failed = ask();
     ASSERT_FALSE(failed) << text;
-    EXPECT_EQ(failed.error().error.what, first.address() + " gave no whole answer by HTTP");
+    EXPECT_EQ(failed.error().error.what, first.address() + " sent no complete HTTP response");
   }
 }
 

@@ -81,7 +81,7 @@ TEST_F(LeaderFinding, ItWaitsForAnElectionAndSaysSoOnce) {
   cluster.elect(1);
   ASSERT_TRUE(run_until(io, [&] { return search.found.has_value(); }));
   EXPECT_EQ(search.reasons.size(), 1u);
-  EXPECT_NE(search.reasons[0].find("an election is going on"), std::string::npos) << search.reasons[0];
+  EXPECT_NE(search.reasons[0].find("an election is in progress"), std::string::npos) << search.reasons[0];
 }
 
 TEST_F(LeaderFinding, MembersThatNameEachOtherDoNotCatchIt) {

@@ -48,7 +48,7 @@ TEST(LogReading, RefusesWhatHasComeBefore) {
   reading.on_place({orders, {5, 0}});
   const auto taken = reading.on_messages(runs({{1, 0, 1}, {0, 4, 2}}));
   ASSERT_FALSE(taken);
-  EXPECT_EQ(taken.error().what, "sent offset 4 of part 0 where 5 comes next");
+  EXPECT_EQ(taken.error().what, "sent offset 4 of partition 0 where 5 comes next");
   EXPECT_THAT(reading.next(), ElementsAre(5, 0));
 }
 

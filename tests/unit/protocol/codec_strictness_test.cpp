@@ -240,7 +240,7 @@ TEST(Strictness, TornEntriesAreRefused) {
 TEST(Strictness, DamagedEntriesAreRefused) {
   std::string entries = entries_after(5, 2);
   entries.back() = static_cast<char>(entries.back() ^ 1);
-  expect_bad(accept_line(5, 2, entries.size()), "wrong sum", entries);
+  expect_bad(accept_line(5, 2, entries.size()), "wrong checksum", entries);
 }
 
 // With a sum that fits: by a member that is not what it says.
@@ -311,7 +311,7 @@ TEST(Strictness, EntriesThatAreGivenAreChecked) {
       R"({"type":"entries","prev":5,"pb":[2,0,1],"n":2,"bytes":)" + std::to_string(entries.size()) + "}";
   EXPECT_TRUE(decode(line, Bytes::copy_of(entries)));
   entries.back() = static_cast<char>(entries.back() ^ 1);
-  expect_bad(line, "wrong sum", entries);
+  expect_bad(line, "wrong checksum", entries);
 }
 
 TEST(Strictness, AClientsSnapshotTakesNoBody) {

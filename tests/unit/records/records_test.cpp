@@ -323,7 +323,7 @@ TEST(Unpacking, AnUnreadableBatchHasItsCountOfMessagesThatSayWhy) {
   for (int frame = 0; frame < 65; ++frame) huge += mib;
   const Message crowded{.headers = std::vector<Header>(headers_max + 1)};
   const std::tuple<std::string, std::uint32_t, std::string> cases[] = {
-      {with_body(batch, Compression::zstd, huge), 4, "it unpacks to more than 64 MiB"},
+      {with_body(batch, Compression::zstd, huge), 4, "it decompresses to more than 64 MiB"},
       {with_body(batch, Compression::gzip, "no gzip"), 4, "not valid gzip"},
       {with_body(batch, Compression::snappy, "\xff\xff\xff\x1f"), 4, "not valid snappy"},
       {with_count(batch, 5), 5, "fewer messages"},

@@ -61,12 +61,12 @@ TEST(MembersAsTyped, AreRefusedWithTheCure) {
     const char* typed;
     const char* says;
   } rows[] = {
-      {"", "(nothing) is no address; write HOST:PORT"},
-      {" , ", "(nothing) is no address"},
+      {"", "(nothing) is not an address; write HOST:PORT"},
+      {" , ", "(nothing) is not an address"},
       {"::1:8001", "'::1:8001' can be read in two ways: write [::1]:8001 or [::1:8001]:8001"},
       {"http://owl", "names no port, and that of HTTP is 80 or 443: write HOST:PORT"},
       {"https://owl", "names no port"},
-      {"ftp://owl:8001", "is no address of a node"},
+      {"ftp://owl:8001", "is not a node's address"},
       {"owl:99999", "a port from 1 to 65535"},
       {"owl:0", "a port from 1 to 65535"},
       {"owl:-1", "a port from 1 to 65535"},
@@ -74,7 +74,7 @@ TEST(MembersAsTyped, AreRefusedWithTheCure) {
       {"[]:80", "HOST:PORT"},
       {"[owl:80", "has no host name"},
       {"a:1:2", "HOST:PORT"},
-      {"010.0.0.1:8001", "without zeros in front"},
+      {"010.0.0.1:8001", "without leading zeros"},
       {"127.1:8001", "four numbers"},
       {"300.1.1.1:8001", "from 0 to 255"},
       {"--json", "has no host name"},

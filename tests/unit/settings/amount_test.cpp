@@ -31,14 +31,14 @@ TEST(NumbersAsTyped, AreRefusedWhereTheyAreNone) {
   const struct {
     const char* typed;
     const char* says;
-  } rows[] = {{"-1", "'-1' is below zero"},
-              {"1,000", "may part thousands or begin a fraction"},
+  } rows[] = {{"-1", "'-1' is negative"},
+              {"1,000", "may separate thousands or begin a fraction"},
               {"18446744073709551616", "is too large"},
-              {"0x10", "is no whole number"},
-              {"1.5", "is no whole number"},
-              {"ten", "is no whole number"},
-              {"", "'' is no whole number"},
-              {"5 6x", "is no whole number"}};
+              {"0x10", "is not a whole number"},
+              {"1.5", "is not a whole number"},
+              {"ten", "is not a whole number"},
+              {"", "'' is not a whole number"},
+              {"5 6x", "is not a whole number"}};
   for (const auto& row : rows)
     EXPECT_THAT(read_whole_number(row.typed).error().what, HasSubstr(row.says)) << row.typed;
   for (const char* typed : {"inf", "nan", "", "0,5"}) EXPECT_FALSE(read_number(typed)) << typed;
@@ -77,11 +77,11 @@ TEST(DurationsAsTyped, AreRefusedWithTheCure) {
   } rows[] = {{"7", "'7' has no unit; write it as 90s, 30m, 12h or 7d"},
               {"1h30", "has no unit"},
               {"5M", "may be minutes or months"},
-              {"2 months", "is no duration; write it as"},
-              {"7x", "is no duration"},
-              {"s", "is no duration"},
-              {"", "is no duration"},
-              {"-5s", "is below zero"},
+              {"2 months", "is not a duration; write it as"},
+              {"7x", "is not a duration"},
+              {"s", "is not a duration"},
+              {"", "is not a duration"},
+              {"-5s", "is negative"},
               {"1,5h", "has a comma"}};
   for (const auto& row : rows)
     EXPECT_THAT(read_duration(row.typed).error().what, HasSubstr(row.says)) << row.typed;
@@ -108,8 +108,9 @@ TEST(SizesAsTyped, ArePowersOf1024) {
     EXPECT_EQ(*size, row.means) << row.typed;
   }
   for (const char* typed : {"", "G", "10X", "10Gx", "1.5", "1G2M", "10ib", "99999999999T"})
-    EXPECT_THAT(read_size(typed).error().what, HasSubstr("is no size; write it as 500M, 10G or 2T")) << typed;
-  EXPECT_THAT(read_size("-1").error().what, HasSubstr("is below zero"));
+    EXPECT_THAT(read_size(typed).error().what, HasSubstr("is not a size; write it as 500M, 10G or 2T"))
+        << typed;
+  EXPECT_THAT(read_size("-1").error().what, HasSubstr("is negative"));
 }
 
 }  // namespace

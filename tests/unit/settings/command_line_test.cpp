@@ -133,15 +133,15 @@ TEST_F(CommandLine, SaysWhatWasMeant) {
   EXPECT_THAT(mistake({"tail", "-folow"}), HasSubstr("did you mean --follow?"));
   EXPECT_THAT(mistake({"tail", "here"}), HasSubstr("unexpected argument 'here'; see ctl tail --help"));
   EXPECT_THAT(mistake({}), HasSubstr("ctl: a command is missing; see --help"));
-  EXPECT_THAT(mistake({"remove"}), HasSubstr("ID has to be given: its id"));
+  EXPECT_THAT(mistake({"remove"}), HasSubstr("ID is required: its id"));
   EXPECT_THAT(mistake({"status", "--clusterip"}), HasSubstr("--clusterip needs a value: HOST:PORT"));
 }
 
 TEST_F(CommandLine, RefusesWhatContradictsItself) {
-  EXPECT_THAT(mistake({"tail", "--from", "1", "-n", "5"}), HasSubstr("cannot stand beside"));
+  EXPECT_THAT(mistake({"tail", "--from", "1", "-n", "5"}), HasSubstr("cannot be combined with"));
   EXPECT_THAT(mistake({"tail", "--from", "1", "--from", "2"}), HasSubstr("given twice, as '1' and as '2'"));
   EXPECT_EQ(mistake({"tail", "--from", "1", "--from", "1"}), "accepted");
-  EXPECT_THAT(mistake({"tail", "--patient"}), HasSubstr("--patient says something only beside --follow"));
+  EXPECT_THAT(mistake({"tail", "--patient"}), HasSubstr("--patient requires --follow"));
   EXPECT_EQ(mistake({"tail", "--patient", "-f"}), "accepted");
 }
 

@@ -67,7 +67,7 @@ TEST_F(ConfigFile, IsRefusedByTheNameOfWhatItIs) {
   EXPECT_THAT(read("\xfe\xff\0a\0=\0001\0\n"s), HasSubstr("UTF-16"));
   EXPECT_THAT(read("a\0=\0001\0\n\0"s), HasSubstr("UTF-16"));
   EXPECT_THAT(read("a = 1\nb = /data/caf\xe9\n"), HasSubstr("line 2: the value is not in UTF-8"));
-  EXPECT_THAT(read("a = 1\n\0\0\0\0"s), HasSubstr("is no text"));
+  EXPECT_THAT(read("a = 1\n\0\0\0\0"s), HasSubstr("is not text"));
   EXPECT_THAT(read("[node]\na = 1\n"), HasSubstr("line 1: '[node]' begins a section"));
   EXPECT_THAT(read("= 1\n"), HasSubstr("expected NAME = VALUE"));
   EXPECT_THAT(read(std::string(2 << 20, 'a')), HasSubstr("is longer than 1 MiB"));

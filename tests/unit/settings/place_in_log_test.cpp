@@ -78,16 +78,16 @@ TEST_F(PlaceInLog, IsNoTimeThatCanBeReadInTwoWaysOrNone) {
     const char* typed;
     const char* says;
   } rows[] = {
-      {"2026-10-25 02:30", "was twice here"},
-      {"2026-03-29 02:30", "never was here"},
-      {"2026-02-30", "is no time"},
-      {"2026-13-01", "is no time"},
-      {"2026-12-18T25:00", "is no time"},
-      {"2026-12-18T10:00 CET", "is no time"},
-      {"18.12.2026", "is no time; write it as 10m (that long ago), 2026-12-18"},
-      {"12/18/2026", "is no time"},
-      {"10", "is no time"},
-      {"", "is no time"},
+      {"2026-10-25 02:30", "occurred twice"},
+      {"2026-03-29 02:30", "does not exist in this time zone"},
+      {"2026-02-30", "is not a time"},
+      {"2026-13-01", "is not a time"},
+      {"2026-12-18T25:00", "is not a time"},
+      {"2026-12-18T10:00 CET", "is not a time"},
+      {"18.12.2026", "is not a time; write it as 10m (that long ago), 2026-12-18"},
+      {"12/18/2026", "is not a time"},
+      {"10", "is not a time"},
+      {"", "is not a time"},
   };
   for (const auto& row : rows)
     EXPECT_THAT(read_since(row.typed, now).error().what, HasSubstr(row.says)) << row.typed;

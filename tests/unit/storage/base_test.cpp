@@ -332,7 +332,7 @@ TEST_F(BaseTest, WithoutAnyCheckpointAtOrBehindItTheLogIsRefused) {
   for (const Index index : checkpoints(image)) image.at(checkpoint_name(index))[80] ^= std::byte{1};
   const auto reading = test::read(image);
   ASSERT_FALSE(reading);
-  EXPECT_NE(reading.error().what.find("no checkpoint that could stand for"), std::string::npos)
+  EXPECT_NE(reading.error().what.find("no checkpoint that could replace"), std::string::npos)
       << reading.error().what;
 }
 

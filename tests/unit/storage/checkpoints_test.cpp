@@ -183,7 +183,7 @@ TEST_F(CheckpointsTest, OneThatSaysOtherBallotsThanTheLogIsDamage) {
   ASSERT_TRUE(write_checkpoint(*folder, segments->front().header.log, test::checkpoint_of(other)));
   const auto reading = test::read(memory.written());
   ASSERT_FALSE(reading);
-  EXPECT_NE(reading.error().what.find("has not the ballot"), std::string::npos) << reading.error().what;
+  EXPECT_NE(reading.error().what.find("does not have the ballot"), std::string::npos) << reading.error().what;
 }
 
 TEST_F(CheckpointsTest, IsWrittenOnlyWhenWhatWasHandedOverBeforeIsDurable) {

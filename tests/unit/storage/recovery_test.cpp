@@ -374,7 +374,7 @@ TEST(Recovery, AWholeOpeningThatSaysNothingKnownIsDamageAndNoTornEnd) {
   std::ranges::copy(payload, bytes.begin() + segment_header_bytes + record_header_bytes);
   const auto reading = test::read(image);
   ASSERT_FALSE(reading);
-  EXPECT_NE(reading.error().what.find("its first record is not as it is written"), std::string::npos)
+  EXPECT_NE(reading.error().what.find("its first record is malformed"), std::string::npos)
       << reading.error().what;
 }
 

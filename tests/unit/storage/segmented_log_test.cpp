@@ -264,14 +264,15 @@ TEST_F(SegmentedLogTest, AFullDiskIsAFailureWhenTheNextSegmentIsNeeded) {
   EXPECT_EQ(listener.failures(), 0);
   write({append(2, {batch(2, std::string(600'000, 'x'))})});
   EXPECT_TRUE(listener.wait_for_failure());
-  EXPECT_TRUE(listener.failure().starts_with("no room for the next segment")) << listener.failure();
+  EXPECT_TRUE(listener.failure().starts_with("no disk space for the next segment")) << listener.failure();
 }
 
 TEST_F(SegmentedLogTest, AFullDiskIsToldAtOnceKeepsNoRoomAndDoesNoHarmIfItPasses) {
   folder.fail_reserves(std::errc::no_space_on_device);
   write_durably({append(1, {batch(1, std::string(600'000, 'x'))})});
   ASSERT_TRUE(listener.wait_for_room_missing());
-  EXPECT_TRUE(listener.room_missing().starts_with("no room for the next segment")) << listener.room_missing();
+  EXPECT_TRUE(listener.room_missing().starts_with("no disk space for the next segment"))
+      << listener.room_missing();
   EXPECT_FALSE(folder.written().contains(segment_name(2) + std::string(staging_suffix)));
   folder.fail_reserves({});
   for (Index index = 2; index <= 4; ++index)

@@ -36,7 +36,7 @@ TEST(Collector, HeadersAreLinesOfAFile) {
   EXPECT_EQ(read_headers("# for the tenant\nX-Scope-OrgID: shop\r\n\nAuthorization: Basic YTpi==").value(),
             "X-Scope-OrgID: shop\r\nAuthorization: Basic YTpi==\r\n");
   for (const char* text : {"\nsesame", "\nkey=a:sesame", "\n: sesame", "\nA: ses\rame"})
-    EXPECT_EQ(read_headers(text).error().what, "line 2 is no header: write NAME: VALUE");
+    EXPECT_EQ(read_headers(text).error().what, "line 2 is not a header: write NAME: VALUE");
   EXPECT_THAT(read_headers_file("no/such/file").error().what, HasSubstr("No such file"));
   EXPECT_THAT(read_headers_file("docs").error().what, HasSubstr("directory"));
 }

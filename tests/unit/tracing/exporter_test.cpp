@@ -62,7 +62,7 @@ TEST_F(ExporterTest, DropsWhatTheQueueHasNoRoomForAndSendsTheRestInBatches) {
   EXPECT_EQ(take_request(), 3);
   answer("HTTP/1.1 200 OK\r\n\r\n");
   EXPECT_EQ(take_request(), 3);
-  EXPECT_THAT(back_.get_future().get(), HasSubstr("takes spans again"));
+  EXPECT_THAT(back_.get_future().get(), HasSubstr("accepts spans again"));
   EXPECT_EQ(exporter_->sent(), 3u);
   EXPECT_EQ(exporter_->dropped(), 7u);
 }
@@ -91,7 +91,7 @@ TEST_F(ExporterTest, TakesACollectorThatRejectsEverySpanForAway) {
   answer(
       "HTTP/1.1 200 OK\r\n\r\n"
       R"({"partialSuccess":{"rejectedSpans":"7","errorMessage":"over quota"}})");
-  EXPECT_THAT(away_.get_future().get(), HasSubstr("takes no spans: it rejects them (over quota)"));
+  EXPECT_THAT(away_.get_future().get(), HasSubstr("accepts no spans: it rejects them (over quota)"));
   EXPECT_EQ(exporter_->sent(), 0u);
   EXPECT_EQ(exporter_->dropped(), 1u);
 }

@@ -123,7 +123,7 @@ TEST_F(TlsTest, ATokenThatHasEndedIsRefused) {
   Credentials::use(*Credentials::of_token(token_for(*keyring, "billing all until=2020-01-31")));
   Stream stream(dialled());
   log_in_and_say(stream, std::string(status));
-  EXPECT_NE(read_until_end(stream).find("the token of billing has ended"), std::string::npos);
+  EXPECT_NE(read_until_end(stream).find("the token of billing has expired"), std::string::npos);
   EXPECT_TRUE(handler.received.empty());
 }
 
@@ -215,14 +215,14 @@ TEST_F(TlsTest, AProofFromAnotherConnectionIsRefused) {
     if (unused) co_await second.write_all(std::move(text));
   };
   asio::co_spawn(io, repeat, [](const std::exception_ptr&) {});
-  EXPECT_NE(read_until_end(second).find("no proof"), std::string::npos);
+  EXPECT_NE(read_until_end(second).find("proof of the secret is not valid"), std::string::npos);
   EXPECT_TRUE(handler.received.empty());
 }
 
 TEST_F(TlsTest, AConnectionWithoutTlsIsToldWhatItNeeds) {
   RawClient client = connect();
   client.send(status);
-  EXPECT_TRUE(client.wait_for("without TLS"));
+  EXPECT_TRUE(client.wait_for("requires TLS"));
   EXPECT_TRUE(client.wait_for_end());
   EXPECT_TRUE(handler.received.empty());
 }
@@ -230,7 +230,7 @@ TEST_F(TlsTest, AConnectionWithoutTlsIsToldWhatItNeeds) {
 TEST_F(TlsTest, Http2WithoutTlsIsToldWhatItNeedsInItsOwnWay) {
   RawClient client = connect();
   client.send("PRI * HTTP/2.0\r\n\r\n");
-  EXPECT_TRUE(client.wait_for("without TLS"));
+  EXPECT_TRUE(client.wait_for("requires TLS"));
   EXPECT_TRUE(client.wait_for_end());
   EXPECT_EQ(client.text.substr(9 + 9 + 7, 1), "\xc");  // INADEQUATE_SECURITY
   EXPECT_EQ(handler.refused, std::vector<ErrorCode>{ErrorCode::refused});

@@ -123,7 +123,7 @@ std::string summary(const Comparison& comparison) {
   std::string lines = text("%zu bytes a message, %u nodes each, %.1f s, ", load.message_bytes,
                            comparison.options.own->nodes, in_seconds(load.duration));
   lines += rounds == 1 ? "one round\n" : text("medians of %u rounds\n", rounds);
-  lines += "connections x requests under way on each x messages in a request; CPU time by message\n\n";
+  lines += "connections x requests in flight on each x messages in a request; CPU time by message\n\n";
   for (const LoadKind kind : load_kinds) lines += rows_of(comparison, kind);
   lines += "Ratios within a round: median (least-greatest)\n";
   const std::vector<Ratios> all = ratios_of(comparison);

@@ -198,7 +198,7 @@ void Checkers::check_compaction(const Machine& machine, const Snapshot& base) co
 
 void Checkers::check_installation(const Machine& machine, const Snapshot& base) const {
   check_base(machine, base);
-  if (base.index <= machine.handed_out) fail(machine, "L7: replaces decided entries" + at(base.index));
+  if (base.index <= machine.handed_out) fail(machine, "L7: replaces committed entries" + at(base.index));
   if (machine.memory.has(base.index) && machine.memory.ballot_at(base.index) == base.ballot)
     fail(machine, "L7: replaces a log that has the snapshot's entry" + at(base.index));
 }

@@ -176,7 +176,7 @@ Index StoreChecks::on_ran(const Machine& machine, const CommandGroup& group, con
   if (sent.outcomes.size() != group.count)
     fail(machine, "once: other commands have run as " + name_of(group));
   if (sent.asked == 1 && write_outcomes(*outcomes) != write_outcomes(sent.outcomes))
-    fail(machine, "KV4: tells something else than what " + name_of(group) + " has found");
+    fail(machine, "KV4: tells something other than what " + name_of(group) + " has found");
   for (std::size_t i = 0; i < outcomes->size(); ++i) {
     check_outcome(machine, (*outcomes)[i], sent.outcomes[i]);
     if ((*outcomes)[i].revision < sent.floor)

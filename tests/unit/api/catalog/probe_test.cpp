@@ -66,7 +66,7 @@ TEST_F(ProbeTest, AnHttpCheckShowsTheStatusAndTheBeginningOfTheBody) {
 TEST_F(ProbeTest, AnHttpCheckOfAnotherProtocolIsCritical) {
   const Finding found = look_at_response("220 mail.example ESMTP\r\n");
   EXPECT_EQ(found.health, Health::critical);
-  EXPECT_THAT(found.output, HasSubstr("no answer of HTTP"));
+  EXPECT_THAT(found.output, HasSubstr("no HTTP response"));
 }
 
 TEST_F(ProbeTest, AClientFromElsewhereOrFromNowhereMayNot) {

@@ -111,7 +111,7 @@ TEST_F(ParametersTest, WhatIsNotBuiltSaysSo) {
   for (const auto& [target, body] : puts) {
     EXPECT_TRUE(front_end.has(target)) << target;
     EXPECT_EQ(put(target, body).status, 501) << target << body;
-    EXPECT_THAT(answered->body, HasSubstr("not built"));
+    EXPECT_THAT(answered->body, HasSubstr("not supported"));
   }
   for (const char* target :
        {"/v1/health/connect/web", "/v1/catalog/node-services/node-1", "/v1/health/service/web?peer=other",

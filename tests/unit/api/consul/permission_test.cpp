@@ -48,8 +48,8 @@ TEST_F(ConsulPermission, ThatIsMissingIsNamedBesideWhatTheTokenHas) {
   EXPECT_EQ(get("/v1/kv/?keys").body,
             "Permission denied: the token of billing lacks get for all keys; it has append put=billing/\n");
   EXPECT_EQ(put("/v1/txn", R"([{"KV":{"Verb":"set","Key":"app/limit"}}])").body,
-            "Permission denied: the token of billing lacks a right for one of the transaction's keys; it has "
-            "append put=billing/\n");
+            "Permission denied: the token of billing lacks a permission for one of the transaction's keys; "
+            "it has append put=billing/\n");
   EXPECT_EQ(put("/v1/agent/service/register", "{bad").body,
             "Permission denied: the token of billing lacks services; it has append put=billing/\n");
 }

@@ -325,16 +325,16 @@ TEST_F(ServicesTest, OldClientsSendAGetAndBrowsersMayNot) {
 TEST_F(ServicesTest, WhatCannotBeRegisteredSaysWhy) {
   const std::pair<const char*, const char*> cases[] = {
       {"{}", "Missing service name"},
-      {"[", "no JSON object"},
+      {"[", "not a JSON object"},
       {R"({"Name":"web","Address":"0.0.0.0"})", "Invalid service address"},
-      {R"({"Name":"web","Port":"80"})", "Port is no number"},
+      {R"({"Name":"web","Port":"80"})", "Port is not a number"},
       {R"({"Name":"we\u0000b"})", "zero byte"},
       {R"({"Name":"web","Check":{"Name":"x"}})", "one of TTL, HTTP, TCP and GRPC"},
       {R"({"Name":"web","Check":{"TTL":"5s","Interval":"5s"}})", "Interval and TTL"},
       {R"({"Name":"web","Check":{"HTTP":"http://a/"}})", "Interval must be set"},
 
       {R"({"Name":"web","Check":{"TCP":"a","Interval":"5s"}})", "HOST:PORT"},
-      {R"({"Name":"web","Check":{"TTL":"ten"}})", "TTL is no duration"}};
+      {R"({"Name":"web","Check":{"TTL":"ten"}})", "TTL is not a duration"}};
   for (const auto& [body, why] : cases) {
     const auto refused = put("/v1/agent/service/register", body);
     EXPECT_EQ(refused.status, 400) << body;

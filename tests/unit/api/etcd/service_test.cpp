@@ -25,7 +25,7 @@ TEST_F(EtcdService, SaysWhatDoesTheSameHere) {
   FakeCall call(*service, "/etcdserverpb.Cluster/MemberRemove");
   EXPECT_EQ(call.handler, nullptr);
   EXPECT_EQ(call.ended->code, grpc::Code::unimplemented);
-  EXPECT_EQ(call.ended->text, "etcdserver: not built: use bellwetherctl remove");
+  EXPECT_EQ(call.ended->text, "etcdserver: not supported: use bellwetherctl remove");
 }
 
 TEST_F(EtcdService, AnswersWhetherItWorks) {

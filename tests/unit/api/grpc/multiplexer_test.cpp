@@ -195,7 +195,7 @@ TEST_F(Http2Calls, ACallEndsWithItsTime) {
   const auto limited = client->ask("/test/Hold", "", {{"grpc-timeout", "9S"}});
   exchange();
   ASSERT_EQ(service->held.size(), 2U);
-  service->held[1]->finish_at(now + 2s, {Code::unauthenticated, "the token has ended"});
+  service->held[1]->finish_at(now + 2s, {Code::unauthenticated, "the token has expired"});
   service->held[1]->finish_at(now + 3s, {});  // an earlier end stays
   EXPECT_EQ(server->next_end(), now + 100ms);
   server->end_overdue(now + 99ms, 60s);

@@ -76,7 +76,7 @@ TEST_F(PermissionTest, EndsWithTheToken) {
   EXPECT_EQ(status(one, request), 200);
   const auto refusal = one.refuse(request, std::nullopt, *one.grant()->ends_ms());
   ASSERT_TRUE(refusal);
-  EXPECT_THAT(refusal->why.message, HasSubstr("has ended"));
+  EXPECT_THAT(refusal->why.message, HasSubstr("has expired"));
 }
 
 TEST_F(PermissionTest, EndsWhenTheNameIsRevoked) {

@@ -95,7 +95,7 @@ TEST_F(SessionTest, AScrapeGetsTheNodesTextAsPrometheusWantsIt) {
 }
 
 TEST_F(SessionTest, TheNodeHearsOfEachRefusalOnce) {
-  service.checks = {{"leader", false, "no-leader", "an election is going on"}};  // a state, not a refusal
+  service.checks = {{"leader", false, "no-leader", "an election is in progress"}};  // a state, not a refusal
   connect();
   send("GET /readyz HTTP/1.1\r\nHost: x\r\n\r\n");
   send("GET /nothing HTTP/1.1\r\nHost: x\r\n\r\n");
@@ -105,13 +105,13 @@ TEST_F(SessionTest, TheNodeHearsOfEachRefusalOnce) {
 }
 
 TEST_F(SessionTest, ReadinessNamesTheFirstReasonAndListsAllOnRequest) {
-  service.checks = {{"leader", false, "no-leader", "an election is going on"},
+  service.checks = {{"leader", false, "no-leader", "an election is in progress"},
                     {"disk", true, "disk-refusing", ""}};
   connect();
   send("GET /readyz HTTP/1.1\r\nHost: x\r\n\r\nGET /readyz?verbose HTTP/1.1\r\nHost: x\r\n\r\n");
   ASSERT_TRUE(wait_for("no-leader\n", 2));
   EXPECT_EQ(count("HTTP/1.1 503 "), 2U);
-  EXPECT_THAT(received, HasSubstr("[-]leader: an election is going on\n[+]disk ok\n"));
+  EXPECT_THAT(received, HasSubstr("[-]leader: an election is in progress\n[+]disk ok\n"));
 }
 
 TEST_F(SessionTest, WhatCannotBeFollowedIsAnsweredAndEnds) {

@@ -17,7 +17,7 @@ constexpr Ballot ballot{2, 0, NodeId{1}};
 class StateAttacherTest : public testing::Test {
  protected:
   StateAttacherTest() {
-    log_.states[7] = Bytes::copy_of("the state behind entry 7");
+    log_.states[7] = Bytes::copy_of("the state after entry 7");
     attacher_.on_promised(ballot);
   }
   void run() {

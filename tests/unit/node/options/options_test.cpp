@@ -150,7 +150,7 @@ TEST_F(OptionsTest, RetentionThatMakesNoSenseIsRefused) {
   EXPECT_THAT(bad({"--retain-bytes", "10X"}), HasSubstr("write it as 500M, 10G or 2T"));
   EXPECT_THAT(bad({"--retain-bytes", "-1"}), HasSubstr("retain-bytes"));
   EXPECT_THAT(bad({"--retain-bytes", "10"}), HasSubstr("at least 64M stay"));
-  EXPECT_THAT(bad({"--retain-bytes", "99999999999T"}), HasSubstr("is no size"));
+  EXPECT_THAT(bad({"--retain-bytes", "99999999999T"}), HasSubstr("is not a size"));
   EXPECT_EQ(good({}).store_bytes, 64ull << 20);
   EXPECT_EQ(good({"--store-bytes", "128M"}).store_bytes, 128ull << 20);
   EXPECT_EQ(good({"--store-bytes", "2G"}).store_bytes, 2ull << 30);

@@ -51,7 +51,7 @@ TEST(Story, ACandidateWaitsForPromises) {
     table.end_round();
   }
   EXPECT_EQ(why_nobody_leads(*table.replica, n3),
-            "an election is going on: this node stands and waits for the promises of a majority");
+            "an election is in progress: this node is a candidate and waits for a majority");
 }
 
 TEST(Story, ALearnerWaitsForTheVoters) {
@@ -99,7 +99,7 @@ TEST(Story, InShortSaysWhatTheMemberIsAndWhoLeads) {
   EXPECT_EQ(in_short(status), "member 2 of 3, leads");
   status.leader.reset();
   status.no_leader = "no majority";
-  EXPECT_EQ(in_short(status), "member 2 of 3, nobody leads: no majority");
+  EXPECT_EQ(in_short(status), "member 2 of 3, there is no leader: no majority");
 }
 
 }  // namespace

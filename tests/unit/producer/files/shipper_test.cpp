@@ -183,8 +183,7 @@ TEST_F(ShippedFiles, ATruncationWithoutACopyIsNamedWithWhatIsLost) {
   EXPECT_THAT(shipping.log, ElementsAre("one", "three"));
   EXPECT_THAT(
       said(),
-      HasSubstr(
-          "/app.log was truncated or written anew, and no copy of it was found: 2 bytes behind byte 4"));
+      HasSubstr("/app.log was truncated or rewritten, and no copy of it was found: 2 bytes after byte 4"));
 }
 
 TEST_F(ShippedFiles, GroupsWhoseBytesAreGoneAreNamedAndTheRestGoesOn) {

@@ -45,7 +45,7 @@ TEST(StateText, ThatIsCutShortIsRefused) {
 TEST(StateText, OfAnotherReleaseOrOfNobodyIsRefusedInWords) {
   EXPECT_NE(parse_state("bellwether-producer state 2\nend\n").error().what.find("another release"),
             std::string::npos);
-  EXPECT_NE(parse_state("[INPUT]\nend\n").error().what.find("no state file"), std::string::npos);
+  EXPECT_NE(parse_state("[INPUT]\nend\n").error().what.find("not a state file"), std::string::npos);
   EXPECT_NE(parse_state("bellwether-producer state 1\nfile x\nend\n").error().what.find("line 2"),
             std::string::npos);
 }
