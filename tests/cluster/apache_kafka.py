@@ -16,6 +16,7 @@ CACHE = pathlib.Path(os.environ.get("XDG_CACHE_HOME") or pathlib.Path.home() / "
 COPY_JARS = "org.apache.maven.plugins:maven-dependency-plugin:3.8.1:copy-dependencies"
 LOGGER = "org.slf4j:slf4j-simple:1.7.36"
 BROKER = (f"org.apache.kafka:kafka_2.13:{VERSION}", LOGGER)
+TOOLS = (f"org.apache.kafka:kafka-tools:{VERSION}", LOGGER)
 POM = """<project>
   <modelVersion>4.0.0</modelVersion><groupId>tests</groupId><artifactId>kafka</artifactId><version>1</version>
   <dependencies>{}</dependencies>

@@ -22,7 +22,6 @@ import apache_kafka
 from archive_test import MIB, files
 from harness.cluster import Cluster, Node
 from metrics_test import value
-from transaction_cost import KAFKA_JVM
 from transaction_programs import make_topic, settings_for
 
 SEGMENT_BYTES = 64 * MIB
@@ -63,7 +62,7 @@ def bellwether(programs: pathlib.Path) -> Iterator[System]:
 
 @contextlib.contextmanager
 def kafka() -> Iterator[System]:
-    with apache_kafka.brokers(3, KAFKA_JVM, KAFKA_SETTINGS) as brokers:
+    with apache_kafka.brokers(3, rig.KAFKA_JVM, KAFKA_SETTINGS) as brokers:
         # A broker's last argument is the file N.properties, which lies beside its folder N.
         data = pathlib.Path(brokers[min(brokers)].args[-1]).with_suffix("")
         yield System(",".join(f"127.0.0.1:{port}" for port in brokers), [one.pid for one in brokers.values()], data)
@@ -140,8 +139,7 @@ def compaction(system: System, given: argparse.Namespace) -> None:
         print(f"  {given.keys} keys: produced in {loaded_at - began:.1f} s, "
               f"compacted {time.monotonic() - loaded_at:.1f} s later")
         tell_disk(system, disk, loaded_at)
-    statuses = [pathlib.Path(f"/proc/{pid}/status").read_text() for pid in system.pids]
-    print(f"  peak memory: {max(int(status.split('VmHWM:')[1].split()[0]) for status in statuses) // 1024} MiB")
+    print(f"  peak memory: {max(map(rig.peak_mib, system.pids))} MiB")
     if leader:
         produced = value(leader, "bellwether_appended_bytes_total")
         # No metric counts the copies, so they are taken to be the rest of all segments, including the unused space.

@@ -51,10 +51,6 @@ def consume(leader: Node, partitions: list[tuple[str, int]], count: int) -> None
                 fetch(kafka, topic, partition, offset)
 
 
-def peak_mib(node: Node) -> int:
-    return int(pathlib.Path(f"/proc/{node.process.pid}/status").read_text().split("VmHWM:")[1].split()[0]) >> 10
-
-
 def main() -> None:
     parser = rig.parser_of(__doc__)
     parser.add_argument("--consumers", type=int, default=1000, help="at most 10,000")
@@ -69,11 +65,11 @@ def main() -> None:
         for topic in dict(partitions):
             make_log(cluster, topic, TOPIC_PARTITIONS)
         fill(leader, partitions, count)
-        print(f"the leader took at most {peak_mib(leader)} MiB while it was filled")
+        print(f"the leader took at most {rig.peak_mib(leader.process.pid)} MiB while it was filled")
         began = time.monotonic()
         consume(leader, partitions, count)
         print(f"{len(partitions)} consumers read everything in {time.monotonic() - began:.0f} s, "
-              f"and the leader took at most {peak_mib(leader)} MiB")
+              f"and the leader took at most {rig.peak_mib(leader.process.pid)} MiB")
     finally:
         cluster.close()
 

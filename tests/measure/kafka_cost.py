@@ -39,11 +39,6 @@ COMPRESSIONS = ("lz4", "zstd", "gzip")
 Row = tuple[str, str, str]  # what was measured, the figures, the goal
 
 
-def cpu_s(nodes: Sequence[Node]) -> float:
-    fields = [pathlib.Path(f"/proc/{node.process.pid}/stat").read_text().rpartition(")")[2].split() for node in nodes]
-    return sum(int(each[11]) + int(each[12]) for each in fields) / os.sysconf("SC_CLK_TCK")
-
-
 def ratio(rounds: Sequence[dict[str, float]], others: Sequence[dict[str, float]], name: str) -> str:
     ratios = [one[name] / other[name] for one, other in zip(rounds, others)]
     return f"{statistics.median(ratios):.2f} ({min(ratios):.2f} to {max(ratios):.2f})"
@@ -83,9 +78,9 @@ class Stand:
         def own_s() -> float:
             usage = resource.getrusage(resource.RUSAGE_CHILDREN)
             return usage.ru_utime + usage.ru_stime
-        began, servers, client = time.monotonic(), cpu_s(self.nodes), own_s()
+        began, servers, client = time.monotonic(), rig.cpu_s(self.nodes), own_s()
         subprocess.run(["kcat", "-b", self.leader.address, *map(str, flags)], check=True, stdout=subprocess.DEVNULL)
-        took, servers, client = time.monotonic() - began, cpu_s(self.nodes) - servers, own_s() - client
+        took, servers, client = time.monotonic() - began, rig.cpu_s(self.nodes) - servers, own_s() - client
         return {"rate": messages / took, "cpu_us": 1e6 * servers / messages, "client_us": 1e6 * client / messages,
                 "cores": (servers + client) / took}
 

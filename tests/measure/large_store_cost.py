@@ -16,12 +16,12 @@ import threading
 import time
 from collections.abc import Callable, Iterator
 
-sys.path[:0] = [str(pathlib.Path(__file__).resolve().parents[2] / folder) for folder in ("tools", "tests/cluster")]
-from full_store import FullStore  # noqa: E402
-from harness import packets, processes  # noqa: E402
-from harness.cluster import Cluster, Node  # noqa: E402
-from harness.waiting import until  # noqa: E402
-from scale_cost import append_for_ever  # noqa: E402
+import rig
+from full_store import FullStore
+from harness import packets, processes
+from harness.cluster import Cluster, Node
+from harness.waiting import until
+from scale_cost import append_for_ever
 
 MIB = 1024 * 1024
 PATIENCE_S = 600
@@ -40,9 +40,8 @@ def disk_bytes(node: Node) -> int:
 
 def take_most_memory(node: Node) -> int:
     """Returns the most resident bytes since the last call, or since the start (proc(5), `clear_refs`)."""
-    process = pathlib.Path(f"/proc/{node.process.pid}")
-    kib = int((process / "status").read_text().split("VmHWM:")[1].split()[0])
-    (process / "clear_refs").write_text("5")
+    kib = rig.process_figure(node.process.pid, "status", "VmHWM")
+    pathlib.Path(f"/proc/{node.process.pid}/clear_refs").write_text("5")
     return kib * 1024
 
 
@@ -204,8 +203,7 @@ def many_bytes(options: argparse.Namespace) -> None:
 
 
 def main() -> None:
-    parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("--bin", default="build/release/bin", help="the folder of the programs (default: %(default)s)")
+    parser = rig.parser_of(__doc__)
     parser.add_argument("--keys", type=int, default=1_000_000, help="(default: %(default)s)")
     parser.add_argument("--mib", type=int, default=2048, help="of the store with large values (default: %(default)s)")
     parser.add_argument("--heartbeat", type=int, default=100, help="of the members, in ms (default: %(default)s)")

@@ -13,14 +13,12 @@ import statistics
 import sys
 import time
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path[:0] = [str(ROOT / "tools"), str(ROOT / "tests/cluster")]
-
-from archive_test import MIB, append, values  # noqa: E402
-from full_disk_test import SmallDisk  # noqa: E402
-from harness.cluster import Cluster, Node  # noqa: E402
-from harness.waiting import until  # noqa: E402
-from logs_restored_test import call  # noqa: E402
+import rig
+from archive_test import MIB, append, values
+from full_disk_test import SmallDisk
+from harness.cluster import Cluster, Node
+from harness.waiting import until
+from logs_restored_test import call
 
 # A passing message and a kept one have so many bytes together.
 PAIR_BYTES = 200_000
@@ -50,7 +48,7 @@ def produce(cluster: Cluster, arguments: argparse.Namespace) -> tuple[list[int],
 
 def written_bytes(node: Node) -> int:
     """`write_bytes` would count a whole folio of the page cache for each small append. Sockets are in neither."""
-    return int(pathlib.Path(f"/proc/{node.process.pid}/io").read_text().split("wchar:")[1].split()[0])
+    return rig.process_figure(node.process.pid, "io", "wchar")
 
 
 def settled_sizes(node: Node) -> dict[str, float]:
@@ -113,8 +111,7 @@ def run(arguments: argparse.Namespace, replay: str) -> float:
 
 
 def main() -> None:
-    parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("--bin", type=pathlib.Path, default=ROOT / "build/release/bin")
+    parser = rig.parser_of(__doc__)
     parser.add_argument("--nodes", type=int, default=3, help="how many, which all share one disk")
     parser.add_argument("--mib", type=int, default=1000, help="how much to append")
     parser.add_argument("--rate", type=int, default=50, help="MiB per second")

@@ -21,6 +21,9 @@ from harness.cluster import Node  # noqa: E402
 PATIENT = ("--quiet", "--heartbeat", "1000")
 # Debian puts the server into a folder that only root has in its PATH.
 NATS_SERVER = shutil.which("nats-server") or shutil.which("/usr/sbin/nats-server")
+# Kafka's own start script sets these options.
+KAFKA_JVM = ["java", "-Xms1G", "-Xmx1G", "-XX:+UseG1GC", "-XX:MaxGCPauseMillis=20",
+             "-XX:InitiatingHeapOccupancyPercent=35", "-XX:MaxInlineLevel=15"]
 Servers = tuple[list[str], list[int]]  # addresses and processes
 
 
@@ -30,8 +33,26 @@ def parser_of(description: str) -> argparse.ArgumentParser:
     return parser
 
 
+def process_figure(pid: int, file: str, key: str) -> int:
+    """Returns a number from the process's file `status` or `io` (proc(5))."""
+    return int(("\n" + pathlib.Path(f"/proc/{pid}/{file}").read_text()).split(f"\n{key}:")[1].split()[0])
+
+
 def resident_kib(node: Node) -> int:
-    return int(pathlib.Path(f"/proc/{node.process.pid}/status").read_text().split("VmRSS:")[1].split()[0])
+    return process_figure(node.process.pid, "status", "VmRSS")
+
+
+def peak_mib(pid: int) -> int:
+    return process_figure(pid, "status", "VmHWM") // 1024
+
+
+def process_cpu_s(pid: int) -> float:
+    """Returns the user and system time of all threads, by the clock that clock_getcpuclockid(3) names."""
+    return time.clock_gettime(~pid << 3 | 2)
+
+
+def cpu_s(nodes: Sequence[Node]) -> float:
+    return sum(process_cpu_s(node.process.pid) for node in nodes)
 
 
 def p99(took: list[float]) -> float:

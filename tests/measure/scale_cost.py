@@ -12,11 +12,11 @@ import time
 from collections.abc import Callable, Iterator
 from typing import Any
 
-sys.path[:0] = [str(pathlib.Path(__file__).resolve().parents[2] / folder) for folder in ("tools", "tests/cluster")]
-from full_store import CLIENTS_AT_ONCE, FullStore, b64  # noqa: E402
-from harness.appender import Appender  # noqa: E402
-from harness.cluster import Cluster, Node  # noqa: E402
-from harness.waiting import until  # noqa: E402
+import rig
+from full_store import CLIENTS_AT_ONCE, FullStore, b64
+from harness.appender import Appender
+from harness.cluster import Cluster, Node
+from harness.waiting import until
 
 APPEND_EVERY_S = 0.01
 FLAGS = ("--quiet", "--store-bytes", "256M")
@@ -33,11 +33,6 @@ def append_for_ever(addresses: list[str], longest: Any, count: Any) -> None:
         longest.value = max(longest.value, time.monotonic() - began)
         count.value += 1
         time.sleep(APPEND_EVERY_S)
-
-
-def cpu_seconds(nodes: list[Node]) -> float:
-    threads = [path for node in nodes for path in pathlib.Path(f"/proc/{node.process.pid}/task").glob("*/schedstat")]
-    return sum(int(path.read_text().split()[0]) for path in threads) / 1e9
 
 
 class Rows:
@@ -62,10 +57,10 @@ class Rows:
         first_round = self.wait_for_appends()
         self.store.take_steps()
         self.longest_append.value = 0
-        began, cpu = time.monotonic(), cpu_seconds(self.store.cluster.running())
+        began, cpu = time.monotonic(), rig.cpu_s(self.store.cluster.running())
         for _ in range(times):
             work()
-        took, cpu = time.monotonic() - began, max(0, cpu_seconds(self.store.cluster.running()) - cpu)
+        took, cpu = time.monotonic() - began, max(0, rig.cpu_s(self.store.cluster.running()) - cpu)
         elections = self.wait_for_appends() - first_round
         name, step = max(self.store.take_steps().items(), key=lambda item: item[1], default=("", 0))
         print(f"| {what} | {self.size} | {1000 * took / times:.3f} | {1000 * cpu / times:.3f} "
@@ -145,7 +140,7 @@ def reads(programs: str, cores: list[int], seconds: float) -> None:
         os.sched_setaffinity(0, allowed - set(cores) or allowed)
         with contextlib.closing(FullStore(cluster)) as store:
             store.fill("k/", 70_000)
-            began, cpu = time.monotonic(), cpu_seconds([node])
+            began, cpu = time.monotonic(), rig.cpu_s([node])
 
             def read(_: int) -> int:
                 answers = 0
@@ -155,14 +150,13 @@ def reads(programs: str, cores: list[int], seconds: float) -> None:
                 return answers
             answers = sum(store.each(read, range(CLIENTS_AT_ONCE)))
             took = time.monotonic() - began
-            print(f"| {len(cores)} | {answers / took:.0f} | {(cpu_seconds([node]) - cpu) / took:.2f} |", flush=True)
+            print(f"| {len(cores)} | {answers / took:.0f} | {(rig.cpu_s([node]) - cpu) / took:.2f} |", flush=True)
         os.sched_setaffinity(0, allowed)
 
 
 def main() -> None:
     parts = {part.__name__: part for part in (keys, watches, sessions, services)}
-    parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("--bin", default="build/release/bin", help="the folder of the programs (default: %(default)s)")
+    parser = rig.parser_of(__doc__)
     parser.add_argument("--scales", type=float, nargs="+", default=[1, 10],
                         help="1 is 70,000 keys, 1,000 watches, 5,000 sessions and 500 services (default: 1 10)")
     parser.add_argument("--parts", nargs="+", choices=[*parts, "reads"], default=[*parts, "reads"])

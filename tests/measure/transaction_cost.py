@@ -14,12 +14,8 @@ from collections.abc import Callable, Iterator
 import rig
 import apache_kafka
 from harness.cluster import Cluster
-from scale_cost import cpu_seconds
 from transaction_programs import Stage, Streams, go_program, make_topic
 
-# Kafka's own start script sets these options.
-KAFKA_JVM = ["java", "-Xms1G", "-Xmx1G", "-XX:+UseG1GC", "-XX:MaxGCPauseMillis=20",
-             "-XX:InitiatingHeapOccupancyPercent=35", "-XX:MaxInlineLevel=15"]
 # Each load has a topic of its name, and these are its kind, producers, partitions and topic settings.
 LOADS = {"many": ("small", 100, 3, {}), "one": ("small", 1, 3, {}), "latency": ("latency", 1, 1, {}),
          "flushed": ("latency", 1, 1, {"flush.messages": "1"}), "bulk": ("bulk", 1, 3, {}),
@@ -77,7 +73,7 @@ def pause_of_streams(addresses: str, kill: Callable[[], None]) -> float:
 
 
 def beside_kafka(cluster: Cluster, ours: str, given: argparse.Namespace) -> None:
-    with apache_kafka.brokers(3, KAFKA_JVM) as brokers:
+    with apache_kafka.brokers(3, rig.KAFKA_JVM) as brokers:
         kafka = ",".join(f"127.0.0.1:{port}" for port in brokers)
         compare({"ours": ours, "kafka": kafka}, given)
         # Each broker leads one of the three partitions of every topic.
@@ -87,9 +83,9 @@ def beside_kafka(cluster: Cluster, ours: str, given: argparse.Namespace) -> None
 
 
 def cpu_ns_per_record(cluster: Cluster, addresses: str) -> float:
-    before_s = cpu_seconds(cluster.nodes)
+    before_s = rig.cpu_s(cluster.nodes)
     records = load(addresses, "plain", "plain", 1, 0.3)["records"]
-    return 1e9 * (cpu_seconds(cluster.nodes) - before_s) / records
+    return 1e9 * (rig.cpu_s(cluster.nodes) - before_s) / records
 
 
 def beside_former(cluster: Cluster, ours: str, given: argparse.Namespace) -> None:
