@@ -10,7 +10,7 @@
 
 #include "backup/contents.hpp"
 #include "storage/archive/chunk.hpp"
-#include "storage/folder.hpp"
+#include "storage/files/folder.hpp"
 
 namespace bellwether::backup {
 

@@ -8,7 +8,7 @@
 #include "base/checksum.hpp"
 #include "base/little_endian.hpp"
 #include "state/tables.hpp"
-#include "storage/sealed_json.hpp"
+#include "storage/directory/sealed_json.hpp"
 
 namespace bellwether::backup {
 namespace {

@@ -9,7 +9,7 @@
 #include "base/checksum.hpp"
 #include "base/little_endian.hpp"
 #include "protocol/limits.hpp"
-#include "storage/file_names.hpp"
+#include "storage/files/file_names.hpp"
 
 namespace bellwether::backup {
 namespace {

@@ -18,8 +18,8 @@
 #include "base/bytes.hpp"
 #include "base/result.hpp"
 #include "protocol/entry.hpp"
-#include "storage/folder.hpp"
-#include "storage/segment_format.hpp"
+#include "storage/files/folder.hpp"
+#include "storage/format/segment_format.hpp"
 
 namespace bellwether::backup {
 

@@ -4,7 +4,7 @@
 #include <future>
 #include <utility>
 
-#include "storage/batch_encoder.hpp"
+#include "storage/format/batch_encoder.hpp"
 
 namespace bellwether::backup {
 namespace {

@@ -12,7 +12,7 @@
 
 #include "base/result.hpp"
 #include "replication/record.hpp"
-#include "storage/checkpoint_file.hpp"
+#include "storage/checkpoint/checkpoint_file.hpp"
 #include "storage/log_store.hpp"
 
 namespace bellwether::backup {

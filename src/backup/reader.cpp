@@ -8,8 +8,8 @@
 
 #include "backup/entry_file.hpp"
 #include "storage/archive/manifest.hpp"
-#include "storage/checkpoint_file.hpp"
-#include "storage/file_handle.hpp"
+#include "storage/checkpoint/checkpoint_file.hpp"
+#include "storage/files/file_handle.hpp"
 
 namespace bellwether::backup {
 Result<Reader> Reader::open(const std::filesystem::path& path) {

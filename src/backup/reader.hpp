@@ -14,7 +14,7 @@
 #include "protocol/entry.hpp"
 #include "replication/snapshot.hpp"
 #include "state/state_machine.hpp"
-#include "storage/posix_folder.hpp"
+#include "storage/files/posix_folder.hpp"
 
 namespace bellwether::backup {
 

@@ -16,8 +16,8 @@
 #include "state/state_encoding.hpp"
 #include "state/store_encoding.hpp"
 #include "storage/archive/manifest.hpp"
-#include "storage/data_directory.hpp"
-#include "storage/private_directory.hpp"
+#include "storage/directory/data_directory.hpp"
+#include "storage/files/private_directory.hpp"
 
 namespace bellwether::backup {
 namespace {

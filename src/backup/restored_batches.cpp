@@ -6,8 +6,8 @@
 #include <utility>
 
 #include "base/random_name.hpp"
-#include "storage/archive/batch_source.hpp"
 #include "storage/archive/packer.hpp"
+#include "storage/cleaner/batch_source.hpp"
 #include "storage/segment_list.hpp"
 
 namespace bellwether::backup {

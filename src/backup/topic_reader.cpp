@@ -6,7 +6,7 @@
 
 #include "records/abort_filter.hpp"
 #include "records/batch.hpp"
-#include "storage/group_picker.hpp"
+#include "storage/reading/group_picker.hpp"
 
 namespace bellwether::backup {
 namespace {

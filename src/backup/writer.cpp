@@ -11,9 +11,9 @@
 #include "backup/archive_file.hpp"
 #include "backup/entry_file.hpp"
 #include "state/state_encoding.hpp"
-#include "storage/checkpoint_file.hpp"
-#include "storage/file_names.hpp"
-#include "storage/private_directory.hpp"
+#include "storage/checkpoint/checkpoint_file.hpp"
+#include "storage/files/file_names.hpp"
+#include "storage/files/private_directory.hpp"
 
 namespace bellwether::backup {
 namespace {

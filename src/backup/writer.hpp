@@ -16,8 +16,8 @@
 #include "base/result.hpp"
 #include "protocol/entry.hpp"
 #include "protocol/messages.hpp"
-#include "storage/file_handle.hpp"
-#include "storage/posix_folder.hpp"
+#include "storage/files/file_handle.hpp"
+#include "storage/files/posix_folder.hpp"
 
 namespace bellwether::backup {
 

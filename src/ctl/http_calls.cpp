@@ -65,7 +65,7 @@ client::HttpTerms terms_about_logs() {
   }};
 }
 
-std::string path_in(const Vocabulary& words, std::string path) {
+std::string path_in(const FieldNames& words, std::string path) {
   const char* collection = path.starts_with("/v1/logs") ? words.topics : words.groups;
   return path.replace(0, path.find('/', std::string_view("/v1/").size()), std::string("/v1/") + collection);
 }

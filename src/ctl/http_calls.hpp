@@ -40,7 +40,7 @@ Result<std::string> json_about_logs(const client::MemberResponse& response);
 client::HttpTerms terms_about_logs();
 
 // Takes a path with the older names, and returns the one whose responses use these words.
-std::string path_in(const Vocabulary& words, std::string path);
+std::string path_in(const FieldNames& words, std::string path);
 
 struct TopicFacts {
   LogId id = no_log_id;

@@ -10,9 +10,9 @@
 #include "ctl/message_line.hpp"
 #include "ctl/output.hpp"
 #include "records/values.hpp"
-#include "storage/data_directory.hpp"
-#include "storage/inspection.hpp"
-#include "storage/posix_folder.hpp"
+#include "storage/directory/data_directory.hpp"
+#include "storage/files/posix_folder.hpp"
+#include "storage/recovery/inspection.hpp"
 
 namespace bellwether::ctl {
 namespace {

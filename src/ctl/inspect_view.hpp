@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "storage/inspection.hpp"
+#include "storage/recovery/inspection.hpp"
 
 namespace bellwether::ctl {
 

@@ -79,7 +79,7 @@ std::string duration_cell(const Json& log, const char* name) {
 
 // Scripts that use the older names get the columns that they know.
 TableRow log_heading(const Options& options) {
-  const Vocabulary& words = options.words();
+  const FieldNames& words = options.words();
   TableRow row = {words.topic, words.partitions, "messages", "bytes", "oldest", words.retention};
   if (!options.has_older_name) row.insert(row.end(), {"max size", "cleanup", "size", "on disk"});
   return row;
@@ -228,7 +228,7 @@ void tell_disk_use(const Options& options) {
 
 // ---- readers
 
-std::string losses_of(const Json& reader, const Vocabulary& fields = older_words) {
+std::string losses_of(const Json& reader, const FieldNames& fields = older_words) {
   std::string text;
   for (const Json& log : reader.at(fields.topics)) {
     if (log.contains("lost"))
@@ -239,7 +239,7 @@ std::string losses_of(const Json& reader, const Vocabulary& fields = older_words
 }
 
 std::string show_readers(const Json& answer, const Options& options) {
-  const Vocabulary& words = options.words();
+  const FieldNames& words = options.words();
   std::vector<TableRow> rows = {{words.group, "members", words.topic, words.lag}};
   std::string losses;
   for (const Json& reader : answer.at("readers")) {
@@ -268,10 +268,10 @@ std::string consumers_table(const Json& group) {
 }
 
 std::string show_reader(const Json& reader, const Options& options) {
-  const Vocabulary& words = options.words();
+  const FieldNames& words = options.words();
   std::vector<TableRow> rows = {{words.topic, words.partition, words.offset, "end", words.lag}};
   if (!options.has_older_name) rows.back().insert(rows.back().end(), {"last commit", "client", "host"});
-  const Vocabulary& fields = reader.contains(older_words.topics) ? older_words : standard_words;
+  const FieldNames& fields = reader.contains(older_words.topics) ? older_words : standard_words;
   std::uint64_t lag = 0;
   const auto add_row = [&](const std::string& topic, const Json& place) {
     lag += number_at(place, fields.lag).value_or(0);

@@ -11,9 +11,9 @@
 
 #include "access/keyring.hpp"
 #include "backup/shortened_log.hpp"
+#include "protocol/field_names.hpp"
 #include "protocol/ids.hpp"
 #include "protocol/read_from.hpp"
-#include "protocol/vocabulary.hpp"
 
 namespace bellwether::ctl {
 
@@ -128,7 +128,7 @@ struct Options {
   LogOptions log;
   // A command line with an older spelling gets the older output, on which scripts may rely.
   bool has_older_name = false;
-  const Vocabulary& words() const { return has_older_name ? older_words : standard_words; }
+  const FieldNames& words() const { return has_older_name ? older_words : standard_words; }
 
   std::optional<ReadFrom> from;  // tail
   std::optional<std::uint64_t> limit;

@@ -10,8 +10,8 @@
 #include "ctl/confirmation.hpp"
 #include "ctl/output.hpp"
 #include "ctl/ownership.hpp"
-#include "storage/data_directory.hpp"
-#include "storage/forced_reset.hpp"
+#include "storage/directory/data_directory.hpp"
+#include "storage/recovery/forced_reset.hpp"
 
 namespace bellwether::ctl {
 namespace {

@@ -15,7 +15,7 @@
 #include "ctl/topic_file.hpp"
 #include "ctl/topic_writer.hpp"
 #include "records/key_hash.hpp"
-#include "storage/scratch_directory.hpp"
+#include "storage/files/scratch_directory.hpp"
 
 namespace bellwether::ctl {
 namespace {

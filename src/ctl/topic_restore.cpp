@@ -19,7 +19,7 @@
 #include "protocol/plain_json.hpp"
 #include "records/unpacked.hpp"
 #include "settings/shell_word.hpp"
-#include "storage/scratch_directory.hpp"
+#include "storage/files/scratch_directory.hpp"
 
 namespace bellwether::ctl {
 namespace {

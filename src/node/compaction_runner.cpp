@@ -17,7 +17,7 @@
 #include "compaction/job.hpp"
 #include "compaction/schedule.hpp"
 #include "node/report/log.hpp"
-#include "storage/segment_format.hpp"
+#include "storage/format/segment_format.hpp"
 
 namespace bellwether::node {
 

@@ -7,7 +7,7 @@
 
 #include "node/options/options.hpp"
 #include "service/service.hpp"
-#include "storage/scratch_directory.hpp"
+#include "storage/files/scratch_directory.hpp"
 
 namespace bellwether::node {
 

@@ -12,8 +12,8 @@
 #include "node/engine/credible_time.hpp"
 #include "node/engine/engine.hpp"
 #include "node/member_states.hpp"
-#include "node/reading/member_parts.hpp"
 #include "node/reading/misdated_batches.hpp"
+#include "node/reading/partition_reads.hpp"
 #include "node/reading/read_index.hpp"
 #include "node/reading/tails.hpp"
 #include "node/relay.hpp"
@@ -103,7 +103,7 @@ class MemberLogs : public service::LogService {
   const MemberStates& members_;
   Tails& tails_;
   Relay relay_;
-  MemberParts parts_;
+  PartitionReads parts_;
   MisdatedBatches misdated_{io_, engine_, parts_};
   Leadership told_;
   std::vector<std::weak_ptr<std::function<void()>>> watchers_;

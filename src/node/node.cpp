@@ -88,7 +88,7 @@ std::chrono::milliseconds alive_within(const Options& options) {
 
 Node::Node(asio::io_context& io, const Options& options, storage::DataDirectory& directory,
            storage::Identity identity, storage::LogStore& store, const replication::StableState& stable,
-           Metrics& metrics, const DoorWatch& door, Events events)
+           Metrics& metrics, const SecurityWatch& door, Events events)
     : io_(io),
       directory_(directory),
       identity_(std::move(identity)),
@@ -125,7 +125,7 @@ Node::Node(asio::io_context& io, const Options& options, storage::DataDirectory&
   metrics_.add([this](metrics::Exposition& exposition) { tell_metrics(exposition); });
 }
 
-StatusSource Node::status_source(const Options& options, const DoorWatch& door) const {
+StatusSource Node::status_source(const Options& options, const SecurityWatch& door) const {
   return {.replica = engine_.replica(),
           .self = identity_.id,
           .heartbeat = options.heartbeat,

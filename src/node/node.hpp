@@ -32,10 +32,10 @@
 #include "node/reading/tails.hpp"
 #include "node/report/catch_up.hpp"
 #include "node/report/clock_watch.hpp"
-#include "node/report/door_watch.hpp"
 #include "node/report/metrics.hpp"
 #include "node/report/notices.hpp"
-#include "storage/data_directory.hpp"
+#include "node/report/security_watch.hpp"
+#include "storage/directory/data_directory.hpp"
 #include "storage/log_store.hpp"
 
 namespace bellwether::node {
@@ -50,7 +50,7 @@ class Node {
 
   Node(asio::io_context& io, const Options& options, storage::DataDirectory& directory,
        storage::Identity identity, storage::LogStore& store, const replication::StableState& stable,
-       Metrics& metrics, const DoorWatch& door, Events events);
+       Metrics& metrics, const SecurityWatch& door, Events events);
 
   transport::PacketHandler& packets() { return dispatcher_; }
   service::Service& service() { return service_; }
@@ -67,7 +67,7 @@ class Node {
   const std::optional<Successor>& successor() const { return successor_; }
 
  private:
-  StatusSource status_source(const Options& options, const DoorWatch& door) const;
+  StatusSource status_source(const Options& options, const SecurityWatch& door) const;
   Engine::Events engine_events();
   Peers::Events peer_events();
   Dispatcher::Events dispatcher_events();

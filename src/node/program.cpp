@@ -12,14 +12,14 @@
 #include "base/version.hpp"
 #include "node/descriptors.hpp"
 #include "node/dev_mode.hpp"
-#include "node/joining/introduction.hpp"
+#include "node/joining/join_messages.hpp"
 #include "node/joining/kept_copies.hpp"
 #include "node/joining/other_machines.hpp"
 #include "node/joining/start_check.hpp"
 #include "node/report/log.hpp"
 #include "node/report/refusals.hpp"
 #include "node/report/story.hpp"
-#include "storage/folder.hpp"
+#include "storage/files/folder.hpp"
 #include "transport/address.hpp"
 #include "transport/coroutine.hpp"
 #include "transport/credentials.hpp"
@@ -132,8 +132,8 @@ bool Program::listen() {
   metrics_.add([this](metrics::Exposition& exposition) { steps_.tell_metrics(exposition); });
   metrics_.add([this](metrics::Exposition& exposition) { traces_.tell_metrics(exposition); });
   metrics_.add(std::move(languages.tell_metrics));
-  door_ = std::make_unique<DoorWatch>(io_, listener_->principals(), options_.keyring, options_.allow_open,
-                                      std::move(languages.dns_notes));
+  door_ = std::make_unique<SecurityWatch>(io_, listener_->principals(), options_.keyring, options_.allow_open,
+                                          std::move(languages.dns_notes));
   if (options_.keyring) {
     close_door();
   }

@@ -25,8 +25,8 @@
 #include "node/node.hpp"
 #include "node/options/host_names.hpp"
 #include "node/options/options.hpp"
-#include "node/report/door_watch.hpp"
 #include "node/report/metrics.hpp"
+#include "node/report/security_watch.hpp"
 #include "node/report/step_meter.hpp"
 #include "node/report/traces.hpp"
 #include "node/service_manager.hpp"
@@ -47,7 +47,7 @@ class Program {
     std::function<std::error_code(const asio::ip::address&, std::uint16_t port)> open_dns_udp;
     std::shared_ptr<void> companion;  // lives as long as the program
     std::function<LimitUse(const state::Store&)> services_in_use;
-    DoorWatch::Notes dns_notes;
+    SecurityWatch::Notes dns_notes;
     std::function<void(metrics::Exposition&)> tell_metrics;
   };
   using MakeLanguages = std::function<Languages(service::Service&, asio::any_io_executor)>;
@@ -116,7 +116,7 @@ class Program {
   Reception reception_{metrics_};
   ServiceReception service_{metrics_, own_names(options_), options_.datacenter};
   std::unique_ptr<transport::Listener> listener_;
-  std::unique_ptr<DoorWatch> door_;
+  std::unique_ptr<SecurityWatch> door_;
   std::unique_ptr<AccessFiles> access_files_;  // of a closed node
   std::shared_ptr<void> companion_;            // of the languages
   JoinPlan plan_;                              // of a node that is no member

@@ -72,7 +72,7 @@ void MessageLines::add(std::string& text, const Stamp& stamp, const LogMessage& 
 }
 
 void MessageLines::add_of_part(std::string& text, const Stamp& stamp, const LogMessage& message,
-                               const Vocabulary& words) {
+                               const FieldNames& words) {
   text.append("{\"").append(words.partition).append("\":").append(std::to_string(stamp.part)).append(",");
   add_stamp(text, stamp.offset, stamp.time_ms);
   if (message.own_time_ms && *message.own_time_ms < year_10000_ms)

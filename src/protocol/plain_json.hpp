@@ -6,10 +6,10 @@
 #include <string>
 #include <string_view>
 
+#include "protocol/field_names.hpp"
 #include "protocol/ids.hpp"
 #include "protocol/log_message.hpp"
 #include "protocol/packets.hpp"
-#include "protocol/vocabulary.hpp"
 
 namespace bellwether {
 
@@ -23,7 +23,7 @@ class MessageLines {
   void add(std::string& text, const Stamp& stamp, const LogMessage& message);
   // Does the same for a consumer of a topic, which also gets the partition, and "own_time" if the message has one.
   void add_of_part(std::string& text, const Stamp& stamp, const LogMessage& message,
-                   const Vocabulary& words = older_words);
+                   const FieldNames& words = older_words);
 
  private:
   void add_stamp(std::string& text, Offset offset, std::uint64_t time_ms);

@@ -43,7 +43,7 @@ EntryOutcomes encoded(Index index, const Entry& entry, const state::Store::Outco
 
 }  // namespace
 
-void LargeRun::run() {
+void OffloadedCommands::run() {
   state::Store::Outcomes outcomes;
   run_entry(store_, std::nullopt, index_, *entry_, with_outcomes_ ? &outcomes : nullptr);
   outcomes_ = encoded(index_, *entry_, outcomes);
@@ -95,14 +95,14 @@ std::optional<CommandQueue::SmallRun> CommandQueue::run_small(const Cost& small,
   return run;
 }
 
-std::shared_ptr<LargeRun> CommandQueue::begin_large_run(bool with_outcomes) {
+std::shared_ptr<OffloadedCommands> CommandQueue::begin_large_run(bool with_outcomes) {
   Queued& queued = entries_.front();
   queued.is_large = true;
-  large_ = std::make_shared<LargeRun>(store_, queued.index, queued.entry, with_outcomes);
+  large_ = std::make_shared<OffloadedCommands>(store_, queued.index, queued.entry, with_outcomes);
   return large_;
 }
 
-std::optional<EntryOutcomes> CommandQueue::end_large_run(LargeRun& run) {
+std::optional<EntryOutcomes> CommandQueue::end_large_run(OffloadedCommands& run) {
   if (&run != large_.get()) return std::nullopt;
   store_ = std::move(run.store_);
   EntryOutcomes outcomes = std::move(run.outcomes_);

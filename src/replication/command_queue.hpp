@@ -19,7 +19,7 @@
 #include "base/cost.hpp"
 #include "protocol/entry.hpp"
 #include "protocol/ids.hpp"
-#include "replication/large_run.hpp"
+#include "replication/offloaded_commands.hpp"
 #include "state/store.hpp"
 
 namespace bellwether::replication {
@@ -46,9 +46,9 @@ class CommandQueue {
   };
   // Runs next(). Returns nullopt, and changes nothing, if that is more work than `small`.
   std::optional<SmallRun> run_small(const Cost& small, bool with_outcomes);
-  std::shared_ptr<LargeRun> begin_large_run(bool with_outcomes);
+  std::shared_ptr<OffloadedCommands> begin_large_run(bool with_outcomes);
   // Returns nullopt if a snapshot came first.
-  std::optional<EntryOutcomes> end_large_run(LargeRun& run);
+  std::optional<EntryOutcomes> end_large_run(OffloadedCommands& run);
 
   // ---- questions
   const state::Store& store() const { return store_; }
@@ -82,7 +82,7 @@ class CommandQueue {
   std::size_t decided_ = 0;
   std::uint64_t bytes_ = 0;
   std::uint64_t decided_bytes_ = 0;
-  std::shared_ptr<LargeRun> large_;
+  std::shared_ptr<OffloadedCommands> large_;
   // The first `in_tail_` entries have run on this copy.
   std::optional<state::Store> tail_;
   std::size_t in_tail_ = 0;

@@ -12,7 +12,7 @@
 #include "base/bytes.hpp"
 #include "protocol/error_code.hpp"
 #include "protocol/messages.hpp"
-#include "replication/large_run.hpp"
+#include "replication/offloaded_commands.hpp"
 #include "replication/record.hpp"
 #include "replication/snapshot.hpp"
 #include "replication/snapshot_assembly.hpp"
@@ -106,7 +106,7 @@ struct Output {
   // outcome to Replica::on_decoded(), always. There is one at a time.
   std::shared_ptr<SnapshotAssembly> received;
   // Call run() outside of the step, and give the object to Replica::on_ran(), always.
-  std::vector<std::shared_ptr<LargeRun>> large_runs;
+  std::vector<std::shared_ptr<OffloadedCommands>> large_runs;
   // The store that Replica::keep_store() has asked for.
   std::optional<KeptStore> kept_store;
   // The store has changed, which it may do in a step that decides nothing.

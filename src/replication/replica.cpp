@@ -118,7 +118,7 @@ void Replica::append_probe() {
   if (!impl_->refusal() && impl_->leader->has_kept_space()) impl_->leader->append_probe();
 }
 
-void Replica::on_ran(LargeRun& run) {
+void Replica::on_ran(OffloadedCommands& run) {
   Core& core = impl_->core;
   if (const auto outcomes = core.log.commands().end_large_run(run)) core.on_ran(*outcomes);
   core.run_commands(decided());

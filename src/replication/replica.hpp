@@ -71,7 +71,7 @@ class Replica {
   // As the leader, appends a small entry that changes nothing, by which the AppendWindow times a commit.
   void append_probe();
   // Takes back one of Output::large_runs, which has run.
-  void on_ran(LargeRun& run);
+  void on_ran(OffloadedCommands& run);
   // Asks for the store behind decided(), while ran() is less. It comes in Output::kept_store, unless a snapshot is installed first.
   void keep_store();
   // The bytes of a chunk that was to be sent cannot be read any more.

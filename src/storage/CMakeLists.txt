@@ -1,89 +1,26 @@
 bellwether_layer(storage
   SOURCES
-    batch_encoder.cpp
-    checkpoint_file.cpp
-    checkpoint_backfill.cpp
-    checkpoint_choice.cpp
-    checkpoint_keeper.cpp
-    data_directory.cpp
-    scratch_directory.cpp
-    disk_writer.cpp
-    doubt.cpp
-    entry_reader.cpp
-    file_handle.cpp
-    file_names.cpp
-    file_removal.cpp
-    file_window.cpp
-    folder.cpp
-    forced_reset.cpp
-    group_picker.cpp
-    job_thread.cpp
-    identity_file.cpp
-    index_file.cpp
-    inspection.cpp
-    log_end.cpp
-    log_error.cpp
-    log_files.cpp
-    log_format.cpp
-    log_map.cpp
-    log_opening.cpp
-    log_store.cpp
-    log_tail.cpp
-    log_trimmer.cpp
-    log_writer.cpp
-    page_cache.cpp
-    part_finder.cpp
-    part_index.cpp
-    part_reader.cpp
-    posix_disk.cpp
-    posix_folder.cpp private_directory.cpp
-    reader_pool.cpp
-    record_reader.cpp
-    recovery.cpp
-    recovery_after_damage.cpp
-    rejoin_file.cpp
-    repair_file.cpp
-    retention.cpp
-    room_gauge.cpp
-    salvage.cpp
-    sealed_json.cpp
-    segment_files.cpp
-    segment_format.cpp
-    segment_index.cpp
-    segment_indexes.cpp
-    segment_list.cpp
-    segment_repairs.cpp
-    segment_supply.cpp
-    segmented_log.cpp
-    side_file.cpp
-    staged_file.cpp
-    state_file.cpp
-    state_files.cpp
-    unplaced_entries.cpp
-    write_once.cpp
-    archive/after_reset.cpp
-    archive/archive.cpp
-    archive/archive_read.cpp
-    archive/batch_source.cpp
-    archive/chunk.cpp
-    archive/cleaner.cpp
-    archive/cleaner_thread.cpp
-    archive/cleaner_throttle.cpp
-    archive/cleaner_view.cpp
-    archive/cleaning_rules.cpp
-    archive/manifest.cpp
-    archive/archive_server.cpp
-    archive/packing_plan.cpp
-    archive/purge.cpp
-    archive/space_meter.cpp
-    archive/packed_file.cpp
-    archive/packer.cpp
-    archive/packing_job.cpp
-    archive/sections.cpp
-    archive/sparse_read.cpp
-    archive/survey.cpp
-    archive/table_choice.cpp
-    archive/usage.cpp
+    disk_writer.cpp index_file.cpp log_files.cpp log_map.cpp log_store.cpp log_tail.cpp log_trimmer.cpp log_writer.cpp
+    page_cache.cpp part_index.cpp repair_file.cpp retention.cpp room_gauge.cpp segment_index.cpp segment_list.cpp
+    segment_supply.cpp segmented_log.cpp write_once.cpp
+    archive/after_reset.cpp archive/archive.cpp archive/chunk.cpp archive/manifest.cpp archive/packed_file.cpp archive/packer.cpp
+    archive/sections.cpp archive/usage.cpp
+    checkpoint/checkpoint_backfill.cpp checkpoint/checkpoint_choice.cpp checkpoint/checkpoint_file.cpp
+    checkpoint/checkpoint_keeper.cpp checkpoint/state_file.cpp checkpoint/state_files.cpp
+    cleaner/archive_server.cpp cleaner/batch_source.cpp cleaner/cleaner.cpp cleaner/cleaner_thread.cpp
+    cleaner/cleaner_throttle.cpp cleaner/cleaner_view.cpp cleaner/cleaning_rules.cpp cleaner/packing_job.cpp
+    cleaner/packing_plan.cpp cleaner/purge.cpp cleaner/space_meter.cpp cleaner/sparse_read.cpp cleaner/survey.cpp
+    cleaner/table_choice.cpp
+    directory/data_directory.cpp directory/identity_file.cpp directory/rejoin_file.cpp directory/sealed_json.cpp
+    files/file_handle.cpp files/file_names.cpp files/file_removal.cpp files/file_window.cpp files/folder.cpp files/job_thread.cpp
+    files/log_error.cpp files/posix_disk.cpp files/posix_folder.cpp files/private_directory.cpp files/scratch_directory.cpp
+    files/side_file.cpp files/staged_file.cpp
+    format/batch_encoder.cpp format/log_format.cpp format/segment_format.cpp
+    reading/archive_read.cpp reading/entry_reader.cpp reading/group_picker.cpp reading/part_finder.cpp reading/part_reader.cpp
+    reading/reader_pool.cpp reading/record_reader.cpp reading/segment_files.cpp reading/segment_indexes.cpp
+    reading/segment_repairs.cpp
+    recovery/doubt.cpp recovery/forced_reset.cpp recovery/inspection.cpp recovery/log_end.cpp recovery/log_opening.cpp
+    recovery/recovery.cpp recovery/recovery_after_damage.cpp recovery/salvage.cpp recovery/unplaced_entries.cpp
   DEPENDS replication state protocol base
   LIBRARIES Threads::Threads)
 target_link_libraries(storage PRIVATE nlohmann_json::nlohmann_json)  # the files beside the log alone

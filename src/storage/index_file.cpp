@@ -6,8 +6,8 @@
 
 #include "base/checksum.hpp"
 #include "base/little_endian.hpp"
-#include "storage/file_names.hpp"
-#include "storage/side_file.hpp"
+#include "storage/files/file_names.hpp"
+#include "storage/files/side_file.hpp"
 
 namespace bellwether::storage {
 namespace {

@@ -25,8 +25,8 @@
 #include <vector>
 
 #include "base/result.hpp"
-#include "storage/folder.hpp"
-#include "storage/segment_format.hpp"
+#include "storage/files/folder.hpp"
+#include "storage/format/segment_format.hpp"
 #include "storage/segment_index.hpp"
 
 namespace bellwether::storage {

@@ -4,9 +4,9 @@
 #include <map>
 #include <utility>
 
+#include "storage/format/segment_format.hpp"
 #include "storage/index_file.hpp"
 #include "storage/repair_file.hpp"
-#include "storage/segment_format.hpp"
 
 namespace bellwether::storage {
 namespace {

@@ -12,19 +12,19 @@
 #include <vector>
 
 #include "replication/output.hpp"
-#include "storage/background.hpp"
-#include "storage/checkpoint_keeper.hpp"
-#include "storage/folder.hpp"
+#include "storage/checkpoint/checkpoint_keeper.hpp"
+#include "storage/checkpoint/state_files.hpp"
+#include "storage/files/background.hpp"
+#include "storage/files/folder.hpp"
 #include "storage/log_map.hpp"
-#include "storage/log_opening.hpp"
 #include "storage/log_store.hpp"
 #include "storage/log_trimmer.hpp"
 #include "storage/log_writer.hpp"
 #include "storage/page_cache.hpp"
+#include "storage/recovery/log_opening.hpp"
 #include "storage/retention.hpp"
 #include "storage/room_gauge.hpp"
 #include "storage/segment_supply.hpp"
-#include "storage/state_files.hpp"
 
 namespace bellwether::storage {
 

@@ -12,9 +12,9 @@
 
 #include "replication/record.hpp"
 #include "storage/archive/usage.hpp"
+#include "storage/format/segment_format.hpp"
 #include "storage/log_tail.hpp"
 #include "storage/retention.hpp"
-#include "storage/segment_format.hpp"
 #include "storage/segment_index.hpp"
 
 namespace bellwether::storage {

@@ -5,8 +5,8 @@
 #include <cerrno>
 #include <utility>
 
-#include "storage/file_handle.hpp"
-#include "storage/posix_folder.hpp"
+#include "storage/files/file_handle.hpp"
+#include "storage/files/posix_folder.hpp"
 #include "storage/segmented_log.hpp"
 
 namespace bellwether::storage {

@@ -28,9 +28,9 @@
 #include "replication/record.hpp"
 #include "replication/room.hpp"
 #include "replication/stable_state.hpp"
-#include "storage/checkpoint_file.hpp"
+#include "storage/checkpoint/checkpoint_file.hpp"
 #include "storage/disk_space.hpp"
-#include "storage/log_error.hpp"
+#include "storage/files/log_error.hpp"
 #include "storage/retention.hpp"
 
 namespace bellwether::storage {

@@ -9,7 +9,7 @@
 #include "protocol/entry.hpp"
 #include "replication/ballot_runs.hpp"
 #include "replication/record.hpp"
-#include "storage/segment_format.hpp"
+#include "storage/format/segment_format.hpp"
 
 namespace bellwether::storage {
 

@@ -6,10 +6,10 @@
 #include <vector>
 
 #include "storage/archive/usage.hpp"
-#include "storage/file_names.hpp"
+#include "storage/files/file_names.hpp"
+#include "storage/format/segment_format.hpp"
 #include "storage/index_file.hpp"
 #include "storage/repair_file.hpp"
-#include "storage/segment_format.hpp"
 
 namespace bellwether::storage {
 namespace {

@@ -8,8 +8,8 @@
 #include <cstdint>
 #include <functional>
 
-#include "storage/background.hpp"
-#include "storage/folder.hpp"
+#include "storage/files/background.hpp"
+#include "storage/files/folder.hpp"
 
 namespace bellwether::storage {
 

@@ -16,7 +16,7 @@
 #include <vector>
 
 #include "replication/record.hpp"
-#include "storage/batch_encoder.hpp"
+#include "storage/format/batch_encoder.hpp"
 #include "storage/log_map.hpp"
 #include "storage/room_gauge.hpp"
 #include "storage/segment_supply.hpp"

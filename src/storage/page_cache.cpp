@@ -9,7 +9,7 @@
 #include <utility>
 #include <vector>
 
-#include "storage/segment_format.hpp"
+#include "storage/format/segment_format.hpp"
 
 namespace bellwether::storage {
 namespace {

@@ -12,7 +12,7 @@
 #include <vector>
 
 #include "base/result.hpp"
-#include "storage/folder.hpp"
+#include "storage/files/folder.hpp"
 
 namespace bellwether::storage {
 

@@ -8,8 +8,8 @@
 #include <variant>
 
 #include "base/checksum.hpp"
-#include "storage/batch_encoder.hpp"
-#include "storage/piece_cutter.hpp"
+#include "storage/format/batch_encoder.hpp"
+#include "storage/format/piece_cutter.hpp"
 
 namespace bellwether::storage {
 namespace {

@@ -5,8 +5,8 @@
 #include <utility>
 
 #include "base/little_endian.hpp"
-#include "storage/file_names.hpp"
-#include "storage/side_file.hpp"
+#include "storage/files/file_names.hpp"
+#include "storage/files/side_file.hpp"
 
 namespace bellwether::storage {
 namespace {

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <array>
 
-#include "storage/log_format.hpp"
+#include "storage/format/log_format.hpp"
 
 namespace bellwether::storage {
 namespace {

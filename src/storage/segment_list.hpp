@@ -11,9 +11,9 @@
 #include <vector>
 
 #include "base/result.hpp"
-#include "storage/folder.hpp"
+#include "storage/files/folder.hpp"
+#include "storage/format/segment_format.hpp"
 #include "storage/log_map.hpp"
-#include "storage/segment_format.hpp"
 
 namespace bellwether::storage {
 

@@ -4,7 +4,7 @@
 #include <string>
 #include <utility>
 
-#include "storage/checkpoint_file.hpp"
+#include "storage/checkpoint/checkpoint_file.hpp"
 
 namespace bellwether::storage {
 

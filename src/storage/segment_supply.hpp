@@ -17,12 +17,12 @@
 #include <optional>
 #include <span>
 
-#include "storage/background.hpp"
-#include "storage/disk.hpp"
-#include "storage/folder.hpp"
+#include "storage/files/background.hpp"
+#include "storage/files/disk.hpp"
+#include "storage/files/folder.hpp"
+#include "storage/format/segment_format.hpp"
 #include "storage/log_store.hpp"
 #include "storage/room_gauge.hpp"
-#include "storage/segment_format.hpp"
 
 namespace bellwether::storage {
 

@@ -7,14 +7,14 @@
 #include <memory>
 #include <vector>
 
-#include "storage/archive/cleaner_thread.hpp"
-#include "storage/checkpoint_backfill.hpp"
+#include "storage/checkpoint/checkpoint_backfill.hpp"
+#include "storage/cleaner/cleaner_thread.hpp"
 #include "storage/disk_writer.hpp"
-#include "storage/folder.hpp"
-#include "storage/job_thread.hpp"
+#include "storage/files/folder.hpp"
+#include "storage/files/job_thread.hpp"
 #include "storage/log_files.hpp"
 #include "storage/log_store.hpp"
-#include "storage/reader_pool.hpp"
+#include "storage/reading/reader_pool.hpp"
 
 namespace bellwether::storage {
 

@@ -47,7 +47,7 @@ class OwnRetention(ClusterTest):
             self.assertEqual(200, curl(member, "/v1/topics/short/messages?offset=earliest").status)
 
 
-@thorough("it writes 200 MB; tests/unit/node/reading/member_parts_test.cpp shows where parts begin")
+@thorough("it writes 200 MB; tests/unit/node/reading/partition_reads_test.cpp shows where parts begin")
 class DroppedParts(Dropping):
     ROUNDS = 34
 

@@ -4,8 +4,8 @@
 
 #include "base/assert.hpp"
 #include "input.hpp"
-#include "storage/identity_file.hpp"
-#include "storage/sealed_json.hpp"
+#include "storage/directory/identity_file.hpp"
+#include "storage/directory/sealed_json.hpp"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   using namespace bellwether::storage;

@@ -8,8 +8,8 @@
 #include "input.hpp"
 #include "memory_folder.hpp"
 #include "protocol/entry.hpp"
-#include "storage/batch_encoder.hpp"
-#include "storage/log_opening.hpp"
+#include "storage/format/batch_encoder.hpp"
+#include "storage/recovery/log_opening.hpp"
 
 namespace {
 

@@ -2,7 +2,7 @@
 #include "base/assert.hpp"
 #include "input.hpp"
 #include "state/state_encoding.hpp"
-#include "storage/checkpoint_file.hpp"
+#include "storage/checkpoint/checkpoint_file.hpp"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   using namespace bellwether;

@@ -18,7 +18,7 @@ class Selection(unittest.TestCase):
         self.assertEqual(set(selected.split()), names & {*selected.split(), *left_out.split()})
 
     def test_a_front_end_selects_only_its_own_tests(self):
-        self.check("src/api/kafka/fetch.cpp", "kafka_test KafkaFetch documents",
+        self.check("src/api/kafka/fetch/fetch.cpp", "kafka_test KafkaFetch documents",
                    "http_test simulator Dns KafkaWhileManyLeadersDie")
 
     def test_the_core_selects_the_simulator_and_the_programs_that_link_it(self):

@@ -16,7 +16,7 @@
 #include <string>
 #include <vector>
 
-#include "storage/folder.hpp"
+#include "storage/files/folder.hpp"
 
 namespace bellwether::storage::memory {
 

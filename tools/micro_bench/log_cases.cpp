@@ -9,7 +9,7 @@
 #include "memory_folder.hpp"
 #include "messages.hpp"
 #include "storage/log_files.hpp"
-#include "storage/log_opening.hpp"
+#include "storage/recovery/log_opening.hpp"
 
 namespace bellwether::micro_bench {
 namespace {

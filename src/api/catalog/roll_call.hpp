@@ -1,4 +1,4 @@
-// api/catalog/roll_call.hpp: at the leader, looks who is there and does the chores that follow from it (api/catalog/absences.hpp).
+// api/catalog/roll_call.hpp: at the leader, looks who is there and does the chores that follow from it (api/catalog/silent_members.hpp).
 // Threads: the I/O thread.
 #pragma once
 
@@ -7,8 +7,8 @@
 #include <optional>
 #include <set>
 
-#include "api/catalog/absences.hpp"
 #include "api/catalog/registry.hpp"
+#include "api/catalog/silent_members.hpp"
 #include "service/service.hpp"
 
 namespace bellwether::catalog {

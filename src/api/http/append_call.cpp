@@ -115,7 +115,7 @@ std::optional<Refusal> add_message_key(std::string_view key, std::uint64_t now_m
 }
 
 // The packet leaves the part out if it is 0.
-std::string json_with_part(const Appended& appended, const Vocabulary& words) {
+std::string json_with_part(const Appended& appended, const FieldNames& words) {
   const auto or_null = [&](std::uint64_t number) {
     return appended.offset ? std::to_string(number) : "null";
   };
@@ -183,7 +183,7 @@ std::optional<Refusal> unpack_whole(Request& request) {
 }
 
 asio::awaitable<Response> append_as(AppendCall call, Request request, Exchange& exchange) {
-  const Vocabulary& words = vocabulary_of(request);
+  const FieldNames& words = vocabulary_of(request);
   const std::uint64_t now_ms = now_ms_at(exchange.service());
   std::optional<ReadAppend> read = read_small_append(request, call, now_ms);
   if (!read) {

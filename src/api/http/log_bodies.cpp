@@ -173,7 +173,7 @@ bool read_reset_field(std::string_view name, const Json& value, ReaderMove& move
 
 }  // namespace
 
-const Vocabulary& vocabulary_of(const Request& request) {
+const FieldNames& vocabulary_of(const Request& request) {
   const std::string_view collection = name_in_path(request, 1);
   return collection == older_words.topics || collection == older_words.groups ? older_words : standard_words;
 }

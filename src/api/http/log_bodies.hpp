@@ -11,13 +11,13 @@
 #include <vector>
 
 #include "api/http/request.hpp"
+#include "protocol/field_names.hpp"
 #include "protocol/topic_configs.hpp"
-#include "protocol/vocabulary.hpp"
 
 namespace bellwether::http {
 
 // Returns the field names for the response: the older ones at /v1/logs and /v1/readers.
-const Vocabulary& vocabulary_of(const Request& request);
+const FieldNames& vocabulary_of(const Request& request);
 
 // The path is that of a route with a {topic}, or with a {group}.
 tl::expected<std::string, Refusal> log_in_path(const Request& request);

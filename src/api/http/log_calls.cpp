@@ -91,7 +91,7 @@ void gather_facts(const LogCall::Ptr& call, const std::vector<const state::Named
   brief&& flag_of(*brief).value_or(false) ? search->done(search->facts) : find_oldest(call, search);
 }
 
-void write_facts(JsonWriter& out, const LogFacts& log, const Vocabulary& words) {
+void write_facts(JsonWriter& out, const LogFacts& log, const FieldNames& words) {
   std::uint64_t next = 0;
   for (const service::PartSpan& span : log.spans) next += span.next;
   out.word("name", log.name).number("id", number(log.id)).number(words.partitions, log.spans.size());
@@ -108,7 +108,7 @@ void write_facts(JsonWriter& out, const LogFacts& log, const Vocabulary& words) 
   if (log.is_upper_bound) out.flag("messages_is_upper_bound", true);
 }
 
-std::string json_of_logs(const std::vector<LogFacts>& logs, const Vocabulary& words) {
+std::string json_of_logs(const std::vector<LogFacts>& logs, const FieldNames& words) {
   JsonWriter out;
   out.open_object().open_list(words.topics);
   for (const LogFacts& log : logs) {
@@ -119,7 +119,7 @@ std::string json_of_logs(const std::vector<LogFacts>& logs, const Vocabulary& wo
 }
 
 std::string json_of_log(const LogFacts& log, std::string_view configs, const Request& request) {
-  const Vocabulary& words = vocabulary_of(request);
+  const FieldNames& words = vocabulary_of(request);
   JsonWriter out;
   write_facts(out.open_object(), log, words);
   out.open_object("configs");

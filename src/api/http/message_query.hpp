@@ -12,7 +12,7 @@
 #include "api/http/message_text.hpp"
 #include "api/http/request.hpp"
 #include "base/result.hpp"
-#include "protocol/vocabulary.hpp"
+#include "protocol/field_names.hpp"
 
 namespace bellwether::http {
 
@@ -21,7 +21,7 @@ struct MessageQuery {
   bool as_events = false;  // server-sent events, which follow unless told not to; else NDJSON
   // A query for a named log has its request here, and of `tail` only `follow` counts then.
   std::optional<ReadRequest> of_log;
-  const Vocabulary* words = &standard_words;
+  const FieldNames* words = &standard_words;
   Selection selection = {};
 
   bool is_search() const { return selection.filters() && !as_events && !tail.follow; }

@@ -8,9 +8,9 @@
 #include <utility>
 #include <vector>
 
+#include "protocol/field_names.hpp"
 #include "protocol/log_message.hpp"
 #include "protocol/packets.hpp"
-#include "protocol/vocabulary.hpp"
 
 namespace bellwether::http {
 
@@ -41,7 +41,7 @@ struct Selection {
 // goes on there. In front of message 0 that is -1.
 class StreamText {
  public:
-  StreamText(bool as_events, const ReadFrom& from, const Vocabulary& words = older_words,
+  StreamText(bool as_events, const ReadFrom& from, const FieldNames& words = older_words,
              Selection selection = {})
       : selection_(std::move(selection)),
         words_(&words),
@@ -71,7 +71,7 @@ class StreamText {
   Selection selection_;
   std::uint64_t scanned_ = 0;
   std::uint64_t selected_ = 0;
-  const Vocabulary* words_;
+  const FieldNames* words_;
   bool as_events_;
   bool names_place_;        // in the next piece
   std::size_t blanks_ = 0;  // in front of the next line

@@ -169,7 +169,7 @@ Refusal would_go_back(const FailedOperation& failure, const Moving& moving) {
                 "to read messages again, add \"back\":true");
 }
 
-std::string json_of_move(const Moving& moving, const Vocabulary& words) {
+std::string json_of_move(const Moving& moving, const FieldNames& words) {
   JsonWriter out;
   out.open_object().text(words.group, moving.reader).word(words.topic, moving.log);
   if (moving.move.is_reset) out.number("members", moving.before ? moving.before->members() : 0);

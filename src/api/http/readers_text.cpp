@@ -129,13 +129,13 @@ class ReadersText::Writer {
   }
 
   const ReadersText& text_;
-  const Vocabulary& words_;
+  const FieldNames& words_;
   const state::LogView::Lags lags_;
   std::map<PartId, const service::GroupMember*> owners_;
 };
 
 ReadersText::ReadersText(const state::Logs& logs, const service::LogService& parts,
-                         const service::GrantPtr& grant, const Vocabulary& words)
+                         const service::GrantPtr& grant, const FieldNames& words)
     : view_(logs, {.may_name = [&grant](std::string_view log) { return service::may_use_log(grant, log); },
                    .first_kept =
                        [&parts](PartId part) {

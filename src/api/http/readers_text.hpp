@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "protocol/vocabulary.hpp"
+#include "protocol/field_names.hpp"
 #include "service/group_members.hpp"
 #include "service/log_service.hpp"
 #include "service/rights.hpp"
@@ -21,7 +21,7 @@ class ReadersText {
   // A reader is shown with its places in the logs that the grant may use, and not at all if it has none there. Only a grant for all
   // logs sees readers without a place (LG8).
   ReadersText(const state::Logs& logs, const service::LogService& parts, const service::GrantPtr& grant,
-              const Vocabulary& words);
+              const FieldNames& words);
 
   std::size_t parts() const { return view_.part_count(); }
   std::string of_all(const state::Readers& readers) const;
@@ -34,7 +34,7 @@ class ReadersText {
 
   state::LogView view_;
   bool sees_all_ = false;
-  const Vocabulary* words_;
+  const FieldNames* words_;
 };
 
 // Names some of the members, and says when the last one times out if they have stopped.

@@ -1,11 +1,13 @@
 bellwether_layer(kafka
   SOURCES
-    api_table.cpp error_codes.cpp frames.cpp request_context.cpp sasl.cpp server.cpp session.cpp wire.cpp
-    cluster_view.cpp metadata.cpp produce.cpp refused_batches.cpp transaction_apis.cpp admin_transactions.cpp
-    fetch.cpp fetch_fairness.cpp fetch_markers.cpp fetch_reads.cpp fetch_records.cpp fetch_replicas.cpp fetch_session.cpp
-    delayed_fetches.cpp quiet_partitions.cpp
-    list_offsets.cpp time_index.cpp time_search.cpp
-    admin_cluster.cpp admin_configs.cpp admin_runner.cpp admin_topics.cpp admin_reassignments.cpp config_entries.cpp
-    consumer_group.cpp coordinator.cpp coordinator_runtime.cpp group_admin.cpp group_apis.cpp group_metadata.cpp
-    member_ids.cpp member_liveness.cpp negative_offsets.cpp offset_apis.cpp partition_coverage.cpp
+    api_table.cpp cluster_view.cpp error_codes.cpp frames.cpp metadata.cpp produce.cpp refused_batches.cpp request_context.cpp
+    sasl.cpp server.cpp session.cpp transaction_apis.cpp wire.cpp
+    admin/admin_cluster.cpp admin/admin_configs.cpp admin/admin_reassignments.cpp admin/admin_runner.cpp admin/admin_topics.cpp
+    admin/admin_transactions.cpp admin/config_entries.cpp
+    fetch/delayed_fetches.cpp fetch/fetch.cpp fetch/fetch_fairness.cpp fetch/fetch_markers.cpp fetch/fetch_reads.cpp
+    fetch/fetch_records.cpp fetch/fetch_replicas.cpp fetch/fetch_session.cpp fetch/list_offsets.cpp fetch/quiet_partitions.cpp
+    fetch/time_index.cpp fetch/time_search.cpp
+    groups/consumer_group.cpp groups/coordinator.cpp groups/coordinator_runtime.cpp groups/group_admin.cpp groups/group_apis.cpp
+    groups/group_metadata.cpp groups/member_ids.cpp groups/member_liveness.cpp groups/negative_offsets.cpp groups/offset_apis.cpp
+    groups/partition_coverage.cpp
   DEPENDS service base access protocol state records transport)

@@ -3,7 +3,7 @@
 #include <utility>
 
 #include "api/kafka/api_table.hpp"
-#include "api/kafka/group_apis.hpp"
+#include "api/kafka/groups/group_apis.hpp"
 #include "api/kafka/handlers.hpp"
 #include "api/kafka/session.hpp"
 #include "service/log_service.hpp"

@@ -6,7 +6,7 @@
 #include <utility>
 #include <vector>
 
-#include "api/kafka/group_apis.hpp"
+#include "api/kafka/groups/group_apis.hpp"
 #include "api/kafka/handlers.hpp"
 #include "base/random_name.hpp"
 

@@ -10,7 +10,7 @@
 #include <memory>
 
 #include "node/engine/engine.hpp"
-#include "storage/archive/cleaner_view.hpp"
+#include "storage/cleaner/cleaner_view.hpp"
 
 namespace bellwether::node {
 

@@ -277,7 +277,7 @@ void Engine::finish_checkpoint(const state::Store& store) {
   store_.write_checkpoint(std::move(half.checkpoint), std::move(half.done));
 }
 
-void Engine::run_aside(std::shared_ptr<replication::LargeRun> run) {
+void Engine::run_aside(std::shared_ptr<replication::OffloadedCommands> run) {
   command_thread_.put_aside([large = run.get()] { return large->run(), true; },
                             [this, run](bool) {
                               commands_name_.begin();

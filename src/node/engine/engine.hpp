@@ -21,7 +21,7 @@
 #include "node/engine/workers.hpp"
 #include "replication/append_window.hpp"
 #include "replication/replica.hpp"
-#include "storage/archive/disk_report.hpp"
+#include "storage/cleaner/disk_report.hpp"
 #include "storage/log_store.hpp"
 
 namespace bellwether::node {
@@ -132,7 +132,7 @@ class Engine {
   void write_checkpoint_that_was_asked_for();
   void follow_half_checkpoint(const replication::Output& output);
   void finish_checkpoint(const state::Store& store);
-  void run_aside(std::shared_ptr<replication::LargeRun> run);
+  void run_aside(std::shared_ptr<replication::OffloadedCommands> run);
   void seal_if_worth_it();
   void hand_on(replication::Output& output);
   void send(replication::Outgoing outgoing);

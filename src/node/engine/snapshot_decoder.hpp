@@ -9,7 +9,7 @@
 #include <memory>
 
 #include "replication/snapshot_assembly.hpp"
-#include "storage/job_thread.hpp"
+#include "storage/files/job_thread.hpp"
 #include "storage/log_store.hpp"
 
 namespace bellwether::node {

@@ -12,7 +12,7 @@
 
 #include "base/step_name.hpp"
 #include "service/work_service.hpp"
-#include "storage/job_thread.hpp"
+#include "storage/files/job_thread.hpp"
 
 namespace bellwether::node {
 

@@ -5,7 +5,7 @@
 
 #include "base/result.hpp"
 #include "node/options/options.hpp"
-#include "storage/data_directory.hpp"
+#include "storage/directory/data_directory.hpp"
 
 namespace bellwether::node {
 

@@ -8,7 +8,7 @@
 #include "node/joining/joiner.hpp"
 #include "node/options/options.hpp"
 #include "protocol/packets.hpp"
-#include "storage/data_directory.hpp"
+#include "storage/directory/data_directory.hpp"
 
 namespace bellwether::node {
 

@@ -6,8 +6,8 @@
 #include <system_error>
 
 #include "settings/shell_word.hpp"
-#include "storage/file_handle.hpp"
-#include "storage/identity_file.hpp"
+#include "storage/directory/identity_file.hpp"
+#include "storage/files/file_handle.hpp"
 
 namespace bellwether::node {
 namespace {

@@ -9,9 +9,9 @@
 #include "node/joining/rejoining.hpp"
 #include "node/report/log.hpp"
 #include "storage/archive/manifest.hpp"
-#include "storage/folder.hpp"
-#include "storage/forced_reset.hpp"
+#include "storage/files/folder.hpp"
 #include "storage/page_cache.hpp"
+#include "storage/recovery/forced_reset.hpp"
 
 namespace bellwether::node {
 namespace {

@@ -12,7 +12,7 @@
 #include "node/options/options.hpp"
 #include "node/report/exit_status.hpp"
 #include "protocol/packets.hpp"
-#include "storage/data_directory.hpp"
+#include "storage/directory/data_directory.hpp"
 #include "storage/log_store.hpp"
 
 namespace bellwether::node {

@@ -4,8 +4,8 @@
 #include <filesystem>
 #include <utility>
 
-#include "storage/inspection.hpp"
-#include "storage/posix_folder.hpp"
+#include "storage/files/posix_folder.hpp"
+#include "storage/recovery/inspection.hpp"
 
 namespace bellwether::node {
 namespace {

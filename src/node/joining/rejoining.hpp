@@ -10,7 +10,7 @@
 
 #include "base/result.hpp"
 #include "node/joining/recovered_elsewhere.hpp"
-#include "storage/data_directory.hpp"
+#include "storage/directory/data_directory.hpp"
 
 namespace bellwether::node {
 

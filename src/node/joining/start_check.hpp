@@ -11,7 +11,7 @@
 
 #include "node/joining/inquiry.hpp"
 #include "node/options/options.hpp"
-#include "storage/data_directory.hpp"
+#include "storage/directory/data_directory.hpp"
 
 namespace bellwether::node {
 

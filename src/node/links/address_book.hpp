@@ -10,7 +10,7 @@
 
 #include "protocol/ballot.hpp"
 #include "replication/replica.hpp"
-#include "storage/contacts.hpp"
+#include "storage/directory/contacts.hpp"
 
 namespace bellwether::node {
 

@@ -8,8 +8,8 @@
 #include <utility>
 
 #include "node/report/log.hpp"
-#include "storage/job_thread.hpp"
-#include "storage/posix_folder.hpp"
+#include "storage/files/job_thread.hpp"
+#include "storage/files/posix_folder.hpp"
 #include "transport/address.hpp"
 
 namespace bellwether::node {

@@ -7,7 +7,7 @@
 
 namespace bellwether::node {
 
-void MisdatedBatches::find_times(std::vector<service::PartSince> wanted, MemberParts::OnTimes done) {
+void MisdatedBatches::find_times(std::vector<service::PartSince> wanted, PartitionReads::OnTimes done) {
   auto on_times = [this, wanted, done = std::move(done)](auto times) mutable {
     times ? on_found(std::move(wanted), *std::move(times), std::move(done)) : done(std::move(times));
   };
@@ -15,7 +15,7 @@ void MisdatedBatches::find_times(std::vector<service::PartSince> wanted, MemberP
 }
 
 void MisdatedBatches::on_found(std::vector<service::PartSince> wanted, std::vector<service::PartTime> times,
-                               MemberParts::OnTimes done) {
+                               PartitionReads::OnTimes done) {
   const std::uint64_t now_ms = credible_now_ms(engine_.replica());
   std::vector<service::PartSince> unknown;
   bool has_moved = false;

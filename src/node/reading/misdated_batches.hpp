@@ -11,17 +11,17 @@
 #include <utility>
 #include <vector>
 
-#include "node/reading/member_parts.hpp"
+#include "node/reading/partition_reads.hpp"
 
 namespace bellwether::node {
 
 class MisdatedBatches {
  public:
-  MisdatedBatches(asio::io_context& io, const Engine& engine, MemberParts& parts)
+  MisdatedBatches(asio::io_context& io, const Engine& engine, PartitionReads& parts)
       : io_(io), engine_(engine), parts_(parts) {}
 
   // Works like LogService::find_times().
-  void find_times(std::vector<service::PartSince> wanted, MemberParts::OnTimes done);
+  void find_times(std::vector<service::PartSince> wanted, PartitionReads::OnTimes done);
 
  private:
   struct Run {
@@ -32,13 +32,13 @@ class MisdatedBatches {
   };
 
   void on_found(std::vector<service::PartSince> wanted, std::vector<service::PartTime> times,
-                MemberParts::OnTimes done);
+                PartitionReads::OnTimes done);
   // Returns false if the end of a run could not be found.
   bool remember(const std::vector<service::PartSince>& starts, const std::vector<service::PartTime>& ends);
 
   asio::io_context& io_;
   const Engine& engine_;
-  MemberParts& parts_;
+  PartitionReads& parts_;
   // The key has the partition and the run's end.
   std::map<std::pair<PartId, Offset>, Run> runs_;
   const std::shared_ptr<bool> alive_ = std::make_shared<bool>();

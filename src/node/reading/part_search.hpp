@@ -11,7 +11,7 @@
 
 #include "base/step_name.hpp"
 #include "node/engine/engine.hpp"
-#include "storage/group_picker.hpp"
+#include "storage/reading/group_picker.hpp"
 
 namespace bellwether::node {
 

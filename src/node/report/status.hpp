@@ -7,7 +7,7 @@
 #include <map>
 #include <string>
 
-#include "node/report/door_watch.hpp"
+#include "node/report/security_watch.hpp"
 #include "protocol/packets.hpp"
 #include "replication/replica.hpp"
 
@@ -18,7 +18,7 @@ struct StatusSource {
   NodeId self = nobody;
   std::chrono::milliseconds heartbeat{100};
   std::string cluster;  // a new member's log may not have got to its name yet
-  const DoorWatch* door = nullptr;
+  const SecurityWatch* door = nullptr;
   // Why this node gets no link to a member, in that member's words.
   const std::map<NodeId, std::string>* refusals = nullptr;
   // What people call the members, as far as this node has heard from them since its start.

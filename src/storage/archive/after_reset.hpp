@@ -6,8 +6,8 @@
 #include <cstdint>
 
 #include "replication/stable_state.hpp"
-#include "storage/folder.hpp"
-#include "storage/segment_format.hpp"
+#include "storage/files/folder.hpp"
+#include "storage/format/segment_format.hpp"
 
 namespace bellwether::storage {
 

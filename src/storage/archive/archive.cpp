@@ -5,7 +5,7 @@
 #include <set>
 
 #include "base/assert.hpp"
-#include "storage/file_names.hpp"
+#include "storage/files/file_names.hpp"
 #include "storage/segment_list.hpp"
 
 namespace bellwether::storage {

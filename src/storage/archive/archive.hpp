@@ -10,8 +10,8 @@
 #include <string>
 
 #include "storage/archive/manifest.hpp"
-#include "storage/folder.hpp"
-#include "storage/segment_format.hpp"
+#include "storage/files/folder.hpp"
+#include "storage/format/segment_format.hpp"
 
 namespace bellwether::storage {
 

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "storage/file_names.hpp"
+#include "storage/files/file_names.hpp"
 
 namespace bellwether::storage {
 

@@ -15,7 +15,7 @@
 #include "protocol/limits.hpp"
 #include "storage/archive/chunk.hpp"
 #include "storage/archive/usage.hpp"
-#include "storage/staged_file.hpp"
+#include "storage/files/staged_file.hpp"
 
 namespace bellwether::storage {
 

@@ -4,7 +4,7 @@
 #include <array>
 
 #include "base/checksum.hpp"
-#include "storage/log_error.hpp"
+#include "storage/files/log_error.hpp"
 
 namespace bellwether::storage {
 

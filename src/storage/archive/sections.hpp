@@ -13,7 +13,7 @@
 #include "protocol/entry_fields.hpp"
 #include "replication/ballot_runs.hpp"
 #include "state/logs.hpp"
-#include "storage/disk.hpp"
+#include "storage/files/disk.hpp"
 
 namespace bellwether::storage {
 

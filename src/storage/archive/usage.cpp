@@ -4,8 +4,8 @@
 #include <utility>
 
 #include "storage/archive/sections.hpp"
-#include "storage/file_names.hpp"
-#include "storage/log_format.hpp"
+#include "storage/files/file_names.hpp"
+#include "storage/format/log_format.hpp"
 
 namespace bellwether::storage {
 

@@ -5,8 +5,8 @@
 
 #include "backup/restore.hpp"
 #include "log_of_owls.hpp"
-#include "storage/archive/batch_source.hpp"
-#include "storage/inspection.hpp"
+#include "storage/cleaner/batch_source.hpp"
+#include "storage/recovery/inspection.hpp"
 
 namespace bellwether::backup::gaps_test {
 namespace {

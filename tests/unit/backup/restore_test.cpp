@@ -3,8 +3,8 @@
 #include <fstream>
 
 #include "log_of_owls.hpp"
-#include "storage/checkpoint_file.hpp"
-#include "storage/data_directory.hpp"
+#include "storage/checkpoint/checkpoint_file.hpp"
+#include "storage/directory/data_directory.hpp"
 #include "storage/write_once.hpp"
 
 namespace bellwether::backup::restore_test {

@@ -2,7 +2,7 @@ bellwether_test(node_test
   SOURCES
     access_files_test.cpp descriptors_test.cpp service_manager_test.cpp
     options/host_names_test.cpp options/options_test.cpp
-    report/clock_watch_test.cpp report/door_watch_test.cpp report/election_history_test.cpp report/log_test.cpp report/metrics_test.cpp
+    report/clock_watch_test.cpp report/security_watch_test.cpp report/election_history_test.cpp report/log_test.cpp report/metrics_test.cpp
     report/log_metrics_test.cpp report/step_meter_test.cpp report/story_test.cpp
     links/address_book_test.cpp links/hello_check_test.cpp links/id_conflict_test.cpp links/member_names_test.cpp
     links/in_sync_test.cpp links/own_sync_test.cpp links/remembered_addresses_test.cpp
@@ -10,9 +10,9 @@ bellwether_test(node_test
     engine/pace_test.cpp engine/repairs_test.cpp engine/requests_test.cpp engine/small_writes_test.cpp
     engine/append_queue_test.cpp engine/leader_spans_test.cpp engine/state_attacher_test.cpp
     reading/printer_test.cpp reading/read_session_test.cpp reading/tails_test.cpp
-    reading/committed_reads_test.cpp reading/member_parts_test.cpp reading/read_budget_test.cpp
+    reading/committed_reads_test.cpp reading/partition_reads_test.cpp reading/read_budget_test.cpp
     store/revocations_test.cpp store/watches_test.cpp
-    joining/introduction_test.cpp joining/join_plan_test.cpp joining/member_search_test.cpp joining/other_clusters_test.cpp
+    joining/join_messages_test.cpp joining/join_plan_test.cpp joining/member_search_test.cpp joining/other_clusters_test.cpp
     joining/places_test.cpp joining/recovered_elsewhere_test.cpp joining/start_check_test.cpp
     ../replication/table.cpp
   DEPENDS node)

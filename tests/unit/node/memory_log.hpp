@@ -10,8 +10,8 @@
 
 #include "state/state_encoding.hpp"
 #include "storage/archive/manifest.hpp"
-#include "storage/group_picker.hpp"
 #include "storage/log_store.hpp"
+#include "storage/reading/group_picker.hpp"
 
 namespace bellwether::node::test {
 

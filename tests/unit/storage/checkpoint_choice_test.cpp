@@ -1,4 +1,4 @@
-#include "storage/checkpoint_choice.hpp"
+#include "storage/checkpoint/checkpoint_choice.hpp"
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "storage/checkpoint_file.hpp"
+#include "storage/checkpoint/checkpoint_file.hpp"
 
 #include <gtest/gtest.h>
 
@@ -9,7 +9,7 @@
 
 #include "samples.hpp"
 #include "state/state_encoding.hpp"
-#include "storage/side_file.hpp"
+#include "storage/files/side_file.hpp"
 
 namespace bellwether::storage::checkpoint_file_test {
 namespace {

@@ -1,4 +1,4 @@
-#include "storage/checkpoint_keeper.hpp"
+#include "storage/checkpoint/checkpoint_keeper.hpp"
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "storage/archive/cleaner_throttle.hpp"
+#include "storage/cleaner/cleaner_throttle.hpp"
 
 #include <gtest/gtest.h>
 

@@ -1,8 +1,8 @@
-#include "storage/archive/cleaning_rules.hpp"
+#include "storage/cleaner/cleaning_rules.hpp"
 
 #include <gtest/gtest.h>
 
-#include "storage/archive/packing_plan.hpp"
+#include "storage/cleaner/packing_plan.hpp"
 
 namespace bellwether::storage::cleaning_rules_test {
 

@@ -1,4 +1,4 @@
-#include "storage/data_directory.hpp"
+#include "storage/directory/data_directory.hpp"
 
 #include <gtest/gtest.h>
 #include <sys/stat.h>
@@ -10,7 +10,7 @@
 
 #include "memory_folder.hpp"
 #include "samples.hpp"
-#include "storage/identity_file.hpp"
+#include "storage/directory/identity_file.hpp"
 
 namespace bellwether::storage::data_directory_test {
 namespace {

@@ -1,6 +1,6 @@
 // A start on files that are a copy (consensus.md OC1, OC2): the log says what it said, and the member is in doubt until the core
 // ends that.
-#include "storage/doubt.hpp"
+#include "storage/recovery/doubt.hpp"
 
 #include <gtest/gtest.h>
 

@@ -11,10 +11,10 @@
 #include <vector>
 
 #include "samples.hpp"
-#include "storage/inspection.hpp"
+#include "storage/files/posix_disk.hpp"
+#include "storage/files/posix_folder.hpp"
 #include "storage/page_cache.hpp"
-#include "storage/posix_disk.hpp"
-#include "storage/posix_folder.hpp"
+#include "storage/recovery/inspection.hpp"
 
 namespace bellwether::storage::failed_sync_test {
 namespace {

@@ -1,4 +1,4 @@
-#include "storage/file_removal.hpp"
+#include "storage/files/file_removal.hpp"
 
 #include <gtest/gtest.h>
 
@@ -9,7 +9,7 @@
 
 #include "protocol/limits.hpp"
 #include "samples.hpp"
-#include "storage/posix_disk.hpp"
+#include "storage/files/posix_disk.hpp"
 
 namespace bellwether::storage::file_removal_test {
 

@@ -1,4 +1,4 @@
-#include "storage/forced_reset.hpp"
+#include "storage/recovery/forced_reset.hpp"
 
 #include <gtest/gtest.h>
 
@@ -9,8 +9,8 @@
 #include "state/state_encoding.hpp"
 #include "storage/archive/after_reset.hpp"
 #include "storage/archive/packer.hpp"
-#include "storage/inspection.hpp"
-#include "storage/posix_folder.hpp"
+#include "storage/files/posix_folder.hpp"
+#include "storage/recovery/inspection.hpp"
 #include "storage/write_once.hpp"
 
 namespace bellwether::storage::forced_reset_test {

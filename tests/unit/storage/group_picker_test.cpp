@@ -1,4 +1,4 @@
-#include "storage/group_picker.hpp"
+#include "storage/reading/group_picker.hpp"
 
 #include <gtest/gtest.h>
 

@@ -8,7 +8,7 @@
 #include "base/little_endian.hpp"
 #include "log_of_parts.hpp"
 #include "samples.hpp"
-#include "storage/side_file.hpp"
+#include "storage/files/side_file.hpp"
 
 namespace bellwether::storage::index_file_test {
 namespace {

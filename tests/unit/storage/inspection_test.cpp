@@ -1,4 +1,4 @@
-#include "storage/inspection.hpp"
+#include "storage/recovery/inspection.hpp"
 
 #include <gtest/gtest.h>
 

@@ -1,11 +1,11 @@
-#include "storage/log_format.hpp"
+#include "storage/format/log_format.hpp"
 
 #include <gtest/gtest.h>
 
 #include <string>
 
 #include "samples.hpp"
-#include "storage/batch_encoder.hpp"
+#include "storage/format/batch_encoder.hpp"
 
 namespace bellwether::storage::log_format_test {
 namespace {

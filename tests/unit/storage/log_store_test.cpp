@@ -9,7 +9,7 @@
 #include <string>
 
 #include "samples.hpp"
-#include "storage/segment_format.hpp"
+#include "storage/format/segment_format.hpp"
 
 namespace bellwether::storage::log_store_test {
 namespace {

@@ -9,8 +9,8 @@
 
 #include "log_of_parts.hpp"
 #include "samples.hpp"
-#include "storage/group_picker.hpp"
 #include "storage/index_file.hpp"
+#include "storage/reading/group_picker.hpp"
 
 namespace bellwether::storage::part_reader_test {
 namespace {

@@ -1,4 +1,4 @@
-#include "storage/posix_disk.hpp"
+#include "storage/files/posix_disk.hpp"
 
 #include <gtest/gtest.h>
 #include <sys/stat.h>

@@ -1,5 +1,5 @@
 // What a log looks like after a crash or on a bad disk, one way after the other.
-#include "storage/recovery.hpp"
+#include "storage/recovery/recovery.hpp"
 
 #include <gtest/gtest.h>
 
@@ -10,7 +10,7 @@
 #include "base/checksum.hpp"
 #include "base/little_endian.hpp"
 #include "samples.hpp"
-#include "storage/batch_encoder.hpp"
+#include "storage/format/batch_encoder.hpp"
 
 namespace bellwether::storage::recovery_test {
 namespace {

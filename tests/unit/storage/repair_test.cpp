@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "samples.hpp"
-#include "storage/inspection.hpp"
+#include "storage/recovery/inspection.hpp"
 #include "storage/repair_file.hpp"
 
 namespace bellwether::storage::repair_test {

@@ -1,5 +1,5 @@
 // A start that goes on after damage (consensus.md S6), against a model of everything that the log had ever said.
-#include "storage/salvage.hpp"
+#include "storage/recovery/salvage.hpp"
 
 #include <gtest/gtest.h>
 
@@ -11,10 +11,10 @@
 
 #include "samples.hpp"
 #include "state/state_encoding.hpp"
-#include "storage/file_window.hpp"
+#include "storage/files/file_window.hpp"
 #include "storage/index_file.hpp"
-#include "storage/inspection.hpp"
-#include "storage/record_reader.hpp"
+#include "storage/reading/record_reader.hpp"
+#include "storage/recovery/inspection.hpp"
 
 namespace bellwether::storage::salvage_test {
 namespace {

@@ -10,8 +10,8 @@
 #include <vector>
 
 #include "memory_folder.hpp"
-#include "storage/log_format.hpp"
-#include "storage/recovery.hpp"
+#include "storage/format/log_format.hpp"
+#include "storage/recovery/recovery.hpp"
 #include "storage/segmented_log.hpp"
 
 namespace bellwether::storage::test {

@@ -1,4 +1,4 @@
-#include "storage/segment_format.hpp"
+#include "storage/format/segment_format.hpp"
 
 #include <gtest/gtest.h>
 

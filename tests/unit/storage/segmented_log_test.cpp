@@ -7,7 +7,7 @@
 #include <thread>
 
 #include "samples.hpp"
-#include "storage/batch_encoder.hpp"
+#include "storage/format/batch_encoder.hpp"
 
 namespace bellwether::storage::segmented_log_test {
 namespace {

@@ -6,7 +6,7 @@
 #include <string>
 
 #include "samples.hpp"
-#include "storage/batch_encoder.hpp"
+#include "storage/format/batch_encoder.hpp"
 
 namespace bellwether::storage::segments_test {
 namespace {

@@ -1,11 +1,11 @@
 // A read through the index returns exactly the live batches, or leaves the work to a read of all entries.
-#include "storage/archive/sparse_read.hpp"
+#include "storage/cleaner/sparse_read.hpp"
 
 #include <gtest/gtest.h>
 
 #include "log_of_parts.hpp"
 #include "samples.hpp"
-#include "storage/log_opening.hpp"
+#include "storage/recovery/log_opening.hpp"
 
 namespace bellwether::storage::sparse_read_test {
 namespace {

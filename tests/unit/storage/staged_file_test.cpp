@@ -1,5 +1,5 @@
 // Files that replace others as a whole.
-#include "storage/staged_file.hpp"
+#include "storage/files/staged_file.hpp"
 
 #include <gtest/gtest.h>
 

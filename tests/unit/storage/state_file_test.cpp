@@ -1,4 +1,4 @@
-#include "storage/state_file.hpp"
+#include "storage/checkpoint/state_file.hpp"
 
 #include <gtest/gtest.h>
 
@@ -9,7 +9,7 @@
 #include "log_of_parts.hpp"
 #include "samples.hpp"
 #include "state/state_encoding.hpp"
-#include "storage/state_files.hpp"
+#include "storage/checkpoint/state_files.hpp"
 
 namespace bellwether::storage::state_file_test {
 namespace {

@@ -1,4 +1,4 @@
-#include "storage/archive/table_choice.hpp"
+#include "storage/cleaner/table_choice.hpp"
 
 #include <gtest/gtest.h>
 

@@ -10,8 +10,8 @@
 #include <vector>
 
 #include "samples.hpp"
-#include "storage/group_picker.hpp"
 #include "storage/index_file.hpp"
+#include "storage/reading/group_picker.hpp"
 
 namespace bellwether::storage::time_search_test {
 namespace {

@@ -5,9 +5,9 @@
 #include <functional>
 #include <memory>
 
-#include "storage/archive/cleaner.hpp"
-#include "storage/checkpoint_backfill.hpp"
-#include "storage/part_reader.hpp"
+#include "storage/checkpoint/checkpoint_backfill.hpp"
+#include "storage/cleaner/cleaner.hpp"
+#include "storage/reading/part_reader.hpp"
 #include "world/job_queue.hpp"
 
 namespace bellwether::simulation {

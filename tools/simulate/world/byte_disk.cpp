@@ -4,10 +4,10 @@
 #include <utility>
 
 #include "storage/archive/after_reset.hpp"
-#include "storage/file_window.hpp"
+#include "storage/files/file_window.hpp"
 #include "storage/page_cache.hpp"
-#include "storage/record_reader.hpp"
-#include "storage/recovery.hpp"
+#include "storage/reading/record_reader.hpp"
+#include "storage/recovery/recovery.hpp"
 #include "storage/segment_list.hpp"
 #include "world/archive_threads.hpp"
 #include "world/violation.hpp"

@@ -20,7 +20,7 @@
 #include "replication/record.hpp"
 #include "replication/stable_state.hpp"
 #include "storage/log_files.hpp"
-#include "storage/record_reader.hpp"
+#include "storage/reading/record_reader.hpp"
 #include "world/disk.hpp"
 #include "world/job_queue.hpp"
 #include "world/random.hpp"

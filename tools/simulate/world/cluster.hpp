@@ -263,7 +263,7 @@ class Cluster {
   void crash_disk(Machine& machine, Crash kind);
   void write_checkpoint(Machine& machine);
   replication::SnapshotPtr base_of(Machine& machine, Index limit) const;
-  void run_aside(Machine& machine, const std::shared_ptr<replication::LargeRun>& run);
+  void run_aside(Machine& machine, const std::shared_ptr<replication::OffloadedCommands>& run);
   void decode(Machine& machine, const std::shared_ptr<replication::SnapshotAssembly>& received);
   bool attach_state(Machine& from, Message& message);
   bool is_state_gone(Machine& from, Index snapshot);

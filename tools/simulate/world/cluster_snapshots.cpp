@@ -77,7 +77,7 @@ void Cluster::decode(Machine& machine, const std::shared_ptr<replication::Snapsh
 }
 
 // The command thread of a node takes its time, in which anything may happen to the node.
-void Cluster::run_aside(Machine& machine, const std::shared_ptr<replication::LargeRun>& run) {
+void Cluster::run_aside(Machine& machine, const std::shared_ptr<replication::OffloadedCommands>& run) {
   const Ticks time = units(random.between(large_run_time.min, large_run_time.max));
   tell([&] { return "node " + text(machine.id) + " runs large commands for " + std::to_string(time); });
   after(time, [this, id = machine.id, incarnation = machine.incarnation, run] {

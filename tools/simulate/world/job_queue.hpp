@@ -6,7 +6,7 @@
 #include <deque>
 #include <utility>
 
-#include "storage/background.hpp"
+#include "storage/files/background.hpp"
 
 namespace bellwether::simulation {
 

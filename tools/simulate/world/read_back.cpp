@@ -5,7 +5,7 @@
 #include <utility>
 #include <vector>
 
-#include "storage/entry_reader.hpp"
+#include "storage/reading/entry_reader.hpp"
 
 namespace bellwether::simulation {
 

@@ -6,7 +6,7 @@
 #include <memory>
 #include <utility>
 
-#include "storage/folder.hpp"
+#include "storage/files/folder.hpp"
 
 namespace bellwether::simulation {
 

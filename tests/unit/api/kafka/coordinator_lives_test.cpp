@@ -15,8 +15,8 @@
 #include <string>
 #include <vector>
 
-#include "api/kafka/coordinator.hpp"
-#include "api/kafka/member_ids.hpp"
+#include "api/kafka/groups/coordinator.hpp"
+#include "api/kafka/groups/member_ids.hpp"
 
 namespace bellwether::kafka::coordinator_lives_test {
 namespace {

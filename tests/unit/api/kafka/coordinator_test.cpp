@@ -1,5 +1,5 @@
 // The coordinator of Kafka's groups, with a store and a clock that the tests move (docs/internals/kafka.md, KA7).
-#include "api/kafka/coordinator.hpp"
+#include "api/kafka/groups/coordinator.hpp"
 
 #include <gtest/gtest.h>
 
@@ -9,8 +9,8 @@
 #include <string>
 #include <vector>
 
+#include "api/kafka/groups/member_ids.hpp"
 #include "api/kafka/limits.hpp"
-#include "api/kafka/member_ids.hpp"
 
 namespace bellwether::kafka::coordinator_test {
 namespace {

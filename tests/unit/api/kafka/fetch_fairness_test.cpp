@@ -1,4 +1,4 @@
-#include "api/kafka/fetch_fairness.hpp"
+#include "api/kafka/fetch/fetch_fairness.hpp"
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "api/kafka/fetch_records.hpp"
+#include "api/kafka/fetch/fetch_records.hpp"
 
 #include <gtest/gtest.h>
 

@@ -1,11 +1,11 @@
 // What a connection keeps from one Fetch to the next: the bounds, and the cases that a healthy cluster does not show.
 #include <gtest/gtest.h>
 
-#include "api/kafka/fetch_pacing.hpp"
-#include "api/kafka/fetch_reads.hpp"
-#include "api/kafka/fetch_replicas.hpp"
-#include "api/kafka/fetch_session.hpp"
-#include "api/kafka/quiet_partitions.hpp"
+#include "api/kafka/fetch/fetch_pacing.hpp"
+#include "api/kafka/fetch/fetch_reads.hpp"
+#include "api/kafka/fetch/fetch_replicas.hpp"
+#include "api/kafka/fetch/fetch_session.hpp"
+#include "api/kafka/fetch/quiet_partitions.hpp"
 #include "fixture.hpp"
 
 namespace bellwether::kafka::fetch_state_test {

@@ -1,4 +1,4 @@
-#include "api/kafka/time_search.hpp"
+#include "api/kafka/fetch/time_search.hpp"
 
 #include <gtest/gtest.h>
 

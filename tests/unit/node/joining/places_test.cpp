@@ -8,7 +8,7 @@
 
 #include "node/joining/data_places.hpp"
 #include "node/joining/kept_copies.hpp"
-#include "storage/identity_file.hpp"
+#include "storage/directory/identity_file.hpp"
 
 namespace bellwether::node::places_test {
 namespace {

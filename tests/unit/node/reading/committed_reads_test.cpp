@@ -1,5 +1,5 @@
 #include "../../storage/transaction_entries.hpp"
-#include "member_parts_fixture.hpp"
+#include "partition_reads_fixture.hpp"
 
 namespace bellwether::node::committed_reads_test {
 namespace {
@@ -10,7 +10,7 @@ using service::PartFault;
 
 constexpr service::PartFrom uncommitted{.part = one, .isolation = service::Isolation::uncommitted};
 
-class CommittedReads : public member_parts_test::MemberPartsTest {
+class CommittedReads : public member_parts_test::PartitionReadsTest {
  protected:
   CommittedReads() {
     model_.add(RaiseLevel{state::transactions_level});

@@ -1,0 +1,69 @@
+#include "api/catalog/silent_members.hpp"
+
+#include <algorithm>
+
+#include "api/catalog/members.hpp"
+
+namespace bellwether::catalog {
+namespace {
+
+// Without its member a service needs an address of its own, and a check that says it works.
+bool outlives_its_member(const Instance& instance) {
+  return instance.has_own_check() && !instance.service.address.empty() &&
+         instance.health() != Health::critical;
+}
+
+bool ends_with_its_member(const Session& session) { return session.ttl_ms == 0 && session.has_health_check; }
+
+}  // namespace
+
+bool leads_majority(const StatusAnswer& status) {
+  const auto voters = std::ranges::count(status.members, true, &MemberStatus::vote);
+  const auto heard =
+      std::ranges::count_if(status.members, [](const auto& one) { return one.vote && one.reachable; });
+  return status.role == MemberRole::leader && 2 * heard > voters;
+}
+
+Roll roll_of(const StatusAnswer& status, std::chrono::milliseconds led_for, const std::set<NodeId>& fellows) {
+  Roll roll;
+  roll.removed = fellows;
+  for (const MemberStatus& member : status.members) {
+    roll.members.insert(member.id);
+    roll.removed.erase(member.id);
+    const auto silence = std::min(std::chrono::milliseconds(member.unreachable_ms), led_for);
+    if (member.reachable) roll.heard.insert(member.id);
+    if (silence >= Members::silent_after) roll.failed.insert(member.id);
+    if (silence >= dead_after) roll.dead.insert(member.id);
+  }
+  return roll;
+}
+
+Cost size_of_chores(const state::Store& store) {
+  return size_of(store, range_of_all()) + Cost{.records = store.sessions().size()};
+}
+
+Chores chores_in(const state::Store& store, const Roll& roll) {
+  Chores chores;
+  // A cluster without services gets no writes that nobody has asked for.
+  const bool has_catalogue = size_of(store, range_of_all()).records > 0;
+  for (const NodeId member : roll.failed) {
+    if (has_catalogue && !is_marked_failed(store, member)) chores.to_mark_failed.push_back(member);
+  }
+  for (const NodeId member : members_marked_failed(store)) {
+    if (roll.heard.contains(member) || !roll.members.contains(member)) chores.to_unmark.push_back(member);
+  }
+  store.sessions().visit_sessions([&](const Session& session) {
+    if (!ends_with_its_member(session) || chores.to_end.size() == Chores::of_a_kind_max) return;
+    if (roll.dead.contains(session.node) || roll.removed.contains(session.node))
+      chores.to_end.push_back(session.id);
+  });
+  KeyRange all = range_of_all();
+  take_instances(store, all, [&](const Instance& instance) {
+    if (roll.removed.contains(instance.member) && !outlives_its_member(instance))
+      chores.to_remove.push_back(instance.place());
+    return chores.to_remove.size() < Chores::of_a_kind_max;
+  });
+  return chores;
+}
+
+}  // namespace bellwether::catalog

@@ -1,0 +1,104 @@
+#include "api/kafka/fetch/fetch_fairness.hpp"
+
+#include <algorithm>
+#include <iterator>
+#include <limits>
+#include <memory>
+#include <utility>
+
+namespace bellwether::kafka {
+namespace {
+
+constexpr Offset beyond_any_end = std::numeric_limits<Offset>::max();
+
+// Returns for each partition whether the read has given it a batch or an error.
+std::vector<bool> served_by(std::span<const service::PartFrom> all, const service::PartsRead& read) {
+  std::vector<PartId> with_batches;
+  for (const StoredGroup& batch : read.groups) with_batches.push_back(batch.part);
+  std::ranges::sort(with_batches);
+  std::vector<bool> served(all.size());
+  for (std::size_t at = 0; at < all.size(); ++at) {
+    const service::PartRead& partition = read.parts[at];
+    served[at] =
+        partition.fault != service::PartFault::none || std::ranges::binary_search(with_batches, all[at].part);
+  }
+  return served;
+}
+
+}  // namespace
+
+std::size_t bytes_read(const service::PartsRead& read) {
+  std::size_t bytes = 0;
+  for (const StoredGroup& batch : read.groups) bytes += batch.bytes.size();
+  return bytes;
+}
+
+std::optional<PlannedRead> FetchFairness::first_read(std::span<const service::PartFrom> all,
+                                                     std::span<const std::size_t> with_unread,
+                                                     std::size_t bytes_max) const {
+  if (with_unread.size() < 2) return std::nullopt;
+  std::vector<std::size_t> chosen;
+  if (has_responded_) {
+    std::ranges::copy_if(with_unread, std::back_inserter(chosen),
+                         [&](std::size_t at) { return std::ranges::binary_search(round_, all[at].part); });
+    bytes_max /= 2;
+  } else {
+    // A client that opens a connection per fetch has no rounds, and relies on its request's order (KIP-74).
+    chosen.push_back(with_unread.front());
+  }
+  if (chosen.empty()) return std::nullopt;
+  PlannedRead read{{all.begin(), all.end()}, bytes_max};
+  for (service::PartFrom& partition : read.partitions) partition.offset = beyond_any_end;
+  for (const std::size_t at : chosen)
+    read.partitions[at] = {all[at].part, all[at].offset,
+                           std::min(all[at].bytes_max, bytes_max / chosen.size()), all[at].isolation};
+  return read;
+}
+
+void FetchFairness::on_response(std::span<const service::PartFrom> all, const service::PartsRead& read) {
+  has_responded_ = true;
+  const auto has_more = [all](const service::PartRead& partition) {
+    return partition.next < partition.span.end(all.front().isolation);
+  };
+  if (std::ranges::none_of(read.parts, has_more)) return round_.clear();
+  const std::vector<bool> served = served_by(all, read);
+  std::vector<PartId> left_out;
+  for (std::size_t at = 0; at < all.size(); ++at) {
+    if (!served[at] && has_more(read.parts[at])) left_out.push_back(all[at].part);
+  }
+  std::ranges::sort(left_out);
+  // No partition joins a round that has begun, so every round ends.
+  std::vector<PartId> rest;
+  std::ranges::set_intersection(left_out, round_, std::back_inserter(rest));
+  round_ = rest.empty() ? std::move(left_out) : std::move(rest);
+}
+
+PlannedRead second_read(std::span<const service::PartFrom> all, const service::PartsRead& first,
+                        std::size_t bytes_max) {
+  PlannedRead read{{all.begin(), all.end()}, bytes_max - std::min(bytes_max, bytes_read(first))};
+  const std::vector<bool> served = served_by(all, first);
+  for (std::size_t at = 0; at < all.size(); ++at) {
+    if (served[at]) read.partitions[at].offset = beyond_any_end;
+  }
+  return read;
+}
+
+service::PartsRead join_reads(std::span<const service::PartFrom> all, service::PartsRead first,
+                              std::optional<service::PartsRead> second, std::size_t bytes_max) {
+  // A read always returns its first batch, but only the first batch of a response may exceed the limit.
+  if (second && !first.groups.empty() && bytes_read(first) + bytes_read(*second) > bytes_max) second.reset();
+  const std::vector<bool> served = served_by(all, first);
+  for (std::size_t at = 0; at < all.size(); ++at) {
+    service::PartRead& partition = first.parts[at];
+    if (served[at]) continue;
+    if (second) partition = second->parts[at];
+    if (partition.next == beyond_any_end) partition.next = all[at].offset;
+  }
+  if (!second) return first;
+  std::ranges::move(second->groups, std::back_inserter(first.groups));
+  using Leases = std::pair<std::shared_ptr<void>, std::shared_ptr<void>>;
+  first.lease = std::make_shared<Leases>(std::move(first.lease), std::move(second->lease));
+  return first;
+}
+
+}  // namespace bellwether::kafka

@@ -1,0 +1,55 @@
+// api/kafka/fetch/fetch_fairness.hpp: shares one connection's Fetch responses fairly among its partitions (KA12).
+//
+// A read returns batches in the order of the replicated log, which is cheap because partitions share its
+// entries. But a backlog would fill every response and starve partitions with newer records. So the
+// partitions that a response left out form a round. Later fetches read these first, until each has had a
+// batch.
+// Threads: the I/O thread.
+#pragma once
+
+#include <chrono>
+#include <cstddef>
+#include <optional>
+#include <span>
+#include <vector>
+
+#include "service/part_reads.hpp"
+
+namespace bellwether::kafka {
+
+// Each read lists all partitions of the fetch in the same order. Those to be skipped start past any end.
+struct PlannedRead {
+  std::vector<service::PartFrom> partitions;
+  std::size_t bytes_max = 0;
+};
+
+class FetchFairness {
+ public:
+  // Returns nullopt if one read is enough. `with_unread` indexes the partitions in `all` with unread records.
+  std::optional<PlannedRead> first_read(std::span<const service::PartFrom> all,
+                                        std::span<const std::size_t> with_unread,
+                                        std::size_t bytes_max) const;
+  // Records which partitions the response leaves out.
+  void on_response(std::span<const service::PartFrom> all, const service::PartsRead& read);
+
+  // If the last fetch got no memory in time, this is when it began to wait. The connection's next
+  // fetch keeps that position in the queue.
+  std::optional<std::chrono::steady_clock::time_point> waits_since;
+
+ private:
+  // The partitions that still wait for their turn, in ascending order.
+  std::vector<PartId> round_;
+  bool has_responded_ = false;
+};
+
+// Returns the read that fills the rest of the response with the partitions that the first read did not serve.
+PlannedRead second_read(std::span<const service::PartFrom> all, const service::PartsRead& first,
+                        std::size_t bytes_max);
+
+// Combines both results as if `all` had been read once. The second is dropped if it does not fit.
+service::PartsRead join_reads(std::span<const service::PartFrom> all, service::PartsRead first,
+                              std::optional<service::PartsRead> second, std::size_t bytes_max);
+
+std::size_t bytes_read(const service::PartsRead& read);
+
+}  // namespace bellwether::kafka

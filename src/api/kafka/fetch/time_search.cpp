@@ -1,0 +1,261 @@
+#include "api/kafka/fetch/time_search.hpp"
+
+#include <algorithm>
+#include <asio/post.hpp>
+#include <limits>
+#include <unordered_map>
+#include <utility>
+
+#include "api/kafka/limits.hpp"
+#include "base/step_name.hpp"
+#include "records/batch.hpp"
+#include "records/unpacked.hpp"
+#include "service/log_service.hpp"
+
+namespace bellwether::kafka {
+namespace {
+
+constexpr std::size_t searched_at_once_bytes = 4 * 1024 * 1024;
+// Many searches end in the first batch, so the first read is small, and each further one four times larger.
+constexpr std::size_t first_searched_bytes = 16 * 1024;
+
+// The state of the search in one partition.
+struct TimeCursor {
+  enum class Goal {
+    first_match,
+    // The last record's timestamp is a lower bound for the maximum, and usually rules out most records.
+    last_record,
+    greatest,
+    done,
+  };
+
+  PartId partition{};
+  service::PartSpan span;
+  std::size_t query = 0;
+  Goal goal = Goal::first_match;
+  Offset offset = 0;
+  std::int64_t wanted_ms = 0;
+  std::size_t bytes_max = first_searched_bytes;
+  TimeResult result = {};
+  // The range that the current read has covered.
+  TimeIndex::Range seen = {};
+
+  void finish(service::PartFault fault) {
+    result.fault = fault;
+    goal = Goal::done;
+  }
+
+  // `time_ms` is the timestamp of the records in [offset, next), or an upper bound if it is below wanted_ms.
+  void visit(Offset next, std::int64_t time_ms) {
+    if (time_ms >= wanted_ms) {
+      result = {service::PartFault::none, static_cast<std::int64_t>(offset), time_ms};
+      if (goal == Goal::first_match ||
+          (goal == Goal::greatest && time_ms == std::numeric_limits<std::int64_t>::max()))
+        return finish(service::PartFault::none);
+      if (goal == Goal::greatest) wanted_ms = time_ms + 1;
+    }
+    offset = seen.next = next;
+    seen.time_ms_max = std::max(seen.time_ms_max, time_ms);
+  }
+};
+
+// Returns a batch's maximum timestamp if it rules out, or applies to, all of the batch's records.
+std::optional<std::int64_t> time_of_batch(const StoredGroup& stored, std::int64_t wanted_ms) {
+  if (!stored.is_record_batch) return static_cast<std::int64_t>(stored.time_ms);
+  const auto header = records::read_header(stored.bytes.span());
+  if (!header) return records::no_time;
+  if (header->has_one_time) return header->max_time_ms;
+  // Some clients do not set the header's max timestamp, so it is trusted only where that saves decompression.
+  const bool is_trusted =
+      header->compression != records::Compression::none && header->max_time_ms >= header->base_time_ms;
+  return is_trusted && header->max_time_ms < wanted_ms ? std::optional(header->max_time_ms) : std::nullopt;
+}
+
+// Returns the number of bytes that were decompressed.
+std::size_t search_batch(const StoredGroup& stored, TimeCursor& cursor) {
+  cursor.offset = std::max(cursor.offset, stored.offset);
+  if (const auto time_ms = time_of_batch(stored, cursor.wanted_ms)) {
+    cursor.visit(stored.next(), *time_ms);
+    return 0;
+  }
+  const records::Unpacked batch(stored.bytes, stored.count);
+  auto at = batch.position_of(static_cast<std::uint32_t>(cursor.offset - stored.offset));
+  for (; cursor.goal != TimeCursor::Goal::done && at < batch.count(); ++at) {
+    cursor.offset = stored.offset + batch.offset_delta(at);
+    cursor.visit(cursor.offset + 1, batch.message(at).time_ms);
+  }
+  // An unreadable batch may have been decompressed up to the limit.
+  return batch.is_readable() ? batch.bytes() : records::unpacked_bytes_max;
+}
+
+// `read` has one partition for each cursor.
+void search_read(const service::PartsRead& read, std::vector<TimeCursor>& cursors) {
+  std::unordered_map<PartId, TimeCursor*> by_partition;
+  for (TimeCursor& cursor : cursors) {
+    cursor.seen = {cursor.offset, cursor.offset};
+    by_partition.emplace(cursor.partition, &cursor);
+  }
+  std::size_t decompressed_bytes = 0;
+  for (const StoredGroup& stored : read.groups) {
+    // Small batches may expand enormously. The rest is read again later, so other connections get the worker.
+    if (decompressed_bytes >= records::unpacked_bytes_max) return;
+    TimeCursor& cursor = *by_partition.at(stored.part);
+    if (cursor.goal != TimeCursor::Goal::done) decompressed_bytes += search_batch(stored, cursor);
+  }
+  for (std::size_t at = 0; at < cursors.size(); ++at) {
+    TimeCursor& cursor = cursors[at];
+    const service::PartRead& partition = read.parts[at];
+    if (cursor.goal == TimeCursor::Goal::done) continue;
+    if (partition.fault == service::PartFault::dropped) {
+      cursor.offset = partition.span.first;
+    } else if (partition.fault != service::PartFault::none) {
+      cursor.finish(partition.fault);
+    } else {
+      cursor.offset = cursor.seen.next = std::max(cursor.offset, partition.next);
+    }
+  }
+}
+
+class TimeSearch : public std::enable_shared_from_this<TimeSearch> {
+ public:
+  using Done = std::function<void(std::vector<TimeResult>)>;
+
+  TimeSearch(ContextPtr context, std::shared_ptr<TimeIndex> index, Done done)
+      : context_(std::move(context)), index_(std::move(index)), done_(std::move(done)) {}
+
+  void start(std::span<const TimeQuery> queries) {
+    results_.resize(queries.size());
+    for (const TimeQuery& query : queries) {
+      const bool begins_at_end = !query.time_ms && query.span.first < query.span.next;
+      index_->forget_before(query.partition, query.span.first);
+      cursors_.push_back(
+          {.partition = query.partition,
+           .span = query.span,
+           .query = cursors_.size(),
+           .goal = begins_at_end ? TimeCursor::Goal::last_record : TimeCursor::Goal::first_match,
+           .offset = begins_at_end ? query.span.next - 1 : query.span.first,
+           .wanted_ms = query.time_ms.value_or(0)});
+    }
+    in_next_step(&TimeSearch::advance);
+  }
+
+ private:
+  // Each step may visit thousands of partitions, so it is posted separately (CA1).
+  void in_next_step(void (TimeSearch::*step)()) {
+    asio::post(context_->executor(), [self = shared_from_this(), step] {
+      self->step_.begin();
+      if (!self->context_->is_gone()) (self.get()->*step)();
+    });
+  }
+
+  void advance() {
+    for (TimeCursor& cursor : cursors_) advance_cursor(cursor);
+    std::erase_if(cursors_, [](const TimeCursor& cursor) { return cursor.goal == TimeCursor::Goal::done; });
+    if (cursors_.empty()) return done_(std::move(results_));
+    const auto knows_its_time = [](const TimeCursor& cursor) {
+      return cursor.goal != TimeCursor::Goal::last_record;
+    };
+    const bool skips = !has_skipped_ && reads_ >= limits::time_search_reads_max &&
+                       std::ranges::all_of(cursors_, knows_its_time);
+    in_next_step(skips ? &TimeSearch::skip_old_entries : &TimeSearch::read);
+  }
+
+  void advance_cursor(TimeCursor& cursor) {
+    const TimeIndex::Range seen = std::exchange(cursor.seen, {});
+    if (seen.first < seen.next) cursor.bytes_max = std::min(4 * cursor.bytes_max, searched_at_once_bytes);
+    if (cursor.goal != TimeCursor::Goal::last_record) {
+      index_->add(cursor.partition, seen);
+    } else if (cursor.offset >= cursor.span.next) {
+      cursor.goal = TimeCursor::Goal::greatest;
+      cursor.offset = cursor.span.first;
+      cursor.wanted_ms = std::max<std::int64_t>(cursor.result.time_ms, 0);
+    }
+    if (cursor.goal == TimeCursor::Goal::first_match || cursor.goal == TimeCursor::Goal::greatest) {
+      cursor.offset = index_->skip_older(cursor.partition, cursor.offset, cursor.wanted_ms);
+      if (cursor.offset >= cursor.span.next) cursor.goal = TimeCursor::Goal::done;
+    }
+    results_[cursor.query] = cursor.result;
+  }
+
+  void read() {
+    ++reads_;
+    std::vector<service::PartFrom> partitions;
+    for (const TimeCursor& cursor : cursors_)
+      partitions.push_back(
+          {cursor.partition, cursor.offset, cursor.bytes_max, service::Isolation::uncommitted});
+    const service::ReadLimits bounds{.bytes_max = searched_at_once_bytes,
+                                     .is_gone = context_->requester().is_gone};
+    auto done = [self = shared_from_this()](auto read) {
+      self->step_.begin();
+      read ? self->search(*std::move(read)) : self->fail();
+    };
+    context_->service().logs()->read(std::move(partitions), bounds, context_->grant(), std::move(done));
+  }
+
+  void search(service::PartsRead read) {
+    Cost cost{.records = cursors_.size() + read.groups.size()};
+    for (const StoredGroup& stored : read.groups) {
+      if (stored.is_record_batch) cost += records::cost_to_unpack(stored.bytes.span());
+    }
+    auto work = [read = std::move(read), cursors = std::exchange(cursors_, {})]() mutable {
+      search_read(read, cursors);
+      return std::move(cursors);
+    };
+    auto done = [self = shared_from_this()](std::vector<TimeCursor> cursors) {
+      self->cursors_ = std::move(cursors);
+      self->in_next_step(&TimeSearch::advance);
+    };
+    context_->service().workers().run(cost, std::move(work), std::move(done), context_->requester());
+  }
+
+  // A long search jumps to the first entry recent enough to hold the record. It misses the record only if the
+  // producer's clock was far ahead.
+  void skip_old_entries() {
+    has_skipped_ = true;
+    std::vector<service::PartSince> partitions;
+    for (const TimeCursor& cursor : cursors_) {
+      const std::int64_t since_ms =
+          std::max<std::int64_t>(cursor.wanted_ms - limits::timestamp_ahead_ms_max, 0);
+      partitions.push_back({cursor.partition, static_cast<std::uint64_t>(since_ms)});
+    }
+    context_->service().logs()->find_times(std::move(partitions), context_->grant(),
+                                           [self = shared_from_this()](const auto& times) {
+                                             self->step_.begin();
+                                             times ? self->on_entry_times(*times) : self->fail();
+                                           });
+  }
+
+  // A fault is ignored here, because the next read reports it again.
+  void on_entry_times(const std::vector<service::PartTime>& times) {
+    for (std::size_t at = 0; at < cursors_.size(); ++at) {
+      if (times[at].fault == service::PartFault::none)
+        cursors_[at].offset = std::max(cursors_[at].offset, times[at].offset);
+    }
+    in_next_step(&TimeSearch::advance);
+  }
+
+  // The permissions were checked before, so a failure means that this node is stopping.
+  void fail() {
+    for (TimeCursor& cursor : cursors_) cursor.finish(service::PartFault::unknown);
+    advance();
+  }
+
+  const ContextPtr context_;
+  const std::shared_ptr<TimeIndex> index_;
+  const Done done_;
+  const StepName step_ = StepName::current();
+  // The partitions that are still being searched.
+  std::vector<TimeCursor> cursors_;
+  std::vector<TimeResult> results_;
+  std::size_t reads_ = 0;
+  bool has_skipped_ = false;
+};
+
+}  // namespace
+
+void search_times(ContextPtr context, std::shared_ptr<TimeIndex> index, std::span<const TimeQuery> queries,
+                  std::function<void(std::vector<TimeResult>)> done) {
+  std::make_shared<TimeSearch>(std::move(context), std::move(index), std::move(done))->start(queries);
+}
+
+}  // namespace bellwether::kafka

@@ -1,0 +1,256 @@
+#include "api/kafka/groups/coordinator_runtime.hpp"
+
+#include <algorithm>
+#include <asio/post.hpp>
+#include <utility>
+#include <variant>
+
+#include "api/kafka/groups/member_ids.hpp"
+#include "api/kafka/shared_messages.hpp"
+#include "base/printable.hpp"
+#include "base/random_name.hpp"
+#include "service/log_service.hpp"
+#include "service/store_service.hpp"
+
+namespace bellwether::kafka {
+namespace {
+
+constexpr std::chrono::milliseconds coordinator_tick{200};
+constexpr std::chrono::milliseconds coordinator_turn{1};
+
+template <typename Done>
+void read_group_store(service::StoreService& store, service::StoreService::Freshness freshness, Done done) {
+  store.ask(
+      freshness, service::own_work, access::Right::token, &service::StoreService::glance,
+      [](const state::Store& seen) { return seen.readers(); }, std::move(done));
+}
+
+// Every version of a consumer's assignment starts with its number and the topics.
+std::vector<service::GroupMember::Topic> topics_assigned_by(const Bytes& assignment) {
+  Wire io = Wire::reading(assignment, {});
+  std::vector<TopicPartitions<std::int32_t>> decoded;
+  io.constant(std::int16_t{0});
+  io.field(decoded);
+  if (!io.error().empty()) return {};
+  std::vector<service::GroupMember::Topic> topics;
+  topics.reserve(decoded.size());
+  for (auto& [name, partitions] : decoded) topics.push_back({std::string(name), std::move(partitions)});
+  return topics;
+}
+
+}  // namespace
+
+CoordinatorRuntime::CoordinatorRuntime(service::Service& service, const asio::any_io_executor& executor,
+                                       std::chrono::milliseconds initial_rebalance_delay)
+    : service_(service), initial_rebalance_delay_(initial_rebalance_delay), timer_(executor) {}
+
+CoordinatorRuntime::Decode CoordinatorRuntime::members_of(const state::Reader& group) const {
+  const ConsumerGroup* loaded = coordinator_ ? coordinator_->find_loaded(group.name()) : nullptr;
+  auto left_ms = loaded != nullptr ? loaded->sessions_left_ms() : std::map<std::string, std::uint64_t>();
+  return [agreement = group.agreement(), left_ms = std::move(left_ms)] {
+    std::vector<service::GroupMember> members;
+    const auto metadata = agreement ? decode_group_metadata(agreement->terms) : std::nullopt;
+    if (!metadata) return members;
+    for (const MemberMetadata& stored : metadata->members) {
+      if (stored.silent_ms == MemberMetadata::removed) continue;
+      service::GroupMember member{stored.member_id, stored.group_instance_id, stored.client_id,
+                                  stored.client_host, static_cast<std::uint64_t>(stored.session_timeout_ms)};
+      if (const auto left = left_ms.find(member.id); left != left_ms.end())
+        member.expires_in_ms = std::min(left->second, member.session_timeout_ms);
+      if (agreement->kind == "consumer") member.assigned = topics_assigned_by(stored.assignment);
+      members.push_back(std::move(member));
+    }
+    return members;
+  };
+}
+
+void CoordinatorRuntime::start() {
+  membership_ = service_.when_member([this] {
+    if (service_.logs() == nullptr) return;
+    leadership_ = service_.logs()->watch_leadership([this] { follow_leadership(); });
+    follow_leadership();
+  });
+}
+
+void CoordinatorRuntime::stop() {
+  is_stopped_ = true;
+  membership_.reset();
+  leadership_.reset();
+  resign();
+  while (work()) {
+  }
+}
+
+// Returns -1 unless this node leads a cluster that supports groups.
+std::int32_t CoordinatorRuntime::own_epoch() const {
+  const service::LogService* logs = is_stopped_ || service_.store() == nullptr ? nullptr : service_.logs();
+  return logs != nullptr && logs->leadership().is_here() ? logs->leadership().epoch : -1;
+}
+
+// A glance at the local store completes synchronously.
+state::Readers CoordinatorRuntime::group_store() const {
+  state::Readers present;
+  read_group_store(
+      *service_.store(), service::StoreService::Freshness::present,
+      [&present](tl::expected<state::Readers, ErrorAnswer> seen) { present = *std::move(seen); });
+  return present;
+}
+
+// ---- leadership changes
+
+void CoordinatorRuntime::follow_leadership() {
+  const std::int32_t epoch = own_epoch();
+  if (coordinator_ && std::cmp_not_equal(coordinator_->epoch(), epoch)) resign();
+  if (!coordinator_ && epoch >= 0 && !is_loading_) load();
+  if (!tasks_.empty() || !resigned_.empty()) schedule_turn();
+}
+
+// A new leader's store may lack its predecessor's last writes until a read of the latest store has succeeded.
+void CoordinatorRuntime::load() {
+  is_loading_ = true;
+  auto on_loaded = [weak = weak_from_this(), epoch = own_epoch()](const auto& latest) {
+    const auto self = weak.lock();
+    if (!self || self->is_stopped_) return;
+    self->is_loading_ = false;
+    if (latest && self->own_epoch() == epoch) self->start_coordinator(static_cast<std::uint32_t>(epoch));
+    self->schedule_tick();
+    self->schedule_turn();
+  };
+  read_group_store(*service_.store(), service::StoreService::Freshness::latest, std::move(on_loaded));
+}
+
+void CoordinatorRuntime::start_coordinator(std::uint32_t epoch) {
+  auto make_id = [this, epoch] { return member_id_ending(epoch, ++member_id_serial_, random_name()); };
+  auto count_partitions = [this](std::string_view topic) {
+    const state::NamedLog* stored_topic = service_.logs()->logs().find(topic);
+    return stored_topic == nullptr ? 0 : stored_topic->parts.size();
+  };
+  coordinator_ = std::make_shared<Coordinator>(epoch, std::move(make_id), initial_rebalance_delay_.count(),
+                                               std::move(count_partitions));
+  advanced_at_ = Clock::now();
+  load_groups();
+}
+
+// The first pass over the stored groups does not wait for ticks, or a short leadership would never finish it.
+void CoordinatorRuntime::load_groups() {
+  post([this](Coordinator* coordinator, const state::Readers& stored) {
+    if (coordinator != nullptr && !coordinator->load_groups(stored)) load_groups();
+  });
+}
+
+void CoordinatorRuntime::resign() {
+  timer_.cancel();
+  if (!coordinator_) return;
+  coordinator_->resign();
+  resigned_.push_back(std::exchange(coordinator_, nullptr));
+}
+
+// ---- time
+
+void CoordinatorRuntime::schedule_tick() {
+  timer_.expires_after(coordinator_tick);
+  timer_.async_wait([weak = weak_from_this()](const std::error_code& error) {
+    const auto self = weak.lock();
+    if (self && !error && !self->is_stopped_) self->tick();
+  });
+}
+
+// Group members cannot reach a leader without a majority, so time counts only once a majority confirms (SE2).
+void CoordinatorRuntime::tick() {
+  step_.begin();
+  follow_leadership();
+  if (!coordinator_) return;
+  coordinator_->load_groups(group_store());
+  if (!coordinator_->has_groups()) {
+    // Idle time must not count toward the next group, or its first rebalance would end too early.
+    advanced_at_ = Clock::now();
+    return schedule_tick();
+  }
+  service_.logs()->confirm([weak = weak_from_this(),
+                            confirming = std::weak_ptr(coordinator_)](const Packet& response) {
+    const auto self = weak.lock();
+    if (!self || !self->coordinator_ || self->coordinator_ != confirming.lock()) return;
+    if (std::holds_alternative<Done>(response)) {
+      const auto elapsed = std::chrono::floor<std::chrono::milliseconds>(Clock::now() - self->advanced_at_);
+      self->advanced_at_ += elapsed;
+      self->coordinator_->advance(static_cast<std::uint64_t>(elapsed.count()));
+    } else {
+      self->resign();
+    }
+    self->schedule_tick();
+    self->schedule_turn();
+  });
+}
+
+// ---- work
+
+void CoordinatorRuntime::run(Task task) {
+  follow_leadership();
+  if (is_loading_ && own_epoch() >= 0) return tasks_.push_back(std::move(task));
+  const auto start_time = Clock::now();
+  task(coordinator_.get(), coordinator_ ? group_store() : state::Readers());
+  if (!is_turn_scheduled_) run_turn(start_time);
+}
+
+void CoordinatorRuntime::post(Task task) {
+  if (is_stopped_) return;
+  tasks_.push_back(std::move(task));
+  schedule_turn();
+}
+
+void CoordinatorRuntime::run_turn(Clock::time_point start_time) {
+  if (std::exchange(is_working_, true)) return;
+  bool has_more = true;
+  while (has_more && Clock::now() < start_time + coordinator_turn) has_more = work();
+  is_working_ = false;
+  if (has_more) schedule_turn();
+}
+
+void CoordinatorRuntime::schedule_turn() {
+  if (is_stopped_ || std::exchange(is_turn_scheduled_, true)) return;
+  asio::post(timer_.get_executor(), [weak = weak_from_this()] {
+    const auto self = weak.lock();
+    if (!self || self->is_stopped_) return;
+    self->is_turn_scheduled_ = false;
+    self->step_.begin();
+    self->run_turn(Clock::now());
+  });
+}
+
+// Does one unit of work, or returns false. The work may start another request, which may end the leadership.
+bool CoordinatorRuntime::work() {
+  if (!resigned_.empty()) {
+    if (const auto first = resigned_.front(); !first->work()) resigned_.pop_front();
+    return true;
+  }
+  if (const auto coordinator = coordinator_) {
+    if (const auto write = coordinator->take_write()) return store(*write), true;
+    if (coordinator->work()) return true;
+  }
+  if (tasks_.empty() || (is_loading_ && own_epoch() >= 0)) return false;
+  const Task task = std::move(tasks_.front());
+  tasks_.pop_front();
+  task(coordinator_.get(), coordinator_ ? group_store() : state::Readers());
+  return true;
+}
+
+void CoordinatorRuntime::store(const Coordinator::Write& write) {
+  auto done = [weak = weak_from_this(), writer = std::weak_ptr(coordinator_),
+               group_id = write.group_id](const tl::expected<Outcome, ErrorAnswer>& outcome) {
+    const auto self = weak.lock();
+    if (!self || !self->coordinator_ || self->coordinator_ != writer.lock()) return;
+    const bool is_stored = outcome && outcome->failures.empty();
+    std::string warning = outcome ? "" : outcome.error().message;
+    if (outcome && !is_stored && outcome->failures.front().why == FailedOperation::Why::readers_full)
+      warning = "groups with active consumers have reached the limit for groups (docs/limits.md)";
+    // Clients are not told the reason and retry at once, so each cause is logged once.
+    if (!warning.empty() && warning != self->last_warning_)
+      self->service_.warn("the group " + printable(group_id) + " cannot store its rebalance: " + warning);
+    self->last_warning_ = std::move(warning);
+    self->coordinator_->on_written(group_id, is_stored);
+    self->schedule_turn();
+  };
+  service_.store()->run(write.command(), service::own_work, std::move(done));
+}
+
+}  // namespace bellwether::kafka

@@ -1,0 +1,206 @@
+#include "api/kafka/groups/group_apis.hpp"
+
+#include <functional>
+#include <optional>
+#include <string>
+#include <utility>
+#include <variant>
+#include <vector>
+
+#include "api/kafka/cluster_view.hpp"
+#include "api/kafka/limits.hpp"
+#include "api/kafka/transaction_apis.hpp"
+#include "service/log_service.hpp"
+
+namespace bellwether::kafka {
+namespace {
+
+constexpr std::string_view no_leader_text = "this member knows no leader at the moment";
+
+struct FindCoordinatorRequest {
+  // The remaining key type is that of share groups.
+  static constexpr std::int8_t group_key_type = 0;
+  static constexpr std::int8_t transaction_key_type = 1;
+
+  std::int8_t key_type = group_key_type;
+  std::vector<std::string_view> coordinator_keys;
+
+  bool is_for_transactions() const { return key_type == transaction_key_type; }
+  void fields(Wire& io) {
+    if (io.upto(3)) io.field(coordinator_keys.emplace_back());  // key
+    if (io.from(1)) io.field(key_type);
+    if (io.from(4)) io.field(coordinator_keys);
+  }
+};
+
+// The leader coordinates all groups and transactions, so all permitted keys of a request share one result.
+struct FoundCoordinator {
+  Code error_code = Code::none;
+  std::optional<std::string> error_message = {};
+  Broker broker = {};
+};
+
+struct FindCoordinatorResponse {
+  struct Entry {
+    std::string_view key;
+    const FindCoordinatorResponse* response = nullptr;
+
+    void fields(Wire& io) {
+      FoundCoordinator result = response->result_for(key);
+      io.field(key);
+      io.field(result.broker.node_id);
+      io.field(result.broker.host);
+      io.field(result.broker.port);
+      io.field(result.error_code);
+      io.field(result.error_message);
+    }
+  };
+  std::shared_ptr<const FindCoordinatorRequest> request;
+  service::GrantPtr grant;
+  FoundCoordinator found;
+
+  FoundCoordinator result_for(std::string_view key) const {
+    const auto why = request->is_for_transactions() ? why_id_is_refused(grant, key) : std::nullopt;
+    return why ? FoundCoordinator{Code::transactional_id_authorization_failed, why} : found;
+  }
+
+  void fields(Wire& io) {
+    if (io.from(1)) io.constant(std::int32_t{0});  // throttle_time_ms
+    if (io.from(4)) {
+      std::vector<Entry> coordinators;
+      for (const std::string_view key : request->coordinator_keys) coordinators.push_back({key, this});
+      return io.field(coordinators);
+    }
+    found = result_for(request->coordinator_keys.front());
+    io.field(found.error_code);
+    if (io.from(1)) io.field(found.error_message);
+    io.field(found.broker.node_id);
+    io.field(found.broker.host);
+    io.field(found.broker.port);
+  }
+};
+
+FoundCoordinator leader_unless(const RequestContext& context, const ErrorAnswer* error) {
+  if (error != nullptr) return {Code::coordinator_not_available, error->message};
+  const Broker leader = view_of(context).leader;
+  if (leader.node_id == no_broker) return {Code::coordinator_not_available, std::string(no_leader_text)};
+  return {.broker = leader};
+}
+
+// Groups and transactions need their levels, and only this API has an error_message that can name the nodes that
+// are too old. InitProducerId raises the level of transactions.
+void find_coordinator(const ContextPtr& context, FindCoordinatorRequest decoded) {
+  const auto request = std::make_shared<const FindCoordinatorRequest>(std::move(decoded));
+  auto respond = [context, request, step = StepName::current()](FoundCoordinator found) {
+    step.begin();
+    context->respond(FindCoordinatorResponse{request, context->grant(), std::move(found)},
+                     {.records = request->coordinator_keys.size(), .bytes = context->request_bytes()});
+  };
+  if (request->key_type == FindCoordinatorRequest::group_key_type) {
+    if (const auto refusal = service::refuse(context->grant(), access::Right::read))
+      return respond({Code::group_authorization_failed, refusal->message});
+  } else if (!request->is_for_transactions()) {
+    return respond({Code::invalid_request, "Bellwether coordinates only consumer groups and transactions"});
+  }
+  with_leader(context, [context, request, respond = std::move(respond)](bool is_confirmed) {
+    if (!is_confirmed) return respond({Code::coordinator_not_available, std::string(no_leader_text)});
+    service::LogService& logs = *context->service().logs();
+    if (request->is_for_transactions()) {
+      const auto error = logs.refuse_transactions();
+      if (error) context->warn("cannot use transactions yet: " + error->message);
+      return respond(leader_unless(*context, error ? &*error : nullptr));
+    }
+    logs.prepare([context, respond](const Packet& response) {
+      respond(leader_unless(*context, std::get_if<ErrorAnswer>(&response)));
+    });
+  });
+}
+
+template <typename Response>
+PendingResponse<Response> pending_response(const ContextPtr& context) {
+  return {[context](Response response) { context->respond(std::move(response)); },
+          [context] { return context->is_gone(); }};
+}
+
+void join_group(const RuntimePtr& runtime, const ContextPtr& context, JoinGroupRequest request) {
+  request.version = context->version().number;
+  request.client_id = context->client_id();
+  request.client_host = context->client().host;
+  runtime->run([context, request = std::move(request)](Coordinator* coordinator, const auto& group_store) {
+    const Code code = check_group_access(*context, request.group_id, coordinator, group_store);
+    if (code != Code::none) return context->respond(JoinGroupResponse{code});
+    coordinator->join(group_store, request, pending_response<JoinGroupResponse>(context));
+  });
+}
+
+void sync_group(const RuntimePtr& runtime, const ContextPtr& context, SyncGroupRequest request) {
+  runtime->run([context, request = std::move(request)](Coordinator* coordinator, const auto& group_store) {
+    const Code code = check_group_request(*context, request.group_id, coordinator);
+    if (code != Code::none) return context->respond(SyncGroupResponse{code});
+    coordinator->sync(group_store, request, pending_response<SyncGroupResponse>(context));
+  });
+}
+
+void heartbeat(const RuntimePtr& runtime, const ContextPtr& context, HeartbeatRequest request) {
+  runtime->run([context, request](Coordinator* coordinator, const auto& group_store) {
+    const Code code = check_group_request(*context, request.group_id, coordinator);
+    context->respond(
+        HeartbeatResponse{code != Code::none ? code : coordinator->heartbeat(group_store, request)});
+  });
+}
+
+void leave_group(const RuntimePtr& runtime, const ContextPtr& context, LeaveGroupRequest request) {
+  runtime->run([context, request = std::move(request)](Coordinator* coordinator, const auto& group_store) {
+    Code code = check_group_access(*context, request.group_id, coordinator, group_store);
+    if (request.members.size() > limits::group_members_max) code = Code::invalid_request;
+    if (code != Code::none) return context->respond(LeaveGroupResponse{code});
+    coordinator->leave(group_store, request, [context](LeaveGroupResponse response) {
+      context->respond(std::move(response), {.records = 1, .bytes = context->request_bytes()});
+    });
+  });
+}
+
+}  // namespace
+
+Code check_group_request(const RequestContext& context, std::string_view group_id,
+                         const Coordinator* coordinator) {
+  if (context.grant() && !context.grant()->has(access::Right::read)) return Code::group_authorization_failed;
+  if (!command::is_reader_name(group_id)) return Code::invalid_group_id;
+  return coordinator == nullptr ? Code::not_coordinator : Code::none;
+}
+
+Code check_group_access(const RequestContext& context, std::string_view group_id,
+                        const Coordinator* coordinator, const state::Readers& group_store) {
+  if (const Code code = check_group_request(context, group_id, coordinator); code != Code::none) return code;
+  const bool may_use =
+      may_use_group(context.grant(), group_store.find(group_id), context.service().logs()->logs());
+  return may_use ? Code::none : Code::group_authorization_failed;
+}
+
+bool may_use_group(const service::GrantPtr& grant, const state::Reader* stored, const state::Logs& logs) {
+  const auto topic_of = [&logs](PartId id) -> std::optional<std::string_view> {
+    const state::Part* partition = logs.find(id);
+    if (partition == nullptr) return std::nullopt;
+    return logs.find(partition->log)->name;
+  };
+  return !grant || !service::refuse_parts(grant, service::parts_read_by(stored), topic_of);
+}
+
+Code group_code_of(const ErrorAnswer& error) {
+  return error.code == ErrorCode::refused ? Code::group_authorization_failed : Code::not_coordinator;
+}
+
+void add_group_apis(ApiTable& apis, const RuntimePtr& runtime) {
+  apis.add<FindCoordinatorRequest>(
+      {.api_key = 10, .name = "FindCoordinator", .max_version = 4, .flexible_from = 3}, find_coordinator);
+  apis.add<JoinGroupRequest>({.api_key = 11, .name = "JoinGroup", .max_version = 9, .flexible_from = 6},
+                             std::bind_front(&join_group, runtime));
+  apis.add<HeartbeatRequest>({.api_key = 12, .name = "Heartbeat", .max_version = 4, .flexible_from = 4},
+                             std::bind_front(&heartbeat, runtime));
+  apis.add<LeaveGroupRequest>({.api_key = 13, .name = "LeaveGroup", .max_version = 5, .flexible_from = 4},
+                              std::bind_front(&leave_group, runtime));
+  apis.add<SyncGroupRequest>({.api_key = 14, .name = "SyncGroup", .max_version = 5, .flexible_from = 4},
+                             std::bind_front(&sync_group, runtime));
+}
+
+}  // namespace bellwether::kafka

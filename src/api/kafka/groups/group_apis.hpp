@@ -1,0 +1,81 @@
+// api/kafka/groups/group_apis.hpp: the three families of consumer group APIs, and the checks that they share (KA7).
+// Errors:  every transient failure is reported as NOT_COORDINATOR, because that is the only code after which
+//          every client looks up the coordinator and retries.
+// Threads: the I/O thread.
+#pragma once
+
+#include <algorithm>
+#include <cstddef>
+#include <functional>
+#include <memory>
+#include <string_view>
+#include <vector>
+
+#include "api/kafka/api_table.hpp"
+#include "api/kafka/cluster_view.hpp"
+#include "api/kafka/groups/coordinator_runtime.hpp"
+#include "api/kafka/shared_messages.hpp"
+#include "service/log_service.hpp"
+#include "state/logs.hpp"
+#include "state/readers.hpp"
+
+namespace bellwether::kafka {
+
+using RuntimePtr = std::shared_ptr<CoordinatorRuntime>;
+
+// Adds FindCoordinator, JoinGroup, SyncGroup, Heartbeat and LeaveGroup.
+void add_group_apis(ApiTable& apis, const RuntimePtr& runtime);
+// Adds OffsetCommit, TxnOffsetCommit, OffsetFetch and OffsetDelete.
+void add_offset_apis(ApiTable& apis, const RuntimePtr& runtime);
+// Adds ListGroups, DescribeGroups and DeleteGroups.
+void add_group_admin_apis(ApiTable& apis, const RuntimePtr& runtime);
+
+// Returns Code::none if the client may use this group id at this node. That is sufficient for a request that
+// names its topics, or whose member id proves that the sender has joined.
+Code check_group_request(const RequestContext& context, std::string_view group_id,
+                         const Coordinator* coordinator);
+// Checks any other request, which also needs may_use_group().
+Code check_group_access(const RequestContext& context, std::string_view group_id,
+                        const Coordinator* coordinator, const state::Readers& group_store);
+// Returns true if the grant may read every topic with an offset of the group, which may be null (LG8). Any
+// thread may call this.
+bool may_use_group(const service::GrantPtr& grant, const state::Reader* stored, const state::Logs& logs);
+// Translates the failure of a store command into Kafka's error code.
+Code group_code_of(const ErrorAnswer& error);
+
+// A partition is reported as unknown only after a majority has confirmed this node's topic table (KA11).
+// `done` receives Code::none, or the error if the confirmation has failed.
+template <typename Partition>
+void confirm_partitions(const ContextPtr& context, const std::vector<TopicPartitions<Partition>>& topics,
+                        std::function<void(Code)> done) {
+  service::LogService& service = *context->service().logs();
+  const auto is_known = [&](const TopicPartitions<Partition>& requested) {
+    const state::NamedLog* topic = service.logs().find(requested.name);
+    return std::ranges::all_of(requested.partitions, [&](const Partition& partition) {
+      return find_partition(topic, partition.partition_index).has_value();
+    });
+  };
+  if (std::ranges::all_of(topics, is_known)) return done(Code::none);
+  service.confirm([done = std::move(done), step = StepName::current()](const Packet& response) {
+    step.begin();
+    done(std::holds_alternative<Done>(response) ? Code::none : Code::not_coordinator);
+  });
+}
+
+// Sends the result of `encode_response(logs)`. If a worker runs it, it gets a copy of the topic table (CA1).
+template <typename Encode>
+void respond_from_topics(const ContextPtr& context, const state::Logs& logs, const Cost& cost,
+                         Encode encode_response) {
+  service::WorkService& workers = context->service().workers();
+  if (workers.takes_at_once(cost)) return context->send(encode_response(logs));
+  // The worker also frees the table and the request. With 10,000 partitions that is as slow as copying them.
+  auto work = [encode_response = std::move(encode_response), copy = logs]() mutable {
+    const state::Logs own = std::move(copy);
+    return Encode(std::move(encode_response))(own);
+  };
+  workers.put_aside(
+      std::move(work), [context](Encoded response) { context->send(std::move(response)); },
+      context->requester());
+}
+
+}  // namespace bellwether::kafka

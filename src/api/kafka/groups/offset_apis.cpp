@@ -1,0 +1,465 @@
+// Handles OffsetCommit, TxnOffsetCommit, OffsetDelete and OffsetFetch. A committed offset is a state::Place (LG9).
+#include <algorithm>
+#include <deque>
+#include <functional>
+#include <map>
+#include <set>
+#include <utility>
+#include <variant>
+
+#include "api/kafka/cluster_view.hpp"
+#include "api/kafka/groups/group_apis.hpp"
+#include "api/kafka/groups/negative_offsets.hpp"
+#include "api/kafka/groups/offset_messages.hpp"
+#include "api/kafka/limits.hpp"
+#include "protocol/limits.hpp"
+#include "service/audit.hpp"
+#include "service/log_service.hpp"
+#include "service/store_service.hpp"
+
+namespace bellwether::kafka {
+namespace {
+
+bool may_read_topic(const service::GrantPtr& grant, std::string_view name) {
+  return !grant || (!name.empty() && grant->may_use_log(access::Right::read, name));
+}
+
+// ---- shared by OffsetCommit and OffsetDelete
+
+template <typename Partition>
+bool exceeds_cluster_size(const std::vector<TopicPartitions<Partition>>& topics) {
+  return topics.size() > bellwether::limits::logs_max + 1 ||
+         count_partitions(topics) > bellwether::limits::parts_max + 1;
+}
+
+// Returns an error code per partition. `take(topic, partition, id)` decides for existing, readable ones.
+template <typename Partition, typename Take>
+TopicErrors check_partitions(const RequestContext& context,
+                             const std::vector<TopicPartitions<Partition>>& topics, const Take& take) {
+  TopicErrors codes;
+  for (const auto& [name, partitions] : topics) {
+    const bool may_read = may_read_topic(context.grant(), name);
+    const state::NamedLog* topic = context.service().logs()->logs().find(name);
+    auto& checked = codes.emplace_back(TopicPartitions<PartitionError>{name}).partitions;
+    for (const Partition& partition : partitions) {
+      const auto id = find_partition(topic, partition.partition_index);
+      checked.push_back({partition.partition_index, !may_read ? Code::topic_authorization_failed
+                                                    : !id     ? Code::unknown_topic_or_partition
+                                                              : take(name, partition, *id)});
+    }
+  }
+  return codes;
+}
+
+using OnRemoved = std::function<void(const tl::expected<Outcome, ErrorAnswer>&)>;
+
+// The store deletes a group without metadata along with its last offset, but Kafka keeps a group until
+// DeleteGroups. So such a group first gets empty metadata. If that fails, the removal reports the error.
+void remove_offsets(const ContextPtr& context, command::RemovePlaces removal, bool needs_metadata,
+                    OnRemoved done) {
+  service::StoreService& store = *context->service().store();
+  done = [context, what = service::describe(removal, context->service().logs()->logs()),
+          done = std::move(done)](const auto& outcome) {
+    context->audit(service::audit_of(what, outcome));
+    done(outcome);
+  };
+  if (!needs_metadata) return store.run(removal, context->grant(), std::move(done));
+  const command::SetAgreement keep_group{.reader = removal.reader, .terms = {0, removal.terms.epoch}};
+  store.run(keep_group, service::own_work,
+            [context, removal = std::move(removal), done = std::move(done)](const auto&) {
+              context->service().store()->run(removal, context->grant(), done);
+            });
+}
+
+bool lacks_metadata(const state::Reader* stored) { return stored != nullptr && !stored->agreement(); }
+
+// ---- OffsetCommit and TxnOffsetCommit
+
+template <typename Request = OffsetCommitRequest>
+void respond_to_commit(const ContextPtr& context, TopicErrors topics, Code code) {
+  fill_in(topics, code);
+  const Cost cost{.records = topics.size() + count_partitions(topics), .bytes = context->request_bytes()};
+  context->respond(typename Request::Response{std::move(topics)}, cost);
+}
+
+template <typename Request>
+void refuse_commit(const ContextPtr& context, const std::shared_ptr<const Request>& request, Code code) {
+  auto refusal = [request, code, version = context->version()] {
+    typename Request::Response response;
+    for (const auto& [name, partitions] : request->topics) {
+      auto& refused = response.results.emplace_back(TopicPartitions<PartitionError>{name}).partitions;
+      for (const auto& partition : partitions) refused.push_back({partition.partition_index, code});
+    }
+    return encode(response, version);
+  };
+  const Cost cost{.records = request->topics.size() + count_partitions(request->topics),
+                  .bytes = context->request_bytes()};
+  context->respond_from_worker(cost, std::move(refusal));
+}
+
+Code code_of_commit(const tl::expected<Outcome, ErrorAnswer>& outcome) {
+  using Why = FailedOperation::Why;
+  if (!outcome) return group_code_of(outcome.error());
+  if (outcome->failures.empty()) return Code::none;
+  switch (outcome->failures.front().why) {
+    case Why::reader_absent:
+      return Code::none;
+    case Why::has_members:
+      return Code::unknown_member_id;
+    case Why::other_generation:
+      return Code::illegal_generation;
+    case Why::readers_full:
+      return Code::invalid_commit_offset_size;
+    default:
+      return Code::not_coordinator;
+  }
+}
+
+// HTTP consumers do not know negative offsets. They resume at the oldest record, as if nothing was committed.
+Offset oldest_offset_in(const RequestContext& context, PartId partition) {
+  const service::LogService* logs = context.service().logs();
+  return logs == nullptr ? 0 : logs->span(partition, context.grant()).value_or(service::PartSpan()).first;
+}
+
+// An admin tool resets offsets by the same request with which a consumer that assigns its own partitions commits
+// all day. So only a rewind is logged, and a connection's first commit for a group after a pause.
+std::string describe_reset(const RequestContext& context, const command::SetPlaces& commit,
+                           const state::Reader* stored) {
+  constexpr std::chrono::seconds pause{30};
+  constexpr std::size_t groups_max = 16;
+  if (commit.terms.generation) return {};
+  const auto now = std::chrono::steady_clock::now();
+  auto& recent = context.client().commits_from_outside;
+  std::erase_if(recent, [&](const auto& group) { return now - group.second > pause; });
+  if (recent.size() > groups_max) recent.erase(recent.begin());
+  const bool is_first = recent.insert_or_assign(std::string(commit.reader), now).second;
+  if (!is_first && !service::rewinds(commit, stored)) return {};
+  return service::describe(commit, stored, context.service().logs()->logs());
+}
+
+// Collects the offsets of a request. The command has views into this object and into the request.
+struct CommitBuilder {
+  // Kafka lets a commit move backward.
+  CommitBuilder(std::string_view group_id, const command::ReaderTerms& terms)
+      : commit{.reader = group_id, .places = {}, .back = true, .terms = terms} {}
+
+  Code add(const RequestContext& context, PartId id, std::int64_t offset, std::string_view metadata) {
+    if (metadata.size() > command::place_text_bytes_max) return Code::offset_metadata_too_large;
+    command::Place committed{id, offset < 0 ? oldest_offset_in(context, id) : static_cast<Offset>(offset),
+                             metadata};
+    if (auto text = encode_negative_offset({offset, metadata}))
+      committed.text = encoded_metadata.emplace_back(*std::move(text));
+    if (committed.text.size() > command::place_text_bytes_max) return Code::offset_metadata_too_large;
+    metadata_bytes += metadata.size();
+    commit.places.push_back(committed);
+    return Code::none;
+  }
+  bool is_too_large() const { return metadata_bytes > limits::commit_metadata_bytes_max; }
+
+  command::SetPlaces commit;
+  std::deque<std::string> encoded_metadata;
+  std::size_t metadata_bytes = 0;
+};
+
+// Kafka returns -1 for "no committed offset", so a plain -1 is a deletion.
+void store_commit(const ContextPtr& context, const OffsetCommitRequest& request,
+                  const command::ReaderTerms& terms, const state::Reader* stored) {
+  CommitBuilder builder(request.group_id, terms);
+  command::RemovePlaces removal{.reader = request.group_id, .parts = {}, .terms = terms};
+  auto codes =
+      check_partitions(*context, request.topics, [&](std::string_view, const auto& partition, PartId id) {
+        const auto& [index, offset, metadata] = partition;
+        if (offset == -1 && metadata.empty()) return removal.parts.push_back(id), Code::none;
+        return builder.add(*context, id, offset, metadata);
+      });
+  if (builder.is_too_large())
+    return respond_to_commit(context, std::move(codes), Code::invalid_commit_offset_size);
+  const command::SetPlaces& commit = builder.commit;
+  const bool needs_metadata = commit.places.empty() && (stored == nullptr || lacks_metadata(stored));
+  auto finish = [context, codes = std::move(codes), removal = std::move(removal),
+                 needs_metadata](Code code) mutable {
+    if (code != Code::none || removal.parts.empty())
+      return respond_to_commit(context, std::move(codes), code);
+    remove_offsets(context, std::move(removal), needs_metadata,
+                   [context, codes = std::move(codes)](const auto& outcome) mutable {
+                     respond_to_commit(context, std::move(codes), code_of_commit(outcome));
+                   });
+  };
+  if (commit.places.empty()) return finish(Code::none);
+  context->service().store()->run(commit, context->grant(),
+                                  [context, what = describe_reset(*context, commit, stored),
+                                   finish = std::move(finish)](const auto& outcome) mutable {
+                                    context->audit(service::audit_of(what, outcome));
+                                    finish(code_of_commit(outcome));
+                                  });
+}
+
+// The offsets are staged, and count once the transaction commits (TX7).
+void store_commit(const ContextPtr& context, const TxnOffsetCommitRequest& request,
+                  const command::ReaderTerms& terms, const state::Reader*) {
+  CommitBuilder builder(request.group_id, terms);
+  auto codes =
+      check_partitions(*context, request.topics, [&](std::string_view, const auto& partition, PartId id) {
+        return builder.add(*context, id, partition.committed_offset, partition.committed_metadata);
+      });
+  if (builder.is_too_large())
+    return respond_to_commit<TxnOffsetCommitRequest>(context, std::move(codes),
+                                                     Code::invalid_commit_offset_size);
+  txn::Request staging = request.producer.request_to(txn::Request::Action::stage, *context);
+  staging.is_version_2 = context->version().number >= 5;
+  auto respond = [context, codes = std::move(codes)](const Transacted& result) mutable {
+    const Code code = transaction_code_of(result, false);
+    respond_to_commit<TxnOffsetCommitRequest>(context, std::move(codes),
+                                              code == Code::none ? code_of_commit(result->staging) : code);
+  };
+  context->service().logs()->stage(std::move(staging), builder.commit, context->grant(), std::move(respond));
+}
+
+using Admitted = tl::expected<command::ReaderTerms, Code>;
+
+Admitted admit(const OffsetCommitRequest& request, Coordinator& coordinator,
+               const state::Readers& group_store) {
+  return coordinator.admit_commit(group_store, request.group_id, request.generation_id, request.member);
+}
+
+// A producer from before KIP-447 names no member, even if the group has members.
+Admitted admit(const TxnOffsetCommitRequest& request, Coordinator& coordinator,
+               const state::Readers& group_store) {
+  if (request.generation_id < 0 && request.member.member_id.empty() && !request.member.group_instance_id)
+    return command::ReaderTerms{.epoch = coordinator.epoch()};
+  auto terms = coordinator.admit_commit(group_store, request.group_id, request.generation_id, request.member);
+  if (!terms && terms.error() == Code::rebalance_in_progress) return tl::unexpected(Code::not_coordinator);
+  return terms;
+}
+
+template <typename Request>
+void commit_offsets(const RuntimePtr& runtime, const ContextPtr& context, Request decoded) {
+  const auto request = std::make_shared<const Request>(std::move(decoded));
+  if constexpr (std::is_same_v<Request, TxnOffsetCommitRequest>) {
+    if (why_id_is_refused(context->grant(), request->producer.transactional_id))
+      return refuse_commit(context, request, Code::transactional_id_authorization_failed);
+  }
+  if (exceeds_cluster_size(request->topics))
+    return refuse_commit(context, request, Code::invalid_commit_offset_size);
+  confirm_partitions(context, request->topics, [runtime, context, request](Code known) {
+    if (known != Code::none) return refuse_commit(context, request, known);
+    runtime->run([context, request](Coordinator* coordinator, const state::Readers& group_store) {
+      // A transaction needs no membership, so its offset of a foreign topic could lock a group's consumers out.
+      const bool is_from_outside =
+          std::is_same_v<Request, TxnOffsetCommitRequest> && request->generation_id < 0;
+      const Code code = is_from_outside
+                            ? check_group_access(*context, request->group_id, coordinator, group_store)
+                            : check_group_request(*context, request->group_id, coordinator);
+      if (code != Code::none) return refuse_commit(context, request, code);
+      const auto terms = admit(*request, *coordinator, group_store);
+      terms ? store_commit(context, *request, *terms, group_store.find(request->group_id))
+            : refuse_commit(context, request, terms.error());
+    });
+  });
+}
+
+// ---- OffsetDelete
+
+using DeletionPtr = std::shared_ptr<const OffsetDeleteRequest>;
+using TopicNames = std::set<std::string_view>;
+
+// Returns the requested topics that a member subscribes to. A malformed subscription counts as all topics.
+TopicNames subscribed_among(const OffsetDeleteRequest& request, const GroupMetadata& metadata) {
+  TopicNames requested, subscribed;
+  for (const auto& topic : request.topics) requested.insert(topic.name);
+  for (const MemberMetadata& member : metadata.members) {
+    const auto names = subscribed_topics(member.subscription);
+    if (!names) return requested;
+    for (const std::string_view name : *names) subscribed.insert(requested.extract(name));
+  }
+  return subscribed;
+}
+
+void delete_unsubscribed(const ContextPtr& context, const OffsetDeleteRequest& request,
+                         const command::ReaderTerms& terms, const TopicNames& subscribed,
+                         bool needs_metadata) {
+  command::RemovePlaces removal{.reader = request.group_id, .parts = {}, .terms = terms};
+  auto codes =
+      check_partitions(*context, request.topics, [&](std::string_view topic, const auto&, PartId id) {
+        if (subscribed.contains(topic)) return Code::group_subscribed_to_topic;
+        removal.parts.push_back(id);
+        return Code::none;
+      });
+  const bool may_empty_the_group = needs_metadata && !removal.parts.empty();
+  remove_offsets(
+      context, std::move(removal), may_empty_the_group,
+      [context, codes = std::move(codes)](const auto& outcome) mutable {
+        if (!outcome) return context->respond(OffsetDeleteResponse{group_code_of(outcome.error())});
+        if (!outcome->failures.empty()) {
+          const bool is_absent = outcome->failures.front().why == FailedOperation::Why::reader_absent;
+          return context->respond(
+              OffsetDeleteResponse{is_absent ? Code::group_id_not_found : Code::not_coordinator});
+        }
+        const Cost cost{.records = codes.size() + count_partitions(codes), .bytes = context->request_bytes()};
+        context->respond(OffsetDeleteResponse{.topics = std::move(codes)}, cost);
+      });
+}
+
+void delete_at_coordinator(const ContextPtr& context, const DeletionPtr& request, Coordinator* coordinator,
+                           const state::Readers& group_store) {
+  const Code code = check_group_request(*context, request->group_id, coordinator);
+  if (code != Code::none) return context->respond(OffsetDeleteResponse{code});
+  const ConsumerGroup* group = coordinator->find_with_members(group_store, request->group_id);
+  if (group == nullptr)
+    return delete_unsubscribed(context, *request, {.epoch = coordinator->epoch()}, {},
+                               lacks_metadata(group_store.find(request->group_id)));
+  if (group->protocol_type() != "consumer")
+    return context->respond(OffsetDeleteResponse{Code::non_empty_group});
+  const command::ReaderTerms terms{group->stored_generation(), coordinator->epoch()};
+  context->service().workers().run(
+      {.records = group->size() + request->topics.size(), .bytes = group->bytes()},
+      [request, metadata = group->metadata()] { return subscribed_among(*request, metadata); },
+      [context, request, terms](const TopicNames& subscribed) {
+        delete_unsubscribed(context, *request, terms, subscribed, false);
+      },
+      context->requester());
+}
+
+void delete_offsets(const RuntimePtr& runtime, const ContextPtr& context, OffsetDeleteRequest decoded) {
+  const auto request = std::make_shared<const OffsetDeleteRequest>(std::move(decoded));
+  if (exceeds_cluster_size(request->topics))
+    return context->respond(OffsetDeleteResponse{Code::invalid_request});
+  confirm_partitions(context, request->topics, [runtime, context, request](Code known) {
+    if (known != Code::none) return context->respond(OffsetDeleteResponse{known});
+    runtime->run(std::bind_front(&delete_at_coordinator, context, request));
+  });
+}
+
+// ---- OffsetFetch
+
+using FetchedOffsets = std::vector<TopicPartitions<OffsetFetchResponse::Partition>>;
+
+OffsetFetchResponse::Partition fetched_offset(std::int32_t partition_index, const state::Place& stored,
+                                              const state::Logs& logs) {
+  const CommittedOffset committed = committed_offset_in(stored);
+  const std::int64_t offset =
+      committed.offset < 0 ? committed.offset : shown_offset(logs, stored.part, stored.next);
+  return {partition_index, offset, committed.metadata};
+}
+
+FetchedOffsets all_offsets_of(const state::Reader& stored, const state::Logs& logs,
+                              const service::GrantPtr& grant) {
+  std::map<std::string_view, std::vector<OffsetFetchResponse::Partition>> by_topic;
+  stored.visit_places([&](const state::Place& committed) {
+    if (const state::Part* partition = logs.find(committed.part))
+      by_topic[logs.find(partition->log)->name].push_back(
+          fetched_offset(static_cast<std::int32_t>(partition->number), committed, logs));
+  });
+  FetchedOffsets offsets;
+  for (auto& [name, partitions] : by_topic) {
+    if (may_read_topic(grant, name)) offsets.push_back({name, std::move(partitions)});
+  }
+  return offsets;
+}
+
+// As in Kafka, an unknown partition has no offset. Version 1 has no error_code for the group, so partitions
+// get it too. A repeated partition is returned once, or a short request could ask for gigabytes of metadata.
+FetchedOffsets requested_offsets_of(const OffsetFetchRequest::Group& group, Code code,
+                                    const state::Reader* stored, const state::Logs& logs,
+                                    const service::GrantPtr& grant) {
+  FetchedOffsets offsets;
+  std::set<PartId> seen;
+  for (const auto& [name, partition_indexes] : *group.topics) {
+    const Code topic_error =
+        code != Code::none || may_read_topic(grant, name) ? code : Code::topic_authorization_failed;
+    const state::NamedLog* topic = topic_error == Code::none && stored != nullptr ? logs.find(name) : nullptr;
+    auto& partitions = offsets.emplace_back(FetchedOffsets::value_type{name}).partitions;
+    for (const std::int32_t index : partition_indexes) {
+      const auto id = find_partition(topic, index);
+      const state::Place* committed = id ? stored->find(*id) : nullptr;
+      if (committed == nullptr) partitions.push_back({.partition_index = index, .error_code = topic_error});
+      if (committed != nullptr && seen.insert(*id).second)
+        partitions.push_back(fetched_offset(index, *committed, logs));
+    }
+  }
+  return offsets;
+}
+
+// A partition's new owner has to wait for a staged offset, or it would repeat the transaction's input (TX7).
+void withhold_unstable(FetchedOffsets& offsets, const state::Reader& stored, const state::Logs& logs) {
+  const std::vector<PartId> staged = stored.staged_partitions();
+  for (auto& [name, partitions] : offsets) {
+    const state::NamedLog* topic = logs.find(name);
+    for (OffsetFetchResponse::Partition& partition : partitions) {
+      const auto id = find_partition(topic, partition.partition_index);
+      if (partition.error_code == Code::none && id && std::ranges::binary_search(staged, *id))
+        partition = {.partition_index = partition.partition_index,
+                     .error_code = Code::unstable_offset_commit};
+    }
+  }
+}
+
+Cost cost_to_fetch(const OffsetFetchRequest& request, const state::Readers& group_store) {
+  constexpr std::size_t looked_up_max = 100;
+  if (request.groups.size() > looked_up_max)
+    return {.records = limits::request_elements_max, .bytes = group_store.bytes()};
+  Cost cost;
+  for (const auto& [name, topics] : request.groups) {
+    const state::Reader* stored = group_store.find(name);
+    const std::size_t offsets = stored == nullptr ? 0 : stored->place_count();
+    cost += {.records = 1 + (topics ? topics->size() + count_partitions(*topics) : offsets),
+             .bytes = stored == nullptr ? 0 : stored->bytes()};
+    if (request.require_stable && stored != nullptr) cost.records += stored->staged_count();
+  }
+  return cost;
+}
+
+// `group_store` was confirmed by a majority (KA11). It is empty if `code` reports that this has failed.
+void respond_with_offsets(const ContextPtr& context, OffsetFetchRequest request, Code code,
+                          state::Readers group_store) {
+  const Cost cost = cost_to_fetch(request, group_store) + Cost{.bytes = context->request_bytes()};
+  auto encode_response = [request = std::move(request), code, group_store = std::move(group_store),
+                          grant = context->grant(), version = context->version()](const state::Logs& logs) {
+    OffsetFetchResponse response;
+    std::set<std::string_view> seen;
+    for (const auto& group : request.groups) {
+      if (!seen.insert(group.group_id).second) continue;
+      const Code group_error = command::is_reader_name(group.group_id) ? code : Code::invalid_group_id;
+      const state::Reader* stored = group_store.find(group.group_id);
+      FetchedOffsets offsets = group.topics ? requested_offsets_of(group, group_error, stored, logs, grant)
+                               : stored     ? all_offsets_of(*stored, logs, grant)
+                                            : FetchedOffsets();
+      if (request.require_stable && stored != nullptr) withhold_unstable(offsets, *stored, logs);
+      response.groups.push_back({group.group_id, std::move(offsets), group_error});
+    }
+    return encode(response, version);
+  };
+  respond_from_topics(context, context->service().logs()->logs(), cost, std::move(encode_response));
+}
+
+// Every node can read the latest store, so OffsetFetch needs no coordinator.
+void fetch_offsets(const ContextPtr& context, OffsetFetchRequest request) {
+  context->service().store()->ask(
+      service::StoreService::Freshness::latest, context->grant(), access::Right::read,
+      &service::StoreService::glance, [](const state::Store& store) { return store.readers(); },
+      [context,
+       request = std::move(request)](const tl::expected<state::Readers, ErrorAnswer>& group_store) mutable {
+        respond_with_offsets(context, std::move(request),
+                             group_store ? Code::none : group_code_of(group_store.error()),
+                             group_store.value_or(state::Readers()));
+      },
+      context->requester());
+}
+
+}  // namespace
+
+void add_offset_apis(ApiTable& apis, const RuntimePtr& runtime) {
+  apis.add<OffsetCommitRequest>(
+      {.api_key = 8, .name = "OffsetCommit", .min_version = 1, .max_version = 8, .flexible_from = 8},
+      std::bind_front(&commit_offsets<OffsetCommitRequest>, runtime));
+  apis.add<TxnOffsetCommitRequest>(
+      {.api_key = 28, .name = "TxnOffsetCommit", .max_version = 5, .flexible_from = 3, .updates_seen = true},
+      std::bind_front(&commit_offsets<TxnOffsetCommitRequest>, runtime));
+  apis.add<OffsetFetchRequest>(
+      {.api_key = 9, .name = "OffsetFetch", .min_version = 1, .max_version = 8, .flexible_from = 6},
+      &fetch_offsets);
+  apis.add<OffsetDeleteRequest>({.api_key = 47, .name = "OffsetDelete"},
+                                std::bind_front(&delete_offsets, runtime));
+}
+
+}  // namespace bellwether::kafka

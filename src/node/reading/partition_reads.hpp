@@ -1,0 +1,105 @@
+// node/reading/partition_reads.hpp: a member's reads of partitions, from the entry cache and the disk.
+// service/log_service.hpp has the contract of each function.
+// Threads: the I/O thread.
+#pragma once
+
+#include <asio/io_context.hpp>
+#include <functional>
+#include <list>
+#include <memory>
+#include <optional>
+#include <unordered_map>
+#include <vector>
+
+#include "node/engine/engine.hpp"
+#include "node/reading/abort_search.hpp"
+#include "node/reading/last_read.hpp"
+#include "node/reading/part_search.hpp"
+#include "node/reading/part_waiters.hpp"
+#include "node/reading/read_budget.hpp"
+#include "service/log_service.hpp"
+#include "transport/limits.hpp"
+
+namespace bellwether::node {
+
+class PartitionReads {
+ public:
+  using OnRead = service::LogService::OnRead;
+  using OnTimes = service::LogService::OnTimes;
+
+  PartitionReads(asio::io_context& io, Engine& engine, const transport::ConnectionLimits& limits = {});
+
+  std::optional<service::PartSpan> span(PartId part) const;
+  void read(std::vector<service::PartFrom> parts, const service::ReadLimits& limits, OnRead done);
+  void find_times(std::vector<service::PartSince> parts, OnTimes done);
+  std::shared_ptr<void> wait(const std::vector<service::PartFrom>& parts, std::function<void()> woken);
+
+  void on_decided(const Entry& entry);
+  void on_installed();
+  // Wakes all waiters and makes later reads fail, because the member stops.
+  void end();
+
+ private:
+  using OnPicked = std::function<void(storage::GroupPicker&)>;
+
+  // This is the oldest message of a partition, as long as the partition begins at `first`.
+  struct Oldest {
+    Offset first = 0;
+    Offset offset = 0;
+    std::uint64_t time_ms = 0;
+  };
+
+  // This is a call of read() that has not begun yet.
+  struct Request {
+    std::vector<service::PartFrom> parts;
+    service::ReadLimits limits;
+    OnRead done;
+    bool has_waited = false;
+  };
+  // A plan says which of a request's partitions have batches to read, and whether that needs the disk.
+  struct Plan {
+    std::vector<service::PartRead> parts;
+    std::vector<storage::PartWant> wants;
+    // Each partition is read from one range (RT13).
+    std::vector<state::StoredRange> ranges;
+    // These partitions are read committed, and have an abort after their offset.
+    AbortSearch::Filters filters;
+    bool needs_disk = false;
+  };
+
+  const state::Logs& logs() const { return engine_.replica().decided_state().logs(); }
+  service::PartSpan span_of(const state::Part& part) const;
+  void after_step(std::function<void()> again);
+  void search(std::vector<storage::PartWant> wants, const storage::GroupPicker::Limits& limits,
+              OnPicked done);
+  void search_and_filter(std::vector<storage::PartWant> wants, AbortSearch::Filters filters,
+                         const storage::GroupPicker::Limits& limits, OnPicked done);
+  void search_aborts(const std::shared_ptr<AbortSearch>& aborts, OnPicked done);
+  void admit(Request request);
+  Plan plan_of(const std::vector<service::PartFrom>& parts) const;
+  void read_within(ReadBudget& budget, Request request, Plan plan);
+  void read_little_or_wait(Request request, Plan plan);
+  void wait_for(ReadBudget& budget, Request request);
+  // These two return nullopt if compaction has overtaken the search, which then has to be repeated (RT10).
+  std::optional<service::PartsRead> finish_read(const Request& request, Plan plan,
+                                                storage::GroupPicker& picker) const;
+  std::optional<std::vector<service::PartTime>> finish_times(const std::vector<service::PartSince>& parts,
+                                                             std::vector<service::PartTime> times,
+                                                             storage::GroupPicker& picker);
+
+  asio::io_context& io_;
+  Engine& engine_;
+  const std::shared_ptr<PartWaiters> waiters_;
+  // Reads from the entry cache have their own budget, so that consumers that keep up do not wait for those
+  // that catch up.
+  const std::shared_ptr<ReadBudget> disk_budget_;
+  const std::shared_ptr<ReadBudget> cache_budget_;
+  // A read of at most this many bytes from the cache never waits.
+  const std::size_t little_bytes_;
+  std::list<std::shared_ptr<PartSearch>> searches_;
+  std::unordered_map<PartId, Oldest> oldest_;
+  LastRead last_read_;
+  bool is_ending_ = false;
+};
+
+}  // namespace bellwether::node

@@ -1,0 +1,145 @@
+#include "node/report/security_watch.hpp"
+
+#include <algorithm>
+#include <cstdint>
+#include <iterator>
+#include <map>
+#include <optional>
+#include <set>
+
+#include "base/wall_clock.hpp"
+#include "node/report/log.hpp"
+
+namespace bellwether::node {
+namespace {
+
+constexpr std::size_t names_max = 20;  // a status fits one header line, however many come
+constexpr int hours_of_day = 24;
+
+std::string listed(const std::set<std::string>& names) {
+  std::string text;
+  const std::size_t shown = std::min(names.size(), names_max);
+  for (auto name = names.begin(); name != std::next(names.begin(), static_cast<std::ptrdiff_t>(shown));
+       ++name)
+    text += (text.empty() ? "" : ", ") + *name;
+  return names.size() == shown ? text : text + " and " + std::to_string(names.size() - shown) + " more";
+}
+
+// The last day of a token that ends then.
+std::string day_of(std::uint64_t ends_ms) {
+  const std::chrono::sys_time<std::chrono::milliseconds> end{std::chrono::milliseconds(ends_ms - 1)};
+  const std::chrono::year_month_day day{std::chrono::floor<std::chrono::days>(end)};
+  const auto two_digits = [](unsigned number) { return (number < 10 ? "-0" : "-") + std::to_string(number); };
+  return std::to_string(static_cast<int>(day.year())) + two_digits(static_cast<unsigned>(day.month())) +
+         two_digits(static_cast<unsigned>(day.day()));
+}
+
+}  // namespace
+
+void SecurityWatch::start() {
+  look();
+  timer_.expires_after(std::chrono::hours(1));
+  timer_.async_wait([this](const std::error_code& error) {
+    if (!error) start();
+  });
+}
+
+void SecurityWatch::look() {
+  if (const std::string text = open_door(); !text.empty()) log::warn(text);
+  if (hours_++ % hours_of_day != 0) return;
+  for (const std::string& text : {former_secrets(), ends(), end_of_certificate()})
+    if (!text.empty()) log::warn(text);
+}
+
+std::vector<std::string> SecurityWatch::in_words() const {
+  std::vector<std::string> texts = {open_door(), former_secrets(), ends(), end_of_certificate()};
+  std::erase(texts, std::string());
+  if (notes_) std::ranges::move(notes_(), std::back_inserter(texts));
+  return texts;
+}
+
+std::vector<std::string> SecurityWatch::secrets() const {
+  std::vector<std::string> marks;
+  if (!keyring_) return marks;
+  for (const access::Keys& keys : keyring_->all()) marks.push_back(access::to_string(keys.mark()));
+  return marks;
+}
+
+std::vector<service::Service::TokenInUse> SecurityWatch::tokens() const {
+  std::vector<service::Service::TokenInUse> tokens;
+  for (const auto& principal : principals()) {
+    if (principal.secret)
+      tokens.push_back({principal.name, access::to_string(*principal.secret),
+                        principal.ends_ms ? day_of(*principal.ends_ms) : "", principal.rights,
+                        keyring_->is_revoked(*principal.secret, principal.name)});
+  }
+  return tokens;
+}
+
+std::vector<transport::RecentLogins::Principal> SecurityWatch::principals() const {
+  auto principals = principals_.all(Clock::now());
+  std::erase_if(principals, [this](const auto& principal) {
+    return principal.secret && !keyring_->find(*principal.secret);
+  });
+  return principals;
+}
+
+std::string SecurityWatch::open_door() const {
+  if (!allows_plain_) return {};
+  std::set<std::string> addresses;
+  for (const auto& principal : principals())
+    if (!principal.secret) addresses.insert(principal.name);
+  return "this node also serves clients without TLS, and gives them every permission (--allow-open); "
+         "within "
+         "the last hour " +
+         (addresses.empty() ? "nobody did" : "this came from " + listed(addresses));
+}
+
+std::string SecurityWatch::former_secrets() const {
+  std::set<std::string> names;
+  for (const auto& principal : principals())
+    if (principal.secret && *principal.secret != keyring_->newest().mark()) names.insert(principal.name);
+  return names.empty() ? "" : "tokens of an older secret are in use, which expire with it: " + listed(names);
+}
+
+std::string SecurityWatch::ends() const {
+  const std::uint64_t now_ms = wall_clock_ms();
+  const auto ahead = static_cast<std::uint64_t>(std::chrono::milliseconds(announced_ahead).count());
+  std::set<std::string> names;
+  for (const auto& principal : principals())
+    if (principal.ends_ms && *principal.ends_ms > now_ms && *principal.ends_ms - now_ms < ahead)
+      names.insert(principal.name + " " + day_of(*principal.ends_ms));
+  return names.empty() ? "" : "tokens in use expire soon; their last days, UTC: " + listed(names);
+}
+
+std::string SecurityWatch::end_of_certificate() const {
+  const auto ahead = static_cast<std::uint64_t>(std::chrono::milliseconds(announced_ahead).count());
+  if (!certificate_ends_ms_ || *certificate_ends_ms_ > wall_clock_ms() + ahead) return {};
+  return "the certificate of --certificate is valid up to " + day_of(*certificate_ends_ms_) +
+         ": replace its file, which is read again within ten seconds. Members and Bellwether's programs do "
+         "not need "
+         "it";
+}
+
+void SecurityWatch::tell_metrics(metrics::Exposition& exposition) const {
+  const std::uint64_t now_ms = wall_clock_ms();
+  std::optional<std::uint64_t> next_ms = certificate_ends_ms_;
+  for (const auto& principal : principals())
+    if (principal.ends_ms && *principal.ends_ms > now_ms)
+      next_ms = std::min(*principal.ends_ms, next_ms.value_or(*principal.ends_ms));
+  std::vector<metrics::Exposition::Sample> samples;
+  if (next_ms) samples.push_back({{}, static_cast<double>(*next_ms) / 1000});
+  exposition.gauges("bellwether_next_end_timestamp_seconds",
+                    "When the certificate of --certificate expires, or the next token that was in use within "
+                    "the last hour.",
+                    samples);
+  std::set<std::string> programs;
+  for (const auto& principal : principals())
+    if (principal.secret) programs.insert(principal.name);
+  std::vector<metrics::Exposition::Sample> in_use;
+  for (const std::string& program : programs) in_use.push_back({{{"program", program}}, 1});
+  exposition.gauges("bellwether_program_in_use",
+                    "1 for each program that was logged in by a token within the last hour.", in_use);
+}
+
+}  // namespace bellwether::node

@@ -1,0 +1,187 @@
+#include "storage/reading/archive_read.hpp"
+
+#include <algorithm>
+#include <bit>
+
+namespace bellwether::storage {
+
+namespace {
+
+constexpr std::uint64_t archive_bytes_per_turn = 4 * limits::mib;
+constexpr std::uint64_t bytes_of_a_list = 4 * limits::kib;
+constexpr std::size_t new_files_per_turn = 16;
+// All partitions of a read hold about so many blocks.
+constexpr std::size_t listed_blocks_max = 4096;
+
+}  // namespace
+
+Result<std::optional<UsageLine>> PackedUsages::find(Folder& folder, const PackedFile& file, PartId part) {
+  // The rotation gives each partition a second bit, for its abort list.
+  const auto bit_of_part = [](PartId id) { return std::rotl(number(id), 1) % (2 * bits_max); };
+  if (const auto known = bits_.find(file.id); known != bits_.end()) {
+    if (bit_of_part(part) >= known->second.size() || !known->second[bit_of_part(part)]) return std::nullopt;
+  }
+  if (!usages_.contains(file.id)) {
+    auto usage = PackedReader(folder, file).usage();
+    if (!usage) return tl::unexpected(std::move(usage.error()));
+    std::vector<bool>& bits = bits_[file.id];
+    for (const UsageLine& line : usage->lines) {
+      bits.resize(std::max(bits.size(), bit_of_part(line.part) + 1));
+      bits[bit_of_part(line.part)] = true;
+    }
+    if (lines_ > lines_max) {
+      usages_.clear();
+      lines_ = 0;
+    }
+    lines_ += usage->lines.size();
+    usages_.emplace(file.id, *std::move(usage));
+  }
+  const UsageLine* line = usages_.at(file.id).find(part);
+  return line == nullptr ? std::nullopt : std::optional(*line);
+}
+
+// Starting over is rare enough, since the archive must have replaced all its files once.
+void PackedUsages::forget_unlisted(const Manifest& manifest) {
+  if (bits_.size() > 2 * manifest.files.size() + new_files_per_turn) *this = {};
+}
+
+ArchiveRead::ArchiveRead(Archive& archive, ManifestPtr manifest, PackedUsages& usages, GroupPicker& picker,
+                         Index end)
+    : archive_(archive), manifest_(std::move(manifest)), usages_(usages), picker_(picker), end_(end) {
+  usages.forget_unlisted(*manifest_);
+  for (PartWant& want : picker.wants()) {
+    if (want.wants_more() && want.offset < offset_in(manifest_->next_offsets, want.part))
+      cursors_.push_back({&want});
+  }
+  for (Cursor& cursor : cursors_) unaimed_.push_back(&cursor);
+}
+
+ArchiveRead::Turn ArchiveRead::take_turn() {
+  new_files_left_ = new_files_per_turn;
+  for (const std::uint64_t until = read_bytes_ + archive_bytes_per_turn; !is_outdated_;) {
+    if (picker_.is_full() || (unaimed_.empty() && aimed_.empty())) return Turn::done;
+    if (read_bytes_ >= until) return Turn::more;
+    if (unaimed_.empty()) {
+      read_next_block();
+    } else if (aim(*unaimed_.back())) {
+      unaimed_.pop_back();
+    } else {
+      return Turn::more;
+    }
+  }
+  return Turn::outdated;
+}
+
+// Returns false if that takes another turn.
+bool ArchiveRead::aim(Cursor& cursor) {
+  PartWant& want = *cursor.want;
+  while (want.wants_more() && !is_outdated_) {
+    if (!cursor.blocks.empty()) {
+      aimed_[{cursor.file, cursor.blocks.back().position}].emplace(want.part, &cursor);
+      break;
+    }
+    std::optional<Found> found;
+    if (!find_file(cursor, found)) return false;
+    if (!found) break;
+    list_blocks(cursor, *found);
+  }
+  return true;
+}
+
+// Finds the first file with offsets that are still wanted. Returns false if that takes another turn.
+bool ArchiveRead::find_file(Cursor& cursor, std::optional<Found>& found) {
+  PartWant& want = *cursor.want;
+  const std::vector<PackedFile>& files = manifest_->files;
+  if (want.offset >= offset_in(manifest_->next_offsets, want.part)) return true;
+  while (cursor.file < files.size() && files[cursor.file].latest_ms < want.since_ms) ++cursor.file;
+
+  std::map<std::size_t, Error> unreadable;
+  for (std::size_t high = files.size(); cursor.file < high;) {
+    const std::size_t middle = (cursor.file + high) / 2;
+    std::optional<Found> probed;
+    for (std::size_t at = middle; at < high && !probed; ++at) {
+      const bool is_new = !usages_.knows(files[at]);
+      if (is_new && new_files_left_ == 0) return false;
+      const auto line = usages_.find(archive_.folder(), files[at], want.part);
+      if (!line) unreadable.emplace(at, line.error());
+      if (line && is_new) --new_files_left_;
+      if (line && *line) probed = Found{at, **line};
+    }
+    if (probed && probed->line.next <= want.offset) {
+      cursor.file = probed->file + 1;
+    } else {
+      if (probed) found = probed;
+      high = middle;
+    }
+  }
+
+  // A gap in the offsets may be in a file that cannot be read (RT7).
+  const auto suspect = unreadable.lower_bound(cursor.file);
+  if (suspect != unreadable.end() &&
+      (!found || (found->line.first > want.offset && suspect->first < found->file))) {
+    give_up(want, suspect->first, suspect->second);
+    found.reset();
+  }
+  return true;
+}
+
+void ArchiveRead::list_blocks(Cursor& cursor, const Found& found) {
+  PartWant& want = *cursor.want;
+  read_bytes_ += bytes_of_a_list;
+  const auto blocks = reader_of(found.file).list(found.line.list_at);
+  if (!blocks) return give_up(want, found.file, blocks.error());
+  for (const BlockRef& block : *blocks) {
+    if (block.end > want.offset && block.latest_ms >= want.since_ms) cursor.blocks.push_back(block);
+    if (cursor.blocks.size() > 8 + listed_blocks_max / cursors_.size()) break;
+  }
+  std::ranges::reverse(cursor.blocks);
+  cursor.file = cursor.blocks.empty() ? found.file + 1 : found.file;
+}
+
+void ArchiveRead::read_next_block() {
+  const auto next = aimed_.extract(aimed_.begin());
+  const auto [file, position] = next.key();
+  auto block = reader_of(file).block(position);
+  for (const auto& [part, cursor] : next.mapped()) {
+    if (!block) give_up(*cursor->want, file, block.error());
+    cursor->blocks.pop_back();
+    unaimed_.push_back(cursor);
+  }
+  if (!block) return;
+
+  for (StoredGroup& batch : block->batches) {
+    if (picker_.is_full() || batch.index >= end_) {
+      aimed_.clear();
+      unaimed_.clear();
+      return;
+    }
+    const auto cursor = next.mapped().find(batch.part);
+    const std::size_t bytes = batch.bytes.size();
+    if (cursor == next.mapped().end() || !picker_.admits(*cursor->second->want, batch, bytes)) continue;
+    // The read budget counts only the batches, so they may keep little else alive (LG14).
+    if (!picker_.limits().wants_bytes) {
+      batch.bytes = {};
+    } else if (4 * bytes < 3 * block->bytes) {
+      batch.bytes = Bytes::copy_of(batch.bytes.text());
+    }
+    picker_.add(*cursor->second->want, std::move(batch), bytes);
+  }
+  read_bytes_ += block->bytes;
+  if (read_bytes_ / 2 >= std::clamp(picker_.limits().bytes_max, limits::mib, 8 * limits::mib))
+    picker_.end_early();
+}
+
+PackedReader& ArchiveRead::reader_of(std::size_t file) {
+  const PackedFile& wanted = manifest_->files[file];
+  if (!reader_ || reader_->file().id != wanted.id) reader_.emplace(archive_.folder(), wanted);
+  return *reader_;
+}
+
+void ArchiveRead::give_up(PartWant& want, std::size_t file, const Error& error) {
+  is_outdated_ = archive_.manifest() != manifest_;
+  if (is_outdated_) return;
+  archive_.on_damage(manifest_->files[file].id, error.what);
+  picker_.give_up(want, error.what);
+}
+
+}  // namespace bellwether::storage

@@ -1,0 +1,73 @@
+// storage/recovery/inspection.hpp: looks at a log that no node uses, without changing anything: what there is, whether
+// every record is whole, and the messages.
+// Errors:  a log that cannot be listed or read is told with what could be found out before.
+// Threads: one.
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "base/result.hpp"
+#include "storage/archive/manifest.hpp"
+#include "storage/files/folder.hpp"
+#include "storage/recovery/recovery.hpp"
+#include "storage/segment_list.hpp"
+
+namespace bellwether::storage {
+
+struct CheckpointFound {
+  Index index = 0;
+  std::string problem;  // empty: it is good
+};
+
+struct RepairFound {  // a file of entries that their segment cannot give back
+  std::uint64_t segment = 0;
+  std::size_t entries = 0;
+  std::string problem;  // empty: it is good
+};
+
+// What reading every record shows, a line each.
+struct Verification {
+  std::vector<std::string> problems;
+  std::vector<std::string>
+      repaired;  // damage that costs nothing: every entry can be read, some from a repair
+};
+
+struct Inspection {
+  std::vector<ListedSegment> segments;
+  std::vector<CheckpointFound> checkpoints;  // the newest first
+  std::vector<RepairFound> repairs;          // in the segments' order
+  std::optional<LogReading> reading;         // as a start would read it; none: it would refuse
+  std::string problem;                       // what damage there is, though a start may go on after it
+  // The manifest is null if the log has no archive.
+  ManifestPtr archive;
+  bool are_manifests_equal = true;
+
+  // Returns the first offset that is kept of the topic `messages`. Requires `reading`.
+  Offset first_offset() const;
+};
+
+Inspection inspect_log(Folder& folder);
+
+// Reads every record of every segment, every index, repair, checkpoint and packed file. `progress` gets each
+// segment that is done.
+Verification verify_log(Folder& folder, const Inspection& inspection,
+                        const std::function<void(const SegmentHeader&)>& progress);
+
+// Whether a start could read the log and every record of it is whole, or what it held can be read from a repair: a
+// start alone looks into its newest segments only. Indexes and checkpoints are made anew when they are not good, so they do not matter here.
+// The archive has to be whole, too.
+// `progress`: the share that is done, at least once for each segment.
+// Errors:  the first damage (bad_message), no log (no_such_file_or_directory), or what reading failed with.
+Result<void> check_log(Folder& folder, const std::function<void(double)>& progress = {});
+
+// The entries that bring messages [from, to) of a log that could be read, in order. False from `visit` ends it.
+// An archived batch comes as an entry of its own.
+using VisitEntry = std::function<bool(Offset first_message, const Entry& entry)>;
+Result<void> visit_messages(Folder& folder, const Inspection& inspection, Offset from, Offset to,
+                            const VisitEntry& visit);
+
+}  // namespace bellwether::storage

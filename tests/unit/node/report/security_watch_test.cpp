@@ -1,0 +1,51 @@
+#include "node/report/security_watch.hpp"
+
+#include <gmock/gmock.h>
+
+#include "access/secret.hpp"
+#include "base/wall_clock.hpp"
+
+namespace bellwether::node::security_watch_test {
+namespace {
+
+using testing::ElementsAre;
+using testing::HasSubstr;
+using transport::RecentLogins;
+
+constexpr std::uint64_t day_ms = 24ull * 60 * 60 * 1000;
+
+class SecurityWatchTest : public testing::Test {
+ protected:
+  void come(std::optional<access::Mark> secret, std::string name, std::optional<std::uint64_t> ends_ms = {}) {
+    principals.came({secret, std::move(name), ends_ms}, RecentLogins::Clock::now());
+  }
+
+  RecentLogins principals;
+  std::shared_ptr<access::Keyring> keyring = std::make_shared<access::Keyring>(
+      *access::Keyring::read(line_of(access::new_secret()) + "\n" + line_of(access::new_secret())));
+  const access::Mark newest = keyring->all()[0].mark(), former = keyring->all()[1].mark();
+  asio::io_context io;
+  SecurityWatch door{io, principals, keyring, false};
+};
+
+TEST_F(SecurityWatchTest, SaysNothingAsLongAsNobodyHasToDoAnything) {
+  come(newest, "billing");
+  come(newest, "batch", wall_clock_ms() + 40 * day_ms);
+  EXPECT_TRUE(door.in_words().empty());
+}
+
+TEST_F(SecurityWatchTest, NamesWhoUsesAnOlderSecretAndWhoseTokenEndsSoon) {
+  come(former, "billing");
+  come(newest, "batch", wall_clock_ms() / day_ms * day_ms + 2 * day_ms);  // the end of tomorrow
+  EXPECT_THAT(door.in_words(), ElementsAre(HasSubstr("billing"), HasSubstr("batch 2")));
+}
+
+TEST_F(SecurityWatchTest, NamesWhoSpeaksWithoutTlsWhileThatIsAllowed) {
+  const SecurityWatch open(io, principals, keyring, true);
+  EXPECT_THAT(open.in_words(), ElementsAre(HasSubstr("nobody did")));
+  come({}, "10.0.0.7");
+  EXPECT_THAT(open.in_words(), ElementsAre(HasSubstr("this came from 10.0.0.7")));
+}
+
+}  // namespace
+}  // namespace bellwether::node::security_watch_test
