@@ -2,7 +2,6 @@
 """How much memory the leader takes while many consumers catch up together, and whether it disconnects any of them.
 Each consumer has a connection and a partition of its own. Needs python3-confluent-kafka.
 """
-import pathlib
 import resource
 import selectors
 import struct

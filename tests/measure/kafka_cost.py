@@ -8,7 +8,6 @@ import contextlib
 import functools
 import json
 import math
-import os
 import pathlib
 import random
 import resource

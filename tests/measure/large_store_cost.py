@@ -11,7 +11,6 @@ import os
 import pathlib
 import shutil
 import statistics
-import sys
 import threading
 import time
 from collections.abc import Callable, Iterator

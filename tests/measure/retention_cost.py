@@ -7,10 +7,8 @@ Prints the disk use, the bytes written and the p99 of single appends, with and w
 import argparse
 import concurrent.futures
 import contextlib
-import pathlib
 import random
 import statistics
-import sys
 import time
 
 import rig

@@ -2,12 +2,9 @@
 """What large stores, many watches, sessions and services cost the others, at one size and at ten times that size. For
 each call: the longest step at any of three nodes, the longest of the appends that are sent every 10 ms beside it, and
 the elections. Then the large answers that one node gives in a second, on one core and on two."""
-import argparse
 import contextlib
 import multiprocessing
 import os
-import pathlib
-import sys
 import time
 from collections.abc import Callable, Iterator
 from typing import Any
@@ -15,7 +12,7 @@ from typing import Any
 import rig
 from full_store import CLIENTS_AT_ONCE, FullStore, b64
 from harness.appender import Appender
-from harness.cluster import Cluster, Node
+from harness.cluster import Cluster
 from harness.waiting import until
 
 APPEND_EVERY_S = 0.01
