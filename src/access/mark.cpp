@@ -1,5 +1,7 @@
 #include "access/mark.hpp"
 
+#include "base/hex.hpp"
+
 namespace bellwether::access {
 
 Mark mark_of(EVP_PKEY& authority) {
@@ -11,14 +13,6 @@ Mark mark_of(EVP_PKEY& authority) {
   return mark;
 }
 
-std::string to_string(const Mark& mark) {
-  constexpr char digits[] = "0123456789abcdef";
-  std::string text;
-  for (const unsigned char byte : mark) {
-    text += digits[byte >> 4];
-    text += digits[byte & 15];
-  }
-  return text;
-}
+std::string to_string(const Mark& mark) { return hex_of_bytes(mark); }
 
 }  // namespace bellwether::access

@@ -3,10 +3,10 @@
 #include <algorithm>
 #include <cstdint>
 
+#include "base/hex.hpp"
+
 namespace bellwether {
 namespace {
-
-constexpr std::string_view hex = "0123456789ABCDEF";
 
 std::uint8_t byte_at(std::string_view bytes, std::size_t i) { return static_cast<std::uint8_t>(bytes[i]); }
 
@@ -38,8 +38,7 @@ bool is_plain(char c) { return c >= 0x20 && c < 0x7F; }
 void append_hex(std::string& line, char c) {
   const auto value = static_cast<std::uint8_t>(c);
   line += "\\x";
-  line += hex[value >> 4];
-  line += hex[value & 15];
+  line += hex_of(value, 2, capital_hex_digits);
 }
 
 // One character; returns how many bytes it took.
@@ -94,7 +93,7 @@ std::string json_escaped(std::string_view text) {
       escaped += {'\\', text.front()};
     } else if (c < 0x20) {
       escaped += "\\u00";
-      escaped += {hex[c >> 4], hex[c & 15]};
+      escaped += hex_of(c, 2, capital_hex_digits);
     } else {
       escaped += length == 0 ? std::string_view("\xEF\xBF\xBD") : text.substr(0, length);
     }

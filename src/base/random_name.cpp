@@ -2,6 +2,8 @@
 
 #include <random>
 
+#include "base/hex.hpp"
+
 namespace bellwether {
 
 std::uint64_t random_number() {
@@ -9,14 +11,6 @@ std::uint64_t random_number() {
   return (std::uint64_t{device()} << 32) | device();
 }
 
-std::string random_name() {
-  constexpr char digits[] = "0123456789abcdef";
-  std::string name;
-  for (int half = 0; half < 2; ++half) {
-    auto bits = random_number();
-    for (int digit = 0; digit < 16; ++digit, bits >>= 4) name += digits[bits & 15];
-  }
-  return name;
-}
+std::string random_name() { return hex_of(random_number(), 16) + hex_of(random_number(), 16); }
 
 }  // namespace bellwether

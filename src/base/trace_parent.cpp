@@ -3,16 +3,16 @@
 #include <cstddef>
 #include <optional>
 
+#include "base/hex.hpp"
+
 namespace bellwether {
 namespace {
-
-constexpr std::string_view trace_digits = "0123456789abcdef";
 
 // Trace Context allows no capital letters.
 std::optional<std::uint64_t> trace_number(std::string_view digits) {
   std::uint64_t number = 0;
   for (const char digit : digits) {
-    const std::size_t value = trace_digits.find(digit);
+    const std::size_t value = hex_digits.find(digit);
     if (value == std::string_view::npos) return std::nullopt;
     number = number << 4 | value;
   }
@@ -48,10 +48,6 @@ std::string trace_id_text(const TraceParent& parent) {
   return span_id_text(parent.trace_high) + span_id_text(parent.trace_low);
 }
 
-std::string span_id_text(std::uint64_t span) {
-  std::string text(16, '0');
-  for (auto digit = text.rbegin(); span != 0; ++digit, span >>= 4) *digit = trace_digits[span & 15];
-  return text;
-}
+std::string span_id_text(std::uint64_t span) { return hex_of(span, 16); }
 
 }  // namespace bellwether

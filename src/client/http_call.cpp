@@ -1,5 +1,6 @@
 #include "client/http_call.hpp"
 
+#include "base/hex.hpp"
 #include "base/printable.hpp"
 
 namespace bellwether::client {
@@ -20,20 +21,13 @@ bool is_utf8(std::string_view text) {
 }
 
 std::string percent_encoded(std::string_view text) {
-  constexpr std::string_view digits = "0123456789ABCDEF";
   std::string encoded;
   for (const char letter : text) {
     const auto byte = static_cast<unsigned char>(letter);
     const bool is_plain = (letter >= 'a' && letter <= 'z') || (letter >= 'A' && letter <= 'Z') ||
                           (letter >= '0' && letter <= '9') ||
                           std::string_view("-_.~/").find(letter) != std::string_view::npos;
-    if (is_plain) {
-      encoded += letter;
-    } else {
-      encoded += '%';
-      encoded += digits[byte >> 4];
-      encoded += digits[byte & 15];
-    }
+    encoded += is_plain ? std::string(1, letter) : '%' + hex_of(byte, 2, capital_hex_digits);
   }
   return encoded;
 }

@@ -2,6 +2,7 @@
 
 #include <cstddef>
 
+#include "base/hex.hpp"
 #include "base/printable.hpp"
 #include "ctl/terminal.hpp"
 #include "protocol/plain_json.hpp"
@@ -11,14 +12,12 @@ namespace {
 
 // JSON leaves DEL and the controls from U+0080 to U+009F as they are, and a terminal may obey them.
 void escape_controls(std::string& text, std::size_t from) {
-  constexpr std::string_view hex = "0123456789abcdef";
   for (std::size_t at = from; at < text.size(); ++at) {
     const auto byte = static_cast<unsigned char>(text[at]);
     const auto next = at + 1 < text.size() ? static_cast<unsigned char>(text[at + 1]) : 0u;
     const bool is_c1 = byte == 0xC2 && next >= 0x80 && next < 0xA0;
     if (byte != 0x7F && !is_c1) continue;
-    const unsigned code = is_c1 ? next : byte;
-    const std::string escaped = {'\\', 'u', '0', '0', hex[code >> 4], hex[code & 15]};
+    const std::string escaped = "\\u" + hex_of(is_c1 ? next : byte, 4);
     text.replace(at, is_c1 ? 2 : 1, escaped);
     at += escaped.size() - 1;
   }

@@ -5,6 +5,8 @@
 #include <cerrno>
 #include <cstdlib>
 
+#include "base/hex.hpp"
+
 namespace bellwether::ctl {
 
 namespace {
@@ -13,13 +15,12 @@ bool is_stdout_json = false;
 
 // Escapes U+007F to U+009F.
 std::string with_controls_escaped(std::string_view json) {
-  constexpr std::string_view digits = "0123456789abcdef";
   std::string escaped;
   for (const char byte : json) {
     const bool is_c1 = (byte & 0xe0) == 0x80 && escaped.ends_with('\xc2');
     if (is_c1) escaped.pop_back();
     if (is_c1 || byte == '\x7f') {
-      escaped += {'\\', 'u', '0', '0', digits[(byte >> 4) & 0xf], digits[byte & 0xf]};
+      escaped += "\\u" + hex_of(static_cast<unsigned char>(byte), 4);
     } else {
       escaped += byte;
     }

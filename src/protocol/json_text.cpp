@@ -4,6 +4,8 @@
 #include <cstdint>
 #include <cstring>
 
+#include "base/hex.hpp"
+
 namespace bellwether {
 namespace {
 
@@ -54,11 +56,10 @@ std::size_t character_bytes(std::string_view text, std::size_t at) {
 void append_escaped(std::string& out, char c) {
   constexpr std::string_view named = "\"\\\b\f\n\r\t";
   constexpr std::string_view names = "\"\\bfnrt";
-  constexpr std::string_view digits = "0123456789abcdef";
   if (const auto found = named.find(c); found != std::string_view::npos) {
     out.append({'\\', names[found]});
   } else {
-    out.append({'\\', 'u', '0', '0', digits[byte_of(c) >> 4], digits[byte_of(c) & 15]});
+    out.append({'\\', 'u', '0', '0', hex_digits[byte_of(c) >> 4], hex_digits[byte_of(c) & 15]});
   }
 }
 

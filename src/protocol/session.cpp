@@ -2,10 +2,11 @@
 
 #include <array>
 
+#include "base/hex.hpp"
+
 namespace bellwether {
 namespace {
 
-constexpr std::string_view digits = "0123456789abcdef";
 constexpr std::array<std::size_t, 4> dashes = {8, 13, 18, 23};  // where they stand in the text
 constexpr std::size_t text_bytes = 36;
 
@@ -23,16 +24,8 @@ SessionId session_id_of(std::uint64_t random_high, std::uint64_t random_low) {
 }
 
 std::string to_string(const SessionId& id) {
-  std::string text;
-  for (unsigned at = 0; text.size() < text_bytes;) {
-    if (has_dash_at(text.size())) {
-      text += '-';
-      continue;
-    }
-    const std::uint64_t half = at < 16 ? id.high : id.low;
-    text += digits[half >> (60 - 4 * (at % 16)) & 15];
-    ++at;
-  }
+  std::string text = hex_of(id.high, 16) + hex_of(id.low, 16);
+  for (const std::size_t dash : dashes) text.insert(dash, 1, '-');
   return text;
 }
 
@@ -47,7 +40,7 @@ std::optional<SessionId> session_id_in(std::string_view text) {
     }
     const char letter =
         text[at] >= 'A' && text[at] <= 'F' ? static_cast<char>(text[at] - 'A' + 'a') : text[at];
-    const auto value = digits.find(letter);
+    const auto value = hex_digits.find(letter);
     if (value == std::string_view::npos) return std::nullopt;
     std::uint64_t& half = seen++ < 16 ? id.high : id.low;
     half = half << 4 | value;

@@ -2,11 +2,9 @@
 
 #include <algorithm>
 #include <cerrno>
-#include <cstdint>
 #include <fstream>
 #include <utility>
 
-#include "settings/address.hpp"
 #include "settings/plain_text.hpp"
 
 namespace bellwether::tracing {
@@ -38,27 +36,17 @@ std::string Collector::request_head(std::size_t body_bytes) const {
 }
 
 Result<Collector> read_collector(std::string_view url) {
-  Collector collector;
   url = settings::trimmed(url);
-  collector.has_tls = url.starts_with("https://");
-  if (!collector.has_tls && !url.starts_with("http://"))
-    return bad_collector("the URL has to begin with http:// or https://, as in http://localhost:4318");
-  url.remove_prefix(url.find("//") + 2);
   if (!std::ranges::all_of(url, is_visible) || url.find_first_of("?#") != std::string_view::npos)
     return bad_collector("the URL has a space, a query or a non-ASCII character: give a host and a path");
   // A password may have a slash in it, so the sign is looked for behind the first slash, too.
   if (url.find('@') != std::string_view::npos)
     return bad_collector("the URL names a user: put the header Authorization into --traces-headers instead");
-  collector.authority = url.substr(0, url.find('/'));
-  const std::uint16_t usual_port = collector.has_tls ? 443 : 80;
-  auto address = settings::read_address(collector.authority, {"", usual_port});
-  if (!address) return tl::unexpected(address.error());
-  collector.address = *std::move(address);
-  std::string_view path = url.substr(collector.authority.size());
-  while (path.ends_with('/')) path.remove_suffix(1);
-  collector.path = path;
-  if (!path.ends_with(traces_path)) collector.path += traces_path;
-  return collector;
+  auto parsed = transport::parse_url(url);
+  if (!parsed) return bad_collector("the URL " + parsed.error() + ": write it like http://localhost:4318");
+  while (parsed->path.ends_with('/')) parsed->path.pop_back();
+  if (!parsed->path.ends_with(traces_path)) parsed->path += traces_path;
+  return Collector{*std::move(parsed)};
 }
 
 Result<std::string> read_headers(std::string_view text) {

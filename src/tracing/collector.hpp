@@ -9,20 +9,14 @@
 #include <string_view>
 
 #include "base/result.hpp"
-#include "transport/address.hpp"
+#include "transport/url.hpp"
 
 namespace bellwether::tracing {
 
-struct Collector {
-  bool has_tls = false;
-  transport::HostAndPort address;
-  // The host, and the port if the URL has one, for the header Host.
-  std::string authority;
-  std::string path;
+struct Collector : transport::Url {
   // Further lines for the head of each request, each with its line break.
   std::string headers = {};
 
-  std::string url() const { return (has_tls ? "https://" : "http://") + authority + path; }
   std::string request_head(std::size_t body_bytes) const;
 };
 

@@ -69,7 +69,7 @@ void Exporter::hurry() {
 }
 
 asio::awaitable<void> Exporter::run() {
-  if (collector_.has_tls) tls_ = context_for_collectors();
+  if (collector_.uses_tls) tls_ = context_for_collectors();
   while (true) {
     if (!has_full_batch()) {
       timer_.expires_after(pause_);
@@ -152,7 +152,7 @@ void Exporter::count(std::size_t spans, Result<Rejection> delivered) {
   const std::uint64_t lost = delivered ? std::min<std::uint64_t>(delivered->spans, spans) : spans;
   sent_ += spans - lost;
   dropped_ += lost;
-  const std::string who = "the collector at " + collector_.url();
+  const std::string who = "the collector at " + collector_.text();
   if (delivered && lost > 0) {
     const std::string why = delivered->reason.empty() ? "" : " (" + delivered->reason + ")";
     if (lost == spans) {

@@ -2,13 +2,8 @@
 
 #include <algorithm>
 
-#include "transport/address.hpp"
-
 namespace bellwether::catalog {
 namespace {
-
-constexpr std::string_view http_scheme = "http://";
-constexpr std::string_view https_scheme = "https://";
 
 // A line break in a header would begin another one.
 bool is_one_line(std::string_view text) {
@@ -33,13 +28,10 @@ bool has_header(const Check& check, std::string_view name) {
   return std::ranges::any_of(check.headers, [&](const auto& header) { return is_named(header.first, name); });
 }
 
-std::string_view scheme_of(std::string_view url) { return needs_tls(url) ? https_scheme : http_scheme; }
-
 // Resolves a reference against the URL of the request (RFC 3986, section 5.2).
-std::string resolved(std::string_view url, const HttpTarget& base, std::string reference) {
-  const std::string scheme(scheme_of(url));
+std::string resolved(const transport::Url& base, std::string reference) {
   if (reference.find(':') < reference.find_first_of("/?#")) return reference;
-  if (reference.starts_with("//")) return scheme + reference.substr(2);
+  if (reference.starts_with("//")) return base.scheme() + reference.substr(2);
   const std::size_t query = std::min(reference.find_first_of("?#"), reference.size());
   std::string path = base.path.substr(0, base.path.find('?'));
   if (query > 0) path.erase(reference.starts_with('/') ? 0 : path.rfind('/') + 1);
@@ -49,36 +41,14 @@ std::string resolved(std::string_view url, const HttpTarget& base, std::string r
     if (segment == ".." && path.size() > 1) path.erase(path.rfind('/', path.size() - 2) + 1);
     if (segment != "." && segment != "..") path.append(segment).append(end < query ? "/" : "");
   }
-  return scheme + base.host + path + reference.substr(query);
+  return base.scheme() + base.authority + path + reference.substr(query);
 }
 
 }  // namespace
 
-bool needs_tls(std::string_view url) { return url.starts_with(https_scheme); }
-
-tl::expected<HttpTarget, std::string> http_target_in(std::string_view url) {
-  const auto refused = [&](std::string_view why) {
-    return tl::unexpected("the URL " + std::string(url) + " of the check " + std::string(why));
-  };
-  if (!url.starts_with(http_scheme) && !needs_tls(url))
-    return refused("does not begin with http:// or https://");
-  const bool has_strange_letter = std::ranges::any_of(
-      url, [](char letter) { return static_cast<unsigned char>(letter) <= ' ' || letter == '\x7f'; });
-  if (has_strange_letter) return refused("has a space or a control character; write it percent-encoded");
-  const std::string_view rest = url.substr(scheme_of(url).size());
-  const std::string_view authority = rest.substr(0, rest.find_first_of("/?#"));
-  if (authority.find('@') != std::string_view::npos)
-    return refused("names a user; send the header Authorization instead");
-  std::string_view path = rest.substr(authority.size());
-  path = path.substr(0, path.find('#'));
-  const bool has_port = !authority.ends_with(']') && authority.rfind(':') != std::string_view::npos;
-  HttpTarget target;
-  target.host = authority;
-  target.uses_tls = needs_tls(url);
-  target.address = std::string(authority) + (has_port ? "" : target.uses_tls ? ":443" : ":80");
-  target.path = (path.starts_with('/') ? "" : "/") + std::string(path);
-  if (!transport::parse_address(target.address)) return refused("names no host");
-  return target;
+tl::expected<transport::Url, std::string> http_target_in(std::string_view url) {
+  return transport::parse_url(url).map_error(
+      [url](const std::string& why) { return "the URL " + std::string(url) + " of the check " + why; });
 }
 
 std::string why_not_possible(const Check& check) {
@@ -97,25 +67,22 @@ std::string why_not_possible(const Check& check) {
 }
 
 Check redirected(Check check, int status, std::string_view location) {
-  const HttpTarget from = *http_target_in(check.target);
-  check.target = resolved(check.target, from, std::string(location));
+  const transport::Url from = *http_target_in(check.target);
+  check.target = resolved(from, std::string(location));
   if (status != 307 && status != 308) {
     if (check.method != "HEAD") check.method = "GET";
     check.body.clear();
   }
   // Headers may have credentials, which neither another host nor an unencrypted connection should see.
   const auto to = http_target_in(check.target);
-  const auto host_in = [](const HttpTarget& target) {
-    return transport::parse_address(target.address)->host;
-  };
-  if (!to || host_in(*to) != host_in(from) || (from.uses_tls && !to->uses_tls)) check.headers.clear();
+  if (!to || to->address.host != from.address.host || (from.uses_tls && !to->uses_tls)) check.headers.clear();
   return check;
 }
 
 std::string http_request_of(const Check& check) {
-  const HttpTarget target = *http_target_in(check.target);
+  const transport::Url target = *http_target_in(check.target);
   std::string request = check.method + " " + target.path + " HTTP/1.1\r\n";
-  if (!has_header(check, "host")) request += "Host: " + target.host + "\r\n";
+  if (!has_header(check, "host")) request += "Host: " + target.authority + "\r\n";
   if (!has_header(check, "user-agent")) request += "User-Agent: Bellwether Health Check\r\n";
   if (!has_header(check, "accept")) request += "Accept: text/plain, text/*, */*\r\n";
   for (const auto& [name, value] : check.headers) {

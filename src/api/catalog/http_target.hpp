@@ -8,17 +8,11 @@
 #include <tl/expected.hpp>
 
 #include "api/catalog/service.hpp"
+#include "transport/url.hpp"
 
 namespace bellwether::catalog {
 
-struct HttpTarget {
-  std::string address;  // HOST:PORT
-  std::string host;     // as the URL writes it, for the header Host
-  std::string path;     // with the query
-  bool uses_tls = false;
-};
-
-tl::expected<HttpTarget, std::string> http_target_in(std::string_view url);
+tl::expected<transport::Url, std::string> http_target_in(std::string_view url);
 
 // Returns why the check cannot run, or an empty text.
 std::string why_not_possible(const Check& check);
@@ -28,7 +22,5 @@ std::string http_request_of(const Check& check);
 
 // Returns the check that follows a redirect with this status and Location header (RFC 9110, section 15.4).
 Check redirected(Check check, int status, std::string_view location);
-
-bool needs_tls(std::string_view url);
 
 }  // namespace bellwether::catalog

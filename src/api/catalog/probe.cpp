@@ -151,7 +151,8 @@ asio::awaitable<Finding> Probe::by_http() {
     const auto target = http_target_in(check_.target);
     if (!target)
       co_return finding(Health::critical, context + target.error().substr(0, shown_body_bytes_max));
-    const std::string why = co_await open(target->address, target->uses_tls);
+    const std::string address = to_string(target->address);
+    const std::string why = co_await open(address, target->uses_tls);
     if (!why.empty()) co_return finding(Health::critical, context + why.substr(0, shown_body_bytes_max));
     const transport::HttpResponse response = co_await send_request();
     const int status = response.status;

@@ -133,7 +133,7 @@ Registry::Planned plan_to_remove(const state::Store&, std::vector<Instance> foun
 }
 
 bool is_unknown_to_older_releases(const Registry::NewCheck& added) {
-  return added.check.kind == Check::Kind::grpc || needs_tls(added.check.target);
+  return added.check.kind == Check::Kind::grpc || added.check.target.starts_with("https://");
 }
 
 std::vector<Place> as_list(const std::optional<Place>& place) {

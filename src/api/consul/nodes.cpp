@@ -6,6 +6,7 @@
 
 #include "api/consul/json_text.hpp"
 #include "api/http/request.hpp"
+#include "base/hex.hpp"
 
 namespace bellwether::consul {
 
@@ -57,11 +58,7 @@ std::string Nodes::uuid_of(NodeId id) const {
   if (catalog::is_external(id)) return external(id).service.external_uuid;
   constexpr std::size_t member_digits = 8;
   constexpr std::size_t cluster_digits = 24;
-  std::string uuid(member_digits, '0');
-  std::uint64_t left = number(id);
-  for (auto digit = uuid.rbegin(); digit != uuid.rend(); ++digit, left /= 16)
-    *digit = "0123456789abcdef"[left % 16];
-  uuid += status_.cluster.substr(0, cluster_digits);
+  std::string uuid = hex_of(number(id), member_digits) + status_.cluster.substr(0, cluster_digits);
   uuid.resize(member_digits + cluster_digits, '0');
   for (const std::size_t dash : {8U, 13U, 18U, 23U}) uuid.insert(dash, 1, '-');
   return uuid;

@@ -8,6 +8,7 @@
 #include "api/consul/registration.hpp"
 #include "api/dns/limits.hpp"
 #include "api/dns/message.hpp"
+#include "base/hex.hpp"
 #include "settings/plain_text.hpp"
 
 namespace bellwether::dns {
@@ -44,20 +45,13 @@ Host with_tagged_addresses(Host host, const std::string& json) {
   return host;
 }
 
-std::string hex_of(std::string_view address) {
-  constexpr std::string_view digits = "0123456789abcdef";
-  std::string hex;
-  for (const char byte : address) hex += {digits[(byte >> 4) & 0xf], digits[byte & 0xf]};
-  return hex;
-}
-
 std::string reverse_name_of(std::string_view address) {
   std::string name;
   if (address.size() == 4) {
     for (const char byte : address) name.insert(0, std::to_string(byte & 0xff) + ".");
     return name + "in-addr.arpa";
   }
-  for (const char digit : backwards(hex_of(address))) name += {digit, '.'};
+  for (const char digit : backwards(hex_of_bytes(address))) name += {digit, '.'};
   return name + "ip6.arpa";
 }
 
@@ -146,7 +140,7 @@ class Zone::Builder {
     const std::size_t number = number_of(host);
     if (host.is_alias()) return {wire_name(host.name), number, number};
     std::string target = node_name.empty() ? "" : in_zone(node_name, "node");
-    if (target.empty()) target = in_zone(hex_of(host.ipv4.empty() ? host.ipv6 : host.ipv4), "addr");
+    if (target.empty()) target = in_zone(hex_of_bytes(host.ipv4.empty() ? host.ipv6 : host.ipv4), "addr");
     return {std::move(target), number, number};
   }
 

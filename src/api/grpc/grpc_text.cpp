@@ -5,6 +5,8 @@
 #include <cstddef>
 #include <cstdint>
 
+#include "base/hex.hpp"
+
 namespace bellwether::grpc {
 namespace {
 
@@ -72,16 +74,12 @@ bool is_grpc(std::string_view content_type) {
 }
 
 std::string percent_encoded(std::string_view text) {
-  constexpr std::string_view digits = "0123456789ABCDEF";
   std::string encoded;
   encoded.reserve(text.size());
   for (const char character : text) {
     const auto byte = static_cast<unsigned char>(character);
-    if (byte >= 0x20 && byte <= 0x7E && character != '%') {
-      encoded += character;
-      continue;
-    }
-    encoded += {'%', digits[byte >> 4], digits[byte & 15]};
+    const bool is_plain = byte >= 0x20 && byte <= 0x7E && character != '%';
+    encoded += is_plain ? std::string(1, character) : '%' + hex_of(byte, 2, capital_hex_digits);
   }
   return encoded;
 }

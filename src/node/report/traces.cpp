@@ -18,7 +18,7 @@ Traces::Traces(const std::optional<tracing::Collector>& collector, const std::st
   exporter_ = std::make_unique<tracing::Exporter>(*collector, std::move(resource),
                                                   tracing::Exporter::Events{&log::warn, &log::info});
   tracing::send_spans_to(exporter_.get());
-  log::info("spans of traced requests go to " + collector->url());
+  log::info("spans of traced requests go to " + collector->text());
 }
 
 Traces::~Traces() { tracing::send_spans_to(nullptr); }

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "access/grant.hpp"
+#include "base/hex.hpp"
 #include "node/report/refusals.hpp"
 #include "protocol/command.hpp"
 
@@ -16,7 +17,7 @@ namespace {
 constexpr std::size_t secrets_max = 16;
 
 bool is_mark(std::string_view text) {
-  return text.size() == 2 * sizeof(access::Mark) && text.find_first_not_of("0123456789abcdef") == text.npos;
+  return text.size() == 2 * sizeof(access::Mark) && text.find_first_not_of(hex_digits) == text.npos;
 }
 
 }  // namespace

@@ -12,8 +12,8 @@ using testing::Not;
 TEST(Collector, IsNamedByItsBaseOrByTheWholePath) {
   for (const char* url :
        {"http://otel:4318", "http://otel:4318/", "http://otel:4318/v1/traces", "http://otel:4318/v1/traces/"})
-    EXPECT_EQ(read_collector(url).value().url(), "http://otel:4318/v1/traces");
-  EXPECT_EQ(read_collector("https://otel/otlp").value().url(), "https://otel/otlp/v1/traces");
+    EXPECT_EQ(read_collector(url).value().text(), "http://otel:4318/v1/traces");
+  EXPECT_EQ(read_collector("https://otel/otlp").value().text(), "https://otel/otlp/v1/traces");
 }
 
 TEST(Collector, HasThePortOfItsSchemeUnlessItNamesOne) {

@@ -2,18 +2,14 @@
 
 #include <cstddef>
 
+#include "base/hex.hpp"
+
 namespace bellwether::kafka {
 namespace {
 
 constexpr std::size_t id_epoch_digits = 8;
 constexpr std::size_t id_serial_digits = 12;
 constexpr std::size_t id_random_digits = 32;
-
-std::string id_digits_of(std::uint64_t number, std::size_t count) {
-  std::string digits(count, '0');
-  for (; count > 0; number >>= 4) digits[--count] = "0123456789abcdef"[number & 15];
-  return digits;
-}
 
 // Returns the epoch and the serial number, which sort as text, or an empty string if the id has neither.
 std::string_view issue_stamp_of(std::string_view id) {
@@ -26,8 +22,7 @@ std::string_view issue_stamp_of(std::string_view id) {
 }  // namespace
 
 std::string member_id_ending(std::uint32_t epoch, std::uint64_t serial, std::string_view random) {
-  return id_digits_of(epoch, id_epoch_digits) + "." + id_digits_of(serial, id_serial_digits) + "." +
-         std::string(random);
+  return hex_of(epoch, id_epoch_digits) + "." + hex_of(serial, id_serial_digits) + "." + std::string(random);
 }
 
 bool is_newer_member_id(std::string_view id, std::string_view other) {

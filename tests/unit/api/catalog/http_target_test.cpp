@@ -21,7 +21,7 @@ TEST(HttpTarget, ReadsUrlsAsPeopleWriteThem) {
         Case{"https://web", "web:443", "/"}, Case{"http://web?x", "web:80", "/?x"}}) {
     const auto target = http_target_in(one.url);
     ASSERT_TRUE(target) << one.url << ": " << target.error();
-    EXPECT_EQ(target->address, one.address);
+    EXPECT_EQ(to_string(target->address), one.address);
     EXPECT_EQ(target->path, one.path);
   }
 }
