@@ -7,6 +7,7 @@
 #include <cstddef>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 namespace bellwether {
@@ -26,6 +27,14 @@ class StepName {
   explicit StepName(std::string_view text);
 
   void begin() const;
+  // Returns a function that calls `callback` under this name.
+  template <typename Callback>
+  auto bind(Callback callback) const {
+    return [name = *this, callback = std::move(callback)](auto&&... arguments) mutable -> void {
+      name.begin();
+      callback(std::forward<decltype(arguments)>(arguments)...);
+    };
+  }
   // Returns the place of this name in all().
   std::size_t number() const { return number_; }
 

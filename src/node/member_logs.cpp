@@ -65,7 +65,7 @@ service::LogService::Leadership MemberLogs::leadership() const {
   return known;
 }
 
-std::shared_ptr<void> MemberLogs::watch_leadership(std::function<void()> changed) {
+Subscription MemberLogs::watch_leadership(std::function<void()> changed) {
   // Expired watchers are removed only when the list would grow, so each costs constant time on average.
   if (watchers_.size() == watchers_.capacity())
     std::erase_if(watchers_, [](const auto& watcher) { return watcher.expired(); });
@@ -91,9 +91,7 @@ void MemberLogs::confirm(OnAnswered done) {
   const auto kept = confirmations_.insert(confirmations_.end(), read_index);
   read_index->ask([this, kept, done = std::move(done)](const tl::expected<Index, ErrorAnswer>& decided) {
     // The ReadIndex is still running while it calls this function.
-    asio::post(io_, [this, kept, alive = std::weak_ptr(alive_)] {
-      if (!alive.expired()) confirmations_.erase(kept);
-    });
+    asio::post(io_, lifetime_.guard([this, kept] { confirmations_.erase(kept); }));
     done(decided ? Packet(Done{}) : Packet(decided.error()));
   });
 }
@@ -133,7 +131,7 @@ void MemberLogs::change(ChangeLogRequest request, OnAnswered done) {
           refusal(ErrorCode::retry, "the topic's settings or the leader have just changed", "try again"));
     submit(trim, done);
   };
-  find_empty_ranges(io_, *this, alive_, std::move(request), std::move(on_found));
+  find_empty_ranges(io_, *this, lifetime_.watch(), std::move(request), std::move(on_found));
 }
 
 void MemberLogs::submit(const ChangeLogRequest& request, OnAnswered done) {
@@ -173,14 +171,13 @@ void MemberLogs::submit(const ChangeLogRequest& request, OnAnswered done) {
 void MemberLogs::append(AppendRequest request, OnAnswered done) {
   const AppendCheck check(engine_.replica(), request);
   if (!check.has_rules()) return relay_.append(std::move(request), std::move(done));
-  auto forward = [this, alive = std::weak_ptr(alive_), done = std::move(done)](AppendCheck::Checked checked) {
-    if (alive.expired()) return;
+  auto forward = lifetime_.guard([this, done = std::move(done)](AppendCheck::Checked checked) {
     if (!checked) return done(checked.error());
     relay_.append(std::move(checked->request), [done, violations = checked->violations](Packet response) {
       if (auto* appended = std::get_if<Appended>(&response)) appended->violations |= violations;
       done(response);
     });
-  };
+  });
   if (!request.is_record_batch) return forward(check.apply(std::move(request)));
   engine_.workers().run(
       check.cost(), [check, request = std::move(request)] { return check.apply(request); },

@@ -9,6 +9,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/lifetime.hpp"
 #include "node/engine/credible_time.hpp"
 #include "node/engine/engine.hpp"
 #include "node/member_states.hpp"
@@ -51,7 +52,7 @@ class MemberLogs : public service::LogService {
   bool can_store_configs() const override;
   std::uint64_t now_ms() const override { return credible_now_ms(engine_.replica()); }
   Leadership leadership() const override;
-  std::shared_ptr<void> watch_leadership(std::function<void()> changed) override;
+  Subscription watch_leadership(std::function<void()> changed) override;
   void confirm(OnAnswered done) override;
   bool has_capacity_for(std::size_t bytes) const override { return engine_.append_queue().may_append(bytes); }
   void wait_for_capacity(std::size_t bytes, std::function<void()> go_on,
@@ -85,8 +86,7 @@ class MemberLogs : public service::LogService {
   void find_times(std::vector<service::PartSince> parts, OnTimes done) override {
     misdated_.find_times(std::move(parts), std::move(done));
   }
-  std::shared_ptr<void> wait(const std::vector<service::PartFrom>& parts,
-                             std::function<void()> woken) override {
+  Subscription wait(const std::vector<service::PartFrom>& parts, std::function<void()> woken) override {
     return parts_.wait(parts, std::move(woken));
   }
   std::unique_ptr<service::MessageStream> begin_stream(const service::StreamRequest& request,
@@ -108,7 +108,7 @@ class MemberLogs : public service::LogService {
   Leadership told_;
   std::vector<std::weak_ptr<std::function<void()>>> watchers_;
   std::list<std::shared_ptr<ReadIndex>> confirmations_;
-  std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
+  Lifetime lifetime_;
 };
 
 }  // namespace bellwether::node

@@ -150,8 +150,8 @@ void LogService::find_times(std::vector<PartSince> parts, const GrantPtr& grant,
   find_times(std::move(parts), std::move(done));
 }
 
-std::shared_ptr<void> LogService::wait(const std::vector<PartFrom>& parts, const GrantPtr& grant,
-                                       std::function<void()> woken) {
+Subscription LogService::wait(const std::vector<PartFrom>& parts, const GrantPtr& grant,
+                              std::function<void()> woken) {
   return refuse_read(grant, parts) ? nullptr : wait(parts, std::move(woken));
 }
 

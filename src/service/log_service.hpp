@@ -137,7 +137,7 @@ class LogService {
   virtual std::uint64_t now_ms() const = 0;
   virtual Leadership leadership() const = 0;
   // Calls `changed` whenever leadership() has changed, until the returned handle is destroyed.
-  [[nodiscard]] virtual std::shared_ptr<void> watch_leadership(std::function<void()> changed) = 0;
+  [[nodiscard]] virtual Subscription watch_leadership(std::function<void()> changed) = 0;
   // Responds with Done once this member has all entries that were committed before the call (Q2). Without a
   // leader it fails after 5 s.
   virtual void confirm(OnAnswered done) = 0;
@@ -207,8 +207,8 @@ class LogService {
   // Calls `woken` once, never from within this call: when a partition has grown beyond the given offset or is
   // unknown, when its topic changes, after a snapshot, or when this member stops (KA9). The caller passes
   // PartRead::next, and cancels by destroying the handle. Returns null if the grant may not read.
-  [[nodiscard]] std::shared_ptr<void> wait(const std::vector<PartFrom>& parts, const GrantPtr& grant,
-                                           std::function<void()> woken);
+  [[nodiscard]] Subscription wait(const std::vector<PartFrom>& parts, const GrantPtr& grant,
+                                  std::function<void()> woken);
   // Streams single messages, by the three functions above. `on_more` is called whenever take() has a packet.
   std::unique_ptr<MessageStream> open_stream(const StreamRequest& request, const GrantPtr& grant,
                                              std::function<void()> on_more);
@@ -224,7 +224,7 @@ class LogService {
   virtual std::optional<PartSpan> span(PartId part) const = 0;
   virtual void read(std::vector<PartFrom> parts, const ReadLimits& limits, OnRead done) = 0;
   virtual void find_times(std::vector<PartSince> parts, OnTimes done) = 0;
-  virtual std::shared_ptr<void> wait(const std::vector<PartFrom>& parts, std::function<void()> woken) = 0;
+  virtual Subscription wait(const std::vector<PartFrom>& parts, std::function<void()> woken) = 0;
   // The grant decides which other topic an error may suggest.
   virtual std::unique_ptr<MessageStream> begin_stream(const StreamRequest& request, const GrantPtr& grant,
                                                       std::function<void()> on_more) = 0;

@@ -12,6 +12,7 @@
 #include <string>
 #include <vector>
 
+#include "base/lifetime.hpp"
 #include "protocol/ids.hpp"
 #include "protocol/stored_group.hpp"
 
@@ -91,7 +92,7 @@ struct PartsRead {
   std::string damage;
   // The batches count in the read budget until the lease is destroyed. The caller keeps it until the client
   // has received the response.
-  std::shared_ptr<void> lease = {};
+  Lease lease = {};
 };
 
 struct PartSince {

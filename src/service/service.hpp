@@ -13,6 +13,7 @@
 #include <string_view>
 #include <vector>
 
+#include "base/lifetime.hpp"
 #include "protocol/error_code.hpp"
 #include "protocol/packets.hpp"
 #include "service/problems.hpp"
@@ -104,7 +105,7 @@ class Service {
   virtual StoreService* store() { return nullptr; }
   virtual LogService* logs() { return nullptr; }
   // Calls `joined` when this node is a member, at once if it is one. Letting go of what is returned takes it back.
-  [[nodiscard]] virtual std::shared_ptr<void> when_member(std::function<void()> joined) {
+  [[nodiscard]] virtual Subscription when_member(std::function<void()> joined) {
     joined();
     return nullptr;
   }

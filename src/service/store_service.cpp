@@ -94,8 +94,7 @@ void StoreService::ask_time_left(const SessionId& session, const GrantPtr& grant
 }
 
 // Every token may watch the catalog and the sessions, because a watch by itself reveals nothing of them.
-std::shared_ptr<void> StoreService::watch(KeyRange range, const GrantPtr& grant,
-                                          std::function<void()> changed) {
+Subscription StoreService::watch(KeyRange range, const GrantPtr& grant, std::function<void()> changed) {
   const bool is_of_cluster = range.first < "\1" && !range.has("\1");
   if (!is_of_cluster && refuse(grant, &range)) return nullptr;
   return watch(std::move(range), std::move(changed));

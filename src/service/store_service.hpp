@@ -14,6 +14,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/lifetime.hpp"
 #include "base/step_name.hpp"
 #include "protocol/command.hpp"
 #include "protocol/key_range.hpp"
@@ -85,8 +86,7 @@ class StoreService {
   // Calls `changed` whenever this member's store may have changed in the range, until the returned handle is
   // destroyed. No key is empty, so one_key("") stands for the sessions. Returns null if the grant may not
   // read the range.
-  [[nodiscard]] std::shared_ptr<void> watch(KeyRange range, const GrantPtr& grant,
-                                            std::function<void()> changed);
+  [[nodiscard]] Subscription watch(KeyRange range, const GrantPtr& grant, std::function<void()> changed);
   // Returns the revision up to which all watches have been notified. It lags the store while notifications
   // are in progress.
   virtual Revision told_upto() const { return 0; }
@@ -102,7 +102,7 @@ class StoreService {
   virtual void read(Freshness freshness, OnStore done) = 0;
   virtual void renew(const SessionId& session, OnRenewed done) = 0;
   virtual void ask_time_left(const SessionId& session, OnTimeLeft done) = 0;
-  virtual std::shared_ptr<void> watch(KeyRange range, std::function<void()> changed) = 0;
+  virtual Subscription watch(KeyRange range, std::function<void()> changed) = 0;
   // This function serves as a LogOfPart. The empty name stands for all topics.
   virtual std::optional<std::string_view> log_of(PartId) const { return std::string_view(); }
 

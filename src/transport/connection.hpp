@@ -14,6 +14,7 @@
 #include <memory>
 #include <string>
 
+#include "base/lifetime.hpp"
 #include "protocol/packets.hpp"
 #include "transport/limits.hpp"
 #include "transport/memory_budget.hpp"
@@ -81,9 +82,9 @@ class Connection : public std::enable_shared_from_this<Connection> {
   const std::string& remote() const;        // ADDRESS:PORT, for diagnostics
   const Standing& standing() const;         // who is at the other end, as far as this node knows
 
-  void become_peer();           // after a fitting hello: larger bodies, no idle limit
-  bool is_peer() const;         // since then
-  std::shared_ptr<void> place;  // released when it closes: how the listener counts
+  void become_peer();    // after a fitting hello: larger bodies, no idle limit
+  bool is_peer() const;  // since then
+  Lease place;           // released when it closes: how the listener counts
 
  private:
   struct Impl;

@@ -17,6 +17,7 @@
 #include <vector>
 
 #include "access/keyring.hpp"
+#include "base/lifetime.hpp"
 #include "protocol/packets.hpp"
 #include "transport/first_byte.hpp"
 #include "transport/limits.hpp"
@@ -54,7 +55,7 @@ class Doorkeeper {
   asio::awaitable<Verdict> hear(Stream& stream);
   std::optional<Standing> standing_by_certificate(Stream& stream) const;  // nullopt: it has none that is good
   std::variant<Standing, ErrorAnswer> judge(const Login& login, Stream& stream);
-  std::shared_ptr<void> begin(Stream& stream, bool is_of_member);  // its place among the unfinished ones
+  Lease begin(Stream& stream, bool is_of_member);  // its place among the unfinished ones
 
   std::shared_ptr<const access::Keyring> keyring_;
   const ConnectionLimits limits_;

@@ -8,6 +8,7 @@
 #include <memory>
 #include <string_view>
 
+#include "base/lifetime.hpp"
 #include "transport/memory_budget.hpp"
 #include "transport/recent_logins.hpp"
 #include "transport/standing.hpp"
@@ -20,7 +21,7 @@ class Session {
   virtual ~Session() = default;
   virtual void start() = 0;
   virtual void close() = 0;
-  std::shared_ptr<void> place;  // released when it closes: how the listener counts
+  Lease place;  // released when it closes: how the listener counts
   // This is what now() of Kafka's SessionMaker returned when the connection was accepted. It is set before start().
   std::uint64_t accepted_at = 0;
   // The session calls it when a request shows that somebody else is there than before.

@@ -32,9 +32,7 @@ void WaitQueue::serve_soon() {
   const Turn turn = serves_soon_ ? Turn::after_notice : next_turn();
   if (turn == Turn::after_notice) return;
   serves_soon_ = true;
-  auto go_on = [this, alive = std::weak_ptr(alive_)](std::error_code = {}) {
-    if (!alive.expired()) serve();
-  };
+  auto go_on = lifetime_.guard([this](std::error_code = {}) { serve(); });
   if (turn == Turn::now) return asio::post(timer_.get_executor(), std::move(go_on));
   timer_.expires_after(wait_queue_poll);
   timer_.async_wait(std::move(go_on));
@@ -69,13 +67,13 @@ void WaitQueue::sweep() {
 
 void WaitQueue::expire_soon() {
   if (expired_.empty()) return;
-  asio::post(timer_.get_executor(), [this, alive = std::weak_ptr(alive_)] {
-    if (alive.expired() || expired_.empty()) return;
+  asio::post(timer_.get_executor(), lifetime_.guard([this] {
+    if (expired_.empty()) return;
     const Waiter waiter = std::move(expired_.front());
     expired_.pop_front();
     give_turn(waiter);
     expire_soon();
-  });
+  }));
 }
 
 }  // namespace bellwether::transport

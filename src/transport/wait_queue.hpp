@@ -10,7 +10,8 @@
 #include <deque>
 #include <functional>
 #include <map>
-#include <memory>
+
+#include "base/lifetime.hpp"
 
 namespace bellwether::transport {
 
@@ -67,7 +68,7 @@ class WaitQueue {
   Clock::time_point extended_until_;
   bool serves_soon_ = false;
   bool is_serving_ = false;
-  const std::shared_ptr<bool> alive_ = std::make_shared<bool>();
+  Lifetime lifetime_;
 };
 
 }  // namespace bellwether::transport

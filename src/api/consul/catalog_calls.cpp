@@ -80,10 +80,9 @@ std::variant<Filter, http::Response> filter_of(service::Service& service, const 
 
 }  // namespace
 
-std::shared_ptr<void> answer_from_catalog(service::Service& service,
-                                          const catalog::UnwrittenOutputs& unwritten,
-                                          const http::Target& target, const service::GrantPtr& grant,
-                                          asio::any_io_executor executor, Reply done) {
+Subscription answer_from_catalog(service::Service& service, const catalog::UnwrittenOutputs& unwritten,
+                                 const http::Target& target, const service::GrantPtr& grant,
+                                 asio::any_io_executor executor, Reply done) {
   auto waiting = read_waiting(target.query);
   if (auto* refusal = std::get_if<http::Response>(&waiting)) return done(std::move(*refusal)), nullptr;
   auto view = view_of(target.path, target.query);

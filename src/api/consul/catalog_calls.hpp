@@ -14,9 +14,8 @@
 namespace bellwether::consul {
 
 // As FrontEnd::answer(), for a GET. The node's store is there, and `unwritten` outlives the call.
-std::shared_ptr<void> answer_from_catalog(service::Service& service,
-                                          const catalog::UnwrittenOutputs& unwritten,
-                                          const http::Target& target, const service::GrantPtr& grant,
-                                          asio::any_io_executor executor, Reply done);
+Subscription answer_from_catalog(service::Service& service, const catalog::UnwrittenOutputs& unwritten,
+                                 const http::Target& target, const service::GrantPtr& grant,
+                                 asio::any_io_executor executor, Reply done);
 
 }  // namespace bellwether::consul

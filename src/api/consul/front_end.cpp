@@ -90,8 +90,8 @@ bool FrontEnd::has(std::string_view path) const {
          path.starts_with("/v1/health/") || is_overview(path) || is_call_not_built(path);
 }
 
-std::shared_ptr<void> FrontEnd::answer(const http::Request& request, asio::any_io_executor executor,
-                                       OnResponse on_response) {
+Subscription FrontEnd::answer(const http::Request& request, asio::any_io_executor executor,
+                              OnResponse on_response) {
   const http::Target target = http::target_of(request);
   names_.begin(request.method, target);
   Reply done =
@@ -137,8 +137,8 @@ std::optional<http::Response> FrontEnd::answer_at_once(std::string_view path) {
   return std::nullopt;
 }
 
-std::shared_ptr<void> FrontEnd::answer_keys(const http::Request& request, const http::Target& target,
-                                            asio::any_io_executor executor, Reply done) {
+Subscription FrontEnd::answer_keys(const http::Request& request, const http::Target& target,
+                                   asio::any_io_executor executor, Reply done) {
   auto read = read_kv_query(target.path, target.query);
   if (auto* refusal = std::get_if<http::Response>(&read)) return done(std::move(*refusal)), nullptr;
   auto& query = std::get<KvQuery>(read);

@@ -38,8 +38,7 @@ class FrontEnd : public http::FrontEnd {
       : service_(service), sessions_(service, ttl_min), agent_(service), dns_(std::move(dns)) {}
 
   bool has(std::string_view path) const override;
-  std::shared_ptr<void> answer(const http::Request& request, asio::any_io_executor executor,
-                               OnResponse done) override;
+  Subscription answer(const http::Request& request, asio::any_io_executor executor, OnResponse done) override;
   std::string route_of(const http::Request& request) const override {
     return names_.route_of(request.method, http::target_of(request));
   }
@@ -47,8 +46,8 @@ class FrontEnd : public http::FrontEnd {
   void reword(const http::Request& request, http::Refusal& refusal) const override;
 
  private:
-  std::shared_ptr<void> answer_keys(const http::Request& request, const http::Target& target,
-                                    asio::any_io_executor executor, Reply done);
+  Subscription answer_keys(const http::Request& request, const http::Target& target,
+                           asio::any_io_executor executor, Reply done);
   void put(const http::Request& request, const KvQuery& query, Reply done);
   void write(command::Operation operation, const http::Request& request, Reply done, SessionId session = {});
   void answer_txn(const http::Request& request, Reply done);

@@ -75,7 +75,7 @@ class Reading : public std::enable_shared_from_this<Reading> {
   const StepName name_ = StepName::current();
   Reply done_;  // empty: the answer is under way
   asio::steady_timer timer_;
-  std::vector<std::shared_ptr<void>> watches_;
+  std::vector<Subscription> watches_;
   bool is_late_ = false;
 };
 
@@ -160,9 +160,9 @@ Revision Question::index(const state::Store& store) const {
   return greatest;
 }
 
-std::shared_ptr<void> start_reading(service::Service& service, std::shared_ptr<Question> question,
-                                    service::GrantPtr grant, const Waiting& manner,
-                                    asio::any_io_executor executor, Reply done) {
+Subscription start_reading(service::Service& service, std::shared_ptr<Question> question,
+                           service::GrantPtr grant, const Waiting& manner, asio::any_io_executor executor,
+                           Reply done) {
   const auto reading = std::make_shared<Reading>(service, std::move(question), std::move(grant), manner,
                                                  std::move(executor), std::move(done));
   const auto freshness = manner.stale ? Reading::Freshness::stale : Reading::Freshness::latest;

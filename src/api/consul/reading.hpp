@@ -10,6 +10,7 @@
 #include "api/consul/answer.hpp"
 #include "api/consul/kv_query.hpp"
 #include "base/cost.hpp"
+#include "base/lifetime.hpp"
 #include "protocol/key_range.hpp"
 #include "service/service.hpp"
 #include "state/store.hpp"
@@ -36,8 +37,8 @@ class Question {
 };
 
 // As FrontEnd::answer(). `service` outlives the reading, and its store is there.
-std::shared_ptr<void> start_reading(service::Service& service, std::shared_ptr<Question> question,
-                                    service::GrantPtr grant, const Waiting& manner,
-                                    asio::any_io_executor executor, Reply done);
+Subscription start_reading(service::Service& service, std::shared_ptr<Question> question,
+                           service::GrantPtr grant, const Waiting& manner, asio::any_io_executor executor,
+                           Reply done);
 
 }  // namespace bellwether::consul

@@ -144,8 +144,8 @@ class SessionQuestion : public Question {
 
 }  // namespace
 
-std::shared_ptr<void> SessionCalls::answer(const http::Request& request, const http::Target& target,
-                                           asio::any_io_executor executor, Reply done) {
+Subscription SessionCalls::answer(const http::Request& request, const http::Target& target,
+                                  asio::any_io_executor executor, Reply done) {
   const std::string_view call = target.path.substr(sessions_path.size());
   const std::string_view verb = call.substr(0, call.find('/'));
   const std::string_view id = call.size() > verb.size() ? call.substr(verb.size() + 1) : std::string_view();
@@ -263,8 +263,8 @@ void SessionCalls::destroy(std::string_view text, const http::Request& request, 
   service_.store()->run(command::End{*id}, request.grant, std::move(tell), {.trace = request.trace});
 }
 
-std::shared_ptr<void> SessionCalls::list(const http::Target& target, const service::GrantPtr& grant,
-                                         asio::any_io_executor executor, Reply done) {
+Subscription SessionCalls::list(const http::Target& target, const service::GrantPtr& grant,
+                                asio::any_io_executor executor, Reply done) {
   auto waiting = read_waiting(target.query);
   if (auto* refusal = std::get_if<http::Response>(&waiting)) return done(std::move(*refusal)), nullptr;
   if (!parameter(target.query, "filter").empty()) return done(refuse_filter()), nullptr;

@@ -26,8 +26,8 @@ class SessionCalls {
   std::chrono::milliseconds ttl_min() const { return ttl_min_; }
   static bool has(std::string_view path) { return path.starts_with("/v1/session/"); }
   // As FrontEnd::answer(). The node's store is there.
-  std::shared_ptr<void> answer(const http::Request& request, const http::Target& target,
-                               asio::any_io_executor executor, Reply done);
+  Subscription answer(const http::Request& request, const http::Target& target,
+                      asio::any_io_executor executor, Reply done);
 
  private:
   // This function may run on any thread.
@@ -38,8 +38,8 @@ class SessionCalls {
   void show(const SessionId& id, service::StoreService::Freshness freshness, const service::GrantPtr& grant,
             Reply done);
   void destroy(std::string_view id, const http::Request& request, Reply done);
-  std::shared_ptr<void> list(const http::Target& target, const service::GrantPtr& grant,
-                             asio::any_io_executor executor, Reply done);
+  Subscription list(const http::Target& target, const service::GrantPtr& grant,
+                    asio::any_io_executor executor, Reply done);
 
   service::Service& service_;
   const std::chrono::milliseconds ttl_min_;

@@ -61,8 +61,8 @@ class Candidate : public std::enable_shared_from_this<Candidate> {
   Revision put_ = 0;
   // This is the next older key, as the candidate has last seen it.
   std::optional<Place> before_;
-  std::shared_ptr<void> own_watch_;
-  std::shared_ptr<void> before_watch_;
+  Subscription own_watch_;
+  Subscription before_watch_;
 };
 
 }  // namespace bellwether::etcd

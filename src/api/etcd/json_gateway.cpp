@@ -95,8 +95,7 @@ http::Response JsonGateway::answer_probe(http::Method method, std::string_view p
   return is_ready(node_) ? json(200, R"({"health":"true"})") : json(503, R"({"health":"false"})");
 }
 
-std::shared_ptr<void> JsonGateway::answer(const http::Request& request, asio::any_io_executor,
-                                          OnResponse done) {
+Subscription JsonGateway::answer(const http::Request& request, asio::any_io_executor, OnResponse done) {
   const std::string_view path = http::target_of(request).path;
   const Service::Method* method = method_at(path);
   if (is_probe(path)) return done(answer_probe(request.method, path)), nullptr;

@@ -21,8 +21,7 @@ class JsonGateway : public http::FrontEnd {
       : node_(node), service_(std::move(service)) {}
 
   bool has(std::string_view path) const override;
-  std::shared_ptr<void> answer(const http::Request& request, asio::any_io_executor executor,
-                               OnResponse done) override;
+  Subscription answer(const http::Request& request, asio::any_io_executor executor, OnResponse done) override;
   std::string route_of(const http::Request& request) const override;
   access::Right right_for(std::string_view path) const override;
   std::size_t body_bytes_max(std::string_view path) const override;

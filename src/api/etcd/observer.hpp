@@ -59,7 +59,7 @@ class Observer : public grpc::Handler {
   Known known_;
   bool is_behind_ = false;
   bool is_looking_ = false;
-  std::shared_ptr<void> watch_;
+  Subscription watch_;
   std::shared_ptr<int> life_ = std::make_shared<int>(0);  // ends with the stream
 };
 

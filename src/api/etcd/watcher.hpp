@@ -10,6 +10,7 @@
 
 #include "api/etcd/headers.hpp"
 #include "base/cost.hpp"
+#include "base/lifetime.hpp"
 #include "protocol/ids.hpp"
 #include "protocol/key_range.hpp"
 #include "state/store.hpp"
@@ -73,8 +74,8 @@ class Watcher {
 
   const std::shared_ptr<const Selection> selection;
   const bool reports_progress;
-  std::shared_ptr<void> alarm;  // tells when the keys change
-  bool is_quiet = true;         // since the last report of its progress
+  Subscription alarm;    // tells when the keys change
+  bool is_quiet = true;  // since the last report of its progress
   bool owes_progress = false;
   bool is_in_line = false;
 

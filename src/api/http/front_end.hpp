@@ -13,6 +13,7 @@
 #include "api/http/limits.hpp"
 #include "api/http/request.hpp"
 #include "api/http/response.hpp"
+#include "base/lifetime.hpp"
 
 namespace bellwether::http {
 
@@ -24,8 +25,8 @@ class FrontEnd {
   virtual bool has(std::string_view path) const = 0;
   // Calls `done` once, at once or later, with the response. The request is there until this returns. Returns null, unless
   // the answer may take minutes: then letting go of what is returned gives the call up.
-  [[nodiscard]] virtual std::shared_ptr<void> answer(const Request& request, asio::any_io_executor executor,
-                                                     OnResponse done) = 0;
+  [[nodiscard]] virtual Subscription answer(const Request& request, asio::any_io_executor executor,
+                                            OnResponse done) = 0;
 
   // Returns the pattern of the request's path for the name of its span, or an empty text if there is no such call. It has nothing
   // in it that a client chooses.

@@ -20,8 +20,7 @@ class FrontEnds : public FrontEnd {
   explicit FrontEnds(std::vector<std::shared_ptr<FrontEnd>> all) : all_(std::move(all)) {}
 
   bool has(std::string_view path) const override { return find(path) != all_.end(); }
-  std::shared_ptr<void> answer(const Request& request, asio::any_io_executor executor,
-                               OnResponse done) override {
+  Subscription answer(const Request& request, asio::any_io_executor executor, OnResponse done) override {
     return (*find(target_of(request).path))->answer(request, std::move(executor), std::move(done));
   }
   std::string route_of(const Request& request) const override {

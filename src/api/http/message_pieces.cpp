@@ -208,7 +208,7 @@ class MessagePieces final : public Pieces, public std::enable_shared_from_this<M
   // The size of the messages that a worker has, or of what the node has read ahead while a piece is written.
   std::size_t held_bytes_ = 0;
   // These two call back, so they are destroyed first.
-  std::shared_ptr<void> joining_;
+  Subscription joining_;
   std::unique_ptr<service::MessageStream> stream_;
 };
 

@@ -11,6 +11,8 @@
 #include <system_error>
 #include <utility>
 
+#include "base/lifetime.hpp"
+
 namespace bellwether::http {
 
 class ReadDeadline {
@@ -37,9 +39,9 @@ class ReadDeadline {
   void set_timer() {
     set_for_ = due_;
     timer_.expires_at(due_);
-    timer_.async_wait([this, alive = std::weak_ptr(alive_)](const std::error_code& error) {
-      if (!error && !alive.expired()) on_timer();
-    });
+    timer_.async_wait(lifetime_.guard([this](const std::error_code& error) {
+      if (!error) on_timer();
+    }));
   }
   void on_timer() {
     set_for_ = never;
@@ -53,7 +55,7 @@ class ReadDeadline {
   const std::function<void()> on_expiry_;
   Clock::time_point due_ = never;
   Clock::time_point set_for_ = never;
-  const std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
+  Lifetime lifetime_;
 };
 
 }  // namespace bellwether::http

@@ -53,7 +53,7 @@ class LeaderWait : public std::enable_shared_from_this<LeaderWait> {
   service::LogService& logs_;
   asio::steady_timer timer_;
   std::function<void(bool)> then_;
-  std::shared_ptr<void> watch_;
+  Subscription watch_;
   bool is_confirming_ = false;
 };
 

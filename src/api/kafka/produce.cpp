@@ -125,10 +125,9 @@ class Produce : public std::enable_shared_from_this<Produce> {
   void let_next_append() {
     pause_.reset();
     if (!next_) return context_->client().last_produce.reset();
-    asio::post(context_->executor(), [next = std::move(next_)] {
-      next->step_.begin();
+    asio::post(context_->executor(), step_.bind([next = std::move(next_)] {
       if (!next->context_->is_gone()) next->append_if_ready();
-    });
+    }));
   }
 
   void append_some() {
@@ -165,10 +164,9 @@ class Produce : public std::enable_shared_from_this<Produce> {
   // Pauses the connection's later requests, and returns the function that resumes this one.
   std::function<void()> pause() {
     if (!pause_) pause_ = context_->pause_requests();
-    return [self = shared_from_this()] {
-      self->step_.begin();
+    return step_.bind([self = shared_from_this()] {
       if (!self->context_->is_gone()) self->append_some();
-    };
+    });
   }
 
   void append_rest_later() { asio::post(context_->executor(), pause()); }
@@ -334,7 +332,7 @@ class Produce : public std::enable_shared_from_this<Produce> {
   ProduceRequest request_;
   service::LogService& logs_;
   const StepName step_ = StepName::current();
-  std::shared_ptr<void> pause_;
+  Pause pause_;
   // The connection's next request, if that has started before this one has appended all its batches.
   std::shared_ptr<Produce> next_;
   int position_ = 1;

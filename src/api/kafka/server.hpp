@@ -43,8 +43,8 @@ class Server : public transport::SessionMaker {
  private:
   std::shared_ptr<SharedState> shared_;
   std::shared_ptr<CoordinatorRuntime> runtime_;
-  std::shared_ptr<void> membership_;
-  std::shared_ptr<void> leadership_;
+  Subscription membership_;
+  Subscription leadership_;
 };
 
 }  // namespace bellwether::kafka

@@ -1,11 +1,11 @@
 #include "node/engine/compactor.hpp"
 
 #include <algorithm>
-#include <asio/post.hpp>
 #include <string>
 #include <utility>
 
 #include "base/wall_clock.hpp"
+#include "node/engine/posted.hpp"
 #include "node/report/log.hpp"
 #include "state/store_encoding.hpp"
 #include "storage/archive/manifest.hpp"
@@ -14,13 +14,7 @@ namespace bellwether::node {
 
 template <typename Handler>
 auto Compactor::posted(Handler handler) {
-  return [this, handler, alive = std::weak_ptr(alive_), &io = io_](auto... arguments) {
-    asio::post(io, [this, handler, alive, ... arguments = std::move(arguments)]() mutable {
-      if (alive.expired()) return;
-      step_name_.begin();
-      handler(std::move(arguments)...);
-    });
-  };
+  return posted_to(io_.get_executor(), lifetime_.guard(step_name_.bind(handler)));
 }
 
 Compactor::Compactor(asio::io_context& io, NodeId self, Engine& engine, EntryAttacher::Send send,

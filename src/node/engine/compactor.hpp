@@ -7,8 +7,8 @@
 #include <asio/steady_timer.hpp>
 #include <chrono>
 #include <functional>
-#include <memory>
 
+#include "base/lifetime.hpp"
 #include "node/engine/engine.hpp"
 #include "storage/cleaner/cleaner_view.hpp"
 
@@ -56,7 +56,7 @@ class Compactor {
   bool writes_checkpoint_ = false;
   std::string checkpoint_failure_;
   state::NextOffsets announced_;
-  std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
+  Lifetime lifetime_;
 };
 
 }  // namespace bellwether::node

@@ -1,11 +1,11 @@
 #include "node/engine/entry_attacher.hpp"
 
 #include <algorithm>
-#include <asio/post.hpp>
 #include <asio/steady_timer.hpp>
 #include <optional>
 #include <utility>
 
+#include "node/engine/posted.hpp"
 #include "node/report/log.hpp"
 #include "protocol/limits.hpp"
 
@@ -106,21 +106,15 @@ void EntryAttacher::advance(NodeId to) {
 
 void EntryAttacher::advance_later(NodeId to) {
   const auto timer = std::make_shared<asio::steady_timer>(io_, pace_.next());
-  timer->async_wait([this, to, timer, alive = std::weak_ptr(alive_)](const std::error_code&) {
-    if (!alive.expired()) advance(to);
-  });
+  timer->async_wait(lifetime_.guard([this, to, timer](const std::error_code&) { advance(to); }));
 }
 
 void EntryAttacher::read_front(NodeId to) {
   if (pace_.next() > Pace::Clock::now()) return advance_later(to);
   const auto waiting = peers_[to].front();
   const auto& range = *entries_of(waiting->message);
-  auto done = [this, to, waiting, io = io_,
-               alive = std::weak_ptr(alive_)](Result<std::vector<EntryPtr>> entries) {
-    asio::post(io, [this, to, waiting, alive, entries = std::move(entries)]() mutable {
-      if (!alive.expired()) on_read(to, *waiting, std::move(entries));
-    });
-  };
+  auto done = posted_to(
+      io_, lifetime_.guard([this, to, waiting](auto entries) { on_read(to, *waiting, std::move(entries)); }));
   store_.read(range.previous + 1, std::min(range.end, cache_.first()), limits::chunk_bytes, std::move(done));
 }
 

@@ -15,6 +15,7 @@
 #include <map>
 #include <memory>
 
+#include "base/lifetime.hpp"
 #include "node/engine/entry_cache.hpp"
 #include "node/engine/pace.hpp"
 #include "protocol/messages.hpp"
@@ -58,7 +59,7 @@ class EntryAttacher {
   Pace pace_{catch_up_bytes_per_second};
   Ballot promised_;
   std::map<NodeId, Queue> peers_;
-  std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
+  Lifetime lifetime_;
 };
 
 EntryRange* entries_of(Message& message);  // null: carries none

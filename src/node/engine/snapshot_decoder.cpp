@@ -1,7 +1,8 @@
 #include "node/engine/snapshot_decoder.hpp"
 
-#include <asio/post.hpp>
 #include <utility>
+
+#include "node/engine/posted.hpp"
 
 namespace bellwether::node {
 
@@ -10,11 +11,7 @@ SnapshotDecoder::SnapshotDecoder(asio::any_io_executor io, storage::LogStore& st
 
 void SnapshotDecoder::decode(std::shared_ptr<replication::SnapshotAssembly> received) {
   if (!thread_) thread_ = std::make_unique<storage::JobThread>();
-  const auto tell = [this, io = io_, alive = std::weak_ptr(alive_)](const std::shared_ptr<Decoded>& decoded) {
-    asio::post(io, [this, alive, decoded] {
-      if (!alive.expired()) done_(std::move(*decoded));
-    });
-  };
+  const auto tell = posted_to(io_, lifetime_.guard([this](auto decoded) { done_(std::move(*decoded)); }));
   thread_->add([this, tell, received = std::move(received)] {
     const auto decoded = std::make_shared<Decoded>(received->decode());
     if (!*decoded) return tell(decoded);

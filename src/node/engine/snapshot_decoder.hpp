@@ -8,6 +8,7 @@
 #include <functional>
 #include <memory>
 
+#include "base/lifetime.hpp"
 #include "replication/snapshot_assembly.hpp"
 #include "storage/files/job_thread.hpp"
 #include "storage/log_store.hpp"
@@ -27,7 +28,7 @@ class SnapshotDecoder {
   asio::any_io_executor io_;
   storage::LogStore& store_;
   const Done done_;
-  std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
+  Lifetime lifetime_;
   std::unique_ptr<storage::JobThread> thread_;  // null: most nodes never receive a snapshot
 };
 

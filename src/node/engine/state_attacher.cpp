@@ -1,10 +1,10 @@
 #include "node/engine/state_attacher.hpp"
 
-#include <asio/post.hpp>
 #include <asio/steady_timer.hpp>
 #include <string>
 #include <utility>
 
+#include "node/engine/posted.hpp"
 #include "node/report/log.hpp"
 
 namespace bellwether::node {
@@ -25,16 +25,11 @@ void StateAttacher::submit(NodeId to, SnapshotChunk chunk) {
 void StateAttacher::read(NodeId to, SnapshotChunk chunk) {
   if (pace_.next() > Pace::Clock::now()) {
     const auto timer = std::make_shared<asio::steady_timer>(io_, pace_.next());
-    timer->async_wait([this, to, chunk, timer, alive = std::weak_ptr(alive_)](const std::error_code&) {
-      if (!alive.expired()) read(to, chunk);
-    });
+    timer->async_wait(lifetime_.guard([this, to, chunk, timer](const std::error_code&) { read(to, chunk); }));
     return;
   }
-  auto done = [this, to, chunk, io = io_, alive = std::weak_ptr(alive_)](Result<Bytes> bytes) {
-    asio::post(io, [this, to, chunk, alive, bytes = std::move(bytes)]() mutable {
-      if (!alive.expired()) on_read(to, std::move(chunk), std::move(bytes));
-    });
-  };
+  auto done = posted_to(
+      io_, lifetime_.guard([this, to, chunk](Result<Bytes> bytes) { on_read(to, chunk, std::move(bytes)); }));
   store_.read_state(chunk.of.index, chunk.position, chunk.wanted, std::move(done));
 }
 

@@ -8,9 +8,9 @@
 
 #include <asio/any_io_executor.hpp>
 #include <functional>
-#include <memory>
 #include <set>
 
+#include "base/lifetime.hpp"
 #include "node/engine/entry_attacher.hpp"
 #include "node/engine/pace.hpp"
 #include "protocol/messages.hpp"
@@ -41,7 +41,7 @@ class StateAttacher {
   Ballot promised_;
   // The members for which a chunk is being read: one for each, which bounds the memory.
   std::set<NodeId> reading_for_;
-  std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
+  Lifetime lifetime_;
 };
 
 }  // namespace bellwether::node

@@ -22,11 +22,10 @@ bool Workers::takes_at_once(const Cost& cost) {
   spent_ += cost;
   // What is posted now runs behind Asio's next look at the sockets.
   if (!std::exchange(renews_allowance_, true)) {
-    asio::post(io_, [this, alive = std::weak_ptr(alive_)] {
-      if (alive.expired()) return;
+    asio::post(io_, lifetime_.guard([this] {
       renews_allowance_ = false;
       spent_ = {};
-    });
+    }));
   }
   return true;
 }
@@ -58,11 +57,10 @@ void Workers::give_work(Thread& thread) {
     if (!order.is_wanted()) continue;
     thread.running = std::move(order);
     if (!thread.thread) thread.thread = std::make_unique<storage::JobThread>();
-    thread.thread->add([this, &thread, job = thread.running.job.get(), alive = std::weak_ptr(alive_)] {
+    auto done = lifetime_.guard([this, &thread] { on_done(thread); });
+    thread.thread->add([this, job = thread.running.job.get(), done]() mutable {
       job->work();
-      asio::post(io_, [this, &thread, alive] {
-        if (!alive.expired()) on_done(thread);
-      });
+      asio::post(io_, std::move(done));
     });
   }
 }

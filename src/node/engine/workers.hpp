@@ -10,6 +10,7 @@
 #include <unordered_map>
 #include <vector>
 
+#include "base/lifetime.hpp"
 #include "base/step_name.hpp"
 #include "service/work_service.hpp"
 #include "storage/files/job_thread.hpp"
@@ -57,7 +58,7 @@ class Workers final : public service::WorkService {
   std::unordered_map<const void*, std::deque<Order>> waiting_;
   Cost spent_;
   bool renews_allowance_ = false;
-  const std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
+  Lifetime lifetime_;
   std::vector<Thread> threads_;
 };
 

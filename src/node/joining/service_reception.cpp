@@ -49,7 +49,7 @@ void ServiceReception::move_leader(NodeId member, OnAnswered done) {
   member_->move_leader(member, service::own_work, std::move(done));
 }
 
-std::shared_ptr<void> ServiceReception::when_member(std::function<void()> joined) {
+Subscription ServiceReception::when_member(std::function<void()> joined) {
   if (member_ != nullptr) return joined(), nullptr;
   std::erase_if(waiting_, [](const auto& waiting) { return waiting.expired(); });
   const auto kept = std::make_shared<std::function<void()>>(std::move(joined));

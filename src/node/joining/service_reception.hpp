@@ -60,7 +60,7 @@ class ServiceReception : public service::Service {
   }
   service::StoreService* store() override { return member_ == nullptr ? nullptr : member_->store(); }
   service::LogService* logs() override { return member_ == nullptr ? nullptr : member_->logs(); }
-  std::shared_ptr<void> when_member(std::function<void()> joined) override;
+  Subscription when_member(std::function<void()> joined) override;
 
  private:
   Metrics& metrics_;

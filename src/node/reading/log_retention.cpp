@@ -24,11 +24,11 @@ LogRetention::LogRetention(asio::io_context& io, service::LogService& logs, cons
 
 void LogRetention::look_later() {
   timer_.expires_after(looks_every);
-  timer_.async_wait([this, alive = std::weak_ptr(alive_)](const std::error_code& error) {
-    if (error || alive.expired()) return;
+  timer_.async_wait(lifetime_.guard([this](const std::error_code& error) {
+    if (error) return;
     look(engine_.replica().agreed_ms());
     look_later();
-  });
+  }));
 }
 
 void LogRetention::look(std::uint64_t now_ms) {
@@ -125,12 +125,10 @@ void LogRetention::search(const state::NamedLog& log, std::uint64_t now_ms) {
     return all;
   };
   ++in_flight_;
-  auto with_oldest = [this, alive = std::weak_ptr(alive_), id = log.id, retain_ms = log.retain_ms, since,
-                      young_ms = now_ms - log.retain_ms](const auto& oldest) {
-    if (alive.expired()) return;
+  auto with_oldest = lifetime_.guard([this, id = log.id, retain_ms = log.retain_ms, since,
+                                      young_ms = now_ms - log.retain_ms](const auto& oldest) {
     if (!oldest) return void(--in_flight_);
-    auto with_young = [this, alive, id, retain_ms, young_ms, oldest = *oldest](auto young) {
-      if (alive.expired()) return;
+    auto with_young = lifetime_.guard([this, id, retain_ms, young_ms, oldest = *oldest](auto young) {
       --in_flight_;
       if (!young) return;
       // A partition without an expired message is not trimmed. It may begin before the gap of a recovery,
@@ -139,9 +137,9 @@ void LogRetention::search(const state::NamedLog& log, std::uint64_t now_ms) {
         if (oldest[at].time_ms.value_or(young_ms) >= young_ms) (*young)[at].offset = 0;
       }
       trim(id, retain_ms, *young);
-    };
+    });
     logs_.find_times(since(young_ms), service::own_work, std::move(with_young));
-  };
+  });
   logs_.find_times(since(0), service::own_work, std::move(with_oldest));
 }
 
@@ -169,9 +167,8 @@ void LogRetention::submit(ChangeLogRequest request) {
       changed->policy != log->policy || !log->policy.deletes)
     return;
   ++in_flight_;
-  logs_.change(std::move(request), service::own_work, [this, alive = std::weak_ptr(alive_)](const Packet&) {
-    if (!alive.expired()) --in_flight_;
-  });
+  logs_.change(std::move(request), service::own_work,
+               lifetime_.guard([this](const Packet&) { --in_flight_; }));
 }
 
 }  // namespace bellwether::node

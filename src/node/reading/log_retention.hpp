@@ -9,11 +9,11 @@
 #include <asio/steady_timer.hpp>
 #include <chrono>
 #include <cstdint>
-#include <memory>
 #include <string>
 #include <unordered_map>
 #include <vector>
 
+#include "base/lifetime.hpp"
 #include "node/engine/engine.hpp"
 #include "service/log_service.hpp"
 
@@ -48,7 +48,7 @@ class LogRetention {
   std::string last_sized_name_;
   std::string last_noted_name_;
   std::size_t in_flight_ = 0;
-  const std::shared_ptr<bool> alive_ = std::make_shared<bool>();
+  Lifetime lifetime_;
 };
 
 }  // namespace bellwether::node

@@ -41,10 +41,8 @@ void MisdatedBatches::on_found(std::vector<service::PartSince> wanted, std::vect
                               done = std::move(done)](const auto& ends) {
     // A result that is too early deletes and hides nothing.
     if (!ends || !remember(unknown, *ends)) return done(times);
-    asio::post(io_, [this, alive = std::weak_ptr(alive_), wanted, done, step = StepName::current()] {
-      step.begin();
-      if (!alive.expired()) find_times(wanted, done);
-    });
+    auto again = StepName::current().bind([this, wanted, done] { find_times(wanted, done); });
+    asio::post(io_, lifetime_.guard(std::move(again)));
   });
 }
 

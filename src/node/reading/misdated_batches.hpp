@@ -7,10 +7,10 @@
 
 #include <chrono>
 #include <map>
-#include <memory>
 #include <utility>
 #include <vector>
 
+#include "base/lifetime.hpp"
 #include "node/reading/partition_reads.hpp"
 
 namespace bellwether::node {
@@ -41,7 +41,7 @@ class MisdatedBatches {
   PartitionReads& parts_;
   // The key has the partition and the run's end.
   std::map<std::pair<PartId, Offset>, Run> runs_;
-  const std::shared_ptr<bool> alive_ = std::make_shared<bool>();
+  Lifetime lifetime_;
 };
 
 }  // namespace bellwether::node

@@ -48,8 +48,7 @@ struct PartWaiters::Waiter : std::enable_shared_from_this<Waiter> {
   bool is_due = false;
 };
 
-std::shared_ptr<void> PartWaiters::add(const std::vector<service::PartFrom>& parts,
-                                       std::function<void()> woken) {
+Subscription PartWaiters::add(const std::vector<service::PartFrom>& parts, std::function<void()> woken) {
   const auto waiter = std::make_shared<Waiter>();
   waiter->owner = weak_from_this();
   waiter->woken = std::move(woken);

@@ -25,7 +25,7 @@ class PartWaiters : public std::enable_shared_from_this<PartWaiters> {
   PartWaiters(asio::io_context& io, DecidedLogs logs) : io_(io), logs_(std::move(logs)) {}
 
   // LogService::wait() has the contract.
-  std::shared_ptr<void> add(const std::vector<service::PartFrom>& parts, std::function<void()> woken);
+  Subscription add(const std::vector<service::PartFrom>& parts, std::function<void()> woken);
   void on_decided(const Entry& entry);
   void wake_all();
 

@@ -80,8 +80,7 @@ service::PartSpan PartitionReads::span_of(const state::Part& part) const {
   return span;
 }
 
-std::shared_ptr<void> PartitionReads::wait(const std::vector<service::PartFrom>& parts,
-                                           std::function<void()> woken) {
+Subscription PartitionReads::wait(const std::vector<service::PartFrom>& parts, std::function<void()> woken) {
   auto waiter = waiters_->add(parts, std::move(woken));
   if (is_ending_) waiters_->wake_all();
   return waiter;
@@ -230,11 +229,8 @@ void PartitionReads::wait_for(ReadBudget& budget, Request request) {
   request.limits.waits_since = since;
   request.has_waited = true;
   auto is_gone = request.limits.is_gone;
-  auto on_turn = [this, request = std::move(request), name = StepName::current()]() mutable {
-    name.begin();
-    admit(std::move(request));
-  };
-  budget.wait({std::move(on_turn), std::move(is_gone), until}, since);
+  auto on_turn = [this, request = std::move(request)]() mutable { admit(std::move(request)); };
+  budget.wait({StepName::current().bind(std::move(on_turn)), std::move(is_gone), until}, since);
 }
 
 // A partition may have been trimmed, removed or compacted during the disk read. Storage may then have skipped

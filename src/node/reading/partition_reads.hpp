@@ -32,7 +32,7 @@ class PartitionReads {
   std::optional<service::PartSpan> span(PartId part) const;
   void read(std::vector<service::PartFrom> parts, const service::ReadLimits& limits, OnRead done);
   void find_times(std::vector<service::PartSince> parts, OnTimes done);
-  std::shared_ptr<void> wait(const std::vector<service::PartFrom>& parts, std::function<void()> woken);
+  Subscription wait(const std::vector<service::PartFrom>& parts, std::function<void()> woken);
 
   void on_decided(const Entry& entry);
   void on_installed();

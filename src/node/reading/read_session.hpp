@@ -137,8 +137,8 @@ class ReadSession : public LogSession, public std::enable_shared_from_this<ReadS
   DecompressedBatches::BatchPtr batch_;
   Clock::time_point batch_since_;
   // The last read counts in the read budget while its messages are being sent (LG14).
-  std::shared_ptr<void> lease_;
-  std::shared_ptr<void> waiting_;
+  Lease lease_;
+  Subscription waiting_;
   // A partition has woken the session, which has not read since.
   bool was_woken_ = false;
   // A cursor has passed markers or aborted records since the client was last told its position.

@@ -67,9 +67,9 @@ std::shared_ptr<LogSession> Tails::make_reading(std::shared_ptr<TailReader> read
 
 std::function<void()> Tails::turn_giver(const std::shared_ptr<LogSession>& session) {
   // A session that is destroyed with this object may grant its memory to another one.
-  return [this, alive = std::weak_ptr(alive_), weak = std::weak_ptr(session)] {
-    if (const auto waiting = weak.lock(); waiting && !alive.expired()) queue_turn(waiting);
-  };
+  return lifetime_.guard([this, weak = std::weak_ptr(session)] {
+    if (const auto waiting = weak.lock(); waiting) queue_turn(waiting);
+  });
 }
 
 void Tails::add_session(transport::Connection* connection, const std::shared_ptr<LogSession>& session) {
@@ -113,9 +113,7 @@ void Tails::queue_turn(const std::shared_ptr<LogSession>& session) {
 
 void Tails::take_turns_soon() {
   if (turns_.empty() || std::exchange(is_taking_turns_, true)) return;
-  asio::post(io_, [this, alive = std::weak_ptr(alive_)] {
-    if (!alive.expired()) take_turns();
-  });
+  asio::post(io_, lifetime_.guard([this] { take_turns(); }));
 }
 
 // A few of them, then everything else that has come meanwhile: a thousand readers hold up no append and no heartbeat.

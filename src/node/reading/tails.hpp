@@ -12,6 +12,7 @@
 #include <string>
 #include <vector>
 
+#include "base/lifetime.hpp"
 #include "node/engine/engine.hpp"
 #include "node/reading/decompressed_batches.hpp"
 #include "node/reading/log_session.hpp"
@@ -58,7 +59,7 @@ class Tails {
   std::vector<std::shared_ptr<LogSession>> others_;  // of readers that are no connections
   std::deque<std::weak_ptr<LogSession>> turns_;      // who may have something to send, in order
   bool is_taking_turns_ = false;
-  std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
+  Lifetime lifetime_;
   asio::steady_timer keep_alive_timer_;
 };
 

@@ -9,6 +9,8 @@
 #include <memory>
 #include <utility>
 
+#include "base/lifetime.hpp"
+
 namespace bellwether::node {
 
 class Ticker {
@@ -21,18 +23,17 @@ class Ticker {
  private:
   void arm() {
     timer_.expires_after(interval_);
-    // A timer that is destroyed may already have queued its handler with success.
-    timer_.async_wait([this, alive = std::weak_ptr(alive_)](const std::error_code& error) {
-      if (error || alive.expired()) return;
+    timer_.async_wait(lifetime_.guard([this](const std::error_code& error) {
+      if (error) return;
       tick_();
       arm();
-    });
+    }));
   }
 
   asio::steady_timer timer_;
   const std::chrono::milliseconds interval_;
   const std::function<void()> tick_;
-  const std::shared_ptr<bool> alive_ = std::make_shared<bool>();
+  Lifetime lifetime_;
 };
 
 }  // namespace bellwether::node

@@ -8,6 +8,7 @@
 #include <memory>
 
 #include "base/leftovers.hpp"
+#include "base/lifetime.hpp"
 #include "base/step_name.hpp"
 
 namespace bellwether::node {
@@ -18,12 +19,11 @@ class FreeingTurns {
 
  private:
   void post_turn() {
-    asio::post(io_, [this, alive = std::weak_ptr(alive_)] {
-      if (alive.expired()) return;
+    asio::post(io_, lifetime_.guard([this] {
       name_.begin();
       leftovers_.free_some();
       sort_freed_blocks();
-    });
+    }));
   }
 
   // glibc sorts freed blocks into its lists at the next request that its small cache cannot serve, up to 10,000 at a time. Such a
@@ -36,7 +36,7 @@ class FreeingTurns {
 
   asio::io_context& io_;
   const StepName name_{"freeing"};
-  const std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
+  Lifetime lifetime_;
   Leftovers leftovers_;
 };
 

@@ -48,7 +48,7 @@ class MemberStore : public service::StoreService {
   void ask_time_left(const SessionId& session, OnTimeLeft done) override {
     times_.add(session, std::move(done));
   }
-  std::shared_ptr<void> watch(KeyRange range, std::function<void()> changed) override {
+  Subscription watch(KeyRange range, std::function<void()> changed) override {
     return watches_.add(std::move(range), std::move(changed));
   }
   std::optional<std::string_view> log_of(PartId part) const override;

@@ -143,7 +143,7 @@ class Watches::Search {
 Watches::Watches(asio::io_context& io, service::WorkService& workers, Clock::duration turn)
     : io_(io), workers_(workers), turn_(turn), table_(std::make_shared<Table>()) {}
 
-std::shared_ptr<void> Watches::add(KeyRange range, Wake wake) {
+Subscription Watches::add(KeyRange range, Wake wake) {
   const auto watch = std::make_shared<Watch>(std::move(wake), table_);
   watch->watched = std::make_shared<const Watched>(Watched{std::move(range), table_->next_number++, watch});
   table_->tree.put(watch->watched);

@@ -17,6 +17,7 @@
 #include <optional>
 #include <vector>
 
+#include "base/lifetime.hpp"
 #include "base/step_name.hpp"
 #include "protocol/key_range.hpp"
 #include "service/work_service.hpp"
@@ -41,7 +42,7 @@ class Watches {
   Watches& operator=(const Watches&) = delete;
 
   // Letting go of the result ends the watch.
-  [[nodiscard]] std::shared_ptr<void> add(KeyRange range, Wake wake);
+  [[nodiscard]] Subscription add(KeyRange range, Wake wake);
   // The store may have changed since the last call.
   void on_store(const state::Store& now);
   // This takes no turns, because the node is about to end.

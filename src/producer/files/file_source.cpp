@@ -224,11 +224,7 @@ void FileSource::fail(const std::string& problem) {
   });
 }
 
-void FileSource::post(std::function<void()> work) {
-  asio::post(*io_, [alive = std::weak_ptr(alive_), work = std::move(work)] {
-    if (alive.lock()) work();
-  });
-}
+void FileSource::post(std::function<void()> work) { asio::post(*io_, lifetime_.guard(std::move(work))); }
 
 void FileSource::send(client::PendingGroup group) {
   post([this, group = std::move(group)] { appender_->append_group(group); });

@@ -13,6 +13,7 @@
 #include <thread>
 #include <vector>
 
+#include "base/lifetime.hpp"
 #include "client/appender.hpp"
 #include "client/source.hpp"
 #include "producer/files/posix_file_system.hpp"
@@ -76,7 +77,7 @@ class FileSource : public client::Source, private Outlet {
   Catalogue::Say say_;
   std::string problem_;
   // What was handed to the io_context may still wait there when the source is gone.
-  std::shared_ptr<int> alive_ = std::make_shared<int>();
+  Lifetime lifetime_;
 
   // Only for its own thread.
   TimePoint next_look_{};

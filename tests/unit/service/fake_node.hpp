@@ -53,7 +53,7 @@ class FakeStore : public StoreService {
   bool is_too_old(const state::Store&) const override { return has_moved_on; }
   bool is_ending() const override { return ends; }
   std::optional<NodeId> outdated_member() const override { return outdated; }
-  std::shared_ptr<void> watch(KeyRange range, std::function<void()> changed) override {
+  Subscription watch(KeyRange range, std::function<void()> changed) override {
     auto kept = std::make_shared<Watch>(std::move(range), std::move(changed));
     watches.emplace_back(kept);
     return kept;

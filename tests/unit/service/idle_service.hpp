@@ -30,7 +30,7 @@ struct IdleLogs : LogService {
   service::TopicUsage usage_of(const state::NamedLog&) const override { return {}; }
   service::NodeRetention node_retention() const override { return {}; }
   Leadership leadership() const override { return {}; }
-  std::shared_ptr<void> watch_leadership(std::function<void()>) override { return nullptr; }
+  Subscription watch_leadership(std::function<void()>) override { return nullptr; }
   void confirm(OnAnswered) override {}
   void wait_for_capacity(std::size_t, std::function<void()>, std::function<bool()>) override {}
   void change(ChangeLogRequest, OnAnswered) override {}
@@ -45,7 +45,7 @@ struct IdleLogs : LogService {
   std::optional<PartSpan> span(PartId) const override { return PartSpan{}; }
   void read(std::vector<PartFrom>, const ReadLimits&, OnRead) override {}
   void find_times(std::vector<PartSince>, OnTimes) override {}
-  std::shared_ptr<void> wait(const std::vector<PartFrom>&, std::function<void()>) override { return nullptr; }
+  Subscription wait(const std::vector<PartFrom>&, std::function<void()>) override { return nullptr; }
   std::unique_ptr<MessageStream> begin_stream(const StreamRequest&, const GrantPtr&,
                                               std::function<void()>) override {
     return nullptr;

@@ -43,7 +43,7 @@ class DelayedFetches : public std::enable_shared_from_this<DelayedFetches> {
   Queue queue_;
   asio::steady_timer timer_;
   FetchClock::time_point timer_expiry_ = FetchClock::time_point::max();
-  std::shared_ptr<void> leadership_watch_;
+  Subscription leadership_watch_;
 };
 
 }  // namespace bellwether::kafka

@@ -60,13 +60,12 @@ constexpr std::size_t sent_first_bytes_min = std::size_t{2} * 1024 * 1024;
 
 // Keeps the read's memory lease until the socket has taken the response. The lease is attached to the last
 // large chunk, because the connection copies small ones.
-void keep_until_sent(Chunks& response, std::shared_ptr<void> lease) {
+void keep_until_sent(Chunks& response, Lease lease) {
   constexpr std::size_t large_chunk_bytes = 2048;
   const auto last = std::find_if(response.all.rbegin(), response.all.rend(),
                                  [](const Bytes& chunk) { return chunk.size() >= large_chunk_bytes; });
   if (last == response.all.rend()) return;
-  *last =
-      Bytes(std::make_shared<std::pair<Bytes, std::shared_ptr<void>>>(*last, std::move(lease)), last->span());
+  *last = Bytes(std::make_shared<std::pair<Bytes, Lease>>(*last, std::move(lease)), last->span());
 }
 
 std::uint64_t lag_after(const service::PartsRead& read) {
@@ -527,7 +526,7 @@ class Fetch final : public DelayedFetch, public std::enable_shared_from_this<Fet
   bool is_due_ = false;
   // These two are set while the fetch waits.
   std::optional<DelayedFetches::Queue::iterator> position_;
-  std::shared_ptr<void> wait_;
+  Subscription wait_;
 };
 
 }  // namespace

@@ -85,10 +85,9 @@ class ListOffsets : public std::enable_shared_from_this<ListOffsets> {
 
   void start() {
     if (!logs_.leadership().is_here()) return resolve(false);
-    logs_.confirm([self = shared_from_this()](const Packet& response) {
-      self->step_.begin();
+    logs_.confirm(step_.bind([self = shared_from_this()](const Packet& response) {
       self->resolve(std::holds_alternative<Done>(response) && self->logs_.leadership().is_here());
-    });
+    }));
   }
 
  private:

@@ -60,7 +60,7 @@ class QuietPartitions {
   struct Block {
     std::array<Offsets, block_partitions> partitions;
     bool is_watched = true;
-    std::shared_ptr<void> wait;
+    Subscription wait;
     transport::Semaphore::Permit memory;
   };
 

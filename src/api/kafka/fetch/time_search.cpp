@@ -142,10 +142,9 @@ class TimeSearch : public std::enable_shared_from_this<TimeSearch> {
  private:
   // Each step may visit thousands of partitions, so it is posted separately (CA1).
   void in_next_step(void (TimeSearch::*step)()) {
-    asio::post(context_->executor(), [self = shared_from_this(), step] {
-      self->step_.begin();
+    asio::post(context_->executor(), step_.bind([self = shared_from_this(), step] {
       if (!self->context_->is_gone()) (self.get()->*step)();
-    });
+    }));
   }
 
   void advance() {
@@ -185,10 +184,8 @@ class TimeSearch : public std::enable_shared_from_this<TimeSearch> {
           {cursor.partition, cursor.offset, cursor.bytes_max, service::Isolation::uncommitted});
     const service::ReadLimits bounds{.bytes_max = searched_at_once_bytes,
                                      .is_gone = context_->requester().is_gone};
-    auto done = [self = shared_from_this()](auto read) {
-      self->step_.begin();
-      read ? self->search(*std::move(read)) : self->fail();
-    };
+    auto done = step_.bind(
+        [self = shared_from_this()](auto read) { read ? self->search(*std::move(read)) : self->fail(); });
     context_->service().logs()->read(std::move(partitions), bounds, context_->grant(), std::move(done));
   }
 
@@ -218,11 +215,10 @@ class TimeSearch : public std::enable_shared_from_this<TimeSearch> {
           std::max<std::int64_t>(cursor.wanted_ms - limits::timestamp_ahead_ms_max, 0);
       partitions.push_back({cursor.partition, static_cast<std::uint64_t>(since_ms)});
     }
-    context_->service().logs()->find_times(std::move(partitions), context_->grant(),
-                                           [self = shared_from_this()](const auto& times) {
-                                             self->step_.begin();
-                                             times ? self->on_entry_times(*times) : self->fail();
-                                           });
+    auto done = [self = shared_from_this()](const auto& times) {
+      times ? self->on_entry_times(*times) : self->fail();
+    };
+    context_->service().logs()->find_times(std::move(partitions), context_->grant(), step_.bind(done));
   }
 
   // A fault is ignored here, because the next read reports it again.

@@ -62,8 +62,8 @@ class CoordinatorRuntime : public service::GroupMembers,
   const std::chrono::milliseconds initial_rebalance_delay_;
   const StepName step_{"Kafka/groups"};
   asio::steady_timer timer_;
-  std::shared_ptr<void> membership_;
-  std::shared_ptr<void> leadership_;
+  Subscription membership_;
+  Subscription leadership_;
 
   std::shared_ptr<Coordinator> coordinator_;
   // These coordinators have resigned, but have not failed all pending requests yet.

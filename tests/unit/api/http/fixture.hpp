@@ -36,7 +36,7 @@ class FakeService : public service::IdleService {
   bool is_known_as(std::string_view host) override { return host == "logs.example"; }
   std::string metrics() override { return "# a scrape\n"; }
   void on_refused(Speaker, ErrorCode reason) override { refused.push_back(reason); }
-  std::shared_ptr<void> when_member(std::function<void()> joined) override {
+  Subscription when_member(std::function<void()> joined) override {
     if (is_member) return joined(), nullptr;
     on_joined = std::move(joined);
     return std::make_shared<int>(0);

@@ -11,7 +11,7 @@ class Ticker : public FrontEnd, public Pieces, public std::enable_shared_from_th
  public:
   explicit Ticker(std::string path) : path_(std::move(path)) {}
   bool has(std::string_view path) const override { return path == path_; }
-  std::shared_ptr<void> answer(const Request&, asio::any_io_executor, OnResponse done) override {
+  Subscription answer(const Request&, asio::any_io_executor, OnResponse done) override {
     Response response{.status = 200, .type = "application/json", .body = {}, .allowed = {}};
     response.headers = {{"X-Index", "5"}};
     response.pieces = shared_from_this();

@@ -16,7 +16,7 @@ using namespace std::chrono_literals;
 struct Logs : FakeLogs {
   MemberState state_of(NodeId) const override { return {.is_in_sync = is_in_sync, .rack = "a"}; }
   std::vector<NodeId> voters() const override { return {NodeId{1}, NodeId{2}, NodeId{3}}; }
-  std::shared_ptr<void> wait(const std::vector<service::PartFrom>&, std::function<void()> woken) override {
+  Subscription wait(const std::vector<service::PartFrom>&, std::function<void()> woken) override {
     waiting.push_back(std::move(woken));
     return nullptr;
   }

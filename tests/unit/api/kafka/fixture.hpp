@@ -51,7 +51,7 @@ inline Bytes false_zstd_batch() {
 // This node leads, and has the log `messages`. Confirmations and appends wait until the test answers them.
 struct FakeLogs : service::IdleLogs {
   Leadership leadership() const override { return {NodeId{1}, leader, epoch, cut_off_since}; }
-  std::shared_ptr<void> watch_leadership(std::function<void()> changed) override {
+  Subscription watch_leadership(std::function<void()> changed) override {
     const auto watcher = std::make_shared<std::function<void()>>(std::move(changed));
     watchers.push_back(watcher);
     return watcher;
@@ -79,7 +79,7 @@ struct FakeLogs : service::IdleLogs {
     for (const service::PartFrom& part : parts) read.parts.push_back({fault, {0, next}, part.offset});
     done(std::move(read));
   }
-  std::shared_ptr<void> wait(const std::vector<service::PartFrom>&, std::function<void()>) override {
+  Subscription wait(const std::vector<service::PartFrom>&, std::function<void()>) override {
     ++waits;
     return nullptr;
   }

@@ -68,7 +68,7 @@ class FakeLogs : public service::IdleLogs {
     }
     done(std::move(times));
   }
-  std::shared_ptr<void> wait(const std::vector<service::PartFrom>&, std::function<void()> woken) override {
+  Subscription wait(const std::vector<service::PartFrom>&, std::function<void()> woken) override {
     const auto kept = std::make_shared<std::function<void()>>(std::move(woken));
     waiter = kept;
     return kept;
