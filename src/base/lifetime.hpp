@@ -9,9 +9,9 @@ namespace bellwether {
 // Destroying the last copy cancels a watch, a wait or a request, so that its callback is no longer called.
 using Subscription = std::shared_ptr<void>;
 // Destroying the last copy gives back a share of something limited, such as memory or connections.
-using Lease = std::shared_ptr<void>;
+using Reservation = std::shared_ptr<void>;
 // Destroying the last copy resumes what was paused.
-using Pause = std::shared_ptr<void>;
+using PauseHandle = std::shared_ptr<void>;
 
 // An object has a member of this type if its callbacks may outlive it. Even a timer that is destroyed may have queued
 // its handler already.

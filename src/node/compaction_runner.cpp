@@ -139,7 +139,7 @@ void CompactionRunner::Impl::trim_to_dropped(LogId id) {
   if (topic == nullptr || std::ranges::none_of(topic->parts, lacks_some)) return;
   ChangeLogRequest trim{.action = ChangeLogRequest::Action::trim, .log = topic->name, .id = id};
   for (const PartId part : topic->parts) trim.firsts.push_back(first_kept(part));
-  logs_.change(std::move(trim), service::own_work, [](const Packet&) {});
+  logs_.change(std::move(trim), service::own_work, [](const auto&) {});
 }
 
 PurgeAnswer CompactionRunner::Impl::purge(Index index) {

@@ -217,12 +217,12 @@ void Dispatcher::take(const Asker& asker, const ChangeLogRequest& request) {
   const state::NamedLog* topic = engine_.replica().tail_state().logs().find(request.log);
   const bool is_void =
       request.action == ChangeLogRequest::Action::remove && (topic == nullptr || topic->id != request.id);
-  auto respond = [asker, request, is_void](const Packet& response) {
+  const service::OnReply<Done> respond = [asker, request, is_void](const auto& response) {
     const auto& grant = asker.connection->standing().grant;
     const std::string what = service::audit_of(request, response);
     if (!what.empty() && !is_void && (grant || !request.is_forwarded))
       log::info(service::audit_line(grant ? &*grant : nullptr, asker.connection->remote(), "packets", what));
-    answer(asker, response);
+    answer(asker, response ? Packet(*response) : Packet(response.error()));
   };
   // The service finds the empty ranges of a trim (TX22).
   service::LogService& logs = *service_.logs();
@@ -230,7 +230,7 @@ void Dispatcher::take(const Asker& asker, const ChangeLogRequest& request) {
       logs.transactions().was_ever_used())
     return logs.change(request, service::own_work, respond);
   Asker auditing;
-  auditing.callback = [this, respond](const replication::Answer& given) {
+  auditing.callback = [this, respond = service::from_packet(respond)](const replication::Answer& given) {
     respond(packet_for(given, engine_.replica()));
   };
   engine_.step()->change_log(engine_.requests().add(std::move(auditing)), request);

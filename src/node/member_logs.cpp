@@ -18,12 +18,12 @@ namespace {
 
 // The leader's response was lost, and now the topic exists. If it has the requested settings, it counts as
 // the result of this request. Otherwise another client was first (LG5).
-Packet outcome_of_making(const ChangeLogRequest& request, const state::NamedLog& log,
-                         const TopicDefaults& defaults) {
+service::Reply<Done> outcome_of_making(const ChangeLogRequest& request, const state::NamedLog& log,
+                                       const TopicDefaults& defaults) {
   const SetLog wanted = replication::settings_after(nullptr, request, defaults);
   if (log.parts.size() == wanted.parts && log.retain_ms == wanted.retain_ms && log.configs == wanted.configs)
     return Done{};
-  return refusal(ErrorCode::log_exists, "there is a topic " + log.name + " already");
+  return tl::unexpected(refusal(ErrorCode::log_exists, "there is a topic " + log.name + " already"));
 }
 
 std::optional<ErrorAnswer> refuse_batch(const service::LogService::RecordBatch& batch) {
@@ -86,13 +86,13 @@ void MemberLogs::tell_watchers() {
   }
 }
 
-void MemberLogs::confirm(OnAnswered done) {
+void MemberLogs::confirm(OnDone done) {
   const auto read_index = std::make_shared<ReadIndex>(io_, engine_, "try again soon");
   const auto kept = confirmations_.insert(confirmations_.end(), read_index);
   read_index->ask([this, kept, done = std::move(done)](const tl::expected<Index, ErrorAnswer>& decided) {
     // The ReadIndex is still running while it calls this function.
     asio::post(io_, lifetime_.guard([this, kept] { confirmations_.erase(kept); }));
-    done(decided ? Packet(Done{}) : Packet(decided.error()));
+    done(decided.map([](Index) { return Done{}; }));
   });
 }
 
@@ -116,7 +116,7 @@ bool MemberLogs::can_store_configs() const {
          });
 }
 
-void MemberLogs::change(ChangeLogRequest request, OnAnswered done) {
+void MemberLogs::change(ChangeLogRequest request, OnDone done) {
   const state::NamedLog* topic = logs().find(request.id);
   if (request.action != ChangeLogRequest::Action::trim || topic == nullptr || !request.empty_ranges.empty() ||
       !transactions().was_ever_used() || !leadership().is_here())
@@ -127,55 +127,55 @@ void MemberLogs::change(ChangeLogRequest request, OnAnswered done) {
     const state::NamedLog* now = engine_.replica().tail_state().logs().find(trim.id);
     const bool is_outdated = now != nullptr && (now->retain_ms != retain_ms || now->policy != policy);
     if (is_outdated || !leadership().is_here() || leadership().epoch != epoch)
-      return done(
-          refusal(ErrorCode::retry, "the topic's settings or the leader have just changed", "try again"));
+      return done(tl::unexpected(
+          refusal(ErrorCode::retry, "the topic's settings or the leader have just changed", "try again")));
     submit(trim, done);
   };
   find_empty_ranges(io_, *this, lifetime_.watch(), std::move(request), std::move(on_found));
 }
 
-void MemberLogs::submit(const ChangeLogRequest& request, OnAnswered done) {
+void MemberLogs::submit(const ChangeLogRequest& request, OnDone done) {
   // A leader of an older release would ignore the configs, and report success.
   const std::uint32_t level = replication::level_for(request);
   if (level >= state::configs_level) {
     const char* feature =
         level == state::configs_level ? "store topic configs" : "apply this retention or compaction";
-    if (auto refused = refuse_level(level, feature)) return done(*std::move(refused));
+    if (auto refused = refuse_level(level, feature)) return done(tl::unexpected(*std::move(refused)));
   }
-  relay_.change_log(request, [this, request, level, done = std::move(done)](const Packet& answer) {
-    const auto* error = std::get_if<ErrorAnswer>(&answer);
-    if (error != nullptr && error->code == ErrorCode::unknown &&
+  OnDone on_changed = [this, request, level, done = std::move(done)](const service::Reply<Done>& answer) {
+    if (!answer && answer.error().code == ErrorCode::unknown &&
         request.action == ChangeLogRequest::Action::make) {
-      return confirm([this, request, done, answer](const Packet& seen) {
-        const state::NamedLog* log = std::holds_alternative<Done>(seen) ? logs().find(request.log) : nullptr;
+      return confirm([this, request, done, answer](const auto& seen) {
+        const state::NamedLog* log = seen ? logs().find(request.log) : nullptr;
         done(log == nullptr ? answer : outcome_of_making(request, *log, engine_.replica().topic_defaults()));
       });
     }
-    if (!std::holds_alternative<Done>(answer)) return done(answer);
-    confirm([this, level, done](const Packet& seen) {
+    if (!answer) return done(answer);
+    confirm([this, level, done](const auto& seen) {
       // The request may have waited for a leader whose release was not known here yet.
-      if (std::holds_alternative<Done>(seen) && level == state::retention_level &&
-          !engine_.replica().decided_state().has_retention())
-        return done(refusal(ErrorCode::version,
-                            "a leader of an older release has stored the setting, but does not apply it",
-                            "finish the upgrade"));
-      if (std::holds_alternative<Done>(seen)) return done(seen);
-      done(refusal(ErrorCode::unknown,
-                   "the topic was changed, but this member has lost its leader and may not show that yet",
-                   "look at the topic again in a moment"));
+      if (seen && level == state::retention_level && !engine_.replica().decided_state().has_retention())
+        return done(tl::unexpected(refusal(
+            ErrorCode::version, "a leader of an older release has stored the setting, but does not apply it",
+            "finish the upgrade")));
+      if (seen) return done(seen);
+      done(tl::unexpected(
+          refusal(ErrorCode::unknown,
+                  "the topic was changed, but this member has lost its leader and may not show that yet",
+                  "look at the topic again in a moment")));
     });
-  });
+  };
+  relay_.change_log(request, service::from_packet(std::move(on_changed)));
 }
 
 // The leader checks a forwarded request again, since this member may not know the topic's newest rules.
-void MemberLogs::append(AppendRequest request, OnAnswered done) {
+void MemberLogs::append(AppendRequest request, OnAppended done) {
   const AppendCheck check(engine_.replica(), request);
-  if (!check.has_rules()) return relay_.append(std::move(request), std::move(done));
+  if (!check.has_rules()) return relay_.append(std::move(request), service::from_packet(std::move(done)));
   auto forward = lifetime_.guard([this, done = std::move(done)](AppendCheck::Checked checked) {
-    if (!checked) return done(checked.error());
+    if (!checked) return done(tl::unexpected(checked.error()));
     relay_.append(std::move(checked->request), [done, violations = checked->violations](Packet response) {
       if (auto* appended = std::get_if<Appended>(&response)) appended->violations |= violations;
-      done(response);
+      service::from_packet(done)(response);
     });
   });
   if (!request.is_record_batch) return forward(check.apply(std::move(request)));
@@ -184,12 +184,15 @@ void MemberLogs::append(AppendRequest request, OnAnswered done) {
       std::move(forward));
 }
 
-void MemberLogs::append(RecordBatch batch, OnAppended done) {
-  if (auto refused = refuse_batch(batch)) return done(*std::move(refused), txn::Status::ok);
+void MemberLogs::append(RecordBatch batch, OnBatchAppended done) {
+  if (auto refused = refuse_batch(batch)) return done(tl::unexpected(*std::move(refused)), txn::Status::ok);
   Asker asker;
   asker.callback = [this, done = std::move(done)](const replication::Answer& answer) {
     const auto* judged = std::get_if<replication::TransactionDone>(&answer);
-    done(packet_for(answer, engine_.replica()), judged == nullptr ? txn::Status::ok : judged->status);
+    Packet packet = packet_for(answer, engine_.replica());
+    if (const auto* appended = std::get_if<Appended>(&packet)) return done(*appended, txn::Status::ok);
+    done(tl::unexpected(std::get<ErrorAnswer>(std::move(packet))),
+         judged == nullptr ? txn::Status::ok : judged->status);
   };
   const Group group{.count = batch.count,
                     .bytes = static_cast<std::uint32_t>(batch.bytes.size()),

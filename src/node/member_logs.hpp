@@ -53,7 +53,7 @@ class MemberLogs : public service::LogService {
   std::uint64_t now_ms() const override { return credible_now_ms(engine_.replica()); }
   Leadership leadership() const override;
   Subscription watch_leadership(std::function<void()> changed) override;
-  void confirm(OnAnswered done) override;
+  void confirm(OnDone done) override;
   bool has_capacity_for(std::size_t bytes) const override { return engine_.append_queue().may_append(bytes); }
   void wait_for_capacity(std::size_t bytes, std::function<void()> go_on,
                          std::function<bool()> is_gone) override {
@@ -69,15 +69,15 @@ class MemberLogs : public service::LogService {
   }
 
  private:
-  void change(ChangeLogRequest request, OnAnswered done) override;
-  void append(AppendRequest request, OnAnswered done) override;
-  void register_producer(ClientName client, OnAnswered done) override {
-    relay_.register_producer(std::move(client), std::move(done));
+  void change(ChangeLogRequest request, OnDone done) override;
+  void append(AppendRequest request, OnAppended done) override;
+  void register_producer(ClientName client, OnRegistered done) override {
+    relay_.register_producer(std::move(client), service::from_packet(std::move(done)));
   }
-  void append(RecordBatch batch, OnAppended done) override;
+  void append(RecordBatch batch, OnBatchAppended done) override;
   void transact(const txn::Request& request, OnTransacted done) override;
-  void abort_transaction(AbortTransactionRequest request, OnAnswered done) override {
-    relay_.abort_transaction(request, std::move(done));
+  void abort_transaction(AbortTransactionRequest request, OnDone done) override {
+    relay_.abort_transaction(request, service::from_packet(std::move(done)));
   }
   std::optional<service::PartSpan> span(PartId part) const override { return parts_.span(part); }
   void read(std::vector<service::PartFrom> parts, const service::ReadLimits& limits, OnRead done) override {
@@ -94,7 +94,7 @@ class MemberLogs : public service::LogService {
                                                        std::function<void()> on_more) override;
   // Returns an error if a member is known not to speak the level. `feature` says what that member cannot do.
   std::optional<ErrorAnswer> refuse_level(std::uint32_t level, const std::string& feature) const;
-  void submit(const ChangeLogRequest& request, OnAnswered done);
+  void submit(const ChangeLogRequest& request, OnDone done);
   void tell_watchers();
 
   asio::io_context& io_;

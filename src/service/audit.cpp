@@ -67,9 +67,8 @@ std::string audit_line(const access::Grant* grant, std::string_view address, std
   return line.append(" at ").append(address).append(" (").append(protocol).append(") ").append(what);
 }
 
-std::string audit_of(const ChangeLogRequest& change, const Packet& response) {
-  const auto* error = std::get_if<ErrorAnswer>(&response);
-  return error == nullptr ? describe_change(change) : if_possibly_done(describe_change(change), *error);
+std::string audit_of(const ChangeLogRequest& change, const Reply<Done>& response) {
+  return response ? describe_change(change) : if_possibly_done(describe_change(change), response.error());
 }
 
 std::string audit_of(std::string what, const tl::expected<Outcome, ErrorAnswer>& outcome) {

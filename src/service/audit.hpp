@@ -10,6 +10,7 @@
 #include "access/grant.hpp"
 #include "protocol/outcome.hpp"
 #include "protocol/packets.hpp"
+#include "service/reply.hpp"
 #include "state/logs.hpp"
 #include "state/readers.hpp"
 
@@ -20,7 +21,7 @@ std::string audit_line(const access::Grant* grant, std::string_view address, std
                        std::string_view what);
 
 // These two return what the client has done or may have done, or an empty text if there is nothing to log.
-std::string audit_of(const ChangeLogRequest& change, const Packet& response);
+std::string audit_of(const ChangeLogRequest& change, const Reply<Done>& response);
 std::string audit_of(std::string what, const tl::expected<Outcome, ErrorAnswer>& outcome);
 
 // `before` is null for a new group.

@@ -36,34 +36,35 @@ class RefusedStream : public MessageStream {
 
 }  // namespace
 
-void LogService::prepare(OnAnswered done) {
+void LogService::prepare(OnDone done) {
   if (is_prepared()) return done(Done{});
   change(ChangeLogRequest{}, std::move(done));
 }
 
-void LogService::change(ChangeLogRequest request, const GrantPtr& grant, OnAnswered done) {
-  if (auto refusal = refuse_change(grant, request)) return done(*std::move(refusal));
+void LogService::change(ChangeLogRequest request, const GrantPtr& grant, OnDone done) {
+  if (auto refusal = refuse_change(grant, request)) return done(tl::unexpected(*std::move(refusal)));
   if (request.action != ChangeLogRequest::Action::prepare && !is_log_name(request.log))
-    return done(refusal(ErrorCode::bad_packet, "that is not a valid topic name", std::string(log_name_rule)));
+    return done(tl::unexpected(
+        refusal(ErrorCode::bad_packet, "that is not a valid topic name", std::string(log_name_rule))));
   change(std::move(request), std::move(done));
 }
 
-void LogService::append(AppendRequest request, const GrantPtr& grant, OnAnswered done) {
-  if (auto refusal = refuse_append(grant, request)) return done(*std::move(refusal));
+void LogService::append(AppendRequest request, const GrantPtr& grant, OnAppended done) {
+  if (auto refusal = refuse_append(grant, request)) return done(tl::unexpected(*std::move(refusal)));
   if (grant) request.client = grant->name();
   append(std::move(request), std::move(done));
 }
 
-void LogService::new_producer(const GrantPtr& grant, OnAnswered done) {
-  if (auto refusal = refuse(grant, access::Right::append)) return done(*std::move(refusal));
+void LogService::new_producer(const GrantPtr& grant, OnRegistered done) {
+  if (auto refusal = refuse(grant, access::Right::append)) return done(tl::unexpected(*std::move(refusal)));
   register_producer(grant ? ClientName(grant->name()) : std::nullopt, std::move(done));
 }
 
-void LogService::append(RecordBatch batch, const GrantPtr& grant, OnAppended done) {
+void LogService::append(RecordBatch batch, const GrantPtr& grant, OnBatchAppended done) {
   auto refusal = refuse(grant, OfLog{access::Right::append, batch.log});
   if (!refusal && batch.number.is_transactional)
     refusal = refuse_transactional_id(grant, batch.transactional_id);
-  if (refusal) return done(*std::move(refusal), txn::Status::ok);
+  if (refusal) return done(tl::unexpected(*std::move(refusal)), txn::Status::ok);
   if (grant && batch.number.producer != 0 && !batch.number.is_transactional)
     batch.number.producer = producer_of_name(batch.number.producer, grant->name());
   if (grant && batch.number.is_transactional) batch.bearer = grant->bearer();
@@ -89,9 +90,9 @@ void LogService::stage(txn::Request request, const command::SetPlaces& offsets, 
   transact(request, std::move(done));
 }
 
-void LogService::abort_transaction(const state::OpenTransaction& open, const GrantPtr& grant,
-                                   OnAnswered done) {
-  if (auto refusal = refuse_transactional_id(grant, open.id)) return done(*std::move(refusal));
+void LogService::abort_transaction(const state::OpenTransaction& open, const GrantPtr& grant, OnDone done) {
+  if (auto refusal = refuse_transactional_id(grant, open.id))
+    return done(tl::unexpected(*std::move(refusal)));
   abort_transaction({open.producer.id, open.opened_at}, std::move(done));
 }
 

@@ -16,7 +16,6 @@
 #include <optional>
 #include <string>
 #include <string_view>
-#include <tl/expected.hpp>
 #include <variant>
 #include <vector>
 
@@ -24,8 +23,8 @@
 #include "protocol/entry.hpp"
 #include "protocol/log_change.hpp"
 #include "protocol/outcome.hpp"
-#include "protocol/packets.hpp"
 #include "service/part_reads.hpp"
+#include "service/reply.hpp"
 #include "service/rights.hpp"
 #include "state/kafka_transactions.hpp"
 #include "state/logs.hpp"
@@ -69,12 +68,14 @@ struct TransactionResult {
 
 class LogService {
  public:
-  using OnAnswered = std::function<void(const Packet&)>;
-  // If the batch's transaction does not allow it, the packet is an error, and the status says why.
-  using OnAppended = std::function<void(const Packet&, txn::Status)>;
-  using OnTransacted = std::function<void(const tl::expected<TransactionResult, ErrorAnswer>&)>;
-  using OnRead = std::function<void(tl::expected<PartsRead, ErrorAnswer>)>;
-  using OnTimes = std::function<void(tl::expected<std::vector<PartTime>, ErrorAnswer>)>;
+  using OnDone = OnReply<Done>;
+  using OnAppended = OnReply<Appended>;
+  using OnRegistered = OnReply<Registered>;
+  // If the batch's transaction does not allow it, the reply is an error, and the status says why.
+  using OnBatchAppended = std::function<void(const Reply<Appended>&, txn::Status)>;
+  using OnTransacted = OnReply<TransactionResult>;
+  using OnRead = std::function<void(Reply<PartsRead>)>;
+  using OnTimes = std::function<void(Reply<std::vector<PartTime>>)>;
 
   struct Leadership {
     NodeId self = nobody;
@@ -126,7 +127,7 @@ class LogService {
   // Returns true if level 3 is committed here, which allows topics, record batches and consumer groups.
   virtual bool is_prepared() const = 0;
   // Responds with Done once is_prepared() holds. The error `version` names the members of older releases.
-  void prepare(OnAnswered done);
+  void prepare(OnDone done);
   // Returns true if the member runs a release without topics, which does not speak Kafka's protocol either.
   virtual bool is_of_older_release(NodeId) const { return false; }
   virtual MemberState state_of(NodeId) const { return {}; }
@@ -140,7 +141,7 @@ class LogService {
   [[nodiscard]] virtual Subscription watch_leadership(std::function<void()> changed) = 0;
   // Responds with Done once this member has all entries that were committed before the call (Q2). Without a
   // leader it fails after 5 s.
-  virtual void confirm(OnAnswered done) = 0;
+  virtual void confirm(OnDone done) = 0;
 
   // ---- topics
 
@@ -153,7 +154,7 @@ class LogService {
   // need the id from logs(). Beside the errors of an append there are `no_log`, `log_exists`, `log_limit`
   // (too many topics or partitions, or fewer partitions than the topic has), `bad_packet` (the name, or a
   // change of `messages`) and `version`.
-  void change(ChangeLogRequest request, const GrantPtr& grant, OnAnswered done);
+  void change(ChangeLogRequest request, const GrantPtr& grant, OnDone done);
   // Returns the error for a topic that is not in logs(), with the nearest name that the grant may use (LG5).
   ErrorAnswer no_such_log(std::string_view name, const GrantPtr& grant) const;
 
@@ -162,14 +163,13 @@ class LogService {
   // Stores the batch whole and exactly once, through whichever member leads, and responds with Appended. A
   // retry with the same producer and sequence, or with the same key, is not stored again. Producers and keys
   // belong to the name in the grant.
-  void append(AppendRequest request, const GrantPtr& grant, OnAnswered done);
-  // Responds with Registered.
-  void new_producer(const GrantPtr& grant, OnAnswered done);
+  void append(AppendRequest request, const GrantPtr& grant, OnAppended done);
+  void new_producer(const GrantPtr& grant, OnRegistered done);
   // Gives the batch to this node's core, in the order of the calls, and responds with Appended. It neither
   // creates a topic nor forwards to the leader. An Appended without an offset means that the batch was stored
   // long ago (KA6). The additional errors are `no_log` (topic or partition), `sequence_gap`, `stale_epoch`
   // and `version`. The first two come only after a confirmation, during which later batches may be accepted.
-  void append(RecordBatch batch, const GrantPtr& grant, OnAppended done);
+  void append(RecordBatch batch, const GrantPtr& grant, OnBatchAppended done);
   // Returns false if a batch of this size has to wait, because the disks do not keep up (KA14).
   virtual bool has_capacity_for(std::size_t) const { return true; }
   // Calls `go_on` once, later: when it is the caller's turn, or soon after `is_gone` begins to return true.
@@ -192,7 +192,7 @@ class LogService {
              OnTransacted done);
   // Has the leader abort the transaction as a timeout does, and responds with Done. The error `no_log` means
   // that the transaction has ended already.
-  void abort_transaction(const state::OpenTransaction& open, const GrantPtr& grant, OnAnswered done);
+  void abort_transaction(const state::OpenTransaction& open, const GrantPtr& grant, OnDone done);
 
   // ---- reading
 
@@ -215,12 +215,12 @@ class LogService {
 
  protected:
   // These functions run after the permission check. Front ends cannot call them, so none can skip the check.
-  virtual void change(ChangeLogRequest request, OnAnswered done) = 0;
-  virtual void append(AppendRequest request, OnAnswered done) = 0;
-  virtual void register_producer(ClientName client, OnAnswered done) = 0;
-  virtual void append(RecordBatch batch, OnAppended done) = 0;
+  virtual void change(ChangeLogRequest request, OnDone done) = 0;
+  virtual void append(AppendRequest request, OnAppended done) = 0;
+  virtual void register_producer(ClientName client, OnRegistered done) = 0;
+  virtual void append(RecordBatch batch, OnBatchAppended done) = 0;
   virtual void transact(const txn::Request& request, OnTransacted done) = 0;
-  virtual void abort_transaction(AbortTransactionRequest request, OnAnswered done) = 0;
+  virtual void abort_transaction(AbortTransactionRequest request, OnDone done) = 0;
   virtual std::optional<PartSpan> span(PartId part) const = 0;
   virtual void read(std::vector<PartFrom> parts, const ReadLimits& limits, OnRead done) = 0;
   virtual void find_times(std::vector<PartSince> parts, OnTimes done) = 0;

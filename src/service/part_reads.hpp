@@ -92,7 +92,7 @@ struct PartsRead {
   std::string damage;
   // The batches count in the read budget until the lease is destroyed. The caller keeps it until the client
   // has received the response.
-  Lease lease = {};
+  Reservation lease = {};
 };
 
 struct PartSince {

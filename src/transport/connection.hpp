@@ -84,7 +84,7 @@ class Connection : public std::enable_shared_from_this<Connection> {
 
   void become_peer();    // after a fitting hello: larger bodies, no idle limit
   bool is_peer() const;  // since then
-  Lease place;           // released when it closes: how the listener counts
+  Reservation place;     // released when it closes: how the listener counts
 
  private:
   struct Impl;

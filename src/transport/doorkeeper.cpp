@@ -105,7 +105,7 @@ asio::awaitable<bool> Doorkeeper::shake_hands(Stream& stream) {
   if (hello.empty()) co_return false;
   const bool is_of_member = this->is_of_member(stream.socket());
   Turns::Turn turn(stream.get_executor(), turns_);
-  Lease place;
+  Reservation place;
   while (stream.is_open()) {
     // A handshake that has begun goes first, so that few are under way even when thousands come at once.
     const bool may_go_on = is_of_member || stream.tls() != nullptr ? turn.take_first() : turn.take();
@@ -126,7 +126,7 @@ asio::awaitable<bool> Doorkeeper::shake_hands(Stream& stream) {
 }
 
 // The oldest handshake gives way, so that those who never finish theirs keep nobody out.
-Lease Doorkeeper::begin(Stream& stream, bool is_of_member) {
+Reservation Doorkeeper::begin(Stream& stream, bool is_of_member) {
   if (unfinished_.size() >= limits_.handshakes_max) {
     const auto oldest = std::ranges::find_if(unfinished_, [](const Unfinished& handshake) {
       return !handshake.is_of_member && handshake.stream->is_open();

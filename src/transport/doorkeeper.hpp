@@ -55,7 +55,7 @@ class Doorkeeper {
   asio::awaitable<Verdict> hear(Stream& stream);
   std::optional<Standing> standing_by_certificate(Stream& stream) const;  // nullopt: it has none that is good
   std::variant<Standing, ErrorAnswer> judge(const Login& login, Stream& stream);
-  Lease begin(Stream& stream, bool is_of_member);  // its place among the unfinished ones
+  Reservation begin(Stream& stream, bool is_of_member);  // its place among the unfinished ones
 
   std::shared_ptr<const access::Keyring> keyring_;
   const ConnectionLimits limits_;

@@ -44,7 +44,7 @@ struct Newcomer {
   explicit Newcomer(tcp::socket accepted) : stream(std::move(accepted)), address(peer_address(stream)) {}
   Stream stream;
   asio::ip::address address;
-  Lease place;
+  Reservation place;
   std::uint64_t accepted_at = 0;
 };
 
@@ -108,7 +108,7 @@ struct Listener::Impl : std::enable_shared_from_this<Impl> {
     std::set<RecentLogins::Principal> principals;
     std::weak_ptr<Connection> packets = {};
   };
-  Lease take_place(std::function<void()> close_it, const Standing& standing, const std::string& user);
+  Reservation take_place(std::function<void()> close_it, const Standing& standing, const std::string& user);
   bool make_room();
   bool claim_place(const std::string& user, bool is_privileged);
   bool is_full() const { return users_.size() >= limits_.connections_max; }
@@ -438,8 +438,8 @@ void Listener::Impl::become_session(Newcomer& newcomer, Standing standing, Sessi
 }
 
 // The place is given back when the last owner of what is returned lets it go.
-Lease Listener::Impl::take_place(std::function<void()> close_it, const Standing& standing,
-                                 const std::string& user) {
+Reservation Listener::Impl::take_place(std::function<void()> close_it, const Standing& standing,
+                                       const std::string& user) {
   const std::uint64_t number = next_place_++;
   std::unique_ptr<Deadline> end;
   if (const auto ends_ms = standing.ends_ms()) {
@@ -471,7 +471,7 @@ Lease Listener::Impl::take_place(std::function<void()> close_it, const Standing&
     self->senders_.erase(number);
     self->users_.remove(number);
   };
-  return Lease(nullptr, std::move(give_back));
+  return Reservation(nullptr, std::move(give_back));
 }
 
 void Listener::Impl::close() {

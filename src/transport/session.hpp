@@ -21,7 +21,7 @@ class Session {
   virtual ~Session() = default;
   virtual void start() = 0;
   virtual void close() = 0;
-  Lease place;  // released when it closes: how the listener counts
+  Reservation place;  // released when it closes: how the listener counts
   // This is what now() of Kafka's SessionMaker returned when the connection was accepted. It is set before start().
   std::uint64_t accepted_at = 0;
   // The session calls it when a request shows that somebody else is there than before.

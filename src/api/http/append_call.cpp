@@ -197,7 +197,8 @@ asio::awaitable<Response> append_as(AppendCall call, Request request, Exchange& 
   Exchange::Question question = [&exchange, &read](service::Service::OnAnswered done) {
     service::LogService* logs = exchange.service().logs();
     if (logs == nullptr) return done(service::not_joined_yet());
-    logs->append(std::move(std::get<AppendRequest>(*read)), exchange.grant(), std::move(done));
+    logs->append(std::move(std::get<AppendRequest>(*read)), exchange.grant(),
+                 service::to_packet(std::move(done)));
   };
   const Packet answer = co_await exchange.ask(std::move(question));
   const auto* appended = names_topic(call) ? std::get_if<Appended>(&answer) : nullptr;
@@ -282,7 +283,7 @@ asio::awaitable<Response> register_producer(Request /*request*/, Manner& /*manne
   Exchange::Question question = [&exchange](service::Service::OnAnswered done) {
     service::LogService* logs = exchange.service().logs();
     if (logs == nullptr) return done(service::not_joined_yet());
-    logs->new_producer(exchange.grant(), std::move(done));
+    logs->new_producer(exchange.grant(), service::to_packet(std::move(done)));
   };
   const Packet answer = co_await exchange.ask(std::move(question));
   co_return response_of(answer);

@@ -31,11 +31,10 @@ bool LogCall::is_local() const {
   return is_read && local && flag_of(*local).value_or(false);
 }
 
-service::Service::OnAnswered LogCall::then(Step next) {
-  return [self = shared_from_this(), next = std::move(next)](const Packet& answer) {
+service::OnReply<Done> LogCall::then(Step next) {
+  return [self = shared_from_this(), next = std::move(next)](const auto& answer) {
     self->resume();
-    const auto* error = std::get_if<ErrorAnswer>(&answer);
-    error != nullptr ? self->refuse(*error) : next(self);
+    !answer ? self->refuse(answer.error()) : next(self);
   };
 }
 
@@ -47,12 +46,12 @@ void LogCall::audit(const std::string& what) const {
   if (!what.empty()) service_.audit(service::audit_line(grant().get(), request_.client, "HTTP", what));
 }
 
-void LogCall::change(const ChangeLogRequest& change, service::Service::OnAnswered done) {
-  service_.logs()->change(
-      change, grant(), [self = shared_from_this(), change, done = std::move(done)](const Packet& response) {
-        self->audit(service::audit_of(change, response));
-        done(response);
-      });
+void LogCall::change(const ChangeLogRequest& change, service::OnReply<Done> done) {
+  service_.logs()->change(change, grant(),
+                          [self = shared_from_this(), change, done = std::move(done)](const auto& response) {
+                            self->audit(service::audit_of(change, response));
+                            done(response);
+                          });
 }
 
 void LogCall::answer(std::string json) { finish({200, "application/json", std::move(json), {}}); }

@@ -37,7 +37,7 @@ class LogCall : public std::enable_shared_from_this<LogCall> {
   bool is_local() const;
 
   // Returns a callback for the node. It answers an error, and otherwise goes on with `next`.
-  service::Service::OnAnswered then(Step next);
+  service::OnReply<Done> then(Step next);
   // Goes on with `next` when this member has all that was decided before the call (Q2), unless the call is local.
   void confirm(Step next);
   // A step that the node calls back says this first, so that its time counts for the call (CA20).
@@ -45,7 +45,7 @@ class LogCall : public std::enable_shared_from_this<LogCall> {
   // Logs that the client has done `what` (service/audit.hpp), unless the text is empty.
   void audit(const std::string& what) const;
   // Changes a topic for the client, and logs that.
-  void change(const ChangeLogRequest& change, service::Service::OnAnswered done);
+  void change(const ChangeLogRequest& change, service::OnReply<Done> done);
 
   // These functions answer the call.
   void answer(std::string json);

@@ -191,9 +191,8 @@ void apply_settings(const LogCall::Ptr& call, TopicChange change) {
   change.id = log == nullptr ? no_log_id : log->id;
   const auto show =
       call->then([name = change.log](const LogCall::Ptr& same) { answer_with_log(same, name); });
-  call->change(change, [call, change, show](const Packet& answer) {
-    const auto* error = std::get_if<ErrorAnswer>(&answer);
-    if (error == nullptr || error->code != ErrorCode::log_exists) return show(answer);
+  call->change(change, [call, change, show](const auto& answer) {
+    if (answer || answer.error().code != ErrorCode::log_exists) return show(answer);
     // Somebody else has made the log meanwhile.
     call->confirm([change](const LogCall::Ptr& same) { apply_settings(same, change); });
   });

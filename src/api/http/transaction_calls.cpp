@@ -128,14 +128,14 @@ void abort_open_transaction(const LogCall::Ptr& call, const std::string& name) {
   const state::OpenTransaction* open =
       id == nullptr ? nullptr : logs.transactions().find_open(id->current.id);
   if (open == nullptr) return call->refuse(no_open_transaction(name));
-  logs.abort_transaction(*open, call->grant(), [call, name](const Packet& response) {
-    const auto* error = std::get_if<ErrorAnswer>(&response);
-    if (error == nullptr || error->code == ErrorCode::unknown)
-      call->audit((error == nullptr ? "" : "may have ") + ("rolled back the transaction " + printable(name)));
-    if (error == nullptr) return call->answer("{}\n");
-    if (error->code == ErrorCode::no_log) return call->refuse(no_open_transaction(name));
-    if (error->code != ErrorCode::unknown) return call->refuse(*error);
-    call->refuse(refuse(status_of(error->code), error->code, "the leader has not responded in time",
+  logs.abort_transaction(*open, call->grant(), [call, name](const auto& response) {
+    if (response || response.error().code == ErrorCode::unknown)
+      call->audit((response ? "" : "may have ") + ("rolled back the transaction " + printable(name)));
+    if (response) return call->answer("{}\n");
+    if (response.error().code == ErrorCode::no_log) return call->refuse(no_open_transaction(name));
+    if (response.error().code != ErrorCode::unknown) return call->refuse(response.error());
+    call->refuse(refuse(status_of(response.error().code), response.error().code,
+                        "the leader has not responded in time",
                         "check whether the transaction is still open"));
   });
 }

@@ -37,11 +37,11 @@ class LeaderWait : public std::enable_shared_from_this<LeaderWait> {
   void confirm() {
     if (logs_.leadership().cut_off_since) return finish(false);
     if (!then_ || !knows_leader() || std::exchange(is_confirming_, true)) return;
-    logs_.confirm([weak = weak_from_this()](const Packet& response) {
+    logs_.confirm([weak = weak_from_this()](const auto& response) {
       const auto self = weak.lock();
       if (!self) return;
       self->is_confirming_ = false;
-      if (self->knows_leader()) self->finish(std::holds_alternative<Done>(response));
+      if (self->knows_leader()) self->finish(response.has_value());
     });
   }
 

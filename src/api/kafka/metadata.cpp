@@ -146,18 +146,18 @@ class Metadata : public std::enable_shared_from_this<Metadata> {
       ChangeLogRequest change{.action = ChangeLogRequest::Action::ensure, .log = std::string(name)};
       logs_.change(
           std::move(change), context_->grant(),
-          [self = shared_from_this(), name](const Packet& response) { self->on_created(name, response); });
+          [self = shared_from_this(), name](const auto& response) { self->on_created(name, response); });
     }
   }
 
-  void on_created(std::string_view name, const Packet& response) {
+  void on_created(std::string_view name, const service::Reply<Done>& response) {
     step_.begin();
-    if (const auto* error = std::get_if<ErrorAnswer>(&response)) {
-      is_auto_creation_off_ = is_auto_creation_off_ || error->code == ErrorCode::no_log;
-      if (error->code == ErrorCode::log_limit) outcomes_[name] = Code::policy_violation;
+    if (!response) {
+      is_auto_creation_off_ = is_auto_creation_off_ || response.error().code == ErrorCode::no_log;
+      if (response.error().code == ErrorCode::log_limit) outcomes_[name] = Code::policy_violation;
       // The response has no error_message, so the reason is logged.
-      if (error->code == ErrorCode::log_limit || error->code == ErrorCode::version)
-        context_->warn("cannot create the topic " + std::string(name) + ": " + error->message);
+      if (response.error().code == ErrorCode::log_limit || response.error().code == ErrorCode::version)
+        context_->warn("cannot create the topic " + std::string(name) + ": " + response.error().message);
     }
     count_down();
   }

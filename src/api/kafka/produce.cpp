@@ -149,7 +149,7 @@ class Produce : public std::enable_shared_from_this<Produce> {
     }
     let_next_append();
     if (missing_.empty()) return count_down();
-    logs_.confirm([self = shared_from_this()](const Packet& response) { self->on_confirmed(response); });
+    logs_.confirm([self = shared_from_this()](const auto& response) { self->on_confirmed(response); });
   }
 
   // Returns nullopt if there is nothing to apply. A follower's configs may be stale.
@@ -251,13 +251,14 @@ class Produce : public std::enable_shared_from_this<Produce> {
                                            request_.transactional_id,
                                            context_->version().number >= adds_partitions_from,
                                            partition.header.crc};
-    logs_.append(std::move(batch), context_->grant(),
-                 [self = shared_from_this(), target](const Packet& response, txn::Status status) {
-                   self->on_appended(target, response, status);
-                 });
+    logs_.append(
+        std::move(batch), context_->grant(),
+        [self = shared_from_this(), target](const service::Reply<Appended>& response, txn::Status status) {
+          self->on_appended(target, response, status);
+        });
   }
 
-  void on_appended(const Target& target, const Packet& response, txn::Status status) {
+  void on_appended(const Target& target, const service::Reply<Appended>& response, txn::Status status) {
     ProducePartition& partition = *target.partition;
     --context_->client().batches_in_flight;
     if (status != txn::Status::ok) {
@@ -267,10 +268,11 @@ class Produce : public std::enable_shared_from_this<Produce> {
       // be judged anew.
       if (status == txn::Status::tables_full || status == txn::Status::reused_sequence)
         remember(target, code);
-    } else if (const auto* error = std::get_if<ErrorAnswer>(&response)) {
-      if (error->code == ErrorCode::version) context_->warn("cannot write yet: " + error->message);
-      refuse(target, code_of_append(error->code, context_->version()), error->message);
-    } else if (const auto offset = std::get<Appended>(response).offset) {
+    } else if (!response) {
+      if (response.error().code == ErrorCode::version)
+        context_->warn("cannot write yet: " + response.error().message);
+      refuse(target, code_of_append(response.error().code, context_->version()), response.error().message);
+    } else if (const auto offset = response->offset) {
       partition.base_offset = static_cast<std::int64_t>(*offset);
       const auto id = find_target(target);
       const auto span = id ? logs_.span(*id, context_->grant()) : std::nullopt;
@@ -283,9 +285,9 @@ class Produce : public std::enable_shared_from_this<Produce> {
 
   // A topic is reported as unknown only after a confirmation (KA11). If it has been created meanwhile, the
   // client is told to retry.
-  void on_confirmed(const Packet& response) {
+  void on_confirmed(const service::Reply<Done>& response) {
     step_.begin();
-    const bool is_confirmed = std::holds_alternative<Done>(response);
+    const bool is_confirmed = response.has_value();
     for (const Target& target : missing_) {
       const bool is_missing = is_confirmed && !find_target(target);
       target.partition->error_code =
@@ -332,7 +334,7 @@ class Produce : public std::enable_shared_from_this<Produce> {
   ProduceRequest request_;
   service::LogService& logs_;
   const StepName step_ = StepName::current();
-  Pause pause_;
+  PauseHandle pause_;
   // The connection's next request, if that has started before this one has appended all its batches.
   std::shared_ptr<Produce> next_;
   int position_ = 1;

@@ -70,7 +70,7 @@ void RequestContext::authenticate(transport::Standing standing) {
   if (const auto connection = connection_.lock()) connection->authenticate(std::move(standing));
 }
 
-Pause RequestContext::pause_requests() {
+PauseHandle RequestContext::pause_requests() {
   const auto connection = connection_.lock();
   return connection ? connection->pause_requests() : nullptr;
 }

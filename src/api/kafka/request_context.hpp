@@ -71,7 +71,7 @@ class Connection {
   virtual void disconnect() = 0;
   virtual void close_after_responses() = 0;
   virtual void authenticate(transport::Standing standing) = 0;
-  virtual Pause pause_requests() = 0;
+  virtual PauseHandle pause_requests() = 0;
   virtual void note_missing_token(std::string_view /*client_id*/) {}
   virtual void warn(std::string_view client_id, const std::string& what) = 0;
 };
@@ -151,7 +151,7 @@ class RequestContext : public std::enable_shared_from_this<RequestContext> {
   // Starts no further request, and closes the connection once all started requests have their responses.
   void close_after_responses();
   // Starts no further request of the connection until the returned handle is released.
-  [[nodiscard]] Pause pause_requests();
+  [[nodiscard]] PauseHandle pause_requests();
   // Logs what the client cannot be told or would not display. `what` follows the client's name in the line.
   void warn(const std::string& what);
   // Logs that this client has done `what` (service/audit.hpp), unless the text is empty.

@@ -356,7 +356,7 @@ void Session::decode_request(const ApiTable::Entry& entry, const ContextPtr& con
   workers.put_aside(std::move(decode), std::move(on_decoded), context->requester());
 }
 
-Pause Session::pause_requests() {
+PauseHandle Session::pause_requests() {
   ++pauses_;
   return {nullptr, [weak = weak_from_this()](void*) {
             const auto self = weak.lock();

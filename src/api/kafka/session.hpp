@@ -70,7 +70,7 @@ class Session : public transport::Session, public Connection, public std::enable
   void disconnect() override;
   void close_after_responses() override;
   void authenticate(transport::Standing standing) override;
-  Pause pause_requests() override;
+  PauseHandle pause_requests() override;
   void note_missing_token(std::string_view client_id) override { on_locked_out("a valid token", client_id); }
   void warn(std::string_view client_id, const std::string& what) override;
 

@@ -155,7 +155,7 @@ asio::awaitable<Packet> Session::append(AppendRequest request) {
     *answered = answer;
     self->wakeup_.notify();
   };
-  service_.logs()->append(std::move(request), grant_, std::move(done));
+  service_.logs()->append(std::move(request), grant_, service::to_packet(std::move(done)));
   while (!*answered && is_open_) co_await wakeup_.wait();
   if (!*answered) co_return Packet(ErrorAnswer{});  // nobody hears it any more
   co_return std::move(**answered);

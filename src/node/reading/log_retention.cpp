@@ -167,8 +167,7 @@ void LogRetention::submit(ChangeLogRequest request) {
       changed->policy != log->policy || !log->policy.deletes)
     return;
   ++in_flight_;
-  logs_.change(std::move(request), service::own_work,
-               lifetime_.guard([this](const Packet&) { --in_flight_; }));
+  logs_.change(std::move(request), service::own_work, lifetime_.guard([this](const auto&) { --in_flight_; }));
 }
 
 }  // namespace bellwether::node

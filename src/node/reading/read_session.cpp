@@ -56,10 +56,8 @@ auto ReadSession::while_running(Function function) {
 void ReadSession::start() {
   if (!request_.reader.empty()) return fetch_committed_offsets();
   if (!needs_leader()) return begin(nullptr);
-  service_.logs()->confirm(while_running([this](const Packet& answer) {
-    const auto* error = std::get_if<ErrorAnswer>(&answer);
-    error != nullptr ? fail(*error) : begin(nullptr);
-  }));
+  service_.logs()->confirm(
+      while_running([this](const auto& answer) { !answer ? fail(answer.error()) : begin(nullptr); }));
 }
 
 // A following client that comes from another member can resume during an election. But this member may lag,

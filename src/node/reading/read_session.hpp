@@ -137,7 +137,7 @@ class ReadSession : public LogSession, public std::enable_shared_from_this<ReadS
   DecompressedBatches::BatchPtr batch_;
   Clock::time_point batch_since_;
   // The last read counts in the read budget while its messages are being sent (LG14).
-  Lease lease_;
+  Reservation lease_;
   Subscription waiting_;
   // A partition has woken the session, which has not read since.
   bool was_woken_ = false;

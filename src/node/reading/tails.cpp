@@ -68,7 +68,7 @@ std::shared_ptr<LogSession> Tails::make_reading(std::shared_ptr<TailReader> read
 std::function<void()> Tails::turn_giver(const std::shared_ptr<LogSession>& session) {
   // A session that is destroyed with this object may grant its memory to another one.
   return lifetime_.guard([this, weak = std::weak_ptr(session)] {
-    if (const auto waiting = weak.lock(); waiting) queue_turn(waiting);
+    if (const auto waiting = weak.lock()) queue_turn(waiting);
   });
 }
 

@@ -31,17 +31,17 @@ struct IdleLogs : LogService {
   service::NodeRetention node_retention() const override { return {}; }
   Leadership leadership() const override { return {}; }
   Subscription watch_leadership(std::function<void()>) override { return nullptr; }
-  void confirm(OnAnswered) override {}
+  void confirm(OnDone) override {}
   void wait_for_capacity(std::size_t, std::function<void()>, std::function<bool()>) override {}
-  void change(ChangeLogRequest, OnAnswered) override {}
-  void append(AppendRequest, OnAnswered) override {}
-  void register_producer(ClientName, OnAnswered) override {}
-  void append(RecordBatch, OnAppended) override {}
+  void change(ChangeLogRequest, OnDone) override {}
+  void append(AppendRequest, OnAppended) override {}
+  void register_producer(ClientName, OnRegistered) override {}
+  void append(RecordBatch, OnBatchAppended) override {}
   const state::Transactions& transactions() const override { return transaction_table; }
   Index decided() const override { return 0; }
   std::optional<ErrorAnswer> refuse_transactions() const override { return std::nullopt; }
   void transact(const txn::Request&, OnTransacted) override {}
-  void abort_transaction(AbortTransactionRequest, OnAnswered) override {}
+  void abort_transaction(AbortTransactionRequest, OnDone) override {}
   std::optional<PartSpan> span(PartId) const override { return PartSpan{}; }
   void read(std::vector<PartFrom>, const ReadLimits&, OnRead) override {}
   void find_times(std::vector<PartSince>, OnTimes) override {}

@@ -358,7 +358,7 @@ TEST_F(StoreRights, NeitherAKnownSessionNorAnOpenClusterCostsARoundToTheLeader) 
 
 TEST(LogRights, AreJudgedByTheService) {
   struct Logs : IdleLogs {
-    void append(AppendRequest request, OnAnswered) override { appended.push_back(std::move(request)); }
+    void append(AppendRequest request, OnAppended) override { appended.push_back(std::move(request)); }
     using IdleLogs::append;
     std::vector<AppendRequest> appended;
   } node;
@@ -368,15 +368,15 @@ TEST(LogRights, AreJudgedByTheService) {
     if (std::get<ErrorAnswer>(answer).code == ErrorCode::refused) ++refusals;
   };
   const GrantPtr appender = grant_of("billing append");
-  service.append(AppendRequest{}, grant_of("billing read"), count);
-  service.append(fenced_append(), appender, count);
-  service.new_producer(grant_of("billing read"), count);
+  service.append(AppendRequest{}, grant_of("billing read"), to_packet(count));
+  service.append(fenced_append(), appender, to_packet(count));
+  service.new_producer(grant_of("billing read"), to_packet(count));
   FakeNode().move_leader(NodeId{2}, appender, count);
   count(service.open_stream(TailRequest{}, appender, [] {})->take().value());
   EXPECT_EQ(refusals, 5);
   AppendRequest forged;
   forged.client = "batch";
-  service.append(forged, appender, count);
+  service.append(forged, appender, to_packet(count));
   ASSERT_EQ(node.appended.size(), 1);
   EXPECT_EQ(node.appended.front().client, "billing");
 }

@@ -65,16 +65,15 @@ class AdminRunner : public std::enable_shared_from_this<AdminRunner> {
     if (auto* error = std::get_if<ApiError>(&plan)) return on_result(std::move(*error));
     if (job_.validate_only) return on_result({});
     const auto& change = std::get<ChangeLogRequest>(plan);
-    logs->change(change, context_->grant(), [self = shared_from_this(), change](const Packet& response) {
+    logs->change(change, context_->grant(), [self = shared_from_this(), change](const auto& response) {
       self->context_->audit(service::audit_of(change, response));
       self->on_changed(response);
     });
   }
 
-  void on_changed(const Packet& response) {
+  void on_changed(const service::Reply<Done>& response) {
     if (context_->is_gone() || context_->service().logs() == nullptr) return;
-    const auto* refusal = std::get_if<ErrorAnswer>(&response);
-    ApiError error = refusal == nullptr ? ApiError() : api_error_of(*refusal);
+    ApiError error = response ? ApiError() : api_error_of(response.error());
     if (error.error_code == Code::not_controller || error.error_code == Code::request_timed_out)
       failure_ = error;
     on_result(std::move(error));

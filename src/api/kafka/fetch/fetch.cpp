@@ -60,12 +60,12 @@ constexpr std::size_t sent_first_bytes_min = std::size_t{2} * 1024 * 1024;
 
 // Keeps the read's memory lease until the socket has taken the response. The lease is attached to the last
 // large chunk, because the connection copies small ones.
-void keep_until_sent(Chunks& response, Lease lease) {
+void keep_until_sent(Chunks& response, Reservation lease) {
   constexpr std::size_t large_chunk_bytes = 2048;
   const auto last = std::find_if(response.all.rbegin(), response.all.rend(),
                                  [](const Bytes& chunk) { return chunk.size() >= large_chunk_bytes; });
   if (last == response.all.rend()) return;
-  *last = Bytes(std::make_shared<std::pair<Bytes, Lease>>(*last, std::move(lease)), last->span());
+  *last = Bytes(std::make_shared<std::pair<Bytes, Reservation>>(*last, std::move(lease)), last->span());
 }
 
 std::uint64_t lag_after(const service::PartsRead& read) {
@@ -298,10 +298,9 @@ class Fetch final : public DelayedFetch, public std::enable_shared_from_this<Fet
   }
 
   void confirm() {
-    logs_.confirm([self = shared_from_this()](const Packet& response) {
+    logs_.confirm([self = shared_from_this()](const auto& response) {
       self->step_.begin();
-      self->confirmation_ =
-          std::holds_alternative<Done>(response) ? Confirmation::confirmed : Confirmation::failed;
+      self->confirmation_ = response.has_value() ? Confirmation::confirmed : Confirmation::failed;
       self->validate();
     });
   }

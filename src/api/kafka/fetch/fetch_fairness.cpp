@@ -96,7 +96,7 @@ service::PartsRead join_reads(std::span<const service::PartFrom> all, service::P
   }
   if (!second) return first;
   std::ranges::move(second->groups, std::back_inserter(first.groups));
-  using Leases = std::pair<Lease, Lease>;
+  using Leases = std::pair<Reservation, Reservation>;
   first.lease = std::make_shared<Leases>(std::move(first.lease), std::move(second->lease));
   return first;
 }

@@ -85,8 +85,8 @@ class ListOffsets : public std::enable_shared_from_this<ListOffsets> {
 
   void start() {
     if (!logs_.leadership().is_here()) return resolve(false);
-    logs_.confirm(step_.bind([self = shared_from_this()](const Packet& response) {
-      self->resolve(std::holds_alternative<Done>(response) && self->logs_.leadership().is_here());
+    logs_.confirm(step_.bind([self = shared_from_this()](const auto& response) {
+      self->resolve(response.has_value() && self->logs_.leadership().is_here());
     }));
   }
 

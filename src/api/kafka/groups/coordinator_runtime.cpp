@@ -167,10 +167,10 @@ void CoordinatorRuntime::tick() {
     return schedule_tick();
   }
   service_.logs()->confirm([weak = weak_from_this(),
-                            confirming = std::weak_ptr(coordinator_)](const Packet& response) {
+                            confirming = std::weak_ptr(coordinator_)](const auto& response) {
     const auto self = weak.lock();
     if (!self || !self->coordinator_ || self->coordinator_ != confirming.lock()) return;
-    if (std::holds_alternative<Done>(response)) {
+    if (response.has_value()) {
       const auto elapsed = std::chrono::floor<std::chrono::milliseconds>(Clock::now() - self->advanced_at_);
       self->advanced_at_ += elapsed;
       self->coordinator_->advance(static_cast<std::uint64_t>(elapsed.count()));

@@ -110,8 +110,8 @@ void find_coordinator(const ContextPtr& context, FindCoordinatorRequest decoded)
       if (error) context->warn("cannot use transactions yet: " + error->message);
       return respond(leader_unless(*context, error ? &*error : nullptr));
     }
-    logs.prepare([context, respond](const Packet& response) {
-      respond(leader_unless(*context, std::get_if<ErrorAnswer>(&response)));
+    logs.prepare([context, respond](const auto& response) {
+      respond(leader_unless(*context, response ? nullptr : &response.error()));
     });
   });
 }

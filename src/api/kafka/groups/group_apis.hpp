@@ -56,9 +56,9 @@ void confirm_partitions(const ContextPtr& context, const std::vector<TopicPartit
     });
   };
   if (std::ranges::all_of(topics, is_known)) return done(Code::none);
-  service.confirm([done = std::move(done), step = StepName::current()](const Packet& response) {
+  service.confirm([done = std::move(done), step = StepName::current()](const auto& response) {
     step.begin();
-    done(std::holds_alternative<Done>(response) ? Code::none : Code::not_coordinator);
+    done(response.has_value() ? Code::none : Code::not_coordinator);
   });
 }
 

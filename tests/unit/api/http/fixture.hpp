@@ -62,11 +62,14 @@ class FakeService : public service::IdleService {
   struct FakeLogs : service::IdleLogs {
     explicit FakeLogs(FakeService& owner) : fake(owner) {}
     using IdleLogs::append;
-    void append(AppendRequest request, OnAnswered done) override {
+    void append(AppendRequest request, OnAppended done) override {
       fake.appended.push_back(std::move(request));
-      register_producer({}, std::move(done));
+      respond(service::from_packet(std::move(done)));
     }
-    void register_producer(ClientName, OnAnswered done) override {
+    void register_producer(ClientName, OnRegistered done) override {
+      respond(service::from_packet(std::move(done)));
+    }
+    void respond(OnAnswered done) {
       fake.on_answered = std::move(done);
       if (fake.answer) fake.on_answered(*fake.answer);
     }

@@ -65,11 +65,12 @@ struct FakeLogs : service::IdleLogs {
     waiting.push_back(std::move(go_on));
   }
   bool is_out_of_space() const override { return is_full; }
-  void confirm(OnAnswered done) override { confirmations.push_back(std::move(done)); }
+  void confirm(OnDone done) override { confirmations.emplace_back(service::from_packet(std::move(done))); }
   using IdleLogs::append;
-  void append(RecordBatch batch, OnAppended done) override {
+  void append(RecordBatch batch, OnBatchAppended done) override {
     batches.push_back(std::move(batch));
-    appends.emplace_back([done = std::move(done)](const Packet& packet) { done(packet, txn::Status::ok); });
+    appends.emplace_back(service::from_packet<Appended>(
+        [done = std::move(done)](const auto& reply) { done(reply, txn::Status::ok); }));
   }
   std::optional<service::PartSpan> span(PartId) const override { return service::PartSpan{0, next}; }
   void read(std::vector<service::PartFrom> parts, const service::ReadLimits& limits, OnRead done) override {
@@ -91,9 +92,9 @@ struct FakeLogs : service::IdleLogs {
   bool is_full = false;
   std::vector<std::weak_ptr<std::function<void()>>> watchers;
   std::vector<std::function<void()>> waiting;
-  std::deque<OnAnswered> confirmations;
+  std::deque<service::Service::OnAnswered> confirmations;
   std::vector<RecordBatch> batches;
-  std::deque<OnAnswered> appends;
+  std::deque<service::Service::OnAnswered> appends;
   Offset next = 0;
   service::PartFault fault = service::PartFault::none;
   std::vector<StoredGroup> groups;
@@ -211,7 +212,7 @@ class KafkaFixture : public testing::Test {
   }
 
   // Waits for somebody who asks, and gives the answer to the first.
-  void answer(std::deque<service::LogService::OnAnswered>& asking, const Packet& packet) {
+  void answer(std::deque<service::Service::OnAnswered>& asking, const Packet& packet) {
     run_until([&] { return !asking.empty(); });
     const auto done = std::move(asking.front());
     asking.pop_front();

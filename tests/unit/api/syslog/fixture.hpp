@@ -30,9 +30,9 @@ class FakeService : public service::IdleService {
   struct FakeLogs : service::IdleLogs {
     explicit FakeLogs(FakeService& owner) : fake(owner) {}
     using IdleLogs::append;
-    void append(AppendRequest request, OnAnswered done) override {
+    void append(AppendRequest request, OnAppended done) override {
       fake.appended.push_back(std::move(request));
-      fake.answers.push_back(std::move(done));
+      fake.answers.push_back(service::from_packet(std::move(done)));
       if (fake.answer) fake.answer_next(*fake.answer);
     }
     FakeService& fake;

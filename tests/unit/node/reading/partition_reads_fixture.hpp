@@ -27,7 +27,7 @@ struct LogsOfMember : service::IdleLogs {
 
   const state::Logs& logs() const override { return model.logs(); }
   Leadership leadership() const override { return {learner, leads ? learner : leader, 1}; }
-  void change(ChangeLogRequest request, OnAnswered done) override {
+  void change(ChangeLogRequest request, OnDone done) override {
     trims.push_back(std::move(request));
     done(Done{});
   }

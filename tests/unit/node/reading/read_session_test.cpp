@@ -33,7 +33,7 @@ Bytes plain(const std::vector<std::string>& messages) {
 // Gives two groups at a time, so that every test needs several reads.
 class FakeLogs : public service::IdleLogs {
  public:
-  void confirm(OnAnswered done) override { has_leader ? done(Done{}) : void(unconfirmed = std::move(done)); }
+  void confirm(OnDone done) override { has_leader ? done(Done{}) : void(unconfirmed = std::move(done)); }
   std::optional<service::PartSpan> span(PartId part) const override {
     return spans.contains(part) ? spans.at(part) : service::PartSpan{};
   }
@@ -78,7 +78,7 @@ class FakeLogs : public service::IdleLogs {
   }
 
   bool has_leader = true;
-  OnAnswered unconfirmed;
+  OnDone unconfirmed;
   std::vector<StoredGroup> groups;
   std::map<PartId, service::PartSpan> spans;
   std::optional<PartId> damaged;
