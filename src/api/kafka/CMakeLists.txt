@@ -4,7 +4,7 @@ bellwether_layer(kafka
     sasl.cpp server.cpp session.cpp transaction_apis.cpp wire.cpp
     admin/admin_cluster.cpp admin/admin_configs.cpp admin/admin_reassignments.cpp admin/admin_runner.cpp admin/admin_topics.cpp
     admin/admin_transactions.cpp admin/config_entries.cpp
-    fetch/delayed_fetches.cpp fetch/fetch.cpp fetch/fetch_fairness.cpp fetch/fetch_markers.cpp fetch/fetch_reads.cpp
+    fetch/delayed_fetches.cpp fetch/fetch.cpp fetch/fetch_fairness.cpp fetch/fetch_markers.cpp fetch/fetch_plan.cpp fetch/fetch_reads.cpp
     fetch/fetch_records.cpp fetch/fetch_replicas.cpp fetch/fetch_session.cpp fetch/list_offsets.cpp fetch/quiet_partitions.cpp
     fetch/time_index.cpp fetch/time_search.cpp
     groups/consumer_group.cpp groups/coordinator.cpp groups/coordinator_runtime.cpp groups/group_admin.cpp groups/group_apis.cpp

@@ -1,8 +1,8 @@
 // Handles Fetch: reads partitions, and long-polls if there are too few bytes (KA9).
 //
-//   validate ──unknown partition or offset out of range──▶ confirm (KA11) ──▶ validate
-//   validate ──▶ read ──min_bytes reached, an error, or max_wait_ms over──▶ respond
-//                read ──otherwise──▶ wait ──▶ validate
+//   plan ──unknown partition or offset out of range──▶ confirm (KA11) ──▶ plan
+//   plan ──▶ read ──min_bytes reached, an error, or max_wait_ms over──▶ respond
+//            read ──otherwise──▶ wait ──▶ plan
 //
 // A read waits while other reads hold all the memory (LG14). It is split in two if some partitions have
 // priority (KA12).
@@ -14,36 +14,23 @@
 #include <optional>
 #include <unordered_map>
 #include <utility>
-#include <variant>
 #include <vector>
 
-#include "api/kafka/cluster_view.hpp"
 #include "api/kafka/fetch/delayed_fetches.hpp"
-#include "api/kafka/fetch/fetch_fairness.hpp"
 #include "api/kafka/fetch/fetch_markers.hpp"
-#include "api/kafka/fetch/fetch_messages.hpp"
 #include "api/kafka/fetch/fetch_pacing.hpp"
+#include "api/kafka/fetch/fetch_plan.hpp"
 #include "api/kafka/fetch/fetch_reads.hpp"
 #include "api/kafka/fetch/fetch_records.hpp"
-#include "api/kafka/fetch/fetch_replicas.hpp"
-#include "api/kafka/fetch/fetch_session.hpp"
-#include "api/kafka/fetch/quiet_partitions.hpp"
 #include "api/kafka/handlers.hpp"
-#include "base/random_name.hpp"
-#include "service/log_service.hpp"
 
 namespace bellwether::kafka {
 
 // A connection keeps this state from one Fetch to the next.
-struct Consumer {
-  FetchSession session;
-  QuietPartitions quiet;
-  // The permissions for the session's partitions were last checked against this grant.
-  service::GrantPtr checked_grant;
+struct Consumer : KnownPartitions {
   FetchFairness fairness;
   FetchPacing pacing;
   ReadAhead ahead;
-  FetchRedirects redirects{random_number()};
 };
 
 namespace {
@@ -87,25 +74,19 @@ struct AllFetches {
 class Fetch final : public DelayedFetch, public std::enable_shared_from_this<Fetch> {
  public:
   Fetch(ContextPtr context, FetchRequest request, AllFetches& all)
-      : context_(std::move(context)),
-        request_(std::move(request)),
-        logs_(*context_->service().logs()),
-        consumer_(*context_->client().consumer),
-        all_(all),
-        deadline_(started_at_ + std::chrono::milliseconds(request_.max_wait_ms)) {}
+      : context_(std::move(context)), request_(std::move(request)), all_(all) {}
 
   void start() {
     // A pipelined request may arrive before the read ahead has begun, and then reads for itself.
     context_->client().on_output_sent = nullptr;
-    const Code error = consumer_.session.on_request(request_, is_by_id(), all_.session_memory);
+    const Code error = consumer_.session.on_request(request_, terms_.is_by_id, all_.session_memory);
     if (error != Code::none) return context_->respond(FetchResponse{error});
-    partition_count_ = request_.continues_session() ? consumer_.session.partition_count() : listed_count();
+    terms_.partition_count =
+        request_.continues_session() ? consumer_.session.partition_count() : request_.partition_count();
     // The Java consumer closes its session by an empty request, and waits for the response.
-    is_due_ = partition_count_ == 0;
+    is_due_ = terms_.partition_count == 0;
     context_->on_interrupt(waker());
-    if (consumer_.ahead.is_running())
-      return consumer_.ahead.when_done([self = shared_from_this()] { self->validate(); });
-    run_step([this] { validate(); });
+    consumer_.ahead.when_idle([self = shared_from_this()] { self->run_step(&Fetch::plan); });
   }
 
   void wake() override {
@@ -113,196 +94,52 @@ class Fetch final : public DelayedFetch, public std::enable_shared_from_this<Fet
     step_.begin();
     all_.delayed->remove(*std::exchange(position_, std::nullopt));
     wait_.reset();
-    validate();
+    plan();
   }
 
-  std::size_t cost() const override { return fetch_cost + partition_count_; }
+  std::size_t cost() const override { return fetch_cost + terms_.partition_count; }
   bool has_leader_changed() const override { return logs_.leadership().leader != leader_; }
 
  private:
-  enum class Confirmation { none, confirmed, failed };
-
-  bool is_by_id() const { return context_->version().number >= 13; }
-  service::Isolation isolation() const {
-    return request_.isolation_level == 0 ? service::Isolation::uncommitted : service::Isolation::committed;
-  }
-
-  std::size_t listed_count() const {
-    std::size_t count = 0;
-    for (const FetchTopic& topic : request_.topics) count += topic.partitions.size();
-    return count;
-  }
-
-  // A change of a quiet partition is noticed a moment later, so a request that never waits looks at all of them.
-  bool skips_quiet() const {
-    return partition_count_ > 2 * QuietPartitions::block_partitions && request_.max_wait_ms > 0 &&
-           request_.min_bytes > 0;
-  }
-
   std::function<void()> waker() {
     return [weak = weak_from_this()] {
       if (const auto self = weak.lock()) self->wake();
     };
   }
 
-  // Looks up the partitions, and sets the errors that are known without reading.
-  void validate() {
+  FetchClock::time_point deadline() const {
+    return terms_.started_at + std::chrono::milliseconds(request_.max_wait_ms);
+  }
+
+  void post_step(void (Fetch::*step)()) {
+    asio::post(context_->executor(), step_.bind(std::bind_front(step, shared_from_this())));
+  }
+
+  void run_step(void (Fetch::*step)()) {
+    terms_.partition_count <= partitions_per_step ? (this->*step)() : post_step(step);
+  }
+
+  void plan() {
     if (context_->is_gone()) return;
-    from_.clear();
-    requested_.clear();
-    with_unread_.clear();
-    redirected_.clear();
-    has_error_ = false;
-    role_ = confirmation_ == Confirmation::failed ? FetchRole::none : role_for(request_.rack_id, logs_);
-    preferred_follower_ = role_ == FetchRole::leader
-                              ? consumer_.redirects.choose(request_.rack_id, logs_, started_at_)
-                              : nobody;
-    const auto changed = consumer_.quiet.begin(started_at_);
-    if (request_.continues_session()) request_.topics = active_topics(changed);
-    has_quiet_ = listed_count() < partition_count_;
-    bool needs_confirmation = false;
-    for (FetchTopic& topic : request_.topics) {
-      const state::NamedLog* stored_topic =
-          is_by_id() ? find_topic(logs_.logs(), topic.topic_id) : logs_.logs().find(topic.topic);
-      const Code error = validate_topic(stored_topic, topic);
-      is_listed_.assign(stored_topic == nullptr ? 0 : stored_topic->parts.size(), false);
-      for (FetchPartition& partition : topic.partitions) {
-        partition.preferred_read_replica = no_broker;
-        partition.is_quiet = false;
-        partition.error_code = error == Code::none ? validate_partition(stored_topic, partition) : error;
-        has_quiet_ = has_quiet_ || partition.is_quiet;
-        if (partition.error_code == Code::none) continue;
-        has_error_ = true;
-        needs_confirmation = needs_confirmation || partition.error_code == Code::offset_out_of_range ||
-                             partition.error_code == Code::unknown_topic_id ||
-                             partition.error_code == Code::unknown_topic_or_partition;
-      }
-    }
-    watch_quiet_and_read(needs_confirmation);
+    plan_ = plan_fetch(request_, terms_, consumer_, logs_);
+    carry_out_plan();
   }
 
-  // A session leaves out its quiet partitions, unless an error or a redirect may apply to them.
-  std::vector<FetchTopic> active_topics(const std::optional<std::vector<PartId>>& changed) {
-    FetchSession& session = consumer_.session;
-    const bool serves =
-        role_ == FetchRole::follower || (role_ == FetchRole::leader && preferred_follower_ == nobody);
-    const bool has_same_grant =
-        std::exchange(consumer_.checked_grant, context_->grant()) == context_->grant();
-    if (!changed || !serves || !has_same_grant || !skips_quiet()) {
-      session.activate_all();
-      return session.active_topics();
-    }
-    for (const PartId id : *changed) {
-      const state::Part* partition = logs_.logs().find(id);
-      const state::NamedLog* topic = partition == nullptr ? nullptr : logs_.logs().find(partition->log);
-      if (topic != nullptr) {
-        session.activate(topic->name, uuid_of(*topic), static_cast<std::int32_t>(partition->number));
-      } else {
-        // The name of a deleted topic is no longer known.
-        session.activate_all();
-      }
-    }
-    return session.active_topics();
+  void carry_out_plan() {
+    if (consumer_.quiet.has_unwatched()) return run_step(&Fetch::watch_quiet);
+    if (!plan_.needs_confirmation || terms_.confirmation != Confirmation::none) return run_step(&Fetch::read);
+    logs_.confirm([self = shared_from_this()](const auto& reply) { self->on_confirmed(reply.has_value()); });
   }
 
-  void watch_quiet_and_read(bool needs_confirmation) {
-    if (consumer_.quiet.has_unwatched()) {
-      return run_step([this, needs_confirmation] {
-        consumer_.quiet.watch(logs_, context_->grant());
-        watch_quiet_and_read(needs_confirmation);
-      });
-    }
-    if (needs_confirmation && confirmation_ == Confirmation::none) return confirm();
-    run_step([this] { read(); });
+  void watch_quiet() {
+    consumer_.quiet.watch(logs_, context_->grant());
+    carry_out_plan();
   }
 
-  template <typename Work>
-  void run_step(Work work) {
-    if (partition_count_ <= partitions_per_step) return work();
-    asio::post(context_->executor(), [self = shared_from_this(), work = std::move(work)]() mutable {
-      self->step_.begin();
-      work();
-    });
-  }
-
-  Code validate_topic(const state::NamedLog* stored, const FetchTopic& topic) const {
-    const bool serves = role_ != FetchRole::none;
-    if (is_by_id() && stored == nullptr)
-      return serves ? Code::unknown_topic_id : Code::not_leader_or_follower;
-    const service::OfLog need{access::Right::read,
-                              stored == nullptr ? topic.topic : std::string_view(stored->name)};
-    if (service::refuse(context_->grant(), need)) return Code::topic_authorization_failed;
-    return serves ? Code::none : Code::not_leader_or_follower;
-  }
-
-  Code redirect(FetchPartition& partition, NodeId node) {
-    partition.preferred_read_replica = static_cast<std::int32_t>(number(node));
-    has_error_ = true;
-    return Code::none;
-  }
-
-  Code validate_partition(const state::NamedLog* topic, FetchPartition& partition) {
-    if (role_ == FetchRole::other_follower) return redirect(partition, logs_.leadership().leader);
-    const auto id = find_partition(topic, partition.partition_index);
-    if (!id) return Code::unknown_topic_or_partition;
-    const bool redirects = preferred_follower_ != nobody && !consumer_.redirects.was_redirected(*id);
-    partition.is_quiet = !redirects && skips_quiet() && consumer_.quiet.fill(*id, partition);
-    return partition.is_quiet ? Code::none : look_up(*id, partition, redirects);
-  }
-
-  Code look_up(PartId id, FetchPartition& partition, bool redirects) {
-    const auto span = logs_.span(id, context_->grant());
-    if (!span) return Code::unknown_topic_or_partition;
-    set_offsets(partition, id, *span);
-    const Offset offset = logs_.logs().find(id)->gaps.highest(static_cast<Offset>(partition.fetch_offset));
-    if (offset < span->first || offset > span->next) {
-      // The leader may still have what this node's retention has dropped, so only the leader lets a consumer skip.
-      const bool asks_leader = role_ == FetchRole::follower && confirmation_ == Confirmation::confirmed;
-      return asks_leader ? redirect(partition, logs_.leadership().leader) : Code::offset_out_of_range;
-    }
-    if (redirects) {
-      redirected_.push_back(id);
-      return redirect(partition, preferred_follower_);
-    }
-    partition.is_quiet = skips_quiet() && std::cmp_equal(partition.fetch_offset, span->next) &&
-                         span->stable() == span->next &&
-                         consumer_.quiet.add(id, partition, all_.quiet_memory);
-    if (partition.is_quiet) return Code::none;
-    // If a partition is listed twice, only its first entry gets records.
-    const auto index = static_cast<std::size_t>(partition.partition_index);
-    if (is_listed_[index]) return Code::none;
-    is_listed_[index] = true;
-    requested_.push_back(&partition);
-    from_.push_back({id, resumed_at(id, offset),
-                     static_cast<std::size_t>(std::max(partition.partition_max_bytes, 0)), isolation()});
-    if (from_.back().offset < span->end(isolation())) with_unread_.push_back(from_.size() - 1);
-    return Code::none;
-  }
-
-  Offset resumed_at(PartId id, Offset requested) const {
-    if (const auto counted = counted_upto_.find(id); counted != counted_upto_.end()) return counted->second;
-    const auto passed = markers_upto_.find(id);
-    return passed == markers_upto_.end() ? requested : passed->second;
-  }
-
-  void set_offsets(FetchPartition& partition, PartId id, const service::PartSpan& span) const {
-    partition.log_start_offset = static_cast<std::int64_t>(span.first);
-    // A consumer within a gap at the end has read everything, which it concludes from equal offsets.
-    const auto shown_end = [&](service::Isolation of) {
-      return std::max(shown_offset(logs_.logs(), id, span.end(of), of),
-                      std::min(partition.fetch_offset, static_cast<std::int64_t>(span.end(of))));
-    };
-    partition.high_watermark = shown_end(service::Isolation::uncommitted);
-    partition.last_stable_offset =
-        span.stable() == span.next ? partition.high_watermark : shown_end(service::Isolation::committed);
-  }
-
-  void confirm() {
-    logs_.confirm([self = shared_from_this()](const auto& response) {
-      self->step_.begin();
-      self->confirmation_ = response.has_value() ? Confirmation::confirmed : Confirmation::failed;
-      self->validate();
-    });
+  void on_confirmed(bool has_succeeded) {
+    step_.begin();
+    terms_.confirmation = has_succeeded ? Confirmation::confirmed : Confirmation::failed;
+    plan();
   }
 
   std::size_t bytes_min() const { return static_cast<std::size_t>(std::max(request_.min_bytes, 0)); }
@@ -313,52 +150,52 @@ class Fetch final : public DelayedFetch, public std::enable_shared_from_this<Fet
                      2 * std::max(context_->output_share(), share_bytes_min)});
   }
 
-  FetchRead plan_read(std::vector<service::PartFrom> from, std::span<const std::size_t> with_unread) const {
+  FetchRead plan_read(std::vector<PlannedPartition> from) const {
     const service::ReadLimits bounds{
         .bytes_max = std::min(bytes_max(), std::max(consumer_.pacing.bytes_max(), bytes_min())),
-        .wait_until = std::max(deadline_, started_at_ + limits::fetch_memory_timeout),
+        .wait_until = std::max(deadline(), terms_.started_at + limits::fetch_memory_timeout),
         .waits_since = waits_since(),
         .is_gone = context_->requester().is_gone};
-    auto first = consumer_.fairness.first_read(from, with_unread, bounds.bytes_max);
+    auto first = consumer_.fairness.first_read(from, bounds.bytes_max);
     return {logs_, context_->executor(), context_->grant(), std::move(from), std::move(first), bounds};
   }
 
-  FetchClock::time_point waits_since() const { return consumer_.fairness.waits_since.value_or(started_at_); }
+  FetchClock::time_point waits_since() const {
+    return consumer_.fairness.waits_since.value_or(terms_.started_at);
+  }
 
   void read() {
-    if (from_.empty() && !has_quiet_) return on_read({});
-    if (auto ahead = consumer_.ahead.take(from_); ahead && add_spans(*ahead))
+    if (plan_.partitions.empty() && !plan_.has_quiet) return on_read({});
+    if (auto ahead = consumer_.ahead.take(plan_.partitions); ahead && add_spans(*ahead))
       return on_read(*std::move(ahead));
-    run_read(plan_read(from_, with_unread_), [self = shared_from_this()](auto read) {
+    run_read(plan_read(plan_.partitions), [self = shared_from_this()](auto read) {
       if (read) return self->on_read(*std::move(read));
       // The permissions were checked before, so a failed read means that this node is stopping.
-      self->confirmation_ = Confirmation::failed;
-      self->validate();
+      self->on_confirmed(false);
     });
   }
 
   // Returns false if a partition was deleted or truncated since the validation.
   bool add_spans(service::PartsRead& read) const {
-    for (std::size_t at = 0; at < from_.size(); ++at) {
-      const auto span = logs_.span(from_[at].part, context_->grant());
-      if (!span || from_[at].offset < span->first) return false;
+    for (std::size_t at = 0; at < plan_.partitions.size(); ++at) {
+      const auto span = logs_.span(plan_.partitions[at].part, context_->grant());
+      if (!span || plan_.partitions[at].offset < span->first) return false;
       read.parts[at].span = *span;
     }
     return true;
   }
 
   void read_ahead(const service::PartsRead& current) {
-    if (from_.size() > partitions_per_step || bytes_read(current) < read_ahead_bytes_min) return;
-    std::vector<service::PartFrom> next;
-    std::vector<std::size_t> all;
-    for (std::size_t at = 0; at < from_.size(); ++at) {
-      if (current.parts[at].next >= current.parts[at].span.end(isolation())) continue;
-      all.push_back(next.size());
-      next.push_back({from_[at].part, current.parts[at].next, from_[at].bytes_max, isolation()});
+    if (plan_.partitions.size() > partitions_per_step || bytes_read(current) < read_ahead_bytes_min) return;
+    std::vector<PlannedPartition> next;
+    for (std::size_t at = 0; at < plan_.partitions.size(); ++at) {
+      service::PartFrom from = plan_.partitions[at];
+      from.offset = current.parts[at].next;
+      if (from.offset < current.parts[at].span.end(from.isolation)) next.push_back({from, true});
     }
     if (next.empty() || !consumer_.ahead.is_worthwhile()) return;
     auto begin = [&ahead = consumer_.ahead, &quota = all_.reads_ahead,
-                  read = plan_read(std::move(next), all)]() mutable {
+                  read = plan_read(std::move(next))]() mutable {
       if (auto share = quota.try_acquire(1)) ahead.start(std::move(read), std::move(share));
     };
     if (bytes_read(current) < sent_first_bytes_min) return begin();
@@ -368,53 +205,52 @@ class Fetch final : public DelayedFetch, public std::enable_shared_from_this<Fet
   // An old consumer would ask for the same offset for ever if a partition's response had room only for markers.
   // Returns true if the read is repeated after them.
   bool reads_past_markers(service::PartsRead& read) {
-    const std::vector<std::size_t> passed = remove_markers(from_, read);
+    const std::vector<std::size_t> passed = remove_markers(plan_.partitions, read);
     if (passed.empty() || counted_bytes_ > 0) return false;
-    for (const std::size_t at : passed) markers_upto_[from_[at].part] = read.parts[at].next;
-    asio::post(context_->executor(), [self = shared_from_this()] {
-      self->step_.begin();
-      self->validate();
-    });
+    for (const std::size_t at : passed) terms_.markers_upto[plan_.partitions[at].part] = read.parts[at].next;
+    post_step(&Fetch::plan);
     return true;
   }
 
   void on_read(service::PartsRead read) {
     if (context_->is_gone()) return;
+    std::vector<std::size_t> gaps;
     if (context_->version().number >= first_version_with_batches) {
-      gaps_ = bridge_omitted(from_, logs_.logs(), read);
+      gaps = bridge_omitted(plan_.partitions, logs_.logs(), read);
     } else if (reads_past_markers(read)) {
       return;
     }
     const std::size_t bytes = counted_bytes_ + bytes_read(read);
-    bool has_more = false;
-    std::vector<service::PartFrom> awaited;
-    for (std::size_t at = 0; at < from_.size(); ++at) {
-      const service::PartRead& partition = read.parts[at];
-      // If a partition was deleted or truncated meanwhile, the client's next request gets the error.
-      has_more = has_more || partition.fault == service::PartFault::unknown ||
-                 partition.fault == service::PartFault::dropped;
-      if (partition.fault != service::PartFault::none) continue;
-      has_more = has_more || partition.next < partition.span.end(isolation());
-      awaited.push_back({.part = from_[at].part, .offset = partition.next, .isolation = isolation()});
-    }
-    const bool has_enough = bytes >= bytes_min();
-    is_due_ = is_due_ || has_enough || has_more || has_error_ || has_leader_changed() ||
-              context_->is_interrupted() || FetchClock::now() >= deadline_;
-    if (!is_due_) return wait(awaited, bytes);
-    if (counted_bytes_ == 0) return respond(std::move(read));
+    is_due_ = is_due_ || bytes >= bytes_min() || has_more(read) || plan_.has_error || has_leader_changed() ||
+              context_->is_interrupted() || FetchClock::now() >= deadline();
+    if (!is_due_) return wait(read, bytes);
+    if (counted_bytes_ == 0) return respond(std::move(read), gaps);
     counted_bytes_ = 0;
-    counted_upto_.clear();
-    validate();
+    terms_.counted_upto.clear();
+    plan();
+  }
+
+  // If a partition was deleted or truncated meanwhile, the client's next request gets the error.
+  bool has_more(const service::PartsRead& read) const {
+    return std::ranges::any_of(read.parts, [this](const service::PartRead& partition) {
+      if (partition.fault != service::PartFault::none)
+        return partition.fault != service::PartFault::unreadable;
+      return partition.next < partition.span.end(plan_.partitions.front().isolation);
+    });
   }
 
   // A waiting fetch holds no records. It only counts their bytes, and reads them again once there are enough.
-  void wait(const std::vector<service::PartFrom>& awaited, std::size_t bytes) {
+  void wait(const service::PartsRead& read, std::size_t bytes) {
     counted_bytes_ = bytes;
-    if (bytes > 0)
-      for (const service::PartFrom& from : awaited) counted_upto_[from.part] = from.offset;
-    position_ = all_.delayed->add(deadline_, shared_from_this(), logs_);
+    std::vector<service::PartFrom> awaited;
+    for (std::size_t at = 0; at < plan_.partitions.size(); ++at) {
+      if (read.parts[at].fault != service::PartFault::none) continue;
+      awaited.emplace_back(plan_.partitions[at]).offset = read.parts[at].next;
+      if (bytes > 0) terms_.counted_upto[awaited.back().part] = awaited.back().offset;
+    }
+    position_ = all_.delayed->add(deadline(), shared_from_this(), logs_);
     wait_ = logs_.wait(awaited, context_->grant(), waker());
-    if (!has_quiet_) return;
+    if (!plan_.has_quiet) return;
     consumer_.quiet.wait([weak = weak_from_this()] {
       if (const auto self = weak.lock()) self->wake_soon();
     });
@@ -424,14 +260,15 @@ class Fetch final : public DelayedFetch, public std::enable_shared_from_this<Fet
   void wake_soon() {
     if (!position_) return;
     all_.delayed->remove(*position_);
-    position_ = all_.delayed->add(started_at_, shared_from_this(), logs_);
+    position_ = all_.delayed->add(terms_.started_at, shared_from_this(), logs_);
   }
 
   // A partition may end in a gap that an older release has left unrecorded (LG13). Only an empty batch across
   // the gap lets a consumer reach the end.
-  void skip_gaps(const service::PartsRead& read) {
-    for (const std::size_t at : gaps_)
-      requested_[at]->records.all = {empty_batch(from_[at].offset, read.parts[at].next)};
+  void skip_gaps(const service::PartsRead& read, std::span<const std::size_t> gaps) {
+    for (const std::size_t at : gaps)
+      plan_.partitions[at].entry->records.all = {
+          empty_batch(plan_.partitions[at].offset, read.parts[at].next)};
   }
 
   // The hash table has only the partitions with batches, since an allocation for each of thousands of others would
@@ -439,9 +276,9 @@ class Fetch final : public DelayedFetch, public std::enable_shared_from_this<Fet
   void add_batches(std::vector<StoredGroup> batches, RecordsBuilder& builder) {
     std::unordered_map<PartId, FetchPartition*> partitions;
     for (const StoredGroup& batch : batches) partitions.try_emplace(batch.part);
-    for (std::size_t at = 0; at < from_.size(); ++at) {
-      if (const auto found = partitions.find(from_[at].part); found != partitions.end())
-        found->second = requested_[at];
+    for (const PlannedPartition& planned : plan_.partitions) {
+      if (const auto found = partitions.find(planned.part); found != partitions.end())
+        found->second = planned.entry;
     }
     for (StoredGroup& batch : batches) {
       FetchPartition& partition = *partitions.at(batch.part);
@@ -451,30 +288,31 @@ class Fetch final : public DelayedFetch, public std::enable_shared_from_this<Fet
     }
   }
 
-  void respond(service::PartsRead read) {
+  void respond(service::PartsRead read, std::span<const std::size_t> gaps) {
     const Version version = context_->version();
-    for (std::size_t at = 0; at < from_.size(); ++at) {
-      FetchPartition& partition = *requested_[at];
+    for (std::size_t at = 0; at < plan_.partitions.size(); ++at) {
+      FetchPartition& partition = *plan_.partitions[at].entry;
       if (read.parts[at].fault == service::PartFault::none)
-        set_offsets(partition, from_[at].part, read.parts[at].span);
+        set_offsets(partition, plan_.partitions[at].part, read.parts[at].span, logs_.logs());
       // The consumer retries until the damage is repaired (S6). Clients know error 56 from version 6 on.
       if (read.parts[at].fault == service::PartFault::unreadable)
         partition.error_code = version.number >= 6 ? Code::kafka_storage_error : Code::not_leader_or_follower;
     }
-    for (const PartId id : redirected_) consumer_.redirects.on_redirected(id);
+    for (const PartId id : plan_.redirected) consumer_.redirects.on_redirected(id);
     FetchFairness& fairness = consumer_.fairness;
-    fairness.on_response(from_, read);
-    fairness.waits_since =
-        read.groups.empty() && !with_unread_.empty() ? std::optional(waits_since()) : std::nullopt;
-    if (version.number >= first_version_with_empty_batches) skip_gaps(read);
+    fairness.on_response(plan_.partitions, read);
+    const bool lacked_memory =
+        read.groups.empty() && std::ranges::any_of(plan_.partitions, &PlannedPartition::has_unread);
+    fairness.waits_since = lacked_memory ? std::optional(waits_since()) : std::nullopt;
+    if (version.number >= first_version_with_empty_batches) skip_gaps(read, gaps);
     consumer_.pacing.on_response(FetchClock::now(), logs_.decided(), lag_after(read));
     read_ahead(read);
     // What was read is sent even if the share has shrunk since. Plain messages grow when they become batches.
     RecordsBuilder builder(version.number, bytes_max(bytes_read(read)));
     add_batches(std::move(read.groups), builder);
     consumer_.session.on_response(request_.topics);
-    const Cost cost =
-        builder.cost() + Cost{.records = request_.topics.size() + listed_count() / partitions_per_record};
+    const Cost cost = builder.cost() + Cost{.records = request_.topics.size() +
+                                                       request_.partition_count() / partitions_per_record};
     // Moving the vector of topics does not move the partitions, so the builder's pointers stay valid.
     auto build =
         [builder = std::move(builder), version, lease = std::move(read.lease),
@@ -490,38 +328,14 @@ class Fetch final : public DelayedFetch, public std::enable_shared_from_this<Fet
 
   const ContextPtr context_;
   FetchRequest request_;
-  service::LogService& logs_;
-  Consumer& consumer_;
   AllFetches& all_;
+  service::LogService& logs_ = *context_->service().logs();
+  Consumer& consumer_ = *context_->client().consumer;
   const NodeId leader_ = logs_.leadership().leader;
-  const FetchClock::time_point started_at_ = FetchClock::now();
-  const FetchClock::time_point deadline_;
   const StepName step_ = StepName::current();
-  Confirmation confirmation_ = Confirmation::none;
-  // This includes the quiet partitions that a session leaves out of `request_.topics`.
-  std::size_t partition_count_ = 0;
-
-  // validate() sets the members of this block.
-  FetchRole role_ = FetchRole::none;
-  NodeId preferred_follower_ = nobody;
-  std::vector<PartId> redirected_;
-  bool has_quiet_ = false;
-  std::vector<service::PartFrom> from_;
-  // Each element of `from_` has its entry of the request at the same index here.
-  std::vector<FetchPartition*> requested_;
-  // These partitions of the current topic are in `from_`. The request has each topic only once.
-  std::vector<bool> is_listed_;
-  // The indexes into `from_` of the partitions with unread records.
-  std::vector<std::size_t> with_unread_;
-  // A redirect counts as an error here, because it is not delayed either.
-  bool has_error_ = false;
-
+  FetchTerms terms_{context_->grant(), all_.quiet_memory, context_->version().number >= 13};
+  FetchPlan plan_;
   std::size_t counted_bytes_ = 0;
-  std::unordered_map<PartId, Offset> counted_upto_;
-  // These partitions have only markers from their fetch_offset up to this offset.
-  std::unordered_map<PartId, Offset> markers_upto_;
-  // The indexes into `from_` of the partitions in which the last read has found only a gap.
-  std::vector<std::size_t> gaps_;
   bool is_due_ = false;
   // These two are set while the fetch waits.
   std::optional<DelayedFetches::Queue::iterator> position_;

@@ -12,7 +12,7 @@ namespace {
 constexpr Offset beyond_any_end = std::numeric_limits<Offset>::max();
 
 // Returns for each partition whether the read has given it a batch or an error.
-std::vector<bool> served_by(std::span<const service::PartFrom> all, const service::PartsRead& read) {
+std::vector<bool> served_by(std::span<const PlannedPartition> all, const service::PartsRead& read) {
   std::vector<PartId> with_batches;
   for (const StoredGroup& batch : read.groups) with_batches.push_back(batch.part);
   std::ranges::sort(with_batches);
@@ -33,19 +33,17 @@ std::size_t bytes_read(const service::PartsRead& read) {
   return bytes;
 }
 
-std::optional<PlannedRead> FetchFairness::first_read(std::span<const service::PartFrom> all,
-                                                     std::span<const std::size_t> with_unread,
+std::optional<PlannedRead> FetchFairness::first_read(std::span<const PlannedPartition> all,
                                                      std::size_t bytes_max) const {
-  if (with_unread.size() < 2) return std::nullopt;
+  if (std::ranges::count_if(all, &PlannedPartition::has_unread) < 2) return std::nullopt;
   std::vector<std::size_t> chosen;
-  if (has_responded_) {
-    std::ranges::copy_if(with_unread, std::back_inserter(chosen),
-                         [&](std::size_t at) { return std::ranges::binary_search(round_, all[at].part); });
-    bytes_max /= 2;
-  } else {
+  for (std::size_t at = 0; at < all.size(); ++at) {
+    if (!all[at].has_unread) continue;
     // A client that opens a connection per fetch has no rounds, and relies on its request's order (KIP-74).
-    chosen.push_back(with_unread.front());
+    if (has_responded_ ? std::ranges::binary_search(round_, all[at].part) : chosen.empty())
+      chosen.push_back(at);
   }
+  if (has_responded_) bytes_max /= 2;
   if (chosen.empty()) return std::nullopt;
   PlannedRead read{{all.begin(), all.end()}, bytes_max};
   for (service::PartFrom& partition : read.partitions) partition.offset = beyond_any_end;
@@ -55,7 +53,7 @@ std::optional<PlannedRead> FetchFairness::first_read(std::span<const service::Pa
   return read;
 }
 
-void FetchFairness::on_response(std::span<const service::PartFrom> all, const service::PartsRead& read) {
+void FetchFairness::on_response(std::span<const PlannedPartition> all, const service::PartsRead& read) {
   has_responded_ = true;
   const auto has_more = [all](const service::PartRead& partition) {
     return partition.next < partition.span.end(all.front().isolation);
@@ -73,7 +71,7 @@ void FetchFairness::on_response(std::span<const service::PartFrom> all, const se
   round_ = rest.empty() ? std::move(left_out) : std::move(rest);
 }
 
-PlannedRead second_read(std::span<const service::PartFrom> all, const service::PartsRead& first,
+PlannedRead second_read(std::span<const PlannedPartition> all, const service::PartsRead& first,
                         std::size_t bytes_max) {
   PlannedRead read{{all.begin(), all.end()}, bytes_max - std::min(bytes_max, bytes_read(first))};
   const std::vector<bool> served = served_by(all, first);
@@ -83,7 +81,7 @@ PlannedRead second_read(std::span<const service::PartFrom> all, const service::P
   return read;
 }
 
-service::PartsRead join_reads(std::span<const service::PartFrom> all, service::PartsRead first,
+service::PartsRead join_reads(std::span<const PlannedPartition> all, service::PartsRead first,
                               std::optional<service::PartsRead> second, std::size_t bytes_max) {
   // A read always returns its first batch, but only the first batch of a response may exceed the limit.
   if (second && !first.groups.empty() && bytes_read(first) + bytes_read(*second) > bytes_max) second.reset();

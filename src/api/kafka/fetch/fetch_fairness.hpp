@@ -17,6 +17,14 @@
 
 namespace bellwether::kafka {
 
+struct FetchPartition;
+
+struct PlannedPartition : service::PartFrom {
+  bool has_unread = false;
+  // The partition's result goes to this entry of the request. A read ahead has none.
+  FetchPartition* entry = nullptr;
+};
+
 // Each read lists all partitions of the fetch in the same order. Those to be skipped start past any end.
 struct PlannedRead {
   std::vector<service::PartFrom> partitions;
@@ -25,12 +33,10 @@ struct PlannedRead {
 
 class FetchFairness {
  public:
-  // Returns nullopt if one read is enough. `with_unread` indexes the partitions in `all` with unread records.
-  std::optional<PlannedRead> first_read(std::span<const service::PartFrom> all,
-                                        std::span<const std::size_t> with_unread,
-                                        std::size_t bytes_max) const;
+  // Returns nullopt if one read is enough.
+  std::optional<PlannedRead> first_read(std::span<const PlannedPartition> all, std::size_t bytes_max) const;
   // Records which partitions the response leaves out.
-  void on_response(std::span<const service::PartFrom> all, const service::PartsRead& read);
+  void on_response(std::span<const PlannedPartition> all, const service::PartsRead& read);
 
   // If the last fetch got no memory in time, this is when it began to wait. The connection's next
   // fetch keeps that position in the queue.
@@ -43,11 +49,11 @@ class FetchFairness {
 };
 
 // Returns the read that fills the rest of the response with the partitions that the first read did not serve.
-PlannedRead second_read(std::span<const service::PartFrom> all, const service::PartsRead& first,
+PlannedRead second_read(std::span<const PlannedPartition> all, const service::PartsRead& first,
                         std::size_t bytes_max);
 
 // Combines both results as if `all` had been read once. The second is dropped if it does not fit.
-service::PartsRead join_reads(std::span<const service::PartFrom> all, service::PartsRead first,
+service::PartsRead join_reads(std::span<const PlannedPartition> all, service::PartsRead first,
                               std::optional<service::PartsRead> second, std::size_t bytes_max);
 
 std::size_t bytes_read(const service::PartsRead& read);

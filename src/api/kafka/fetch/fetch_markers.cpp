@@ -21,7 +21,7 @@ StoredGroup bridge_to(PartId partition, Offset next, std::uint64_t time_ms) {
 }
 
 // Returns the positions in `from` of the partitions in which the read has moved on without a batch.
-std::vector<std::size_t> passed_without_batch(std::span<const service::PartFrom> from,
+std::vector<std::size_t> passed_without_batch(std::span<const PlannedPartition> from,
                                               const service::PartsRead& read) {
   std::unordered_set<PartId> with_batches;
   for (const StoredGroup& batch : read.groups) with_batches.insert(batch.part);
@@ -37,7 +37,7 @@ std::vector<std::size_t> passed_without_batch(std::span<const service::PartFrom>
 
 }  // namespace
 
-std::vector<std::size_t> bridge_omitted(std::span<const service::PartFrom> from, const state::Logs& logs,
+std::vector<std::size_t> bridge_omitted(std::span<const PlannedPartition> from, const state::Logs& logs,
                                         service::PartsRead& read) {
   if (std::ranges::any_of(read.groups, records::is_omitted)) {
     std::unordered_set<PartId> seen;
@@ -60,7 +60,7 @@ std::vector<std::size_t> bridge_omitted(std::span<const service::PartFrom> from,
   return gaps;
 }
 
-std::vector<std::size_t> remove_markers(std::span<const service::PartFrom> from, service::PartsRead& read) {
+std::vector<std::size_t> remove_markers(std::span<const PlannedPartition> from, service::PartsRead& read) {
   if (std::erase_if(read.groups, std::not_fn(records::has_messages)) == 0) return {};
   std::vector<std::size_t> passed = passed_without_batch(from, read);
   std::erase_if(passed, [&read](std::size_t at) { return read.parts[at].next >= read.parts[at].span.next; });

@@ -77,6 +77,11 @@ struct FetchRequest {
 
   // With a session_epoch of -1 or 0 the request lists all its partitions, whatever its session_id (KIP-227).
   bool continues_session() const { return session_id != 0 && session_epoch != -1 && session_epoch != 0; }
+  std::size_t partition_count() const {
+    std::size_t count = 0;
+    for (const FetchTopic& topic : topics) count += topic.partitions.size();
+    return count;
+  }
 
   void fields(Wire& io) {
     io.constant(std::int32_t{0});  // replica_id

@@ -23,7 +23,7 @@ class RunningRead : public std::enable_shared_from_this<RunningRead> {
 
   void start() {
     if (read_.first) return read(*std::move(read_.first), &RunningRead::on_first);
-    read({std::move(read_.partitions), read_.limits.bytes_max}, &RunningRead::finish);
+    read({{read_.partitions.begin(), read_.partitions.end()}, read_.limits.bytes_max}, &RunningRead::finish);
   }
 
  private:
@@ -92,14 +92,14 @@ void ReadAhead::start(FetchRead read, transport::Semaphore::Permit share) {
     pending->expiry.emplace(executor, read_ahead_kept, [expired = pending.get()] {
       expired->result.reset();
       expired->share.reset();
-      expired->partitions = std::vector<service::PartFrom>();
+      expired->partitions = std::vector<PlannedPartition>();
     });
     if (waiting) waiting();
   };
   run_read(std::move(read), std::move(done));
 }
 
-std::optional<service::PartsRead> ReadAhead::take(std::span<const service::PartFrom> partitions) {
+std::optional<service::PartsRead> ReadAhead::take(std::span<const PlannedPartition> partitions) {
   const auto pending = std::exchange(pending_, nullptr);
   if (!pending) return std::nullopt;
   responses_to_skip_ = responses_after_wrong_guess;

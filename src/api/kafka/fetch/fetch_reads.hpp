@@ -23,7 +23,7 @@ struct FetchRead {
   service::LogService& logs;
   asio::any_io_executor executor;
   service::GrantPtr grant;
-  std::vector<service::PartFrom> partitions;
+  std::vector<PlannedPartition> partitions;
   // These partitions have priority, and are read first.
   std::optional<PlannedRead> first;
   service::ReadLimits limits;
@@ -40,15 +40,18 @@ class ReadAhead {
   bool is_worthwhile();
   // `share` is released together with the result.
   void start(FetchRead read, transport::Semaphore::Permit share);
-  bool is_running() const { return !then_.expired(); }
-  void when_done(std::function<void()> then) { *then_.lock() = std::move(then); }
+  template <typename Then>
+  void when_idle(Then then) {
+    if (then_.expired()) return then();
+    *then_.lock() = std::move(then);
+  }
   // Returns the batches of those partitions that are requested exactly as they were guessed, as the result of
   // reading `partitions`, but without their spans. Returns nullopt if there are none.
-  std::optional<service::PartsRead> take(std::span<const service::PartFrom> partitions);
+  std::optional<service::PartsRead> take(std::span<const PlannedPartition> partitions);
 
  private:
   struct Pending {
-    std::vector<service::PartFrom> partitions;
+    std::vector<PlannedPartition> partitions;
     transport::Semaphore::Permit share;
     std::optional<service::PartsRead> result;
     std::optional<transport::Deadline> expiry;

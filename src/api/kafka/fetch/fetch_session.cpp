@@ -87,28 +87,26 @@ void FetchSession::activate(std::string_view topic, const Uuid& topic_id, std::i
 
 std::vector<FetchTopic> FetchSession::active_topics() {
   std::vector<FetchTopic> listed;
-  const auto list = [&listed](const TopicKey& key, std::span<const Partition> partitions) {
-    if (partitions.empty()) return;
-    FetchTopic& topic = listed.emplace_back(FetchTopic{key.first, key.second, {}});
-    topic.partitions.reserve(partitions.size());
+  const auto list = [&listed](std::span<const Partition> partitions) {
     for (const Partition& partition : partitions)
-      topic.partitions.push_back({partition.index, partition.fetch_offset, partition.max_bytes});
+      listed.back().partitions.push_back({partition.index, partition.fetch_offset, partition.max_bytes});
   };
   if (are_all_active_) {
-    for (const auto& [key, known] : topics_) list(key, known);
+    for (const auto& [key, known] : topics_) {
+      listed.emplace_back(FetchTopic{key.first, key.second, {}}).partitions.reserve(known.size());
+      list(known);
+    }
     return listed;
   }
-  std::vector<Partition> chosen;
   for (auto& [key, indexes] : active_) {
     const auto topic = topics_.find(key);
     if (topic == topics_.end()) continue;
     std::ranges::sort(indexes);
     indexes.erase(std::ranges::unique(indexes).begin(), indexes.end());
-    chosen.clear();
+    listed.emplace_back(FetchTopic{topic->first.first, key.second, {}}).partitions.reserve(indexes.size());
     for (const std::int32_t index : indexes)
-      std::ranges::copy(std::ranges::equal_range(topic->second, index, {}, &Partition::index),
-                        std::back_inserter(chosen));
-    list(topic->first, chosen);
+      list(std::ranges::equal_range(topic->second, index, {}, &Partition::index));
+    if (listed.back().partitions.empty()) listed.pop_back();
   }
   return listed;
 }

@@ -43,14 +43,13 @@ class KafkaFetchFairness : public testing::Test {
 
   // Returns how many batches each partition gets.
   std::map<std::uint32_t, int> fetch(const std::vector<std::uint32_t>& partitions, std::size_t bytes_max) {
-    std::vector<service::PartFrom> all;
-    std::vector<std::size_t> with_unread;
+    std::vector<PlannedPartition> all;
     for (const std::uint32_t partition : partitions) {
-      if (offsets_[PartId{partition}] < ends_[PartId{partition}]) with_unread.push_back(all.size());
-      all.push_back({PartId{partition}, offsets_[PartId{partition}]});
+      const PartId id{partition};
+      all.push_back({{id, offsets_[id]}, offsets_[id] < ends_[id]});
     }
-    const auto first = fairness_.first_read(all, with_unread, bytes_max);
-    service::PartsRead response = read(first.value_or(PlannedRead{all, bytes_max}));
+    const auto first = fairness_.first_read(all, bytes_max);
+    service::PartsRead response = read(first.value_or(PlannedRead{{all.begin(), all.end()}, bytes_max}));
     if (first) response = join_reads(all, response, read(second_read(all, response, bytes_max)), bytes_max);
     fairness_.on_response(all, response);
     EXPECT_TRUE(response.groups.size() == 1 || bytes_read(response) <= bytes_max);

@@ -44,7 +44,7 @@ class KafkaFetchState : public testing::Test {
   Logs logs_;
   transport::Semaphore memory_{2000};
   ReadAhead ahead_;
-  std::vector<service::PartFrom> guess_{{PartId{1}, 0}, {PartId{2}, 0}};
+  std::vector<PlannedPartition> guess_{{{PartId{1}, 0}}, {{PartId{2}, 0}}};
   const std::chrono::steady_clock::time_point now_{1h};
 };
 

@@ -1,0 +1,166 @@
+#include "api/kafka/fetch/fetch_plan.hpp"
+
+#include "api/kafka/cluster_view.hpp"
+
+namespace bellwether::kafka {
+namespace {
+
+class FetchPlanner {
+ public:
+  FetchPlanner(FetchRequest& request, const FetchTerms& terms, KnownPartitions& known,
+               const service::LogService& logs)
+      : request_(request), terms_(terms), known_(known), logs_(logs) {}
+
+  FetchPlan plan() && {
+    const auto changed = known_.quiet.begin(terms_.started_at);
+    if (request_.continues_session()) request_.topics = active_topics(changed);
+    plan_.has_quiet = request_.partition_count() < terms_.partition_count;
+    if (!skips_quiet()) plan_.partitions.reserve(terms_.partition_count);
+    for (FetchTopic& topic : request_.topics) plan_topic(topic);
+    return std::move(plan_);
+  }
+
+ private:
+  void plan_topic(FetchTopic& topic) {
+    const state::NamedLog* stored =
+        terms_.is_by_id ? find_topic(logs_.logs(), topic.topic_id) : logs_.logs().find(topic.topic);
+    const Code topic_error = validate_topic(stored, topic);
+    is_listed_.assign(stored == nullptr ? 0 : stored->parts.size(), false);
+    for (FetchPartition& partition : topic.partitions) {
+      partition.preferred_read_replica = no_broker;
+      partition.is_quiet = false;
+      const Code error = topic_error == Code::none ? validate_partition(stored, partition) : topic_error;
+      partition.error_code = error;
+      plan_.has_quiet |= partition.is_quiet;
+      plan_.has_error |= error != Code::none;
+      plan_.needs_confirmation |= error == Code::offset_out_of_range || error == Code::unknown_topic_id ||
+                                  error == Code::unknown_topic_or_partition;
+    }
+  }
+
+  // A change of a quiet partition is noticed a moment later, so a request that never waits looks at all of them.
+  bool skips_quiet() const {
+    return terms_.partition_count > 2 * QuietPartitions::block_partitions && request_.max_wait_ms > 0 &&
+           request_.min_bytes > 0;
+  }
+
+  // A session leaves out its quiet partitions, unless an error or a redirect may apply to them.
+  std::vector<FetchTopic> active_topics(const std::optional<std::vector<PartId>>& changed) {
+    FetchSession& session = known_.session;
+    const bool serves =
+        role_ == FetchRole::follower || (role_ == FetchRole::leader && preferred_follower_ == nobody);
+    const bool has_same_grant = std::exchange(known_.checked_grant, terms_.grant) == terms_.grant;
+    if (!changed || !serves || !has_same_grant || !skips_quiet()) {
+      session.activate_all();
+      return session.active_topics();
+    }
+    for (const PartId id : *changed) {
+      const state::Part* partition = logs_.logs().find(id);
+      const state::NamedLog* topic = partition == nullptr ? nullptr : logs_.logs().find(partition->log);
+      if (topic != nullptr) {
+        session.activate(topic->name, uuid_of(*topic), static_cast<std::int32_t>(partition->number));
+      } else {
+        // The name of a deleted topic is no longer known.
+        session.activate_all();
+      }
+    }
+    return session.active_topics();
+  }
+
+  Code validate_topic(const state::NamedLog* stored, const FetchTopic& topic) const {
+    const bool serves = role_ != FetchRole::none;
+    if (terms_.is_by_id && stored == nullptr)
+      return serves ? Code::unknown_topic_id : Code::not_leader_or_follower;
+    const service::OfLog need{access::Right::read,
+                              stored == nullptr ? topic.topic : std::string_view(stored->name)};
+    if (service::refuse(terms_.grant, need)) return Code::topic_authorization_failed;
+    return serves ? Code::none : Code::not_leader_or_follower;
+  }
+
+  Code redirect(FetchPartition& partition, NodeId node) {
+    partition.preferred_read_replica = static_cast<std::int32_t>(number(node));
+    plan_.has_error = true;
+    return Code::none;
+  }
+
+  Code validate_partition(const state::NamedLog* topic, FetchPartition& partition) {
+    if (role_ == FetchRole::other_follower) return redirect(partition, logs_.leadership().leader);
+    const auto id = find_partition(topic, partition.partition_index);
+    if (!id) return Code::unknown_topic_or_partition;
+    const bool redirects = preferred_follower_ != nobody && !known_.redirects.was_redirected(*id);
+    partition.is_quiet = !redirects && skips_quiet() && known_.quiet.fill(*id, partition);
+    return partition.is_quiet ? Code::none : look_up(*id, partition, redirects);
+  }
+
+  Code look_up(PartId id, FetchPartition& partition, bool redirects) {
+    const auto span = logs_.span(id, terms_.grant);
+    if (!span) return Code::unknown_topic_or_partition;
+    set_offsets(partition, id, *span, logs_.logs());
+    const Offset offset = logs_.logs().find(id)->gaps.highest(static_cast<Offset>(partition.fetch_offset));
+    if (offset < span->first || offset > span->next) {
+      // The leader may still have what this node's retention has dropped, so only the leader lets a consumer skip.
+      const bool asks_leader = role_ == FetchRole::follower && terms_.confirmation == Confirmation::confirmed;
+      return asks_leader ? redirect(partition, logs_.leadership().leader) : Code::offset_out_of_range;
+    }
+    if (redirects) {
+      plan_.redirected.push_back(id);
+      return redirect(partition, preferred_follower_);
+    }
+    partition.is_quiet = skips_quiet() && std::cmp_equal(partition.fetch_offset, span->next) &&
+                         span->stable() == span->next && known_.quiet.add(id, partition, terms_.quiet_memory);
+    if (partition.is_quiet) return Code::none;
+    // If a partition is listed twice, only its first entry gets records.
+    const auto index = static_cast<std::size_t>(partition.partition_index);
+    if (is_listed_[index]) return Code::none;
+    is_listed_[index] = true;
+    const auto isolation =
+        request_.isolation_level == 0 ? service::Isolation::uncommitted : service::Isolation::committed;
+    const service::PartFrom from{id, resumed_at(id, offset),
+                                 static_cast<std::size_t>(std::max(partition.partition_max_bytes, 0)),
+                                 isolation};
+    plan_.partitions.push_back({from, from.offset < span->end(isolation), &partition});
+    return Code::none;
+  }
+
+  Offset resumed_at(PartId id, Offset requested) const {
+    if (const auto counted = terms_.counted_upto.find(id); counted != terms_.counted_upto.end())
+      return counted->second;
+    const auto passed = terms_.markers_upto.find(id);
+    return passed == terms_.markers_upto.end() ? requested : passed->second;
+  }
+
+  FetchRequest& request_;
+  const FetchTerms& terms_;
+  KnownPartitions& known_;
+  const service::LogService& logs_;
+  const FetchRole role_ =
+      terms_.confirmation == Confirmation::failed ? FetchRole::none : role_for(request_.rack_id, logs_);
+  const NodeId preferred_follower_ = role_ == FetchRole::leader
+                                         ? known_.redirects.choose(request_.rack_id, logs_, terms_.started_at)
+                                         : nobody;
+  // These partitions of the current topic are in the plan. The request has each topic only once.
+  std::vector<bool> is_listed_;
+  FetchPlan plan_;
+};
+
+}  // namespace
+
+FetchPlan plan_fetch(FetchRequest& request, const FetchTerms& terms, KnownPartitions& known,
+                     const service::LogService& logs) {
+  return FetchPlanner(request, terms, known, logs).plan();
+}
+
+void set_offsets(FetchPartition& partition, PartId id, const service::PartSpan& span,
+                 const state::Logs& topics) {
+  partition.log_start_offset = static_cast<std::int64_t>(span.first);
+  // A consumer within a gap at the end has read everything, which it concludes from equal offsets.
+  const auto shown_end = [&](service::Isolation of) {
+    return std::max(shown_offset(topics, id, span.end(of), of),
+                    std::min(partition.fetch_offset, static_cast<std::int64_t>(span.end(of))));
+  };
+  partition.high_watermark = shown_end(service::Isolation::uncommitted);
+  partition.last_stable_offset =
+      span.stable() == span.next ? partition.high_watermark : shown_end(service::Isolation::committed);
+}
+
+}  // namespace bellwether::kafka

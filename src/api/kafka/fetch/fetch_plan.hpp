@@ -1,0 +1,56 @@
+// api/kafka/fetch/fetch_plan.hpp: validates the partitions of a Fetch request, and says which of them to read.
+// Threads: the I/O thread.
+#pragma once
+
+#include "api/kafka/fetch/fetch_fairness.hpp"
+#include "api/kafka/fetch/fetch_replicas.hpp"
+#include "api/kafka/fetch/fetch_session.hpp"
+#include "api/kafka/fetch/quiet_partitions.hpp"
+#include "base/random_name.hpp"
+
+namespace bellwether::kafka {
+
+// A connection remembers this about its partitions from one Fetch to the next.
+struct KnownPartitions {
+  FetchSession session;
+  QuietPartitions quiet;
+  // The permissions for the session's partitions were last checked against this grant.
+  service::GrantPtr checked_grant;
+  FetchRedirects redirects{random_number()};
+};
+
+enum class Confirmation { none, confirmed, failed };
+
+// A request keeps these terms from one plan to the next.
+struct FetchTerms {
+  const service::GrantPtr& grant;
+  transport::Semaphore& quiet_memory;
+  bool is_by_id = false;
+  std::chrono::steady_clock::time_point started_at = std::chrono::steady_clock::now();
+  // This includes the quiet partitions that a session leaves out of the request.
+  std::size_t partition_count = 0;
+  Confirmation confirmation = Confirmation::none;
+  // A waiting request has counted the bytes of these partitions up to this offset.
+  std::unordered_map<PartId, Offset> counted_upto = {};
+  // These partitions have only markers from their fetch_offset up to this offset.
+  std::unordered_map<PartId, Offset> markers_upto = {};
+};
+
+struct FetchPlan {
+  std::vector<PlannedPartition> partitions;
+  std::vector<PartId> redirected;
+  bool has_quiet = false;
+  // A redirect counts as an error here, because it is not delayed either.
+  bool has_error = false;
+  // An error may be due to outdated state, so a majority has to confirm it first (KA11).
+  bool needs_confirmation = false;
+};
+
+// Also sets the errors and offsets in `request` that are known without reading.
+FetchPlan plan_fetch(FetchRequest& request, const FetchTerms& terms, KnownPartitions& known,
+                     const service::LogService& logs);
+
+void set_offsets(FetchPartition& partition, PartId id, const service::PartSpan& span,
+                 const state::Logs& topics);
+
+}  // namespace bellwether::kafka
