@@ -17,6 +17,8 @@ constexpr std::size_t id_bytes_max = 512;
 constexpr std::uint32_t timeout_ms_max = 24 * 60 * 60 * 1000;
 // One transaction has at most this many partitions, and one entry about as many markers (TX17).
 constexpr std::size_t partitions_max = 2'048;
+// At its end a partition gets at most a control batch and an item of its abort list, each with its header.
+constexpr std::size_t marker_bytes_max = 200;
 
 // The aborted transactions of a partition are stored like a partition of their own, under an id with this bit (TX11).
 constexpr std::uint32_t abort_list_bit = 0x8000'0000;

@@ -88,7 +88,8 @@ void Follower::on_decoded(const Core::Decoding& decoded, Result<SnapshotAssembly
     if (is_of_this_leader) refused_ = decoded.of;
     return core_.notice_unreadable(decoded, snapshot.error());
   }
-  if (!core_.has_kept_space()) return;  // the leader asks again, and sends it again when there is room
+  // The leader sends the snapshot again when there is free disk space.
+  if (!core_.has_kept_space()) return;
   core_.adopt(*std::move(snapshot));
   match_ = std::max(match_, core_.log.decided());
   if (assembly_ && assembly_->name().index <= core_.log.decided()) assembly_.reset();

@@ -89,15 +89,13 @@ bool Leader::take_room_for(const txn::Operation& first) {
 
 // Puts all operations and their markers into one entry (TX1), and returns its index.
 Index Leader::append_operations(std::vector<txn::Operation> operations) {
-  // A partition gets at most a control batch and an item of its abort list, each with its header.
-  constexpr std::size_t marker_bytes_max = 200;
   const state::Transactions& table = core_.log.tail_state().transactions();
   if (const auto clock = due_clock(); clock && std::holds_alternative<txn::Add>(operations.front()))
     operations.insert(operations.begin(), *clock);
   Cost all;
   for (const txn::Operation& operation : operations) all += size_in_entry(operation, table);
   if (batch_.transaction_work() + all.records > txn::partitions_max ||
-      batch_.bytes_with(all.bytes + all.records * marker_bytes_max) > core_.options.batch_bytes_max)
+      batch_.bytes_with(all.bytes + all.records * txn::marker_bytes_max) > core_.options.batch_bytes_max)
     seal();
   for (txn::Operation& operation : operations) {
     const Cost size = size_in_entry(operation, table);

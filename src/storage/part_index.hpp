@@ -57,7 +57,8 @@ struct PartFinding {
   // The segment has such entries, and their messages begin at this offset or later.
   std::optional<Offset> begins;
   std::vector<PartPoint> points;  // the first ones
-  Index passed = 0;  // no entry up to this one is wanted; 0 if the segment has nothing before the offset
+  // No entry up to this one is wanted. It is 0 if the segment has nothing before the offset.
+  Index passed = 0;
   std::vector<EntryRun> unread;  // all of the segment, as in PartIndex
 };
 

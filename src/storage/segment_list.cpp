@@ -84,13 +84,6 @@ Result<void> check_chain(const Folder& folder, const ListedSegment& segment, con
 
 }  // namespace
 
-tl::unexpected<Error> damaged_log(const std::string& where, const std::string& what) {
-  return failure(
-      std::errc::bad_message,
-      "the log " + where + " is damaged: " + what +
-          ". Keep its data directory (`bellwetherctl inspect DIR --verify` shows what is wrong in it)");
-}
-
 Result<std::vector<ListedSegment>> list_segments(Folder& folder) {
   const auto numbers = numbers_in(folder);
   if (!numbers) return tl::unexpected(numbers.error());

@@ -12,6 +12,7 @@
 
 #include "base/result.hpp"
 #include "storage/files/folder.hpp"
+#include "storage/files/log_error.hpp"
 #include "storage/format/segment_format.hpp"
 #include "storage/log_map.hpp"
 
@@ -35,7 +36,5 @@ bool are_copies(const std::vector<ListedSegment>& segments);
 
 // What those before `upto` hold, from their successors' openings. Each of [0, upto] has an opening.
 std::vector<SegmentPlace> places_of(const std::vector<ListedSegment>& segments, std::size_t upto);
-
-tl::unexpected<Error> damaged_log(const std::string& where, const std::string& what);
 
 }  // namespace bellwether::storage

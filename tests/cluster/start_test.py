@@ -52,6 +52,9 @@ class FirstProgram(SharedClusterTest):
     def run_beside_a_rival(self, command: list[str], output: str, waits_with_a_session: bool = True) -> None:
         """The program talks to a follower, and finds the lock taken at first."""
         self.ask("DELETE", "kv/app/?recurse")
+        # A test that has failed on this shared cluster may have left its sessions.
+        for session in json.loads(self.ask("GET", "session/list")):
+            self.ask("PUT", f"session/destroy/{session['ID']}")
         rival = json.loads(self.ask("PUT", "session/create"))["ID"]
         self.assertEqual("true", self.ask("PUT", f"kv/app/leader?acquire={rival}"))
 

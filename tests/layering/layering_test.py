@@ -85,6 +85,11 @@ class Rules(unittest.TestCase):
         self.no_problem("src/node/reading/a.cpp", '#include "node/engine/engine.hpp"\n#include "service/service.hpp"\n')
         self.no_problem("src/node/a.cpp", '#include "node/reading/tails.hpp"\n#include "storage/log_store.hpp"\n')
 
+    def test_hold_the_order_inside_storage(self):
+        self.one_problem("src/storage/archive/a.cpp", '#include "storage/log_map.hpp"\n', "a higher folder")
+        self.one_problem("src/storage/a.cpp", '#include "storage/cleaner/survey.hpp"\n', "a higher folder")
+        self.no_problem("src/storage/cleaner/a.cpp", '#include "storage/log_map.hpp"\n')
+
     def test_keep_the_inside_out_of_what_users_compile(self):
         self.no_problem("include/bellwether/a.hpp", '#pragma once\n#include <string>\n#include "bellwether/error.hpp"\n')
         self.no_problem("examples/a/a.cpp", "#include <httplib.h>\n#include <bellwether/client.hpp>\n")

@@ -66,6 +66,10 @@ MAY_INCLUDE |= {subject: MAY_INCLUDE["node"] | others for subject, others in INS
 MAY_INCLUDE["node"] |= set(INSIDE_NODE)
 MAY_INCLUDE["server"] = {"node", *INSIDE_NODE, *FRONT_ENDS}
 
+# A folder of src/storage may not include one of a higher rank. The log's own folders have the rank 0, and
+# SegmentedLog, which connects all of them, has the highest.
+STORAGE_RANKS = {"files": -3, "format": -2, "archive": -1, "cleaner": 1}
+
 # Where a file sees more than its layer may: the codec's writer of JSON and its check of UTF-8, the check that keeps simulated
 # clusters apart, and files in memory.
 EXTRA = {("src/api/consul/*", "protocol/json_writer.hpp"), ("src/api/http/*", "protocol/json_writer.hpp"),
@@ -132,6 +136,9 @@ def is_of_same_tool(path, include, files):
 
 def own_include(path, layer, include, files):
     target = layer_of(include)
+    if target == layer == "storage" and not path.startswith("src/storage/segmented_log."):
+        if STORAGE_RANKS.get(include.split("/")[1], 0) > STORAGE_RANKS.get(path.split("/")[2], 0):
+            return f"{path}: \"{include}\" is in a higher folder of storage"
     if target == layer or is_extra(path, include):
         return None
     if is_of_same_tool(path, include, files):

@@ -157,13 +157,12 @@ std::optional<replication::RequestId> Engine::run(Asker asker, const RunRequest&
 
 std::optional<replication::RequestId> Engine::transact(Asker asker, const txn::Request& request) {
   const auto core = step();
-  // The request may end a transaction, which takes up to this many bytes for each of its partitions.
-  constexpr std::size_t partition_bytes_max = 200;
+  // The request may end a transaction, and then writes a marker for each of its partitions.
   const state::Transactions& table = replica_.tail_state().transactions();
   std::size_t partitions = request.partitions.size();
   if (const state::TransactionalId* known = table.find(request.id))
     partitions += table.partition_count_of(known->current.id);
-  if (!admit(asker, request.id.size() + request.offsets.size() + partitions * partition_bytes_max))
+  if (!admit(asker, request.id.size() + request.offsets.size() + partitions * txn::marker_bytes_max))
     return std::nullopt;
   const auto id = requests_.add(std::move(asker));
   core->transact(id, request);

@@ -6,7 +6,7 @@
 
 #include "base/assert.hpp"
 #include "storage/files/file_names.hpp"
-#include "storage/segment_list.hpp"
+#include "storage/files/log_error.hpp"
 
 namespace bellwether::storage {
 

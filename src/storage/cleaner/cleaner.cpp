@@ -146,6 +146,7 @@ bool Cleaner::begin_work(Pace pace) {
   const CleaningRules rules(layout, options_.retention, options_.segment_bytes, is_low_on_space_);
   has_space_to_spare_ =
       !rules.is_pressed() && (!free || *free >= spare_segments * options_.segment_bytes + capacity / 10);
+  // The caller chose the pace before the free space was measured, so it is checked again.
   return remove_dead_files(layout) || apply_cut(layout, rules) || begin_repair(layout) ||
          begin_extension(rules, std::max(pace, slowest_pace())) || begin_rewrite(rules.files_to_rewrite()) ||
          (purge_ && begin_rewrite(purge_->next_file(layout))) || scan_old_segment(layout);
@@ -224,7 +225,7 @@ DiskLayout Cleaner::survey() {
     report.rewritten_bytes = rewritten_bytes_;
     events_.on_report(std::make_shared<const DiskReport>(std::move(report)));
     needs_sweep_ = false;
-    next_sweep_ms_ = view_.now_ms + 1 + survey_.rest_ms() / (is_low_on_space_ ? 10 : 1);
+    next_sweep_ms_ = view_.now_ms + 1 + survey_.pause_ms() / (is_low_on_space_ ? 10 : 1);
   }
   DiskLayout layout = survey_.layout(terms);
   measure_space();

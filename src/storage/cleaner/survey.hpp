@@ -31,7 +31,7 @@ class Survey {
   // Estimates the part of the newest segment that is written.
   Extent newest_segment(const Terms& terms);
   // Returns how long to wait after the last sweep, so that sweeps take a small share of a core.
-  std::uint64_t rest_ms() const { return (packed_.size() + segments_.size()) / 4 + lines_ / 250; }
+  std::uint64_t pause_ms() const { return (packed_.size() + segments_.size()) / 4 + lines_ / 250; }
   void on_scanned(std::uint64_t segment) { segments_.erase(segment); }
 
  private:

@@ -27,4 +27,11 @@ std::error_code make_error_code(LogError error) {
   return {static_cast<int>(error), category};
 }
 
+tl::unexpected<Error> damaged_log(const std::string& where, const std::string& what) {
+  return failure(
+      std::errc::bad_message,
+      "the log " + where + " is damaged: " + what +
+          ". Keep its data directory (`bellwetherctl inspect DIR --verify` shows what is wrong in it)");
+}
+
 }  // namespace bellwether::storage

@@ -6,6 +6,8 @@
 #include <system_error>
 #include <type_traits>
 
+#include "base/result.hpp"
+
 namespace bellwether::storage {
 
 enum class LogError {
@@ -15,6 +17,7 @@ enum class LogError {
 };
 
 std::error_code make_error_code(LogError error);
+tl::unexpected<Error> damaged_log(const std::string& where, const std::string& what);
 
 }  // namespace bellwether::storage
 

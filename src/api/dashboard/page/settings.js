@@ -76,32 +76,29 @@ const change = (topic, setting) => openDialog({
   },
 });
 
-const remove = ({ name, messages }) => openDialog({
-  title: `Delete the topic ${name}?`,
-  content: [warning(`This deletes ${plural(messages, "message")} and the groups' offsets for good.`), field("Type the topic's name to confirm", "topic")],
-  action: "Delete",
+const confirmByName = (name, action, consequence, act) => openDialog({
+  title: `${action} the topic ${name}?`,
+  content: [warning(consequence), field("Type the topic's name to confirm", "topic")],
+  action,
   destroys: true,
   async act({ topic }) {
-    if (topic !== name) throw new Error(`Type ${name} to delete this topic.`);
-    await call("DELETE", path`/v1/topics/${name}`);
-    go(addressOf("topics"));
-    return `Deleted ${name}.`;
+    if (topic !== name) throw new Error(`Type ${name} to ${action.toLowerCase()} this topic.`);
+    return act();
   },
 });
 
-const empty = ({ name, messages }) => openDialog({
-  title: `Empty the topic ${name}?`,
-  content: [warning(`This deletes all of its messages for good, now ${count(messages)}. The topic keeps its settings and its groups.`),
-    field("Type the topic's name to confirm", "topic")],
-  action: "Empty",
-  destroys: true,
-  async act({ topic }) {
-    if (topic !== name) throw new Error(`Type ${name} to empty this topic.`);
+const remove = ({ name, messages }) => confirmByName(name, "Delete", `This deletes ${plural(messages, "message")} and the groups' offsets for good.`, async () => {
+  await call("DELETE", path`/v1/topics/${name}`);
+  go(addressOf("topics"));
+  return `Deleted ${name}.`;
+});
+
+const empty = ({ name, messages }) => confirmByName(name, "Empty",
+  `This deletes all of its messages for good, now ${count(messages)}. The topic keeps its settings and its groups.`, async () => {
     await call("DELETE", path`/v1/topics/${name}/records`);
     go();
     return `Emptied ${name}.`;
-  },
-});
+  });
 
 // Returns the configs that are set, under Kafka's names. The member reports some of them as settings.
 const configsOf = (topic) => Object.entries({
