@@ -5,6 +5,7 @@ A call is described by the fields of its request and of its answer, separated by
     name:type        int8, int16, int32, int64, bool, uuid, string, bytes, [type], or [fields] for an array of structs
     name:type@3      from version 3 on; @0-12 names the last version, too
     name:type@3=-1   the default, which is otherwise 0, empty or false; `null` is None
+    name:[fields]=optional   in an answer, one struct or null instead of an array
 
 Requests are keyword arguments and dicts, in which None is null. Answers are dicts with the fields of their version.
 """
@@ -20,7 +21,7 @@ from collections.abc import Iterator, Sequence
 from typing import Any
 
 Fields = dict[str, Any]
-NUMBERS = {"int8": ">b", "int16": ">h", "int32": ">i", "int64": ">q", "bool": ">?", "uuid": "16s"}
+NUMBERS = {"int8": ">b", "int16": ">h", "int32": ">i", "int64": ">q", "bool": ">?", "uuid": "16s", "uint16": ">H"}
 EMPTY = {"string": "", "bytes": b"", "uuid": bytes(16)}
 PATIENCE_S = 60
 
@@ -32,9 +33,13 @@ class Field:
     is_array: bool
     versions: range
     default: Any
+    is_optional_struct: bool = False
 
 
-def described(text: str) -> list[Field]:
+def described(text: str | list[Field]) -> list[Field]:
+    if isinstance(text, list):
+        return text
+
     def fields(words: Iterator[str]) -> list[Field]:
         found = []
         for name in words:
@@ -45,7 +50,11 @@ def described(text: str) -> list[Field]:
             kind = fields(words) if kind == "[" else str(kind).strip("[]")
             first, last, default = re.findall(r";(?:@(\d+)(?:-(\d+))?)?(?:=(\S+))?", next(words))[0]
             empty = [] if is_array else EMPTY.get(str(kind), 0)
-            found.append(Field(name, kind, is_array, range(int(first or 0), int(last or 99) + 1),
+            versions = range(int(first or 0), int(last or 99) + 1)
+            if default == "optional":
+                found.append(Field(name, kind, False, versions, None, is_optional_struct=True))
+                continue
+            found.append(Field(name, kind, is_array, versions,
                                None if default == "null" else int(default) if default else empty))
         return found
 
@@ -117,7 +126,8 @@ class Wire:
             found: Fields = {}
             for field in (field for field in kind if self.version in field.versions):
                 if not field.is_array:
-                    found[field.name] = self.read(field.kind, source)
+                    is_null = field.is_optional_struct and read_number(source, ">b") < 0
+                    found[field.name] = None if is_null else self.read(field.kind, source)
                     continue
                 count = self.read_length(source, ">i")
                 found[field.name] = None if count < 0 else [self.read(field.kind, source) for _ in range(count)]
@@ -183,7 +193,7 @@ class Connection:
             raise ConnectionError("the node has closed the connection")
         source, wire = io.BytesIO(frame), Wire(version, version >= call.flexible_from)
         assert read_number(source, ">i") == correlation
-        assert not wire.is_flexible or call is API_VERSIONS or read_varint(source) == 0
+        assert not wire.is_flexible or call.key == API_VERSIONS.key or read_varint(source) == 0
         answer: Fields = wire.read(described(call.answer), source)
         assert source.read() == b"", "the answer goes on behind its last field"
         return answer
