@@ -14,13 +14,15 @@
 namespace bellwether::storage {
 namespace {
 
-// The reader of an entry with one partition needs all of it anyway. And small batches share their pages on the
-// disk, so reading them one by one would only add system calls.
-bool lists_batches(const Entry& entry, const std::vector<Group>& groups) {
+// Small batches share their pages on the disk, so reading them one by one would only add system calls. The reader of an
+// entry with one partition needs all of it anyway, unless it exceeds what consumers fetch of a partition by default.
+bool lists_batches(const Entry& entry, const Batch& batch) {
   constexpr std::size_t average_bytes_min = 1024;
+  constexpr std::size_t usual_fetch_bytes = std::size_t{1024} * 1024;
   // After damage, a start indexes some entries without their bytes (unplaced_entries.hpp).
-  return !entry.encoded.empty() && entry.encoded_bytes >= groups.size() * average_bytes_min &&
-         std::ranges::adjacent_find(groups, std::not_equal_to(), &Group::part) != groups.end();
+  if (entry.encoded.empty() || entry.encoded_bytes < batch.groups.size() * average_bytes_min) return false;
+  return (entry.encoded_bytes > usual_fetch_bytes && batch.groups.size() > 1 && !batch.step) ||
+         std::ranges::adjacent_find(batch.groups, std::not_equal_to(), &Group::part) != batch.groups.end();
 }
 
 }  // namespace
@@ -52,7 +54,7 @@ void PartIndex::append_batches(Index index, const Entry& entry, std::uint64_t po
 void PartIndex::append(Index index, const Entry& entry, std::uint64_t position) {
   const auto* batch = std::get_if<Batch>(&entry.content);
   if (batch == nullptr) return;
-  if (lists_batches(entry, batch->groups)) return append_batches(index, entry, position);
+  if (lists_batches(entry, *batch)) return append_batches(index, entry, position);
   for (const Group& group : batch->groups) {
     if (group.part == messages_part || group.count == 0) continue;
     std::vector<PartPoint>& list = lists_[group.part];

@@ -93,6 +93,10 @@ bool GroupPicker::admits(PartWant& want, const StoredGroup& group, std::size_t b
     want.offset = group.next();
     return false;
   }
+  return fits(want, bytes);
+}
+
+bool GroupPicker::fits(PartWant& want, std::size_t bytes) {
   if (want.has_group && bytes > want.bytes_left) {
     want.state = PartWant::State::full;
     return false;

@@ -56,6 +56,8 @@ class GroupPicker {
   // admitted. Otherwise the want has moved past the batch, or has reached a limit.
   bool admits(PartWant& want, const StoredGroup& group, std::size_t bytes);
   void add(PartWant& want, StoredGroup group, std::size_t bytes);
+  // Returns false, and ends the want or the whole read, if so many bytes would exceed a limit.
+  bool fits(PartWant& want, std::size_t bytes);
   void give_up(PartWant& want, const std::string& why);
   // The read has cost enough, so it ends if it has a group. A search by time goes on until each part has its answer.
   void end_early() { is_full_ = is_full_ || (limits_.wants_bytes && !groups_.empty()); }

@@ -25,6 +25,7 @@ constexpr std::uint64_t bytes_of_a_search = 4 * limits::kib;
 constexpr std::uint64_t near_bytes = 4 * limits::kib;
 constexpr std::size_t read_ahead_bytes = 128 * limits::kib;
 constexpr std::size_t joined_bytes_max = 256 * limits::kib;
+constexpr std::size_t large_entry_bytes = 64 * limits::kib;
 constexpr std::size_t messages_at_once_bytes = 256 * limits::kib;
 // All parts of a read hold about so many points.
 constexpr std::size_t points_at_once = 1024;
@@ -104,6 +105,7 @@ class PartReader::Read {
   void plan();
   Bytes load_batch(const SegmentHeader& segment, const PartPoint& point);
   bool take_next_batch();
+  bool leaves_next_entry();
   bool take_next_entry();
   Result<Loaded> load(Index index);
   EntryPtr load_listed(const SegmentHeader& segment, const PartPoint& point);
@@ -169,7 +171,7 @@ bool PartReader::Read::take_turn() {
     if (unaimed_.empty()) {
       if (aimed_.empty()) return true;
       if (aimed_.top().index > planned_upto_ && picker_->limits().wants_bytes) plan();
-      if (!take_next_batch() && !take_next_entry()) return false;
+      if (!take_next_batch() && !leaves_next_entry() && !take_next_entry()) return false;
       continue;
     }
     PartWant& want = *unaimed_.back()->want;
@@ -342,10 +344,14 @@ std::vector<PartReader::Read::Extent> PartReader::Read::upcoming(std::size_t rea
 void PartReader::Read::plan() {
   planned_ = upcoming(1);
   planned_upto_ = planned_.empty() ? end_ : planned_.back().last;
+  const auto is_dense = [](const std::vector<Extent>& extents) {
+    std::uint64_t bytes = 0;
+    for (const Extent& extent : extents) bytes += extent.bytes();
+    return extents.empty() || 2 * bytes > extents.back().end - extents.front().begin;
+  };
+  if (planned_.size() > 3 && is_dense(planned_)) return;
   const std::vector<Extent> extents = upcoming(2);
-  std::uint64_t bytes = 0;
-  for (const Extent& extent : extents) bytes += extent.bytes();
-  if (extents.empty() || 2 * bytes > extents.back().end - extents.front().begin) return;
+  if (is_dense(extents)) return;
   for (const Extent& extent : extents) {
     const SegmentHeader& segment = segments_[extent.segment].header;
     entries_.files().prefetch(segment, extent.begin - segment.start, extent.bytes());
@@ -383,6 +389,18 @@ bool PartReader::Read::take_next_batch() {
   cursor->from = index;
   aimed_.pop();
   unaimed_.push_back(cursor);
+  return true;
+}
+
+// Returns true if a large entry is left for the next read, because it exceeds a limit and would be read twice. Its size
+// stands for that of the partition's batches only if this read has used most of what it has read so far.
+bool PartReader::Read::leaves_next_entry() {
+  const Cursor& cursor = *aimed_.top().cursor;
+  const PartPoint* point = cursor.point_in(aimed_.top().index);
+  if (point == nullptr || point->bytes < large_entry_bytes || 2 * picker_->bytes() < read_bytes_)
+    return false;
+  if (picker_->fits(*cursor.want, point->bytes)) return false;
+  aimed_.pop();
   return true;
 }
 
