@@ -13,7 +13,8 @@ namespace {
 
 bool is_stdout_json = false;
 
-// Escapes U+007F to U+009F.
+}  // namespace
+
 std::string with_controls_escaped(std::string_view json) {
   std::string escaped;
   for (const char byte : json) {
@@ -27,8 +28,6 @@ std::string with_controls_escaped(std::string_view json) {
   }
   return escaped;
 }
-
-}  // namespace
 
 void treat_stdout_as_json() { is_stdout_json = true; }
 

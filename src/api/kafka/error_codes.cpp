@@ -1,141 +1,23 @@
 #include "api/kafka/error_codes.hpp"
 
+#include <cctype>
+#include <map>
+#include <string>
+
 namespace bellwether::kafka {
 
 std::string_view name_of(Code code) {
-  switch (code) {
-    case Code::none:
-      return "NONE";
-    case Code::offset_out_of_range:
-      return "OFFSET_OUT_OF_RANGE";
-    case Code::corrupt_message:
-      return "CORRUPT_MESSAGE";
-    case Code::unknown_topic_or_partition:
-      return "UNKNOWN_TOPIC_OR_PARTITION";
-    case Code::leader_not_available:
-      return "LEADER_NOT_AVAILABLE";
-    case Code::not_leader_or_follower:
-      return "NOT_LEADER_OR_FOLLOWER";
-    case Code::request_timed_out:
-      return "REQUEST_TIMED_OUT";
-    case Code::message_too_large:
-      return "MESSAGE_TOO_LARGE";
-    case Code::offset_metadata_too_large:
-      return "OFFSET_METADATA_TOO_LARGE";
-    case Code::coordinator_load_in_progress:
-      return "COORDINATOR_LOAD_IN_PROGRESS";
-    case Code::coordinator_not_available:
-      return "COORDINATOR_NOT_AVAILABLE";
-    case Code::not_coordinator:
-      return "NOT_COORDINATOR";
-    case Code::invalid_topic_exception:
-      return "INVALID_TOPIC_EXCEPTION";
-    case Code::not_enough_replicas:
-      return "NOT_ENOUGH_REPLICAS";
-    case Code::invalid_required_acks:
-      return "INVALID_REQUIRED_ACKS";
-    case Code::illegal_generation:
-      return "ILLEGAL_GENERATION";
-    case Code::inconsistent_group_protocol:
-      return "INCONSISTENT_GROUP_PROTOCOL";
-    case Code::invalid_group_id:
-      return "INVALID_GROUP_ID";
-    case Code::unknown_member_id:
-      return "UNKNOWN_MEMBER_ID";
-    case Code::invalid_session_timeout:
-      return "INVALID_SESSION_TIMEOUT";
-    case Code::rebalance_in_progress:
-      return "REBALANCE_IN_PROGRESS";
-    case Code::invalid_commit_offset_size:
-      return "INVALID_COMMIT_OFFSET_SIZE";
-    case Code::topic_authorization_failed:
-      return "TOPIC_AUTHORIZATION_FAILED";
-    case Code::group_authorization_failed:
-      return "GROUP_AUTHORIZATION_FAILED";
-    case Code::cluster_authorization_failed:
-      return "CLUSTER_AUTHORIZATION_FAILED";
-    case Code::invalid_timestamp:
-      return "INVALID_TIMESTAMP";
-    case Code::unsupported_sasl_mechanism:
-      return "UNSUPPORTED_SASL_MECHANISM";
-    case Code::illegal_sasl_state:
-      return "ILLEGAL_SASL_STATE";
-    case Code::unsupported_version:
-      return "UNSUPPORTED_VERSION";
-    case Code::topic_already_exists:
-      return "TOPIC_ALREADY_EXISTS";
-    case Code::invalid_partitions:
-      return "INVALID_PARTITIONS";
-    case Code::invalid_replication_factor:
-      return "INVALID_REPLICATION_FACTOR";
-    case Code::invalid_replica_assignment:
-      return "INVALID_REPLICA_ASSIGNMENT";
-    case Code::invalid_config:
-      return "INVALID_CONFIG";
-    case Code::not_controller:
-      return "NOT_CONTROLLER";
-    case Code::invalid_request:
-      return "INVALID_REQUEST";
-    case Code::unsupported_for_message_format:
-      return "UNSUPPORTED_FOR_MESSAGE_FORMAT";
-    case Code::policy_violation:
-      return "POLICY_VIOLATION";
-    case Code::out_of_order_sequence_number:
-      return "OUT_OF_ORDER_SEQUENCE_NUMBER";
-    case Code::duplicate_sequence_number:
-      return "DUPLICATE_SEQUENCE_NUMBER";
-    case Code::invalid_producer_epoch:
-      return "INVALID_PRODUCER_EPOCH";
-    case Code::invalid_txn_state:
-      return "INVALID_TXN_STATE";
-    case Code::invalid_producer_id_mapping:
-      return "INVALID_PRODUCER_ID_MAPPING";
-    case Code::invalid_transaction_timeout:
-      return "INVALID_TRANSACTION_TIMEOUT";
-    case Code::transactional_id_authorization_failed:
-      return "TRANSACTIONAL_ID_AUTHORIZATION_FAILED";
-    case Code::security_disabled:
-      return "SECURITY_DISABLED";
-    case Code::operation_not_attempted:
-      return "OPERATION_NOT_ATTEMPTED";
-    case Code::kafka_storage_error:
-      return "KAFKA_STORAGE_ERROR";
-    case Code::sasl_authentication_failed:
-      return "SASL_AUTHENTICATION_FAILED";
-    case Code::unknown_producer_id:
-      return "UNKNOWN_PRODUCER_ID";
-    case Code::non_empty_group:
-      return "NON_EMPTY_GROUP";
-    case Code::group_id_not_found:
-      return "GROUP_ID_NOT_FOUND";
-    case Code::fetch_session_id_not_found:
-      return "FETCH_SESSION_ID_NOT_FOUND";
-    case Code::invalid_fetch_session_epoch:
-      return "INVALID_FETCH_SESSION_EPOCH";
-    case Code::member_id_required:
-      return "MEMBER_ID_REQUIRED";
-    case Code::group_max_size_reached:
-      return "GROUP_MAX_SIZE_REACHED";
-    case Code::fenced_instance_id:
-      return "FENCED_INSTANCE_ID";
-    case Code::no_reassignment_in_progress:
-      return "NO_REASSIGNMENT_IN_PROGRESS";
-    case Code::group_subscribed_to_topic:
-      return "GROUP_SUBSCRIBED_TO_TOPIC";
-    case Code::invalid_record:
-      return "INVALID_RECORD";
-    case Code::unstable_offset_commit:
-      return "UNSTABLE_OFFSET_COMMIT";
-    case Code::producer_fenced:
-      return "PRODUCER_FENCED";
-    case Code::unknown_topic_id:
-      return "UNKNOWN_TOPIC_ID";
-    case Code::transactional_id_not_found:
-      return "TRANSACTIONAL_ID_NOT_FOUND";
-    case Code::unknown_server_error:
-      break;
-  }
-  return "UNKNOWN_SERVER_ERROR";
+  static const auto names = [] {
+#define BELLWETHER_NAMED(name, number) {Code::name, #name},
+    std::map<Code, std::string> all = {BELLWETHER_KAFKA_CODES(BELLWETHER_NAMED)};
+#undef BELLWETHER_NAMED
+    for (auto& [known, name] : all) {
+      for (char& letter : name) letter = static_cast<char>(std::toupper(letter));
+    }
+    return all;
+  }();
+  const auto found = names.find(code);
+  return found != names.end() ? found->second : names.at(Code::unknown_server_error);
 }
 
 }  // namespace bellwether::kafka

@@ -7,73 +7,77 @@
 
 namespace bellwether::kafka {
 
-enum class Code : std::int16_t {
-  unknown_server_error = -1,
-  none = 0,
-  offset_out_of_range = 1,
-  corrupt_message = 2,
-  unknown_topic_or_partition = 3,
-  leader_not_available = 5,
-  not_leader_or_follower = 6,
-  request_timed_out = 7,
-  message_too_large = 10,
-  offset_metadata_too_large = 12,
-  coordinator_load_in_progress = 14,
-  coordinator_not_available = 15,
-  not_coordinator = 16,
-  invalid_topic_exception = 17,
-  not_enough_replicas = 19,
-  invalid_required_acks = 21,
-  illegal_generation = 22,
-  inconsistent_group_protocol = 23,
-  invalid_group_id = 24,
-  unknown_member_id = 25,
-  invalid_session_timeout = 26,
-  rebalance_in_progress = 27,
-  invalid_commit_offset_size = 28,
-  topic_authorization_failed = 29,
-  group_authorization_failed = 30,
-  cluster_authorization_failed = 31,
-  invalid_timestamp = 32,
-  unsupported_sasl_mechanism = 33,
-  illegal_sasl_state = 34,
-  unsupported_version = 35,
-  topic_already_exists = 36,
-  invalid_partitions = 37,
-  invalid_replication_factor = 38,
-  invalid_replica_assignment = 39,
-  invalid_config = 40,
-  not_controller = 41,
-  invalid_request = 42,
-  unsupported_for_message_format = 43,
-  policy_violation = 44,
-  out_of_order_sequence_number = 45,
-  duplicate_sequence_number = 46,
-  invalid_producer_epoch = 47,
-  invalid_txn_state = 48,
-  invalid_producer_id_mapping = 49,
-  invalid_transaction_timeout = 50,
-  transactional_id_authorization_failed = 53,
-  security_disabled = 54,
-  operation_not_attempted = 55,
-  kafka_storage_error = 56,
-  sasl_authentication_failed = 58,
-  unknown_producer_id = 59,
-  non_empty_group = 68,
-  group_id_not_found = 69,
-  fetch_session_id_not_found = 70,
-  invalid_fetch_session_epoch = 71,
-  member_id_required = 79,
-  group_max_size_reached = 81,
-  fenced_instance_id = 82,
-  no_reassignment_in_progress = 85,
-  group_subscribed_to_topic = 86,
-  invalid_record = 87,
-  unstable_offset_commit = 88,
-  producer_fenced = 90,
-  unknown_topic_id = 100,
-  transactional_id_not_found = 105,
-};
+// This one list yields both the enumerators and their names.
+#define BELLWETHER_KAFKA_CODES(CODE)              \
+  CODE(unknown_server_error, -1)                  \
+  CODE(none, 0)                                   \
+  CODE(offset_out_of_range, 1)                    \
+  CODE(corrupt_message, 2)                        \
+  CODE(unknown_topic_or_partition, 3)             \
+  CODE(leader_not_available, 5)                   \
+  CODE(not_leader_or_follower, 6)                 \
+  CODE(request_timed_out, 7)                      \
+  CODE(message_too_large, 10)                     \
+  CODE(offset_metadata_too_large, 12)             \
+  CODE(coordinator_load_in_progress, 14)          \
+  CODE(coordinator_not_available, 15)             \
+  CODE(not_coordinator, 16)                       \
+  CODE(invalid_topic_exception, 17)               \
+  CODE(not_enough_replicas, 19)                   \
+  CODE(invalid_required_acks, 21)                 \
+  CODE(illegal_generation, 22)                    \
+  CODE(inconsistent_group_protocol, 23)           \
+  CODE(invalid_group_id, 24)                      \
+  CODE(unknown_member_id, 25)                     \
+  CODE(invalid_session_timeout, 26)               \
+  CODE(rebalance_in_progress, 27)                 \
+  CODE(invalid_commit_offset_size, 28)            \
+  CODE(topic_authorization_failed, 29)            \
+  CODE(group_authorization_failed, 30)            \
+  CODE(cluster_authorization_failed, 31)          \
+  CODE(invalid_timestamp, 32)                     \
+  CODE(unsupported_sasl_mechanism, 33)            \
+  CODE(illegal_sasl_state, 34)                    \
+  CODE(unsupported_version, 35)                   \
+  CODE(topic_already_exists, 36)                  \
+  CODE(invalid_partitions, 37)                    \
+  CODE(invalid_replication_factor, 38)            \
+  CODE(invalid_replica_assignment, 39)            \
+  CODE(invalid_config, 40)                        \
+  CODE(not_controller, 41)                        \
+  CODE(invalid_request, 42)                       \
+  CODE(unsupported_for_message_format, 43)        \
+  CODE(policy_violation, 44)                      \
+  CODE(out_of_order_sequence_number, 45)          \
+  CODE(duplicate_sequence_number, 46)             \
+  CODE(invalid_producer_epoch, 47)                \
+  CODE(invalid_txn_state, 48)                     \
+  CODE(invalid_producer_id_mapping, 49)           \
+  CODE(invalid_transaction_timeout, 50)           \
+  CODE(transactional_id_authorization_failed, 53) \
+  CODE(security_disabled, 54)                     \
+  CODE(operation_not_attempted, 55)               \
+  CODE(kafka_storage_error, 56)                   \
+  CODE(sasl_authentication_failed, 58)            \
+  CODE(unknown_producer_id, 59)                   \
+  CODE(non_empty_group, 68)                       \
+  CODE(group_id_not_found, 69)                    \
+  CODE(fetch_session_id_not_found, 70)            \
+  CODE(invalid_fetch_session_epoch, 71)           \
+  CODE(member_id_required, 79)                    \
+  CODE(group_max_size_reached, 81)                \
+  CODE(fenced_instance_id, 82)                    \
+  CODE(no_reassignment_in_progress, 85)           \
+  CODE(group_subscribed_to_topic, 86)             \
+  CODE(invalid_record, 87)                        \
+  CODE(unstable_offset_commit, 88)                \
+  CODE(producer_fenced, 90)                       \
+  CODE(unknown_topic_id, 100)                     \
+  CODE(transactional_id_not_found, 105)
+
+#define BELLWETHER_ENUMERATOR(name, number) name = (number),
+enum class Code : std::int16_t { BELLWETHER_KAFKA_CODES(BELLWETHER_ENUMERATOR) };
+#undef BELLWETHER_ENUMERATOR
 
 // Returns Kafka's spelling of the name, such as NOT_LEADER_OR_FOLLOWER.
 std::string_view name_of(Code code);
