@@ -24,7 +24,7 @@ Coordinator::Groups::iterator Coordinator::find(const state::Readers& group_stor
                                                 std::string_view group_id) {
   const state::Reader* stored = group_store.find(group_id);
   if (const auto loaded = groups_.find(group_id); loaded != groups_.end()) {
-    const ConsumerGroup& group = loaded->second.group;
+    const ClassicGroup& group = loaded->second.group;
     if (group.is_writing() || group.stored_generation() == (stored ? stored->generation() : 0)) return loaded;
     drop(loaded);
   }
@@ -118,15 +118,15 @@ tl::expected<command::ReaderTerms, Code> Coordinator::admit_commit(const state::
     if (generation_id >= 0) return tl::unexpected(Code::unknown_member_id);
     return command::ReaderTerms{.epoch = epoch_};
   }
-  ConsumerGroup& group = loaded->second.group;
+  ClassicGroup& group = loaded->second.group;
   const Code code = group.admit_commit(generation_id, member);
   refresh_if_heard_again(loaded);
   if (code != Code::none) return tl::unexpected(code);
   return command::ReaderTerms{group.stored_generation(), epoch_};
 }
 
-const ConsumerGroup* Coordinator::find_with_members(const state::Readers& group_store,
-                                                    std::string_view group_id) {
+const ClassicGroup* Coordinator::find_with_members(const state::Readers& group_store,
+                                                   std::string_view group_id) {
   const auto loaded = find(group_store, group_id);
   return loaded != groups_.end() && loaded->second.group.has_members() ? &loaded->second.group : nullptr;
 }

@@ -2,7 +2,7 @@
 // keeps the groups with members in memory, and loads any other group on demand. After any failure a group is
 // dropped and resumes from the store, just as after a leader change.
 // Bounds:  api/kafka/limits.hpp.
-// Cost:    a request costs the same as in ConsumerGroup. work() does a bounded amount of what is due.
+// Cost:    a request costs the same as in ClassicGroup. work() does a bounded amount of what is due.
 // Threads: none, no lock.
 #pragma once
 
@@ -18,7 +18,7 @@
 #include <tl/expected.hpp>
 #include <utility>
 
-#include "api/kafka/groups/consumer_group.hpp"
+#include "api/kafka/groups/classic_group.hpp"
 #include "protocol/command.hpp"
 #include "state/readers.hpp"
 
@@ -52,13 +52,13 @@ class Coordinator {
                                                         std::string_view group_id, std::int32_t generation_id,
                                                         const MemberIdentity& member);
   // Returns null if the group has no members. The pointer is valid until the next call.
-  const ConsumerGroup* find_with_members(const state::Readers& group_store, std::string_view group_id);
+  const ClassicGroup* find_with_members(const state::Readers& group_store, std::string_view group_id);
   // Returns null unless the group is in memory.
-  const ConsumerGroup* find_loaded(std::string_view group_id) const {
+  const ClassicGroup* find_loaded(std::string_view group_id) const {
     const auto loaded = groups_.find(group_id);
     return loaded == groups_.end() ? nullptr : &loaded->second.group;
   }
-  // Calls `visit` with the id and the ConsumerGroup of each loaded group.
+  // Calls `visit` with the id and the ClassicGroup of each loaded group.
   template <typename Visit>
   void visit(const Visit& visit) const {
     for (const auto& [group_id, loaded] : groups_) visit(group_id, loaded.group);
@@ -84,7 +84,7 @@ class Coordinator {
  private:
   struct LoadedGroup {
     LoadedGroup(GroupEnvironment& environment, const state::Agreement* stored) : group(environment, stored) {}
-    ConsumerGroup group;
+    ClassicGroup group;
     std::uint64_t due = 0;
     std::size_t bytes = 0;
   };

@@ -45,7 +45,7 @@ CoordinatorRuntime::CoordinatorRuntime(service::Service& service, const asio::an
     : service_(service), initial_rebalance_delay_(initial_rebalance_delay), timer_(executor) {}
 
 CoordinatorRuntime::Decode CoordinatorRuntime::members_of(const state::Reader& group) const {
-  const ConsumerGroup* loaded = coordinator_ ? coordinator_->find_loaded(group.name()) : nullptr;
+  const ClassicGroup* loaded = coordinator_ ? coordinator_->find_loaded(group.name()) : nullptr;
   auto left_ms = loaded != nullptr ? loaded->sessions_left_ms() : std::map<std::string, std::uint64_t>();
   return [agreement = group.agreement(), left_ms = std::move(left_ms)] {
     std::vector<service::GroupMember> members;

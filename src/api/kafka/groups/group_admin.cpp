@@ -19,7 +19,7 @@
 namespace bellwether::kafka {
 namespace {
 
-using GroupState = ConsumerGroup::State;
+using GroupState = ClassicGroup::State;
 
 std::string_view state_name(GroupState state) {
   switch (state) {
@@ -125,7 +125,7 @@ void list_groups(const RuntimePtr& runtime, const ContextPtr& context, ListGroup
     }
     if (service::refuse(context->grant(), access::Right::read)) return context->respond(ListGroupsResponse());
     std::vector<ListedGroup> rebalancing;
-    coordinator->visit([&](const std::string& group_id, const ConsumerGroup& group) {
+    coordinator->visit([&](const std::string& group_id, const ClassicGroup& group) {
       if (group.has_members() && group.state() != GroupState::stable)
         rebalancing.push_back({group_id, group.protocol_type(), group.state()});
     });
@@ -201,7 +201,7 @@ struct DescribeGroupsResponse {
 // Only a stable group has a valid protocol, subscriptions and assignments.
 DescribeGroupsResponse::Group described_group(std::string_view group_id, Coordinator& coordinator,
                                               const state::Readers& group_store) {
-  const ConsumerGroup* group = coordinator.find_with_members(group_store, group_id);
+  const ClassicGroup* group = coordinator.find_with_members(group_store, group_id);
   if (group == nullptr) {
     const state::Reader* stored = group_store.find(group_id);
     if (stored == nullptr) return {.group_id = group_id, .group_state = "Dead"};

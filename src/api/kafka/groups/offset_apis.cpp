@@ -304,7 +304,7 @@ void delete_at_coordinator(const ContextPtr& context, const DeletionPtr& request
                            const state::Readers& group_store) {
   const Code code = check_group_request(*context, request->group_id, coordinator);
   if (code != Code::none) return context->respond(OffsetDeleteResponse{code});
-  const ConsumerGroup* group = coordinator->find_with_members(group_store, request->group_id);
+  const ClassicGroup* group = coordinator->find_with_members(group_store, request->group_id);
   if (group == nullptr)
     return delete_unsubscribed(context, *request, {.epoch = coordinator->epoch()}, {},
                                lacks_metadata(group_store.find(request->group_id)));

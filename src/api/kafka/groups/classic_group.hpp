@@ -1,4 +1,4 @@
-// api/kafka/groups/consumer_group.hpp: one group's members and rebalances, as a state machine without I/O (KA7).
+// api/kafka/groups/classic_group.hpp: one group's members and rebalances, as a state machine without I/O (KA7).
 //
 //       a member               all have joined              the group leader           the metadata
 //       joins                  or are removed               has assigned               is stored
@@ -66,7 +66,7 @@ struct GroupEnvironment {
   }
 };
 
-class ConsumerGroup {
+class ClassicGroup {
  public:
   enum class State { empty, preparing_rebalance, completing_rebalance, storing_assignment, stable };
   // Replaces the stored metadata of the generation `replaces`.
@@ -76,7 +76,7 @@ class ConsumerGroup {
   };
 
   // Resumes from the stored metadata, which may be null. Each member gets its session minus recorded silence.
-  ConsumerGroup(GroupEnvironment& environment, const state::Agreement* stored);
+  ClassicGroup(GroupEnvironment& environment, const state::Agreement* stored);
 
   void join(const JoinGroupRequest& request, PendingJoin pending);
   void sync(const SyncGroupRequest& request, PendingSync pending);

@@ -1,4 +1,4 @@
-#include "api/kafka/groups/consumer_group.hpp"
+#include "api/kafka/groups/classic_group.hpp"
 
 #include <algorithm>
 #include <limits>
@@ -57,18 +57,18 @@ struct RemovedMember {
 
 }  // namespace
 
-const Bytes* ConsumerGroup::Member::subscription_for(std::string_view protocol) const {
+const Bytes* ClassicGroup::Member::subscription_for(std::string_view protocol) const {
   const auto found = std::ranges::find(protocols, protocol, &Protocol::name);
   return found == protocols.end() ? nullptr : &found->metadata;
 }
 
-bool ConsumerGroup::Member::has_same_protocols(const JoinGroupRequest& request) const {
+bool ClassicGroup::Member::has_same_protocols(const JoinGroupRequest& request) const {
   return std::ranges::equal(protocols, request.protocols, [](const auto& before, const auto& after) {
     return before.name == after.name && before.metadata.text() == after.metadata.text();
   });
 }
 
-ConsumerGroup::ConsumerGroup(GroupEnvironment& environment, const state::Agreement* stored)
+ClassicGroup::ClassicGroup(GroupEnvironment& environment, const state::Agreement* stored)
     : environment_(environment) {
   if (stored == nullptr) return;
   stored_generation_ = last_generation_ = stored->generation;
@@ -101,13 +101,13 @@ ConsumerGroup::ConsumerGroup(GroupEnvironment& environment, const state::Agreeme
 
 // ---- identifying the sender
 
-void ConsumerGroup::fail_pending(Member& member, Code code) {
+void ClassicGroup::fail_pending(Member& member, Code code) {
   if (member.join) respond(*std::exchange(member.join, {}), {.error_code = code});
   if (member.sync) respond(*std::exchange(member.sync, {}), {.error_code = code});
 }
 
 // A static member is found by its group_instance_id, so the result may have another member_id.
-ConsumerGroup::Members::iterator ConsumerGroup::find(const MemberIdentity& identity) {
+ClassicGroup::Members::iterator ClassicGroup::find(const MemberIdentity& identity) {
   if (!identity.group_instance_id) return members_.find(identity.member_id);
   const auto found = static_members_.find(*identity.group_instance_id);
   return found == static_members_.end() ? members_.end() : members_.find(found->second);
@@ -115,19 +115,19 @@ ConsumerGroup::Members::iterator ConsumerGroup::find(const MemberIdentity& ident
 
 // FENCED_INSTANCE_ID is fatal for a consumer, so only a static member with a successor gets it. A client
 // without an id is about to rejoin. A newer id means that its rebalance was lost or a backup was restored.
-Code ConsumerGroup::mismatched_id_error(std::string_view id, std::string_view current_id) {
+Code ClassicGroup::mismatched_id_error(std::string_view id, std::string_view current_id) {
   return id.empty() || is_newer_member_id(id, current_id) ? Code::unknown_member_id
                                                           : Code::fenced_instance_id;
 }
 
-Code ConsumerGroup::check(const MemberIdentity& identity) {
+Code ClassicGroup::check(const MemberIdentity& identity) {
   const auto member = find(identity);
   if (member == members_.end()) return Code::unknown_member_id;
   return member->first == identity.member_id ? Code::none
                                              : mismatched_id_error(identity.member_id, member->first);
 }
 
-Code ConsumerGroup::check(std::int32_t generation_id, const MemberIdentity& identity) {
+Code ClassicGroup::check(std::int32_t generation_id, const MemberIdentity& identity) {
   if (const Code code = check(identity); code != Code::none) return code;
   if (generation_id != generation_id_) return Code::illegal_generation;
   renew_session(members_.find(identity.member_id)->second);
@@ -135,14 +135,14 @@ Code ConsumerGroup::check(std::int32_t generation_id, const MemberIdentity& iden
   return Code::none;
 }
 
-void ConsumerGroup::renew_session(Member& member) {
+void ClassicGroup::renew_session(Member& member) {
   member.deadline = deadline_in(environment_, member.session_timeout_ms);
 }
 
 // ---- joining
 
 // `existing` is the member that the request replaces, or null.
-Code ConsumerGroup::check_join(const JoinGroupRequest& request, const Member* existing) const {
+Code ClassicGroup::check_join(const JoinGroupRequest& request, const Member* existing) const {
   if (request.session_timeout_ms < limits::session_timeout_ms_min ||
       request.session_timeout_ms > limits::session_timeout_ms_max)
     return Code::invalid_session_timeout;
@@ -168,7 +168,7 @@ Code ConsumerGroup::check_join(const JoinGroupRequest& request, const Member* ex
   return Code::none;
 }
 
-void ConsumerGroup::join(const JoinGroupRequest& request, PendingJoin pending) {
+void ClassicGroup::join(const JoinGroupRequest& request, PendingJoin pending) {
   const MemberIdentity& identity = request.member;
   const auto existing = find(identity);
   const bool is_known = existing != members_.end();
@@ -204,7 +204,7 @@ void ConsumerGroup::join(const JoinGroupRequest& request, PendingJoin pending) {
 
 // A member that rejoins with the same subscription has lost the response or has seen new partitions. The
 // group leader always triggers a rebalance; another member does so only if a partition has no owner.
-void ConsumerGroup::rejoin(Members::iterator member, const JoinGroupRequest& request, PendingJoin pending) {
+void ClassicGroup::rejoin(Members::iterator member, const JoinGroupRequest& request, PendingJoin pending) {
   const bool is_same = member->second.has_same_protocols(request);
   accept_join(member->second, request, std::move(pending));
   const bool has_assigned = member->first == leader_ && state_ != State::completing_rebalance;
@@ -214,7 +214,7 @@ void ConsumerGroup::rejoin(Members::iterator member, const JoinGroupRequest& req
 }
 
 // A restarted static member keeps its partitions under a new id, and its former id is fenced (KIP-345).
-void ConsumerGroup::replace(Members::iterator old, const JoinGroupRequest& request, PendingJoin pending) {
+void ClassicGroup::replace(Members::iterator old, const JoinGroupRequest& request, PendingJoin pending) {
   fail_pending(old->second, Code::fenced_instance_id);
   auto node = members_.extract(old);
   const std::string former_id = std::exchange(node.key(), new_member_id(environment_, request));
@@ -239,7 +239,7 @@ void ConsumerGroup::replace(Members::iterator old, const JoinGroupRequest& reque
   write();
 }
 
-void ConsumerGroup::accept_join(Member& member, const JoinGroupRequest& request, PendingJoin pending) {
+void ClassicGroup::accept_join(Member& member, const JoinGroupRequest& request, PendingJoin pending) {
   fail_pending(member, Code::rebalance_in_progress);
   member.join = std::move(pending);
   member.client_id = request.client_id.substr(0, limits::identifier_bytes_max);
@@ -259,7 +259,7 @@ void ConsumerGroup::accept_join(Member& member, const JoinGroupRequest& request,
   renew_session(member);
 }
 
-void ConsumerGroup::respond_to_join(const std::string& id, Member& member) {
+void ClassicGroup::respond_to_join(const std::string& id, Member& member) {
   JoinGroupResponse joined{.generation_id = generation_id_,
                            .protocol_type = protocol_type_,
                            .protocol_name = protocol_name_,
@@ -279,12 +279,12 @@ void ConsumerGroup::respond_to_join(const std::string& id, Member& member) {
 
 // ---- rebalances
 
-bool ConsumerGroup::may_have_unowned_partitions() const {
+bool ClassicGroup::may_have_unowned_partitions() const {
   return protocol_type_ == "consumer" && environment_.count_partitions &&
          may_leave_partitions_unowned(metadata(), environment_.count_partitions);
 }
 
-void ConsumerGroup::rebalance() {
+void ClassicGroup::rebalance() {
   if (state_ != State::preparing_rebalance) {
     state_ = State::preparing_rebalance;
     for (auto& [id, member] : members_) {
@@ -297,14 +297,14 @@ void ConsumerGroup::rebalance() {
   try_complete_join();
 }
 
-void ConsumerGroup::start_rebalance_timeout() {
+void ClassicGroup::start_rebalance_timeout() {
   std::int32_t longest = 0;
   for (const auto& [id, member] : members_) longest = std::max(longest, member.rebalance_timeout_ms);
   rebalance_deadline_ = deadline_in(environment_, longest);
 }
 
 // Returns true if a member was removed. A member that has a generation keeps its session and may reconnect.
-bool ConsumerGroup::drop_disconnected_joiners() {
+bool ClassicGroup::drop_disconnected_joiners() {
   const std::size_t before = members_.size();
   for (auto at = members_.begin(); at != members_.end();) {
     Member& member = at->second;
@@ -319,7 +319,7 @@ bool ConsumerGroup::drop_disconnected_joiners() {
   return members_.size() < before;
 }
 
-void ConsumerGroup::try_complete_join() {
+void ClassicGroup::try_complete_join() {
   const auto have_all_joined = [this] {
     return std::ranges::all_of(members_, [](const auto& member) { return member.second.join.has_value(); });
   };
@@ -328,7 +328,7 @@ void ConsumerGroup::try_complete_join() {
   if (have_all_joined()) complete_join();
 }
 
-void ConsumerGroup::complete_join() {
+void ClassicGroup::complete_join() {
   initial_delay_end_.reset();
   generation_id_ = generation_id_ == std::numeric_limits<std::int32_t>::max() ? 1 : generation_id_ + 1;
   if (members_.empty()) {
@@ -350,7 +350,7 @@ void ConsumerGroup::complete_join() {
 }
 
 // Each member votes for its first protocol that all members support. check_join() ensures that one exists.
-std::string ConsumerGroup::choose_protocol() const {
+std::string ClassicGroup::choose_protocol() const {
   // Checking a protocol against all members is slow in a large group, so it is done lazily and only once.
   std::map<std::string_view, std::optional<bool>> supported_by_all;
   for (const Protocol& protocol : members_.begin()->second.protocols) supported_by_all[protocol.name];
@@ -369,7 +369,7 @@ std::string ConsumerGroup::choose_protocol() const {
       std::ranges::max_element(votes, {}, [](const auto& vote) { return vote.second; })->first);
 }
 
-void ConsumerGroup::sync(const SyncGroupRequest& request, PendingSync pending) {
+void ClassicGroup::sync(const SyncGroupRequest& request, PendingSync pending) {
   Code code = check(request.generation_id, request.member);
   if (code == Code::none && state_ == State::preparing_rebalance) code = Code::rebalance_in_progress;
   if (code == Code::none && (request.protocol_type.value_or(protocol_type_) != protocol_type_ ||
@@ -383,7 +383,7 @@ void ConsumerGroup::sync(const SyncGroupRequest& request, PendingSync pending) {
   if (state_ == State::completing_rebalance && request.member.member_id == leader_) assign(request);
 }
 
-void ConsumerGroup::assign(const SyncGroupRequest& request) {
+void ClassicGroup::assign(const SyncGroupRequest& request) {
   std::size_t bytes = 0;
   for (const auto& assignment : request.assignments) bytes += assignment.assignment.size();
   if (bytes > limits::group_bytes_max || request.assignments.size() > limits::group_members_max) {
@@ -398,7 +398,7 @@ void ConsumerGroup::assign(const SyncGroupRequest& request) {
   write();
 }
 
-void ConsumerGroup::respond_to_sync(Member& member) {
+void ClassicGroup::respond_to_sync(Member& member) {
   renew_session(member);
   respond(
       *std::exchange(member.sync, {}),
@@ -407,13 +407,13 @@ void ConsumerGroup::respond_to_sync(Member& member) {
 
 // ---- heartbeats and leaving
 
-Code ConsumerGroup::heartbeat(std::int32_t generation_id, const MemberIdentity& identity) {
+Code ClassicGroup::heartbeat(std::int32_t generation_id, const MemberIdentity& identity) {
   const Code code = check(generation_id, identity);
   return code == Code::none && state_ == State::preparing_rebalance ? Code::rebalance_in_progress : code;
 }
 
 // Commits are allowed in PreparingRebalance, because members commit before they give up their partitions.
-Code ConsumerGroup::admit_commit(std::int32_t generation_id, const MemberIdentity& identity) {
+Code ClassicGroup::admit_commit(std::int32_t generation_id, const MemberIdentity& identity) {
   if (const Code code = check(generation_id, identity); code != Code::none) return code;
   const bool is_generation_changing =
       generation_in_flight_.value_or(stored_generation_) != stored_generation_ ||
@@ -422,7 +422,7 @@ Code ConsumerGroup::admit_commit(std::int32_t generation_id, const MemberIdentit
                                                                          : Code::none;
 }
 
-ConsumerGroup::Members::iterator ConsumerGroup::remove(Members::iterator member) {
+ClassicGroup::Members::iterator ClassicGroup::remove(Members::iterator member) {
   fail_pending(member->second, Code::unknown_member_id);
   if (member->second.group_instance_id) static_members_.erase(*member->second.group_instance_id);
   liveness_.on_removed(member->first, environment_.now);
@@ -433,7 +433,7 @@ ConsumerGroup::Members::iterator ConsumerGroup::remove(Members::iterator member)
 }
 
 // Admin tools identify a static member by its group_instance_id alone.
-Code ConsumerGroup::remove(const MemberIdentity& identity) {
+Code ClassicGroup::remove(const MemberIdentity& identity) {
   const auto member = find(identity);
   if (member == members_.end()) {
     const auto pending_id = pending_ids_.find(identity.member_id);
@@ -448,7 +448,7 @@ Code ConsumerGroup::remove(const MemberIdentity& identity) {
 }
 
 // The response to the last member waits for the store, so its application can reset the offsets right away.
-void ConsumerGroup::leave(const LeaveGroupRequest& request, std::function<void(LeaveGroupResponse)> respond) {
+void ClassicGroup::leave(const LeaveGroupRequest& request, std::function<void(LeaveGroupResponse)> respond) {
   // One request may remove a thousand members. Most of them are then freed in later steps (CA5).
   const Leftovers::Freeing freeing(0);
   const std::size_t before = members_.size();
@@ -463,7 +463,7 @@ void ConsumerGroup::leave(const LeaveGroupRequest& request, std::function<void(L
   });
 }
 
-void ConsumerGroup::on_time() {
+void ClassicGroup::on_time() {
   expire_members();
   if (initial_delay_end_ && *initial_delay_end_ <= environment_.now) {
     initial_delay_end_.reset();
@@ -474,7 +474,7 @@ void ConsumerGroup::on_time() {
 
 // A member with a pending request sends no heartbeats, so it does not expire. A static member that misses a
 // rebalance stays until its session expires.
-void ConsumerGroup::expire_members() {
+void ClassicGroup::expire_members() {
   const std::uint64_t now = environment_.now;
   std::erase_if(pending_ids_, [now](const auto& pending_id) { return pending_id.second <= now; });
   const bool is_late = awaits_members() && rebalance_deadline_ <= now;
@@ -494,7 +494,7 @@ void ConsumerGroup::expire_members() {
   if (has_removed_any) rebalance();
 }
 
-std::uint64_t ConsumerGroup::due() const {
+std::uint64_t ClassicGroup::due() const {
   std::uint64_t due = std::min(liveness_due(), initial_delay_end_.value_or(MemberLiveness::never));
   if (awaits_members()) due = std::min(due, rebalance_deadline_);
   for (const auto& [id, deadline] : pending_ids_) due = std::min(due, deadline);
@@ -506,7 +506,7 @@ std::uint64_t ConsumerGroup::due() const {
 
 // ---- the store
 
-GroupMetadata ConsumerGroup::metadata() const {
+GroupMetadata ClassicGroup::metadata() const {
   GroupMetadata group{protocol_name_, leader_, {}};
   group.members.reserve(members_.size());
   for (const auto& [id, member] : members_) {
@@ -519,7 +519,7 @@ GroupMetadata ConsumerGroup::metadata() const {
   return group;
 }
 
-std::map<std::string, std::uint64_t> ConsumerGroup::sessions_left_ms() const {
+std::map<std::string, std::uint64_t> ClassicGroup::sessions_left_ms() const {
   std::map<std::string, std::uint64_t> left_ms;
   for (const auto& [id, member] : members_) {
     // A session does not run while its member waits for a response.
@@ -529,19 +529,19 @@ std::map<std::string, std::uint64_t> ConsumerGroup::sessions_left_ms() const {
   return left_ms;
 }
 
-void ConsumerGroup::write() {
+void ClassicGroup::write() {
   last_generation_ = static_cast<std::uint32_t>(generation_id_);
   liveness_.on_rebalanced(metadata());
   write_liveness();
 }
 
 // Rewrites the last metadata under the same generation, so commits continue meanwhile.
-void ConsumerGroup::write_liveness() {
+void ClassicGroup::write_liveness() {
   next_write_ = {.generation = last_generation_, .members = 0, .kind = protocol_type_, .terms = {}};
 }
 
 // The metadata is encoded only here, because the step that produced it may have used up its time (CA1).
-std::optional<ConsumerGroup::Write> ConsumerGroup::take_write() {
+std::optional<ClassicGroup::Write> ClassicGroup::take_write() {
   if (generation_in_flight_ || !next_write_) return std::nullopt;
   const GroupMetadata& group = liveness_.record(environment_.now);
   next_write_->members = static_cast<std::uint32_t>(group.members.size());
@@ -551,7 +551,7 @@ std::optional<ConsumerGroup::Write> ConsumerGroup::take_write() {
   return Write{stored_generation_, *std::exchange(next_write_, {})};
 }
 
-void ConsumerGroup::on_stored() {
+void ClassicGroup::on_stored() {
   stored_generation_ = *std::exchange(generation_in_flight_, {});
   if (next_write_) return;
   for (auto& callback : std::exchange(after_stored_, {})) environment_.defer(std::move(callback), Code::none);
@@ -563,12 +563,12 @@ void ConsumerGroup::on_stored() {
   }
 }
 
-void ConsumerGroup::fail_pending(Code code) {
+void ClassicGroup::fail_pending(Code code) {
   for (auto& [id, member] : members_) fail_pending(member, code);
   for (auto& callback : std::exchange(after_stored_, {})) environment_.defer(std::move(callback), code);
 }
 
-std::size_t ConsumerGroup::bytes() const {
+std::size_t ClassicGroup::bytes() const {
   std::size_t bytes = pending_ids_.size() * pending_id_bytes;
   // The last metadata shares its subscriptions and assignments with the members, except during a rebalance.
   if (awaits_members()) bytes += last_metadata_bytes_;
