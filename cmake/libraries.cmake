@@ -13,6 +13,18 @@ bellwether_library(nghttp2 libnghttp2-dev nghttp2/nghttp2.h nghttp2)
 bellwether_library(ldns libldns-dev ldns/ldns.h ldns)
 target_link_libraries(bellwether_ldns INTERFACE OpenSSL::SSL)
 
+bellwether_library(re2 libre2-dev re2/re2.h re2)
+if(BELLWETHER_STATIC)
+  # Since 2023 RE2 depends on dozens of Abseil's libraries.
+  find_package(PkgConfig REQUIRED)
+  pkg_check_modules(re2_package REQUIRED re2)
+  list(FILTER re2_package_STATIC_LIBRARIES INCLUDE REGEX "^absl_")
+  foreach(name IN LISTS re2_package_STATIC_LIBRARIES)
+    find_library(${name}_file ${name} REQUIRED)
+    target_link_libraries(bellwether_re2 INTERFACE ${${name}_file})
+  endforeach()
+endif()
+
 # Debian 12 has llhttp only as C sources. Later releases and other systems have a library.
 find_path(LLHTTP_SOURCES llhttp.c PATHS /usr/share/llhttp)
 find_path(LLHTTP_INCLUDE llhttp.h PATHS /usr/share/include/llhttp)

@@ -12,12 +12,17 @@ bool is_due(const state::Part& part, const TopicPolicy& policy, Offset end, std:
   const std::uint64_t idle_ms =
       is_misdated(part.passed_ms, now_ms) ? now_ms : now_ms - std::min(now_ms, part.passed_ms);
   const std::uint64_t within_ms = urgency == Urgency::purge ? 0 : policy.compact_within_ms;
+  const bool has_rolled = policy.segment_ms && idle_ms >= std::max(*policy.segment_ms, segment_ms_min);
   const Offset first_new = std::max(part.first, part.copied_end());
   if (part.gaps.count(first_new, end) == 0)
-    return part.old_copy.has_tombstones && idle_ms >= std::max(within_ms, policy.keep_tombstones_ms);
+    return part.old_copy.has_tombstones && idle_ms >= policy.keep_tombstones_ms &&
+           (has_rolled || idle_ms >= within_ms);
   const std::uint64_t uncopied_bytes = part.estimate_bytes_from(first_new);
   const std::uint64_t copied_bytes = part.estimate_bytes_from(part.first) - uncopied_bytes;
   const std::uint64_t new_bytes = uncopied_bytes - part.estimate_bytes_from(end);
+  if (has_rolled &&
+      static_cast<double>(new_bytes) >= policy.dirty_ratio * static_cast<double>(new_bytes + copied_bytes))
+    return true;
   return new_bytes >= std::max(copied_bytes / (urgency == Urgency::usual ? 1 : 16), new_bytes_min) ||
          idle_ms >= within_ms;
 }

@@ -15,6 +15,8 @@ namespace bellwether::compaction {
 
 // Fewer new bytes than this wait for `max.compaction.lag.ms`.
 constexpr std::uint64_t new_bytes_min = limits::mib;
+// Each pass copies the whole partition, so a shorter `segment.ms` counts as this one.
+constexpr std::uint64_t segment_ms_min = 5'000;
 
 // On a full disk a smaller gain is worth a pass, and for a purge any gain is.
 enum class Urgency { usual, full_disk, purge };

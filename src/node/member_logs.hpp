@@ -63,6 +63,12 @@ class MemberLogs : public service::LogService {
   const state::Transactions& transactions() const override {
     return engine_.replica().decided_state().transactions();
   }
+  state::BatchNumbers batch_numbers() const override {
+    return engine_.replica().decided_state().batch_numbers();
+  }
+  bool allows_consumer_protocol() const override {
+    return engine_.replica().decided_state().level() >= state::consumer_protocol_level;
+  }
   Index decided() const override { return engine_.replica().decided(); }
   std::optional<ErrorAnswer> refuse_transactions() const override {
     return refuse_level(state::transactions_level, "take part in transactions");

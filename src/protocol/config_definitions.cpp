@@ -63,7 +63,8 @@ std::span<const ConfigDefinition> config_definitions() {
       {"message.timestamp.difference.max.ms", int64, {}, skew},
       {"message.timestamp.type", text, "CreateTime", "Whether the producer or the leader sets timestamps.", 0,
        "CreateTime, LogAppendTime"},
-      {"min.cleanable.dirty.ratio", ratio, "0.5", "No effect: a partition is compacted when it has doubled."},
+      {"min.cleanable.dirty.ratio", ratio, "0.5",
+       "With segment.ms: the share of a partition that has to be new."},
       {"min.compaction.lag.ms", int64, "0", "Compaction keeps messages that are younger."},
       {"min.insync.replicas", int32, "1", majority, 1},
       {"preallocate", boolean, "false", files},
@@ -78,7 +79,7 @@ std::span<const ConfigDefinition> config_definitions() {
       {"segment.bytes", int32, "1073741824", files},
       {"segment.index.bytes", int32, "10485760", files},
       {"segment.jitter.ms", int64, "0", files},
-      {"segment.ms", int64, "604800000", files},
+      {"segment.ms", int64, "604800000", "If set, even a small partition is compacted after this time."},
       {"unclean.leader.election.enable", boolean, "false", majority}};
   return all;
 }

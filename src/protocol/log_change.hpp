@@ -66,6 +66,8 @@ struct ChangeLogRequest {
   bool is_forwarded = false;
   // Only the leader fills in TrimLog::empty_ranges, so packets do not carry them.
   std::vector<OffsetRange> empty_ranges = {};
+  // `prepare` raises the log to this level, if that is higher. Packets do not carry it either.
+  std::uint32_t level = 0;
 };
 
 // Kafka Streams deletes the records of its repartition topics once it has processed them.

@@ -83,6 +83,8 @@ TopicPolicy policy_of(std::string_view configs) {
       policy.deletes = value.find("delete") != std::string_view::npos;
       policy.compacts = value.find("compact") != std::string_view::npos;
     }
+    if (line.name == "min.cleanable.dirty.ratio")
+      std::from_chars(value.data(), value.data() + value.size(), policy.dirty_ratio);
     std::uint64_t number = 0;
     const auto [end, error] = std::from_chars(value.data(), value.data() + value.size(), number);
     if (error != std::errc() || end != value.data() + value.size()) continue;
@@ -90,6 +92,7 @@ TopicPolicy policy_of(std::string_view configs) {
     if (line.name == "delete.retention.ms") policy.keep_tombstones_ms = number;
     if (line.name == "min.compaction.lag.ms") policy.compact_after_ms = number;
     if (line.name == "max.compaction.lag.ms") policy.compact_within_ms = number;
+    if (line.name == "segment.ms") policy.segment_ms = number;
     if (line.name == replication_factor_config && number <= limits::members_max)
       policy.replication_factor = number;
   }

@@ -44,6 +44,9 @@ struct TopicPolicy {
   TopicRules rules;
   // With 0 all voters are shown as replicas.
   std::size_t replication_factor = 0;
+  // If segment.ms is set, a partition is also compacted after that time, once min.cleanable.dirty.ratio of it is new.
+  std::optional<std::uint64_t> segment_ms = {};
+  double dirty_ratio = 0.5;
 
   friend bool operator==(const TopicPolicy&, const TopicPolicy&) = default;
 };

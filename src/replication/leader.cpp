@@ -306,14 +306,16 @@ bool Leader::raise_level(RequestId request, std::uint32_t level) {
   const std::string older = members_of_older_releases(level);
   if (older.empty()) {
     // A cluster that begins to use topics gets retention_level at once if it can, which makes their ids unique.
-    const bool goes_further =
-        level >= state::logs_level && members_of_older_releases(state::retention_level).empty();
+    const bool goes_further = level >= state::logs_level && !core_.log.tail_state().has_retention() &&
+                              members_of_older_releases(state::retention_level).empty();
     append_entry(RaiseLevel{goes_further ? state::retention_level : level});
     return true;
   }
   core_.refuse(
       request, ErrorCode::version,
       (level == state::store_level ? "the store is used once every member runs a release that has it: "
+       : level >= state::consumer_protocol_level
+           ? "group.protocol=consumer works once every member runs a release that has it: "
        : level >= state::retention_level
            ? "transactions, compaction, retention.bytes and a retention of the topic messages "
              "work once every member runs a release that has them: "

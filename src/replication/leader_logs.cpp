@@ -114,6 +114,10 @@ bool Leader::take_room_for(const EntryContent& change) {
 
 void Leader::change_log(RequestId request, const ChangeLogRequest& change) {
   if (!core_.log.tail_state().has_logs() && !raise_level(request, state::logs_level)) return;
+  // raise_level() goes no further than retention_level at once.
+  while (core_.log.tail_state().level() < change.level) {
+    if (!raise_level(request, change.level)) return;
+  }
   auto decision = decide(change);
   if (auto* answer = std::get_if<Answer>(&decision))
     return answer_once_confirmed(request, std::move(*answer));

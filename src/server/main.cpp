@@ -92,7 +92,8 @@ int run(const bellwether::node::Options& options) {
       };
       const bellwether::transport::ConnectionLimits limits;
       const bellwether::kafka::Server::Options kafka_options{options.keyring, limits, options.inside,
-                                                             options.initial_rebalance_delay};
+                                                             options.initial_rebalance_delay,
+                                                             options.consumer_session_timeout};
       return {
           std::make_shared<bellwether::http::Server>(service, limits, std::move(front_ends), options.keyring),
           std::make_shared<bellwether::grpc::Server>(std::move(etcd), limits, std::move(count_call)),

@@ -8,6 +8,7 @@
 #include "base/little_endian.hpp"
 #include "protocol/error_answer.hpp"
 #include "settings/suggestion.hpp"
+#include "state/tables.hpp"
 
 namespace bellwether::service {
 namespace {
@@ -39,6 +40,10 @@ class RefusedStream : public MessageStream {
 void LogService::prepare(OnDone done) {
   if (is_prepared()) return done(Done{});
   change(ChangeLogRequest{}, std::move(done));
+}
+
+void LogService::prepare_consumer_protocol(OnDone done) {
+  change({.level = state::consumer_protocol_level}, std::move(done));
 }
 
 void LogService::change(ChangeLogRequest request, const GrantPtr& grant, OnDone done) {

@@ -26,6 +26,7 @@
 #include "service/part_reads.hpp"
 #include "service/reply.hpp"
 #include "service/rights.hpp"
+#include "state/batch_numbers.hpp"
 #include "state/kafka_transactions.hpp"
 #include "state/logs.hpp"
 
@@ -128,6 +129,9 @@ class LogService {
   virtual bool is_prepared() const = 0;
   // Responds with Done once is_prepared() holds. The error `version` names the members of older releases.
   void prepare(OnDone done);
+  // These two do the same for the level of Kafka's consumer protocol. Only the leader can raise that one.
+  virtual bool allows_consumer_protocol() const { return true; }
+  void prepare_consumer_protocol(OnDone done);
   // Returns true if the member runs a release without topics, which does not speak Kafka's protocol either.
   virtual bool is_of_older_release(NodeId) const { return false; }
   virtual MemberState state_of(NodeId) const { return {}; }
@@ -182,6 +186,7 @@ class LogService {
 
   // The caller shows only the ids that refuse_transactional_id() allows.
   virtual const state::Transactions& transactions() const = 0;
+  virtual state::BatchNumbers batch_numbers() const { return state::BatchNumbers(0); }
   // Returns the index of the last entry that this member knows to be decided (TX6).
   virtual Index decided() const = 0;
   // Returns the error `version` if a member is known to run a release without transactions.

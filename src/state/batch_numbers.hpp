@@ -58,6 +58,14 @@ class BatchNumbers {
   // Ends the pinning of a transactional producer's pairs, and forgets them if they are of no further use.
   void unpin(std::uint64_t producer, bool forgets);
   std::size_t size() const { return pairs_.size(); }
+  // Calls `visit` with the producer, the partition, the epoch and the last batch of each pair.
+  template <typename Visit>
+  void visit(const Visit& visit) const {
+    pairs_.visit({}, [&](const Pair& pair) {
+      visit(pair.name.first, pair.name.second, pair.epoch, pair.batches.at(pair.size - 1U));
+      return true;
+    });
+  }
 
   // state_encoding.hpp has the format. decode() is for an empty table, and returns false for what encode() does not write.
   void encode(FieldWriter& out) const;

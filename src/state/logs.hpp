@@ -62,6 +62,8 @@ class Logs {
   const PartitionTable& partitions() const { return parts_; }
   // Returns how many parts the logs beside `messages` have.
   std::size_t named_parts() const { return parts_.size(); }
+  // Returns a number that grows whenever partitions are created or deleted.
+  std::uint64_t partition_changes() const { return 2 * std::uint64_t{next_part_} - parts_.size(); }
   NextOffsets next_offsets() const;
   bool has_room_for(std::size_t more_logs, std::size_t more_parts) const;
   // Returns how many offsets all parts have used together, the removed ones included. It gives groups one order.

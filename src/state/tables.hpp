@@ -38,6 +38,8 @@ constexpr std::uint32_t transactions_level = retention_level;
 constexpr std::uint32_t transaction_details_level = 6;
 // At the same level, the largest application gives way in a full table of groups or transactional ids (LG17).
 constexpr std::uint32_t fair_eviction_level = transaction_details_level;
+// An older leader would take a group of Kafka's consumer protocol for an empty one, and overwrite it.
+constexpr std::uint32_t consumer_protocol_level = transaction_details_level;
 // This release understands all levels up to this one.
 constexpr std::uint32_t newest_level = transaction_details_level;
 

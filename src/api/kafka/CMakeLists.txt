@@ -2,7 +2,7 @@ bellwether_layer(kafka
   SOURCES
     api_table.cpp cluster_view.cpp error_codes.cpp frames.cpp metadata.cpp produce.cpp refused_batches.cpp request_context.cpp
     sasl.cpp server.cpp session.cpp transaction_apis.cpp wire.cpp
-    admin/admin_cluster.cpp admin/admin_configs.cpp admin/admin_reassignments.cpp admin/admin_runner.cpp admin/admin_topics.cpp
+    admin/admin_cluster.cpp admin/admin_configs.cpp admin/admin_quorum.cpp admin/admin_reassignments.cpp admin/admin_runner.cpp admin/admin_topics.cpp
     admin/admin_transactions.cpp admin/config_entries.cpp
     fetch/delayed_fetches.cpp fetch/fetch.cpp fetch/fetch_fairness.cpp fetch/fetch_markers.cpp fetch/fetch_plan.cpp fetch/fetch_reads.cpp
     fetch/fetch_records.cpp fetch/fetch_replicas.cpp fetch/fetch_session.cpp fetch/list_offsets.cpp fetch/quiet_partitions.cpp
@@ -10,4 +10,14 @@ bellwether_layer(kafka
     groups/classic_group.cpp groups/coordinator.cpp groups/coordinator_runtime.cpp groups/group_admin.cpp groups/group_apis.cpp
     groups/group_metadata.cpp groups/member_ids.cpp groups/member_liveness.cpp groups/negative_offsets.cpp groups/offset_apis.cpp
     groups/partition_coverage.cpp
-  DEPENDS service base access protocol state records transport)
+    groups/assignors.cpp groups/consumer_describe.cpp groups/consumer_group.cpp groups/consumer_heartbeat.cpp
+    groups/consumer_record.cpp groups/topic_regex.cpp groups/topic_table.cpp
+  DEPENDS service base access protocol state records transport
+  LIBRARIES bellwether_re2)
+
+# The groups are half of this layer, and compile beside the rest.
+get_target_property(sources kafka SOURCES)
+set_target_properties(kafka PROPERTIES UNITY_BUILD_MODE GROUP)
+set_source_files_properties(${sources} PROPERTIES UNITY_GROUP others)
+list(FILTER sources INCLUDE REGEX "^groups/")
+set_source_files_properties(${sources} PROPERTIES UNITY_GROUP groups)

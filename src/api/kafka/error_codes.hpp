@@ -73,7 +73,12 @@ namespace bellwether::kafka {
   CODE(unstable_offset_commit, 88)                \
   CODE(producer_fenced, 90)                       \
   CODE(unknown_topic_id, 100)                     \
-  CODE(transactional_id_not_found, 105)
+  CODE(transactional_id_not_found, 105)           \
+  CODE(fenced_member_epoch, 110)                  \
+  CODE(unreleased_instance_id, 111)               \
+  CODE(unsupported_assignor, 112)                 \
+  CODE(stale_member_epoch, 113)                   \
+  CODE(invalid_regular_expression, 128)
 
 #define BELLWETHER_ENUMERATOR(name, number) name = (number),
 enum class Code : std::int16_t { BELLWETHER_KAFKA_CODES(BELLWETHER_ENUMERATOR) };

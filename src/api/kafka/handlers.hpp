@@ -28,6 +28,7 @@ void add_reassignment_apis(ApiTable& apis);
 void add_config_apis(ApiTable& apis);
 // Adds DescribeCluster, DescribeLogDirs and DescribeAcls.
 void add_cluster_apis(ApiTable& apis);
+void add_describe_quorum(ApiTable& apis);
 // Adds DescribeProducers, DescribeTransactions and ListTransactions.
 void add_transaction_admin_apis(ApiTable& apis);
 

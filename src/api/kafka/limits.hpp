@@ -21,6 +21,8 @@ constexpr std::size_t topic_configs_max = 256;
 // A connection remembers refused batches for this many partitions (KA6).
 constexpr std::size_t refused_partitions_max = 1'024;
 constexpr std::size_t batch_bytes_max = 8 * 1024 * 1024;
+// A response to Produce names this many invalid records.
+constexpr std::size_t record_errors_max = 100'000;
 // Once a request's batches have decompressed to this size, no further one is decompressed and checked (KA4).
 constexpr std::size_t request_decompressed_bytes_max = 256 * 1024 * 1024;
 // This bounds the records in one Fetch response, unless its first batch alone is larger.
@@ -56,6 +58,12 @@ constexpr std::int32_t session_timeout_ms_max = 1'800'000;
 // These two apply to all groups that have members or pending member ids.
 constexpr std::size_t active_groups_max = 10'000;
 constexpr std::size_t active_group_bytes_max = 64 * 1024 * 1024;
+// These three apply to groups of the consumer protocol (KIP-848).
+constexpr std::size_t regex_bytes_max = 4 * 1024;
+constexpr std::size_t compiled_regex_bytes_max = 1024 * 1024;
+constexpr std::size_t group_written_bytes_per_s_max = 4 * 1024 * 1024;
+// Once a response of ConsumerGroupDescribe lists subscriptions of this size, the client has to ask again for the other groups.
+constexpr std::size_t described_bytes_max = 32 * 1024 * 1024;
 // This bounds the total committed_metadata of one OffsetCommit.
 constexpr std::size_t commit_metadata_bytes_max = 1024 * 1024;
 

@@ -321,8 +321,10 @@ class Produce : public std::enable_shared_from_this<Produce> {
     Code failure = Code::none;
     for (const ProduceTopic& topic : request_.topic_data) {
       cost.records += 1 + topic.partitions.size();
-      for (const ProducePartition& partition : topic.partitions)
+      for (const ProducePartition& partition : topic.partitions) {
         if (failure == Code::none) failure = partition.error_code;
+        if (partition.refused_by) cost += records::cost_to_unpack(partition.records.span());
+      }
     }
     if (request_.acks != 0) return context_->respond(ProduceResponse{std::move(request_.topic_data)}, cost);
     // With acks=0, closing the connection is the only way to report an error (KA3).

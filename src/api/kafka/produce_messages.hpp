@@ -19,6 +19,17 @@
 
 namespace bellwether::kafka {
 
+struct RecordError {
+  std::int32_t batch_index = 0;
+  bool lacks_key = false;
+
+  void fields(Wire& io) {
+    io.field(batch_index);
+    io.constant(
+        std::string_view(lacks_key ? "a compacted topic needs a key" : "the timestamp is out of range"));
+  }
+};
+
 // The response has the shape of the request, so one struct serves both.
 struct ProducePartition {
   std::int32_t index = 0;
@@ -34,6 +45,9 @@ struct ProducePartition {
   std::int64_t base_offset = -1;
   std::int64_t log_append_time_ms = records::no_time;
   std::int64_t log_start_offset = -1;
+  // These rules have refused some records, at this time.
+  std::shared_ptr<const std::pair<TopicRules, std::int64_t>> refused_by;
+  std::vector<RecordError> record_errors;
 
   void fields(Wire& io) {
     io.field(index);
@@ -46,7 +60,7 @@ struct ProducePartition {
     io.field(base_offset);
     if (io.from(2)) io.constant(error_code == Code::none ? log_append_time_ms : records::no_time);
     if (io.from(5)) io.field(log_start_offset);
-    if (io.from(8)) io.empty_array();  // record_errors
+    if (io.from(8)) io.field(record_errors);
     if (io.from(8)) io.field(error_message);
   }
 
@@ -100,11 +114,25 @@ struct ProducePartition {
     if ((violations & violation::too_large) != 0)
       return refuse(Code::message_too_large,
                     "the topic's max.message.bytes is " + std::to_string(rules.max_message_bytes));
+    if (violations != 0) refused_by = std::make_shared<std::pair<TopicRules, std::int64_t>>(rules, now_ms);
     if ((violations & violation::timestamp) != 0)
       return refuse(Code::invalid_timestamp,
                     "a timestamp is further from the leader's clock than the topic allows");
     if ((violations & violation::missing_key) != 0)
       refuse(Code::invalid_record, "the topic is compacted, so each record needs a key");
+  }
+
+  // Clients take the records that are not named for valid (KIP-467), so the list is complete or empty.
+  void find_record_errors(std::size_t count_max) {
+    const auto& [rules, now_ms] = *refused_by;
+    const records::Unpacked batch(records, header.count);
+    for (std::uint32_t at = 0; at < batch.count() && record_errors.size() <= count_max; ++at) {
+      const records::Message record = batch.message(at);
+      const Violations violations = rules.judge({0, !record.key, record.time_ms, record.time_ms}, now_ms);
+      if (violations != 0)
+        record_errors.push_back({static_cast<std::int32_t>(at), (violations & violation::missing_key) != 0});
+    }
+    if (record_errors.size() > count_max) record_errors = std::vector<RecordError>();
   }
 
   Bytes copy_to_store() const {
@@ -214,6 +242,13 @@ struct ProduceRequest {
 struct ProduceResponse {
   std::vector<ProduceTopic> responses;
   void fields(Wire& io) {
+    std::size_t errors_left = io.from(8) ? limits::record_errors_max : 0;
+    for (ProduceTopic& topic : responses) {
+      for (ProducePartition& partition : topic.partitions) {
+        if (partition.refused_by && errors_left > 0) partition.find_record_errors(errors_left);
+        errors_left -= partition.record_errors.size();
+      }
+    }
     io.field(responses);
     if (io.from(1)) io.constant(std::int32_t{0});  // throttle_time_ms
   }

@@ -12,7 +12,8 @@ namespace bellwether::kafka {
 
 Server::Server(service::Service& service, const asio::any_io_executor& executor, const Options& options)
     : shared_(std::make_shared<SharedState>(service, options.limits)),
-      runtime_(std::make_shared<CoordinatorRuntime>(service, executor, options.initial_rebalance_delay)) {
+      runtime_(std::make_shared<CoordinatorRuntime>(service, executor, options.initial_rebalance_delay,
+                                                    options.consumer_session_timeout)) {
   shared_->inside = options.inside;
   membership_ = service.when_member([this, &service] {
     if (service.logs() != nullptr)
@@ -25,6 +26,7 @@ Server::Server(service::Service& service, const asio::any_io_executor& executor,
   add_reassignment_apis(apis);
   add_config_apis(apis);
   add_cluster_apis(apis);
+  add_describe_quorum(apis);
   add_metadata(apis);
   add_produce(apis);
   add_transaction_apis(apis);
@@ -32,6 +34,8 @@ Server::Server(service::Service& service, const asio::any_io_executor& executor,
   add_fetch(apis, executor);
   add_list_offsets(apis);
   add_group_apis(apis, runtime_);
+  add_consumer_heartbeat(apis, runtime_);
+  add_consumer_describe(apis, runtime_);
   add_offset_apis(apis, runtime_);
   add_group_admin_apis(apis, runtime_);
   service.offer_group_members(runtime_);

@@ -28,6 +28,8 @@ class Server : public transport::SessionMaker {
     std::vector<transport::Network> inside = {};
     // This is Kafka's group.initial.rebalance.delay.ms.
     std::chrono::milliseconds initial_rebalance_delay{0};
+    // This is Kafka's group.consumer.session.timeout.ms.
+    std::chrono::milliseconds consumer_session_timeout{45'000};
   };
 
   Server(service::Service& service, const asio::any_io_executor& executor, const Options& options);

@@ -3,6 +3,7 @@
 #include <unordered_map>
 
 #include "api/problems/rules.hpp"
+#include "service/waiting_clients.hpp"
 
 namespace bellwether::problems {
 namespace {
@@ -43,6 +44,7 @@ class TopicRules {
     return milliseconds(facts_.wall_clock_ms - std::min(facts_.wall_clock_ms, open.opened_wall_ms));
   }
   void note_holds(const state::OpenTransaction& open);
+  void check_waiting(const state::Reader& group, Report& report) const;
   // Returns the transaction for which a consumer at this offset waits, or null.
   const state::OpenTransaction* holder_of(const state::Place& offset) const;
   Time unchanged_since(const state::Reader& group, const state::Place& offset) const;
@@ -148,8 +150,32 @@ std::optional<Problem> TopicRules::stall_of(const state::Reader& group, const st
                  .topic = topic_of(partition)};
 }
 
+// A token sees these clients on the same terms as the group's members.
+void TopicRules::check_waiting(const state::Reader& group, Report& report) const {
+  std::string clients;
+  for (const std::string& client : service::waiting_clients_of(group))
+    clients += (clients.empty() ? "" : ", ") + client;
+  if (clients.empty()) return;
+  const service::GrantPtr& grant = report.query().grant;
+  const auto name_topic = [this](PartId id) {
+    return find(id) == nullptr ? std::nullopt : std::optional<std::string_view>(topic_of(*find(id)));
+  };
+  if (service::refuse(grant, access::Right::operate) &&
+      (service::refuse(grant, access::Right::read) ||
+       service::refuse_parts(grant, service::parts_read_by(&group), name_topic)))
+    return;
+  report.add({.kind = Kind::waiting_consumers,
+              .summary = "these consumers wait to join the group " + group.name() +
+                         ", because its members use the other group.protocol: " + clients,
+              .advice = "Give all its consumers the same group.protocol. The waiting ones take over when the "
+                        "last of these members has left:",
+              .command = command_on("group", group.name()),
+              .group = group.name()});
+}
+
 // A group has at most one problem of each kind for each topic.
 void TopicRules::check(const state::Reader& group, Report& report) const {
+  check_waiting(group, report);
   std::map<std::size_t, bool> is_stalled;
   std::map<std::size_t, std::pair<const Partition*, std::uint64_t>> losses;
   group.visit_places([&](const state::Place& offset) {

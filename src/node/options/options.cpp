@@ -254,6 +254,13 @@ void define_membership(std::vector<settings::Flag>& flags, Raw& raw) {
                    .help = "the minimum TTL of a session",
                    .reader = settings::into_duration(raw.options.session_ttl_min, std::nullopt,
                                                      milliseconds(100), std::chrono::hours(24))});
+  flags.push_back({.names = "--consumer-session-timeout",
+                   .value = "DURATION",
+                   .usual = "45s",
+                   .help = "how long a silent consumer with group.protocol=consumer keeps its partitions; "
+                           "set it on every member",
+                   .reader = settings::into_duration(raw.options.consumer_session_timeout, std::nullopt,
+                                                     std::chrono::seconds(3), std::chrono::minutes(30))});
   flags.push_back({.names = "--rebalance-delay",
                    .value = "DURATION",
                    .usual = "1s",

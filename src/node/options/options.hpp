@@ -51,6 +51,7 @@ struct Options {
   std::chrono::milliseconds session_ttl_min{10'000};
   // Kafka waits for 3 s. Every lone consumer pays this at its start, and one that comes too late costs only a second rebalance.
   std::chrono::milliseconds initial_rebalance_delay{1'000};
+  std::chrono::milliseconds consumer_session_timeout{45'000};
   // The hosts that the checks of services may reach, by their name in transport/reach.hpp.
   std::string check_hosts = "own";
   std::string datacenter = "dc1";

@@ -17,6 +17,7 @@ namespace {
 
 struct TransactionsView {
   state::Transactions table;
+  state::BatchNumbers batches;
   service::GrantPtr grant;
   // A majority has confirmed that the table is up to date (KA11).
   bool is_confirmed = false;
@@ -42,23 +43,27 @@ struct DescribeProducersRequest {
     io.field(topics);
     io.limit_topics(topics.size());
   }
-  std::size_t records_in(const state::Transactions& table) const {
-    return topics.size() + count_partitions(topics) + table.open_partition_count();
+  std::size_t records_in(const TransactionsView& view) const {
+    return topics.size() + count_partitions(topics) + view.table.open_partition_count() +
+           view.table.id_count() + view.batches.size();
   }
 };
 
 struct PartitionProducers {
   struct Producer {
-    const state::OpenTransaction* open = nullptr;
-    Offset first = 0;
+    std::int64_t producer_id = -1;
+    std::int32_t producer_epoch = -1;
+    std::int32_t last_sequence = -1;
+    std::int64_t last_timestamp = -1;
+    std::int64_t current_txn_start_offset = -1;
 
-    void fields(Wire& io) const {
-      io.constant(static_cast<std::int64_t>(open->producer.id));     // producer_id
-      io.constant(std::int32_t{open->producer.epoch});               // producer_epoch
-      io.constant(std::int32_t{-1});                                 // last_sequence
-      io.constant(static_cast<std::int64_t>(open->opened_wall_ms));  // last_timestamp
-      io.constant(std::int32_t{-1});                                 // coordinator_epoch
-      io.constant(static_cast<std::int64_t>(first));                 // current_txn_start_offset
+    void fields(Wire& io) {
+      io.field(producer_id);
+      io.field(producer_epoch);
+      io.field(last_sequence);
+      io.field(last_timestamp);
+      io.constant(std::int32_t{-1});  // coordinator_epoch
+      io.field(current_txn_start_offset);
     }
   };
   std::int32_t partition_index = 0;
@@ -73,11 +78,44 @@ struct PartitionProducers {
   }
 };
 
+using ProducersById = std::map<std::uint64_t, PartitionProducers::Producer>;
+
+// The table knows an idempotent producer by its id plus one, or in a secured cluster by a hash (KA6).
+std::map<PartId, ProducersById> producers_by_partition(const TransactionsView& view) {
+  std::set<std::uint64_t> transactional;
+  view.table.visit_ids([&](const state::TransactionalId& id) {
+    return transactional.insert({id.current.id, id.previous.id}), true;
+  });
+  std::map<PartId, ProducersById> all;
+  view.batches.visit(
+      [&](std::uint64_t producer, PartId partition, std::uint16_t epoch, const state::PlacedBatch& last) {
+        const std::uint64_t id = transactional.contains(producer) ? producer : (producer - 1) & INT64_MAX;
+        all[partition][producer] = {
+            static_cast<std::int64_t>(id), epoch,
+            static_cast<std::int32_t>((last.first + last.count - 1) % state::batch_numbers_end)};
+      });
+  return all;
+}
+
+PartitionProducers with_open_transactions(std::int32_t index, PartId partition, ProducersById producers,
+                                          const state::Transactions& table) {
+  table.visit_holders(partition, [&](std::uint64_t id, Offset first) {
+    const state::OpenTransaction& open = *table.find_open(id);
+    producers[id] = {static_cast<std::int64_t>(id), open.producer.epoch, producers[id].last_sequence,
+                     static_cast<std::int64_t>(open.opened_wall_ms), static_cast<std::int64_t>(first)};
+    return true;
+  });
+  PartitionProducers described{index};
+  for (const auto& [id, producer] : producers) described.active_producers.push_back(producer);
+  return described;
+}
+
 // A repeated partition is returned once, or a short request could ask for gigabytes.
 auto response_to(const DescribeProducersRequest& request, const TransactionsView& view,
                  const state::Logs& logs) {
   ResultsResponse<TopicPartitions<PartitionProducers>> response;
   std::set<PartId> seen;
+  auto producers = producers_by_partition(view);
   for (const auto& [name, indexes] : request.topics) {
     const Code code = !service::may_use_log(view.grant, name) ? Code::topic_authorization_failed
                       : view.is_confirmed                     ? Code::none
@@ -89,11 +127,7 @@ auto response_to(const DescribeProducersRequest& request, const TransactionsView
       const auto id = find_partition(topic, index);
       if (!id) partitions.push_back({index, code == Code::none ? Code::unknown_topic_or_partition : code});
       if (!id || !seen.insert(*id).second) continue;
-      partitions.push_back({index});
-      view.table.visit_holders(*id, [&](std::uint64_t producer, Offset first) {
-        partitions.back().active_producers.push_back({view.table.find_open(producer), first});
-        return true;
-      });
+      partitions.push_back(with_open_transactions(index, *id, std::move(producers[*id]), view.table));
     }
   }
   return response;
@@ -105,8 +139,8 @@ struct DescribeTransactionsRequest {
   std::vector<std::string_view> transactional_ids;
 
   void fields(Wire& io) { io.field(transactional_ids); }
-  std::size_t records_in(const state::Transactions& table) const {
-    return transactional_ids.size() + table.open_partition_count();
+  std::size_t records_in(const TransactionsView& view) const {
+    return transactional_ids.size() + view.table.open_partition_count();
   }
 };
 
@@ -180,8 +214,8 @@ struct ListTransactionsRequest {
     io.field(producer_id_filters);
     if (io.from(1)) io.field(duration_filter);
   }
-  std::size_t records_in(const state::Transactions& table) const {
-    return state_filters.size() + producer_id_filters.size() + table.id_count();
+  std::size_t records_in(const TransactionsView& view) const {
+    return state_filters.size() + producer_id_filters.size() + view.table.id_count();
   }
 };
 
@@ -242,9 +276,9 @@ void respond_from_transactions(const ContextPtr& context, Request decoded) {
   with_leader(context, [context, request, step = StepName::current()](bool is_confirmed) {
     step.begin();
     const service::LogService& service = *context->service().logs();
-    const TransactionsView view{service.transactions(), context->grant(), is_confirmed,
-                                service.leadership().is_here()};
-    const Cost cost{.records = request->records_in(view.table), .bytes = context->request_bytes()};
+    const TransactionsView view{service.transactions(), service.batch_numbers(), context->grant(),
+                                is_confirmed, service.leadership().is_here()};
+    const Cost cost{.records = request->records_in(view), .bytes = context->request_bytes()};
     respond_from_topics(context, service.logs(), cost,
                         [request, view, version = context->version()](const state::Logs& logs) {
                           auto response = response_to(*request, view, logs);

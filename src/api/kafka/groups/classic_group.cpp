@@ -34,11 +34,6 @@ std::size_t bytes_in_store(const JoinGroupRequest& request) {
   return bytes_in_memory(request) - all + longest;
 }
 
-std::uint64_t deadline_in(const GroupEnvironment& environment, std::int32_t timeout_ms) {
-  return environment.now + static_cast<std::uint64_t>(std::max(timeout_ms, 0)) +
-         GroupEnvironment::step_ms_max;
-}
-
 // The id starts with the client's name, because assignors sort by id and operators look for clients by it.
 std::string new_member_id(GroupEnvironment& environment, const JoinGroupRequest& request) {
   constexpr std::size_t prefix_bytes_max = 200;
@@ -76,7 +71,7 @@ ClassicGroup::ClassicGroup(GroupEnvironment& environment, const state::Agreement
   protocol_type_ = stored->kind;
   if (stored->members == 0) return;
   GroupMetadata group = decode_group_metadata(stored->terms).value_or(GroupMetadata());
-  liveness_.load(group, environment_.now);
+  last_metadata_ = group;
   last_metadata_bytes_ = stored->terms.size();
   protocol_name_ = std::move(group.protocol_name);
   leader_ = std::move(group.leader);
@@ -92,8 +87,8 @@ ClassicGroup::ClassicGroup(GroupEnvironment& environment, const state::Agreement
     member.rebalance_timeout_ms = from.rebalance_timeout_ms;
     member.protocols = {{protocol_name_, std::move(from.subscription)}};
     member.assignment = std::move(from.assignment);
-    const std::int32_t least_ms = std::min(from.session_timeout_ms, MemberLiveness::first_record_ms);
-    member.deadline = deadline_in(environment_, std::max(from.session_timeout_ms - from.silent_ms, least_ms));
+    member.deadline =
+        environment_.deadline_in(liveness_.load(from.member_id, from.silent_ms, from.session_timeout_ms));
   }
   state_ = State::stable;
   if (members_.empty() || members_.size() < group.members.size()) rebalance();
@@ -136,7 +131,7 @@ Code ClassicGroup::check(std::int32_t generation_id, const MemberIdentity& ident
 }
 
 void ClassicGroup::renew_session(Member& member) {
-  member.deadline = deadline_in(environment_, member.session_timeout_ms);
+  member.deadline = environment_.deadline_in(member.session_timeout_ms);
 }
 
 // ---- joining
@@ -187,7 +182,7 @@ void ClassicGroup::join(const JoinGroupRequest& request, PendingJoin pending) {
   // A client that loses the response retries. If it were a member already, the group would wait for the
   // abandoned id (KIP-394).
   if (identity.member_id.empty() && !identity.group_instance_id && request.version >= 4) {
-    pending_ids_.emplace(id, deadline_in(environment_, request.session_timeout_ms));
+    pending_ids_.emplace(id, environment_.deadline_in(request.session_timeout_ms));
     return respond(std::move(pending), {.error_code = Code::member_id_required, .member_id = std::move(id)});
   }
   if (pending_id != pending_ids_.end()) pending_ids_.erase(pending_id);
@@ -300,7 +295,7 @@ void ClassicGroup::rebalance() {
 void ClassicGroup::start_rebalance_timeout() {
   std::int32_t longest = 0;
   for (const auto& [id, member] : members_) longest = std::max(longest, member.rebalance_timeout_ms);
-  rebalance_deadline_ = deadline_in(environment_, longest);
+  rebalance_deadline_ = environment_.deadline_in(longest);
 }
 
 // Returns true if a member was removed. A member that has a generation keeps its session and may reconnect.
@@ -425,7 +420,8 @@ Code ClassicGroup::admit_commit(std::int32_t generation_id, const MemberIdentity
 ClassicGroup::Members::iterator ClassicGroup::remove(Members::iterator member) {
   fail_pending(member->second, Code::unknown_member_id);
   if (member->second.group_instance_id) static_members_.erase(*member->second.group_instance_id);
-  liveness_.on_removed(member->first, environment_.now);
+  liveness_.forget(member->first);
+  if (last_metadata_.mark_removed(member->first)) liveness_.record_soon(environment_.now);
   const auto next = std::next(member);
   const Leftovers::Freeing freeing(0);
   freeing.let_go(std::make_unique<RemovedMember<Members::node_type>>(members_.extract(member)));
@@ -469,7 +465,7 @@ void ClassicGroup::on_time() {
     initial_delay_end_.reset();
     try_complete_join();
   }
-  if (liveness_due() <= environment_.now) write_liveness();
+  if (liveness_due() <= environment_.now) rewrite();
 }
 
 // A member with a pending request sends no heartbeats, so it does not expire. A static member that misses a
@@ -531,19 +527,24 @@ std::map<std::string, std::uint64_t> ClassicGroup::sessions_left_ms() const {
 
 void ClassicGroup::write() {
   last_generation_ = static_cast<std::uint32_t>(generation_id_);
-  liveness_.on_rebalanced(metadata());
-  write_liveness();
+  last_metadata_ = metadata();
+  rewrite();
 }
 
 // Rewrites the last metadata under the same generation, so commits continue meanwhile.
-void ClassicGroup::write_liveness() {
+void ClassicGroup::rewrite() {
   next_write_ = {.generation = last_generation_, .members = 0, .kind = protocol_type_, .terms = {}};
 }
 
 // The metadata is encoded only here, because the step that produced it may have used up its time (CA1).
 std::optional<ClassicGroup::Write> ClassicGroup::take_write() {
   if (generation_in_flight_ || !next_write_) return std::nullopt;
-  const GroupMetadata& group = liveness_.record(environment_.now);
+  GroupMetadata& group = last_metadata_;
+  liveness_.record(environment_.now);
+  for (MemberMetadata& member : group.members) {
+    if (member.silent_ms != MemberMetadata::removed)
+      member.silent_ms = liveness_.silence_of(member.member_id);
+  }
   next_write_->members = static_cast<std::uint32_t>(group.members.size());
   if (!group.members.empty()) next_write_->terms = encode_group_metadata(group);
   last_metadata_bytes_ = next_write_->terms.size();
@@ -566,6 +567,12 @@ void ClassicGroup::on_stored() {
 void ClassicGroup::fail_pending(Code code) {
   for (auto& [id, member] : members_) fail_pending(member, code);
   for (auto& callback : std::exchange(after_stored_, {})) environment_.defer(std::move(callback), code);
+}
+
+std::string_view ClassicGroup::state_name() const {
+  if (state_ == State::empty) return "Empty";
+  if (state_ == State::stable) return "Stable";
+  return state_ == State::preparing_rebalance ? "PreparingRebalance" : "CompletingRebalance";
 }
 
 std::size_t ClassicGroup::bytes() const {

@@ -17,7 +17,6 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <deque>
 #include <functional>
 #include <map>
 #include <optional>
@@ -25,6 +24,7 @@
 #include <string_view>
 #include <vector>
 
+#include "api/kafka/groups/coordinated_group.hpp"
 #include "api/kafka/groups/group_messages.hpp"
 #include "api/kafka/groups/group_metadata.hpp"
 #include "api/kafka/groups/member_liveness.hpp"
@@ -43,37 +43,9 @@ struct PendingResponse {
 using PendingJoin = PendingResponse<JoinGroupResponse>;
 using PendingSync = PendingResponse<SyncGroupResponse>;
 
-// The state that the groups share with their coordinator.
-struct GroupEnvironment {
-  // The clock advances in steps of at most this size, and lags by up to one. So timeouts are one step longer.
-  static constexpr std::uint64_t step_ms_max = 500;
-
-  std::uint64_t now = 0;
-  // Returns a member_id_ending(), which is unique across all coordinators and cannot be guessed.
-  std::function<std::string()> make_id;
-  // An empty group's first rebalance waits this long after each join, so that consumers which start
-  // together share one rebalance.
-  std::uint64_t initial_rebalance_delay_ms = 0;
-  CountPartitions count_partitions = {};
-  // A response may start the connection's next request, so responses are deferred to the end of the step.
-  std::deque<std::function<void()>> responses = {};
-
-  template <typename Respond, typename Response>
-  void defer(Respond respond, Response response) {
-    responses.emplace_back([respond = std::move(respond), response = std::move(response)]() mutable {
-      respond(std::move(response));
-    });
-  }
-};
-
-class ClassicGroup {
+class ClassicGroup final : public CoordinatedGroup {
  public:
   enum class State { empty, preparing_rebalance, completing_rebalance, storing_assignment, stable };
-  // Replaces the stored metadata of the generation `replaces`.
-  struct Write {
-    std::uint32_t replaces = 0;
-    state::Agreement agreement;
-  };
 
   // Resumes from the stored metadata, which may be null. Each member gets its session minus recorded silence.
   ClassicGroup(GroupEnvironment& environment, const state::Agreement* stored);
@@ -81,33 +53,30 @@ class ClassicGroup {
   void join(const JoinGroupRequest& request, PendingJoin pending);
   void sync(const SyncGroupRequest& request, PendingSync pending);
   Code heartbeat(std::int32_t generation_id, const MemberIdentity& identity);
-  void leave(const LeaveGroupRequest& request, std::function<void(LeaveGroupResponse)> respond);
+  void leave(const LeaveGroupRequest& request, std::function<void(LeaveGroupResponse)> respond) override;
   // Returns Code::none if the sender may commit offsets. The store command must name stored_generation().
   Code admit_commit(std::int32_t generation_id, const MemberIdentity& identity);
-  void on_time();
+  void on_time() override;
 
-  // Returns the next metadata to store. Returns nullopt until on_stored() has confirmed the previous write.
-  std::optional<Write> take_write();
-  void on_stored();
-  // Fails all pending requests with this code. The group must not be used afterwards.
-  void fail_pending(Code code);
+  void rewrite() override;
+  std::optional<Write> take_write() override;
+  void on_stored() override;
+  void fail_pending(Code code) override;
 
   State state() const { return state_; }
-  const std::string& protocol_type() const { return protocol_type_; }
+  std::string_view state_name() const override;
+  std::string protocol_type() const override { return protocol_type_; }
   std::size_t size() const { return members_.size() + pending_ids_.size(); }
-  bool has_members() const { return !members_.empty(); }
-  bool is_writing() const { return generation_in_flight_ || next_write_; }
-  std::uint32_t stored_generation() const { return stored_generation_; }
-  // Returns true if the store has all of the group's state.
-  bool is_idle() const { return size() == 0 && !is_writing(); }
-  // Returns a time before which on_time() has nothing to do.
-  std::uint64_t due() const;
+  bool has_members() const override { return !members_.empty(); }
+  bool is_writing() const override { return generation_in_flight_ || next_write_; }
+  std::uint32_t stored_generation() const override { return stored_generation_; }
+  bool is_idle() const override { return size() == 0 && !is_writing(); }
+  std::uint64_t due() const override;
   // Returns, in constant time, the only component of due() that a heartbeat or a commit can bring forward.
   std::uint64_t liveness_due() const { return is_writing() ? MemberLiveness::never : liveness_.due(); }
-  std::size_t bytes() const;
+  std::size_t bytes() const override;
   GroupMetadata metadata() const;
-  // Returns the rest of each session, by member id.
-  std::map<std::string, std::uint64_t> sessions_left_ms() const;
+  std::map<std::string, std::uint64_t> sessions_left_ms() const override;
 
  private:
   struct Protocol {
@@ -174,7 +143,6 @@ class ClassicGroup {
   std::string choose_protocol() const;
   void expire_members();
   void write();
-  void write_liveness();
 
   GroupEnvironment& environment_;
   State state_ = State::empty;
@@ -192,8 +160,9 @@ class ClassicGroup {
   // The first rebalance of an empty group waits for more members until this time.
   std::optional<std::uint64_t> initial_delay_end_;
 
+  MemberLiveness liveness_{environment_.now};
   // These three describe the metadata written last. During a rebalance members_ already differs from it.
-  MemberLiveness liveness_;
+  GroupMetadata last_metadata_;
   std::uint32_t last_generation_ = 0;
   std::size_t last_metadata_bytes_ = 0;
 

@@ -3,19 +3,19 @@
 #include <algorithm>
 
 #include "api/kafka/limits.hpp"
+#include "service/waiting_clients.hpp"
 
 namespace bellwether::kafka {
+namespace {
+
+// A waiting client tries again after a few seconds.
+constexpr std::uint64_t waiting_listed_ms = 15'000;
+
+}  // namespace
 
 command::SetAgreement Coordinator::Write::command() const {
   return {group_id, terms, agreement.generation, agreement.members, agreement.kind, agreement.terms};
 }
-
-Coordinator::Coordinator(std::uint32_t epoch, std::function<std::string()> make_id,
-                         std::uint64_t initial_rebalance_delay_ms, CountPartitions count_partitions)
-    : epoch_(epoch),
-      environment_{.make_id = std::move(make_id),
-                   .initial_rebalance_delay_ms = initial_rebalance_delay_ms,
-                   .count_partitions = std::move(count_partitions)} {}
 
 // ---- loaded groups
 
@@ -24,43 +24,74 @@ Coordinator::Groups::iterator Coordinator::find(const state::Readers& group_stor
                                                 std::string_view group_id) {
   const state::Reader* stored = group_store.find(group_id);
   if (const auto loaded = groups_.find(group_id); loaded != groups_.end()) {
-    const ClassicGroup& group = loaded->second.group;
+    const CoordinatedGroup& group = *loaded->second.group;
     if (group.is_writing() || group.stored_generation() == (stored ? stored->generation() : 0)) return loaded;
     drop(loaded);
   }
   if (stored == nullptr || stored->members() == 0) return groups_.end();
-  const auto loaded = load(group_store, group_id);
+  const auto loaded = load(group_store, group_id,
+                           uses_consumer_protocol(stored) ? GroupProtocol::consumer : GroupProtocol::classic);
+  for (const std::string& client : service::waiting_clients_of(*stored))
+    loaded->second.waiting[client] = environment_.now + waiting_listed_ms;
   refresh(loaded);
   return loaded;
 }
 
-Coordinator::Groups::iterator Coordinator::load(const state::Readers& group_store,
-                                                std::string_view group_id) {
+Coordinator::Groups::iterator Coordinator::load(const state::Readers& group_store, std::string_view group_id,
+                                                GroupProtocol protocol) {
   const state::Reader* stored = group_store.find(group_id);
-  const state::Agreement* metadata = stored ? stored->agreement().get() : nullptr;
-  return groups_.try_emplace(std::string(group_id), environment_, metadata).first;
+  const state::Agreement* metadata = stored != nullptr ? stored->agreement().get() : nullptr;
+  const auto loaded = groups_.try_emplace(std::string(group_id)).first;
+  if (protocol == GroupProtocol::consumer) {
+    loaded->second.group = std::make_unique<ConsumerGroup>(environment_, loaded->first, metadata);
+  } else {
+    loaded->second.group = std::make_unique<ClassicGroup>(environment_, metadata);
+  }
+  return loaded;
 }
 
-// Must follow every change of a group except a heartbeat or a commit. The cost is linear in the members.
+bool Coordinator::is_of_other_protocol(Groups::iterator loaded, GroupProtocol protocol) {
+  return protocol == GroupProtocol::classic ? as<ConsumerGroup>(loaded) != nullptr
+                                            : as<ClassicGroup>(loaded) != nullptr;
+}
+
+// Returns end() if there are too many groups, or if the group is in use with the other protocol.
+Coordinator::Groups::iterator Coordinator::find_or_create(const state::Readers& group_store,
+                                                          std::string_view group_id, GroupProtocol protocol) {
+  if (const auto loaded = find(group_store, group_id); loaded != groups_.end()) {
+    if (!is_of_other_protocol(loaded, protocol)) return loaded;
+    if (loaded->second.group->has_members() || loaded->second.group->is_writing()) return groups_.end();
+    drop(loaded);
+  }
+  return groups_.size() < limits::active_groups_max ? load(group_store, group_id, protocol) : groups_.end();
+}
+
+// Must follow every change of a group except a classic heartbeat or a commit. The cost is linear in the members.
 void Coordinator::refresh(Groups::iterator loaded) {
-  auto& [group, due, bytes] = loaded->second;
-  if (group.is_idle()) return drop(loaded);
-  if (group.is_writing()) writers_.push_back(loaded->first);
+  auto& [group, due, bytes, state, waiting] = loaded->second;
+  if (group->is_idle()) return drop(loaded);
+  if (std::erase_if(waiting, [this](const auto& client) { return client.second <= environment_.now; }) > 0)
+    group->rewrite();
+  if (group->is_writing()) writers_.push_back(loaded->first);
+  if (const auto* assigned = as<ConsumerGroup>(loaded); assigned != nullptr && assigned->needs_assignment())
+    unassigned_.push_back(loaded->first);
   timers_.erase({due, loaded->first});
-  due = group.due();
+  due = group->due();
+  for (const auto& [client, until] : waiting) due = std::min(due, until);
   timers_.emplace(due, loaded->first);
   bytes_ -= bytes;
-  bytes = group.bytes();
+  bytes = group->bytes();
   bytes_ += bytes;
+  state = group->state_name();
 }
 
 // A heartbeat or a commit only postpones a deadline, unless the store lists its sender as silent.
 void Coordinator::refresh_if_heard_again(Groups::iterator loaded) {
-  if (loaded->second.group.liveness_due() < loaded->second.due) refresh(loaded);
+  if (as<ClassicGroup>(loaded)->liveness_due() < loaded->second.due) refresh(loaded);
 }
 
 void Coordinator::drop(Groups::iterator loaded) {
-  loaded->second.group.fail_pending(Code::not_coordinator);
+  loaded->second.group->fail_pending(Code::not_coordinator);
   timers_.erase({loaded->second.due, loaded->first});
   bytes_ -= loaded->second.bytes;
   groups_.erase(loaded);
@@ -68,44 +99,74 @@ void Coordinator::drop(Groups::iterator loaded) {
 
 // ---- requests
 
+bool Coordinator::must_wait(const state::Readers& group_store, std::string_view group_id,
+                            GroupProtocol protocol, const std::string& client) {
+  const auto loaded = find(group_store, group_id);
+  if (!is_of_other_protocol(loaded, protocol) || !loaded->second.group->has_members()) return false;
+  auto& waiting = loaded->second.waiting;
+  if (waiting.size() >= service::waiting_clients_max && !waiting.contains(client)) return true;
+  if (waiting.insert_or_assign(client, environment_.now + waiting_listed_ms).second)
+    loaded->second.group->rewrite();
+  refresh(loaded);
+  return true;
+}
+
 // Existing members may exceed the limit for new ones, or a full coordinator could complete no rebalance.
 void Coordinator::join(const state::Readers& group_store, const JoinGroupRequest& request,
                        PendingJoin pending) {
-  auto loaded = find(group_store, request.group_id);
-  const bool is_full =
-      bytes_ >= limits::active_group_bytes_max * (request.member.member_id.empty() ? 1 : 2) ||
-      (loaded == groups_.end() && groups_.size() >= limits::active_groups_max);
-  if (is_full)
+  const bool is_full = bytes_ >= limits::active_group_bytes_max * (request.member.member_id.empty() ? 1 : 2);
+  const auto loaded =
+      is_full ? groups_.end() : find_or_create(group_store, request.group_id, GroupProtocol::classic);
+  if (loaded == groups_.end())
     return environment_.defer(std::move(pending.respond), JoinGroupResponse{Code::coordinator_not_available});
-  if (loaded == groups_.end()) loaded = load(group_store, request.group_id);
-  loaded->second.group.join(request, std::move(pending));
+  as<ClassicGroup>(loaded)->join(request, std::move(pending));
   refresh(loaded);
 }
 
 void Coordinator::sync(const state::Readers& group_store, const SyncGroupRequest& request,
                        PendingSync pending) {
   const auto loaded = find(group_store, request.group_id);
-  if (loaded == groups_.end())
+  if (as<ClassicGroup>(loaded) == nullptr)
     return environment_.defer(std::move(pending.respond), SyncGroupResponse{Code::unknown_member_id});
   if (bytes_ >= 2 * limits::active_group_bytes_max && !request.assignments.empty())
     return environment_.defer(std::move(pending.respond), SyncGroupResponse{Code::coordinator_not_available});
-  loaded->second.group.sync(request, std::move(pending));
+  as<ClassicGroup>(loaded)->sync(request, std::move(pending));
   refresh(loaded);
 }
 
 Code Coordinator::heartbeat(const state::Readers& group_store, const HeartbeatRequest& request) {
   const auto loaded = find(group_store, request.group_id);
-  if (loaded == groups_.end()) return Code::unknown_member_id;
-  const Code code = loaded->second.group.heartbeat(request.generation_id, request.member);
+  if (as<ClassicGroup>(loaded) == nullptr) return Code::unknown_member_id;
+  const Code code = as<ClassicGroup>(loaded)->heartbeat(request.generation_id, request.member);
   refresh_if_heard_again(loaded);
   return code;
+}
+
+void Coordinator::heartbeat(const state::Readers& group_store, const ConsumerHeartbeatRequest& request,
+                            ConsumerGroup::Respond respond) {
+  const bool may_grow =
+      request.member_epoch >= 0 && (request.subscribed_topic_names || request.subscribed_topic_regex);
+  if (may_grow && bytes_ >= limits::active_group_bytes_max * (request.is_join() ? 1 : 2))
+    return environment_.defer(std::move(respond),
+                              ConsumerHeartbeatResponse{Code::coordinator_not_available,
+                                                        "the active groups have reached their memory limit"});
+  const auto loaded = request.is_join()
+                          ? find_or_create(group_store, request.group_id, GroupProtocol::consumer)
+                          : find(group_store, request.group_id);
+  auto* group = as<ConsumerGroup>(loaded);
+  if (group == nullptr) {
+    const Code code = request.is_join() ? Code::coordinator_not_available : Code::unknown_member_id;
+    return environment_.defer(std::move(respond), ConsumerHeartbeatResponse{code});
+  }
+  group->heartbeat(request, std::move(respond));
+  refresh(loaded);
 }
 
 void Coordinator::leave(const state::Readers& group_store, const LeaveGroupRequest& request,
                         std::function<void(LeaveGroupResponse)> respond) {
   auto loaded = find(group_store, request.group_id);
-  if (loaded == groups_.end()) loaded = load(group_store, request.group_id);
-  loaded->second.group.leave(request, std::move(respond));
+  if (loaded == groups_.end()) loaded = load(group_store, request.group_id, GroupProtocol::classic);
+  loaded->second.group->leave(request, std::move(respond));
   refresh(loaded);
 }
 
@@ -114,21 +175,29 @@ tl::expected<command::ReaderTerms, Code> Coordinator::admit_commit(const state::
                                                                    std::int32_t generation_id,
                                                                    const MemberIdentity& member) {
   const auto loaded = find(group_store, group_id);
-  if (loaded == groups_.end() || !loaded->second.group.has_members()) {
+  if (loaded == groups_.end() || !loaded->second.group->has_members()) {
     if (generation_id >= 0) return tl::unexpected(Code::unknown_member_id);
     return command::ReaderTerms{.epoch = epoch_};
   }
-  ClassicGroup& group = loaded->second.group;
-  const Code code = group.admit_commit(generation_id, member);
+  auto* group = as<ClassicGroup>(loaded);
+  if (group == nullptr) return tl::unexpected(Code::unknown_member_id);
+  const Code code = group->admit_commit(generation_id, member);
   refresh_if_heard_again(loaded);
   if (code != Code::none) return tl::unexpected(code);
-  return command::ReaderTerms{group.stored_generation(), epoch_};
+  return command::ReaderTerms{group->stored_generation(), epoch_};
 }
 
-const ClassicGroup* Coordinator::find_with_members(const state::Readers& group_store,
-                                                   std::string_view group_id) {
+ConsumerGroup* Coordinator::find_consumer_group(const state::Readers& group_store,
+                                                std::string_view group_id) {
+  auto* group = as<ConsumerGroup>(find(group_store, group_id));
+  return group != nullptr && group->has_members() ? group : nullptr;
+}
+
+const CoordinatedGroup* Coordinator::find_with_members(const state::Readers& group_store,
+                                                       std::string_view group_id) {
   const auto loaded = find(group_store, group_id);
-  return loaded != groups_.end() && loaded->second.group.has_members() ? &loaded->second.group : nullptr;
+  return loaded != groups_.end() && loaded->second.group->has_members() ? loaded->second.group.get()
+                                                                        : nullptr;
 }
 
 // ---- time and the store
@@ -165,7 +234,7 @@ bool Coordinator::work() {
   if (has_resigned_) return drop(groups_.begin()), true;
   if (timers_.begin()->first > environment_.now) return false;
   const auto loaded = groups_.find(timers_.begin()->second);
-  loaded->second.group.on_time();
+  loaded->second.group->on_time();
   refresh(loaded);
   return true;
 }
@@ -175,8 +244,12 @@ std::optional<Coordinator::Write> Coordinator::take_write() {
     const auto loaded = groups_.find(writers_.front());
     writers_.pop_front();
     if (loaded == groups_.end()) continue;
-    if (auto write = loaded->second.group.take_write())
-      return Write{loaded->first, {write->replaces, epoch_}, std::move(write->agreement)};
+    auto write = loaded->second.group->take_write();
+    if (!write) continue;
+    std::vector<std::string> clients;
+    for (const auto& [client, until] : loaded->second.waiting) clients.push_back(client);
+    if (write->agreement.members > 0) service::append_waiting_clients(write->agreement.terms, clients);
+    return Write{loaded->first, {write->replaces, epoch_}, std::move(write->agreement)};
   }
   return std::nullopt;
 }
@@ -186,7 +259,26 @@ void Coordinator::on_written(std::string_view group_id, bool is_stored) {
   if (has_resigned_) return;
   const auto loaded = groups_.find(group_id);
   if (!is_stored) return drop(loaded);
-  loaded->second.group.on_stored();
+  loaded->second.group->on_stored();
+  refresh(loaded);
+}
+
+std::optional<Coordinator::AssignorJob> Coordinator::take_assignor_job() {
+  while (!unassigned_.empty() && !has_resigned_) {
+    const auto loaded = groups_.find(unassigned_.front());
+    unassigned_.pop_front();
+    auto* group = as<ConsumerGroup>(loaded);
+    if (auto input = group == nullptr ? nullptr : group->take_assignor_input())
+      return AssignorJob{loaded->first, std::move(input)};
+  }
+  return std::nullopt;
+}
+
+void Coordinator::on_assigned(const AssignorJob& job, Targets targets) {
+  const auto loaded = groups_.find(job.group_id);
+  auto* group = as<ConsumerGroup>(loaded);
+  if (group == nullptr || has_resigned_) return;
+  group->on_assigned(job.input, std::move(targets));
   refresh(loaded);
 }
 

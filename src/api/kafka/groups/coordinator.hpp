@@ -2,7 +2,7 @@
 // keeps the groups with members in memory, and loads any other group on demand. After any failure a group is
 // dropped and resumes from the store, just as after a leader change.
 // Bounds:  api/kafka/limits.hpp.
-// Cost:    a request costs the same as in ClassicGroup. work() does a bounded amount of what is due.
+// Cost:    a request costs the same as in its group. work() does a bounded amount of what is due.
 // Threads: none, no lock.
 #pragma once
 
@@ -19,10 +19,13 @@
 #include <utility>
 
 #include "api/kafka/groups/classic_group.hpp"
+#include "api/kafka/groups/consumer_group.hpp"
 #include "protocol/command.hpp"
 #include "state/readers.hpp"
 
 namespace bellwether::kafka {
+
+enum class GroupProtocol { classic, consumer };
 
 // Each `group_store` must include all commits before this leadership, and each Write passed to on_written().
 class Coordinator {
@@ -36,32 +39,43 @@ class Coordinator {
     command::SetAgreement command() const;
   };
 
-  // GroupEnvironment documents the last three arguments.
-  Coordinator(std::uint32_t epoch, std::function<std::string()> make_id,
-              std::uint64_t initial_rebalance_delay_ms = 0, CountPartitions count_partitions = {});
+  struct AssignorJob {
+    std::string group_id;
+    ConsumerGroup::InputPtr input;
+  };
+
+  Coordinator(std::uint32_t epoch, GroupEnvironment environment)
+      : epoch_(epoch), environment_(std::move(environment)) {}
   Coordinator(const Coordinator&) = delete;
   Coordinator& operator=(const Coordinator&) = delete;
 
+  // Returns true, and lists the client as waiting, if the group's members use the other protocol (GC8).
+  bool must_wait(const state::Readers& group_store, std::string_view group_id, GroupProtocol protocol,
+                 const std::string& client);
   void join(const state::Readers& group_store, const JoinGroupRequest& request, PendingJoin pending);
   void sync(const state::Readers& group_store, const SyncGroupRequest& request, PendingSync pending);
   Code heartbeat(const state::Readers& group_store, const HeartbeatRequest& request);
+  void heartbeat(const state::Readers& group_store, const ConsumerHeartbeatRequest& request,
+                 ConsumerGroup::Respond respond);
   void leave(const state::Readers& group_store, const LeaveGroupRequest& request,
              std::function<void(LeaveGroupResponse)> respond);
   // Returns the conditions under which the sender may commit offsets. Admin tools send a negative generation.
   tl::expected<command::ReaderTerms, Code> admit_commit(const state::Readers& group_store,
                                                         std::string_view group_id, std::int32_t generation_id,
                                                         const MemberIdentity& member);
+  // Returns null unless the group has members of the consumer protocol. Their commits go to ConsumerGroup::admit().
+  ConsumerGroup* find_consumer_group(const state::Readers& group_store, std::string_view group_id);
   // Returns null if the group has no members. The pointer is valid until the next call.
-  const ClassicGroup* find_with_members(const state::Readers& group_store, std::string_view group_id);
+  const CoordinatedGroup* find_with_members(const state::Readers& group_store, std::string_view group_id);
   // Returns null unless the group is in memory.
-  const ClassicGroup* find_loaded(std::string_view group_id) const {
+  const CoordinatedGroup* find_loaded(std::string_view group_id) const {
     const auto loaded = groups_.find(group_id);
-    return loaded == groups_.end() ? nullptr : &loaded->second.group;
+    return loaded == groups_.end() ? nullptr : loaded->second.group.get();
   }
-  // Calls `visit` with the id and the ClassicGroup of each loaded group.
+  // Calls `visit` with the id of each loaded group, the group, and its state_name().
   template <typename Visit>
   void visit(const Visit& visit) const {
-    for (const auto& [group_id, loaded] : groups_) visit(group_id, loaded.group);
+    for (const auto& [group_id, loaded] : groups_) visit(group_id, *loaded.group, loaded.state);
   }
 
   std::uint32_t epoch() const { return epoch_; }
@@ -73,25 +87,38 @@ class Coordinator {
   // Loads some stored groups with members, so that members expire even if none sends a request. The scan
   // repeats forever, because a deposed coordinator's write may arrive at any time. Returns true after a pass.
   bool load_groups(const state::Readers& group_store);
-  // Makes work() fail all pending requests with NOT_COORDINATOR. Only the next three functions stay usable.
+  // Makes work() fail all pending requests with NOT_COORDINATOR. Only the functions below stay usable.
   void resign() { has_resigned_ = true; }
 
   // Delivers one response or checks the timeouts of one group. Returns false if nothing was due.
   bool work();
   std::optional<Write> take_write();
   void on_written(std::string_view group_id, bool is_stored);
+  void resume_writing(const std::string& group_id) { writers_.push_back(group_id); }
+  std::optional<AssignorJob> take_assignor_job();
+  void on_assigned(const AssignorJob& job, Targets targets);
 
  private:
   struct LoadedGroup {
-    LoadedGroup(GroupEnvironment& environment, const state::Agreement* stored) : group(environment, stored) {}
-    ClassicGroup group;
+    std::unique_ptr<CoordinatedGroup> group;
     std::uint64_t due = 0;
     std::size_t bytes = 0;
+    std::string_view state = {};
+    // Each client of the other protocol is listed until this time, unless it tries again.
+    std::map<std::string, std::uint64_t> waiting = {};
   };
   using Groups = std::map<std::string, LoadedGroup, std::less<>>;
 
   Groups::iterator find(const state::Readers& group_store, std::string_view group_id);
-  Groups::iterator load(const state::Readers& group_store, std::string_view group_id);
+  Groups::iterator load(const state::Readers& group_store, std::string_view group_id, GroupProtocol protocol);
+  Groups::iterator find_or_create(const state::Readers& group_store, std::string_view group_id,
+                                  GroupProtocol protocol);
+  // Returns null for end(), and for a group of the other protocol.
+  template <typename Kind>
+  Kind* as(Groups::iterator loaded) {
+    return loaded == groups_.end() ? nullptr : dynamic_cast<Kind*>(loaded->second.group.get());
+  }
+  bool is_of_other_protocol(Groups::iterator loaded, GroupProtocol protocol);
   void refresh(Groups::iterator loaded);
   void refresh_if_heard_again(Groups::iterator loaded);
   void drop(Groups::iterator loaded);
@@ -104,6 +131,8 @@ class Coordinator {
   std::size_t bytes_ = 0;
   // These groups may have metadata to store.
   std::deque<std::string> writers_;
+  // These groups may need new targets.
+  std::deque<std::string> unassigned_;
   std::string next_to_load_;
   bool has_resigned_ = false;
 };

@@ -5,6 +5,7 @@
 #include <utility>
 #include <variant>
 
+#include "api/kafka/cluster_view.hpp"
 #include "api/kafka/groups/member_ids.hpp"
 #include "api/kafka/shared_messages.hpp"
 #include "base/printable.hpp"
@@ -38,30 +39,66 @@ std::vector<service::GroupMember::Topic> topics_assigned_by(const Bytes& assignm
   return topics;
 }
 
+std::vector<service::GroupMember> classic_members(const state::Agreement& stored) {
+  std::vector<service::GroupMember> members;
+  const GroupMetadata metadata = decode_group_metadata(stored.terms).value_or(GroupMetadata());
+  for (const MemberMetadata& member : metadata.members) {
+    if (member.silent_ms == MemberMetadata::removed) continue;
+    members.push_back({member.member_id, member.group_instance_id, member.client_id, member.client_host,
+                       static_cast<std::uint64_t>(member.session_timeout_ms)});
+    if (stored.kind == "consumer") members.back().assigned = topics_assigned_by(member.assignment);
+  }
+  return members;
+}
+
+std::vector<service::GroupMember> consumer_members(const state::Agreement& stored, const TopicTable& topics,
+                                                   std::chrono::milliseconds session) {
+  std::vector<service::GroupMember> members;
+  const GroupRecord group = decode_group_record(stored.terms);
+  for (const MemberRecordPtr& member : group.members) {
+    members.push_back({member->member_id, member->instance_id, member->client_id, member->client_host,
+                       static_cast<std::uint64_t>(session.count())});
+    std::vector<PartId> owned = member->assigned_ids();
+    for (const OwnedPartition& partition : member->revoking) owned.push_back(partition.id);
+    for (auto& [topic, indexes] : topics.by_topic(owned))
+      members.back().assigned.push_back({topic->name, std::move(indexes)});
+  }
+  return members;
+}
+
 }  // namespace
 
 CoordinatorRuntime::CoordinatorRuntime(service::Service& service, const asio::any_io_executor& executor,
-                                       std::chrono::milliseconds initial_rebalance_delay)
-    : service_(service), initial_rebalance_delay_(initial_rebalance_delay), timer_(executor) {}
+                                       std::chrono::milliseconds initial_rebalance_delay,
+                                       std::chrono::milliseconds consumer_session_timeout)
+    : service_(service),
+      initial_rebalance_delay_(initial_rebalance_delay),
+      consumer_session_timeout_(consumer_session_timeout),
+      timer_(executor) {}
 
 CoordinatorRuntime::Decode CoordinatorRuntime::members_of(const state::Reader& group) const {
-  const ClassicGroup* loaded = coordinator_ ? coordinator_->find_loaded(group.name()) : nullptr;
+  const CoordinatedGroup* loaded = coordinator_ ? coordinator_->find_loaded(group.name()) : nullptr;
   auto left_ms = loaded != nullptr ? loaded->sessions_left_ms() : std::map<std::string, std::uint64_t>();
-  return [agreement = group.agreement(), left_ms = std::move(left_ms)] {
-    std::vector<service::GroupMember> members;
-    const auto metadata = agreement ? decode_group_metadata(agreement->terms) : std::nullopt;
-    if (!metadata) return members;
-    for (const MemberMetadata& stored : metadata->members) {
-      if (stored.silent_ms == MemberMetadata::removed) continue;
-      service::GroupMember member{stored.member_id, stored.group_instance_id, stored.client_id,
-                                  stored.client_host, static_cast<std::uint64_t>(stored.session_timeout_ms)};
+  const TopicTablePtr table = uses_consumer_protocol(&group) ? topics() : nullptr;
+  return [agreement = group.agreement(), left_ms = std::move(left_ms), table,
+          session = consumer_session_timeout_] {
+    if (!agreement) return std::vector<service::GroupMember>();
+    auto members = table ? consumer_members(*agreement, *table, session) : classic_members(*agreement);
+    for (service::GroupMember& member : members) {
       if (const auto left = left_ms.find(member.id); left != left_ms.end())
         member.expires_in_ms = std::min(left->second, member.session_timeout_ms);
-      if (agreement->kind == "consumer") member.assigned = topics_assigned_by(stored.assignment);
-      members.push_back(std::move(member));
     }
     return members;
   };
+}
+
+TopicTablePtr CoordinatorRuntime::topics() const {
+  const state::Logs& logs = service_.logs()->logs();
+  if (topics_ && topics_->version() == logs.partition_changes()) return topics_;
+  std::vector<TopicTable::Topic> all;
+  for (const auto& [name, topic] : logs.all()) all.push_back({name, uuid_of(topic), topic.parts});
+  topics_ = std::make_shared<const TopicTable>(std::move(all), logs.partition_changes());
+  return topics_;
 }
 
 void CoordinatorRuntime::start() {
@@ -125,8 +162,21 @@ void CoordinatorRuntime::start_coordinator(std::uint32_t epoch) {
     const state::NamedLog* stored_topic = service_.logs()->logs().find(topic);
     return stored_topic == nullptr ? 0 : stored_topic->parts.size();
   };
-  coordinator_ = std::make_shared<Coordinator>(epoch, std::move(make_id), initial_rebalance_delay_.count(),
-                                               std::move(count_partitions));
+  auto on_commits_done = [weak = weak_from_this()](const std::string& group_id) {
+    const auto self = weak.lock();
+    if (!self || !self->coordinator_) return;
+    self->coordinator_->resume_writing(group_id);
+    self->schedule_turn();
+  };
+  GroupEnvironment environment{
+      .make_id = make_id,
+      .initial_rebalance_delay_ms = static_cast<std::uint64_t>(initial_rebalance_delay_.count()),
+      .count_partitions = count_partitions,
+      .cluster_id = std::get<StatusAnswer>(service_.status()).cluster,
+      .consumer_session_ms = static_cast<std::int32_t>(consumer_session_timeout_.count()),
+      .topics = [this] { return topics(); },
+      .on_commits_done = std::move(on_commits_done)};
+  coordinator_ = std::make_shared<Coordinator>(epoch, std::move(environment));
   advanced_at_ = Clock::now();
   load_groups();
 }
@@ -224,6 +274,7 @@ bool CoordinatorRuntime::work() {
     return true;
   }
   if (const auto coordinator = coordinator_) {
+    if (const auto job = coordinator->take_assignor_job()) return assign(*job), true;
     if (const auto write = coordinator->take_write()) return store(*write), true;
     if (coordinator->work()) return true;
   }
@@ -232,6 +283,17 @@ bool CoordinatorRuntime::work() {
   tasks_.pop_front();
   task(coordinator_.get(), coordinator_ ? group_store() : state::Readers());
   return true;
+}
+
+void CoordinatorRuntime::assign(const Coordinator::AssignorJob& job) {
+  auto done = [weak = weak_from_this(), job](Targets targets) {
+    const auto self = weak.lock();
+    if (!self || !self->coordinator_) return;
+    self->coordinator_->on_assigned(job, std::move(targets));
+    self->schedule_turn();
+  };
+  service_.workers().run(
+      job.input->cost(), [input = job.input] { return assign_partitions(*input); }, std::move(done));
 }
 
 void CoordinatorRuntime::store(const Coordinator::Write& write) {

@@ -27,7 +27,8 @@ class CoordinatorRuntime : public service::GroupMembers,
   using Task = std::function<void(Coordinator*, const state::Readers&)>;
 
   CoordinatorRuntime(service::Service& service, const asio::any_io_executor& executor,
-                     std::chrono::milliseconds initial_rebalance_delay);
+                     std::chrono::milliseconds initial_rebalance_delay,
+                     std::chrono::milliseconds consumer_session_timeout);
 
   void start();
   // Fails all pending requests with NOT_COORDINATOR.
@@ -40,6 +41,7 @@ class CoordinatorRuntime : public service::GroupMembers,
   void post(Task task);
 
   Decode members_of(const state::Reader& group) const override;
+  TopicTablePtr topics() const;
 
  private:
   using Clock = std::chrono::steady_clock;
@@ -57,9 +59,13 @@ class CoordinatorRuntime : public service::GroupMembers,
   void schedule_turn();
   bool work();
   void store(const Coordinator::Write& write);
+  void assign(const Coordinator::AssignorJob& job);
 
   service::Service& service_;
   const std::chrono::milliseconds initial_rebalance_delay_;
+  const std::chrono::milliseconds consumer_session_timeout_;
+  // The table is made anew when it is needed after the topics have changed.
+  mutable TopicTablePtr topics_;
   const StepName step_{"Kafka/groups"};
   asio::steady_timer timer_;
   Subscription membership_;

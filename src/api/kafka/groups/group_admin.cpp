@@ -4,7 +4,7 @@
 #include <cctype>
 #include <functional>
 #include <limits>
-#include <set>
+#include <map>
 #include <string>
 #include <utility>
 #include <vector>
@@ -19,31 +19,13 @@
 namespace bellwether::kafka {
 namespace {
 
-using GroupState = ClassicGroup::State;
-
-std::string_view state_name(GroupState state) {
-  switch (state) {
-    case GroupState::preparing_rebalance:
-      return "PreparingRebalance";
-    case GroupState::completing_rebalance:
-    case GroupState::storing_assignment:
-      return "CompletingRebalance";
-    case GroupState::stable:
-      return "Stable";
-    case GroupState::empty:
-      break;
-  }
-  return "Empty";
-}
-
 std::string_view protocol_type_of(const state::Reader& stored) {
   return stored.agreement() ? std::string_view(stored.agreement()->kind) : std::string_view();
 }
 
 // ---- ListGroups
 
-// Only the classic group protocol is supported, so every group has this type.
-constexpr std::string_view classic_group_type = "classic";
+std::string_view group_type_name(bool is_classic) { return is_classic ? "classic" : "consumer"; }
 
 struct ListGroupsRequest {
   // An empty filter matches all groups.
@@ -53,9 +35,6 @@ struct ListGroupsRequest {
   void fields(Wire& io) {
     if (io.from(4)) io.field(states_filter);
     if (io.from(5)) io.field(types_filter);
-  }
-  bool matches(GroupState state) const {
-    return passes(states_filter, state_name(state)) && passes(types_filter, classic_group_type);
   }
   static bool passes(const std::vector<std::string_view>& filter, std::string_view value) {
     const auto lower = [](char letter) { return std::tolower(static_cast<unsigned char>(letter)); };
@@ -69,13 +48,14 @@ struct ListGroupsRequest {
 struct ListedGroup {
   std::string group_id;
   std::string protocol_type;
-  GroupState state = GroupState::empty;
+  std::string_view group_state;
+  std::string_view group_type;
 
   void fields(Wire& io) {
     io.field(group_id);
     io.field(protocol_type);
-    if (io.from(4)) io.constant(state_name(state));   // group_state
-    if (io.from(5)) io.constant(classic_group_type);  // group_type
+    if (io.from(4)) io.field(group_state);
+    if (io.from(5)) io.field(group_type);
   }
 };
 
@@ -95,20 +75,23 @@ ListGroupsResponse listed_groups(const ListGroupsRequest& request,
                                  const std::vector<ListedGroup>& rebalancing,
                                  const state::Readers& group_store, const state::Logs& logs,
                                  const service::GrantPtr& grant) {
-  std::set<GroupState> wanted;
-  for (const GroupState state :
-       {GroupState::empty, GroupState::preparing_rebalance, GroupState::completing_rebalance,
-        GroupState::storing_assignment, GroupState::stable}) {
-    if (request.matches(state)) wanted.insert(state);
-  }
+  // The filters may be long, so each state and type is compared only once.
+  std::map<std::string_view, bool> verdicts;
+  const auto passes = [&verdicts](const auto& filter, std::string_view value) {
+    if (!verdicts.contains(value)) verdicts[value] = ListGroupsRequest::passes(filter, value);
+    return verdicts[value];
+  };
   ListGroupsResponse response{.groups = rebalancing};
   group_store.visit([&](const state::Reader& stored) {
     if (std::ranges::binary_search(rebalancing, stored.name(), {}, &ListedGroup::group_id)) return;
     response.groups.push_back({stored.name(), std::string(protocol_type_of(stored)),
-                               stored.members() > 0 ? GroupState::stable : GroupState::empty});
+                               stored.members() > 0 ? "Stable" : "Empty",
+                               group_type_name(!uses_consumer_protocol(&stored))});
   });
   std::erase_if(response.groups, [&](const ListedGroup& group) {
-    return !wanted.contains(group.state) || !may_use_group(grant, group_store.find(group.group_id), logs);
+    return !passes(request.states_filter, group.group_state) ||
+           !passes(request.types_filter, group.group_type) ||
+           !may_use_group(grant, group_store.find(group.group_id), logs);
   });
   return response;
 }
@@ -125,10 +108,12 @@ void list_groups(const RuntimePtr& runtime, const ContextPtr& context, ListGroup
     }
     if (service::refuse(context->grant(), access::Right::read)) return context->respond(ListGroupsResponse());
     std::vector<ListedGroup> rebalancing;
-    coordinator->visit([&](const std::string& group_id, const ClassicGroup& group) {
-      if (group.has_members() && group.state() != GroupState::stable)
-        rebalancing.push_back({group_id, group.protocol_type(), group.state()});
-    });
+    coordinator->visit(
+        [&](const std::string& group_id, const CoordinatedGroup& group, std::string_view state) {
+          if (state == "Empty" || state == "Stable" || !group.has_members()) return;
+          const bool is_classic = dynamic_cast<const ClassicGroup*>(&group) != nullptr;
+          rebalancing.push_back({group_id, group.protocol_type(), state, group_type_name(is_classic)});
+        });
     const Cost cost{.records = group_store.size() + rebalancing.size() + request.states_filter.size() +
                                request.types_filter.size() +
                                (context->grant() ? group_store.place_count() : 0)};
@@ -142,12 +127,6 @@ void list_groups(const RuntimePtr& runtime, const ContextPtr& context, ListGroup
 }
 
 // ---- DescribeGroups
-
-// A group that is listed twice gets one result. Otherwise a short request could ask for gigabytes.
-void remove_duplicates(std::vector<std::string_view>& group_ids) {
-  std::set<std::string_view> seen;
-  std::erase_if(group_ids, [&](std::string_view group_id) { return !seen.insert(group_id).second; });
-}
 
 struct DescribeGroupsRequest {
   std::vector<std::string_view> groups;
@@ -201,19 +180,19 @@ struct DescribeGroupsResponse {
 // Only a stable group has a valid protocol, subscriptions and assignments.
 DescribeGroupsResponse::Group described_group(std::string_view group_id, Coordinator& coordinator,
                                               const state::Readers& group_store) {
-  const ClassicGroup* group = coordinator.find_with_members(group_store, group_id);
+  const auto* group = dynamic_cast<const ClassicGroup*>(coordinator.find_with_members(group_store, group_id));
   if (group == nullptr) {
     const state::Reader* stored = group_store.find(group_id);
-    if (stored == nullptr) return {.group_id = group_id, .group_state = "Dead"};
+    if (stored == nullptr || uses_consumer_protocol(stored))
+      return {.group_id = group_id, .group_state = "Dead"};
     return {.group_id = group_id,
-            .group_state = state_name(GroupState::empty),
+            .group_state = "Empty",
             .protocol_type = std::string(protocol_type_of(*stored))};
   }
   GroupMetadata metadata = group->metadata();
-  DescribeGroupsResponse::Group described{.group_id = group_id,
-                                          .group_state = state_name(group->state()),
-                                          .protocol_type = group->protocol_type()};
-  const bool is_stable = group->state() == GroupState::stable;
+  DescribeGroupsResponse::Group described{
+      .group_id = group_id, .group_state = group->state_name(), .protocol_type = group->protocol_type()};
+  const bool is_stable = group->state() == ClassicGroup::State::stable;
   if (is_stable) described.protocol_data = std::move(metadata.protocol_name);
   for (MemberMetadata& member : metadata.members) {
     if (!is_stable) member.subscription = member.assignment = {};

@@ -2,6 +2,7 @@
 
 #include <functional>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 #include <variant>
@@ -10,6 +11,7 @@
 #include "api/kafka/cluster_view.hpp"
 #include "api/kafka/limits.hpp"
 #include "api/kafka/transaction_apis.hpp"
+#include "base/printable.hpp"
 #include "service/log_service.hpp"
 
 namespace bellwether::kafka {
@@ -129,6 +131,11 @@ void join_group(const RuntimePtr& runtime, const ContextPtr& context, JoinGroupR
   runtime->run([context, request = std::move(request)](Coordinator* coordinator, const auto& group_store) {
     const Code code = check_group_access(*context, request.group_id, coordinator, group_store);
     if (code != Code::none) return context->respond(JoinGroupResponse{code});
+    const std::string why =
+        why_join_waits(*context, request.group_id, GroupProtocol::classic, *coordinator, group_store);
+    if (!why.empty())
+      return hold_join(context, request.group_id, why,
+                       [context] { context->respond(JoinGroupResponse{Code::coordinator_not_available}); });
     coordinator->join(group_store, request, pending_response<JoinGroupResponse>(context));
   });
 }
@@ -184,6 +191,35 @@ bool may_use_group(const service::GrantPtr& grant, const state::Reader* stored, 
     return logs.find(partition->log)->name;
   };
   return !grant || !service::refuse_parts(grant, service::parts_read_by(stored), topic_of);
+}
+
+void remove_duplicates(std::vector<std::string_view>& group_ids) {
+  std::set<std::string_view> seen;
+  std::erase_if(group_ids, [&](std::string_view group_id) { return !seen.insert(group_id).second; });
+}
+
+bool may_read_topic(const service::GrantPtr& grant, std::string_view name) {
+  return !grant || (!name.empty() && grant->may_use_log(access::Right::read, name));
+}
+
+std::string why_join_waits(const RequestContext& context, std::string_view group_id, GroupProtocol protocol,
+                           Coordinator& coordinator, const state::Readers& group_store) {
+  constexpr std::size_t shown_bytes_max = 100;
+  const std::string client =
+      printable(context.client_id().substr(0, shown_bytes_max)) + " at " + context.client().host;
+  if (!coordinator.must_wait(group_store, group_id, protocol, client)) return {};
+  return std::string("the members with group.protocol=") +
+         (protocol == GroupProtocol::classic ? "consumer" : "classic") + " have to leave first";
+}
+
+void hold_join(const ContextPtr& context, std::string_view group_id, const std::string& why,
+               std::function<void()> respond) {
+  context->warn("waits to join the group " + printable(group_id) + ": " + why);
+  const auto timer = std::make_shared<asio::steady_timer>(context->executor(), std::chrono::seconds(1));
+  timer->async_wait([timer, respond = std::move(respond)](const std::error_code&) { respond(); });
+  context->on_interrupt([weak = std::weak_ptr(timer), held = context.get()] {
+    if (const auto running = weak.lock(); running && held->is_gone()) running->cancel();
+  });
 }
 
 Code group_code_of(const ErrorAnswer& error) {

@@ -1,4 +1,4 @@
-// api/kafka/groups/group_apis.hpp: the three families of consumer group APIs, and the checks that they share (KA7).
+// api/kafka/groups/group_apis.hpp: the families of consumer group APIs, and the checks that they share (KA7).
 // Errors:  every transient failure is reported as NOT_COORDINATOR, because that is the only code after which
 //          every client looks up the coordinator and retries.
 // Threads: the I/O thread.
@@ -25,6 +25,9 @@ using RuntimePtr = std::shared_ptr<CoordinatorRuntime>;
 
 // Adds FindCoordinator, JoinGroup, SyncGroup, Heartbeat and LeaveGroup.
 void add_group_apis(ApiTable& apis, const RuntimePtr& runtime);
+// These two add ConsumerGroupHeartbeat and ConsumerGroupDescribe.
+void add_consumer_heartbeat(ApiTable& apis, const RuntimePtr& runtime);
+void add_consumer_describe(ApiTable& apis, const RuntimePtr& runtime);
 // Adds OffsetCommit, TxnOffsetCommit, OffsetFetch and OffsetDelete.
 void add_offset_apis(ApiTable& apis, const RuntimePtr& runtime);
 // Adds ListGroups, DescribeGroups and DeleteGroups.
@@ -40,6 +43,15 @@ Code check_group_access(const RequestContext& context, std::string_view group_id
 // Returns true if the grant may read every topic with an offset of the group, which may be null (LG8). Any
 // thread may call this.
 bool may_use_group(const service::GrantPtr& grant, const state::Reader* stored, const state::Logs& logs);
+bool may_read_topic(const service::GrantPtr& grant, std::string_view name);
+// Returns why the client cannot join the group with this protocol yet (GC8), or an empty text.
+std::string why_join_waits(const RequestContext& context, std::string_view group_id, GroupProtocol protocol,
+                           Coordinator& coordinator, const state::Readers& group_store);
+// Logs the reason, and calls `respond` after a second, since clients would retry without a pause.
+void hold_join(const ContextPtr& context, std::string_view group_id, const std::string& why,
+               std::function<void()> respond);
+// A group that is listed twice gets one result. Otherwise a short request could ask for gigabytes.
+void remove_duplicates(std::vector<std::string_view>& group_ids);
 // Translates the failure of a store command into Kafka's error code.
 Code group_code_of(const ErrorAnswer& error);
 

@@ -9,6 +9,13 @@ constexpr std::int16_t group_metadata_version = 0;
 
 }  // namespace
 
+bool GroupMetadata::mark_removed(std::string_view member_id) {
+  const auto found = std::ranges::lower_bound(members, member_id, std::less<>(), &MemberMetadata::member_id);
+  if (found == members.end() || found->member_id != member_id) return false;
+  found->silent_ms = MemberMetadata::removed;
+  return true;
+}
+
 // The metadata may reach 2 MiB. A single Wire for all members would copy it each time its buffer grows (CA1).
 std::string encode_group_metadata(GroupMetadata metadata) {
   constexpr std::size_t member_names_bytes = 256;

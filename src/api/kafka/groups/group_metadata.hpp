@@ -50,6 +50,9 @@ struct GroupMetadata {
   std::string leader;
   // The members are sorted by member_id.
   std::vector<MemberMetadata> members;
+
+  // Returns false if there is no such member.
+  bool mark_removed(std::string_view member_id);
 };
 
 std::string encode_group_metadata(GroupMetadata metadata);

@@ -1,4 +1,4 @@
-// api/kafka/groups/member_liveness.hpp: records in a group's stored metadata which members are silent or removed
+// api/kafka/groups/member_liveness.hpp: says when a group has to store how long its members have been silent
 // (KA7). Otherwise each new coordinator would grant a dead member a full session, and the member would never
 // expire under frequent leader changes. Only silence since the group was loaded is recorded, so a stable
 // leader writes nothing.
@@ -13,8 +13,6 @@
 #include <string>
 #include <string_view>
 
-#include "api/kafka/groups/group_metadata.hpp"
-
 namespace bellwether::kafka {
 
 class MemberLiveness {
@@ -24,27 +22,31 @@ class MemberLiveness {
   // each member at least this time, because its predecessor may have heard the member without recording it.
   static constexpr std::int32_t first_record_ms = 2'000;
 
-  // Starts from the metadata that a new coordinator has read from the store.
-  void load(GroupMetadata stored, std::uint64_t now);
-  void on_rebalanced(GroupMetadata metadata);
+  explicit MemberLiveness(std::uint64_t now) : loaded_at_(now), silence_due_(now + first_record_ms) {}
+
+  // Takes a member that a new coordinator has read from the store, and returns the rest of its session.
+  std::int32_t load(const std::string& member_id, std::int32_t silent_ms, std::int32_t session_timeout_ms);
   void on_heard(std::string_view member_id, std::uint64_t now);
-  void on_removed(std::string_view member_id, std::uint64_t now);
+  void forget(const std::string& member_id) { unheard_.erase(member_id); }
+  void record_soon(std::uint64_t now);
 
   // Returns the time at which record() has something new to store.
   std::uint64_t due() const;
-  // Returns the metadata with each member's current silence. The caller must store it.
-  const GroupMetadata& record(std::uint64_t now);
+  // Brings silence_of() up to date. The caller must store its results.
+  void record(std::uint64_t now);
+  std::int32_t silence_of(std::string_view member_id) const;
 
  private:
-  // Returns null if the metadata has no such member.
-  MemberMetadata* find(std::string_view member_id);
-  void record_soon(std::uint64_t now);
+  struct Silence {
+    // Earlier coordinators have recorded this part.
+    std::int32_t inherited_ms = 0;
+    std::int32_t recorded_ms = 0;
+  };
 
-  GroupMetadata metadata_;
-  // Maps each member that this coordinator has not heard yet to the silence recorded by earlier coordinators.
-  std::map<std::string, std::int32_t, std::less<>> unheard_;
-  std::uint64_t loaded_at_ = 0;
-  std::uint64_t silence_due_ = never;
+  // This coordinator has not heard these members yet.
+  std::map<std::string, Silence, std::less<>> unheard_;
+  std::uint64_t loaded_at_;
+  std::uint64_t silence_due_;
   std::uint64_t change_due_ = never;
 };
 

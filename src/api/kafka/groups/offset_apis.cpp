@@ -20,10 +20,6 @@
 namespace bellwether::kafka {
 namespace {
 
-bool may_read_topic(const service::GrantPtr& grant, std::string_view name) {
-  return !grant || (!name.empty() && grant->may_use_log(access::Right::read, name));
-}
-
 // ---- shared by OffsetCommit and OffsetDelete
 
 template <typename Partition>
@@ -106,8 +102,6 @@ Code code_of_commit(const tl::expected<Outcome, ErrorAnswer>& outcome) {
       return Code::none;
     case Why::has_members:
       return Code::unknown_member_id;
-    case Why::other_generation:
-      return Code::illegal_generation;
     case Why::readers_full:
       return Code::invalid_commit_offset_size;
     default:
@@ -163,7 +157,7 @@ struct CommitBuilder {
 
 // Kafka returns -1 for "no committed offset", so a plain -1 is a deletion.
 void store_commit(const ContextPtr& context, const OffsetCommitRequest& request,
-                  const command::ReaderTerms& terms, const state::Reader* stored) {
+                  const command::ReaderTerms& terms, const state::Reader* stored, PauseHandle pause = {}) {
   CommitBuilder builder(request.group_id, terms);
   command::RemovePlaces removal{.reader = request.group_id, .parts = {}, .terms = terms};
   auto codes =
@@ -175,13 +169,14 @@ void store_commit(const ContextPtr& context, const OffsetCommitRequest& request,
   if (builder.is_too_large())
     return respond_to_commit(context, std::move(codes), Code::invalid_commit_offset_size);
   const command::SetPlaces& commit = builder.commit;
-  const bool needs_metadata = commit.places.empty() && (stored == nullptr || lacks_metadata(stored));
-  auto finish = [context, codes = std::move(codes), removal = std::move(removal),
-                 needs_metadata](Code code) mutable {
+  const bool needs_metadata =
+      commit.places.empty() && !terms.generation && (stored == nullptr || lacks_metadata(stored));
+  auto finish = [context, codes = std::move(codes), removal = std::move(removal), needs_metadata,
+                 pause = std::move(pause)](Code code) mutable {
     if (code != Code::none || removal.parts.empty())
       return respond_to_commit(context, std::move(codes), code);
     remove_offsets(context, std::move(removal), needs_metadata,
-                   [context, codes = std::move(codes)](const auto& outcome) mutable {
+                   [context, codes = std::move(codes), pause](const auto& outcome) mutable {
                      respond_to_commit(context, std::move(codes), code_of_commit(outcome));
                    });
   };
@@ -196,7 +191,7 @@ void store_commit(const ContextPtr& context, const OffsetCommitRequest& request,
 
 // The offsets are staged, and count once the transaction commits (TX7).
 void store_commit(const ContextPtr& context, const TxnOffsetCommitRequest& request,
-                  const command::ReaderTerms& terms, const state::Reader*) {
+                  const command::ReaderTerms& terms, const state::Reader*, PauseHandle pause = {}) {
   CommitBuilder builder(request.group_id, terms);
   auto codes =
       check_partitions(*context, request.topics, [&](std::string_view, const auto& partition, PartId id) {
@@ -207,7 +202,8 @@ void store_commit(const ContextPtr& context, const TxnOffsetCommitRequest& reque
                                                      Code::invalid_commit_offset_size);
   txn::Request staging = request.producer.request_to(txn::Request::Action::stage, *context);
   staging.is_version_2 = context->version().number >= 5;
-  auto respond = [context, codes = std::move(codes)](const Transacted& result) mutable {
+  auto respond = [context, codes = std::move(codes),
+                  pause = std::move(pause)](const Transacted& result) mutable {
     const Code code = transaction_code_of(result, false);
     respond_to_commit<TxnOffsetCommitRequest>(context, std::move(codes),
                                               code == Code::none ? code_of_commit(result->staging) : code);
@@ -232,6 +228,28 @@ Admitted admit(const TxnOffsetCommitRequest& request, Coordinator& coordinator,
   return terms;
 }
 
+// The commit of a member of the consumer protocol takes turns with the group's writes (GC4, GC5).
+template <typename Request>
+void commit_in_turn(const ContextPtr& context, const std::shared_ptr<const Request>& request,
+                    ConsumerGroup& group, std::uint32_t epoch) {
+  auto then = [context, request, epoch](ConsumerGroup::Admission admission) {
+    Code code = admission.code;
+    if constexpr (std::is_same_v<Request, TxnOffsetCommitRequest>) {
+      if (code == Code::stale_member_epoch) code = Code::illegal_generation;
+    } else if (context->version().number < 9 && (code == Code::none || code == Code::stale_member_epoch)) {
+      code = Code::unsupported_version;
+    }
+    if (code != Code::none) return refuse_commit(context, request, code);
+    store_commit(context, *request, {admission.generation, epoch}, nullptr, std::move(admission.pause));
+  };
+  std::vector<PartId> partitions;
+  check_partitions(*context, request->topics, [&](std::string_view, const auto&, PartId id) {
+    return partitions.push_back(id), Code::none;
+  });
+  group.admit({std::string(request->member.member_id), request->generation_id, std::move(partitions),
+               std::move(then)});
+}
+
 template <typename Request>
 void commit_offsets(const RuntimePtr& runtime, const ContextPtr& context, Request decoded) {
   const auto request = std::make_shared<const Request>(std::move(decoded));
@@ -251,6 +269,9 @@ void commit_offsets(const RuntimePtr& runtime, const ContextPtr& context, Reques
                             ? check_group_access(*context, request->group_id, coordinator, group_store)
                             : check_group_request(*context, request->group_id, coordinator);
       if (code != Code::none) return refuse_commit(context, request, code);
+      ConsumerGroup* group = coordinator->find_consumer_group(group_store, request->group_id);
+      if (group != nullptr && request->generation_id >= 0)
+        return commit_in_turn(context, request, *group, coordinator->epoch());
       const auto terms = admit(*request, *coordinator, group_store);
       terms ? store_commit(context, *request, *terms, group_store.find(request->group_id))
             : refuse_commit(context, request, terms.error());
@@ -271,6 +292,19 @@ TopicNames subscribed_among(const OffsetDeleteRequest& request, const GroupMetad
     const auto names = subscribed_topics(member.subscription);
     if (!names) return requested;
     for (const std::string_view name : *names) subscribed.insert(requested.extract(name));
+  }
+  return subscribed;
+}
+
+// A topic that a regex matches has its partitions in some member's target.
+TopicNames subscribed_among(const OffsetDeleteRequest& request, const GroupRecord& group,
+                            const TopicTable& topics) {
+  TopicNames requested, subscribed;
+  for (const auto& topic : request.topics) requested.insert(topic.name);
+  for (const MemberRecordPtr& member : group.members) {
+    for (const std::string& name : *member->names) subscribed.insert(requested.extract(name));
+    for (const auto& target : topics.by_topic(member->target))
+      subscribed.insert(requested.extract(target.topic->name));
   }
   return subscribed;
 }
@@ -300,24 +334,32 @@ void delete_unsubscribed(const ContextPtr& context, const OffsetDeleteRequest& r
       });
 }
 
-void delete_at_coordinator(const ContextPtr& context, const DeletionPtr& request, Coordinator* coordinator,
-                           const state::Readers& group_store) {
+void delete_at_coordinator(const RuntimePtr& runtime, const ContextPtr& context, const DeletionPtr& request,
+                           Coordinator* coordinator, const state::Readers& group_store) {
   const Code code = check_group_request(*context, request->group_id, coordinator);
   if (code != Code::none) return context->respond(OffsetDeleteResponse{code});
-  const ClassicGroup* group = coordinator->find_with_members(group_store, request->group_id);
+  const CoordinatedGroup* group = coordinator->find_with_members(group_store, request->group_id);
   if (group == nullptr)
     return delete_unsubscribed(context, *request, {.epoch = coordinator->epoch()}, {},
                                lacks_metadata(group_store.find(request->group_id)));
   if (group->protocol_type() != "consumer")
     return context->respond(OffsetDeleteResponse{Code::non_empty_group});
   const command::ReaderTerms terms{group->stored_generation(), coordinator->epoch()};
-  context->service().workers().run(
-      {.records = group->size() + request->topics.size(), .bytes = group->bytes()},
-      [request, metadata = group->metadata()] { return subscribed_among(*request, metadata); },
-      [context, request, terms](const TopicNames& subscribed) {
-        delete_unsubscribed(context, *request, terms, subscribed, false);
-      },
-      context->requester());
+  auto then = [context, request, terms](const TopicNames& subscribed) {
+    delete_unsubscribed(context, *request, terms, subscribed, false);
+  };
+  service::WorkService& workers = context->service().workers();
+  if (const auto* classic = dynamic_cast<const ClassicGroup*>(group)) {
+    auto find = [request, metadata = classic->metadata()] { return subscribed_among(*request, metadata); };
+    return workers.run({.records = classic->size() + request->topics.size(), .bytes = group->bytes()},
+                       std::move(find), std::move(then), context->requester());
+  }
+  auto find = [request, group_store, topics = runtime->topics()] {
+    const state::Reader* stored = group_store.find(request->group_id);
+    if (!uses_consumer_protocol(stored)) return TopicNames();
+    return subscribed_among(*request, decode_group_record(stored->agreement()->terms), *topics);
+  };
+  workers.put_aside(std::move(find), std::move(then), context->requester());
 }
 
 void delete_offsets(const RuntimePtr& runtime, const ContextPtr& context, OffsetDeleteRequest decoded) {
@@ -326,7 +368,7 @@ void delete_offsets(const RuntimePtr& runtime, const ContextPtr& context, Offset
     return context->respond(OffsetDeleteResponse{Code::invalid_request});
   confirm_partitions(context, request->topics, [runtime, context, request](Code known) {
     if (known != Code::none) return context->respond(OffsetDeleteResponse{known});
-    runtime->run(std::bind_front(&delete_at_coordinator, context, request));
+    runtime->run(std::bind_front(&delete_at_coordinator, runtime, context, request));
   });
 }
 
@@ -450,13 +492,13 @@ void fetch_offsets(const ContextPtr& context, OffsetFetchRequest request) {
 
 void add_offset_apis(ApiTable& apis, const RuntimePtr& runtime) {
   apis.add<OffsetCommitRequest>(
-      {.api_key = 8, .name = "OffsetCommit", .min_version = 1, .max_version = 8, .flexible_from = 8},
+      {.api_key = 8, .name = "OffsetCommit", .min_version = 1, .max_version = 9, .flexible_from = 8},
       std::bind_front(&commit_offsets<OffsetCommitRequest>, runtime));
   apis.add<TxnOffsetCommitRequest>(
       {.api_key = 28, .name = "TxnOffsetCommit", .max_version = 5, .flexible_from = 3, .updates_seen = true},
       std::bind_front(&commit_offsets<TxnOffsetCommitRequest>, runtime));
   apis.add<OffsetFetchRequest>(
-      {.api_key = 9, .name = "OffsetFetch", .min_version = 1, .max_version = 8, .flexible_from = 6},
+      {.api_key = 9, .name = "OffsetFetch", .min_version = 1, .max_version = 9, .flexible_from = 6},
       &fetch_offsets);
   apis.add<OffsetDeleteRequest>({.api_key = 47, .name = "OffsetDelete"},
                                 std::bind_front(&delete_offsets, runtime));

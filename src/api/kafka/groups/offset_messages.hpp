@@ -111,6 +111,8 @@ struct OffsetFetchRequest {
 
     void fields(Wire& io) {
       io.field(group_id);
+      if (io.from(9)) io.constant(std::string_view());  // member_id
+      if (io.from(9)) io.constant(std::int32_t{-1});    // member_epoch
       io.field(topics);
     }
   };

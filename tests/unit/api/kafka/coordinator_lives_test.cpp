@@ -170,8 +170,8 @@ class Life {
     if (coordinator_) coordinator_->resign();
     if (coordinator_) work();
     const auto make_id = [this] { return member_id_ending(epoch_, ++ids_, std::string(32, 'f')); };
-    coordinator_ = std::make_unique<Coordinator>(++epoch_, make_id, delay_ms_,
-                                                 [this](std::string_view) { return partitions_; });
+    coordinator_ = std::make_unique<Coordinator>(
+        ++epoch_, GroupEnvironment{0, make_id, delay_ms_, [this](std::string_view) { return partitions_; }});
   }
   void restore() {
     change_leader();

@@ -62,8 +62,9 @@ class Coordinating : public testing::Test {
     if (coordinator) settle();
     const auto make_id = [this] { return member_id_ending(epoch, ++ids, std::string(32, 'f')); };
     coordinator = std::make_unique<Coordinator>(
-        ++epoch, make_id, initial_delay_ms,
-        [this](std::string_view topic) { return topic == "orders" ? partitions : 0; });
+        ++epoch, GroupEnvironment{0, make_id, initial_delay_ms, [this](std::string_view topic) {
+                                    return topic == "orders" ? partitions : 0;
+                                  }});
   }
   void settle() {
     for (bool has_more = true; has_more;) {

@@ -1,0 +1,86 @@
+// api/kafka/groups/coordinated_group.hpp: what the coordinator needs of a group, whichever protocol its members use.
+// Units:   times are milliseconds of the coordinator's clock.
+// Threads: none, no lock.
+#pragma once
+
+#include <algorithm>
+#include <deque>
+#include <functional>
+#include <map>
+
+#include "api/kafka/groups/group_messages.hpp"
+#include "api/kafka/groups/partition_coverage.hpp"
+#include "api/kafka/groups/topic_table.hpp"
+#include "state/readers.hpp"
+
+namespace bellwether::kafka {
+
+// The state that the groups share with their coordinator.
+struct GroupEnvironment {
+  // The clock advances in steps of at most this size, and lags by up to one. So timeouts are one step longer.
+  static constexpr std::uint64_t step_ms_max = 500;
+
+  std::uint64_t now = 0;
+  // Returns a member_id_ending(), which is unique across all coordinators and cannot be guessed.
+  std::function<std::string()> make_id;
+  // An empty group's first rebalance waits this long after each join, so that consumers which start
+  // together share one rebalance.
+  std::uint64_t initial_rebalance_delay_ms = 0;
+  CountPartitions count_partitions = {};
+  // Only groups of the consumer protocol use the next four.
+  std::string cluster_id = {};
+  std::int32_t consumer_session_ms = 0;
+  std::function<TopicTablePtr()> topics = {};
+  // A group's last commit in flight has ended, so the runtime has to call Coordinator::resume_writing() soon.
+  std::function<void(const std::string& group_id)> on_commits_done = {};
+  // A response may start the connection's next request, so responses are deferred to the end of the step.
+  std::deque<std::function<void()>> responses = {};
+
+  std::uint64_t deadline_in(std::int32_t timeout_ms) const {
+    return now + static_cast<std::uint64_t>(std::max(timeout_ms, 0)) + step_ms_max;
+  }
+
+  template <typename Respond, typename Response>
+  void defer(Respond respond, Response response) {
+    responses.emplace_back([respond = std::move(respond), response = std::move(response)]() mutable {
+      respond(std::move(response));
+    });
+  }
+};
+
+class CoordinatedGroup {
+ public:
+  // Replaces the stored metadata of the generation `replaces`.
+  struct Write {
+    std::uint32_t replaces = 0;
+    state::Agreement agreement;
+  };
+
+  virtual ~CoordinatedGroup() = default;
+
+  virtual void leave(const LeaveGroupRequest& request, std::function<void(LeaveGroupResponse)> respond) = 0;
+  virtual void on_time() = 0;
+  // Has the metadata stored again, although no member has changed.
+  virtual void rewrite() = 0;
+  // Returns the next metadata to store. Returns nullopt until on_stored() has confirmed the previous write.
+  virtual std::optional<Write> take_write() = 0;
+  virtual void on_stored() = 0;
+  // Fails all pending requests with this code. The group must not be used afterwards.
+  virtual void fail_pending(Code code) = 0;
+
+  // Returns Kafka's name of the state, such as "Stable".
+  virtual std::string_view state_name() const = 0;
+  virtual std::string protocol_type() const = 0;
+  virtual bool has_members() const = 0;
+  virtual bool is_writing() const = 0;
+  virtual std::uint32_t stored_generation() const = 0;
+  // Returns true if the store has all of the group's state.
+  virtual bool is_idle() const = 0;
+  // Returns a time before which on_time() has nothing to do.
+  virtual std::uint64_t due() const = 0;
+  virtual std::size_t bytes() const = 0;
+  // Returns the rest of each session, by member id.
+  virtual std::map<std::string, std::uint64_t> sessions_left_ms() const = 0;
+};
+
+}  // namespace bellwether::kafka

@@ -1,0 +1,24 @@
+// api/kafka/groups/topic_regex.hpp: finds the topics that a consumer's regular expression selects (GC7).
+// Threads: any. Compiling takes milliseconds, so a worker does it.
+#pragma once
+
+#include <functional>
+#include <tl/expected.hpp>
+
+#include "api/kafka/groups/topic_table.hpp"
+
+namespace bellwether::kafka {
+
+struct RegexMatch {
+  std::string regex;
+  std::uint64_t table_version = 0;
+  // Each topic is represented by its first partition, whose id is small and is never used again.
+  std::vector<PartId> topics = {};
+};
+using RegexMatchPtr = std::shared_ptr<const RegexMatch>;
+
+// The error says what is wrong with the expression.
+tl::expected<RegexMatchPtr, std::string> match_topics(const std::string& regex, const TopicTable& table,
+                                                      const std::function<bool(std::string_view)>& may_read);
+
+}  // namespace bellwether::kafka

@@ -1,0 +1,56 @@
+// api/kafka/groups/topic_table.hpp: an immutable copy of the topics and their partitions, which groups share with workers.
+// Threads: any.
+#pragma once
+
+#include <memory>
+#include <span>
+#include <string>
+#include <vector>
+
+#include "api/kafka/wire.hpp"
+#include "protocol/ids.hpp"
+
+namespace bellwether::kafka {
+
+class TopicTable {
+ public:
+  struct Topic {
+    std::string name;
+    Uuid id{};
+    std::vector<PartId> partitions;
+  };
+  struct Partition {
+    PartId id{};
+    std::int32_t index = 0;
+    const Topic* topic = nullptr;
+  };
+  struct Indexes {
+    const Topic* topic = nullptr;
+    std::vector<std::int32_t> partitions;
+  };
+
+  // The topics must be sorted by name. A table with other topics or partitions has another version, and none has 0.
+  TopicTable(std::vector<Topic> topics, std::uint64_t version);
+  TopicTable(const TopicTable&) = delete;
+  TopicTable& operator=(const TopicTable&) = delete;
+
+  std::uint64_t version() const { return version_; }
+  const std::vector<Topic>& topics() const { return topics_; }
+  std::size_t partition_count() const { return partitions_.size(); }
+  // These three return null for what does not exist.
+  const Topic* find(std::string_view name) const;
+  const Topic* find(const Uuid& id) const;
+  const Partition* find(PartId id) const;
+  // Leaves out the partitions that do not exist.
+  std::vector<Indexes> by_topic(std::span<const PartId> partitions) const;
+
+ private:
+  const std::vector<Topic> topics_;
+  const std::uint64_t version_;
+  std::vector<const Topic*> by_id_;
+  std::vector<Partition> partitions_;
+};
+
+using TopicTablePtr = std::shared_ptr<const TopicTable>;
+
+}  // namespace bellwether::kafka
