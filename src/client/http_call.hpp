@@ -6,6 +6,7 @@
 #include <string_view>
 
 #include "transport/http_response.hpp"
+#include "transport/url.hpp"
 
 namespace bellwether::client {
 
@@ -31,7 +32,7 @@ std::string reason_of(const HttpAnswer& answer);
 bool is_utf8(std::string_view text);
 
 // A key, or anything else that becomes a part of a path. A slash stays.
-std::string percent_encoded(std::string_view text);
+using transport::percent_encoded;
 std::string path_of_key(std::string_view key);
 
 }  // namespace bellwether::client

@@ -28,13 +28,6 @@ bool is_header(std::string_view name, std::string_view value) {
 
 }  // namespace
 
-std::string Collector::request_head(std::size_t body_bytes) const {
-  return "POST " + path + " HTTP/1.1\r\nHost: " + authority + "\r\nUser-Agent: bellwether-node/" +
-         BELLWETHER_VERSION +
-         "\r\nContent-Type: application/json\r\nContent-Length: " + std::to_string(body_bytes) +
-         "\r\nConnection: close\r\n" + headers + "\r\n";
-}
-
 Result<Collector> read_collector(std::string_view url) {
   url = settings::trimmed(url);
   if (!std::ranges::all_of(url, is_visible) || url.find_first_of("?#") != std::string_view::npos)

@@ -1,4 +1,4 @@
-// tracing/collector.hpp: where spans are sent, as a user names it, and the head of a request to there.
+// tracing/collector.hpp: where spans are sent, as a user names it.
 // Source:  OpenTelemetry, "Protocol Exporter", on the URLs for OTLP over HTTP.
 // Errors:  `what` says how to write it. It repeats neither a URL nor a header, which may hold a password.
 // Threads: none, values.
@@ -16,8 +16,6 @@ namespace bellwether::tracing {
 struct Collector : transport::Url {
   // Further lines for the head of each request, each with its line break.
   std::string headers = {};
-
-  std::string request_head(std::size_t body_bytes) const;
 };
 
 // Adds /v1/traces to the URL unless it ends so.

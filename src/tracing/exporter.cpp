@@ -1,14 +1,12 @@
 #include "tracing/exporter.hpp"
 
 #include <algorithm>
-#include <array>
 #include <asio/post.hpp>
 #include <iterator>
 #include <string_view>
 #include <utility>
 
 #include "transport/coroutine.hpp"
-#include "transport/dial.hpp"
 
 namespace bellwether::tracing {
 namespace {
@@ -19,14 +17,6 @@ constexpr std::size_t response_bytes_max = 32 * 1024;
 constexpr std::chrono::hours rejection_told_every{1};
 
 tl::unexpected<Error> not_taken(std::string why) { return failure(std::errc::io_error, std::move(why)); }
-
-// Trusts the system's authorities, or those of the file that SSL_CERT_FILE names (SSL_CTX_load_verify_locations(3)).
-transport::TlsContext context_for_collectors() {
-  auto context = transport::new_tls_context(TLS_client_method(), TLS1_2_VERSION);
-  SSL_CTX_set_verify(context.get(), SSL_VERIFY_PEER, nullptr);
-  SSL_CTX_set_default_verify_paths(context.get());
-  return context;
-}
 
 }  // namespace
 
@@ -69,7 +59,6 @@ void Exporter::hurry() {
 }
 
 asio::awaitable<void> Exporter::run() {
-  if (collector_.uses_tls) tls_ = context_for_collectors();
   while (true) {
     if (!has_full_batch()) {
       timer_.expires_after(pause_);
@@ -95,57 +84,21 @@ Batch Exporter::take_batch() {
   return batch;
 }
 
-// Each batch has a connection of its own, so none is lost to a connection that the collector has closed meanwhile.
+// Each batch has its own connection, because a request on a kept one might be sent twice.
 asio::awaitable<Result<Rejection>> Exporter::deliver(const Batch* batch) {
-  transport::Dial dial(io_.get_executor());
-  transport::Stream stream(io_.get_executor());
-  bool is_late = false;
-  const transport::Deadline deadline(io_.get_executor(), limits_.taken_within, [&] {
-    is_late = true;
-    dial.cancel();
-    std::error_code ignored;
-    stream.close(ignored);
-  });
-  std::string address = transport::to_string(collector_.address);
-  auto dialled = co_await dial.connect(std::move(address));
-  Result<Rejection> delivered;
-  if (dialled && !is_late) {
-    stream = transport::Stream(*std::move(dialled));
-    delivered = co_await post(&stream, batch);
-  } else {
-    delivered = not_taken("it cannot be reached (" + (dialled ? "" : dialled.error().message()) + ")");
-  }
-  if (!delivered && is_late) co_return not_taken("it does not answer in time");
-  co_return delivered;
-}
-
-asio::awaitable<Result<Rejection>> Exporter::post(transport::Stream* stream, const Batch* batch) {
-  if (tls_) {
-    auto session = std::make_unique<transport::TlsSession>(*tls_, stream->socket().native_handle());
-    session->dials();
-    session->expect_host(collector_.address.host);
-    stream->use(std::move(session));
-    const std::error_code error = co_await stream->shake_hands();
-    if (error) {
-      const std::string& problem = stream->tls()->problem;
-      co_return not_taken("TLS fails (" + (problem.empty() ? error.message() : problem) +
-                          "). Its certificate has to name that host, and to come from an authority that this "
-                          "machine trusts or that the file in SSL_CERT_FILE has");
-    }
-  }
-  std::string request = otlp_json(resource_, *batch);
-  request.insert(0, collector_.request_head(request.size()));
-  // A collector that refuses a request by its head may close before it has the body. Its answer then says more than the error.
-  co_await stream->write_all(std::move(request));
-  transport::HttpResponseParser parser;
-  std::array<char, 4096> piece{};
-  for (std::size_t received = 0; !has_verdict(parser) && received < response_bytes_max;) {
-    const auto [error, size] = co_await stream->async_read_some(asio::buffer(piece), transport::as_result);
-    parser.add({piece.data(), size});
-    received += size;
-    if (error) break;
-  }
-  co_return verdict_of(parser.response());
+  const transport::Deadline deadline(io_.get_executor(), limits_.taken_within,
+                                     [this] { caller_.time_out(); });
+  transport::HttpCaller::Request request{
+      .method = "POST",
+      .target = collector_.path,
+      .headers = "Content-Type: application/json\r\nConnection: close\r\n" + collector_.headers,
+      .body = Bytes::of(otlp_json(resource_, *batch)),
+      .response_bytes_max = response_bytes_max,
+      .has_enough = has_verdict};
+  const auto parsed = co_await caller_.call(std::move(request));
+  caller_.close();
+  if (!parsed) co_return tl::unexpected(parsed.error());
+  co_return verdict_of(parsed->response());
 }
 
 void Exporter::count(std::size_t spans, Result<Rejection> delivered) {

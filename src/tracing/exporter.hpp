@@ -25,8 +25,7 @@
 #include "tracing/collector_response.hpp"
 #include "tracing/otlp.hpp"
 #include "tracing/span.hpp"
-#include "transport/stream.hpp"
-#include "transport/tls_settings.hpp"
+#include "transport/http_caller.hpp"
 
 namespace bellwether::tracing {
 
@@ -63,7 +62,6 @@ class Exporter final : public Sink {
   bool has_full_batch();
   Batch take_batch();
   asio::awaitable<Result<Rejection>> deliver(const Batch* batch);
-  asio::awaitable<Result<Rejection>> post(transport::Stream* stream, const Batch* batch);
   void count(std::size_t spans, Result<Rejection> delivered);
 
   const Collector collector_;
@@ -76,12 +74,12 @@ class Exporter final : public Sink {
   std::deque<std::unique_ptr<SpanData>> waiting_;
 
   // The rest belongs to the exporter's thread.
-  transport::TlsContext tls_;
   std::chrono::milliseconds pause_;
   bool is_away_ = false;
   std::chrono::steady_clock::time_point tells_rejection_from_;
   asio::io_context io_{1};
   asio::steady_timer timer_{io_};
+  transport::HttpCaller caller_{io_.get_executor(), collector_, limits_.taken_within};
   std::thread thread_;
 };
 

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "base/hex.hpp"
+
 namespace bellwether::transport {
 
 tl::expected<Url, std::string> parse_url(std::string_view text) {
@@ -22,6 +24,17 @@ tl::expected<Url, std::string> parse_url(std::string_view text) {
   if (!address) return tl::unexpected<std::string>("names no host, or a port outside 1 to 65535");
   url.address = *std::move(address);
   return url;
+}
+
+std::string percent_encoded(std::string_view text, std::string_view plain) {
+  std::string encoded;
+  for (const char letter : text) {
+    const bool is_plain = (letter >= 'a' && letter <= 'z') || (letter >= 'A' && letter <= 'Z') ||
+                          (letter >= '0' && letter <= '9') || plain.find(letter) != std::string_view::npos;
+    encoded += is_plain ? std::string(1, letter)
+                        : '%' + hex_of(static_cast<unsigned char>(letter), 2, capital_hex_digits);
+  }
+  return encoded;
 }
 
 }  // namespace bellwether::transport
