@@ -92,6 +92,47 @@ Result<void> Reader::read(Index last, const Visitor& visitor, const Progress& pr
                                              "the ones that " + contents_name + " lists");
 }
 
+bool Reader::lacks_end() {
+  const auto lacks = [this](const std::string& name, std::uint64_t bytes) {
+    const auto file = folder_->open(name);
+    return file ? (*file)->size() < bytes : file.error().code == std::errc::no_such_file_or_directory;
+  };
+  if (contents_.newest_file > 0 && lacks(entry_file_name(contents_.newest_file), contents_.newest_end))
+    return true;
+  if (contents_.archives.empty()) return false;
+  const ArchiveFile& file = contents_.archives.back();
+  return lacks(archive_file_name(file), file.bytes) ||
+         (file.snapshot_bytes > 0 && lacks(storage::checkpoint_name(file.to), 0));
+}
+
+bool Reader::keep_complete_part(const Progress& progress) {
+  if (!lacks_end()) return false;
+  const Contents listed = contents_;
+  const std::vector<Stretch> stretches = stretches_of(listed);
+  // Each file is read to its real end from now on.
+  contents_.newest_file = 0;
+  Contents kept = contents_;
+  kept.last = 0;
+  std::uint64_t chain = 0;
+  auto stretch = stretches.begin();
+  Visitor visitor;
+  visitor.on_snapshot = [](const replication::SnapshotPtr&) { return Result<void>(); };
+  visitor.on_entry = [&](Index index, const EntryPtr& entry) -> Result<void> {
+    chain = add_to_chain(chain, entry->sum);
+    while (index > stretch->last) ++stretch;
+    if (index < stretch->usable_at) return {};
+    kept.last = index;
+    kept.chain = chain;
+    kept.complete_to_ms = entry->time_ms + 1;
+    return {};
+  };
+  // The read fails where the copy ends.
+  static_cast<void>(read(listed.last, visitor, progress));
+  std::erase_if(kept.archives, [&](const ArchiveFile& file) { return file.to > kept.last; });
+  contents_ = kept.last > 0 ? kept : listed;
+  return kept.last > 0;
+}
+
 std::uint64_t stored_bytes(const std::filesystem::path& path, const Contents& contents) {
   std::uint64_t bytes = contents.bytes;
   for (const ArchiveFile& file : contents.archives) bytes += file.bytes + file.snapshot_bytes;

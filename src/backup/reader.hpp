@@ -41,9 +41,15 @@ class Reader {
   // belong together.
   Result<void> read(Index last, const Visitor& visitor, const Progress& progress);
 
+  // A copy that was made during a run lacks the end that its `backup.json` lists. For such a copy, this function
+  // shortens contents() to what can be restored, and returns true.
+  bool keep_complete_part(const Progress& progress);
+
  private:
   Reader(const std::filesystem::path& path)
       : folder_(std::make_unique<storage::PosixFolder>(path, storage::PosixFolder::Access::read_only)) {}
+
+  bool lacks_end();
 
   std::unique_ptr<storage::PosixFolder> folder_;
   Contents contents_;

@@ -197,6 +197,7 @@ Result<LaterRevocations> replay(Reader& from, const RestorePoint& point, const L
   if (!read) return tl::unexpected(std::move(read.error()));
   if (restoration.state().applied() == 0)
     return failure(std::errc::invalid_argument, "nothing was stored as early as that");
+  revocations.collect(limit.revoked_later, restoration.state().store().revoked());
   if (!is_limit_reached && limit.offset > part_end) restored.end_before_limit = part_end;
   return revocations;
 }

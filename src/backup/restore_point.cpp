@@ -138,4 +138,32 @@ Result<RestorePoint> find_restore_point(Reader& from, const LogLimit& limit) {
   return search.choose();
 }
 
+Result<LastSeen> find_last_seen(Reader& from, const std::string& name, std::uint32_t partition) {
+  const auto usable = usable_stretches(from.contents());
+  if (!usable) return tl::unexpected(usable.error());
+  LastSeen seen;
+  for (const Stretch& stretch : *usable) {
+    const auto base = from.snapshot(stretch.base).and_then(state_of);
+    if (!base) return tl::unexpected(base.error());
+    state::Tables tables = *base;
+    const auto look = [&](Index index, std::uint64_t time_ms) {
+      const state::NamedLog* topic = tables.logs().find(name);
+      // A deletion may share its millisecond with the entry before it.
+      if (topic == nullptr && index == seen.index + 1) seen.until_ms = std::min(seen.until_ms, time_ms);
+      if (topic == nullptr || index < stretch.usable_at) return;
+      seen = {topic->id, index, time_ms + 1, topic->id == seen.id ? seen.namesake_ms : seen.until_ms};
+      if (partition < topic->parts.size()) seen.end = tables.logs().find(topic->parts[partition])->next;
+    };
+    look(stretch.base, seen.until_ms);
+    const auto read = from.for_each_entry(stretch, [&](Index index, const EntryPtr& entry) {
+      tables.apply(index, *entry);
+      look(index, entry->time_ms);
+      return Result<void>();
+    });
+    if (!read) return tl::unexpected(read.error());
+  }
+  if (seen.index == 0) return failure(std::errc::invalid_argument, "the backup has no topic " + name);
+  return seen;
+}
+
 }  // namespace bellwether::backup

@@ -17,4 +17,17 @@ struct RestorePoint {
 
 Result<RestorePoint> find_restore_point(Reader& from, const LogLimit& limit);
 
+// The last restorable entry after which a topic exists.
+struct LastSeen {
+  LogId id = no_log_id;
+  Index index = 0;
+  // A restore up to this time still has the topic.
+  std::uint64_t until_ms = 0;
+  std::uint64_t namesake_ms = 0;
+  // The partition had this next offset then.
+  Offset end = 0;
+};
+
+Result<LastSeen> find_last_seen(Reader& from, const std::string& name, std::uint32_t partition = 0);
+
 }  // namespace bellwether::backup

@@ -24,6 +24,8 @@ struct LogLimit {
   std::uint32_t part = 0;
   // The log ends with this entry at the latest. The entry must be restorable (RT20).
   std::optional<Index> last_entry = {};
+  // A newer backup has these revoked names, which stay revoked (OS11).
+  state::Revoked revoked_later = {};
 };
 
 // Returns what of this entry stays: all of it, its first groups, or nothing (null). The limit's offset counts in `part`, and `next` is the

@@ -4,6 +4,7 @@
 #include <future>
 #include <memory>
 
+#include "backup/restore_point.hpp"
 #include "records/abort_filter.hpp"
 #include "records/batch.hpp"
 #include "storage/reading/group_picker.hpp"
@@ -12,42 +13,6 @@ namespace bellwether::backup {
 namespace {
 
 constexpr storage::GroupPicker::Limits read_limits{.bytes_max = 8 * limits::mib, .groups_max = 65'536};
-
-// The last restorable entry after which a topic exists.
-struct LastSeen {
-  LogId id = no_log_id;
-  Index index = 0;
-  // A restore up to this time still has the topic.
-  std::uint64_t until_ms = 0;
-  std::uint64_t namesake_ms = 0;
-};
-
-Result<LastSeen> find_last_seen(Reader& from, const std::string& name) {
-  const auto usable = usable_stretches(from.contents());
-  if (!usable) return tl::unexpected(usable.error());
-  LastSeen seen;
-  for (const Stretch& stretch : *usable) {
-    const auto base = from.snapshot(stretch.base).and_then(state_of);
-    if (!base) return tl::unexpected(base.error());
-    state::Tables tables = *base;
-    const auto look = [&](Index index, std::uint64_t time_ms) {
-      const state::NamedLog* topic = tables.logs().find(name);
-      // A deletion may share its millisecond with the entry before it.
-      if (topic == nullptr && index == seen.index + 1) seen.until_ms = std::min(seen.until_ms, time_ms);
-      if (topic == nullptr || index < stretch.usable_at) return;
-      seen = {topic->id, index, time_ms + 1, topic->id == seen.id ? seen.namesake_ms : seen.until_ms};
-    };
-    look(stretch.base, seen.until_ms);
-    const auto read = from.for_each_entry(stretch, [&](Index index, const EntryPtr& entry) {
-      tables.apply(index, *entry);
-      look(index, entry->time_ms);
-      return Result<void>();
-    });
-    if (!read) return tl::unexpected(read.error());
-  }
-  if (seen.index == 0) return failure(std::errc::invalid_argument, "the backup has no topic " + name);
-  return seen;
-}
 
 }  // namespace
 

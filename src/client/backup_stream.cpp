@@ -29,7 +29,7 @@ tl::unexpected<Error> unfit(const std::string& address) {
 }  // namespace
 
 BackupStream::BackupStream(const BackupRequest& request, Events events)
-    : last_(request.after), events_(std::move(events)), request_(request) {}
+    : order_(request.after), events_(std::move(events)), request_(request) {}
 
 asio::awaitable<Result<void>> BackupStream::run(std::string address, std::chrono::milliseconds silence) {
   Result<MemberConnection::Pointer> member = co_await MemberConnection::open(address, silence);
@@ -64,39 +64,32 @@ Result<BackupStream::Step> BackupStream::on_packet(const std::string& address, c
     return Step::more;
   }
   if (const auto* message = std::get_if<Message>(&packet)) return on_message(address, *message);
-  if (std::holds_alternative<Done>(packet) && last_ == upto_ && !is_in_gap_) return Step::finished;
+  if (std::holds_alternative<Done>(packet) && order_.last() == upto_ && order_.is_after_entry())
+    return Step::finished;
   return unfit(address);
 }
 
 Result<BackupStream::Step> BackupStream::on_message(const std::string& address, const Message& message) {
   if (const auto* chunk = std::get_if<SnapshotChunk>(&message)) return on_chunk(address, *chunk);
   if (const auto* archived = std::get_if<Archived>(&message)) {
-    is_in_gap_ = true;
-    return events_.on_archived(archived->chunk, upto_).map([this](Index last) {
-      last_ = last;
+    return events_.on_archived(archived->chunk, upto_).and_then([&](Index last) -> Result<Step> {
+      if (!order_.add_chunk(order_.last(), last)) return unfit(address);
       return Step::more;
     });
   }
   const auto* entries = std::get_if<Entries>(&message);
-  if (entries == nullptr || is_in_gap_ || entries->entries.previous != last_ ||
-      entries->entries.end > upto_ + 1)
+  if (entries == nullptr || entries->entries.end > upto_ + 1 || !order_.add_entries(entries->entries))
     return unfit(address);
-  last_ = entries->entries.end - 1;
   return events_.on_entries(entries->entries, upto_).map([] { return Step::more; });
 }
 
 Result<BackupStream::Step> BackupStream::on_chunk(const std::string& address, const SnapshotChunk& chunk) {
-  const bool is_due = is_in_gap_ ? chunk.of.index == last_ : last_ == 0;
-  if (!base_ && is_due && chunk.position == 0) base_ = chunk.of;
-  if (!base_ || !(*base_ == chunk.of) || chunk.position != state_.size()) return unfit(address);
+  if (!order_.add_snapshot_part(chunk)) return unfit(address);
   // A string that grew by doubling would hold the bytes twice for a moment. Room that is only reserved takes no memory.
-  if (state_.empty()) state_.reserve(base_->total);
+  if (state_.empty()) state_.reserve(chunk.of.total);
   state_ += chunk.bytes.text();
-  if (state_.size() < base_->total) return Step::more;
-  last_ = base_->index;
-  is_in_gap_ = false;
-  const SnapshotName name = *std::exchange(base_, std::nullopt);
-  return events_.on_base(name, Bytes::of(std::exchange(state_, {}))).map([] { return Step::more; });
+  if (order_.is_in_snapshot()) return Step::more;
+  return events_.on_base(chunk.of, Bytes::of(std::exchange(state_, {}))).map([] { return Step::more; });
 }
 
 }  // namespace bellwether::client

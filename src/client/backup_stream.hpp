@@ -13,6 +13,7 @@
 
 #include "base/result.hpp"
 #include "client/member_connection.hpp"
+#include "protocol/backup_order.hpp"
 #include "protocol/packets.hpp"
 
 namespace bellwether::client {
@@ -41,14 +42,12 @@ class BackupStream {
   Result<Step> on_message(const std::string& address, const Message& message);
   Result<Step> on_chunk(const std::string& address, const SnapshotChunk& chunk);
 
-  Index last_;  // of the entries that were handed over, or the backup had
+  BackupOrder order_;
   Index upto_ = 0;
-  // Chunks of the archive have come, so a snapshot has to come before any entry.
-  bool is_in_gap_ = false;
   Events events_;
   BackupRequest request_;
-  std::optional<SnapshotName> base_;  // that is arriving
-  std::string state_;                 // what has arrived of it
+  // This much of a snapshot has arrived.
+  std::string state_;
 };
 
 }  // namespace bellwether::client

@@ -11,6 +11,10 @@ namespace {
 settings::Reader into_local_folder(std::string& to) {
   return {[&to](std::string_view text) -> Result<void> {
     if (auto taken = settings::into_path(to).take(text); !taken) return taken;
+    if (to == "-")
+      return failure(
+          std::errc::invalid_argument,
+          "a backup is a folder, and cannot pass through a pipe. Name a folder, which tar can then pack");
     const auto slash = to.find('/');
     if (slash == std::string::npos || !std::string_view(to).substr(0, slash).ends_with(':')) return {};
     return failure(std::errc::invalid_argument,

@@ -117,6 +117,7 @@ void BackupSession::read_base() {
 
 void BackupSession::on_base(replication::SnapshotPtr base) {
   base_ = replication::name_of(*base);
+  base_sent_ = 0;
   events.on_ready();
 }
 
