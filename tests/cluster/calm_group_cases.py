@@ -7,8 +7,10 @@ from full_store import FullStore
 from harness.curl import curl
 from harness.waiting import until
 from small_kafka import Connection, Fields
-from small_kafka_groups import (DELETE_GROUPS, DESCRIBE_GROUPS, FIND_COORDINATOR, JOIN_GROUP, LEAVE_GROUP, LIST_GROUPS,
-                                OFFSET_COMMIT, OFFSET_DELETE, OFFSET_FETCH, SYNC_GROUP, Member, codes_in)
+from small_kafka_admin import DESCRIBE_QUORUM, QUORUM
+from small_kafka_groups import (CONSUMER_DESCRIBE, DELETE_GROUPS, DESCRIBE_GROUPS, FIND_COORDINATOR, JOIN_GROUP,
+                                LEAVE_GROUP, LIST_GROUPS, OFFSET_COMMIT, OFFSET_DELETE, OFFSET_FETCH, SYNC_GROUP,
+                                Consumer, Member, codes_in)
 
 GROUPS, MEMBERS = min(int(2_000 * SCALE), 10_000), min(int(1_000 * SCALE), 1_000)
 LOGS = min(int(39 * SCALE), 39)
@@ -25,12 +27,18 @@ def delete_groups(kafka: Connection, names: list[str]) -> None:
     assert {group["error"] for group in kafka.ask(DELETE_GROUPS, 2, groups=names)["groups"]} == {0}
 
 
-@case("Kafka/OffsetCommit", "Kafka/OffsetFetch", "Kafka/OffsetDelete")
-def offsets_of_all_parts(store: FullStore) -> None:
+def fill_with_topics(store: FullStore) -> tuple[list[str], dict[str, list[int]]]:
+    """Returns the paths of the new topics, and the partitions of all."""
     # Other cases may have left no room for all of these logs. Their logs serve as well.
     paths = [f"/v1/logs/of-offsets-{number}" for number in range(LOGS)]
     made = [path for path in paths if curl(store.leader, path, "-X", "PUT", "-d", '{"parts":256}').status == 200]
     logs = {log["name"]: list(range(log["parts"])) for log in json.loads(store.call("GET", "/v1/logs"))["logs"]}
+    return made, logs
+
+
+@case("Kafka/OffsetCommit", "Kafka/OffsetFetch", "Kafka/OffsetDelete")
+def offsets_of_all_parts(store: FullStore) -> None:
+    made, logs = fill_with_topics(store)
     names = [f"offsets-{number}" for number in range(11)]
 
     def topics(**more: object) -> list[Fields]:
@@ -99,3 +107,24 @@ def many_groups(store: FullStore) -> None:
         assert {group["state"] for group in kafka.ask(DESCRIBE_GROUPS, 5, groups=names)["groups"]} == {"Stable"}
         store.each(leave, shares)
         delete_groups(kafka, names)
+
+
+@case("Kafka/ConsumerGroupHeartbeat", "Kafka/ConsumerGroupDescribe", "Kafka/DescribeQuorum", "Kafka/groups")
+def largest_consumer_group(store: FullStore) -> None:
+    made, logs = fill_with_topics(store)
+    with coordinator(store) as kafka, contextlib.ExitStack() as stack:
+        members = [Consumer(stack.enter_context(Connection(store.leader.port)), "consumers", str(number), regex=".*")
+                   for number in range(MEMBERS)]
+        members[0].wait_for(sum(map(len, logs.values())))
+
+        def state_after_heartbeats(**changes: object) -> str:
+            for member in members:
+                member.send(**changes)
+            assert {member.receive()["error"] for member in members} == {0}
+            return str(kafka.ask(CONSUMER_DESCRIBE, 1, groups=["consumers"])["groups"][0]["state"])
+        until(lambda: state_after_heartbeats() == "Stable", "the members share the partitions")
+        assert state_after_heartbeats(generation=-1) == "Empty"
+        delete_groups(kafka, ["consumers"])
+        assert kafka.ask(DESCRIBE_QUORUM, 1, **QUORUM)["topics"][0]["parts"][0]["leader"] == store.leader.id
+    for path in made:
+        store.call("DELETE", path)

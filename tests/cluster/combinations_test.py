@@ -19,9 +19,9 @@ from harness import processes
 from harness.waiting import until
 from kafka_clients_test import needs_kcat
 from logs_restored_test import call
-from small_kafka import PRODUCE, Connection, Fields, batch
+from small_kafka import METADATA, PRODUCE, Connection, Fields, batch
 from small_kafka_admin import DELETE_RECORDS
-from small_kafka_groups import codes_in
+from small_kafka_groups import Consumer, codes_in, commit, places
 from small_kafka_transactions import TRANSACTIONAL, Transactor
 from topic_model import NO_TRANSACTION, Message, Partition, Record, Topic, Transaction
 
@@ -87,9 +87,10 @@ class Combinations(BackupTest):
         self.draw = random.Random(SEED)
         self.numbers = itertools.count()
         self.history: list[str] = []
-        self.cluster.flags = ["--quiet", "--heartbeat", "500"]
+        self.cluster.flags = ["--quiet", "--heartbeat", "500", "--consumer-session-timeout", "30m"]
         self.cluster.start(3)
         self.producers: list[Producer] = []
+        self.member: Consumer | None = None
         self.addCleanup(self.disconnect)
         self.connect()
         self.topics = [Topic(f"topic-{number}", cleanup, []) for number, cleanup in enumerate(CLEANUPS)]
@@ -277,6 +278,7 @@ class Combinations(BackupTest):
             shutil.rmtree(node.data)
         self.restore(start=self.cluster.flags)
         shutil.rmtree(self.folder)
+        self.member = None
         self.cluster.start(2)
         self.disconnect()
         while self.producers:
@@ -343,7 +345,7 @@ class Combinations(BackupTest):
         unread = sum(one in partition.kept() and one.transaction.is_committed
                      for partition in topic.partitions for one in partition.unread())
         for group in self.request("GET", "groups")[0]["groups"]:
-            for row in (row for row in group["topics"] if row["topic"] == topic.name):
+            for row in (row for row in group["topics"] if row["topic"] == topic.name and group["name"] == "billing"):
                 self.assertTrue(row["lag"] == 0 if unread == 0 else unread <= row["lag"] < 100_000, (row, unread))
                 possible = itertools.product(*(one.has_lost() for one in topic.partitions))
                 self.assertIn("lost" in row, set(map(any, possible)), row)
@@ -361,6 +363,19 @@ class Combinations(BackupTest):
             self.assertIn(status == 410, has_lost, text)
             if status != 410:
                 self.assertEqual((200, expected), (status, messages_of(parsed(text))))
+
+    def read_as_member(self, topic: Topic) -> None:
+        """A member of the consumer protocol stays until a restore, and commits the end of each partition."""
+        with Connection(self.leader.port) as kafka:
+            member = self.member = self.member or Consumer(kafka, "members", "only")
+            member.kafka, member.terms["names"] = kafka, [topic.name]
+            assigned = [{"id": kafka.ask(METADATA, 12, topics=[{"name": topic.name}])["topics"][0]["id"],
+                         "parts": list(range(len(topic.partitions)))}]
+            until(lambda: self.assertEqual(0, member.heartbeat()["error"]) or member.topics == assigned,
+                  "the member has the topic")
+            for number, end in enumerate(self.offsets(topic, "next")):
+                self.assertEqual(0, commit(kafka, log=topic.name, offset=end, version=9, part=number, **member.name))
+                self.assertEqual(end, places(kafka, "members")[topic.name, number])
 
     def read_events(self, topic: Topic) -> None:
         text = self.get(f"topics/{topic.name}/messages?follow=false", "text/event-stream")[1]

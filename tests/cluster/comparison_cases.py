@@ -6,6 +6,7 @@ import functools
 from collections.abc import Callable
 from typing import Any
 
+from comparison_consumer_cases import CONSUMER_CALLS
 from comparison_probe import BATCHES, T, Probe
 from harness.waiting import until
 from small_kafka import API_VERSIONS, FETCH, INIT_PRODUCER_ID, METADATA, PRODUCE, Fields, batch, with_gzip
@@ -417,4 +418,4 @@ CALLS: dict[str, dict[str, Case]] = {
         "active group": lambda k: after(k.stable(), k.ask(DELETE_GROUPS, 2, groups=[k.group])),
     },
 }
-CASES = {f"{call}: {name}": case for call, cases in CALLS.items() for name, case in cases.items()}
+CASES = {f"{call}: {name}": case for call, cases in (CALLS | CONSUMER_CALLS).items() for name, case in cases.items()}

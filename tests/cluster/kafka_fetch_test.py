@@ -1,4 +1,5 @@
 """Fetch with many partitions and many consumers."""
+import pathlib
 import socket
 
 import small_kafka
@@ -45,6 +46,23 @@ class KafkaFetch(ClusterTest):
         self.assertEqual([("t7", 200)], [key for key, part in listed.items() if part["offset"] == 0])
         for parts in (fetched, listed):
             self.assertEqual([0] * len(topics), [part["error"] for part in parts.values()])
+
+    def test_a_large_batch_is_read_from_the_disk_once(self) -> None:
+        """The batch that exceeded a response's limit used to be read for that response, too."""
+        def read_bytes() -> int:
+            return int(pathlib.Path(f"/proc/{self.node.process.pid}/io").read_text().split()[1])
+        make_log(self.cluster, "large", 1)
+        records = batch([b"x" * 700_000])
+        for _ in range(20):
+            self.produce("large", 0, records)
+        self.node.stop()
+        self.node.start()
+        self.cluster.wait_until_serving()
+        client, before = self.connect(), read_bytes()
+        for offset in range(20):
+            topics = [{"name": "large", "parts": [{"offset": offset, "max_bytes": MIB}]}]
+            self.assertEqual(len(records), len(parts_in(client.ask(FETCH, 12, topics=topics))["large", 0]["records"]))
+        self.assertLess(read_bytes() - before, 1.2 * 20 * len(records))
 
     def test_a_partition_that_is_listed_twice_gets_its_records_once(self) -> None:
         names = ["left", "right"]

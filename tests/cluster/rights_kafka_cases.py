@@ -7,7 +7,7 @@ import small_kafka_groups as groups
 import small_kafka_transactions as transactions
 from rights_cases import MAKE_LOG, SET_READER, Cases, Http, unique
 
-NO_TOPIC, UNKNOWN_MEMBER = 3, 25
+NO_TOPIC, UNKNOWN_MEMBER, GROUP_NOT_FOUND = 3, 25, 69
 # Kafka has a code for a missing right in a topic, in a group, in the cluster, and for a transactional id.
 REFUSALS = frozenset({29, 30, 31, 53})
 UNKNOWN_ID, FENCED, ID_NOT_FOUND = 49, 90, 105
@@ -73,6 +73,10 @@ class KafkaCases:
             "FindCoordinator": Kafka(groups.FIND_COORDINATOR, 3, {"key": "app-reader"}),
             "JoinGroup": Kafka(groups.JOIN_GROUP, 9, {**member, "kind": "consumer", "protocols": protocols},
                                UNKNOWN_MEMBER),
+            "ConsumerGroupHeartbeat": Kafka(groups.CONSUMER_HEARTBEAT, 1,
+                                            {**member, "generation": 1, "names": ["app-log"]}, UNKNOWN_MEMBER),
+            "ConsumerGroupDescribe": Kafka(groups.CONSUMER_DESCRIBE, 1, {"groups": ["app-reader"]}, GROUP_NOT_FOUND),
+            "DescribeQuorum": Kafka(admin.DESCRIBE_QUORUM, 1, admin.QUORUM),
             "SyncGroup": Kafka(groups.SYNC_GROUP, 5, member, UNKNOWN_MEMBER),
             "Heartbeat": Kafka(groups.HEARTBEAT, 4, member, UNKNOWN_MEMBER),
             "LeaveGroup": Kafka(groups.LEAVE_GROUP, 2, member, UNKNOWN_MEMBER),

@@ -40,6 +40,11 @@ INCREMENTAL_ALTER_CONFIGS = Call(44, 1, """
 DESCRIBE_ACLS = Call(29, 2, """
     type:int8=1 name:string=null pattern:int8@1=1 principal:string=null host:string=null operation:int8=1
     permission:int8=1""", "throttle:int32 error:int16 message:string resources:[type:int8]")
+QUORUM_MEMBERS = "[id:int32 end:int64 fetched:int64@1 caught_up:int64@1]"
+DESCRIBE_QUORUM = Call(55, 0, "topics:[name:string parts:[index:int32]]", f"""
+    error:int16 topics:[name:string parts:[index:int32 error:int16 leader:int32 epoch:int32 committed:int64
+                                           voters:{QUORUM_MEMBERS} observers:{QUORUM_MEMBERS}]]""")
+QUORUM = {"topics": [{"name": "__cluster_metadata", "parts": [{}]}]}
 DESCRIBE_CLUSTER = Call(60, 0, "with_rights:bool", """
     throttle:int32 error:int16 message:string cluster:string controller:int32
     brokers:[id:int32 host:string port:int32 rack:string] rights:int32""")

@@ -3,6 +3,7 @@ import struct
 from collections.abc import Sequence
 from typing import Any
 
+from harness.waiting import until
 from small_kafka import Call, Connection, Fields
 
 FIND_COORDINATOR = Call(10, 3, "key:string@0-3 kind:int8@1 keys:[string]@4", """
@@ -29,7 +30,8 @@ OFFSET_COMMIT = Call(8, 8, """
 PLACES = "topics:[name:string parts:[index:int32 offset:int64 epoch:int32@5 text:string error:int16]]"
 OFFSET_FETCH = Call(9, 6, """
     group:string@0-7 topics:[name:string parts:[int32]]@0-7=null
-    groups:[group:string topics:[name:string parts:[int32]]=null]@8 stable:bool@7""",
+    groups:[group:string member:string@9=null generation:int32@9=-1 topics:[name:string parts:[int32]]=null]@8
+    stable:bool@7""",
                     f"throttle:int32@3 {PLACES}@0-7 error:int16@2-7 groups:[group:string {PLACES} error:int16]@8")
 OFFSET_DELETE = Call(47, 99, "group:string topics:[name:string parts:[index:int32]]",
                      "error:int16 throttle:int32 topics:[name:string parts:[index:int32 error:int16]]")
@@ -41,6 +43,20 @@ DESCRIBE_GROUPS = Call(15, 5, "groups:[string] with_rights:bool@3", """
 LIST_GROUPS = Call(16, 3, "states:[string]@4 types:[string]@5",
                    "throttle:int32@1 error:int16 groups:[group:string kind:string state:string@4 type:string@5]")
 DELETE_GROUPS = Call(42, 2, "groups:[string]", "throttle:int32 groups:[group:string error:int16]")
+# The member epoch is called `generation`, as in the requests that commit offsets.
+CONSUMER_HEARTBEAT = Call(68, 0, """
+    group:string member:string generation:int32 instance:string=null rack:string=null rebalance_ms:int32=-1
+    names:[string]=null regex:string=null assignor:string=null report:[id:uuid parts:[int32]]=null""", """
+    throttle:int32 error:int16 message:string member:string generation:int32 interval_ms:int32
+    assignment:[topics:[id:uuid parts:[int32]]]=optional""")
+# A nested struct ends with the count of its tagged fields.
+ASSIGNED = "[id:uuid name:string parts:[int32]] tags:int8"
+CONSUMER_DESCRIBE = Call(69, 0, "groups:[string] with_rights:bool", f"""
+    throttle:int32
+    groups:[error:int16 message:string group:string state:string epoch:int32 target_epoch:int32 assignor:string
+            members:[member:string instance:string rack:string epoch:int32 client:string host:string names:[string]
+                     regex:string assigned:{ASSIGNED} target:{ASSIGNED} type:int8@1]
+            rights:int32]""")
 
 MEMBER_ID_REQUIRED = 79
 
@@ -111,3 +127,35 @@ class Member:
         member = self.name["member"]
         return self.kafka.ask(LEAVE_GROUP, min(self.version, 5), group=self.name["group"], member=member,
                               members=[{"member": member}])
+
+
+class Consumer:
+    """A member of the consumer protocol, which at once reads whatever it is assigned."""
+
+    def __init__(self, kafka: Connection, group: str, member: str, instance: str | None = None, **terms: Any) -> None:
+        self.kafka, self.terms = kafka, {"rebalance_ms": 600_000, **terms}
+        self.name: Fields = {"group": group, "member": member, "generation": 0, "instance": instance}
+        self.topics: list[Fields] = []
+
+    def send(self, **changes: Any) -> None:
+        self.kafka.send(CONSUMER_HEARTBEAT, 1, **{**self.name, **self.terms, "report": self.topics, **changes})
+
+    def receive(self) -> Fields:
+        response = self.kafka.receive()
+        if response["error"] == 0:
+            self.name = {**self.name, "generation": response["generation"]}
+            self.topics = response["assignment"]["topics"] if response["assignment"] else self.topics
+        return {"error": response["error"], "parts": self.parts()}
+
+    def heartbeat(self, **changes: Any) -> Fields:
+        self.send(**changes)
+        return self.receive()
+
+    def parts(self) -> list[int]:
+        return sorted(part for topic in self.topics for part in topic["parts"])
+
+    def wait_for(self, count: int) -> "Consumer":
+        """Returns once the member has so many partitions, and has reported them."""
+        until(lambda: len(self.heartbeat()["parts"]) == count, f"{self.name['member']} has {count} partitions")
+        assert self.heartbeat()["error"] == 0
+        return self

@@ -8,10 +8,11 @@ from harness.curl import curl
 from harness.waiting import until
 from log_tools_test import WithCtl
 from logs_restored_test import call
-from small_kafka import LIST_OFFSETS, METADATA, Call, Connection, Fields
+from small_kafka import INIT_PRODUCER_ID, LIST_OFFSETS, METADATA, PRODUCE, Call, Connection, Fields, batch
 from small_kafka_admin import (ALTER_CONFIGS, ALTER_REASSIGNMENTS, CREATE_TOPICS, DESCRIBE_CONFIGS,
                                LIST_REASSIGNMENTS)
 from small_kafka_groups import codes_in
+from small_kafka_transactions import DESCRIBE_PRODUCERS
 
 UNKNOWN_PARTITION, INVALID_ASSIGNMENT, NONE_IN_PROGRESS = 3, 39, 85
 
@@ -117,3 +118,19 @@ class TopicRules(WithCtl, SharedClusterTest):
                        topics=[{"name": name, "parts": [{"time": -3}]} for name in ("stamped", "stamped-copy")])
         [greatest_ms] = {topic["parts"][0]["time"] for topic in response["topics"]}
         self.assertAlmostEqual(time.time(), greatest_ms / 1000, delta=600)
+
+
+class DetailsForProducers(ClusterTest):
+    def test_invalid_records_are_named_and_an_idempotent_producer_is_described(self) -> None:
+        """Without the names, librdkafka reported the valid records of the batch as invalid, too."""
+        def produce(*keys: bytes | None) -> list[int]:
+            topics = [{"name": "users", "parts": [{"records": batch([b"v"] * len(keys), producer, 0, 0, keys=keys)}]}]
+            [partition] = ask(node, PRODUCE, 9, topics=topics)["topics"][0]["parts"]
+            return [error["index"] for error in partition["record_errors"]]
+        node = self.cluster.add_node()
+        create(node, "users", {"cleanup.policy": "compact"})
+        producer = ask(node, INIT_PRODUCER_ID, 4)["producer"]
+        self.assertEqual([[1, 3], []], [produce(b"a", None, b"b", None), produce(b"a", b"b")])
+        [topic] = ask(node, DESCRIBE_PRODUCERS, 0, topics=[{"name": "users", "parts": [0]}])["topics"]
+        [found] = topic["parts"][0]["producers"]
+        self.assertEqual((producer, 1, -1), (found["producer"], found["sequence"], found["first"]))

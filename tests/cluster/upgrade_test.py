@@ -13,7 +13,7 @@ from harness.waiting import until
 from load import Load
 from logs_restored_test import call
 from small_collector import Collector
-from small_kafka_groups import FIND_COORDINATOR
+from small_kafka_groups import FIND_COORDINATOR, Consumer, Member
 from small_kafka_transactions import Transactor
 
 
@@ -88,6 +88,32 @@ class Upgrade(ClusterTest):
         older.stop()
         older.start()
         until(lambda: self.cluster.ctl("doctor", at=newer).returncode == 0, "doctor reports nothing")
+
+    def test_a_classic_group_notices_nothing_and_the_consumer_protocol_waits(self) -> None:
+        def connect() -> small_kafka.Connection:
+            self.cluster.wait_until_whole(3)
+            return self.enterContext(small_kafka.Connection(self.cluster.wait_until_serving().port))
+        new = self.cluster.programs
+        self.cluster.programs = OLD_PROGRAMS
+        first, second, last = self.cluster.start(3)
+        self.cluster.programs = new
+        # The first releases have neither topics nor groups.
+        has_groups = curl(first, "/v1/logs/orders", "-X", "PUT").status == 200
+        classic = Member(connect(), "billing", ["orders"]).join_alone() if has_groups else None
+        for node in (first, second, last):
+            node.stop()
+            node.start()
+            self.cluster.wait_until_whole(3)
+            self.move_leader(node)
+            consumer = Consumer(connect(), "new", "only", names=["messages"])
+            if node is last:
+                consumer.kafka.ask(FIND_COORDINATOR, 3, key="new")
+                consumer.wait_for(1)
+            else:
+                self.assertIn(consumer.heartbeat()["error"], (15, 16))
+            if classic:
+                classic.kafka = consumer.kafka
+                self.assertEqual(0, classic.heartbeat())
 
     def test_an_older_leader_serves_traced_requests(self) -> None:
         collector = Collector()

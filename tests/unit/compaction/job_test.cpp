@@ -309,6 +309,21 @@ TEST(CompactionSchedule, APassIsDueWhenTheNewBytesReachThoseOfTheCopyOrTheLagIsO
   EXPECT_EQ(topic.consume(one).size(), 2U) << "it stays beside the value of a";
 }
 
+TEST(CompactionSchedule, AnExplicitSegmentTimeHastensThePassOfADirtyPartition) {
+  Topic topic;
+  const auto is_due_in = [&](std::uint64_t ms) {
+    return is_due(topic.part(), topic.policy(), topic.part().next, topic.now_ms + ms);
+  };
+  topic.produce(one, {{"a", std::string(2000, 'x')}});
+  topic.run_pass();
+  topic.produce(one, {{"b", "small"}});
+  topic.set_policy("compact\nsegment.ms=100");
+  EXPECT_FALSE(is_due_in(segment_ms_min));
+  topic.set_policy("compact\nmin.cleanable.dirty.ratio=0.001\nsegment.ms=100");
+  EXPECT_FALSE(is_due_in(1000));
+  EXPECT_TRUE(is_due_in(segment_ms_min));
+}
+
 TEST(CompactionThinning, ARebuiltBatchKeepsCodecProducerTimesAndHeaders) {
   using enum records::Compression;
   const std::string value(100'000, 'v');

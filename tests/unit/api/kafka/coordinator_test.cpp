@@ -558,7 +558,7 @@ TEST_F(Coordinating, TenThousandGroupsAreTakenUpByAndByAndOneMoreWaits) {
   change_leader();
   coordinator->load_groups(group_store);
   std::size_t held = 0;
-  coordinator->visit([&](const auto&, const auto&) { ++held; });
+  coordinator->visit([&](const auto&, const auto&, std::string_view) { ++held; });
   EXPECT_LT(held, 500u);
   pass(4 * session_ms);
   EXPECT_TRUE(group_store.visit_with_members({}, [](const auto&) { return false; }));

@@ -1,0 +1,116 @@
+"""Groups with group.protocol=consumer (docs/internals/consumer-groups.md)."""
+import re
+import subprocess
+from typing import Any
+
+import apache_kafka
+from backup_test import BackupTest
+from case import with_apache_kafka
+from harness.waiting import until
+from logs_restored_test import call
+from small_kafka import Connection
+from small_kafka_groups import JOIN_GROUP, Consumer, Member, commit, places
+
+COORDINATOR_NOT_AVAILABLE, UNKNOWN_MEMBER_ID, FENCED_MEMBER_EPOCH = 15, 25, 110
+
+
+class ConsumerProtocol(BackupTest):
+    def start(self, count: int = 1, *flags: str) -> None:
+        self.cluster.flags = ["--rebalance-delay", "0", *flags]
+        self.cluster.start(count)
+        self.connect()
+        call(self.leader, "PUT", "topics/orders", '{"partitions": 4}')
+
+    def connect(self) -> Connection:
+        self.cluster.wait_until_whole()
+        self.leader = self.cluster.wait_until_serving()
+        self.kafka = self.enterContext(Connection(self.leader.port))
+        return self.kafka
+
+    def consumer(self, member: str, **terms: Any) -> Consumer:
+        return Consumer(self.kafka, "billing", member, **{"names": ["orders"], **terms})
+
+    def test_a_partition_moves_only_after_its_report_also_across_a_failover(self) -> None:
+        self.start(3)
+        first, second = self.consumer("first").wait_for(4), self.consumer("second").wait_for(0)
+        everything, epoch = first.topics, first.name["generation"]
+        self.assertEqual(2, len(first.heartbeat()["parts"]))
+        self.leader.kill()
+        self.leader.start()
+        first.kafka = second.kafka = self.connect()
+        self.assertEqual([0, 0], [first.heartbeat(report=report)["error"] for report in (everything, None)])
+        self.assertEqual({"error": 0, "parts": []}, second.heartbeat())
+        # The second of these stands for a retry after a lost response, and the last for a delayed request (GC3).
+        self.assertEqual([0, 0, 0, FENCED_MEMBER_EPOCH], [first.heartbeat(**changes)["error"] for changes in (
+            {}, {"generation": epoch}, {}, {"generation": epoch})])
+        self.assertEqual([0, 1, 2, 3], sorted(first.parts() + second.heartbeat()["parts"]))
+        for node in self.cluster.nodes:
+            self.assertRegex(str(call(node, "GET", "groups/billing")), "first.*second")
+
+    def test_a_silent_member_and_one_that_does_not_revoke_are_removed(self) -> None:
+        self.start(1, "--consumer-session-timeout", "3s")
+        stuck = self.consumer("stuck", rebalance_ms=100).wait_for(4)
+        self.consumer("silent").heartbeat()
+        until(lambda: stuck.heartbeat(report=None)["error"] == UNKNOWN_MEMBER_ID, "the rebalance timeout ends")
+        self.consumer("last").wait_for(4)
+
+    def test_a_regex_follows_the_topics_and_range_keeps_them_copartitioned(self) -> None:
+        self.start()
+        first, second = (self.consumer(name, names=[], regex="(^ord.*)|(^pay)", assignor="range") for name in "ab")
+        first.wait_for(4)
+        second.heartbeat()
+        for topic in ("payments", "pay"):
+            call(self.leader, "PUT", f"topics/{topic}", '{"partitions": 4}')
+        until(lambda: [one.heartbeat()["parts"] for one in (first, second)] == [[0, 0, 1, 1], [2, 2, 3, 3]],
+              "each member has the same partitions of two topics")
+        call(self.leader, "DELETE", "topics/orders")
+        self.assertEqual([0, 1], first.heartbeat()["parts"])
+
+    def test_clients_of_the_other_protocol_wait_by_name_and_inherit_the_offsets(self) -> None:
+        self.start()
+        classic, consumer = Member(self.kafka, "billing", ["orders"]).join_alone(), self.consumer("new")
+        self.assertEqual(0, commit(self.kafka, log="orders", offset=0, **classic.name))
+        self.assertEqual(COORDINATOR_NOT_AVAILABLE, consumer.heartbeat()["error"])
+        for command in (("group", "billing"), ("doctor", "--after", "0s")):
+            self.assertRegex(self.cluster.ctl(*command).stdout.decode(), "wait.*127.0.0.1")
+        classic.leave()
+        self.assertEqual(0, commit(self.kafka, log="orders", offset=0, version=9, part=1, **consumer.wait_for(4).name))
+        refused = self.kafka.ask(JOIN_GROUP, 9, group="billing", **classic.terms)
+        self.assertEqual(COORDINATOR_NOT_AVAILABLE, refused["error"])
+        consumer.heartbeat(generation=-1)
+        Member(self.kafka, "billing", ["orders"]).join_alone()
+        self.assertEqual({("orders", 0): 0, ("orders", 1): 0}, places(self.kafka, "billing"))
+
+    def test_a_static_member_that_was_restarted_after_the_backup_rejoins(self) -> None:
+        self.start()
+        before = self.consumer("before", instance="one").wait_for(4)
+        self.back_up()
+        before.heartbeat(generation=-2)
+        after = self.consumer("after", instance="one").wait_for(4)
+        self.leader.kill()
+        self.restore()
+        after.kafka = self.connect()
+        self.assertEqual(UNKNOWN_MEMBER_ID, after.heartbeat()["error"])
+        self.consumer("after", instance="one").wait_for(4)
+
+    @with_apache_kafka
+    def test_the_tools_of_kafka_describe_reset_and_delete_a_group(self) -> None:
+        def tool(name: str, words: str) -> str:
+            return subprocess.check_output(
+                [*apache_kafka.JAVA, "-cp", apache_kafka.class_path(apache_kafka.TOOLS),
+                 f"org.apache.kafka.tools.{name}", "--bootstrap-server", self.leader.address, *words.split()],
+                text=True, timeout=120)
+
+        def group_tool(words: str) -> str:
+            return tool("consumer.group.ConsumerGroupCommand", f"--group billing {words}")
+        self.start()
+        call(self.leader, "POST", "topics/orders/messages?partition=0", "one")
+        self.assertEqual("one\n", tool("consumer.ConsoleConsumer", "--topic orders --group billing --from-beginning "
+                                       "--max-messages 1 --command-property group.protocol=consumer"))
+        member = self.consumer("only").wait_for(4)
+        self.assertEqual(4, len(re.findall("billing +orders .* 0 +only", group_tool("--describe"))))
+        member.heartbeat(generation=-1)
+        group_tool("--reset-offsets --all-topics --to-earliest --execute")
+        self.assertEqual({0}, set(places(self.kafka, "billing").values()))
+        self.assertIn("successful", group_tool("--delete"))
+        self.assertRegex(tool("MetadataQuorumCommand", "describe --status"), r"LeaderId: +1\n")

@@ -1,0 +1,58 @@
+// Kafka's own client as a member for consumer_protocol.py, which describes the arguments.
+import java.time.Duration;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Scanner;
+import org.apache.kafka.clients.consumer.ConsumerRebalanceListener;
+import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.serialization.StringDeserializer;
+import org.apache.kafka.common.serialization.StringSerializer;
+
+public class Member implements ConsumerRebalanceListener {
+  public void onPartitionsAssigned(Collection<TopicPartition> partitions) {
+    partitions.forEach(one -> System.out.println("got " + one.partition()));
+  }
+
+  public void onPartitionsRevoked(Collection<TopicPartition> partitions) {
+    partitions.forEach(one -> System.out.println("gave " + one.partition()));
+  }
+
+  private static Map<String, Object> settings(String[] arguments) {
+    Map<String, Object> settings = new HashMap<>(Map.of("bootstrap.servers", arguments[0], "group.id", arguments[1],
+        "group.protocol", "consumer", "transactional.id", arguments[2], "auto.offset.reset", "earliest",
+        "enable.auto.commit", arguments[1].equals("readers"), "isolation.level", "read_committed"));
+    if (arguments[2].startsWith("static")) settings.put("group.instance.id", arguments[2]);
+    if (arguments.length > 3) {
+      settings.putAll(Map.of("security.protocol", "SASL_SSL", "ssl.truststore.type", "PEM", "ssl.truststore.location",
+          arguments[3], "sasl.mechanism", "PLAIN", "sasl.jaas.config",
+          "org.apache.kafka.common.security.plain.PlainLoginModule required username=any password='" + arguments[4] + "';"));
+    }
+    return settings;
+  }
+
+  public static void main(String[] arguments) {
+    var input = new Thread(() -> new Scanner(System.in).hasNext());
+    input.setDaemon(true);
+    input.start();
+    boolean copies = arguments[1].equals("copiers");
+    try (var producer = new KafkaProducer<>(settings(arguments), new StringSerializer(), new StringSerializer());
+        var consumer = new KafkaConsumer<>(settings(arguments), new StringDeserializer(), new StringDeserializer())) {
+      if (copies) producer.initTransactions();
+      consumer.subscribe(List.of("orders"), new Member());
+      while (input.isAlive()) {
+        var orders = consumer.poll(Duration.ofMillis(100));
+        orders.forEach(order -> System.out.println("handled " + order.value()));
+        if (!copies || orders.isEmpty()) continue;
+        producer.beginTransaction();
+        orders.forEach(order -> producer.send(new ProducerRecord<>("copies", order.value())));
+        producer.sendOffsetsToTransaction(orders.nextOffsets(), consumer.groupMetadata());
+        producer.commitTransaction();
+      }
+    }
+  }
+}
