@@ -10,6 +10,7 @@ add_library(nlohmann_json::nlohmann_json ALIAS bellwether_json)
 # Only the core of prometheus-cpp is used, so that the dependencies of its servers and clients are not needed.
 bellwether_library(prometheus prometheus-cpp-dev prometheus/text_serializer.h prometheus-cpp-core)
 bellwether_library(nghttp2 libnghttp2-dev nghttp2/nghttp2.h nghttp2)
+bellwether_library(expat libexpat1-dev expat.h expat)
 bellwether_library(ldns libldns-dev ldns/ldns.h ldns)
 target_link_libraries(bellwether_ldns INTERFACE OpenSSL::SSL)
 

@@ -151,6 +151,20 @@ groups:
         annotations:
           summary: "The members run different versions"
           description: "bellwetherctl doctor gives the details and the remedy."
+      - alert: BellwetherBackupFailing
+        expr: max by (job) (bellwether_problems{kind="backup-failing"}) > 0
+        for: 5m
+        labels: {severity: warning, problem: backup-failing}
+        annotations:
+          summary: "The backup in the bucket is out of date, damaged or unreachable"
+          description: "bellwetherctl doctor gives the details and the remedy."
+      - alert: BellwetherConsumersWaiting
+        expr: max by (job) (bellwether_problems{kind="waiting-consumers"}) > 0
+        for: 15m
+        labels: {severity: warning, problem: waiting-consumers}
+        annotations:
+          summary: "Consumers wait because their group uses the other protocol"
+          description: "bellwetherctl doctor gives the details and the remedy."
       - alert: BellwetherGroupStalled
         expr: max by (job) (bellwether_problems{kind="stalled-group"}) > 0
         for: 5m

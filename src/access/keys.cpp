@@ -13,24 +13,6 @@ namespace {
 template <auto free_it>
 using Owned = Freed<free_it>;
 
-KeyBytes derived(const Secret& secret, std::string_view label, std::size_t size) {
-  const std::unique_ptr<EVP_KDF, Owned<EVP_KDF_free>> hkdf(made(EVP_KDF_fetch(nullptr, "HKDF", nullptr)));
-  const std::unique_ptr<EVP_KDF_CTX, Owned<EVP_KDF_CTX_free>> context(made(EVP_KDF_CTX_new(hkdf.get())));
-  // OpenSSL takes parameters as pointers that are not const, and only reads these.
-  std::string digest = "SHA256";
-  std::string info(label);
-  const auto key = secret.bytes.span();
-  const OSSL_PARAM parameters[] = {
-      OSSL_PARAM_construct_utf8_string(OSSL_KDF_PARAM_DIGEST, digest.data(), 0),
-      OSSL_PARAM_construct_octet_string(OSSL_KDF_PARAM_KEY, const_cast<unsigned char*>(key.data()),
-                                        key.size()),
-      OSSL_PARAM_construct_octet_string(OSSL_KDF_PARAM_INFO, info.data(), info.size()),
-      OSSL_PARAM_construct_end()};
-  KeyBytes bytes(size);
-  done(EVP_KDF_derive(context.get(), bytes.span().data(), size, parameters));
-  return bytes;
-}
-
 // The bytes are a number x. The private key is (x mod (n - 1)) + 1, where n is the order of the curve, so that every key is
 // as likely as any other.
 PrivateKey key_on_p256(const KeyBytes& bytes) {
@@ -76,6 +58,24 @@ Keys::Digest digest_of(std::span<const unsigned char> bytes, const KeyBytes& key
 }
 
 }  // namespace
+
+KeyBytes derived(const Secret& secret, std::string_view label, std::size_t size) {
+  const std::unique_ptr<EVP_KDF, Owned<EVP_KDF_free>> hkdf(made(EVP_KDF_fetch(nullptr, "HKDF", nullptr)));
+  const std::unique_ptr<EVP_KDF_CTX, Owned<EVP_KDF_CTX_free>> context(made(EVP_KDF_CTX_new(hkdf.get())));
+  // OpenSSL takes parameters as pointers that are not const, and only reads these.
+  std::string digest = "SHA256";
+  std::string info(label);
+  const auto key = secret.bytes.span();
+  const OSSL_PARAM parameters[] = {
+      OSSL_PARAM_construct_utf8_string(OSSL_KDF_PARAM_DIGEST, digest.data(), 0),
+      OSSL_PARAM_construct_octet_string(OSSL_KDF_PARAM_KEY, const_cast<unsigned char*>(key.data()),
+                                        key.size()),
+      OSSL_PARAM_construct_octet_string(OSSL_KDF_PARAM_INFO, info.data(), info.size()),
+      OSSL_PARAM_construct_end()};
+  KeyBytes bytes(size);
+  done(EVP_KDF_derive(context.get(), bytes.span().data(), size, parameters));
+  return bytes;
+}
 
 Keys::Keys(const Secret& secret)
     : authority_(key_on_p256(derived(secret, "bellwether authority 1", 48))),

@@ -14,6 +14,9 @@
 
 namespace bellwether::access {
 
+// Returns a key for the purpose that `label` names.
+KeyBytes derived(const Secret& secret, std::string_view label, std::size_t size);
+
 class Keys {
  public:
   explicit Keys(const Secret& secret);

@@ -144,23 +144,6 @@ class Restoration {
   std::size_t bytes_ = 0;          // of these
 };
 
-// Nothing may be there but what an earlier restore has left. Looks before anything is written into somebody else's folder.
-Result<void> check_unused(const fs::path& path) {
-  std::error_code error;
-  if (!fs::exists(path, error)) return {};
-  const bool is_begun = fs::exists(path / mark_name, error) && !fs::exists(path / "identity.json", error);
-  for (const auto& file : fs::directory_iterator(path, error)) {
-    const fs::path name = file.path().filename();
-    if (is_begun || name == "lock" || name == storage::lost_and_found_name) continue;
-    return failure(std::errc::file_exists,
-                   path.string() +
-                       " is not empty: restore into a new directory. A member of a running cluster needs no "
-                       "backup: started with an empty directory, it gets everything from the others");
-  }
-  if (error) return failure(error, "cannot use " + path.string() + ": " + error.message());
-  return {};
-}
-
 // Writes the entries up to the limit, and returns the revocations after it. The whole backup is read, so damage is
 // found wherever it is.
 Result<LaterRevocations> replay(Reader& from, const RestorePoint& point, const LogLimit& limit,
@@ -226,6 +209,22 @@ Result<void> end_restore(storage::DataDirectory& directory, const storage::Ident
 }
 
 }  // namespace
+
+Result<void> check_unused(const fs::path& path) {
+  std::error_code error;
+  if (!fs::exists(path, error)) return {};
+  const bool is_begun = fs::exists(path / mark_name, error) && !fs::exists(path / "identity.json", error);
+  for (const auto& file : fs::directory_iterator(path, error)) {
+    const fs::path name = file.path().filename();
+    if (is_begun || name == "lock" || name == storage::lost_and_found_name) continue;
+    return failure(std::errc::file_exists,
+                   path.string() +
+                       " is not empty: restore into a new directory. A member of a running cluster needs no "
+                       "backup: started with an empty directory, it gets everything from the others");
+  }
+  if (error) return failure(error, "cannot use " + path.string() + ": " + error.message());
+  return {};
+}
 
 Result<Restored> restore(Reader& from, const fs::path& data_directory, const LogLimit& limit,
                          const Progress& progress, TopicRetention retention) {

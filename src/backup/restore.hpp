@@ -38,6 +38,9 @@ struct Restored {
 
 enum class TopicRetention { keep, remove };
 
+// Fails if the directory has anything but what an interrupted restore has left.
+Result<void> check_unused(const std::filesystem::path& path);
+
 Result<Restored> restore(Reader& from, const std::filesystem::path& data_directory, const LogLimit& limit,
                          const Progress& progress, TopicRetention retention = TopicRetention::keep);
 

@@ -11,7 +11,7 @@ add_executable(bellwetherctl
   recover_command.cpp register_command.cpp restore_command.cpp revoke_command.cpp purge_command.cpp secret_command.cpp
   service_options.cpp services_command.cpp status_view.cpp
   store_commands.cpp table.cpp tail_command.cpp terminal.cpp tokens_command.cpp user_of_connection.cpp
-  group_reset.cpp command_hint.cpp group_view.cpp problems_view.cpp topic_export.cpp topic_file.cpp topic_import.cpp
+  backup_source.cpp group_reset.cpp command_hint.cpp group_view.cpp problems_view.cpp topic_export.cpp topic_file.cpp topic_import.cpp
   topic_restore.cpp topic_writer.cpp transactions_command.cpp watch_command.cpp watch_key_command.cpp watch_view.cpp)
-target_link_libraries(bellwetherctl PRIVATE ctl_decisions backup client json_input records settings storage version nlohmann_json::nlohmann_json)
+target_link_libraries(bellwetherctl PRIVATE ctl_decisions bucket backup client json_input records settings storage version nlohmann_json::nlohmann_json)
 install(TARGETS bellwetherctl RUNTIME)

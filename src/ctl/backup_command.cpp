@@ -225,7 +225,7 @@ int run_backup(const Options& options) {
   if (options.json) return print(backup_json(options.backup, contents, fetched));
   const auto topics = list_topics_if_small(options.backup, contents);
   if (!topics) warn(topics.error().what);
-  return print(show_backup(options.backup, contents, wall_clock_ms()) + topics.value_or("") +
+  return print(show_backup(options.backup, options.backup, contents, wall_clock_ms()) + topics.value_or("") +
                size_in_words(fetched) + " were new\n");
 }
 

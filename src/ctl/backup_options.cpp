@@ -18,10 +18,10 @@ settings::Reader into_local_folder(std::string& to) {
     const auto slash = to.find('/');
     if (slash == std::string::npos || !std::string_view(to).substr(0, slash).ends_with(':')) return {};
     return failure(std::errc::invalid_argument,
-                   "this is a URL or a path on another machine, and backups are written to and read from "
-                   "local folders only. "
-                   "Name a local folder, and copy it with a tool such as rsync, rclone or aws s3 sync. If a "
-                   "local folder has this name, write ./ before it");
+                   "this is a URL or a path on another machine, but this takes local folders only. For "
+                   "object storage, start the nodes with "
+                   "--bucket, and give its s3:// or https:// URL to check and restore. If a local folder has "
+                   "this name, write ./ before it");
   }};
 }
 
@@ -30,6 +30,17 @@ settings::Flag backup_path(Options& options, std::string help) {
           .help = std::move(help),
           .reader = into_local_folder(options.backup),
           .is_required = true};
+}
+
+// Returns the flags that name a backup in a folder or in a bucket.
+std::vector<settings::Flag> backup_source_flags(Options& options) {
+  settings::Flag path = backup_path(options, "the folder of the backup, or the URL of its bucket");
+  path.reader = {[&options, local = path.reader](std::string_view text) {
+    return (bucket::is_url(text) ? settings::into_text(options.backup) : local).take(text);
+  }};
+  std::vector<settings::Flag> flags = bucket::file_flags(options.bucket_files);
+  flags.insert(flags.begin(), path);
+  return flags;
 }
 
 }  // namespace
@@ -42,9 +53,11 @@ settings::Command define_backup(Options& options) {
 }
 
 settings::Command define_check(Options& options) {
-  return {.name = name_of(Command::check),
-          .what = "verify a backup offline",
-          .flags = {backup_path(options, "the folder of the backup"), json_flag(options)}};
+  settings::Command check{.name = name_of(Command::check),
+                          .what = "verify a backup offline",
+                          .flags = backup_source_flags(options)};
+  check.flags.push_back(json_flag(options));
+  return check;
 }
 
 settings::Command define_restore(Options& options) {
@@ -59,11 +72,11 @@ settings::Command define_restore(Options& options) {
       "Without --data-dir, the topic goes into the cluster at --clusterip.\n\n"
       "  bellwetherctl restore /backup/bw --data-dir restored    a new cluster of one node\n"
       "  bellwetherctl restore /backup/bw --topic orders         into the running cluster, with its groups' "
-      "offsets";
+      "offsets\n"
+      "  bellwetherctl restore s3://acme/prod --bucket-key backup.key --data-dir restored";
   restore.flags.insert(
       restore.flags.begin(),
-      {backup_path(options, "the folder of the backup"),
-       {.names = "--data-dir",
+      {{.names = "--data-dir",
         .value = "DIR",
         .help = "a new directory, for the --data-dir of the new member",
         .reader = into_local_folder(options.directory),
@@ -105,6 +118,8 @@ settings::Command define_restore(Options& options) {
        {.names = "--no-retention",
         .help = "remove the retention of all topics, so that no restored message expires",
         .reader = settings::into_switch(options.no_retention)}});
+  const auto source = backup_source_flags(options);
+  restore.flags.insert(restore.flags.begin(), source.begin(), source.end());
   return restore;
 }
 

@@ -4,6 +4,8 @@
 #include <nlohmann/json.hpp>
 
 #include "backup/reader.hpp"
+#include "base/printable.hpp"
+#include "base/wall_clock.hpp"
 #include "ctl/commands.hpp"
 #include "ctl/progress_line.hpp"
 #include "ctl/table.hpp"
@@ -17,17 +19,35 @@ std::string messages_in_words(Offset first, Offset next) {
   return "messages " + std::to_string(first) + " to " + std::to_string(next - 1);
 }
 
-std::string show_backup(const std::string& path, const backup::Contents& contents, std::uint64_t now_ms) {
+std::string show_backup(const std::string& name, const std::string& path, const backup::Contents& contents,
+                        std::uint64_t now_ms) {
   std::string text =
-      path + " holds " +
+      name + " holds " +
       (contents.version > 1 ? "the topics" : messages_in_words(contents.first_offset, contents.next_offset)) +
       " of cluster " + contents.cluster + ", with its " + (contents.version > 1 ? "groups, " : "") +
       "keys, locks, services and producers: " + size_in_words(backup::stored_bytes(path, contents)) + "\n";
   if (contents.complete_to_ms == 0)
     return text + "its first run has not finished: run bellwetherctl backup again\n";
-  const std::uint64_t age_ms = now_ms - std::min(now_ms, contents.complete_to_ms);
-  return text + "it has everything that was acknowledged before " +
-         utc_time_in_words(contents.complete_to_ms) + ", " + duration_in_words(age_ms) + " ago\n";
+  return text + "it has " + extent_in_words(contents.complete_to_ms, now_ms) + "\n";
+}
+
+std::string extent_in_words(std::uint64_t complete_to_ms, std::uint64_t now_ms) {
+  return "everything that was acknowledged before " + utc_time_in_words(complete_to_ms) + ", " +
+         duration_in_words(now_ms - std::min(now_ms, complete_to_ms)) + " ago";
+}
+
+std::string bucket_lines(const StatusAnswer& status) {
+  if (!status.bucket) return "";
+  const BucketStatus& bucket = *status.bucket;
+  const std::uint64_t now_ms = std::max(wall_clock_ms(), bucket.restore_point_ms);
+  std::string text = "backup: no restore point is known yet\n";
+  if (bucket.restore_point_ms > 0) {
+    text = "backup: the newest restore point is " + duration_in_words(now_ms - bucket.restore_point_ms) +
+           " old" + (bucket.is_current ? " and has every write" : "") + " (" + size_in_words(bucket.bytes) +
+           ")\n";
+  }
+  const bool is_told = bucket.error.empty() || std::ranges::count(bucket.problems, bucket.error) > 0;
+  return is_told ? text : text + "backup: " + printable(bucket.error) + "\n";
 }
 
 std::string backup_json(const std::string& path, const backup::Contents& contents,

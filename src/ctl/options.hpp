@@ -11,6 +11,7 @@
 
 #include "access/keyring.hpp"
 #include "backup/shortened_log.hpp"
+#include "bucket/settings.hpp"
 #include "protocol/field_names.hpp"
 #include "protocol/ids.hpp"
 #include "protocol/read_from.hpp"
@@ -169,6 +170,7 @@ struct Options {
 
   std::string backup;          // backup, check, restore
   backup::LogLimit log_limit;  // restore
+  bucket::Files bucket_files;  // check, restore
   std::optional<std::string> restore_as;
   std::string key_format;  // import
 

@@ -4,6 +4,7 @@
 #include <nlohmann/json.hpp>
 
 #include "base/printable.hpp"
+#include "ctl/backup_view.hpp"
 #include "ctl/commands.hpp"
 #include "ctl/common_flags.hpp"
 #include "ctl/http_calls.hpp"
@@ -109,7 +110,8 @@ int run_doctor(const Options& options) {
     }
   }
   const bool is_healthy = list->at("problems").empty();
-  const std::string text = is_healthy ? "no problems\n" : show_problems(*list, options);
+  const std::string text =
+      (is_healthy ? "no problems\n" : show_problems(*list, options)) + bucket_lines(status);
   return print(options.json ? list->dump() + "\n" : text) == 0 && is_healthy ? 0 : 1;
 }
 

@@ -9,6 +9,7 @@
 #include "backup/reader.hpp"
 #include "backup/restore.hpp"
 #include "base/wall_clock.hpp"
+#include "ctl/backup_source.hpp"
 #include "ctl/backup_view.hpp"
 #include "ctl/commands.hpp"
 #include "ctl/ownership.hpp"
@@ -52,25 +53,27 @@ std::string what_was_restored(const Options& options, const backup::Contents& co
 }  // namespace
 
 int run_check(const Options& options) {
-  auto reader = backup::Reader::open(options.backup);
+  BackupSource source(options);
+  auto reader = source.open();
   if (!reader) return not_done(reader.error().what);
   const auto topics = check_and_list_topics(*reader, options.backup);
   if (!topics) return not_done(topics.error().what);
-  if (options.json) return print(backup_json(options.backup, reader->contents(), 0));
-  return print(show_backup(options.backup, reader->contents(), wall_clock_ms()) + *topics +
-               "all checksums are correct\n");
+  if (options.json) return print(backup_json(source.directory(), reader->contents(), 0));
+  return print(show_backup(options.backup, source.directory(), reader->contents(), wall_clock_ms()) +
+               *topics + "all checksums are correct\n");
 }
 
 int run_restore(const Options& options) {
   if (options.directory.empty()) return run_topic_restore(options);
-  auto reader = backup::Reader::open(options.backup);
+  BackupSource source(options);
+  auto reader = source.open(options.directory);
   if (!reader) return not_done(reader.error().what);
   std::error_code error;
   const bool is_new = !std::filesystem::exists(options.directory, error);
   const auto restored = [&] {
     ProgressLine line("restoring " + options.backup);
     return backup::restore(
-        *reader, options.directory, options.log_limit, [&line](double share) { line.show(share); },
+        *reader, options.directory, source.limit(), [&line](double share) { line.show(share); },
         options.no_retention ? backup::TopicRetention::remove : backup::TopicRetention::keep);
   }();
   if (!restored) return not_done(restored.error().what);
@@ -82,7 +85,13 @@ int run_restore(const Options& options) {
                     " belongs to root: give it to the node's user with chown -R");
   }
   warn_of_unreached_limit(options.log_limit, *restored);
-  return print(what_was_restored(options, reader->contents(), *restored));
+  const std::string origin = source.folder_url().empty()
+                                 ? ""
+                                 : "the backup has " +
+                                       extent_in_words(reader->contents().complete_to_ms, wall_clock_ms()) +
+                                       "\nnothing deletes " + source.folder_url() +
+                                       ": remove it yourself when you no longer need the former cluster\n";
+  return print(origin + what_was_restored(options, reader->contents(), *restored));
 }
 
 }  // namespace bellwether::ctl

@@ -10,6 +10,7 @@
 #include "base/printable.hpp"
 #include "base/size_text.hpp"
 #include "client/describe.hpp"
+#include "ctl/backup_view.hpp"
 #include "ctl/output.hpp"
 #include "ctl/table.hpp"
 #include "settings/credentials.hpp"
@@ -221,7 +222,7 @@ std::string show_status(const StatusAnswer& status, const Viewer& viewer, const 
   text += (topics.empty() ? readable(status) : topics) + "; commit index " + std::to_string(status.decided) +
           "\n\n";
   return text + show_members(status.members, viewer.has_colour) + round_trips(status) + disk_lines(status) +
-         under_way(status, viewer) + refused_clients(status) +
+         bucket_lines(status) + under_way(status, viewer) + refused_clients(status) +
          (problems ? "" : warning_lines(status, viewer) + advice(status, viewer));
 }
 

@@ -9,6 +9,7 @@
 #include "backup/topic_reader.hpp"
 #include "base/printable.hpp"
 #include "client/offset_commits.hpp"
+#include "ctl/backup_source.hpp"
 #include "ctl/backup_view.hpp"
 #include "ctl/commands.hpp"
 #include "ctl/http_calls.hpp"
@@ -203,7 +204,8 @@ int run_topic_restore(const Options& options) {
   storage::ScratchDirectory scratch;
   const auto directory = scratch.create("bellwetherctl");
   if (!directory) return not_done(directory.error().what);
-  auto reader = backup::Reader::open(options.backup);
+  BackupSource from(options);
+  auto reader = from.open(*directory);
   if (!reader) return not_done(reader.error().what);
   const auto source = check_never_written(options, name).and_then([&] {
     ProgressLine line("reading " + options.backup);

@@ -2,13 +2,14 @@
 bellwether_layer(node_hello SOURCES links/hello_check.cpp report/refusals.cpp DEPENDS replication state protocol base)
 
 # What a user tells a node: by itself, so that a fuzzer need not stand on all of the node.
-bellwether_layer(node_options SOURCES options/options.cpp DEPENDS tracing settings transport storage protocol base version)
+bellwether_layer(node_options SOURCES options/bucket_flags.cpp options/options.cpp
+  DEPENDS bucket_settings tracing settings transport storage protocol base version)
 bellwether_runs_once(node_options)
 
 bellwether_layer(node
   SOURCES
     access_files.cpp departure.cpp dev_mode.cpp descriptors.cpp dispatcher.cpp member_logs.cpp member_service.cpp node.cpp program.cpp relay.cpp
-    append_check.cpp compaction_runner.cpp member_states.cpp service_manager.cpp
+    append_check.cpp bucket_backup.cpp bucket_member.cpp compaction_runner.cpp member_states.cpp service_manager.cpp
     options/host_names.cpp
     report/catch_up.cpp report/clock_watch.cpp report/security_watch.cpp report/election_history.cpp report/log.cpp
     report/log_metrics.cpp report/member_metrics.cpp report/retention_watch.cpp report/disk_watch.cpp report/limit_watch.cpp
@@ -28,7 +29,7 @@ bellwether_layer(node
     joining/other_machines.cpp joining/own_data.cpp
     joining/reception.cpp joining/recovered_elsewhere.cpp joining/rejoining.cpp joining/service_reception.cpp
     joining/start_check.cpp
-  DEPENDS client node_hello node_options service tracing settings transport storage replication compaction state election records codec protocol metrics base
+  DEPENDS bucket client node_hello node_options service tracing settings transport storage replication compaction state election records codec protocol metrics base
   LIBRARIES bellwether_spdlog)
 # As one unit this layer would need too much memory, and would keep the other cores waiting.
 # It is divided by folders, so that a new source, or one that is compiled alone, changes only one of the two units.

@@ -49,6 +49,7 @@ Packet MemberService::purge_topics(Index index) {
 void MemberService::tell_capacity(metrics::Exposition& exposition) const {
   disk_watch_.tell_metrics(exposition);
   limit_watch_.tell_metrics(exposition);
+  if (backup_) backup_->tell_metrics(exposition);
   const storage::DiskReport& disk = engine_.disk_report();
   exposition.gauge("bellwether_disk_dead_bytes", "Bytes on the disk that are no longer needed.",
                    static_cast<double>(disk.dead_bytes));
@@ -64,6 +65,7 @@ void MemberService::tell_capacity(metrics::Exposition& exposition) const {
 MemberReport MemberService::own_report() const {
   MemberReport report = disk_watch_.report();
   report.overdue_compactions = compaction_.overdue_passes();
+  if (backup_) backup_->add_to(report);
   return report;
 }
 

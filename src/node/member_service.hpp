@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "metrics/exposition.hpp"
+#include "node/bucket_backup.hpp"
 #include "node/compaction_runner.hpp"
 #include "node/engine/engine.hpp"
 #include "node/member_logs.hpp"
@@ -46,8 +47,14 @@ class MemberService : public service::Service {
         revocations_(std::move(keyring), store_, std::move(on_revoked)) {}
 
   Tails& tails() { return tails_; }
+  void start_backup(asio::io_context& io, const Options& options, const std::string& cluster) {
+    backup_ = std::make_unique<BucketBackup>(io, options, cluster, engine_, tails_, logs_, members_);
+  }
+  // Calls `done` when the continuous backup, if there is one, has made its last run.
+  void finish_backup(const std::function<void()>& done) { backup_ ? backup_->finish(done) : done(); }
   void leave() { is_leaving_ = true; }
   void end() {
+    backup_.reset();
     store_.end();
     logs_.end();
   }
@@ -72,6 +79,7 @@ class MemberService : public service::Service {
     retention_watch_.add_to(answer);
     answer.warnings = limit_watch_.warnings();
     disk_watch_.add_to(answer);
+    if (backup_) answer.bucket = backup_->status();
     add_reports(answer.members);
     return answer;
   }
@@ -129,6 +137,7 @@ class MemberService : public service::Service {
   MemberStore store_;
   Revocations revocations_;
   ElectionHistory elections_;
+  std::unique_ptr<BucketBackup> backup_;
   bool is_leaving_ = false;
 };
 

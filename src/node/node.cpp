@@ -123,6 +123,7 @@ Node::Node(asio::io_context& io, const Options& options, storage::DataDirectory&
   // The first round of heartbeats listens for other members, which a node with --dev never has.
   if (is_dev_) engine_.advance_clock(options.heartbeat);
   metrics_.add([this](metrics::Exposition& exposition) { tell_metrics(exposition); });
+  if (options.bucket) service_.start_backup(io, options, identity_.cluster);
 }
 
 StatusSource Node::status_source(const Options& options, const SecurityWatch& door) const {
@@ -306,6 +307,10 @@ void Node::on_answers(const std::vector<Inquiry::Finding>& findings) {
 void Node::depart(Departure::Way way) {
   if (departure_) return;
   service_.leave();
+  service_.finish_backup([this, way] { begin_departure(way); });
+}
+
+void Node::begin_departure(Departure::Way way) {
   other_clusters_.stop();
   // Noted first: this process may end before it hears that the cluster has removed it. A disk that takes no writes would
   // hold up the leave itself.

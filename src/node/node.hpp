@@ -81,6 +81,7 @@ class Node {
   void on_refused(NodeId peer, const ErrorAnswer& why);
   void on_answers(const std::vector<Inquiry::Finding>& findings);
   void follow_configuration();
+  void begin_departure(Departure::Way way);
   void on_departed(Departure::Result result);
   void on_removed();
   void on_other_history();

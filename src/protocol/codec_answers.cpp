@@ -163,6 +163,14 @@ void fields(auto& io, Is<DiskStatus> auto& disk) {
   io.optional("fastest_bytes_per_second", disk.fastest_bytes_per_second);
 }
 
+void fields(auto& io, Is<BucketStatus> auto& bucket) {
+  io.field("restore_point_ms", bucket.restore_point_ms);
+  io.field("bytes", bucket.bytes);
+  io.field("current", bucket.is_current);
+  io.optional("error", bucket.error);
+  io.optional("problems", bucket.problems);
+}
+
 void fields(auto& io, Is<MemberStatus> auto& member) {
   io.field("id", member.id);
   io.field("address", member.address, rule::Address{});
@@ -202,6 +210,7 @@ void fields(Io& io, Is<StatusAnswer> auto& answer) {
   io.optional("refused", answer.refused);
   io.optional("disk", answer.disk);
   io.optional("warnings", answer.warnings);
+  io.optional("bucket", answer.bucket);
 }
 
 void fields(auto& io, Is<MembersAnswer> auto& answer) { io.field("members", answer.members); }

@@ -123,6 +123,9 @@ void fields(auto& io, Is<HeartbeatRequest> auto& request) {
   io.optional("free", request.report.free_for_messages_bytes);
   io.optional("filling", request.report.is_disk_nearly_full);
   io.optional("overdue", request.report.overdue_compactions);
+  io.optional("backup", request.report.restore_point_index);
+  io.optional("backup_ms", request.report.restore_point_ms);
+  io.optional("backup_bytes", request.report.restore_point_bytes);
 }
 
 void fields(auto& io, Is<HeartbeatReply> auto& reply) {

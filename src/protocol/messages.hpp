@@ -51,6 +51,10 @@ struct MemberReport {
   std::optional<std::uint64_t> free_for_messages_bytes = {};
   bool is_disk_nearly_full = false;
   std::uint64_t overdue_compactions = 0;
+  // A leader with --bucket reports the last entry, the time and the chain's size of its newest restore point.
+  Index restore_point_index = 0;
+  std::uint64_t restore_point_ms = 0;
+  std::uint64_t restore_point_bytes = 0;
 };
 
 struct HeartbeatRequest {

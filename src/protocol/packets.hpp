@@ -298,6 +298,18 @@ struct DiskStatus {
   std::uint64_t fastest_bytes_per_second = 0;
 };
 
+// A member with --bucket knows this about the continuous backup.
+struct BucketStatus {
+  // The newest restore point has this time, and its chain has this size. Both are 0 while there is none.
+  std::uint64_t restore_point_ms = 0;
+  std::uint64_t bytes = 0;
+  // The restore point has everything that is committed, however old it is.
+  bool is_current = false;
+  // The last request to the bucket has failed for this reason, unless the text is empty.
+  std::string error = {};
+  // Each text has the form "what is wrong; what to do".
+  std::vector<std::string> problems = {};
+};
 struct StatusAnswer {
   std::string cluster;
   NodeId id = nobody;
@@ -317,6 +329,7 @@ struct StatusAnswer {
   std::optional<DiskStatus> disk = {};
   // Each text names something that is about to run out.
   std::vector<std::string> warnings = {};
+  std::optional<BucketStatus> bucket = {};
 };
 struct MembersAnswer {
   std::vector<MemberStatus> members;

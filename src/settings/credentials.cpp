@@ -32,41 +32,6 @@ std::string user_name() {
   return user == nullptr ? std::to_string(::geteuid()) : std::string(user->pw_name);
 }
 
-// Calls `use` with what the file holds, which is erased behind it.
-template <typename Use>
-Result<void> with_file(const std::string& path, Use use) {
-  // The library reads the file for each login. With the mode "e", a program that is started meanwhile does not inherit it.
-  const std::unique_ptr<std::FILE, int (*)(std::FILE*)> file(std::fopen(path.c_str(), "re"), std::fclose);
-  std::string text(credential_file_bytes_max, '\0');
-  // Without a buffer, no second copy of the secret is left in memory.
-  if (file) std::setbuf(file.get(), nullptr);
-  const std::size_t size = file ? std::fread(text.data(), 1, text.size(), file.get()) : 0;
-  if (!file || (size == 0 && std::ferror(file.get()) != 0)) {
-    const std::error_code why(errno, std::generic_category());
-    const std::string cure = why == std::errc::permission_denied
-                                 ? "; this program runs as " + user_name() + ": chown " + user_name() + " " +
-                                       shell_word(path) + " lets it read the file"
-                                 : "";
-    return bad_credentials(path + " cannot be read: " + why.message() + cure);
-  }
-  const Result<void> used = use(std::string_view(text.data(), size));
-  OPENSSL_cleanse(text.data(), text.size());
-  if (!used) return bad_credentials(path + " " + used.error().what);
-  return {};
-}
-
-// `kind` is what the file should hold.
-Result<std::string> path_from(std::string_view named, const std::string& kind) {
-  if (trimmed(named).empty())
-    return bad_credentials("no file is named, so nobody could log in: name the file, or leave this out");
-  if (access::without_secrets(named) != named)
-    return bad_credentials("this is a " + kind +
-                           " itself: write it to a file that only you can read, and name the file");
-  std::string path;
-  if (auto taken = into_path(path).take(named); !taken) return tl::unexpected(taken.error());
-  return path;
-}
-
 using SharedCredentials = std::shared_ptr<const transport::Credentials>;
 
 Result<SharedCredentials> login_by_token(std::string_view text) {
@@ -133,6 +98,38 @@ Result<Renewal> login_by_file(std::string_view named, const std::string& kind, L
 void use_in_process(const Renewal& renewal) { transport::Credentials::use(renewal(), renewal); }
 
 }  // namespace
+
+Result<void> with_file(const std::string& path, const std::function<Result<void>(std::string_view)>& use) {
+  // The library reads the file for each login. With the mode "e", a program that is started meanwhile does not inherit it.
+  const std::unique_ptr<std::FILE, int (*)(std::FILE*)> file(std::fopen(path.c_str(), "re"), std::fclose);
+  std::string text(credential_file_bytes_max, '\0');
+  // Without a buffer, no second copy of the secret is left in memory.
+  if (file) std::setbuf(file.get(), nullptr);
+  const std::size_t size = file ? std::fread(text.data(), 1, text.size(), file.get()) : 0;
+  if (!file || (size == 0 && std::ferror(file.get()) != 0)) {
+    const std::error_code why(errno, std::generic_category());
+    const std::string cure = why == std::errc::permission_denied
+                                 ? "; this program runs as " + user_name() + ": chown " + user_name() + " " +
+                                       shell_word(path) + " lets it read the file"
+                                 : "";
+    return bad_credentials(path + " cannot be read: " + why.message() + cure);
+  }
+  const Result<void> used = use(std::string_view(text.data(), size));
+  OPENSSL_cleanse(text.data(), text.size());
+  if (!used) return bad_credentials(path + " " + used.error().what);
+  return {};
+}
+
+Result<std::string> path_from(std::string_view named, const std::string& kind) {
+  if (trimmed(named).empty())
+    return bad_credentials("no file is named, so nobody could log in: name the file, or leave this out");
+  if (access::without_secrets(named) != named)
+    return bad_credentials("this is a " + kind +
+                           " itself: write it to a file that only you can read, and name the file");
+  std::string path;
+  if (auto taken = into_path(path).take(named); !taken) return tl::unexpected(taken.error());
+  return path;
+}
 
 Result<access::Keyring> read_keyring(const std::string& path) {
   std::optional<access::Keyring> keyring;

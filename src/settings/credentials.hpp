@@ -16,6 +16,11 @@
 
 namespace bellwether::settings {
 
+// Calls `use` with the file's text, and then erases that from memory. An error of `use` follows the file's name.
+Result<void> with_file(const std::string& path, const std::function<Result<void>(std::string_view)>& use);
+// Returns the path that a flag names. `kind` is what the file should hold, which people may give instead of a path.
+Result<std::string> path_from(std::string_view named, const std::string& kind);
+
 // --secret FILE.
 Reader into_keyring(std::shared_ptr<access::Keyring>& to);
 Result<access::Keyring> read_keyring(const std::string& path);

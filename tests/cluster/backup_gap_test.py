@@ -1,5 +1,6 @@
 """Backups of a cluster that cleans its log between two runs (docs/internals/backups.md, RT20)."""
 import json
+import shutil
 from typing import Any
 
 from archive_test import MIB, oldest_segment, values
@@ -82,3 +83,36 @@ class BackupAcrossAGap(BackupTest):
         copied = values(node, "copy")
         self.assertEqual([str(count) for count in range(int(copied[0]), 100)], copied)
         self.assertRegex(self.ctl("check", self.folder), rf" messages +1 +{len(copied)}\n")
+
+    def test_the_second_snapshot_of_a_run_begins_at_its_first_byte(self) -> None:
+        """The session used to keep its position in the first snapshot."""
+        def write(megabytes: int) -> None:
+            oldest = oldest_segment(node)
+            for _ in range(megabytes // 2):
+                call(node, "POST", "logs/metrics/messages", "m" * 2 * MIB)
+            until(lambda: oldest_segment(node) > oldest, "a segment is gone")
+        node = self.cluster.add_node("--quiet", "--replay-bytes", "0")
+        call(node, "PUT", "logs/metrics", '{"retain_ms": 1000}')
+        write(120)
+        with Connection(node.address) as stream:
+            stream.send({"type": "backup", "level": 5})
+            snapshots = (packet for packet in iter(stream.receive, None) if packet["type"] in ("snapshot", "done"))
+            self.assertEqual(0, next(snapshots)["pos"])
+            write(20)
+            self.assertEqual(0, next(snapshots)["pos"])
+
+
+class CopyOfABackup(BackupTest):
+    def test_made_during_a_run_restores_up_to_the_time_that_the_error_names(self) -> None:
+        node, copy = self.cluster.add_node(), self.cluster.directory / "copy"
+        self.append(node, "monday")
+        self.back_up()
+        shutil.copytree(self.folder, copy)
+        self.append(node, "tuesday")
+        self.back_up()
+        shutil.copy(self.folder / "backup.json", copy)
+        flags = self.ctl("restore", copy, "--data-dir", copy / "data", status=1).split()[-2:]
+        self.assertEqual(["monday"], values(self.restore(*flags, folder=copy), "messages"))
+        late = self.cluster.ctl("restore", str(self.folder), "--topic", "messages", "--as", "late", "--to-time", "0s")
+        self.assertIn(b"the backup ends at", late.stderr)
+        self.assertIn("pipe", self.ctl("backup", "-", status=2))

@@ -13,8 +13,10 @@ import subprocess
 import tempfile
 import unittest
 from typing import NamedTuple
+from unittest import mock
 
 import apache_kafka
+import s3_server
 from case import programs, with_apache_kafka
 from harness import processes
 
@@ -102,6 +104,13 @@ class Manual(unittest.TestCase):
     @unittest.skipUnless(shutil.which("pytest-3"), "tools/setup --tests brings pytest")
     def test_testing_applications(self) -> None:
         self.check_page("testing-applications")
+
+    @s3_server.needs_s3_server
+    def test_backup(self) -> None:
+        # The bucket's server would be out of reach from a network namespace.
+        with s3_server.garage() as server, mock.patch(f"{__name__}.has_own_network", lambda: False):
+            exports = "".join(f"export {name}={value}\n" for name, value in server.environment.items())
+            self.check([Step(exports, ""), *steps_of("docs/backup.md")], f"{programs().resolve()}:{os.environ['PATH']}")
 
     @with_apache_kafka
     def test_stream_processing(self) -> None:

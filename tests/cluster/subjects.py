@@ -26,6 +26,7 @@ SUBJECTS = {
     "src/api/problems": "doctor rights",
     "src/api/syslog": "syslog senders",
     "src/backup": BACKUPS,
+    "src/bucket": "backup_bucket",
     "src/client": "clients ctl_failover killing files library log_tools jobs",
     "src/compaction": "compaction combinations",
     "src/ctl": f"{BACKUPS} clients ctl_failover group_repair jobs keys_as_text kafka_transactions locks log_tools "

@@ -24,15 +24,16 @@ MAY_INCLUDE = {
     "settings": {"base", "access", "protocol", "codec", "transport"},
     "json_input": {"base", "protocol", "records", "settings"},
     "tracing": {"base", "transport", "settings"},
+    "bucket": {"base", "access", "protocol", "codec", "state", "storage", "backup", "transport", "settings"},
     "client": {"base", "access", "protocol", "codec", "records", "transport"},
     "bellwether": set(),  # the library's public headers, in include/
     "library": {"base", "access", "protocol", "codec", "transport", "settings", "client", "bellwether"},
     "producer": {"base", "protocol", "settings", "client"},
     "ctl": {"base", "access", "protocol", "codec", "records", "state", "replication", "storage", "backup", "transport", "settings",
-            "client", "json_input"},
+            "client", "json_input", "bucket"},
     "service": {"base", "access", "protocol", "state", "transport", "settings"},
     "node": {"base", "access", "metrics", "protocol", "codec", "election", "state", "replication", "storage", "transport", "settings",
-             "client", "records", "compaction", "tracing", "service"},
+             "client", "records", "compaction", "tracing", "service", "bucket"},
 }
 MAY_INCLUDE["tools"] = set(MAY_INCLUDE) - {"producer", "ctl", "service", "node"}
 
@@ -86,9 +87,10 @@ BANNED_IN_CORE = re.compile(
     r"random|fstream|iostream|filesystem|cstdio|stdio\.h|unistd\.h|fcntl\.h|pthread\.h)$")
 
 # Libraries that cost each file seconds of compiler time: only where they are needed, the heaviest never in a header.
-ASIO_LAYERS = {"transport", "tracing", "client", "library", "producer", "ctl", "node", "tools", *FRONT_ENDS} - {"api/dashboard"}
+ASIO_LAYERS = {"transport", "tracing", "bucket", "client", "library", "producer", "ctl", "node", "tools",
+               *FRONT_ENDS} - {"api/dashboard"}
 JSON_LAYERS = {"codec", "storage", "backup", "node", "client", "library", "ctl", "api/http", "api/consul", "tools",
-               "json_input"}
+               "json_input", "bucket"}
 NEVER_IN_HEADER = re.compile(r"nlohmann/json\.hpp$")
 # The codec's own headers may hold the heavy one, since no other layer may include them.
 CODEC_PRIVATE = "protocol/json*"

@@ -1,5 +1,6 @@
 // The problems of members, their disks and their limits.
 #include <algorithm>
+#include <cctype>
 
 #include "api/problems/rules.hpp"
 #include "base/size_text.hpp"
@@ -105,6 +106,14 @@ void check_versions(const StatusAnswer& status, Report& report) {
               .command = "systemctl restart bellwether@node"});
 }
 
+// `text` has the form "what is wrong; what to do".
+void add_with_advice(Kind kind, NodeId self, const std::string& text, Report& report) {
+  const std::size_t end = text.find("; ");
+  std::string advice = end == std::string::npos ? "see that member's log." : text.substr(end + 2) + ".";
+  advice.front() = static_cast<char>(std::toupper(static_cast<unsigned char>(advice.front())));
+  report.add({kind, false, "at member " + id_of(self) + ", " + text.substr(0, end), advice, "", self});
+}
+
 // Only the member that is asked knows these problems.
 void check_own(NodeId self, const service::Vitals& vitals, Report& report) {
   const std::string here = "at member " + id_of(self) + ", ";
@@ -118,12 +127,7 @@ void check_own(NodeId self, const service::Vitals& vitals, Report& report) {
                 "Keep the other members running, so that it can copy the data from them. Check the device on "
                 "that machine:",
                 "dmesg", self});
-  for (const std::string& text : vitals.near_limits) {
-    const std::size_t end = text.find("; ");
-    std::string advice = text.substr(end + 2) + ".";
-    advice.front() = static_cast<char>(advice.front() - 'a' + 'A');
-    report.add({Kind::limit_near, false, here + text.substr(0, end), advice, "", self});
-  }
+  for (const std::string& text : vitals.near_limits) add_with_advice(Kind::limit_near, self, text, report);
   for (const std::string& text : vitals.expiries) {
     if (!text.empty())
       report.add({Kind::expiry, false, here + text, "Replace it in time, or its clients will be refused.", "",
@@ -171,6 +175,8 @@ void check_members(const MemberFacts& facts, const History& history, Time now, R
   }
   check_versions(facts.status, report);
   check_own(facts.status.id, facts.vitals, report);
+  for (const std::string& text : facts.status.bucket.value_or(BucketStatus()).problems)
+    add_with_advice(Kind::backup_failing, facts.status.id, text, report);
 }
 
 }  // namespace bellwether::problems

@@ -21,6 +21,7 @@ enum class Kind {
   disk_filling,
   damaged_files,
   member_behind,
+  backup_failing,
   limit_near,
   mixed_versions,
   expiry,
@@ -33,10 +34,10 @@ enum class Kind {
   critical_service,
 };
 constexpr std::array kind_names = {
-    "no-leader",          "member-down",       "disk-stalled",  "disk-full",      "disk-filling",
-    "damaged-files",      "member-behind",     "limit-near",    "mixed-versions", "expiry",
-    "old-transaction",    "waiting-consumers", "stalled-group", "lost-messages",  "retention-cut",
-    "compaction-overdue", "critical-service"};
+    "no-leader",     "member-down",        "disk-stalled",      "disk-full",     "disk-filling",
+    "damaged-files", "member-behind",      "backup-failing",    "limit-near",    "mixed-versions",
+    "expiry",        "old-transaction",    "waiting-consumers", "stalled-group", "lost-messages",
+    "retention-cut", "compaction-overdue", "critical-service"};
 using Counts = std::array<std::uint64_t, kind_names.size()>;
 
 constexpr std::size_t listed_of_a_kind_max = 20;

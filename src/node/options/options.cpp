@@ -7,6 +7,7 @@
 
 #include "access/secure_heap.hpp"
 #include "base/version.hpp"
+#include "node/options/bucket_flags.hpp"
 #include "protocol/limits.hpp"
 #include "settings/credentials.hpp"
 #include "settings/plain_text.hpp"
@@ -29,6 +30,7 @@ constexpr std::uint64_t retain_bytes_min = storage::LogOptions::usual_segment_by
 // As the user gave it, before anything is derived from it.
 struct Raw {
   Options options;
+  BucketFlags bucket;
   std::vector<std::string> clusterip;
   std::optional<std::uint16_t> port;
   std::string bind;
@@ -126,7 +128,7 @@ void define_joining(std::vector<settings::Flag>& flags, Raw& raw) {
       {.names = "--dev",
        .help = "run alone with temporary data, for an application's tests; prints \"ready HOST:PORT\"",
        .reader = settings::into_switch(raw.options.is_dev),
-       .excludes = {"--clusterip", "--data-dir", "--learner", "--rejoin"},
+       .excludes = {"--clusterip", "--data-dir", "--learner", "--rejoin", "--bucket"},
        .is_for_command_line_only = true});
   flags.push_back(
       settings::members_flag(raw.clusterip, "any live member to join through; may be given several times"));
@@ -373,7 +375,9 @@ std::vector<settings::HelpSection> help_sections() {
            {"--myport", "--bind", "--advertise", "--advertise-outside", "--inside", "--name", "--rack"}},
           {"Topics and retention",
            {"--retain-bytes", "--retain-age", "--replay-bytes", "--default-partitions", "--default-retention",
-            "--default-retention-bytes", "--no-new-topics", "--rebalance-delay", "--syslog-topic"}},
+            "--default-retention-bytes", "--no-new-topics", "--rebalance-delay", "--consumer-session-timeout",
+            "--syslog-topic"}},
+          {"Continuous backup", {"--bucket", "--bucket-key", "--bucket-credentials", "--bucket-history"}},
           {"Key-value store and services",
            {"--store-bytes", "--session-ttl-min", "--check-hosts", "--datacenter"}},
           {"DNS", {"--dns-from", "--dns-port", "--dns-domain", "--dns-ttl"}},
@@ -400,6 +404,7 @@ settings::Command define(Raw& raw) {
   define_access(node.flags, raw);
   define_membership(node.flags, raw);
   define_dns(node.flags, raw);
+  raw.bucket.define(node.flags, raw.options);
   define_diagnostics(node.flags, raw);
   return node;
 }
@@ -563,6 +568,8 @@ std::variant<Options, EarlyExit> parse_options(const std::vector<std::string>& a
   settings::Outcome outcome = settings::read_settings(node, arguments, environment);
   if (outcome.exit) return *std::move(outcome.exit);
   raw.options.warnings = std::move(outcome.warnings);
+  if (const auto applied = raw.bucket.apply(environment, raw.options); !applied)
+    throw UsageError{applied.error().what};
   return derive(std::move(raw));
 } catch (const UsageError& error) {
   return EarlyExit{2, "bellwether-node: " + error.text + "; see --help\n"};

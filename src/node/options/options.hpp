@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "access/keyring.hpp"
+#include "bucket/settings.hpp"
 #include "protocol/limits.hpp"
 #include "settings/address.hpp"
 #include "settings/command_line.hpp"
@@ -82,6 +83,9 @@ struct Options {
   bool quiet = false;
   bool leave_on_terminate = false;
   bool rejoin = false;  // what is damaged is set aside, and the node joins as a new member
+  // Without a bucket the node makes no continuous backup.
+  std::shared_ptr<const bucket::Settings> bucket;
+  std::chrono::milliseconds bucket_history = std::chrono::days(7);
   // The node makes spans only if it has a collector.
   std::optional<tracing::Collector> traces;
   std::string log_level = "info";

@@ -56,6 +56,11 @@ TailReading::TailReading(Tails& tails, const service::StreamRequest& request, se
       queue_(std::make_shared<Queue>(std::move(on_more))),
       session_(tails.open(queue_, request, std::move(grant))) {}
 
+TailReading::TailReading(Tails& tails, const BackupRequest& request, std::function<void()> on_more)
+    : tails_(tails),
+      queue_(std::make_shared<Queue>(std::move(on_more))),
+      session_(tails.open(queue_, request)) {}
+
 TailReading::~TailReading() {
   queue_->abandon();
   const auto session = session_.lock();

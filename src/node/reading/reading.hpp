@@ -14,6 +14,7 @@ class TailReading : public service::MessageStream {
  public:
   TailReading(Tails& tails, const service::StreamRequest& request, service::GrantPtr grant,
               std::function<void()> on_more);
+  TailReading(Tails& tails, const BackupRequest& request, std::function<void()> on_more);
   ~TailReading() override;
   TailReading(const TailReading&) = delete;
   TailReading& operator=(const TailReading&) = delete;

@@ -87,7 +87,14 @@ void Tails::add_session(transport::Connection* connection, const std::shared_ptr
 
 std::weak_ptr<LogSession> Tails::open(std::shared_ptr<TailReader> reader,
                                       const service::StreamRequest& request, service::GrantPtr grant) {
-  const auto session = make_reading(std::move(reader), request, std::move(grant));
+  return start(make_reading(std::move(reader), request, std::move(grant)));
+}
+
+std::weak_ptr<LogSession> Tails::open(std::shared_ptr<TailReader> reader, const BackupRequest& request) {
+  return start(std::make_shared<BackupSession>(io_, engine_, std::move(reader), request));
+}
+
+std::weak_ptr<LogSession> Tails::start(const std::shared_ptr<LogSession>& session) {
   session->events = {turn_giver(session), [this] { asio::post(io_, [this] { forget_done(); }); }};
   others_.push_back(session);
   session->start();

@@ -32,6 +32,7 @@ class Tails {
   // Started, and kept here until it is done or abandoned: then forget_done().
   std::weak_ptr<LogSession> open(std::shared_ptr<TailReader> reader, const service::StreamRequest& request,
                                  service::GrantPtr grant);
+  std::weak_ptr<LogSession> open(std::shared_ptr<TailReader> reader, const BackupRequest& request);
   void forget_done();
   void queue_turn(const std::shared_ptr<LogSession>& session);
   void on_closed(const transport::Connection& connection);
@@ -45,6 +46,7 @@ class Tails {
                                            const service::StreamRequest& request, service::GrantPtr grant);
   std::function<void()> turn_giver(const std::shared_ptr<LogSession>& session);
   void add_session(transport::Connection* connection, const std::shared_ptr<LogSession>& session);
+  std::weak_ptr<LogSession> start(const std::shared_ptr<LogSession>& session);
   void take_turns_soon();
   void take_turns();
   void start_next(const transport::Connection* connection);

@@ -45,11 +45,19 @@ function showStatusVerdict(status) {
   showVerdict(shown, [...status.changes ?? [], ...status.refused ?? []]);
 }
 
+function backupAge(bucket) {
+  if (!bucket) return "";
+  if (!bucket.restore_point_ms) return " · backup: no restore point yet";
+  const age = duration(Math.max(0, Date.now() - bucket.restore_point_ms));
+  return ` · backup: ${age} old${bucket.current ? ", with every write" : ""}`;
+}
+
 function onStatus(status) {
   isAnswering = true;
   last = status;
   answeredAt = Date.now();
-  setText(byId("whereabouts"), `member ${status.id} (${status.role}) of cluster ${status.cluster.slice(0, 8)}`);
+  const member = `member ${status.id} (${status.role}) of cluster ${status.cluster.slice(0, 8)}`;
+  setText(byId("whereabouts"), member + backupAge(status.bucket));
   showStatusVerdict(status);
   fillTable(status, false);
   onLeader(status.leader);

@@ -1,0 +1,57 @@
+#include "bucket/folder.hpp"
+
+namespace bellwether::bucket {
+
+std::string Folder::cluster() const {
+  const std::string path = path_.substr(0, path_.size() - 1);
+  return path.substr(path.rfind('/') + 1);
+}
+
+Result<Listing> Folder::list(ObjectStore& store) const {
+  auto folders = list_folders(store, path_);
+  if (!folders) return tl::unexpected(folders.error());
+  ObjectsByMark& objects = (*folders)[path_];
+  if (const auto ours = check_marks(objects, cipher_.mark()); !ours)
+    return failure(other_key, ours.error().what + ", or choose a new prefix for a new key");
+  return Listing(std::move(objects[cipher_.mark()]));
+}
+
+Bytes Folder::encrypt(const ObjectName& name, std::string body) const {
+  return cipher_.encrypt(label_of(name), std::move(body));
+}
+
+Result<ObjectBody> Folder::get(ObjectStore& store, const ObjectName& name) const {
+  auto object = store.get(key_of(name));
+  if (!object && object.error().code == missing)
+    return failure(missing, "the object " + key_of(name) + " is missing");
+  if (!object) return tl::unexpected(object.error());
+  const auto plain = cipher_.decrypt(label_of(name), *std::move(object));
+  Result<ObjectBody> body = plain ? decode_body(name.id, *plain) : failure(damaged, "it cannot be decrypted");
+  if (body || body.error().code != damaged) return body;
+  return failure(damaged, "the object " + key_of(name) + " is damaged: " + body.error().what);
+}
+
+Result<std::map<std::string, ObjectsByMark>> list_folders(ObjectStore& store, const std::string& prefix) {
+  std::map<std::string, ObjectsByMark> folders;
+  const auto visit = [&](const ListedKey& listed) {
+    if (const auto key = parse_key(listed.key))
+      folders[key->folder][key->mark].push_back({key->name, listed.bytes, listed.is_archived});
+  };
+  return store.list(prefix, visit).map([&] { return std::move(folders); });
+}
+
+Result<void> check_marks(const ObjectsByMark& objects, const std::string& own_mark) {
+  for (const auto& [mark, listed] : objects) {
+    if (mark == own_mark) continue;
+    if (mark == "none")
+      return failure(
+          other_key,
+          "the backup in the bucket is not encrypted; if that is intended, give --bucket-key none");
+    return failure(other_key, "the backup in the bucket needs the key with the mark " + mark +
+                                  (own_mark == "none" ? "" : ", not " + own_mark) +
+                                  "; give its file as --bucket-key");
+  }
+  return {};
+}
+
+}  // namespace bellwether::bucket

@@ -1,0 +1,42 @@
+// bucket/object_store.hpp: the four calls that a backup needs of object storage (docs/internals/bucket.md, OS1).
+// Errors:  each has the form "what has happened; what to do".
+// Threads: one for each store. Every call blocks.
+#pragma once
+
+#include <functional>
+#include <string>
+
+#include "base/bytes.hpp"
+#include "base/result.hpp"
+
+namespace bellwether::bucket {
+
+// An error with this code may pass by itself.
+constexpr std::errc unavailable = std::errc::resource_unavailable_try_again;
+constexpr std::errc missing = std::errc::no_such_file_or_directory;
+constexpr std::errc damaged = std::errc::bad_message;
+
+constexpr std::size_t object_bytes_max = 40UL * 1024 * 1024;
+
+struct ListedKey {
+  std::string key;
+  std::uint64_t bytes = 0;
+  // The object's storage class allows no GET.
+  bool is_archived = false;
+};
+
+class ObjectStore {
+ public:
+  using Visit = std::function<void(const ListedKey&)>;
+
+  virtual ~ObjectStore() = default;
+  virtual Result<void> put(const std::string& key, const Bytes& body) = 0;
+  virtual Result<std::string> get(const std::string& key) = 0;
+  virtual Result<void> remove(const std::string& key) = 0;
+  // The visited keys count only if the call succeeds (OS2).
+  virtual Result<void> list(const std::string& prefix, const Visit& visit) = 0;
+  // Fails the call in flight and all later ones. Any thread may call this function.
+  virtual void cancel() {}
+};
+
+}  // namespace bellwether::bucket

@@ -1,0 +1,131 @@
+#include "bucket/s3_store.hpp"
+
+#include <asio/io_context.hpp>
+#include <atomic>
+
+#include "base/wall_clock.hpp"
+#include "bucket/s3_responses.hpp"
+#include "transport/http_caller.hpp"
+
+namespace bellwether::bucket {
+namespace {
+
+constexpr std::chrono::seconds request_silence_max{30};
+constexpr std::size_t xml_bytes_max = 8UL * 1024 * 1024;
+// A page has up to 1,000 keys.
+constexpr std::size_t listing_pages_max = 5000;
+
+class S3Store final : public ObjectStore {
+ public:
+  S3Store(Settings settings, int attempts) : settings_(std::move(settings)), attempts_(attempts) {}
+
+  Result<void> put(const std::string& key, const Bytes& body) override {
+    S3Request request = request_for("PUT", key);
+    request.headers["content-md5"] = md5_of(body.text());
+    request.body = body.text();
+    return perform("write to", request, xml_bytes_max, body).map([](const std::string&) {});
+  }
+
+  Result<std::string> get(const std::string& key) override {
+    return perform("read from", request_for("GET", key), object_bytes_max);
+  }
+
+  Result<void> remove(const std::string& key) override {
+    const auto removed = perform("delete from", request_for("DELETE", key), xml_bytes_max);
+    if (removed || removed.error().code == missing) return {};
+    return tl::unexpected(removed.error());
+  }
+
+  Result<void> list(const std::string& prefix, const Visit& visit) override {
+    S3Request request = request_for("GET", "");
+    request.query = {{"list-type", "2"}, {"prefix", prefix}};
+    for (std::size_t pages = 0; pages < listing_pages_max; ++pages) {
+      const auto xml = perform("list", request, xml_bytes_max);
+      if (!xml) return tl::unexpected(xml.error());
+      const auto page = parse_listing(*xml);
+      if (!page)
+        return failure(
+            unavailable,
+            cannot("list") + "its response is not a listing; check that the URL names an S3 server's API");
+      for (const ListedKey& key : page->keys) visit(key);
+      if (page->next_token.empty()) return {};
+      request.query["continuation-token"] = page->next_token;
+    }
+    return failure(std::errc::value_too_large,
+                   cannot("list") + "it has millions of objects; use a prefix of its own for the backup");
+  }
+
+  void cancel() override {
+    is_cancelled_ = true;
+    io_.stop();
+  }
+
+ private:
+  S3Request request_for(const char* method, const std::string& key) const {
+    return {method, settings_.server.authority, settings_.server.path + "/" + key};
+  }
+
+  std::string cannot(const std::string& verb) const {
+    return "cannot " + verb + " the bucket " + settings_.url + settings_.prefix + ": ";
+  }
+
+  Result<std::string> perform(const char* verb, const S3Request& request, std::size_t bytes_max,
+                              const Bytes& body = {}) {
+    std::chrono::seconds pause{1};
+    for (int attempt = 1;; ++attempt, pause *= 2) {
+      auto response = perform_once(request, bytes_max, body);
+      if (response) return response;
+      if (response.error().code != unavailable || attempt >= attempts_)
+        return failure(response.error().code, cannot(verb) + response.error().what);
+      asio::steady_timer timer(io_, pause);
+      timer.async_wait([this](const std::error_code&) { is_done_ = true; });
+      run_until_done();
+    }
+  }
+
+  Result<std::string> perform_once(const S3Request& request, std::size_t bytes_max, const Bytes& body) {
+    const auto key = settings_.access_key();
+    if (!key) return tl::unexpected(key.error());
+    const std::string headers = signed_headers(request, *key, settings_.region, wall_clock_ms());
+    outcome_ = failure(unavailable, "the request was cancelled");
+    transport::start_coroutine(io_.get_executor(),
+                               call({request.method, target_of(request), headers, body, bytes_max}),
+                               [this](const std::exception_ptr&) { is_done_ = true; });
+    run_until_done();
+    if (!outcome_)
+      return failure(unavailable,
+                     outcome_.error().what + "; check the URL, the network and the bucket's server");
+    transport::HttpResponse& response = outcome_->response();
+    if (response.status >= 300) return tl::unexpected(error_in(response, settings_.region));
+    if (!outcome_->is_complete())
+      return failure(unavailable,
+                     "it sends no complete HTTP response; check the URL's scheme and port, and the network");
+    return std::move(response.body);
+  }
+
+  asio::awaitable<void> call(transport::HttpCaller::Request request) {
+    outcome_ = co_await caller_.call(std::move(request));
+  }
+
+  // io_context::run() would also wait for a name lookup that has timed out.
+  void run_until_done() {
+    io_.restart();
+    for (is_done_ = false; !is_done_ && !is_cancelled_;) io_.run_one();
+  }
+
+  const Settings settings_;
+  const int attempts_;
+  std::atomic<bool> is_cancelled_ = false;
+  bool is_done_ = false;
+  Result<transport::HttpResponseParser> outcome_;
+  asio::io_context io_{1};
+  transport::HttpCaller caller_{io_.get_executor(), settings_.server, request_silence_max};
+};
+
+}  // namespace
+
+std::unique_ptr<ObjectStore> open_s3(const Settings& settings, int attempts) {
+  return std::make_unique<S3Store>(settings, attempts);
+}
+
+}  // namespace bellwether::bucket

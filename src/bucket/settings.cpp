@@ -1,0 +1,192 @@
+#include "bucket/settings.hpp"
+
+#include <algorithm>
+#include <filesystem>
+#include <mutex>
+#include <nlohmann/json.hpp>
+
+#include "settings/credentials.hpp"
+#include "settings/plain_text.hpp"
+#include "settings/readers.hpp"
+
+namespace bellwether::bucket {
+namespace {
+
+constexpr std::string_view s3_scheme = "s3://";
+// S3 allows keys of 1,024 bytes, of which an object's own name takes about 200.
+constexpr std::size_t prefix_bytes_max = 512;
+
+tl::unexpected<Error> bad_setting(std::string why) {
+  return failure(std::errc::invalid_argument, std::move(why));
+}
+
+tl::unexpected<Error> bad_url(const std::string& why) {
+  return bad_setting("the bucket's URL " + why + ": write s3://BUCKET/PREFIX or https://HOST/BUCKET/PREFIX");
+}
+
+bool is_plain_name(const std::string& name) {
+  return !name.empty() && transport::percent_encoded(name, "-_.") == name;
+}
+
+// Returns the first of the variables that has a value.
+std::string variable_among(const settings::Environment& environment,
+                           std::initializer_list<const char*> names) {
+  for (const char* name : names) {
+    const auto found = environment.find(name);
+    if (found != environment.end() && !found->second.empty())
+      return std::string(settings::trimmed(found->second));
+  }
+  return {};
+}
+
+// The id and the token become parts of headers.
+bool is_usable(const AccessKey& key) {
+  return !key.id.empty() && !key.secret.empty() &&
+         std::ranges::all_of(key.id + key.session_token,
+                             [](char letter) { return letter > ' ' && letter <= '~'; });
+}
+
+// The format is that of `credential_process` in the AWS SDKs and Tools Reference Guide.
+class CredentialsFile {
+ public:
+  explicit CredentialsFile(std::string path) : path_(std::move(path)) {}
+
+  // A file that is gone or half written leaves the last key in use. A pipe can be read only once.
+  Result<AccessKey> read() {
+    const std::scoped_lock lock(mutex_);
+    std::error_code ignored;
+    if (key_ && !std::filesystem::is_regular_file(path_, ignored)) return *key_;
+    const auto taken = settings::with_file(path_, [this](std::string_view text) { return take(text); });
+    if (key_) return *key_;
+    return bad_setting(taken.error().what + "; correct --bucket-credentials or that file");
+  }
+
+ private:
+  Result<void> take(std::string_view text) {
+    const auto json = nlohmann::json::parse(text, nullptr, false);
+    const auto field = [&](const char* name) {
+      return json.contains(name) && json[name].is_string() ? json[name].get<std::string>() : std::string();
+    };
+    AccessKey key{field("AccessKeyId"), field("SecretAccessKey"), field("SessionToken")};
+    if (!is_usable(key))
+      return bad_setting(R"(is not JSON like {"AccessKeyId": "...", "SecretAccessKey": "..."})");
+    key_ = std::move(key);
+    return {};
+  }
+
+  const std::string path_;
+  std::mutex mutex_;
+  std::optional<AccessKey> key_;
+};
+
+Result<void> read_access_key(const std::string& path, const settings::Environment& environment,
+                             Settings& to) {
+  if (!path.empty()) {
+    to.access_key = [file = std::make_shared<CredentialsFile>(path)] { return file->read(); };
+    return {};
+  }
+  const AccessKey key{variable_among(environment, {"AWS_ACCESS_KEY_ID"}),
+                      variable_among(environment, {"AWS_SECRET_ACCESS_KEY"}),
+                      variable_among(environment, {"AWS_SESSION_TOKEN"})};
+  if (!is_usable(key))
+    return bad_setting(
+        "the bucket needs credentials: set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or give "
+        "--bucket-credentials FILE");
+  to.access_key = [key] { return key; };
+  return {};
+}
+
+Result<void> read_cipher(const std::string& path, Cipher& to) {
+  if (path.empty() || path == "none") return {};
+  return settings::with_file(path, [&to](std::string_view text) -> Result<void> {
+    auto secrets = access::read_secrets(text);
+    if (!secrets) return tl::unexpected(secrets.error());
+    if (secrets->size() > 1)
+      return bad_setting(
+          "has several secrets, but a backup has one key: to change the key, use a new file and a new "
+          "prefix");
+    to = Cipher(std::move(secrets->front()));
+    return {};
+  });
+}
+
+// Returns the bucket's name, and sets the prefix.
+Result<std::string> split_path(std::string_view path, std::string& prefix) {
+  std::string name;
+  for (const std::filesystem::path& segment : std::filesystem::path(path).relative_path()) {
+    if (segment == "." || segment == "..") return bad_url("has . or .. in its path");
+    if (name.empty()) {
+      name = segment;
+    } else if (!segment.empty()) {
+      prefix += segment.string() + "/";
+    }
+  }
+  if (prefix.size() > prefix_bytes_max) return bad_url("has a prefix of more than 512 bytes");
+  if (!is_plain_name(name)) return bad_url("names no bucket");
+  return name;
+}
+
+Result<void> read_location(std::string_view url, const settings::Environment& environment, Settings& to) {
+  if (!is_url(url)) return bad_url("has an unknown scheme");
+  if (url.find_first_of("@?#% \t\r\n") != std::string_view::npos)
+    return bad_url("has a space, or one of @ ? # %");
+  const bool is_s3 = url.starts_with(s3_scheme);
+  const std::size_t path_at =
+      is_s3 ? s3_scheme.size() - 1 : std::min(url.find('/', url.find("//") + 2), url.size());
+  const auto name = split_path(url.substr(path_at), to.prefix);
+  if (!name) return tl::unexpected(name.error());
+  std::string origin(url.substr(0, path_at));
+  to.url = origin + "/" + *name + "/";
+  if (is_s3) origin = variable_among(environment, {"AWS_ENDPOINT_URL_S3", "AWS_ENDPOINT_URL"});
+  // AWS's certificate does not match a bucket's name that has a dot.
+  const bool is_in_host = origin.empty() && name->find('.') == std::string::npos;
+  if (origin.empty())
+    origin = "https://" + (is_in_host ? *name + "." : "") + "s3." + to.region + ".amazonaws.com";
+  auto server = transport::parse_url(origin);
+  if (!server) return is_s3 ? bad_setting("AWS_ENDPOINT_URL " + server.error()) : bad_url(server.error());
+  to.server = *std::move(server);
+  if (to.server.path.ends_with('/')) to.server.path.pop_back();
+  if (!is_in_host) to.server.path += "/" + *name;
+  return {};
+}
+
+}  // namespace
+
+std::vector<settings::Flag> file_flags(Files& files) {
+  const auto take_key = [&files](std::string_view named) {
+    return settings::path_from(named, "secret").map([&files](std::string path) {
+      files.key = std::move(path);
+    });
+  };
+  return {
+      {.names = "--bucket-key",
+       .value = "FILE",
+       .help = "the file from `bellwetherctl secret` that encrypts the backup in a bucket, or `none`",
+       .reader = {take_key},
+       .has_variable = true},
+      {.names = "--bucket-credentials",
+       .value = "FILE",
+       .help =
+           "JSON with AccessKeyId and SecretAccessKey (default: AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY)",
+       .reader = settings::into_path(files.credentials),
+       .has_variable = true}};
+}
+
+bool is_url(std::string_view text) {
+  return text.starts_with(s3_scheme) || text.starts_with("http://") || text.starts_with("https://");
+}
+
+Result<Settings> read_settings(std::string_view url, const Files& files,
+                               const settings::Environment& environment) {
+  Settings read;
+  read.region = variable_among(environment, {"AWS_REGION", "AWS_DEFAULT_REGION"});
+  if (read.region.empty()) read.region = "us-east-1";
+  if (!is_plain_name(read.region))
+    return bad_setting("AWS_REGION is not the name of a region, such as eu-west-1");
+  return read_location(settings::trimmed(url), environment, read)
+      .and_then([&] { return read_cipher(files.key, read.cipher); })
+      .and_then([&] { return read_access_key(files.credentials, environment, read); })
+      .map([&] { return read; });
+}
+
+}  // namespace bellwether::bucket

@@ -1,0 +1,3 @@
+bellwether_test(bucket_test
+  SOURCES client_test.cpp lives_test.cpp retrieval_test.cpp series_test.cpp ../storage/samples.cpp
+  DEPENDS memory_folder bucket)

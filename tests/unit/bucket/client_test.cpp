@@ -1,0 +1,77 @@
+// What the client of S3 sends, and what it makes of responses and settings.
+#include <gmock/gmock.h>
+
+#include "bucket/s3_responses.hpp"
+#include "bucket/settings.hpp"
+
+namespace bellwether::bucket::client_test {
+namespace {
+
+using testing::HasSubstr;
+
+// The requests and the key are the examples of the Amazon S3 API Reference, "Signature Calculations for the
+// Authorization Header: Transferring Payload in a Single Chunk".
+TEST(Signer, AgreesWithTheExamplesOfAws) {
+  const std::string host = "examplebucket.s3.amazonaws.com";
+  const std::map<std::string, S3Request> examples = {
+      {"f0e8bdb87c964420e857bd35b5d6ed310bd44f0170aba48dd91039c6036bdb41",
+       {"GET", host, "/test.txt", {}, {{"range", "bytes=0-9"}}}},
+      {"98ad721746da40c64f1a55b78f14c238d841ea1380cd77a1b5971af0ece108bd",
+       {"PUT",
+        host,
+        "/test$file.text",
+        {},
+        {{"date", "Fri, 24 May 2013 00:00:00 GMT"}, {"x-amz-storage-class", "REDUCED_REDUNDANCY"}},
+        "Welcome to Amazon S3."}},
+      {"fea454ca298b7da1c68078a5d1bdbfbbe0d65c699e0f91ac7a200a0136783543",
+       {"GET", host, "/", {{"lifecycle", ""}}}},
+      {"34b48302e7b5fa45bde8084f4b7868a86f0a534bc59db6670ed5711ef69dc6f7",
+       {"GET", host, "/", {{"prefix", "J"}, {"max-keys", "2"}}}}};
+  const AccessKey key{"example", "wJalrXUtnFEMI/K7MDENG/bPxRfiCYEXAMPLEKEY"};
+  for (const auto& [signature, request] : examples)
+    EXPECT_THAT(signed_headers(request, key, "us-east-1", 1'369'353'600'000),
+                HasSubstr("Signature=" + signature));
+}
+
+TEST(S3Responses, OnlyAWholePageIsAListing) {
+  const std::string xml =
+      "<ListBucketResult xmlns='x'><IsTruncated>true</IsTruncated><Contents><Key>a&amp;b</Key><Size>7</Size>"
+      "<StorageClass>GLACIER</StorageClass></Contents><NextContinuationToken>t</NextContinuationToken></"
+      "ListBucketResult>";
+  const ListingPage page = parse_listing(xml).value();
+  EXPECT_THAT(page.keys, testing::ElementsAre(testing::FieldsAre("a&b", 7, true)));
+  EXPECT_EQ(page.next_token, "t");
+  for (std::size_t size = 0; size < xml.size(); ++size) EXPECT_FALSE(parse_listing(xml.substr(0, size)));
+  EXPECT_FALSE(parse_listing("<html/>"));
+  EXPECT_FALSE(parse_listing("<ListBucketResult><IsTruncated>true</IsTruncated></ListBucketResult>"));
+}
+
+TEST(S3Responses, AnErrorHasTheCodeAndTheRemedyButNotTheMessage) {
+  EXPECT_EQ(
+      error_in({400, "", "<Error><Code>ExpiredToken</Code><Message>secret</Message></Error>"}, "a").what,
+      "it answers 400 ExpiredToken; renew the credentials");
+  EXPECT_EQ(error_in({301, "x-amz-bucket-region: b\r\n", ""}, "a").what, "it answers 301; set AWS_REGION=b");
+  EXPECT_EQ(error_in({503, "", ""}, "a").code, unavailable);
+}
+
+std::string location_of(const std::string& url, settings::Environment environment = {}) {
+  environment.insert({{"AWS_ACCESS_KEY_ID", "id"}, {"AWS_SECRET_ACCESS_KEY", "secret"}});
+  const auto read = read_settings(url, {}, environment);
+  return read ? read->server.text() + " " + read->prefix : read.error().what;
+}
+
+TEST(BucketSettings, AUrlNamesTheServerAndThePrefix) {
+  EXPECT_EQ(location_of("s3://acme"), "https://acme.s3.us-east-1.amazonaws.com ");
+  EXPECT_EQ(location_of("s3://a.b/c//d/", {{"AWS_REGION", "eu-west-1"}}),
+            "https://s3.eu-west-1.amazonaws.com/a.b c/d/");
+  EXPECT_EQ(location_of("s3://acme/c", {{"AWS_ENDPOINT_URL", "http://store:9000/"}}),
+            "http://store:9000/acme c/");
+  EXPECT_EQ(location_of("http://[::1]:3900/acme/c"), "http://[::1]:3900/acme c/");
+  for (const char* url :
+       {"acme", "s3://", "http://store", "https:///a", "s3://a/../b", "http://me:hidden@store/a"})
+    EXPECT_THAT(location_of(url),
+                testing::AllOf(HasSubstr("write s3://BUCKET"), testing::Not(HasSubstr("hidden"))));
+}
+
+}  // namespace
+}  // namespace bellwether::bucket::client_test

@@ -1,0 +1,219 @@
+// When a series is continued, replaced, deleted and warned about (docs/internals/bucket.md, OS3 to OS8).
+#include "world.hpp"
+
+namespace bellwether::bucket::test {
+namespace {
+
+using testing::ElementsAre;
+using testing::HasSubstr;
+
+class Series : public BucketTest {
+ protected:
+  std::set<std::uint64_t> series() {
+    std::set<std::uint64_t> numbers;
+    for (const auto& [key, body] : world_.objects) {
+      if (const auto parsed = parse_key(key)) numbers.insert(parsed->name.series);
+    }
+    return numbers;
+  }
+  Index last_of(std::uint64_t number) { return listing_of(world_).to_continue(number, 0)->name.last; }
+};
+
+TEST_F(Series, AnIdleClusterMakesOnePutAnHour) {
+  pass(0);
+  const std::size_t before = world_.objects.size();
+  for (int minutes = 0; minutes < 300; ++minutes) pass(minute, 0);
+  EXPECT_EQ(world_.objects.size(), before + 5);
+  EXPECT_EQ(leader_->problems() + leader_->warnings, "");
+}
+
+TEST_F(Series, NewEntriesWaitTenSecondsUnlessTheLeaderStops) {
+  pass(0);
+  pass(9000);
+  EXPECT_LT(last_of(1), log_.size());
+  pass(1000);
+  EXPECT_EQ(last_of(1), log_.size());
+  pass(0);
+  leader_->uploader.step(true);
+  EXPECT_EQ(last_of(1), log_.size());
+}
+
+TEST_F(Series, NeitherAnElectionNorAnOutageUploadsAnythingTwice) {
+  for (int steps = 0; steps < 3; ++steps) leader_->uploader.step();
+  elect();
+  world_.is_down = true;
+  pass(minute);
+  EXPECT_THAT(leader_->problems(), HasSubstr("down"));
+  world_.is_down = false;
+  pass(minute);
+  EXPECT_EQ(listing_of(world_).best(is_restore_point)->chain.objects, world_.objects.size());
+  EXPECT_EQ(leader_->problems(), "");
+}
+
+TEST_F(Series, AChunkIsContinuedOnlyBelowTheBase) {
+  elect(10);
+  while (world_.objects.empty()) leader_->uploader.step();
+  elect(8);
+  pass(minute);
+  EXPECT_EQ(leader_->problems(), "");
+  EXPECT_EQ(listing_of(world_).best(is_restore_point)->chain.objects, world_.objects.size() - 1);
+}
+
+TEST_F(Series, ARollbackBeginsANewSeriesEvenIfTheBaseHidesIt) {
+  pass(0);
+  for (const bool is_hidden : {false, true}) {
+    log_.resize(log_.size() - 3);
+    append_messages(world_, log_, 6);
+    elect(is_hidden ? log_.size() - 1 : 0);
+    pass(minute);
+    EXPECT_THAT(leader_->warnings, HasSubstr(is_hidden ? "already cleaned" : "rolled back"));
+  }
+  EXPECT_THAT(series(), ElementsAre(1, 2, 3));
+}
+
+TEST_F(Series, ALeaderContinuesItsOwnObjectWithoutAWitness) {
+  pass(0);
+  leader_->base = log_.size();
+  ++leader_->term;
+  pass(minute);
+  EXPECT_THAT(series(), ElementsAre(1));
+}
+
+TEST_F(Series, DeletedMessagesEndASeriesButAtMostOnceAnHour) {
+  pass(0);
+  for (int cuts = 0; cuts < 2; ++cuts) {
+    append_messages(world_, log_, 3);
+    leader_->base = leader_->cut = log_.size();
+    pass(minute);
+    EXPECT_THAT(series(), ElementsAre(1, 2));
+  }
+  EXPECT_THAT(leader_->problems(), HasSubstr("within an hour"));
+  pass(hour);
+  EXPECT_EQ(last_of(3), log_.size());
+}
+
+TEST_F(Series, TheOldSeriesGoesOnUntilTheNewOneHasCaughtUp) {
+  pass(0, 40);
+  world_.now_ms += 8 * day;
+  for (int steps = 0; steps < 8; ++steps) {
+    if (steps == 4) elect();
+    append_messages(world_, log_, 1);
+    world_.now_ms += minute;
+    leader_->uploader.step();
+  }
+  EXPECT_EQ(last_of(1), log_.size());
+  EXPECT_LT(last_of(2), log_.size());
+  for (int runs = 0; runs < 2; ++runs) pass(minute);
+  EXPECT_LT(last_of(1), last_of(2));
+}
+
+TEST_F(Series, OnlyAnOldSeriesWithTwoWholeSuccessorsIsDeleted) {
+  world_.objects["prod/owls/notes.txt"] = "not ours";
+  for (int weeks = 0; weeks < 3; ++weeks) {
+    world_.refuses_deletes = weeks == 2;
+    pass(8 * day);
+  }
+  EXPECT_THAT(leader_->problems(), HasSubstr("cannot delete"));
+  world_.refuses_deletes = false;
+  world_.archived = {std::next(world_.objects.rbegin(), 2)->first};
+  EXPECT_TRUE(listing_of(world_).expired(world_.now_ms + 99 * day, day).empty());
+  world_.archived.clear();
+  pass(hour);
+  EXPECT_THAT(series(), ElementsAre(2, 3));
+  EXPECT_EQ(leader_->problems(), "");
+  EXPECT_TRUE(world_.objects.contains("prod/owls/notes.txt"));
+}
+
+TEST_F(Series, AnObjectIsLostWhenTwoListingsLackIt) {
+  pass(0);
+  Process follower(world_, log_);
+  world_.unlisted = {world_.objects.begin()->first};
+  pass(hour);
+  world_.unlisted.clear();
+  pass(minute);
+  EXPECT_THAT(series(), ElementsAre(1));
+  world_.objects.erase(world_.objects.begin());
+  for (const std::uint64_t time_ms : {hour, minute}) {
+    world_.now_ms += time_ms;
+    follower.work();
+    pass(0);
+  }
+  EXPECT_THAT(follower.problems(), HasSubstr("series 1 of the backup has lost an object"));
+  pass(5 * minute);
+  EXPECT_EQ(last_of(2), log_.size());
+  EXPECT_EQ(leader_->problems(), "");
+}
+
+TEST_F(Series, ADamagedObjectIsAProblemUntilItIsDeleted) {
+  pass(0);
+  const std::string key = best_key();
+  world_.objects[key][20] ^= 1;
+  elect();
+  pass(hour);
+  EXPECT_EQ(last_of(2), log_.size());
+  EXPECT_THAT(leader_->problems(), HasSubstr(key + " in the bucket is damaged"));
+  world_.objects.erase(key);
+  pass(5 * minute);
+  EXPECT_EQ(leader_->problems(), "");
+}
+
+TEST_F(Series, ALeaderWithAnotherKeyChangesNothing) {
+  pass(0);
+  const auto before = world_.objects;
+  const std::string mark = std::exchange(world_.cipher, Cipher(access::new_secret())).mark();
+  elect();
+  pass(minute);
+  EXPECT_EQ(world_.objects, before);
+  EXPECT_THAT(leader_->problems(), HasSubstr("needs the key with the mark " + mark));
+}
+
+TEST_F(Series, AFollowerNoticesAStoppedBackupAndAWrongClock) {
+  pass(0);
+  Process follower(world_, log_);
+  follower.work();
+  world_.now_ms += 4 * hour;
+  follower.work();
+  EXPECT_THAT(follower.problems(), HasSubstr("no restore point from the last 3"));
+  leader_->clock_ahead_ms = 2 * hour;
+  pass(5 * minute);
+  follower.work();
+  EXPECT_THAT(follower.problems(), HasSubstr("dated in the future"));
+}
+
+TEST_F(Series, ALeaderNoticesAClone) {
+  for (int hours = 0; hours < 3; ++hours) pass(hour);
+  EXPECT_EQ(leader_->problems(), "");
+  Process(world_, log_, 1).work();
+  pass(hour);
+  EXPECT_THAT(leader_->problems(), HasSubstr("a clone"));
+}
+
+TEST_F(Series, AnObjectShowsNoMessageAndFitsOnlyItsName) {
+  pass(0);
+  for (const auto& [key, body] : world_.objects) EXPECT_EQ(body.find("in clear"), std::string::npos);
+  const std::string key = best_key();
+  ObjectKey renamed = parse_key(key).value();
+  renamed.name.time_ms += day;
+  world_.objects[renamed.text()] = world_.objects[key];
+  EXPECT_FALSE(world_.folder().get(leader_->store, renamed.name));
+  // The prefix is not part of the name, so a backup can be copied elsewhere.
+  world_.objects["copy/" + key] = world_.objects[key];
+  EXPECT_TRUE(Folder("copy/prod/owls/", world_.cipher).get(leader_->store, parse_key(key).value().name));
+}
+
+TEST_F(Series, EveryChangeOfAnUnencryptedObjectIsFound) {
+  world_.cipher = Cipher();
+  elect();
+  pass(0);
+  const auto& [key, body] = *world_.objects.begin();
+  const ObjectId id = parse_key(key).value().name.id;
+  EXPECT_TRUE(decode_body(id, Bytes::of(body)));
+  for (std::size_t at = 0; at < body.size(); ++at) {
+    std::string changed = body;
+    changed[at] ^= 4;
+    EXPECT_FALSE(decode_body(id, Bytes::of(changed)) || decode_body(id, Bytes::of(body.substr(0, at)))) << at;
+  }
+}
+
+}  // namespace
+}  // namespace bellwether::bucket::test
