@@ -9,6 +9,10 @@
 namespace bellwether::kafka {
 namespace {
 
+constexpr std::int32_t report_awaited_ms = 10'000;
+// Clients still have the epochs that a restore has lost, so epochs skip ahead (GC4). 8,191 restores fit into an i32.
+constexpr std::size_t epochs_skipped_by_restore = 100'000;
+
 std::optional<std::vector<PartId>> report_of(const ConsumerHeartbeatRequest& request,
                                              const TopicTable& topics) {
   std::vector<PartId> report;
@@ -63,20 +67,23 @@ bool has_same_subscription(const MemberRecord& one, const MemberRecord& other) {
 
 ConsumerGroup::ConsumerGroup(GroupEnvironment& environment, std::string group_id,
                              const state::Agreement* stored)
-    : environment_(environment), group_id_(std::move(group_id)) {
+    : environment_(environment),
+      group_id_(std::move(group_id)),
+      epoch_(static_cast<std::int32_t>(environment.restores * epochs_skipped_by_restore)) {
   if (stored == nullptr) return;
   stored_ = {stored->generation, decode_group_record(stored->terms)};
   // After a restore the stored members are outdated, and a static consumer would take itself for replaced.
   if (stored_.group.cluster_id != environment_.cluster_id) stored_.group.members.clear();
   has_changed_ = stored_.group.members.size() != stored->members;
-  epoch_ =
-      stored_.group.members.empty() ? static_cast<std::int32_t>(stored->generation) : stored_.group.epoch;
+  epoch_ = stored_.group.members.empty() ? std::max(epoch_, static_cast<std::int32_t>(stored->generation))
+                                         : stored_.group.epoch;
   SubscriptionSize size;
   for (const MemberRecordPtr& record : stored_.group.members) {
     const std::int32_t silent_ms = stored_.group.silences_ms[members_.size()];
     Member& member = members_.emplace_hint(members_.end(), record->member_id, Member{record})->second;
     member.session_deadline = environment_.deadline_in(
         liveness_.load(record->member_id, silent_ms, environment_.consumer_session_ms));
+    member.report_deadline = environment_.deadline_in(report_awaited_ms);
     if (!record->revoking.empty())
       member.revocation_deadline = environment_.deadline_in(record->rebalance_timeout_ms);
     for (const OwnedPartition& partition : record->assigned) owned_.insert(partition.id);
@@ -159,6 +166,11 @@ void ConsumerGroup::heartbeat(const ConsumerHeartbeatRequest& request, Respond r
   fail_heartbeat(member, Code::not_coordinator);
   member.pending = std::move(heartbeat);
   reconcile(member, std::move(next));
+  // A client that never took up a partition does not report its loss, but it reports after this error (GC1).
+  if (!member.record->revoking.empty() && member.report_deadline <= environment_.now) {
+    member.report_deadline = environment_.deadline_in(report_awaited_ms);
+    fail_heartbeat(member, Code::not_coordinator);
+  }
   respond_if_stored(member);
 }
 
@@ -241,6 +253,7 @@ void ConsumerGroup::reconcile(Member& member, MemberRecord next) {
   if (next.revoking.size() > member.record->revoking.size()) {
     std::erase_if(next.assigned, is_unwanted);
     std::ranges::sort(next.revoking);
+    member.report_deadline = environment_.deadline_in(report_awaited_ms);
     member.revocation_deadline =
         std::min(member.revocation_deadline, environment_.deadline_in(next.rebalance_timeout_ms));
   }
@@ -248,6 +261,7 @@ void ConsumerGroup::reconcile(Member& member, MemberRecord next) {
   const auto is_reported = [&](const OwnedPartition& partition) {
     return std::ranges::binary_search(*heartbeat.report, partition.id);
   };
+  if (heartbeat.report) member.report_deadline = MemberLiveness::never;
   if (heartbeat.report && std::ranges::none_of(next.revoking, is_reported))
     release(std::exchange(next.revoking, {}));
 

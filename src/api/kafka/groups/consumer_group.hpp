@@ -80,6 +80,8 @@ class ConsumerGroup final : public CoordinatedGroup {
     RegexMatchPtr match = {};
     std::uint64_t session_deadline = 0;
     std::uint64_t revocation_deadline = MemberLiveness::never;
+    // A member that has sent no report since its revocation began is asked for one from this time on (GC1).
+    std::uint64_t report_deadline = MemberLiveness::never;
     // The member's last change is part of the write with this number, for which its heartbeat waits (GC2).
     std::uint64_t awaited_write = 0;
     std::optional<Heartbeat> pending = {};

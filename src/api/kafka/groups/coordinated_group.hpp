@@ -27,8 +27,10 @@ struct GroupEnvironment {
   // together share one rebalance.
   std::uint64_t initial_rebalance_delay_ms = 0;
   CountPartitions count_partitions = {};
-  // Only groups of the consumer protocol use the next four.
+  // Only groups of the consumer protocol use the next five.
   std::string cluster_id = {};
+  // The cluster was restored or recovered so many times.
+  std::size_t restores = 0;
   std::int32_t consumer_session_ms = 0;
   std::function<TopicTablePtr()> topics = {};
   // A group's last commit in flight has ended, so the runtime has to call Coordinator::resume_writing() soon.

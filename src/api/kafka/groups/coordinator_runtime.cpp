@@ -168,11 +168,13 @@ void CoordinatorRuntime::start_coordinator(std::uint32_t epoch) {
     self->coordinator_->resume_writing(group_id);
     self->schedule_turn();
   };
+  const StatusAnswer status = std::get<StatusAnswer>(service_.status());
   GroupEnvironment environment{
       .make_id = make_id,
       .initial_rebalance_delay_ms = static_cast<std::uint64_t>(initial_rebalance_delay_.count()),
       .count_partitions = count_partitions,
-      .cluster_id = std::get<StatusAnswer>(service_.status()).cluster,
+      .cluster_id = status.cluster,
+      .restores = status.former.size(),
       .consumer_session_ms = static_cast<std::int32_t>(consumer_session_timeout_.count()),
       .topics = [this] { return topics(); },
       .on_commits_done = std::move(on_commits_done)};

@@ -156,7 +156,8 @@ class Life {
       inside_.clear();
     }
     GroupEnvironment environment;
-    environment.cluster_id = cluster_;
+    environment.cluster_id = std::to_string(restores_);
+    environment.restores = restores_;
     environment.consumer_session_ms = session_ms;
     environment.topics = [this] { return topics_; };
     environment.on_commits_done = [this](const std::string& id) {
@@ -166,7 +167,7 @@ class Life {
   }
 
   void restore() {
-    cluster_ += "+";
+    ++restores_;
     change_leader();
     store_ = backup_;
     network_.clear();
@@ -265,7 +266,7 @@ class Life {
 
   std::mt19937_64 random_;
   bool has_faults_ = true;
-  std::string cluster_ = "owls";
+  std::size_t restores_ = 0;
   std::uint32_t leader_epoch_ = 0;
   std::uint32_t topics_made_ = 0;
   std::uint32_t partitions_made_ = 0;
@@ -296,6 +297,12 @@ TEST(ConsumerLives, APartitionHasOneOwnerAndTheGroupConverges) {
   }
   EXPECT_GT(commits, 500);
 }
+
+// In this life a partition was revoked before its client had taken it up, so no report ever freed it.
+TEST(ConsumerLives, AMemberThatOwesAReportIsAskedForIt) { Life(109).run(); }
+
+// In this life a member got the same epoch before and after a restore, and a delayed commit passed.
+TEST(ConsumerLives, EpochsDoNotRepeatAfterARestore) { Life(1435).run(); }
 
 // Each member subscribes to some of four topics, and the assignor runs again after each change.
 TEST(Assignors, UniformIsBalancedAndMovesNothingWithoutAReason) {
