@@ -47,12 +47,14 @@ Result<std::uint64_t> Checker::check() {
       around_.findings.with([](const Findings& findings) { return findings.newest_upload_by_series; });
   auto listing = around_.folder.list(around_.store);
   if (!listing) return tl::unexpected(listing.error());
-  if (const auto verified = verify_best_point(*listing); !verified) return tl::unexpected(verified.error());
+  const auto verified = verify_best_point(*listing);
+  if (!verified && verified.error().code == unavailable) return tl::unexpected(verified.error());
   const LogState state = around_.member.state();
   const Periods& periods = around_.periods;
   for (const auto& [series, id] : uploads) absent_.try_emplace(id, Absence{series, state.steady_ms});
 
   Problems problems;
+  if (!verified) problems.push_back(verified.error().what);
   mark_damage(*listing, problems);
   const bool is_in_doubt = find_losses(*listing, state, problems);
   find_other_writers(*listing, state, problems);
@@ -104,11 +106,13 @@ void Checker::mark_damage(Listing& listing, Problems& problems) {
 bool Checker::find_losses(const Listing& listing, const LogState& state, Problems& problems) {
   std::set<std::uint64_t> losses;
   std::uint64_t newest_whole = 0;
+  std::set<ObjectId> parents;
   for (const ListedObject& object : listing.all()) {
     if (object.is_lost) losses.insert(object.name.series);
     if (object.is_restorable()) newest_whole = std::max(newest_whole, object.name.series);
-    if (object.name.parent != no_parent && listing.find(object.name.parent) == nullptr)
-      absent_.try_emplace(object.name.parent, Absence{object.name.series, state.steady_ms});
+    if (object.name.parent == no_parent || listing.find(object.name.parent) != nullptr) continue;
+    parents.insert(object.name.parent);
+    absent_.try_emplace(object.name.parent, Absence{object.name.series, state.steady_ms});
   }
   std::erase_if(absent_, [&](const auto& absent) { return listing.find(absent.first) != nullptr; });
   bool is_in_doubt = false;
@@ -117,6 +121,10 @@ bool Checker::find_losses(const Listing& listing, const LogState& state, Problem
     if (is_lost) losses.insert(absence.series);
     is_in_doubt = is_in_doubt || !is_lost;
   }
+  // A loss that no listed object shows is forgotten, because an emptied folder uses the numbers of its series again.
+  std::erase_if(absent_, [&](const auto& absent) {
+    return losses.contains(absent.second.series) && !parents.contains(absent.first);
+  });
   for (const std::uint64_t series : losses) {
     const std::string text = "series " + std::to_string(series) +
                              " of the backup has lost an object; "
@@ -175,9 +183,8 @@ void Checker::find_other_writers(const Listing& listing, const LogState& state, 
 
 void Checker::delete_next() {
   const auto removed = around_.store.remove(around_.folder.key_of(expired_.back()));
-  const std::string before = std::exchange(
-      refused_deletion_, removed || removed.error().code == unavailable ? "" : removed.error().what);
-  if (before != refused_deletion_) due_ms_ = 0;
+  const std::string before = std::exchange(refused_deletion_, removed ? "" : removed.error().what);
+  if (before.empty() != refused_deletion_.empty()) due_ms_ = 0;
   // After a failure the object's ancestors have to stay, too.
   expired_.resize(removed ? expired_.size() - 1 : 0);
 }

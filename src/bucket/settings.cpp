@@ -13,8 +13,6 @@ namespace bellwether::bucket {
 namespace {
 
 constexpr std::string_view s3_scheme = "s3://";
-// S3 allows keys of 1,024 bytes, of which an object's own name takes about 200.
-constexpr std::size_t prefix_bytes_max = 512;
 
 tl::unexpected<Error> bad_setting(std::string why) {
   return failure(std::errc::invalid_argument, std::move(why));
@@ -121,7 +119,6 @@ Result<std::string> split_path(std::string_view path, std::string& prefix) {
       prefix += segment.string() + "/";
     }
   }
-  if (prefix.size() > prefix_bytes_max) return bad_url("has a prefix of more than 512 bytes");
   if (!is_plain_name(name)) return bad_url("names no bucket");
   return name;
 }
@@ -141,7 +138,8 @@ Result<void> read_location(std::string_view url, const settings::Environment& en
   // AWS's certificate does not match a bucket's name that has a dot.
   const bool is_in_host = origin.empty() && name->find('.') == std::string::npos;
   if (origin.empty())
-    origin = "https://" + (is_in_host ? *name + "." : "") + "s3." + to.region + ".amazonaws.com";
+    origin = "https://" + (is_in_host ? *name + "." : "") + "s3." + to.region +
+             (to.region.starts_with("cn-") ? ".amazonaws.com.cn" : ".amazonaws.com");
   auto server = transport::parse_url(origin);
   if (!server) return is_s3 ? bad_setting("AWS_ENDPOINT_URL " + server.error()) : bad_url(server.error());
   to.server = *std::move(server);

@@ -19,8 +19,12 @@ bool Uploader::step(bool hurries) {
   }
   if (term_ == 0 || (state.steady_ms < retry_ms_ && !hurries)) return false;
   const auto worked = work(hurries);
-  pause_ms_ = worked ? 0 : around_.periods.retry_after(pause_ms_);
-  if (!worked) retry_ms_ = around_.member.state().steady_ms + pause_ms_;
+  // A run that always fails inside its snapshot uploads some objects each time, so those do not end the backoff.
+  if (worked && own_tip_.name.ending != Ending::snapshot) pause_ms_ = 0;
+  if (!worked) {
+    pause_ms_ = around_.periods.retry_after(pause_ms_);
+    retry_ms_ = around_.member.state().steady_ms + pause_ms_;
+  }
   publish(worked ? std::nullopt : std::optional(worked.error()));
   return worked.value_or(false);
 }
@@ -36,9 +40,9 @@ Result<bool> Uploader::work(bool hurries) {
   }
   begin_series_if_due(around_.member.state());
   if (writers_.empty())
-    return failure(
-        series_ended,
-        "two series of the backup have ended within an hour; see the leader's log for the reasons");
+    return failure(series_ended,
+                   "two series of the backup have ended within an hour, so uploads pause for the rest of it; "
+                   "see the leader's log for the reasons");
   bool has_worked = false;
   for (SeriesWriter& writer : writers_) {
     const LogState state = around_.member.state();
@@ -53,7 +57,7 @@ Result<bool> Uploader::work(bool hurries) {
     own_tip_ = writer.tip();
     // A series counts from its first object on, so that an outage does not use up the hour. A folder's first series does not count.
     if (own_tip_.chain.objects == 1 && writer.number() > 1)
-      next_series_ms_ = state.steady_ms + around_.periods.hour;
+      (is_replacement_ ? next_replacement_ms_ : next_renewal_ms_) = state.steady_ms + around_.periods.hour;
   }
   if (writers_.size() > 1 && writers_.back().has_caught_up()) writers_.pop_front();
   return has_worked;
@@ -104,8 +108,7 @@ Result<Uploader::Tip> Uploader::find_tip(const Listing& listing, std::uint64_t s
           : "this leader has already cleaned the entry by which it would recognize it");
 }
 
-bool Uploader::needs_new_series(const LogState& state) const {
-  if (writers_.empty() || writers_.back().number() != newest_series_) return true;
+bool Uploader::needs_renewal(const LogState& state) const {
   const ChainFigures& chain = writers_.back().tip().chain;
   if (chain.first_run_bytes == 0) return false;
   const Periods& periods = around_.periods;
@@ -115,7 +118,10 @@ bool Uploader::needs_new_series(const LogState& state) const {
 }
 
 void Uploader::begin_series_if_due(const LogState& state) {
-  if (state.steady_ms < next_series_ms_ || !needs_new_series(state)) return;
+  const bool replaces = writers_.empty() || writers_.back().number() != newest_series_;
+  if (state.steady_ms < (replaces ? next_replacement_ms_ : next_renewal_ms_)) return;
+  if (!replaces && !needs_renewal(state)) return;
+  is_replacement_ = replaces;
   if (writers_.size() == written_series_max) writers_.pop_front();
   writers_.emplace_back(around_, ++newest_series_, Tip());
 }

@@ -24,7 +24,7 @@ class Uploader {
   Result<bool> work(bool hurries);
   Result<void> resume();
   Result<Tip> find_tip(const Listing& listing, std::uint64_t series);
-  bool needs_new_series(const LogState& state) const;
+  bool needs_renewal(const LogState& state) const;
   void begin_series_if_due(const LogState& state);
   void end_series(std::uint64_t series, const std::string& why);
   void publish(const std::optional<Error>& error);
@@ -35,10 +35,13 @@ class Uploader {
   // These series are being written, the older one first.
   std::list<SeriesWriter> writers_;
   std::uint64_t newest_series_ = 0;
+  // The newest series replaces one that has ended, rather than one that is merely old or large.
+  bool is_replacement_ = false;
   // This process has uploaded this object, maybe in an earlier term, so its history needs no proof.
   Tip own_tip_;
   // These times are by the steady clock.
-  std::uint64_t next_series_ms_ = 0;
+  std::uint64_t next_replacement_ms_ = 0;
+  std::uint64_t next_renewal_ms_ = 0;
   std::uint64_t retry_ms_ = 0;
   std::uint64_t pause_ms_ = 0;
 };

@@ -12,6 +12,8 @@ namespace {
 
 constexpr std::chrono::milliseconds backup_polls_every{200};
 constexpr std::chrono::seconds last_run_within{5};
+// If all members stop together, the leader needs its followers for a moment to begin its last run.
+constexpr std::chrono::seconds follower_stays_for{1};
 // One failed page should not fail a long listing. The uploader and the checker make the later retries.
 constexpr int bucket_attempts = 2;
 
@@ -54,6 +56,7 @@ BucketBackup::~BucketBackup() {
 void BucketBackup::finish(std::function<void()> done) {
   if (hurries_.exchange(true)) return;
   on_finished_ = std::move(done);
+  stops_as_leader_ = logs_.leadership().is_here();
   awaited_ = engine_.replica().decided();
   awaited_since_ = Clock::now();
   refresh();
@@ -88,9 +91,11 @@ void BucketBackup::refresh() {
   log_changes(before);
 
   if (!on_finished_) return;
-  const bool is_uploading = leadership.is_here() && point_.last < awaited_;
-  if (is_uploading && Clock::now() < awaited_since_ + last_run_within) return;
-  if (is_uploading) log::warn("this leader stops before its last writes have reached the bucket");
+  const bool is_behind = point_.last < awaited_;
+  const auto wait = leadership.is_here() ? last_run_within : follower_stays_for;
+  if (is_behind && Clock::now() < awaited_since_ + wait) return;
+  if (is_behind && stops_as_leader_)
+    log::warn("this leader stops before its last writes have reached the bucket");
   // The function may destroy this object, which the ticker still uses.
   member_.post(std::exchange(on_finished_, {}));
 }

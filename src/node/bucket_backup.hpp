@@ -21,7 +21,7 @@ class BucketBackup {
   BucketBackup(const BucketBackup&) = delete;
   BucketBackup& operator=(const BucketBackup&) = delete;
 
-  // Calls `done` when a leader has uploaded what is committed now, or after five seconds (OS4).
+  // Calls `done` when the leader has uploaded what is committed now, or after a few seconds (OS4).
   void finish(std::function<void()> done);
 
   BucketStatus status() const;
@@ -52,6 +52,7 @@ class BucketBackup {
   Clock::time_point awaited_since_;
   // These are set while the member is about to stop.
   std::atomic<bool> hurries_ = false;
+  bool stops_as_leader_ = false;
   std::function<void()> on_finished_;
 
   Ticker ticker_;

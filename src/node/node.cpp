@@ -307,7 +307,9 @@ void Node::on_answers(const std::vector<Inquiry::Finding>& findings) {
 void Node::depart(Departure::Way way) {
   if (departure_) return;
   service_.leave();
-  service_.finish_backup([this, way] { begin_departure(way); });
+  service_.finish_backup([this, way] {
+    if (!removed_) begin_departure(way);
+  });
 }
 
 void Node::begin_departure(Departure::Way way) {

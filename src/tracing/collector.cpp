@@ -5,6 +5,7 @@
 #include <fstream>
 #include <utility>
 
+#include "settings/address.hpp"
 #include "settings/plain_text.hpp"
 
 namespace bellwether::tracing {
@@ -37,6 +38,8 @@ Result<Collector> read_collector(std::string_view url) {
     return bad_collector("the URL names a user: put the header Authorization into --traces-headers instead");
   auto parsed = transport::parse_url(url);
   if (!parsed) return bad_collector("the URL " + parsed.error() + ": write it like http://localhost:4318");
+  if (!settings::read_address(to_string(parsed->address), {}))
+    return bad_collector("the URL has no valid host: write it like http://localhost:4318");
   while (parsed->path.ends_with('/')) parsed->path.pop_back();
   if (!parsed->path.ends_with(traces_path)) parsed->path += traces_path;
   return Collector{*std::move(parsed)};

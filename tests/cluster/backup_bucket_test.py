@@ -46,7 +46,7 @@ class BucketTest(BackupTest):
         until(lambda: text in self.cluster.ctl("status", at=node).stdout.decode(), f"status says '{text}'")
 
     def lose_everything(self) -> Node:
-        for node in self.cluster.running():
+        for node in self.cluster.nodes:
             node.kill()
             node.id = None
             shutil.rmtree(node.data)
@@ -79,7 +79,8 @@ class BucketTest(BackupTest):
         for node in self.cluster.nodes:
             self.wait_for_backup(node)
         self.assertRegex(self.cluster.ctl("doctor").stdout.decode(), "backup: the newest restore point is .* old")
-        self.assertIn(b"\nbellwether_backup_age_seconds ", curl(leader, "/metrics").body)
+        self.assertCountEqual([b"age_seconds", b"bytes", b"failing"],
+                              re.findall(rb"TYPE bellwether_backup_(\w+) gauge", curl(leader, "/metrics").body))
         self.assertEqual([], self.cluster.lines_matching(re.compile("of the backup ends")))
         self.assertEqual(expected, everything(self.lose_everything()))
         for key, size in self.server.objects().items():
@@ -90,6 +91,15 @@ class BucketTest(BackupTest):
 class BucketBackup(BucketTest):
     def test_everything_comes_back_after_all_nodes_are_erased(self) -> None:
         self.check_writes_through_kills(2)
+
+    def test_a_cluster_that_stops_all_at_once_uploads_its_last_writes(self) -> None:
+        self.cluster.flags[-1] = "7d"
+        self.cluster.start(3)
+        self.append(self.cluster.wait_until_whole(3), "last")
+        for node in self.cluster.nodes:
+            node.signal(signal.SIGTERM)
+        self.assertEqual([0] * 3, [node.wait_for_exit() for node in self.cluster.nodes])
+        self.assertEqual(["last"], values(self.lose_everything(), "messages"))
 
     def test_a_hanging_bucket_holds_up_no_write_and_gets_nothing_twice(self) -> None:
         node = self.cluster.add_node("--replay-bytes", "0")

@@ -122,7 +122,7 @@ class KafkaAdministration(SharedClusterTest):
         for name in ("tuned", "messages"):
             self.one(ALTER_CONFIGS, 2, name=name, settings=settings(segment_ms=6))
             self.assertEqual({"segment.ms": "6"}, self.configs(name))
-        [topic] = self.kafka.ask(DESCRIBE_CONFIGS, 4, resources=[{"name": "tuned", "names": ["segment.ms"]}],
+        [topic] = self.kafka.ask(DESCRIBE_CONFIGS, 4, resources=[{"name": "tuned", "names": ["flush.ms"]}],
                                  with_help=True)["resources"]
         self.assertIn("No effect", topic["settings"][0]["help"])
 

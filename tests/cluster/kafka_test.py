@@ -86,7 +86,7 @@ class KafkaCalls(SharedClusterTest, WithClients):
             calls = self.client.ask(API_VERSIONS, version)["calls"]
             told = {call["key"]: (call["first"], call["last"]) for call in calls}
             # librdkafka compresses nothing unless Produce begins with 0. Sarama needs Metadata 10 and OffsetCommit 1.
-            wanted = {0: (0, 12), 1: (0, 13), 2: (0, 9), 3: (0, 12), 8: (1, 8), 18: (0, 4), 22: (0, 5)}
+            wanted = {0: (0, 12), 1: (0, 13), 2: (0, 9), 3: (0, 12), 8: (1, 9), 18: (0, 4), 22: (0, 5)}
             self.assertEqual(wanted, {key: told[key] for key in wanted})
         self.client.send_frame(small_kafka.request(API_VERSIONS, 5, 77) + b"fields of the future")
         self.client.awaited.append((API_VERSIONS, 0, 77))

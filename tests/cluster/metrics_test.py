@@ -138,7 +138,9 @@ class Metrics(SharedClusterTest):
     def test_are_all_documented(self):
         text = (pathlib.Path(__file__).resolve().parents[2] / "docs" / "monitoring.md").read_text()
         documented = dict(re.findall(r"^\| `(\w+)` \| (\w+) \|", text, re.MULTILINE))
-        self.assertEqual(documented, scrape(self.leader)[1])
+        # Only a node with --bucket has these, so backup_bucket_test.py looks for them.
+        of_bucket = {f"bellwether_backup_{name}": "gauge" for name in ("age_seconds", "bytes", "failing")}
+        self.assertEqual(documented, scrape(self.leader)[1] | of_bucket)
 
     def test_pass_promtool(self):
         promtool = program(self, "promtool")

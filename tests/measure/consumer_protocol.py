@@ -182,7 +182,8 @@ def main() -> None:
         login = []
         if options.secured:
             access = Access(stack.callback).use(stack.callback)
-            login = [access.authority, access.token("billing", "read=orders", "append=copies")]
+            login = [access.authority, access.token("billing", "read=orders", "append=copies", "append=static",
+                                                    "append=visitor")]
         Failovers(cluster, login).run(options.kills, options.restore)
 
 

@@ -38,6 +38,10 @@ Result<void> BucketFlags::apply(const settings::Environment& environment, Option
   }
   auto read = bucket::read_settings(url_, files_, environment);
   if (!read) return tl::unexpected(read.error());
+  // S3 allows keys of 1,024 bytes, of which an object's own name takes about 200.
+  constexpr std::size_t prefix_bytes_max = 512;
+  if (read->prefix.size() > prefix_bytes_max)
+    return failure(std::errc::invalid_argument, "--bucket may have a prefix of up to 512 bytes");
   const auto is_bucket_key = [&](const access::Keys& keys) {
     return access::to_string(keys.mark()) == read->cipher.mark();
   };

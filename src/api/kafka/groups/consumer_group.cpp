@@ -10,7 +10,7 @@ namespace bellwether::kafka {
 namespace {
 
 constexpr std::int32_t report_awaited_ms = 10'000;
-// Clients still have the epochs that a restore has lost, so epochs skip ahead (GC4). 8,191 restores fit into an i32.
+// Clients still have the epochs that a restore has lost, so epochs skip ahead (GC4).
 constexpr std::size_t epochs_skipped_by_restore = 100'000;
 
 std::optional<std::vector<PartId>> report_of(const ConsumerHeartbeatRequest& request,

@@ -50,9 +50,10 @@ class ConsumerHeartbeat : public std::enable_shared_from_this<ConsumerHeartbeat>
 
  private:
   ConsumerHeartbeatResponse check(const Coordinator* coordinator, const state::Readers& group_store) const {
-    const Code code = request_.member_epoch > 0
-                          ? check_group_request(*context_, request_.group_id, coordinator)
-                          : check_group_access(*context_, request_.group_id, coordinator, group_store);
+    const Code code =
+        request_.member_epoch > 0 && !request_.subscribed_topic_names && !request_.subscribed_topic_regex
+            ? check_group_request(*context_, request_.group_id, coordinator)
+            : check_group_access(*context_, request_.group_id, coordinator, group_store);
     if (code != Code::none) return {code};
     if (auto refusal = check_fields(request_); refusal.error_code != Code::none) return refusal;
     if (!request_.subscribed_topic_names || request_.member_epoch < 0) return {};
@@ -63,10 +64,11 @@ class ConsumerHeartbeat : public std::enable_shared_from_this<ConsumerHeartbeat>
     if (auto refusal = check(coordinator, group_store); refusal.error_code != Code::none)
       return context_->respond(std::move(refusal));
     if (request_.is_join()) {
+      // The level comes first, or an operator might stop the classic members for consumers that still cannot join.
+      if (!logs_.allows_consumer_protocol()) return raise_level();
       const std::string why =
           why_join_waits(*context_, request_.group_id, GroupProtocol::consumer, *coordinator, group_store);
       if (!why.empty()) return hold(why);
-      if (!logs_.allows_consumer_protocol()) return raise_level();
     }
     if (!request_.match && request_.member_epoch >= 0) {
       const ConsumerGroup* group = coordinator->find_consumer_group(group_store, request_.group_id);
