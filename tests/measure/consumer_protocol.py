@@ -162,6 +162,7 @@ def time_joins(name: str, cluster: Cluster, port: int) -> None:
             until(lambda: member.said("handled"), "the new member has a message")
             took.append(time.monotonic() - began)
             member.end()
+    producer.flush()
     for member in members:
         member.kill()
     print(f"{name}: the first message comes after {statistics.median(took):.2f} s ({min(took):.2f} to {max(took):.2f})")
