@@ -1,5 +1,6 @@
 // Which restore point a restore takes (docs/internals/bucket.md, OS9 to OS11).
 #include "backup/restore.hpp"
+#include "base/base64.hpp"
 #include "world.hpp"
 
 namespace bellwether::bucket::test {
@@ -33,6 +34,35 @@ class Retrieval : public BucketTest {
   storage::test::TemporaryDirectory scratch_;
   Retrieved retrieved_;
 };
+
+// These objects have a chunk, a snapshot and entries, encrypted with a secret of zeros.
+TEST_F(Retrieval, TheFirstFormatStaysReadable) {
+  world_.cipher = Cipher(access::Secret{access::KeyBytes(access::secret_bytes)});
+  world_.objects = {{"prod/owls/00000000000000000001-3ab8feacaee77b1fb4b9f9d708b850c3/00000000000000000003"
+                     "-00000000086400000013-snapshot-5edfffb0a1180e1309d7152814d89685-00000000000000000000"
+                     "000000000000",
+                     "F5n+PMV1K6NWRhM/VNFjPd5UjrHSJfU1sECbhplkWZWuEpVxJMAWoRrMN1yGHGJqRiK+HeW8fw0KpVcIEqB4"
+                     "N4D+t87I/opMpyq4uiPSZaN5evwamGPn8WR0V+r6HBX+UDJnHXUbtH7UxCG40wyZmmlYB66v70Swsp43TF9Y"
+                     "ndv/9NrxWD1u7CWWTNn+d2E3OGNH6hlIPvUXrMqPVEix1mqfl9l44KaBLb1QOt461sVUSb9s2XUjz4vbj3IG"
+                     "o6FIFXBwDGnqSk86tYOqY2aRCYuR3GTR7iz32q+0eKZ0z6tDD/xZvQvTU8etVhVv7vl9m28RhDdK1p4giyrs"
+                     "CXYooLMVHOQGxWXQMa4wwCEuKEmm+ffH8nWwJmXARwO730/NbFJY/aOHLiTTscFICq+X3kwl8sqb4PaVFaga"
+                     "8WwG9iFIecW76S15vTxh1yh+Knc7B1AsZJoeY8VtEEWVHBwbtFQKxufvAtCZ0i+iTreDr13OPuXyDqDWn9kw"
+                     "NEilaa8wxIJ40gulo2jT8c31LlWsSYoPxamWh6zPgQtz2zvyQq2ttgr3uoMJQEoPRm1UeeKrz62mrE764TkT"
+                     "MZS+0/25Xa7Hd+w6SpxqoCo0dWWupq/XxNTH+j4C3nmY3yuRCugOz8pMdtvZn1WVB+50GAGtn8baJVjRqrms"
+                     "LoKCV4BCVuKkBQd28sgnbxaSBEC0yZU/irKnmPJtESfao4MJbPt9vk0KJ6ZrYqVr8yhG"},
+                    {"prod/owls/00000000000000000001-3ab8feacaee77b1fb4b9f9d708b850c3/00000000000000000004"
+                     "-00000000086400000013-run-ffb93dbfbb453bea9bd408a4cd4ccb6f-5edfffb0a1180e1309d715281"
+                     "4d89685",
+                     "RqBhnZNHXfl2uwGcSyC8rSkc8FWqwq+qR0GKSIu6clMZxPy784QfJyNS7G1PNLcd0Dpyp6lr1H2MsPx173gk"
+                     "Q4ui1J4Jf/maJnX7GoGCWFtxvPr8XgnV+RFUyqJAktQasv94cmhI6FGNpsJrQ0wFJa0EIGlj2rBOz9D6Ggcz"
+                     "CCzqqEDlrOxn6zPg+qFkqmEdYygbFvso2ovTDsQxcWLVQ2DTFQ4h8MDg/VLPJiedwFpBfvunVdKjpgeOpd2C"
+                     "rz2Jc2MxGJGWm4ILtPdWxwjphd+WF4YIrQX5VvquSD+U/3ADRsr/uWaFM1SibukfhZHWAhOGwOR/A3NsN0dN"
+                     "UQsq9tC50oURomE8OmARii3Py7jAVd81vvbKKm96DfvZ1KlM5BTSwA=="}};
+  for (auto& [key, body] : world_.objects) body = from_base64(body).value();
+  ASSERT_EQ(chosen(), "4");
+  backup::Reader reader = backup::Reader::open(retrieved_.directory).value();
+  EXPECT_EQ(backup::restore(reader, scratch_.path() / "data", {}, {}).value().next_offset, 2U);
+}
 
 TEST_F(Retrieval, TakesTheHighestEntryEvenIfAnotherPointHasALaterTime) {
   leader_->clock_ahead_ms = 50 * minute;
