@@ -16,6 +16,10 @@ target_link_libraries(bellwether_ldns INTERFACE OpenSSL::SSL)
 
 bellwether_library(re2 libre2-dev re2/re2.h re2)
 if(BELLWETHER_STATIC)
+  # Debian 13 builds OpenSSL with zlib and Zstandard, and LZ4 with xxHash.
+  target_link_libraries(OpenSSL::Crypto INTERFACE ZLIB::ZLIB bellwether_zstd)
+  find_library(xxhash_file xxhash REQUIRED)
+  target_link_libraries(bellwether_lz4 INTERFACE ${xxhash_file})
   # Since 2023 RE2 depends on dozens of Abseil's libraries.
   find_package(PkgConfig REQUIRED)
   pkg_check_modules(re2_package REQUIRED re2)
