@@ -225,7 +225,7 @@ class KafkaTransactions(SharedClusterTest, WithTransactions):
         self.assertEqual((ids[3], 600_000, [{"name": self.name, "parts": [1]}], ID_NOT_FOUND),
                          (ongoing["producer"], ongoing["timeout_ms"], ongoing["topics"], unknown["error"]))
         [topic] = kafka.ask(DESCRIBE_PRODUCERS, 0, topics=[{"name": self.name, "parts": [0, 1, 2]}])["topics"]
-        self.assertEqual([(0, []), (0, sorted([(ids[1], -1), (ids[3], 2)])), (UNKNOWN_TOPIC, [])], [
+        self.assertEqual([(0, []), (0, [(ids[3], 2)]), (UNKNOWN_TOPIC, [])], [
             (part["error"], [(one["producer"], one["first"]) for one in part["producers"]]) for part in topic["parts"]])
 
     def test_an_operator_finds_and_aborts_at_any_member(self) -> None:

@@ -44,8 +44,7 @@ struct DescribeProducersRequest {
     io.limit_topics(topics.size());
   }
   std::size_t records_in(const TransactionsView& view) const {
-    return topics.size() + count_partitions(topics) + view.table.open_partition_count() +
-           view.table.id_count() + view.batches.size();
+    return topics.size() + count_partitions(topics) + view.table.open_partition_count() + view.batches.size();
   }
 };
 
@@ -80,17 +79,15 @@ struct PartitionProducers {
 
 using ProducersById = std::map<std::uint64_t, PartitionProducers::Producer>;
 
-// The table knows an idempotent producer by its id plus one, or in a secured cluster by a hash (KA6).
+// The table knows an idempotent producer by its id plus one, or in a secured cluster by an odd hash (KA6).
+// It knows a transactional one by 2^63 plus twice its id (state/batch_numbers.cpp).
 std::map<PartId, ProducersById> producers_by_partition(const TransactionsView& view) {
-  std::set<std::uint64_t> transactional;
-  view.table.visit_ids([&](const state::TransactionalId& id) {
-    return transactional.insert({id.current.id, id.previous.id}), true;
-  });
   std::map<PartId, ProducersById> all;
   view.batches.visit(
       [&](std::uint64_t producer, PartId partition, std::uint16_t epoch, const state::PlacedBatch& last) {
-        const std::uint64_t id = transactional.contains(producer) ? producer : (producer - 1) & INT64_MAX;
-        all[partition][producer] = {
+        const bool is_transactional = producer > std::uint64_t{1} << 63U && producer % 2 == 0;
+        const std::uint64_t id = is_transactional ? (producer & INT64_MAX) / 2 : (producer - 1) & INT64_MAX;
+        all[partition][id] = {
             static_cast<std::int64_t>(id), epoch,
             static_cast<std::int32_t>((last.first + last.count - 1) % state::batch_numbers_end)};
       });
