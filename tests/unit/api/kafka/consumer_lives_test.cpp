@@ -304,6 +304,27 @@ TEST(ConsumerLives, AMemberThatOwesAReportIsAskedForIt) { Life(109).run(); }
 // In this life a member got the same epoch before and after a restore, and a delayed commit passed.
 TEST(ConsumerLives, EpochsDoNotRepeatAfterARestore) { Life(1435).run(); }
 
+TEST(ConsumerEpochs, ThePreviousEpochIsGoodOnlyUntilTheNewOneIsUsed) {
+  GroupEnvironment environment;
+  environment.topics = [table = std::make_shared<const TopicTable>(std::vector<TopicTable::Topic>(), 1)] {
+    return table;
+  };
+  ConsumerGroup group(environment, "g", nullptr);
+  const auto heartbeat = [&](std::string_view id, std::int32_t epoch) {
+    ConsumerHeartbeatRequest request{"g", {id, std::nullopt}, epoch};
+    request.topic_partitions.emplace();
+    ConsumerHeartbeatResponse result;
+    group.heartbeat(request, [&](const ConsumerHeartbeatResponse& response) { result = response; });
+    if (group.take_write()) group.on_stored();
+    for (const auto& respond : std::exchange(environment.responses, {})) respond();
+    return result;
+  };
+  ASSERT_EQ(heartbeat("a", 0).member_epoch, 1);
+  heartbeat("b", 0);
+  for (const std::int32_t epoch : {1, 1, 2}) EXPECT_EQ(heartbeat("a", epoch).member_epoch, 2);
+  EXPECT_EQ(heartbeat("a", 1).error_code, Code::fenced_member_epoch);
+}
+
 // Each member subscribes to some of four topics, and the assignor runs again after each change.
 TEST(Assignors, UniformIsBalancedAndMovesNothingWithoutAReason) {
   std::mt19937_64 random(1);
