@@ -34,9 +34,15 @@ void OutputQueue::push(const Packet& packet, std::string_view id) {
 }
 
 void OutputQueue::push_body(std::vector<Bytes> body) {
-  for (Bytes& part : body) {
+  const auto is_large = [](const Bytes& part) { return part.size() > copied_body_bytes_max; };
+  bool follows_large = false;
+  for (std::size_t at = 0; at < body.size(); ++at) {
+    Bytes& part = body[at];
+    // A small part between two large ones, such as the head of a batch, would be a piece of its own even as a copy.
+    const bool stands_alone =
+        std::exchange(follows_large, is_large(part)) && at + 1 < body.size() && is_large(body[at + 1]);
     if (part.empty()) continue;
-    if (part.size() <= copied_body_bytes_max) {
+    if (!is_large(part) && !stands_alone) {
       push_copy(part.text());
       continue;
     }

@@ -40,6 +40,19 @@ TEST(OutputQueue, ALargeBodyIsNotCopied) {
   EXPECT_EQ(buffers[1].data(), data);
 }
 
+TEST(OutputQueue, ASmallPartIsCopiedUnlessItStandsBetweenTwoLargeOnes) {
+  const Bytes large = Bytes::copy_of(std::string(1'000, 'x'));
+  const Bytes small = Bytes::copy_of(std::string(16, 'y'));
+  OutputQueue queue;
+  queue.push(EncodedPacket{"head\n", {small, large, small, large, small, small, large, small}});
+  const auto buffers = queue.take_buffers();
+  std::vector<std::size_t> sizes;
+  for (const auto& buffer : buffers) sizes.push_back(buffer.size());
+  ASSERT_EQ(sizes, (std::vector<std::size_t>{21, 1'000, 16, 1'000, 32, 1'000, 16}));
+  EXPECT_EQ(buffers[2].data(), small.data());
+  EXPECT_NE(buffers[6].data(), small.data());
+}
+
 TEST(OutputQueue, OneWriteGetsNoMoreThanItsBound) {
   OutputQueue queue;
   queue.push(packet("head\n", std::string(moved_at_once_bytes_max - 2, 'x') + "yz"));

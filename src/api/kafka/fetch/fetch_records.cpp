@@ -98,10 +98,12 @@ void RecordsBuilder::add(StoredGroup stored, FetchPartition& partition, PlainBat
 
 void RecordsBuilder::build() const {
   struct Filled {
+    std::size_t items = 0;
     std::size_t bytes = 0;
     bool is_full = false;
   };
   std::unordered_map<const FetchPartition*, Filled> partitions;
+  for (const Item& item : items_) ++partitions[item.partition].items;
   const auto heads = std::make_shared<std::vector<std::array<std::byte, records::fetch_head_bytes>>>();
   heads->reserve(items_.size());
   std::size_t total = 0;
@@ -125,6 +127,7 @@ void RecordsBuilder::build() const {
     filled.is_full = !fits || !converted.is_complete;
     if (!fits) continue;
     std::vector<Bytes>& chunks = item.partition->records.all;
+    chunks.reserve(2 * filled.items);
     const std::size_t replaced = converted.needs_head ? records::fetch_head_bytes : 0;
     if (converted.needs_head)
       chunks.emplace_back(heads, heads->emplace_back(records::fetch_head(item.stored.offset, size)));
