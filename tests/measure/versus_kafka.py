@@ -2,7 +2,7 @@
 """Bellwether beside Apache Kafka: three nodes each on loopback, in turns, with the same clients.
 
 Needs Java, Maven, a C compiler, librdkafka 2.2 or newer with its headers, and 15 GB below TMPDIR.
-All loads together take about 20 minutes. docs/internals/measuring.md describes the method."""
+All loads together take about 45 minutes. docs/internals/measuring.md describes the method."""
 import argparse
 import collections
 import contextlib
@@ -14,6 +14,7 @@ import os
 import pathlib
 import random
 import re
+import shutil
 import signal
 import statistics
 import subprocess
@@ -182,6 +183,10 @@ class Clients:
             run()
         until(lambda: not any(self.system.folder.glob(f"*/{self.topic}-*")), "Kafka has deleted the files", 60)
         os.sync()
+        # Bellwether frees deleted data gradually, which would slow down the next turn of either system.
+        free = -1
+        while free + 2**20 < (free := shutil.disk_usage(self.work).free):
+            time.sleep(2)
 
     def warm_up(self, kafka: System) -> None:
         self.create_topics(kafka, 12)
