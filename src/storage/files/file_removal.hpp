@@ -2,7 +2,7 @@
 //
 // A file system that discards freed blocks keeps the disk busy meanwhile. So a large file is shortened in small steps,
 // once it has no name and nobody else has it open (docs/internals/decisions.md, "The disk"). Its space comes back
-// within seconds, and at once if the disk is nearly full or the remover is destroyed.
+// gradually, or at once if the disk is nearly full or the remover is destroyed.
 // Threads: any. The steps have a thread of their own, which starts with the first large file.
 #pragma once
 
