@@ -99,7 +99,7 @@ int make(const std::string& path) {
                     "--next puts a new secret in front of the one that it has");
   if (error) return not_done(path + " cannot be written: " + error.message());
   return print(path + " holds a new secret. Copy it to each machine, and start each node with --secret " +
-               path + "\n");
+               path + "\nTo encrypt a backup with it instead, give it as --bucket-key.\n");
 }
 
 int add_next(const std::string& path) {
