@@ -51,6 +51,8 @@ set(CPACK_PACKAGE_DESCRIPTION_SUMMARY "")
 
 set(CPACK_DEBIAN_PROGRAMS_PACKAGE_NAME bellwether)
 set(CPACK_DEBIAN_PROGRAMS_PACKAGE_SECTION net)
+# A node verifies the certificate of a bucket or a collector of traces by the system's authorities.
+set(CPACK_DEBIAN_PROGRAMS_PACKAGE_RECOMMENDS ca-certificates)
 set(CPACK_DEBIAN_PROGRAMS_DESCRIPTION "cluster with a durable log, a key-value store and locks
 Nodes find each other over TCP, elect a master among themselves, and survive
 its death without losing or doubling a message that was acknowledged. There is
