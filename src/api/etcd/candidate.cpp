@@ -9,6 +9,7 @@
 #include "api/etcd/answers.hpp"
 #include "api/etcd/errors.hpp"
 #include "api/etcd/keys.hpp"
+#include "base/random_name.hpp"
 
 namespace bellwether::etcd {
 namespace {
@@ -16,6 +17,11 @@ namespace {
 bool is_still_there(const Candidate::Place& place, const state::Store& store) {
   const KeyRecord* record = store.keys().present(place.key);
   return record != nullptr && record->created == place.created;
+}
+
+// A tag is never 0, and fits the signed numbers in which some of Consul's clients hold a key's flags.
+std::uint64_t random_tag() {
+  return CallMarks::of(random_number() >> 1).tag | (CallMarks::withdrawn_max + 1);
 }
 
 }  // namespace
@@ -53,32 +59,43 @@ Candidate::Candidate(service::StoreService& store, asio::any_io_executor executo
       on_won_(std::move(on_won)),
       own_{key_of_candidate(name, lease)} {}
 
-// A key that is there is put again and keeps its age. That tells an earlier call with the same lease that the key is no longer its own
-// to delete.
+// An existing key is put again and keeps its age. The new version keeps other calls of the lease from deleting
+// the key after this call has won.
 void Candidate::begin(std::optional<std::string_view> value) {
   if (!asker_.reply->is_open()) return;
   asker_.reply->on_drop = [self = shared_from_this()] { self->on_end(); };
-  command::Put put{
-      .key = own_.key, .value = value.value_or(std::string_view()), .lease = lease_, .always = true};
-  command::Transaction transaction{.operations = {put}, .with_records = true};
+  const std::uint64_t tag = random_tag();
+  const command::Read previous{one_key(own_.key)};
+  command::Put put{.key = own_.key,
+                   .value = value.value_or(std::string_view()),
+                   .flags = tag,
+                   .lease = lease_,
+                   .always = true};
+  command::Transaction transaction{.operations = {previous, put}, .with_records = true};
   if (!value) {
     transaction.compares.push_back(is_created_at(own_.key, 0));
     put.keeps_value = true;
-    transaction.otherwise.emplace_back(put);
+    transaction.otherwise = {previous, put};
   }
-  auto done = [self = shared_from_this()](const auto& outcome) {
-    outcome ? self->on_put(*outcome) : self->asker_.fail(status_of(outcome.error()));
+  auto done = [self = shared_from_this(), tag](const auto& outcome) {
+    self->on_put(tag, outcome);
+    if (!self->asker_.reply->is_open()) self->on_end();
   };
   store_.run(transaction, asker_.grant, std::move(done), asker_.reply->requester());
 }
 
-void Candidate::on_put(const Outcome& outcome) {
-  if (outcome.verdict != Outcome::Verdict::done) return asker_.fail(status_of(outcome));
-  // The answer to a repeated command lacks its records if they are compacted.
-  if (outcome.records.empty()) return asker_.fail(errors::timed_out);
-  own_.created = outcome.records.front().record->created;
-  put_ = outcome.revision;
-  asker_.reply->is_open() ? look() : leave();
+void Candidate::on_put(std::uint64_t tag, const tl::expected<Outcome, ErrorAnswer>& outcome) {
+  if (!outcome && outcome.error().code != ErrorCode::unknown) return asker_.fail(status_of(outcome.error()));
+  if (outcome && outcome->verdict != Outcome::Verdict::done) return asker_.fail(status_of(*outcome));
+  claim_ = Withdrawal::Claim{.key = own_.key, .tag = tag};
+  // The response to a retried command lacks its records if they are compacted.
+  if (!outcome || outcome->records.empty()) return asker_.fail(errors::timed_out);
+  // The first record is the previous one, unless the put has created the key.
+  const KeyRecord& record = *outcome->records.front().record;
+  own_.created = claim_->created = record.created;
+  if (const CallMarks marks = CallMarks::of(record.flags); marks.tag != 0)
+    claim_->versions += marks.withdrawn;
+  if (asker_.reply->is_open()) look();
 }
 
 // Only the latest store can tell a client that it has won: an older one may have a key whose lease has ended since.
@@ -107,7 +124,7 @@ void Candidate::on_sight(Sight sight) {
   if (!asker_.reply->is_open()) return;
   if (!sight.has_own) return asker_.fail(errors::session_expired);
   if (!sight.before) {
-    put_ = 0;
+    claim_.reset();
     return on_won_(own_, lease_, sight.revision);
   }
   before_ = std::move(sight.before);
@@ -135,17 +152,11 @@ void Candidate::on_change() {
 void Candidate::on_end() {
   own_watch_.reset();
   before_watch_.reset();
-  if (put_ != 0) asio::post(executor_, [self = shared_from_this()] { self->leave(); });
-}
-
-// Another call with the same lease may have been told that it holds the lock. A later one has changed the key. An earlier one cannot
-// have won as long as an older key is there. At a member that stops the key stays, and its client goes on at another member.
-void Candidate::leave() {
-  const bool is_first_call = own_.created == put_;
-  if (store_.is_ending() || (!is_first_call && !before_)) return;
-  command::Transaction transaction{.operations = {command::Delete{one_key(own_.key), put_}}};
-  if (!is_first_call) transaction.compares.push_back(is_created_at(before_->key, before_->created));
-  store_.run(transaction, asker_.grant, [](const auto&) {});
+  if (!claim_) return;
+  asio::post(executor_, [self = shared_from_this(), claim = *std::exchange(claim_, std::nullopt)] {
+    std::make_shared<Withdrawal>(self->store_, self->executor_, self->asker_.grant, self->all_, claim)
+        ->attempt();
+  });
 }
 
 }  // namespace bellwether::etcd

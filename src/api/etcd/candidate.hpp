@@ -6,6 +6,7 @@
 #pragma once
 
 #include <asio/any_io_executor.hpp>
+#include <cstdint>
 #include <functional>
 #include <memory>
 #include <optional>
@@ -13,6 +14,7 @@
 #include <string_view>
 
 #include "api/etcd/reply.hpp"
+#include "api/etcd/withdrawal.hpp"
 #include "protocol/key_range.hpp"
 #include "protocol/outcome.hpp"
 #include "protocol/session.hpp"
@@ -43,12 +45,11 @@ class Candidate : public std::enable_shared_from_this<Candidate> {
  private:
   struct Sight;
 
-  void on_put(const Outcome& outcome);
+  void on_put(std::uint64_t tag, const tl::expected<Outcome, ErrorAnswer>& outcome);
   void look();
   void on_sight(Sight sight);
   void on_change();
   void on_end();
-  void leave();
 
   service::StoreService& store_;
   const asio::any_io_executor executor_;
@@ -57,8 +58,8 @@ class Candidate : public std::enable_shared_from_this<Candidate> {
   const LeaseId lease_;
   const OnWon on_won_;
   Place own_;
-  // This is the revision of the call's put, or 0 if the call has nothing to give up.
-  Revision put_ = 0;
+  // The call has a claim to withdraw from the time at which its put may have run until it wins.
+  std::optional<Withdrawal::Claim> claim_;
   // This is the next older key, as the candidate has last seen it.
   std::optional<Place> before_;
   Subscription own_watch_;
