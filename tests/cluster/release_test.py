@@ -1,5 +1,4 @@
-"""What a release stored opens whole: its data directories lie in ../shared/releases beside the checkout (or in
-BELLWETHER_RELEASES), each with what it must hold."""
+"""The data that each release has stored opens and restores. tests/releases has it, with its expected contents."""
 import base64
 import hashlib
 import json
@@ -11,14 +10,16 @@ import tarfile
 import unittest
 from unittest import mock
 
+import s3_server
 from case import ClusterTest
 from closed import ctl
 from harness import packets
 from harness.curl import curl
 from harness.waiting import until
+from small_kafka import Connection
+from small_kafka_groups import CONSUMER_DESCRIBE
 
-TOP = pathlib.Path(__file__).resolve().parents[2]
-RELEASES = pathlib.Path(os.environ.get("BELLWETHER_RELEASES", TOP.parent / "shared/releases"))
+RELEASES = pathlib.Path(__file__).resolve().parents[1] / "releases"
 with_kcat = unittest.skipUnless(shutil.which("kcat"), "kcat is not installed")
 
 
@@ -41,8 +42,6 @@ class Release(ClusterTest):
     def unpack(self, name):
         """Returns what the release says that its data holds."""
         release = RELEASES / name
-        if not release.is_dir():
-            raise unittest.SkipTest(f"{release} is not there")
         self.data = self.cluster.directory / "release"
         with SparseTarFile.open(release / "data.tar.xz") as data:
             data.extractall(self.data)
@@ -136,9 +135,11 @@ class Release(ClusterTest):
         self.check_appends(leader, end)
 
     def check_restore(self, release):
-        expected = self.unpack(release)
+        return self.check_restore_from(self.unpack(release), self.data / "backup")
+
+    def check_restore_from(self, expected, source):
         node = self.cluster.new_node()
-        ctl("restore", self.data / "backup", "--data-dir", node.data)
+        ctl("restore", source, "--data-dir", node.data)
         node.start("--clusterip", node.address)
         until(node.leader_id, "the restored node leads")
         self.assertEqual(expected["sha256_of_tail"], hashlib.sha256(self.cluster.ctl("tail").stdout).hexdigest())
@@ -182,13 +183,53 @@ class Release(ClusterTest):
 
     @with_kcat
     def test_backup_of_6acea481_is_restored_whole_and_its_topics_with_gaps_one_by_one(self):
+        self.check_topics_with_gaps(self.check_restore("6acea481"))
+
+    def check_topics_with_gaps(self, node):
         """The restore of one topic closes the gaps between its offsets, so the whole restore is the reference."""
-        node = self.check_restore("6acea481")
         for topic in ("payments", "users"):
             ctl("restore", self.data / "backup", "--topic", topic, "--as", f"{topic}-copy", "--clusterip", node.address)
             original, copy = (sorted(self.consume(node, name, "%p %T %k %h %s"), key=lambda line: line.split()[0])
                               for name in (topic, f"{topic}-copy"))
             self.assertEqual(original, copy)
+
+    # ---- the fifth release, which has a group of the consumer protocol and a backup in a bucket
+
+    @with_kcat
+    def test_of_528fc75d_opens_whole_with_its_group_of_the_consumer_protocol(self):
+        self.check_topics_and_groups("528fc75d")
+        with Connection(self.cluster.wait_until_serving().port) as kafka:
+            [group] = kafka.ask(CONSUMER_DESCRIBE, 0, groups=["shipping"])["groups"]
+        self.assertEqual(0, group["error"], group)
+
+    @with_kcat
+    def test_backup_of_528fc75d_is_restored_topic_by_topic(self):
+        expected = self.unpack("528fc75d")
+        # The next test has these two topics.
+        del expected["topics"]["payments"], expected["topics"]["users"]
+        self.check_restore_by_topic(expected)
+
+    @with_kcat
+    def test_backup_of_528fc75d_is_restored_whole_and_its_topics_with_gaps_one_by_one(self):
+        self.check_topics_with_gaps(self.check_restore("528fc75d"))
+
+    @with_kcat
+    @s3_server.needs_s3_server
+    def test_bucket_of_528fc75d_is_restored_whole(self):
+        expected = self.unpack("528fc75d")
+        server = self.enterContext(s3_server.garage())
+        objects, key = self.data / "bucket", self.data / "bucket.key"
+        for path in filter(pathlib.Path.is_file, objects.rglob("*")):
+            server.request("PUT", str(path.relative_to(objects)), path.read_bytes()).check_returncode()
+        key.chmod(0o600)
+        with mock.patch.dict(os.environ, server.environment, BELLWETHER_BUCKET_KEY=str(key)):
+            node = self.check_restore_from(expected, "s3://acme/prod")
+        # This restore leaves a gap after the last offset of each partition, which does not count as lag.
+        for group, offsets in expected["groups"].items():
+            [topic] = curl(node, f"/v1/readers/{group}").json()["logs"]
+            self.assertEqual([(one["part"], one["behind"], one["end"] + 1_000_000) for one in offsets],
+                             [(one["part"], one["behind"], one["end"]) for one in topic["places"]])
+        self.assertEqual([b"0"], self.consume(node, "late", "%o"))
 
     # ---- secured clusters
 
@@ -200,6 +241,9 @@ class Release(ClusterTest):
 
     def test_of_6acea481_that_was_secured_stays_secured_and_knows_its_tokens(self):
         self.check_secured("6acea481")
+
+    def test_of_528fc75d_that_was_secured_stays_secured_and_knows_its_tokens(self):
+        self.check_secured("528fc75d")
 
     def check_secured(self, release):
         port = self.unpack(release)["closed_port"]

@@ -26,7 +26,7 @@ SUBJECTS = {
     "src/api/problems": "doctor rights",
     "src/api/syslog": "syslog senders",
     "src/backup": BACKUPS,
-    "src/bucket": "backup_bucket",
+    "src/bucket": "backup_bucket release",
     "src/client": "clients ctl_failover killing files library log_tools jobs",
     "src/compaction": "compaction combinations",
     "src/ctl": f"{BACKUPS} clients ctl_failover group_repair jobs keys_as_text kafka_transactions locks log_tools "
@@ -62,6 +62,7 @@ SUBJECTS = {
     "packaging": "packaging",
     "tests/cluster/etcd_clients": "etcd_clients",
     "tests/library": "library",
+    "tests/releases": "release",
     "tools/bench": "bench",
     "tools/demo": "demo",
     "tools/harness/demo.py": "demo",

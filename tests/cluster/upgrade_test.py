@@ -13,7 +13,7 @@ from harness.waiting import until
 from load import Load
 from logs_restored_test import call
 from small_collector import Collector
-from small_kafka_groups import FIND_COORDINATOR, Consumer, Member
+from small_kafka_groups import CONSUMER_HEARTBEAT, FIND_COORDINATOR, Consumer, Member
 from small_kafka_transactions import Transactor
 
 
@@ -100,13 +100,16 @@ class Upgrade(ClusterTest):
         # The first releases have neither topics nor groups.
         has_groups = curl(first, "/v1/logs/orders", "-X", "PUT").status == 200
         classic = Member(connect(), "billing", ["orders"]).join_alone() if has_groups else None
+        # The protocol has to wait only for members that lack it.
+        calls = classic.kafka.ask(small_kafka.API_VERSIONS, 0)["calls"] if classic else []
+        has_protocol = any(known["key"] == CONSUMER_HEARTBEAT.key for known in calls)
         for node in (first, second, last):
             node.stop()
             node.start()
             self.cluster.wait_until_whole(3)
             self.move_leader(node)
             consumer = Consumer(connect(), "new", "only", names=["messages"])
-            if node is last:
+            if node is last or has_protocol:
                 consumer.kafka.ask(FIND_COORDINATOR, 3, key="new")
                 consumer.wait_for(1)
             else:
