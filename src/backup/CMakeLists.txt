@@ -3,3 +3,4 @@ bellwether_layer(backup
     restored_batches.cpp shortened_log.cpp topic_reader.cpp writer.cpp
   DEPENDS storage replication state records protocol base)
 target_link_libraries(backup PRIVATE nlohmann_json::nlohmann_json)
+bellwether_runs_once(backup)

@@ -14,4 +14,6 @@ add_executable(bellwetherctl
   backup_source.cpp group_reset.cpp command_hint.cpp group_view.cpp problems_view.cpp topic_export.cpp topic_file.cpp topic_import.cpp
   topic_restore.cpp topic_writer.cpp transactions_command.cpp watch_command.cpp watch_key_command.cpp watch_view.cpp)
 target_link_libraries(bellwetherctl PRIVATE ctl_decisions bucket backup client json_input records settings storage version nlohmann_json::nlohmann_json)
+bellwether_runs_once(ctl_decisions)
+bellwether_runs_once(bellwetherctl)
 install(TARGETS bellwetherctl RUNTIME)

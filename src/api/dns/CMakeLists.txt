@@ -3,3 +3,4 @@ bellwether_layer(dns
   SOURCES answer.cpp host_cache.cpp message.cpp recent_clients.cpp server.cpp tcp_session.cpp udp_port.cpp zone.cpp zone_cache.cpp
   DEPENDS consul catalog service state settings transport base
   LIBRARIES bellwether_ldns)
+bellwether_runs_once(dns)

@@ -21,3 +21,6 @@ set_target_properties(kafka PROPERTIES UNITY_BUILD_MODE GROUP)
 set_source_files_properties(${sources} PROPERTIES UNITY_GROUP others)
 list(FILTER sources INCLUDE REGEX "^groups/")
 set_source_files_properties(${sources} PROPERTIES UNITY_GROUP groups)
+# This is bellwether_runs_once for one unit. An option on the sources themselves would take them out of it.
+set_source_files_properties(${CMAKE_CURRENT_BINARY_DIR}/CMakeFiles/kafka.dir/Unity/unity_groups_cxx.cxx
+  PROPERTIES COMPILE_OPTIONS $<$<CONFIG:Release>:-O1>)
