@@ -10,7 +10,7 @@ import tempfile
 import unittest
 
 TOP = pathlib.Path(__file__).resolve().parents[2]
-OWN_FILES = ("tools/lint", "tools/harness/compile_flags.py", "tools/harness/includes.py")
+OWN_FILES = ("tools/lint", "tools/harness/changes.py", "tools/harness/compile_flags.py", "tools/harness/includes.py")
 UNITY = "build/release/src/CMakeFiles/node.dir/Unity/unity_0_cxx.cxx"
 CLANG_TIDY = shutil.which("clang-tidy-16")
 JSONSCHEMA = pathlib.Path("/usr/bin/jsonschema")
@@ -151,6 +151,19 @@ class Lint(unittest.TestCase):
         self.write("src/one.cpp", "int changed;")
         finding.touch()
         self.assertEqual([(1, 4), (1, 5)], [status_and_calls(), status_and_calls()])
+
+    def test_gives_clang_tidy_at_most_300_changed_files_and_names_the_others(self):
+        changed = [f"src/{number:03}.cpp" for number in range(301)]
+        for name in (*changed, "src/unchanged.cpp"):
+            self.write(name, "")
+        self.write("tools/changed-files", f"#!/bin/sh\nprintf '%s\\n' {' '.join(changed)}\n")
+        (self.top / "tools/changed-files").chmod(0o755)
+        self.write("build/release/compile_commands.json", "[]")
+        self.install("clang-tidy-16")
+        said = self.lint("--changed", "HEAD").stdout
+        self.assertCountEqual(changed[:300], re.findall(r'"name": "(.+?)"', said))
+        self.assertIn("changed files: src/300.cpp", said)
+        self.assertIn("2 files without a cached result", said)
 
     def test_gives_clang_tidy_only_the_files_that_an_edit_reaches(self):
         files = {"low/deep.hpp": "", "low/box.hpp": "template <typename T> struct Box {};",
