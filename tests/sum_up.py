@@ -4,12 +4,15 @@
     python3 tests/sum_up.py REPORT...             one line: PASSED FAILED SKIPPED
     python3 tests/sum_up.py --failures REPORT...  what the failed tests said last
     python3 tests/sum_up.py --skips REPORT...     why tests were skipped
+    python3 tests/sum_up.py --repeat PRESET REPORT...   each failed test, with the command that runs it alone
 
 A GoogleTest program, or a class of Python's unittest, is one test of ctest and counts as many as it ran, by its own
 closing lines.
 """
 import collections
+import os
 import re
+import shlex
 import sys
 import xml.etree.ElementTree as xml
 from collections.abc import Iterator
@@ -66,6 +69,30 @@ def show_failures(reports: list[str]) -> None:
             print("\n".join("   " + line for line in said.splitlines()[-LINES_MAX:]))
 
 
+def commands_to_repeat(test: xml.Element, preset: str) -> dict[str, list[str]]:
+    """Returns a command for each failed test, by its name. After a crash only ctest's name for the test is known."""
+    name, said = test.get("name", ""), test.findtext("system-out") or ""
+    program, _, rest = name.partition(".")
+    if program == "cluster":
+        run = [f"BELLWETHER_BIN=build/{preset}/bin", "python3", "tests/cluster/run.py", "--exactly"]
+        if older := os.environ.get("BELLWETHER_OLD_BIN"):
+            run.insert(0, f"BELLWETHER_OLD_BIN={os.path.relpath(older)}")
+        methods = [f"{rest.partition('.')[0]}.{method.removeprefix('test_')}" if method.startswith("test_") else rest
+                   for method in failed_methods(said)]
+        return {method: [*run, method] for method in methods or [rest]}
+    cases = re.findall(r"^\[  FAILED  \] ([\w/]+\.[\w/]+)", said, re.MULTILINE)
+    if cases and program.endswith("_test"):
+        return {case: [f"build/{preset}/bin/{program}", f"--gtest_filter={case}"] for case in cases}
+    return {name: ["ctest", "--preset", preset, "-R", f"^{name}$"]}
+
+
+def show_commands(preset: str, reports: list[str]) -> None:
+    for test in tests_of(reports):
+        if test.get("status") == "fail":
+            for name, command in commands_to_repeat(test, preset).items():
+                print(f"failed: {name}\n    {shlex.join(command)}")
+
+
 def show_skips(reports: list[str]) -> None:
     tests_by_reason = collections.defaultdict(list)
     for test in tests_of(reports):
@@ -81,6 +108,8 @@ def show_skips(reports: list[str]) -> None:
 def main(words: list[str]) -> None:
     if words[0] == "--failures":
         show_failures(words[1:])
+    elif words[0] == "--repeat":
+        show_commands(words[1], words[2:])
     elif words[0] == "--skips":
         show_skips(words[1:])
     else:
