@@ -6,7 +6,7 @@ execute_process(COMMAND ${Python3_EXECUTABLE} -c "import sys; print(sys.executab
   OUTPUT_VARIABLE python OUTPUT_STRIP_TRAILING_WHITESPACE COMMAND_ERROR_IS_FATAL ANY)
 set(runner ${CMAKE_CURRENT_SOURCE_DIR}/run.py)
 file(GLOB test_files CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*_test.py)
-set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${test_files} ${runner} subjects.py)
+set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${test_files} ${runner} subjects.py slow.txt)
 execute_process(COMMAND ${python} ${runner} --list
   OUTPUT_VARIABLE list OUTPUT_STRIP_TRAILING_WHITESPACE COMMAND_ERROR_IS_FATAL ANY)
 string(REPLACE "\n" ";" list "${list}")
@@ -27,7 +27,7 @@ foreach(line ${list})
   set_tests_properties(cluster.${name} PROPERTIES
     ENVIRONMENT BELLWETHER_BIN=${CMAKE_RUNTIME_OUTPUT_DIRECTORY}
     LABELS "${labels}" RUN_SERIAL ${alone} TIMEOUT 600 SKIP_RETURN_CODE 77)
-  if(name MATCHES "${long_tests}")
+  if(name MATCHES "${long_tests}" OR "slow" IN_LIST traits)
     set_tests_properties(cluster.${name} PROPERTIES COST 100)
   endif()
   if("go" IN_LIST traits)

@@ -3,7 +3,7 @@
 
     BELLWETHER_BIN=build/release/bin python3 tests/cluster/run.py [WORD...]
     python3 tests/cluster/run.py --list            the tests as ctest knows them, and their labels
-    python3 tests/cluster/run.py --exactly NAME    one of these
+    python3 tests/cluster/run.py --exactly NAME    one of these, or one method of such a class
 
 ctest calls it once for each line of the list: a test method, or a class whose tests share a cluster.
 Exit status: 0 passed, 1 failed, 77 all skipped.
@@ -16,11 +16,12 @@ import unittest
 HERE = pathlib.Path(__file__).resolve().parent
 sys.path[:0] = [str(HERE), str(HERE.parent / "measure"), str(HERE.parents[1] / "tools")]
 from harness.shares import share_of  # noqa: E402
+from slow import slow_tests  # noqa: E402
 from subjects import subjects_of  # noqa: E402
 
 SKIPPED = 77
 # tools/test --ci runs one share of the thorough tests.
-SHARES = 5
+SHARES = 10
 # ctest starts this program hundreds of times, and each would compile the same modules where PYTHONDONTWRITEBYTECODE is set.
 sys.dont_write_bytecode = False
 
@@ -78,6 +79,9 @@ def traits(test):
         labels.append(f"share-{share_of(name_in_ctest(test), SHARES)}")
     elif "upgrade" not in labels:
         labels.append("ordinary")
+        # Go compiles for minutes with an empty cache, whatever the last measurement says.
+        if "go" in labels or name_in_ctest(test) in slow_tests():
+            labels.append("slow")
     module = type(test).__module__
     return [*labels, f"{module}.py", *subjects_of(module)]
 
@@ -104,7 +108,7 @@ def main(words):
         return 0
     os.environ["PYTHONFAULTHANDLER"] = "1"
     if words[:1] == ["--exactly"]:
-        chosen = [test for test in tests if name_in_ctest(test) in words[1:]]
+        chosen = [test for test in tests if {name_in_ctest(test), short_name(test)} & set(words[1:])]
     else:
         chosen = [test for test in tests if not words or any(word in short_name(test) for word in words)]
     result = unittest.TextTestRunner(verbosity=2, resultclass=Result).run(unittest.TestSuite(chosen))

@@ -4,9 +4,10 @@ bellwether_test(simulation_test SOURCES byte_disk_test.cpp last_words.cpp simula
 bellwether_test(scenarios_test SOURCES last_words.cpp scenarios_test.cpp DEPENDS simulation SHARDS 2)
 bellwether_test(runner_test SOURCES runner_test.cpp DEPENDS simulation)
 
-# The program itself, in the sizes of tools/test and of tools/test --ci.
-add_test(NAME simulator.few-seeds COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/seeds $<TARGET_FILE:bellwether-simulate> 10 500 500)
+# The program itself, in the sizes of tools/test, of --ci and of --all.
+add_test(NAME simulator.few-seeds COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/seeds $<TARGET_FILE:bellwether-simulate> 2 100 100)
+add_test(NAME simulator.more-seeds COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/seeds $<TARGET_FILE:bellwether-simulate> 10 500 500)
 add_test(NAME simulator.many-seeds COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/seeds $<TARGET_FILE:bellwether-simulate> 50 1750 3500)
-foreach(size few-seeds many-seeds)
+foreach(size few-seeds more-seeds many-seeds)
   set_tests_properties(simulator.${size} PROPERTIES LABELS ${size} COST 1000 TIMEOUT 3600)
 endforeach()

@@ -1,0 +1,45 @@
+#!/usr/bin/env python3
+"""Rewrites slow.txt, the list of cluster tests that plain tools/test leaves to --ci, from the times of ctest's runs.
+
+    tools/test --ci && python3 tests/cluster/slow.py [build/release]
+"""
+import functools
+import pathlib
+import re
+import subprocess
+import sys
+
+HERE = pathlib.Path(__file__).resolve().parent
+TOP = HERE.parents[1]
+LIST = HERE / "slow.txt"
+SLOW_S = 10
+
+
+@functools.cache
+def slow_tests() -> set[str]:
+    return set(LIST.read_text().split())
+
+
+def classes_by_guarantee() -> list[list[str]]:
+    section = (TOP / "docs/internals/testing.md").read_text().split("## Which test shows what")[1].split("\n## ")[0]
+    return [re.findall(r"`(\w+)`", row.split("|")[3]) for row in section.splitlines() if row.startswith("|")]
+
+
+def main(build: pathlib.Path) -> None:
+    listed = subprocess.check_output([sys.executable, HERE / "run.py", "--list"], text=True)
+    names = {name for name, *labels in map(str.split, listed.splitlines())
+             if "ordinary" in labels and not {"alone", "go"} & set(labels)}
+    costs = (build / "Testing/Temporary/CTestCostData.txt").read_text()
+    seconds = {name: float(cost) for name, cost in re.findall(r"^cluster\.(\S+) [1-9]\d* (\S+)$", costs, re.MULTILINE)}
+    slow = {name for name in names if (seconds[name] > SLOW_S if name in seconds else name in slow_tests())}
+    # Each guarantee keeps its quickest test.
+    for classes in classes_by_guarantee():
+        tests = sorted(name for name in names if name.partition(".")[0] in classes)
+        if tests and slow.issuperset(tests):
+            slow.remove(min(tests, key=lambda name: seconds.get(name, float("inf"))))
+    LIST.write_text("".join(f"{name}\n" for name in sorted(slow)))
+    print(f"{LIST.name} names {len(slow)} of {len(names)} tests")
+
+
+if __name__ == "__main__":
+    main(pathlib.Path(sys.argv[1]) if sys.argv[1:] else TOP / "build/release")
