@@ -15,6 +15,7 @@ namespace bellwether::node {
 namespace {
 
 constexpr std::size_t secrets_max = 16;
+constexpr std::chrono::milliseconds learns_again_after{50};
 
 bool is_mark(std::string_view text) {
   return text.size() == 2 * sizeof(access::Mark) && text.find_first_not_of(hex_digits) == text.npos;
@@ -65,8 +66,10 @@ void Revocations::learn(service::Service::OnAnswered done) {
 void Revocations::on_step(const state::Store& decided, bool has_leader) {
   if (!keyring_) return;
   if (keyring_->knows_revoked()) return follow(decided);
-  if (!has_leader || std::exchange(is_learning_, true)) return;
-  learn([this](const Packet&) { is_learning_ = false; });
+  if (!has_leader || Clock::now() < learns_from_) return;
+  learns_from_ = Clock::time_point::max();
+  // A leaving node refuses the read within this step. An immediate retry would keep the step from ever ending.
+  learn([this](const Packet&) { learns_from_ = Clock::now() + learns_again_after; });
 }
 
 void Revocations::follow(const state::Store& store) {

@@ -3,6 +3,7 @@
 // Threads: the I/O thread.
 #pragma once
 
+#include <chrono>
 #include <functional>
 #include <memory>
 
@@ -27,13 +28,16 @@ class Revocations {
   void on_step(const state::Store& decided, bool has_leader);
 
  private:
+  using Clock = std::chrono::steady_clock;
+
   void follow(const state::Store& store);
 
   std::shared_ptr<access::Keyring> keyring_;
   service::StoreService& store_;
   std::function<void()> on_change_;
   std::shared_ptr<const access::RevokedNames> known_;
-  bool is_learning_ = false;
+  // on_step() begins no read before this time, which is max() while a read is in flight.
+  Clock::time_point learns_from_;
 };
 
 }  // namespace bellwether::node

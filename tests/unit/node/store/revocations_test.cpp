@@ -62,6 +62,19 @@ TEST_F(RevocationsTest, ANodeThatHasStartedKnowsNobodyBeforeItHasHeardTheLeader)
   EXPECT_TRUE(keyring->knows_revoked());
 }
 
+// A node that got SIGINT just after its start refused this read and retried it without end, all within one step.
+TEST_F(RevocationsTest, AFailedReadIsRetriedOnlyAfterAPause) {
+  using Clock = std::chrono::steady_clock;
+  const auto began = Clock::now();
+  store.error.emplace().code = ErrorCode::leaving;
+  revocations.on_step(store.store, true);
+  store.error.reset();
+  while (!keyring->knows_revoked() && Clock::now() < began + std::chrono::seconds(30))
+    revocations.on_step(store.store, true);
+  EXPECT_TRUE(keyring->knows_revoked());
+  EXPECT_GE(Clock::now() - began, std::chrono::milliseconds(50));
+}
+
 TEST_F(RevocationsTest, WhatNoTokenCanBeCalledIsRefused) {
   for (const char* name : {"", "two words", "billing all", "a/b"}) {
     revocations.revoke({name}, note());
