@@ -81,6 +81,7 @@ Program::~Program() = default;
 int Program::run() {
   if (did(data_.open()) && listen()) {
     watch_signals();
+    stop_deadline_.emplace();
     watch_rotations();
     manager_.ready([this] { return standing(); });
     options_.is_dev ? begin_alone() : begin();
@@ -469,6 +470,7 @@ void Program::watch_signals() {
 void Program::stop_watching_signals() {
   std::error_code unused;
   signals_.clear(unused);
+  stop_deadline_.reset();
 }
 
 // A terminal that is closed ends the node, as ever; there is nothing to rotate then.

@@ -30,6 +30,7 @@
 #include "node/report/step_meter.hpp"
 #include "node/report/traces.hpp"
 #include "node/service_manager.hpp"
+#include "node/stop_deadline.hpp"
 #include "storage/log_store.hpp"
 #include "transport/listener.hpp"
 
@@ -103,6 +104,7 @@ class Program {
   DataPlaces places_;
   std::function<LimitUse(const state::Store&)> services_in_use_;
   asio::signal_set signals_{io_};
+  std::optional<StopDeadline> stop_deadline_;
   asio::signal_set rotations_{io_};
   asio::steady_timer founding_timer_{io_};
   asio::steady_timer exit_timer_{io_};

@@ -65,6 +65,26 @@ class ASignal(ClusterTest):
         self.assertEqual(-SIGTERM, node.wait_for_exit())
 
 
+@thorough("it waits 25 s for the deadline")
+class StopDeadline(ClusterTest):
+    def test_one_signal_ends_a_node_whose_disk_hangs(self):
+        """SIGINT hangs the I/O thread in the identity file, and SIGTERM hangs the closing of the log."""
+        for number in (SIGINT, SIGTERM):
+            node = self.cluster.new_node()
+            disk = FaultyDisk(node)
+            node.start("--makeMasterOnError", "--clusterip", node.address, "--join-timeout", "1")
+            until(node.leader_id, "the node leads")
+            self.append(node, "kept")
+            disk.set(*KINDS, hangs=1)
+            node.signal(number)
+        for node in self.cluster.nodes:
+            self.assertEqual(1, node.wait_for_exit())
+            self.assertIn("has not finished stopping within 25 s", node.said())
+            node.environment = {}
+            node.start()
+            until(lambda: node.status()["next_offset"] == 1, "the node has its message")
+
+
 class Sigint(SharedClusterTest):
     def test_without_a_majority_says_that_it_is_still_a_member(self):
         for node in self.followers:
