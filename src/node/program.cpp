@@ -87,6 +87,7 @@ int Program::run() {
     options_.is_dev ? begin_alone() : begin();
     run_handlers();
   }
+  file_watch_.reset();
   data_.close();
   const bool may_rejoin =
       options_.rejoin && !ends_by_ &&
@@ -435,6 +436,7 @@ void Program::start_node() {
   if (!options_.data_directory_is_given) places_.note(data_.directory().path());
   if (const auto text = in_words(copies_of(data_.directory().path())); !text.empty()) log::info(text);
   small_writes_.of(*opened.store);
+  file_watch_.emplace(data_.directory(), *opened.store);
   Node::Events events;
   events.on_exit = [this](int status) { exit(status); };
   events.other_limits = [this](const state::Store& store) {

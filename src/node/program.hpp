@@ -15,6 +15,7 @@
 #include "node/access_files.hpp"
 #include "node/engine/durable_signal.hpp"
 #include "node/engine/small_writes.hpp"
+#include "node/file_watch.hpp"
 #include "node/joining/data_places.hpp"
 #include "node/joining/inquiry.hpp"
 #include "node/joining/join_plan.hpp"
@@ -115,6 +116,7 @@ class Program {
   DurableSignal durable_{io_, [this](RecordNumber upto) { on_durable(upto); }};
   SmallWrites small_writes_{io_, steps_, [this](RecordNumber upto) { on_durable(upto); }};
   OwnData data_;
+  std::optional<FileWatch> file_watch_;
   Reception reception_{metrics_};
   ServiceReception service_{metrics_, own_names(options_), options_.datacenter};
   std::unique_ptr<transport::Listener> listener_;

@@ -95,6 +95,11 @@ struct EntriesFrom {
   std::vector<EntryPtr> entries;
 };
 
+struct SegmentNumbers {
+  std::uint64_t oldest = 0;
+  std::uint64_t newest = 0;
+};
+
 class LogStore {
  public:
   struct Events {
@@ -177,6 +182,8 @@ class LogStore {
 
   // Where in the log the entries behind this one begin, or somewhat further on: to say how much there is.
   virtual std::uint64_t position_behind(Index index) const = 0;
+  // Any thread may call this function. A segment leaves the range before the log removes its file.
+  virtual SegmentNumbers segments_in_use() const { return {}; }
 
   // What is dropped: the entries up to this one; reading them fails with LogError::dropped. Their files go when the
   // record that says so is durable (CompactRecord, InstallRecord).

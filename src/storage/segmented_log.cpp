@@ -113,6 +113,11 @@ void SegmentedLog::start_cleaner(const CleanerEvents& events) {
   cleaner_.emplace(files_, options_, events, [this](Index index) { backfill_.make(index); });
 }
 
+SegmentNumbers SegmentedLog::segments_in_use() const {
+  const std::vector<SegmentPlace> segments = files_.map().segments();
+  return {segments.front().header.number, segments.back().header.number};
+}
+
 void SegmentedLog::close() {
   if (cleaner_) cleaner_->stop();
   writer_.stop();

@@ -54,6 +54,7 @@ class SegmentedLog final : public LogStore {
   void wake_writer() override {
     writer_.hand_over(std::make_shared<const std::vector<replication::NumberedRecord>>());
   }
+  SegmentNumbers segments_in_use() const override;
   bool is_base_broken() const override { return files_.checkpoints().is_base_broken(); }
   void start_cleaner(const CleanerEvents& events) override;
   void tell_cleaner(CleanerView&& view) override { cleaner_->on_view(std::move(view)); }

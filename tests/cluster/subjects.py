@@ -10,7 +10,8 @@ STORE = "store locks consul_calls etcd keys_as_text"
 TOPICS = ("append_to log_calls log_retention committed_reads kafka kafka_transactions late_requests "
           "combinations topic_rules")
 SECURITY = "secret securing revocation rights audit closed_network forgotten_secret kafka_closed"
-DISKS = "storage damage repair power_cut disk_faults full_disk retention* archive release old_copies volume purge"
+DISKS = ("storage damage repair power_cut disk_faults full_disk retention* archive release old_copies volume purge "
+         "lost_files")
 BACKUPS = "backup* logs_restored topic_copies release"
 
 SUBJECTS = {

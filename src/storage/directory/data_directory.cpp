@@ -157,6 +157,8 @@ Result<DataDirectory> DataDirectory::open(const fs::path& path) {
   return DataDirectory(*clean, *std::move(lock));
 }
 
+fs::path DataDirectory::identity_path() const { return path_ / identity_name; }
+
 Result<std::optional<Identity>> DataDirectory::read_identity() const {
   return read_sealed(path_, identity_name, decode_identity);
 }

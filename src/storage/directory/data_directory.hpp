@@ -54,6 +54,7 @@ class DataDirectory {
 
   const std::filesystem::path& path() const { return path_; }
   std::filesystem::path log_path() const { return path_ / "log"; }
+  std::filesystem::path identity_path() const;
 
   Result<std::optional<Identity>> read_identity() const;  // none: a new directory
   Result<void> write_identity(const Identity& identity);  // atomically, durable when it returns
