@@ -98,8 +98,12 @@ int run_doctor(const Options& options) {
   auto list = ask_for_problems(options.members, options.timeout, query);
   if (!list) return not_done(list.error().what);
   const StatusAnswer status = status_of_any(options).value_or(StatusAnswer());
-  if (status.members.empty())
-    return not_done("no member has listed the members, so the check is incomplete; try again");
+  if (status.members.empty()) {
+    const std::string incomplete = "no member has listed the members, so the check is incomplete";
+    if (list->at("problems").empty()) return not_done(incomplete + "; try again");
+    // A new node behind a firewall never learns the members, but knows what is wrong.
+    warn(incomplete);
+  }
   for (const MemberStatus& member : status.members) {
     if (member.id == status.id || !member.reachable || member.version.empty()) continue;
     if (const auto theirs = ask_for_problems({member.address}, optional_list_within, query)) {

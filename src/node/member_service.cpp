@@ -80,8 +80,12 @@ service::Vitals MemberService::vitals() {
   service::Vitals vitals;
   for (const auto& [id, member] : engine_.replica().tail_state().members().all()) {
     const bool refuses = status_.refusals != nullptr && status_.refusals->contains(id);
-    vitals.members[id] = {report_of(id), members_.of(id).is_in_sync, refuses ? status_.refusals->at(id) : "",
-                          status_.is_cut_off(id)};
+    vitals.members[id] = {report_of(id),
+                          members_.of(id).is_in_sync,
+                          refuses ? status_.refusals->at(id) : "",
+                          status_.is_cut_off(id),
+                          status_.links != nullptr && status_.links->cannot_connect_to(id),
+                          status_.links != nullptr && status_.links->is_not_dialled_by(id)};
   }
   for (const auto& [name, topic] : logs_.logs().all()) {
     if (retention_watch_.is_cut_short(topic.id)) vitals.topics_cut_short.push_back(name);
@@ -91,6 +95,7 @@ service::Vitals MemberService::vitals() {
   if (status_.door != nullptr) vitals.expiries = status_.door->expiries();
   vitals.damaged_files = engine_.disk_report().damaged_files;
   vitals.is_disk_stalled = engine_.replica().disk_stalled();
+  vitals.is_blocked = status_.links != nullptr && !status_.links->blocked_inbound().empty();
   return vitals;
 }
 

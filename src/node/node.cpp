@@ -109,6 +109,7 @@ Node::Node(asio::io_context& io, const Options& options, storage::DataDirectory&
       service_(io, status_source(options, door), engine_, member_states_, options.keyring, events_.on_revoked,
                events_.other_limits),
       dispatcher_(io, own_, engine_, service_, inbound_, metrics, dispatcher_events()),
+      link_watch_(io, own_.address, addresses_.wanted(), refusals_),
       recovered_elsewhere_(options.seeds_are_given ? seed_addresses(options) : std::vector<std::string>()),
       rejoins_(options.rejoin),
       is_dev_(options.is_dev),
@@ -134,6 +135,7 @@ StatusSource Node::status_source(const Options& options, const SecurityWatch& do
           .door = &door,
           .refusals = &refusals_,
           .names = &people_call_,
+          .links = &link_watch_,
           .is_cut_off = [this](NodeId peer) { return peers_.is_stalled(peer); }};
 }
 
@@ -165,11 +167,13 @@ Peers::Events Node::peer_events() {
     refusals_.erase(peer);
     recovered_elsewhere_.forget(peer);
     id_conflict_.on_up(peer);
+    link_watch_.links().on_up(peer, OneWayLinks::Clock::now());
     member_states_.on_reached(peer, peers_.remembered().of(peer));
     engine_.step()->on_link_up(peer);
   };
   events.on_down = [this](NodeId peer) {
     id_conflict_.on_down(peer);
+    link_watch_.links().on_down(peer);
     engine_.step()->on_link_down(peer);
   };
   events.on_refused = [this](NodeId peer, const ErrorAnswer& why) { on_refused(peer, why); };
@@ -185,9 +189,13 @@ Dispatcher::Events Node::dispatcher_events() {
   };
   events.on_heartbeat = [this](NodeId from, const HeartbeatRequest& heartbeat) {
     member_states_.on_heartbeat(from, heartbeat);
+    link_watch_.links().on_heartbeat(from, peers_.is_stalled(from), OneWayLinks::Clock::now());
   };
   events.purge_files = [this](Index index) { return compactor_.purge(index); };
-  events.on_silent = [this](NodeId peer) { peers_.on_silent(peer); };
+  events.on_silent = [this](NodeId peer) {
+    peers_.on_silent(peer);
+    link_watch_.links().on_closed(peer);
+  };
   return events;
 }
 
@@ -269,6 +277,7 @@ void Node::tell_metrics(metrics::Exposition& exposition) {
 // ---- members
 void Node::on_hello(const Hello& hello) {
   peers_.on_hello(hello);
+  link_watch_.links().on_accepted(hello.from);
   names_.hear(hello.from, hello.address, hello.priority);
   people_call_[hello.from] = hello.name;
   member_states_.on_hello(hello.from, hello.outside_address, hello.rack, hello.release);

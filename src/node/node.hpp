@@ -32,6 +32,7 @@
 #include "node/reading/tails.hpp"
 #include "node/report/catch_up.hpp"
 #include "node/report/clock_watch.hpp"
+#include "node/report/link_watch.hpp"
 #include "node/report/metrics.hpp"
 #include "node/report/notices.hpp"
 #include "node/report/security_watch.hpp"
@@ -113,6 +114,7 @@ class Node {
   std::shared_ptr<Departure> departure_;
   std::map<NodeId, std::string> refusals_;     // the last one of each peer, so that it is said once
   std::map<NodeId, std::string> people_call_;  // each member that was heard, by its own word
+  LinkWatch link_watch_;
   RecoveredElsewhere recovered_elsewhere_;
   const bool rejoins_;  // --rejoin
   const bool is_dev_;

@@ -22,6 +22,10 @@ struct Vitals {
     // The member refuses this node's link for this reason.
     std::string refusal = {};
     bool loses_packets = false;
+    // The member sends heartbeats to this node, which cannot connect to it.
+    bool is_blocked = false;
+    // The member has accepted this node's connection, and does not connect back.
+    bool does_not_connect = false;
   };
 
   std::map<NodeId, Member> members;
@@ -32,6 +36,8 @@ struct Vitals {
   std::vector<std::string> expiries;
   std::uint64_t damaged_files = 0;
   bool is_disk_stalled = false;
+  // Members that this node has reached cannot connect to it.
+  bool is_blocked = false;
 };
 
 struct ProblemQuery {

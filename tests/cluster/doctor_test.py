@@ -55,6 +55,20 @@ class Doctor(ClusterTest):
         self.ctl(removal)
         self.see_health()
 
+    def test_a_new_member_that_nobody_can_connect_to(self) -> None:
+        """Such a node once logged "joined" and nothing else, and doctor advised to start it."""
+        first = self.cluster.add_node()
+        wrong = f"127.0.0.1:{processes.free_port()}"
+        new = self.cluster.new_node().start("--clusterip", first.address, "--advertise", wrong)
+        self.see("member-down", "it is running, but member 1 cannot connect to its address")
+        until(lambda: f"cannot connect to its address {wrong}" in first.said(), "the leader logs the cause")
+        until(lambda: f"cannot connect to this node's address {wrong}" in new.said(), "the new node logs the cause")
+        self.assertIn(b"firewall", self.cluster.ctl("doctor", at=new).stdout)
+        new.stop()
+        self.see("member-down", "Check that its process runs")
+        new.start("--clusterip", first.address)
+        self.see_health()
+
     def test_a_hung_disk_of_another_member(self) -> None:
         self.cluster.start(2)
         third = self.cluster.new_node()

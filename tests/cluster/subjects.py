@@ -42,7 +42,7 @@ SUBJECTS = {
     "src/node/links": "bad_peer impostors links slow_links moving names",
     "src/node/options": "settings typing_mistakes packaging dev_mode",
     "src/node/reading": f"{TOPICS} reading proxy backup batches_in_messages kafka_fetch clock",
-    "src/node/report": "metrics traces clock service watch audit isolation",
+    "src/node/report": "metrics traces clock service watch audit isolation doctor",
     "src/node/store": f"{STORE} revocation",
     "src/producer": "clients files killing log_tools",
     "src/records": "batches_in_messages committed_reads compaction kafka kafka_clients",

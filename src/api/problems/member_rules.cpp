@@ -10,6 +10,9 @@ namespace {
 
 using MemberVitals = service::Vitals::Member;
 
+constexpr const char* firewall_advice =
+    "Open that port in the firewall, or correct the member's --advertise.";
+
 std::string id_of(NodeId member) { return std::to_string(number(member)); }
 std::string name_of(const MemberStatus& member) {
   return "member " + id_of(member.id) + " (" + member.address + ")";
@@ -20,12 +23,15 @@ bool is_behind(const MemberFacts& facts, const MemberStatus& member) {
          !facts.vitals.members.at(member.id).is_in_sync;
 }
 
-void check_leader(const StatusAnswer& status, Report& report) {
+void check_leader(const StatusAnswer& status, const service::Vitals& vitals, Report& report) {
   if (status.leader) return;
+  const std::string summary =
+      "member " + id_of(status.id) + " has no leader, so writes fail: " + status.no_leader;
+  if (vitals.is_blocked) return report.add({Kind::no_leader, true, summary, firewall_advice, "", status.id});
   const bool lacks_majority = status.no_leader.starts_with("no majority");
   report.add({.kind = Kind::no_leader,
               .is_critical = true,
-              .summary = "member " + id_of(status.id) + " has no leader, so writes fail: " + status.no_leader,
+              .summary = summary,
               .advice = lacks_majority
                             ? "Start the missing members, or repair the network. If a majority is lost for "
                               "good, stop the survivors, and see what one of them can recover:"
@@ -45,6 +51,12 @@ void check_silence(const StatusAnswer& status, const MemberStatus& member, const
   if (!vitals.refusal.empty()) {
     problem.summary += ", because it refuses the connection: " + vitals.refusal;
     problem.advice = "Correct its flags, and restart it.";
+  } else if (vitals.is_blocked) {
+    problem.summary += ": it is running, but member " + id_of(status.id) + " cannot connect to its address";
+    problem.advice = firewall_advice;
+  } else if (vitals.does_not_connect) {
+    problem.summary += ": it is running, but cannot connect to the address of member " + id_of(status.id);
+    problem.advice = "Check the firewall and the --advertise of member " + id_of(status.id) + ".";
   } else if (vitals.loses_packets) {
     problem.summary += ", and packets to it are lost";
     problem.advice = "Check its machine, the network and the firewall.";
@@ -153,7 +165,7 @@ void follow_members(const MemberFacts& facts, const History& before, Time now, H
 }
 
 void check_members(const MemberFacts& facts, const History& history, Time now, Report& report) {
-  check_leader(facts.status, report);
+  check_leader(facts.status, facts.vitals, report);
   History current;
   follow_members(facts, history, now, current);
   for (const MemberStatus& member : facts.status.members) {

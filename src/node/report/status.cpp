@@ -46,6 +46,8 @@ void add_refusals(const StatusSource& source, std::vector<std::string>& changes)
 }
 
 std::string broken_links(const StatusSource& source) {
+  if (source.links != nullptr && !source.links->blocked_inbound().empty())
+    return "; " + source.links->blocked_inbound();
   std::vector<LeaderInfo> cut_off = missing_voters(source.replica);
   std::erase_if(cut_off, [&](const LeaderInfo& voter) { return !source.is_cut_off(voter.id); });
   if (cut_off.empty()) return {};

@@ -7,6 +7,7 @@
 #include <map>
 #include <string>
 
+#include "node/report/link_watch.hpp"
 #include "node/report/security_watch.hpp"
 #include "protocol/packets.hpp"
 #include "replication/replica.hpp"
@@ -23,6 +24,7 @@ struct StatusSource {
   const std::map<NodeId, std::string>* refusals = nullptr;
   // What people call the members, as far as this node has heard from them since its start.
   const std::map<NodeId, std::string>* names = nullptr;
+  const LinkWatch* links = nullptr;
   // Returns true if the packets to that member's machine get lost.
   std::function<bool(NodeId)> is_cut_off = [](NodeId) { return false; };
 };
