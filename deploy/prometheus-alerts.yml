@@ -17,6 +17,13 @@ groups:
         annotations:
           summary: "No member of Bellwether knows a leader"
           description: "Messages are refused so that none is lost. bellwetherctl status, asked of any member, says who is missing."
+      - alert: BellwetherCannotCommit
+        expr: bellwether_problems{kind="cannot-commit"} > 0
+        for: 10s
+        labels: {severity: critical, problem: cannot-commit}
+        annotations:
+          summary: "The leader {{ $labels.instance }} cannot commit, so all writes fail"
+          description: "bellwetherctl doctor names the voters that are down, full or behind."
       - alert: BellwetherMemberWithoutLeader
         expr: bellwether_leader_known == 0
         for: 1m

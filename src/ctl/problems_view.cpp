@@ -59,9 +59,12 @@ void merge_problems(const Json& theirs, Json& list) {
   };
   const Json known = list.at("problems");
   for (const Json& problem : theirs.at("problems")) {
-    if (std::none_of(known.begin(), known.end(),
-                     [&](const Json& other) { return subject_of(other) == subject_of(problem); }))
-      list.at("problems").push_back(problem);
+    if (std::any_of(known.begin(), known.end(),
+                    [&](const Json& other) { return subject_of(other) == subject_of(problem); }))
+      continue;
+    // Only the leader knows that it cannot commit, and no other problem matters as much.
+    Json& problems = list.at("problems");
+    problems.insert(problem.at("kind") == "cannot-commit" ? problems.begin() : problems.end(), problem);
   }
   list.at("more") = std::max(list.at("more"), theirs.at("more"));
 }

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "node/options/host_names.hpp"
+#include "node/report/log.hpp"
 #include "node/report/log_metrics.hpp"
 #include "node/report/story.hpp"
 #include "protocol/limits.hpp"
@@ -96,6 +97,7 @@ service::Vitals MemberService::vitals() {
   vitals.damaged_files = engine_.disk_report().damaged_files;
   vitals.is_disk_stalled = engine_.replica().disk_stalled();
   vitals.is_blocked = status_.links != nullptr && !status_.links->blocked_inbound().empty();
+  vitals.commit_stall = commit_stall();
   return vitals;
 }
 
@@ -106,7 +108,7 @@ bool MemberService::is_known_as(std::string_view host) {
 }
 
 std::vector<service::Service::Check> MemberService::readiness() {
-  return {check_staying(), check_leader(), check_catch_up(), check_disk()};
+  return {check_staying(), check_leader(), check_catch_up(), check_disk(), check_commits()};
 }
 
 service::Service::Check MemberService::check_staying() const {
@@ -138,6 +140,30 @@ service::Service::Check MemberService::check_disk() const {
   if (replica.disk_stalled()) return {"disk", false, "disk-refusing", "the disk does not complete writes"};
   return {"disk", replica.room() != replication::Room::none, "disk-refusing",
           "there is no disk space for messages"};
+}
+
+service::Service::Check MemberService::check_commits() const {
+  const std::string why = commit_stall();
+  return {"commits", why.empty(), "cannot-commit", why};
+}
+
+void MemberService::watch_commits() {
+  const auto& replica = engine_.replica();
+  const bool leads = replica.role() == replication::Role::leader;
+  const bool was_stalled = stall_.holds();
+  stall_.observe({.committed = replica.decided(),
+                  .is_waiting = leads && replica.undecided_entries() > 0,
+                  .hears_majority = replica.leader() == status_.self,
+                  .lacks_space = replica.lacks_kept_space()},
+                 engine_.step_began());
+  if (stall_.holds() && !was_stalled) log::error("this node leads, but writes fail: " + commit_stall());
+  if (!stall_.holds() && was_stalled && leads) log::info("writes are committed again");
+}
+
+std::string MemberService::commit_stall() const {
+  if (!stall_.holds() || engine_.replica().leader() != status_.self) return {};
+  return "nothing has been committed for " + std::to_string(stall_.waited().count()) + " s" +
+         obstacles_to_commit(engine_.replica(), status_.self);
 }
 
 }  // namespace bellwether::node

@@ -15,6 +15,7 @@
 #include "node/member_logs.hpp"
 #include "node/reading/log_retention.hpp"
 #include "node/reading/tails.hpp"
+#include "node/report/commit_stall.hpp"
 #include "node/report/disk_watch.hpp"
 #include "node/report/election_history.hpp"
 #include "node/report/limit_watch.hpp"
@@ -71,6 +72,7 @@ class MemberService : public service::Service {
     logs_.on_step();
     revocations_.on_step(engine_.replica().store(), engine_.replica().leader().has_value());
     elections_.on_step(engine_.replica());
+    watch_commits();
   }
 
   StatusAnswer standing() const {
@@ -119,6 +121,10 @@ class MemberService : public service::Service {
     return id == status_.self ? own_report() : members_.report_of(id);
   }
   void add_reports(std::vector<MemberStatus>& members) const;
+  void watch_commits();
+  // Returns an empty text unless this node leads and cannot commit.
+  std::string commit_stall() const;
+  Check check_commits() const;
   Check check_leader() const;
   Check check_catch_up() const;
   Check check_disk() const;
@@ -137,6 +143,7 @@ class MemberService : public service::Service {
   MemberStore store_;
   Revocations revocations_;
   ElectionHistory elections_;
+  CommitStall stall_{status_.heartbeat};
   std::unique_ptr<BucketBackup> backup_;
   bool is_leaving_ = false;
 };

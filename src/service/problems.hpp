@@ -38,6 +38,8 @@ struct Vitals {
   bool is_disk_stalled = false;
   // Members that this node has reached cannot connect to it.
   bool is_blocked = false;
+  // The text says why this node, as the leader, cannot commit. It is empty otherwise.
+  std::string commit_stall;
 };
 
 struct ProblemQuery {

@@ -7,7 +7,7 @@ import shlex
 import subprocess
 from typing import Any
 
-from case import ClusterTest
+from case import ClusterTest, thorough
 from disk import FaultyDisk
 from full_disk_test import SmallDisk
 from harness import processes
@@ -80,6 +80,26 @@ class Doctor(ClusterTest):
         self.see("disk-stalled", "at member 3")
         disk.heal()
         self.see_health("--after", "0s")
+
+    @thorough("a stall begins after 10 s")
+    def test_a_leader_that_cannot_commit_is_not_ready_and_is_listed_first(self) -> None:
+        follower = self.cluster.new_node()
+        disk = FaultyDisk(follower)
+        follower.start("--makeMasterOnError", "--clusterip", follower.address, "--join-timeout", "1")
+        until(lambda: self.cluster.is_voter(follower), "the first node votes")
+        leader, third = self.cluster.start(2)[1:]
+        self.move_leader(leader)
+        third.kill()
+        disk.set("sync", hangs=1)
+        self.cluster.ctl("append", "--timeout", "1s", "hello", at=leader)
+        until(lambda: curl(leader, "/readyz").body == b"cannot-commit\n", "the leader is not ready")
+        first = self.problems()[0]
+        self.assertEqual(("cannot-commit", "critical"), (first["kind"], first["severity"]))
+        self.assertRegex(first["summary"], "node 1 .* has yet to store .*; node 3 .* does not answer")
+        third.start()
+        until(lambda: curl(leader, "/readyz").status == 200, "the leader is ready again")
+        disk.heal()
+        self.see_health()
 
     def test_a_disk_that_fills(self) -> None:
         node = self.cluster.new_node()

@@ -23,6 +23,19 @@ bool is_behind(const MemberFacts& facts, const MemberStatus& member) {
          !facts.vitals.members.at(member.id).is_in_sync;
 }
 
+void check_commits(NodeId self, const service::Vitals& vitals, Report& report) {
+  if (vitals.commit_stall.empty()) return;
+  report.add({.kind = Kind::cannot_commit,
+              .is_critical = true,
+              .summary = "member " + id_of(self) +
+                         " leads, but writes to topics, keys and locks fail: " + vitals.commit_stall,
+              .advice = "A majority of the voters has to store each write, even a deletion. Start the voters "
+                        "that are down, "
+                        "enlarge full disks, and check the disks and links of those that lag:",
+              .command = "bellwetherctl watch",
+              .member = self});
+}
+
 void check_leader(const StatusAnswer& status, const service::Vitals& vitals, Report& report) {
   if (status.leader) return;
   const std::string summary =
@@ -165,6 +178,7 @@ void follow_members(const MemberFacts& facts, const History& before, Time now, H
 }
 
 void check_members(const MemberFacts& facts, const History& history, Time now, Report& report) {
+  check_commits(facts.status.id, facts.vitals, report);
   check_leader(facts.status, facts.vitals, report);
   History current;
   follow_members(facts, history, now, current);

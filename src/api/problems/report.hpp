@@ -12,8 +12,9 @@
 
 namespace bellwether::problems {
 
-// The list is in this order, in which causes precede their effects.
+// The list is in this order. An outage comes first, and otherwise causes precede their effects.
 enum class Kind {
+  cannot_commit,
   no_leader,
   member_down,
   disk_stalled,
@@ -34,10 +35,10 @@ enum class Kind {
   critical_service,
 };
 constexpr std::array kind_names = {
-    "no-leader",     "member-down",        "disk-stalled",      "disk-full",     "disk-filling",
-    "damaged-files", "member-behind",      "backup-failing",    "limit-near",    "mixed-versions",
-    "expiry",        "old-transaction",    "waiting-consumers", "stalled-group", "lost-messages",
-    "retention-cut", "compaction-overdue", "critical-service"};
+    "cannot-commit",  "no-leader",     "member-down",        "disk-stalled",      "disk-full",
+    "disk-filling",   "damaged-files", "member-behind",      "backup-failing",    "limit-near",
+    "mixed-versions", "expiry",        "old-transaction",    "waiting-consumers", "stalled-group",
+    "lost-messages",  "retention-cut", "compaction-overdue", "critical-service"};
 using Counts = std::array<std::uint64_t, kind_names.size()>;
 
 constexpr std::size_t listed_of_a_kind_max = 20;

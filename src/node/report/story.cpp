@@ -93,6 +93,25 @@ std::string why_nobody_leads(const replication::Replica& replica, NodeId self) {
   return "an election is in progress";
 }
 
+std::string obstacles_to_commit(const replication::Replica& replica, NodeId self) {
+  std::string text;
+  for (const NodeId voter : replica.tail_state().members().voters()) {
+    const replication::PeerView view = replica.peer(voter);
+    const std::uint64_t lag =
+        voter == self ? replica.last() - replica.durable() : view.lag.value_or(replica.last());
+    if (lag < replica.undecided_entries()) continue;
+    text += "; " + names_of({member_info(replica, voter)});
+    if (voter != self && !view.answered) {
+      text += " does not answer";
+    } else if (!view.has_room) {
+      text += " has a full disk";
+    } else {
+      text += " has yet to store " + std::to_string(lag) + (lag == 1 ? " entry" : " entries");
+    }
+  }
+  return text;
+}
+
 std::vector<std::string> changes_under_way(const replication::Replica& replica) {
   std::vector<std::string> changes;
   if (replica.is_handing_over()) changes.emplace_back("the leadership is handed over");

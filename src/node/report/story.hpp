@@ -22,4 +22,7 @@ std::vector<std::string> changes_under_way(const replication::Replica& replica);
 // One line: what this member is and who leads, without numbers that change with every message.
 std::string in_short(const StatusAnswer& status);
 
+// Returns a clause for each voter that lacks the leader's first uncommitted entry. Each clause begins with "; ".
+std::string obstacles_to_commit(const replication::Replica& replica, NodeId self);
+
 }  // namespace bellwether::node
