@@ -9,6 +9,7 @@ Needs root (network namespaces), `ip` and `nft`. Exit status: 0 all held, 1 some
 import argparse
 import collections
 import gc
+import itertools
 import pathlib
 import random
 import sys
@@ -26,6 +27,7 @@ from history import contradictions, leader_changes, longest_gap, problems  # noq
 from http_clients import HttpFollower, HttpLines, HttpOnce, HttpPoster, HttpReader  # noqa: E402
 from injection import Faults  # noqa: E402
 from standstill import Standstill  # noqa: E402
+from traffic import NODE_FLAGS, Traffic  # noqa: E402
 
 SKIPPED = 77
 ROUND_S = 20  # then it is waited until all have everything
@@ -48,6 +50,9 @@ class Run:
                         for kind, count in CLIENTS for number in range(count)]
         self.clients.append(Producer("producer", cluster.nodes, seed, cluster.program("bellwether-producer"),
                                      cluster.directory / "producer"))
+        self.traffic = Traffic(cluster, seed, options.backlog_readers) if options.link_mbit else None
+        if self.traffic:
+            self.clients += self.traffic.clients
 
     def appends(self):
         return [append for client in self.clients for append in client.appends]
@@ -72,12 +77,15 @@ class Run:
         until(lambda: self.faults.availability.look() or self.acknowledged_since(healed) > 10, "messages are acknowledged again",
               seconds=RESUMES_WITHIN_S)
         self.cluster.wait_until_whole()
+        renewals = self.traffic.check_renewals() if self.traffic else []
         failed = [f"{client.name}: {client.failure!r}" for client in self.clients if client.failure]
-        return failed + self.cluster.faults()
+        return failed + renewals + self.cluster.faults()
 
     def check(self):
         """After the last round: everything that the clients know against the log of every member."""
         self.faults.availability.stop()
+        for client in self.traffic.clients if self.traffic else []:
+            client.stopped.set()
         for client in self.clients:
             client.finish()
         self.cluster.wait_until_whole()
@@ -130,6 +138,10 @@ def read_arguments():
     parser.add_argument("--nodes", type=int, default=3, choices=range(3, 8), help="how many (default: %(default)s)")
     parser.add_argument("--seed", type=int, default=random.randrange(1_000_000_000), help="of the order of the faults")
     parser.add_argument("--soak", action="store_true", help="only faults that end no process, so that what grows in one shows")
+    parser.add_argument("--link-mbit", type=int, nargs="+", default=[], metavar="RATE",
+                        help="limit each node's link to this many Mbit/s, and add bulk producers, backlog readers and lease "
+                        "renewals; several rates go to the nodes in turn. Needs `tc`")
+    parser.add_argument("--backlog-readers", type=int, default=16, metavar="N", help="with --link-mbit (default: %(default)s)")
     parser.add_argument("--keep", action="store_true", help="leave the nodes' directories when something is wrong")
     parser.add_argument("--verbose", action="store_true", help="tell each fault when it is done")
     parser.add_argument("--broken", choices=broken.names(), help="a node that is broken on purpose, built for it: that it is found is "
@@ -140,11 +152,13 @@ def read_arguments():
 def run(options):
     """What is wrong, a line each."""
     gc.disable()  # it would look at a million appends again and again, and all clients would wait
-    cluster = FaultyCluster(options.bin, random.Random(options.seed))
+    cluster = FaultyCluster(options.bin, random.Random(options.seed), NODE_FLAGS if options.link_mbit else ())
     wrong = ["it was interrupted"]
     run = None
     try:
         cluster.start(options.nodes)
+        for node, mbit in zip(cluster.nodes, itertools.cycle(options.link_mbit)):
+            node.host.limit_at_switch(mbit)
         run = Run(cluster, options, say=(lambda text: print(text, flush=True)) if options.verbose else lambda text: None)
         for client in run.clients:
             client.start()
@@ -159,6 +173,9 @@ def run(options):
         found, logs = run.check()
         wrong += found + growth.problems()
         run.report(logs)
+        if run.traffic:
+            wrong += run.traffic.check_load()
+            print(f"limited links: {run.traffic.summary()}")
         print(f"growth: {growth.summary()}")
         return wrong
     except (AssertionError, OSError) as end:  # of a client; or a node does not come back, or answers no more

@@ -16,15 +16,17 @@ DIVERGED = re.compile("are of two histories")
 
 
 class FaultyCluster(network.NetworkCluster):
-    def __init__(self, programs, random):
+    def __init__(self, programs, random, own_flags=()):
         super().__init__(programs)
         self.random = random
+        self.own_flags = own_flags
         self.disks = {}
         self.clocks = {}  # empty: there is no such library in this build
         self.slow_links = None  # from start() on, where the machine has them
 
     def new_node(self, port=None):
         node = super().new_node(port)
+        node.own_flags += self.own_flags
         self.disks[node] = FaultyDisk(node)
         libraries = [disk_library.LIBRARY, power.LIBRARY]  # a disk that hangs must not hold up the power cut
         node.environment |= power.own_environment(node, self.random.randrange(1000))

@@ -90,6 +90,19 @@ class Host:
                  "burst", "256k", "cburst", "256k", "quantum", 60_000)
         self.run("tc", "qdisc", "add", "dev", "eth0", "parent", "1:1", "bfifo", "limit", mbit * 125 * 30)
 
+    def limit_at_switch(self, mbit: int) -> None:
+        """Limits both directions, with queues of 30 ms. Unlike with limit_uplink(), TCP cannot see these queues."""
+        towards, away = f"link{self.number}", f"from{self.number}"
+        _run("ip", "link", "add", away, "up", "type", "ifb")
+        _run("tc", "qdisc", "add", "dev", towards, "ingress")
+        _run("tc", "filter", "add", "dev", towards, "parent", "ffff:", "protocol", "ip", "u32", "match", "u32", 0, 0,
+             "action", "mirred", "egress", "redirect", "dev", away)
+        for device in (towards, away):
+            _run("tc", "qdisc", "add", "dev", device, "root", "tbf", "rate", f"{mbit}mbit", "burst", "128k", "latency", "30ms")
+        # CUBIC is Linux's usual congestion control, and fills the queues.
+        self.run("ip", "route", "replace", f"{SUBNET}.0/24", "dev", "eth0", "congctl", "cubic")
+        _run("ip", "route", "replace", f"{SUBNET}.0/24", "dev", "switch", "congctl", "cubic")
+
     def run(self, *command, stdin=None):
         _run(*self.entrance, *command, stdin=stdin)
 
