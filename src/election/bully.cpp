@@ -133,7 +133,8 @@ void Bully::judge_own_leadership(const Situation& situation, const Votes& votes)
 // E16: those who are silent may be held up, or what they sent may.
 // What has delayed the answers of one voter may strike any other next, so the greatest patience counts for all (E19).
 bool Bully::forgives(const Situation& situation) {
-  std::uint64_t patience = 0;
+  // A member whose entries are arriving is alive. An older release queues its heartbeats after them (M5).
+  std::uint64_t patience = situation.is_receiving ? patience_heartbeats_max : 0;
   if (round_.do_delays_recur()) {
     for (const NodeId voter : situation.voters) patience = std::max(patience, round_.patience_with(voter));
   }

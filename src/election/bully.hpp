@@ -44,6 +44,8 @@ struct Situation {
   bool has_room = true;      // on the disk
   bool stands_back = false;  // it could not adopt what the others have: for others to lead
   std::uint64_t heartbeats = 1;  // the round's length
+  // A large message is arriving from the leader or, at a candidate, from any member (M5).
+  bool is_receiving = false;
 };
 
 class Bully {

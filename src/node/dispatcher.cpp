@@ -140,7 +140,8 @@ void Dispatcher::take(const Asker& asker, Hello hello) {
     (usual ? log::debug : log::warn)(asker.connection->remote() + " was turned away: " + refused->message);
     return refuse_and_close(asker, *std::move(refused));
   }
-  asker.connection->become_peer();
+  asker.connection->become_peer(
+      lifetime_.guard([this, from = hello.from] { engine_.step()->on_receiving(from); }));
   answer(asker, Packet(inbound_.own_hello(hello.from)));
   events_.on_hello(hello);
 }

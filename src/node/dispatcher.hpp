@@ -9,6 +9,7 @@
 #include <optional>
 #include <string>
 
+#include "base/lifetime.hpp"
 #include "node/engine/engine.hpp"
 #include "node/links/inbound.hpp"
 #include "node/member_service.hpp"
@@ -77,6 +78,7 @@ class Dispatcher : public transport::PacketHandler {
   // So many callers of tokens have begun in the second from this time on.
   std::chrono::steady_clock::time_point callers_counted_since_;
   std::size_t callers_begun_ = 0;
+  Lifetime lifetime_;
 };
 
 }  // namespace bellwether::node

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/assert.hpp"
+
 namespace bellwether::replication {
 namespace {
 
@@ -22,19 +24,22 @@ Candidate::Outcome Candidate::on_promise(NodeId from, Promise promise) {
   const std::optional<EntryRange> missing = std::exchange(promise.missing, std::nullopt);
   const std::optional<SnapshotName> snapshot = promise.snapshot;
   promises_[from] = std::move(promise);
+  overdue_.erase(from);
   if (missing) adopt(from, *missing, snapshot);
   return try_establish();
 }
 
 Candidate::Outcome Candidate::on_suffix(NodeId from, const Suffix& suffix) {
-  if (!promises_.contains(from)) return Outcome::waiting;
-  adopt(from, suffix.entries, suffix.snapshot);
+  if (!counts_on(from)) return Outcome::waiting;
+  const bool answers_probe = suffix.entries.previous == promises_.at(from).last && !suffix.snapshot;
+  if (answers_probe && pulls_from_ == from && chunk_ == Chunk::probed) chunk_ = Chunk::due;
+  if (!answers_probe) adopt(from, suffix.entries, suffix.snapshot);
   return try_establish();
 }
 
 Candidate::Outcome Candidate::on_snapshot(NodeId from, const SnapshotChunk& chunk) {
   if (!fetched_ || fetched_->from != from || fetched_->assembly.name() != chunk.of) return Outcome::waiting;
-  if (!promises_.contains(from) || !is_behind(from)) return Outcome::waiting;
+  if (!counts_on(from) || !is_behind(from)) return Outcome::waiting;
   if (!core_.has_kept_space()) {
     fetched_.reset();
     do_without(from, Room::low);
@@ -47,7 +52,8 @@ Candidate::Outcome Candidate::on_snapshot(NodeId from, const SnapshotChunk& chun
   if (!fetched_->assembly.is_whole()) return try_establish();
   core_.decode(std::move(fetched_->assembly), from);
   fetched_.reset();
-  adopted_more_ = false;  // nothing yet
+  // Nothing is requested while the state is being decoded.
+  chunk_ = Chunk::requested;
   return Outcome::waiting;
 }
 
@@ -55,17 +61,50 @@ Candidate::Outcome Candidate::end_round() {
   if (!own_promise_durable_) return Outcome::waiting;
   if (core_.decoding) {
     rounds_without_progress_ = 0;  // a large state takes many rounds
-  } else if (pulls_from_ && ++rounds_pulling_ > pull_rounds_max) {
-    promises_.erase(*pulls_from_);
-    pulls_from_.reset();
-    rounds_pulling_ = 0;
   } else if (pulls_from_) {
-    pull();
+    watch_pull();
   }
   const Outcome outcome = try_establish();
   if (outcome == Outcome::waiting && is_short_of_room() && !pulls_from_) return Outcome::gives_way;
   if (pulls_from_) send_prepares();  // else they have been sent just now
   return outcome;
+}
+
+// On a slow link a chunk takes many rounds. If the candidate repeated its request in each of them, the copies would
+// pile up faster than the link drains them, and the election would never end.
+void Candidate::watch_pull() {
+  BELLWETHER_ASSERT(promises_.contains(*pulls_from_));
+  if (core_.receiving_from.contains(*pulls_from_)) {
+    rounds_pulling_ = 0;
+  } else if (++rounds_pulling_ <= pull_rounds_max) {
+    probe();
+  } else {
+    overdue_.insert(promises_.extract(*pulls_from_));
+    pulls_from_.reset();
+  }
+}
+
+// A probe asks for the entries after the promiser's last one, so every release responds with an empty Suffix. That
+// response travels after the chunk, and can only arrive first if the chunk was lost.
+void Candidate::probe() {
+  BELLWETHER_ASSERT(chunk_ != Chunk::due);
+  chunk_ = Chunk::probed;
+  const Promise& promise = promises_.at(*pulls_from_);
+  core_.send(*pulls_from_, Pull{.ballot = core_.promised,
+                                .last = promise.last,
+                                .last_ballot = promise.last_ballot,
+                                .decided = core_.log.decided()});
+}
+
+// Returns whether the promise of a member that has just responded counts. An overdue promise was never withdrawn.
+bool Candidate::counts_on(NodeId promiser) {
+  if (!of_no_use_.contains(promiser) && can_adopt_from(promiser))
+    promises_.insert(overdue_.extract(promiser));
+  return promises_.contains(promiser);
+}
+
+bool Candidate::awaits_chunk() const {
+  return chunk_ != Chunk::due && pulls_from_ && promises_.contains(*pulls_from_) && is_behind(*pulls_from_);
 }
 
 // C4: only while that promise is more up to date than the own log; a repeated chunk is harmless then.
@@ -109,7 +148,7 @@ Candidate::Outcome Candidate::on_decoded(const Core::Decoding& decoded,
   } else if (snapshot && was_fetched) {
     do_without(decoded.from, Room::low);
   }
-  adopted_more_ = true;  // what was not asked for meanwhile is asked for now
+  chunk_ = Chunk::due;
   return try_establish();
 }
 
@@ -136,7 +175,7 @@ void Candidate::adopted(NodeId from, Index upto) {
 }
 
 void Candidate::progressed() {
-  adopted_more_ = true;
+  chunk_ = Chunk::due;
   rounds_without_progress_ = 0;
   rounds_pulling_ = 0;
 }
@@ -155,11 +194,11 @@ bool Candidate::is_short_of_room() const {
 Candidate::Outcome Candidate::try_establish() {
   if (!own_promise_durable_) return Outcome::waiting;
   if (const auto best = most_up_to_date()) {
+    // A better promiser would mostly send the same entries, so its turn begins with the next chunk.
+    if (awaits_chunk()) return Outcome::waiting;
     if (pulls_from_ != best) rounds_pulling_ = 0;
-    if (pulls_from_ != best || adopted_more_) {  // a late or doubled chunk asks for no further one
-      pulls_from_ = best;
-      pull();
-    }
+    pulls_from_ = best;
+    pull();
     return Outcome::waiting;
   }
   pulls_from_.reset();
@@ -180,7 +219,7 @@ std::optional<NodeId> Candidate::most_up_to_date() const {
 }
 
 void Candidate::pull() {
-  adopted_more_ = false;
+  chunk_ = Chunk::requested;
   const bool resumes = adopted_ && adopted_->from == *pulls_from_ && adopted_->upto <= core_.log.last() &&
                        adopted_->upto >= core_.log.base_index();
   const bool fetches = fetched_ && fetched_->from == *pulls_from_;
@@ -198,6 +237,8 @@ void Candidate::pull() {
 void Candidate::send_prepares() {
   for (const NodeId voter : core_.possible_voters()) {
     if (voter == core_.options.self || promises_.contains(voter) || !can_adopt_from(voter)) continue;
+    // The message that is arriving may be the promise, to which an older release attaches a whole chunk.
+    if (!prepared_.insert(voter).second && core_.receiving_from.contains(voter)) continue;
     core_.send(voter, Prepare{.ballot = core_.promised,
                               .last_ballot = core_.log.last_ballot(),
                               .last = core_.log.last(),

@@ -35,13 +35,25 @@ class Candidate {
   Outcome on_suffix(NodeId from, const Suffix& suffix);
   Outcome on_snapshot(NodeId from, const SnapshotChunk& chunk);
   Outcome on_decoded(const Core::Decoding& decoded, Result<SnapshotAssembly::Whole> snapshot);
-  Outcome end_round();  // asks again, drops a promiser that went silent in the middle of a pull (C5)
+  // Repeats the prepares, probes for a lost chunk, and drops a promiser that sends nothing (C5).
+  Outcome end_round();
 
-  void count_round() { ++rounds_without_progress_; }
+  // A round in which part of a message has arrived counts as progress (M5).
+  void count_round() {
+    rounds_without_progress_ = core_.receiving_from.empty() ? rounds_without_progress_ + 1 : 1;
+  }
   bool is_tired() const { return rounds_without_progress_ > prepare_rounds_max; }
   const Promises& promises() const { return promises_; }
 
  private:
+  // One chunk is in flight at a time. The candidate requests it again only when a probe shows that it was lost (C5).
+  //
+  //            pull()                 a round ends, and no byte has arrived
+  //     due -----------> requested -----------------------------------------> probed
+  //      ^                   |                                                  |
+  //      +-- the chunk ------+------------ the chunk, or the probe's response --+
+  enum class Chunk { due, requested, probed };
+
   struct Adopted {  // how far the log is known to equal this promiser's
     NodeId from;
     Index upto;
@@ -67,6 +79,10 @@ class Candidate {
   void adopted(NodeId from, Index upto);
   void progressed();
   void pull();
+  void probe();
+  void watch_pull();
+  bool awaits_chunk() const;
+  bool counts_on(NodeId promiser);
   void send_prepares();
   bool has_majority() const;
 
@@ -74,13 +90,16 @@ class Candidate {
   RecordNumber own_promise_;
   bool own_promise_durable_ = false;
   Promises promises_;
+  // These promises were dropped because their chunk was overdue. Each counts again if the chunk still arrives.
+  Promises overdue_;
+  std::set<NodeId> prepared_;
   // Promisers with more than there is room for, and the room that it takes more than: a base takes more than `low`,
   // entries more than `none`. The others may do.
   std::map<NodeId, Room> out_of_reach_;
   std::optional<NodeId> pulls_from_;
   std::optional<Adopted> adopted_;
   std::optional<Fetched> fetched_;
-  bool adopted_more_ = false;   // since the last pull
+  Chunk chunk_ = Chunk::due;
   std::set<NodeId> of_no_use_;  // what they sent cannot be read
   std::uint64_t rounds_without_progress_ = 0;
   std::uint64_t rounds_pulling_ = 0;  // without an answer

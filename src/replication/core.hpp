@@ -52,6 +52,8 @@ struct Core {
   std::uint64_t round_heartbeats = 1;
   // For so many heartbeats each other member has been silent. Only whole rounds count.
   std::map<NodeId, std::uint64_t> silent_rounds;
+  // Parts of a large message have arrived from these members in the running round (M5).
+  std::set<NodeId> receiving_from;
   std::set<NodeId> without_room;           // other members, as they said last
   std::set<NodeId> without_kept_space;     // a subset of them
   std::set<NodeId> without_majority;       // likewise: they did not hear one

@@ -29,6 +29,8 @@ struct Options {
   std::uint64_t preferred_lag = 1'000;  // entries that a node may lack and still be preferred as leader (E4)
   std::size_t chunk_entries_max = 1'024;
   std::size_t chunk_bytes_max = limits::chunk_bytes;
+  // A promise carries no more entries than this, because several voters send one, and each may repeat it (C2).
+  std::size_t promise_bytes_max = 16 * limits::kib;
   std::size_t snapshot_chunk_bytes = limits::chunk_bytes;
   // That a member may be sent beyond what it has made durable.
   std::size_t window_bytes = 4 * limits::chunk_bytes;

@@ -69,10 +69,18 @@ void Repair::end_round() {
   if (wanted_.empty()) return;
   if (rounds_to_pause_ > 0) {
     if (--rounds_to_pause_ > 0) return;
-  } else if (!answered_ && rounds_waited_++ == 0) {
-    return;  // the round in which it was asked is no whole one
+  } else if (!answered_ && rounds_waited_++ < rounds_to_wait()) {
+    return;
   }
   ask();
+}
+
+// The round of the request is no whole one, so it never counts. A message that is arriving may be the response (M5),
+// but a leader's entries look the same, so that wait has an end, too.
+std::uint64_t Repair::rounds_to_wait() const {
+  const bool is_receiving =
+      std::ranges::any_of(asked_, [this](NodeId id) { return core_.receiving_from.contains(id); });
+  return is_receiving ? core_.options.answer_within / core_.options.heartbeat : 1;
 }
 
 // The next member for the same entries; if all were asked, the next range; if all ranges had their turn and nothing

@@ -39,6 +39,7 @@ class Repair {
   Ranges::const_iterator range_with(Index index) const;  // of what is wanted; end: it is not
   bool is_wanted(Index index) const { return range_with(index) != wanted_.end(); }
   void ask();
+  std::uint64_t rounds_to_wait() const;
   bool may_help(NodeId id) const;
   std::optional<NodeId> next_member() const;
 

@@ -46,6 +46,8 @@ void Replica::on_message(NodeId from, Message message) {
   if (!strangers.empty()) impl_->stop_if_majority_differs();
 }
 
+void Replica::on_receiving(NodeId from) { impl_->core.receiving_from.insert(from); }
+
 void Replica::on_link_up(NodeId peer) {
   Impl& impl = *impl_;
   impl.core.bully.on_link_up(peer);

@@ -47,6 +47,8 @@ class Replica {
   // ---- inputs
   void tick(Ticks now, std::uint64_t wall_ms);  // ends the heartbeat round when its time is over
   void on_message(NodeId from, Message message);
+  // More of a message from this member has arrived, but not yet all of it (M5).
+  void on_receiving(NodeId from);
   void on_link_up(NodeId peer);
   void on_level(NodeId peer,
                 std::uint32_t level);  // which logs that member's release understands (RaiseLevel)

@@ -80,17 +80,21 @@ void Replica::Impl::end_round() {
   archive_wait.end_round();
   if (candidate) candidate->count_round();
   if (rounds_to_stand_back > 0) --rounds_to_stand_back;
-  const bool raises = core.bully.close_round({.voters = core.config().voters(),
-                                              .promised = core.promised,
-                                              .last = core.log.last(),
-                                              .is_tired = !leader && (!candidate || candidate->is_tired()),
-                                              .is_unfit = core.disk_stalled() || !core.log.is_whole(),
-                                              .has_room = core.has_room(),
-                                              .stands_back = stands_back(),
-                                              .heartbeats = core.round_heartbeats});
+  const bool raises = core.bully.close_round(
+      {.voters = core.config().voters(),
+       .promised = core.promised,
+       .last = core.log.last(),
+       .is_tired = !leader && (!candidate || candidate->is_tired()),
+       .is_unfit = core.disk_stalled() || !core.log.is_whole(),
+       .has_room = core.has_room(),
+       .stands_back = stands_back(),
+       .heartbeats = core.round_heartbeats,
+       .is_receiving =
+           candidate ? !core.receiving_from.empty() : core.receiving_from.contains(core.bully.leader().id)});
   judged_once = true;
   if (raises) raise_ballot(core.bully.why_nobody_leads());
   do_round_duties();
+  core.receiving_from.clear();
   const bool lost_leader =
       was_happy && !core.bully.is_happy() && core.is_voter() && !core.bully.owns_leader();
   if (lost_leader) {  // ask again at once, and make the others look too
@@ -306,7 +310,11 @@ void Replica::Impl::on(NodeId from, const Prepare& prepare) {
                  .missing = std::nullopt};
   if (core.log.is_ahead_of(prepare.last_ballot, prepare.last)) {
     Missing missing = core.log.missing(prepare.last, prepare.last_ballot, prepare.decided, core.chunk());
-    answer.missing = std::move(missing.entries);
+    const EntryRange& entries = missing.entries;
+    const bool is_small =
+        core.log.knows_sizes_from(entries.previous + 1) &&
+        core.log.bytes_between(entries.previous, entries.end - 1) <= core.options.promise_bytes_max;
+    if (is_small || missing.base) answer.missing = std::move(missing.entries);
     answer.snapshot = missing.base;
   }
   held_promises.push_back({.waits_for = waits_for, .to = from, .promise = std::move(answer)});

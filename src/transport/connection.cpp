@@ -37,6 +37,8 @@ constexpr int packet_costs_at_once = 256;
 constexpr int question_cost = 32;
 // A line costs at least its length in these units, since it may consist of thousands of JSON values.
 constexpr std::size_t line_bytes_per_cost = 128;
+// This is half of the shortest heartbeat.
+constexpr milliseconds receiving_told_every{5};
 
 const StepName packets_step("packets");
 
@@ -132,6 +134,8 @@ struct Connection::Impl {
   Clock::time_point last_input_ = Clock::now();
   Clock::time_point packet_began_ = last_input_;
   Clock::time_point last_progress_ = last_input_;  // of the output
+  std::function<void()> on_receiving_;
+  Clock::time_point told_receiving_;
 };
 
 Connection::Impl::Impl(Connection& self, Stream stream, PacketHandler& handler,
@@ -182,6 +186,10 @@ asio::awaitable<void> Connection::Impl::read_loop() {
     if (input_.is_empty()) packet_began_ = last_input_;
     input_.grew(size);
     memory_.moved();
+    if (on_receiving_ && last_input_ - std::max(packet_began_, told_receiving_) >= receiving_told_every) {
+      told_receiving_ = last_input_;
+      on_receiving_();
+    }
   }
   if (is_open_) co_await linger();
 }
@@ -497,7 +505,8 @@ const Standing& Connection::standing() const { return impl_->standing_; }
 
 bool Connection::is_peer() const { return impl_->is_peer_; }
 
-void Connection::become_peer() {
+void Connection::become_peer(std::function<void()> on_receiving) {
+  impl_->on_receiving_ = std::move(on_receiving);
   impl_->is_peer_ = true;
   impl_->input_.trust(limits::peer_body_bytes_max);
   impl_->count_memory();

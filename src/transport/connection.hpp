@@ -82,7 +82,9 @@ class Connection : public std::enable_shared_from_this<Connection> {
   const std::string& remote() const;        // ADDRESS:PORT, for diagnostics
   const Standing& standing() const;         // who is at the other end, as far as this node knows
 
-  void become_peer();    // after a fitting hello: larger bodies, no idle limit
+  // After a valid hello, bodies may be larger and there is no idle limit. While a packet is slow to arrive, the
+  // connection calls `on_receiving` every few milliseconds in which it has grown.
+  void become_peer(std::function<void()> on_receiving = {});
   bool is_peer() const;  // since then
   Reservation place;     // released when it closes: how the listener counts
 

@@ -108,9 +108,9 @@ TEST(CandidateRules, C5ChunksThatAreThereAlreadyAreProgress) {
   promise.missing = table.entries(5, ballot(1, n1), {dead});
   table.hear(n1, promise);
   for (Index at = 6; at < 13; ++at) {
+    const auto pull = table.sent_to<Pull>(n1);
     table.answer_heartbeats({n1, n2}, false);
     table.end_round();
-    const auto pull = table.sent_to<Pull>(n1);
     ASSERT_TRUE(pull) << at;
     EXPECT_EQ(pull->last, at);
     table.hear(n1, Suffix{.ballot = own, .entries = table.entries(at, dead, {dead})});
@@ -130,6 +130,56 @@ TEST(CandidateRules, C5APromiserThatGoesSilentIsDropped) {
   e.table.hear(n2, e.promise(5, e.old));
   EXPECT_EQ(e.table.replica->role(), Role::leader);
   EXPECT_EQ(e.table.replica->last(), 6u);
+}
+
+// The candidate has requested entries 6 and 7 from node 1.
+struct Pulling : Election {
+  Pulling() {
+    table.sync();
+    table.hear(n1, promise(7, lost));
+    EXPECT_EQ(table.sent<Pull>().size(), 1u);
+  }
+  void end_round() {
+    table.answer_heartbeats({n1, n2}, false);
+    table.end_round();
+  }
+  const Ballot lost = ballot(1, n2);
+  const Ballot own = table.replica->promised();
+  const Suffix chunk{.ballot = own, .entries = table.entries(5, old, {lost, lost})};
+};
+
+// Over a link of 20 Mbit/s, a candidate was sent the same 4 MiB in every round, and the election never ended.
+TEST(CandidateRules, C5AChunkThatIsArrivingIsNotRequestedAgain) {
+  Pulling e;
+  e.table.hear(n2, e.promise(8, e.lost));
+  for (int round = 0; round < 30; ++round) {
+    e.table.replica->on_receiving(n1);
+    e.end_round();
+  }
+  EXPECT_TRUE(e.table.sent<Pull>().empty());
+  e.table.hear(n1, e.chunk);
+  EXPECT_EQ(e.table.sent_to<Pull>(n2).value().last, 7u);
+}
+
+TEST(CandidateRules, C5OnlyTheResponseToAProbeShowsThatAChunkWasLost) {
+  Pulling e;
+  for (int round = 0; round < 2; ++round) {
+    e.end_round();
+    EXPECT_EQ(e.table.sent_to<Pull>(n1).value().last, 7u);
+  }
+  const Suffix empty{.ballot = e.own, .entries = e.table.entries(7, e.lost, {})};
+  e.table.hear(n1, empty);
+  EXPECT_EQ(e.table.sent_to<Pull>(n1).value().last, 5u);
+  e.table.hear(n1, empty);
+  EXPECT_TRUE(e.table.sent<Pull>().empty());
+}
+
+TEST(CandidateRules, C5AnOverdueChunkIsStillAdopted) {
+  Pulling e;
+  for (int round = 0; round < 4; ++round) e.end_round();
+  e.table.hear(n1, e.chunk);
+  EXPECT_EQ(e.table.replica->role(), Role::leader);
+  EXPECT_EQ(e.table.replica->last(), 8u);
 }
 
 TEST(CandidateRules, C7ACandidateThatTheAdoptedLogRemovesGivesUp) {
