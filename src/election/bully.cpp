@@ -96,7 +96,7 @@ bool Bully::close_round(const Situation& situation) {
   const bool knows_majority = quorum_connected_ && votes.in_time + 1 >= majority;
   const bool may_raise =
       !happy_ && knows_majority && !situation.is_unfit && !situation.stands_back && !votes.any_happy;  // E6
-  if (may_raise && yields_to_higher_rank(situation) && yielded_ < yield_rounds) {
+  if (may_raise && yielded_ < rounds_to_yield(situation)) {
     ++yielded_;
     return false;
   }
@@ -143,23 +143,32 @@ bool Bully::forgives(const Situation& situation) {
   return true;
 }
 
-// E4: (nearly up to date, has room, priority, id). Only a preference; any order is safe.
-bool Bully::yields_to_higher_rank(const Situation& situation) const {
-  Index greatest = situation.last;
+// Returns for how many rounds this node leaves the election to voters of a higher rank, or 0 if there is none (E4).
+// Nobody leads while a candidate fetches what it lacks, so the log counts before the bully's order of priority and id.
+// The rank is only a preference, and any order is safe.
+int Bully::rounds_to_yield(const Situation& situation) const {
+  Index longest = situation.last;
+  Index in_sync_from = situation.in_sync_from;
   for (const NodeId voter : situation.voters) {
     const auto found = replies().find(voter);
-    if (found != replies().end()) greatest = std::max(greatest, found->second.last);
+    if (found == replies().end()) continue;
+    longest = std::max(longest, found->second.last);
+    in_sync_from = std::max(in_sync_from, found->second.in_sync_from);
   }
+  // All logs that are in sync rank alike, and the others by their length. Older releases count only entries.
   const auto rank = [&](Index last, bool has_room, std::uint32_t priority, NodeId id) {
-    return std::tuple(last + options_.preferred_lag >= greatest, has_room, priority, id);
+    return std::tuple(std::min(last, in_sync_from), last + options_.preferred_lag >= longest, has_room,
+                      priority, id);
   };
   const auto own = rank(situation.last, situation.has_room, options_.priority, options_.self);
-  return std::ranges::any_of(situation.voters, [&](NodeId voter) {
+  const bool is_outranked = std::ranges::any_of(situation.voters, [&](NodeId voter) {
     const auto found = replies().find(voter);
     if (voter == options_.self || found == replies().end()) return false;
     const HeartbeatReply& reply = found->second;
     return reply.quorum_connected && rank(reply.last, reply.room, reply.priority, voter) > own;
   });
+  if (!is_outranked) return 0;
+  return situation.last >= in_sync_from ? yield_rounds : out_of_sync_yield_rounds;
 }
 
 Ballot Bully::raise(Ballot promised) {

@@ -23,6 +23,8 @@ namespace bellwether::election {
 
 // A lower rank gives way to a higher one for so many evaluations (E4).
 constexpr int yield_rounds = 2;
+// A node that is not in sync gives way for longer, until the lowest rank that is in sync has had its turn (E4).
+constexpr int out_of_sync_yield_rounds = 2 * yield_rounds + 1;
 // In so many rounds in a row silence alone is no reason to act (E16).
 constexpr std::uint64_t forgiven_rounds = 1;
 
@@ -39,6 +41,8 @@ struct Situation {
   std::span<const NodeId> voters;  // of the configuration in force, ascending
   Ballot promised;
   Index last = 0;
+  // See HeartbeatReply.
+  Index in_sync_from = 0;
   bool is_tired = false;     // it owns the greatest ballot and is a follower, or a candidate without progress
   bool is_unfit = false;     // to lead: its disk is stalled (E12), or has lost entries (S6)
   bool has_room = true;      // on the disk
@@ -103,7 +107,7 @@ class Bully {
   void judge(const Situation& situation, const Votes& votes);
   void judge_own_leadership(const Situation& situation, const Votes& votes);
   bool forgives(const Situation& situation);
-  bool yields_to_higher_rank(const Situation& situation) const;
+  int rounds_to_yield(const Situation& situation) const;
 
   BullyOptions options_;
   HeartbeatRound round_;

@@ -142,6 +142,7 @@ void fields(auto& io, Is<HeartbeatReply> auto& reply) {
   io.optional("other", reply.other);
   io.optional("mem", reply.memory);
   io.optional("clock", reply.clock_ms);
+  io.optional("sync", reply.in_sync_from);
 }
 
 void fields(auto& io, Is<Prepare, Mismatch> auto& message) { log_end(io, message); }

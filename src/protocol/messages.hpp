@@ -95,6 +95,8 @@ struct HeartbeatReply {
   std::optional<std::uint64_t> clock_ms = {};
   // The sender has no room for messages, but has its kept space for everything else (S5).
   bool has_kept_space = false;
+  // A log that ends before this entry lacks too many of the sender's bytes to be in sync (E4). Older releases send none.
+  Index in_sync_from = 0;
 };
 struct Prepare {
   Ballot ballot;

@@ -203,6 +203,12 @@ std::uint64_t Log::bytes_between(Index after, Index upto) const {
   return total_at(upto) - total_at(std::min(after, upto));
 }
 
+Index Log::start_of_last(std::uint64_t bytes) const {
+  if (bytes_between(sizes_before_, last()) <= bytes) return sizes_before_;
+  const auto start = std::ranges::lower_bound(sizes_, sizes_.back() - bytes);
+  return sizes_before_ + 1 + static_cast<Index>(start - sizes_.begin());
+}
+
 std::vector<DecidedEntry> Log::advance(Index upto) {
   BELLWETHER_ASSERT(upto >= decided_);
   BELLWETHER_ASSERT(upto <= last());

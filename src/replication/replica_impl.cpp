@@ -84,6 +84,7 @@ void Replica::Impl::end_round() {
       {.voters = core.config().voters(),
        .promised = core.promised,
        .last = core.log.last(),
+       .in_sync_from = core.log.start_of_last(core.options.in_sync_bytes),
        .is_tired = !leader && (!candidate || candidate->is_tired()),
        .is_unfit = core.disk_stalled() || !core.log.is_whole(),
        .has_room = core.has_room(),
@@ -275,6 +276,7 @@ void Replica::Impl::on(NodeId from, const HeartbeatRequest& request) {
   compare(from, request, reply);
   reply.clock_ms = core.time.own_ms();
   reply.has_kept_space = core.room == Room::kept;
+  reply.in_sync_from = core.log.start_of_last(core.options.in_sync_bytes);
   core.send(from, std::move(reply));
 }
 
