@@ -7,7 +7,7 @@
 namespace bellwether::node {
 namespace {
 
-// Segments, checkpoints and indexes that are written and read at once, two connections for each of 64 members, and
+// Segments, checkpoints and indexes that are written and read at once, four connections for each member, and
 // connections that are being told that there are too many (256).
 constexpr std::size_t kept_for_others = 512;
 

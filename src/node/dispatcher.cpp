@@ -143,7 +143,7 @@ void Dispatcher::take(const Asker& asker, Hello hello) {
   asker.connection->become_peer(
       lifetime_.guard([this, from = hello.from] { engine_.step()->on_receiving(from); }));
   answer(asker, Packet(inbound_.own_hello(hello.from)));
-  events_.on_hello(hello);
+  if (!hello.is_bypass) events_.on_hello(hello);
 }
 
 void Dispatcher::take(const Asker& asker, Message message) {

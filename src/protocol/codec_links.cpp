@@ -42,6 +42,8 @@ void fields(auto& io, Is<Hello> auto& hello) {
   io.optional("outside", hello.outside_address);
   io.optional("rack", hello.rack);
   io.optional("release", hello.release);
+  io.optional("accepts_bypass", hello.accepts_bypass);
+  io.optional("bypass", hello.is_bypass);
 }
 
 void fields(auto& io, Is<Join> auto& join) {

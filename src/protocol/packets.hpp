@@ -47,6 +47,10 @@ struct Hello {  // the first packet each way on a link between members
   std::string rack = {};
   // This is what --version prints. Older releases send none.
   std::string release = {};
+  // The sender accepts a second connection for heartbeats. An older release would close the first one for it.
+  bool accepts_bypass = false;
+  // This is that second connection (consensus.md M6).
+  bool is_bypass = false;
 };
 struct Join {
   std::string token;  // the joiner's own random name: a repeated join gives one member

@@ -20,10 +20,11 @@ std::optional<ErrorAnswer> Inbound::admit(const ConnectionPtr& connection, const
                      "another process runs as node " + std::to_string(number(hello.from)),
                      "stop one of them: two nodes must not run on copies of one data directory");
     }
-    superseded.push_back(member.connection);
+    if (member.incarnation != hello.incarnation || member.is_bypass == hello.is_bypass)
+      superseded.push_back(member.connection);
   }
   for (const auto& old : superseded) old->close();
-  members_[connection.get()] = Member{connection, hello.from, hello.incarnation, now};
+  members_[connection.get()] = Member{connection, hello.from, hello.incarnation, now, hello.is_bypass};
   return std::nullopt;
 }
 

@@ -39,6 +39,7 @@ class Inbound {
     NodeId id = nobody;
     std::uint64_t incarnation = 0;
     std::chrono::steady_clock::time_point heard;
+    bool is_bypass = false;
   };
 
   OwnName own_;

@@ -8,6 +8,15 @@
 #include "protocol/codec.hpp"
 
 namespace bellwether::node {
+namespace {
+
+// Proxies and tunnels hide how much is still on its way, so a link counts as busy for as long as 1 Mbit/s would take.
+constexpr std::chrono::microseconds slowest_link_byte_time{8};
+constexpr std::chrono::seconds link_busy_max{60};
+constexpr std::chrono::milliseconds heartbeat_delay_max{10};
+
+}  // namespace
+
 Peers::Peers(asio::io_context& io, OwnName own, const std::filesystem::path& data_directory, Events events)
     : io_(io),
       own_(std::move(own)),
@@ -47,15 +56,23 @@ void Peers::on_silent(NodeId id) {
 void Peers::send(NodeId to, Message message) {
   const auto found = peers_.find(to);
   if (found == peers_.end() || !found->second.link->is_up()) return;
-  // Behind megabytes of entries a heartbeat would come too late, and a living leader be taken for dead.
+  Peer& peer = found->second;
   const bool is_heartbeat =
       std::holds_alternative<HeartbeatRequest>(message) || std::holds_alternative<HeartbeatReply>(message);
   auto packet = encode(Packet(std::move(message)));
-  if (is_heartbeat) {
-    found->second.link->send_first(std::move(packet));
-  } else {
-    found->second.link->send(std::move(packet));
-  }
+  if (is_heartbeat) return link_for_heartbeats(peer).send_first(std::move(packet));
+  const Time now = Time::clock::now();
+  const auto takes = slowest_link_byte_time * static_cast<std::int64_t>(packet.bytes());
+  peer.busy_until = std::min(std::max(peer.busy_until, now) + takes, now + link_busy_max);
+  peer.link->send(std::move(packet));
+}
+
+// After megabytes of entries a heartbeat would come too late, and a living leader would be taken for dead. But a quiet
+// link keeps its heartbeats, because only traffic shows that it has broken (E20).
+transport::PeerLink& Peers::link_for_heartbeats(const Peer& peer) {
+  const bool is_busy = peer.busy_until > Time::clock::now() + heartbeat_delay_max;
+  return is_busy && peer.bypass && peer.bypass->is_up() && !peer.bypass->is_stalled() ? *peer.bypass
+                                                                                      : *peer.link;
 }
 
 bool Peers::is_down(NodeId peer) const {
@@ -73,7 +90,10 @@ Peers::Peer& Peers::find_or_add(NodeId id, const std::string& address) {
   if (found != peers_.end()) return found->second;
   transport::PeerLink::Events events;
   events.on_up = [this, id](const Hello& theirs) { on_up(id, theirs); };
-  events.on_down = [this, id] { events_.on_down(id); };
+  events.on_down = [this, id] {
+    peers_.at(id).bypass.reset();
+    events_.on_down(id);
+  };
   events.on_refused = [this, id](const ErrorAnswer& why) { events_.on_refused(id, why); };
   events.on_stalled = [this, id] { tell_stalled(id); };
   events.on_packet = [id](const Packet&) {
@@ -88,13 +108,27 @@ Peers::Peer& Peers::find_or_add(NodeId id, const std::string& address) {
 }
 
 void Peers::on_up(NodeId id, const Hello& theirs) {
-  const Peer& peer = peers_.at(id);
+  Peer& peer = peers_.at(id);
+  // Whatever has broken the link may have broken an idle bypass unnoticed.
+  peer.bypass.reset();
+  peer.busy_until = {};
+  if (theirs.accepts_bypass) dial_bypass(id, peer);
   if (peer.link->is_without_name()) {
     log::warn("the name in " + peer.address + " does not resolve; " + name_of(id) + " answers at " +
               peer.link->last_reached() + ", where it was before");
   }
   remembered_.note(id, theirs.address, peer.link->last_reached());
   events_.on_up(id);
+}
+
+// The bypass reports nothing, since the link alone says whether the member can be reached.
+void Peers::dial_bypass(NodeId id, Peer& peer) {
+  Hello hello = hello_to(own_, id);
+  hello.is_bypass = true;
+  const auto ignore = [](const auto&...) {};
+  peer.bypass =
+      std::make_unique<transport::PeerLink>(io_, peer.link->last_reached(), std::move(hello),
+                                            transport::PeerLink::Events{ignore, ignore, ignore, ignore});
 }
 
 // A link that loses a share of its packets stalls again and again, and must not fill the log.

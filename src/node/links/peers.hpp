@@ -48,6 +48,11 @@ class Peers {
   using Time = std::chrono::steady_clock::time_point;
   struct Peer {
     std::unique_ptr<transport::PeerLink> link;
+    // Heartbeats take this second connection while entries could delay them (M6). It is null while the link is down,
+    // and for a member of an older release.
+    std::unique_ptr<transport::PeerLink> bypass;
+    // Even a very slow link has delivered by this time what was sent on it.
+    Time busy_until;
     std::string recorded_address;
     std::string address;  // in use
     bool is_wanted = false;
@@ -58,6 +63,8 @@ class Peers {
 
   Peer& find_or_add(NodeId id, const std::string& address);
   void on_up(NodeId id, const Hello& theirs);
+  void dial_bypass(NodeId id, Peer& peer);
+  static transport::PeerLink& link_for_heartbeats(const Peer& peer);
   void tell_stalled(NodeId id);
   void change_address(Peer& peer, const std::string& address);
   void note_need(Peer& peer);
