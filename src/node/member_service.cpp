@@ -66,6 +66,7 @@ void MemberService::tell_capacity(metrics::Exposition& exposition) const {
 MemberReport MemberService::own_report() const {
   MemberReport report = disk_watch_.report();
   report.overdue_compactions = compaction_.overdue_passes();
+  if (engine_.paced_by() != nobody) report.paced_by = engine_.paced_by();
   if (backup_) backup_->add_to(report);
   return report;
 }

@@ -55,6 +55,8 @@ struct MemberReport {
   Index restore_point_index = 0;
   std::uint64_t restore_point_ms = 0;
   std::uint64_t restore_point_bytes = 0;
+  // A leader names the member for which it slows producers down.
+  std::optional<NodeId> paced_by = {};
 };
 
 struct HeartbeatRequest {

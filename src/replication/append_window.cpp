@@ -10,10 +10,10 @@ void AppendWindow::follow(Replica& replica, Ticks now) {
     *this = AppendWindow(limits_);
     ballot_ = replica.promised();
   }
-  pause_.follow(replica, now);
+  if (limits_.paces_producers) pacing_.follow(replica, now);
   const Index decided = replica.decided();
   for (; !samples_.empty() && samples_.front().index <= decided; samples_.pop_front())
-    on_committed(replica, samples_.front(), now);
+    on_committed(samples_.front(), now);
   bool is_probe = false;
   if (probe_ == Probe::draining && decided >= last_batch_) {
     const Index before = replica.last();
@@ -27,7 +27,7 @@ void AppendWindow::follow(Replica& replica, Ticks now) {
                       is_probe || in_flight_bytes <= limits_.bytes_min / 4});
 }
 
-void AppendWindow::on_committed(const Replica& replica, const Sample& sample, Ticks now) {
+void AppendWindow::on_committed(const Sample& sample, Ticks now) {
   const Ticks latency = std::max<Ticks>(now - sample.appended_at, 1);
   const Ticks before = idle_latency_.value_or(latency);
   if (sample.is_idle) {
@@ -37,6 +37,7 @@ void AppendWindow::on_committed(const Replica& replica, const Sample& sample, Ti
     probe_ = Probe::none;
     return;
   }
+  pacing_.on_committed(sample.in_flight_bytes, latency);
   const Ticks idle = std::min(before, latency);
   idle_latency_ = idle;
   const Ticks target = 2 * idle + limits_.margin;
@@ -48,7 +49,6 @@ void AppendWindow::on_committed(const Replica& replica, const Sample& sample, Ti
     if (wanted_bytes > bytes_) bytes_ += (wanted_bytes - bytes_) / sample.in_flight_samples;
     return;
   }
-  if (sample.in_flight_bytes >= bytes_ / 2) pause_.on_congested(replica, now);
   bytes_ = std::clamp(fitting_bytes, limits_.bytes_min, bytes_);
   // Probes take about a hundredth of the time. The smallest window may mean that the idle latency has risen.
   const Ticks interval = bytes_ == limits_.bytes_min ? limits_.probe_interval_min

@@ -11,7 +11,7 @@
 #include <deque>
 #include <optional>
 
-#include "replication/follower_pause.hpp"
+#include "replication/producer_pacing.hpp"
 #include "replication/replica.hpp"
 
 namespace bellwether::replication {
@@ -22,21 +22,24 @@ class AppendWindow {
     Ticks margin = 40;
     Ticks probe_interval_min = 1'000;
     std::uint64_t bytes_min = 256 * limits::kib;
+    bool paces_producers = true;
   };
 
   explicit AppendWindow(const Limits& limits) : limits_(limits), bytes_(4 * limits.bytes_min) {}
 
   // Returns true if the leader may take one more batch, of any size. Commands alone never close the window.
   bool is_open(const Replica& replica) const {
-    if (probe_ != Probe::none || pause_.is_active()) return false;
+    if (probe_ != Probe::none || pacing_.is_holding()) return false;
     return replica.decided() >= last_batch_ || replica.undecided_bytes() < bytes_;
   }
   // The runtime calls this function after it has given the replica messages.
-  void on_messages(const Replica& replica) {
+  void on_messages(const Replica& replica, std::uint64_t bytes) {
+    pacing_.on_messages(bytes);
     last_batch_ = replica.last() + (replica.has_open_batch() ? 1 : 0);
   }
   // The runtime calls this function before it takes the replica's output. It may append a probe.
   void follow(Replica& replica, Ticks now);
+  const ProducerPacing& pacing() const { return pacing_; }
 
  private:
   // Under steady load no commit is idle. So the window closes now and then, until the last batch and then one
@@ -50,7 +53,7 @@ class AppendWindow {
     bool is_idle = false;
   };
 
-  void on_committed(const Replica& replica, const Sample& sample, Ticks now);
+  void on_committed(const Sample& sample, Ticks now);
 
   Limits limits_;
   std::uint64_t bytes_;
@@ -60,7 +63,7 @@ class AppendWindow {
   std::optional<Ticks> idle_latency_;
   Ticks idle_measured_at_ = 0;
   Probe probe_ = Probe::none;
-  FollowerPause pause_{4 * limits_.margin};
+  ProducerPacing pacing_{4 * limits_.margin, limits_.bytes_min};
 };
 
 }  // namespace bellwether::replication

@@ -203,6 +203,12 @@ std::uint64_t Log::bytes_between(Index after, Index upto) const {
   return total_at(upto) - total_at(std::min(after, upto));
 }
 
+std::uint64_t Log::estimated_bytes(Index after, Index upto) const {
+  if (upto <= after || sizes_.empty()) return 0;
+  const std::uint64_t unknown = std::min(upto, sizes_before_) - std::min(after, sizes_before_);
+  return bytes_between(after, upto) + unknown * (bytes_between(sizes_before_, last()) / sizes_.size());
+}
+
 Index Log::start_of_last(std::uint64_t bytes) const {
   if (bytes_between(sizes_before_, last()) <= bytes) return sizes_before_;
   const auto start = std::ranges::lower_bound(sizes_, sizes_.back() - bytes);

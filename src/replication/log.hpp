@@ -107,6 +107,8 @@ class Log {
   // The sizes of old entries are known to the runtime alone, which cuts a chunk of them at its byte limit.
   bool knows_sizes_from(Index index) const { return index > sizes_before_; }
   std::uint64_t bytes_between(Index after, Index upto) const;  // of what is known of (after, upto]
+  // Returns the bytes of (after, upto], for which an entry of unknown size counts like the average of the others.
+  std::uint64_t estimated_bytes(Index after, Index upto) const;
   // Returns the lowest index after which this log is known to have at most so many bytes.
   Index start_of_last(std::uint64_t bytes) const;
 

@@ -60,6 +60,8 @@ struct Options {
   // As the leader, this node makes a log for its first message (docs/internals/logs.md, LG5).
   bool makes_logs = true;
   TopicDefaults new_topics;
+  // As the leader, this node slows producers down for a voter that lags (producer_pacing.hpp).
+  bool paces_producers = true;
   // The runtime has found an archive on its disk (docs/internals/retention.md).
   bool has_archive = false;
   std::set<NodeId> contacts;  // members that it heard of when it joined

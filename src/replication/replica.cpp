@@ -236,6 +236,10 @@ std::uint64_t Replica::undecided_bytes() const {
   return log.bytes_between(log.decided(), log.last()) + (has_open_batch() ? open_batch_bytes() : 0);
 }
 
+std::uint64_t Replica::estimated_bytes(Index after, Index upto) const {
+  return impl_->core.log.estimated_bytes(after, upto);
+}
+
 Output Replica::take_output() {
   if (auto snapshot = impl_->archive_wait.release()) on_decoded(*std::move(snapshot));
   if (impl_->leader) {

@@ -116,6 +116,8 @@ class Replica {
   std::uint64_t undecided_bytes() const;  // theirs and the open batch's
   std::uint64_t unwritten_bytes()
       const;  // of the open batch, and of entries that are not handed out yet as records
+  // Returns about how many bytes the entries (after, upto] have.
+  std::uint64_t estimated_bytes(Index after, Index upto) const;
 
   Output take_output();
 

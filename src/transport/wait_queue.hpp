@@ -3,6 +3,7 @@
 // Threads: the I/O thread.
 #pragma once
 
+#include <algorithm>
 #include <asio/io_context.hpp>
 #include <asio/steady_timer.hpp>
 #include <chrono>
@@ -48,7 +49,7 @@ class WaitQueue {
   void wait(Waiter waiter, Clock::time_point since);
   void serve_soon();
   // No waiter times out before this time.
-  void extend_deadlines(Clock::time_point until) { extended_until_ = until; }
+  void extend_deadlines(Clock::time_point until) { extended_until_ = std::max(extended_until_, until); }
   // Gives all waiters their turn at once, because the member stops.
   void wake_all();
 

@@ -28,6 +28,8 @@ class AppendQueue {
   }
   // The engine calls this function just before each append. It returns false if the append is out of turn.
   bool on_append(std::uint64_t bytes);
+  // The queue does not count as standing still while the leader paces the producers.
+  void on_paced() { waiters_.extend_deadlines(transport::WaitQueue::Clock::now() + std::chrono::seconds(1)); }
   // In its turn the waiter may append while may_append() holds. Its deadline counts only while the queue stands still.
   void wait(transport::WaitQueue::Waiter waiter) { waiters_.wait(std::move(waiter), {}); }
 

@@ -40,6 +40,7 @@ Engine::Engine(asio::io_context& io, const replication::Options& options,
       workers_(io, Workers::usual_count()),
       command_thread_(io, 1),
       timer_(io),
+      window_({.paces_producers = options.paces_producers}),
       append_queue_(
           io, {.fits = [this](std::uint64_t bytes) { return has_capacity_for(bytes); },
                .is_window_open = [this] { return window_.is_open(replica_) || !replica_.is_established(); }}),
@@ -118,7 +119,7 @@ std::optional<replication::RequestId> Engine::append(Asker asker, const Group& g
   const auto id = requests_.add(std::move(asker));
   const bool is_in_turn = append_queue_.on_append(group.bytes);
   core->append(id, group, std::move(messages), terms);
-  if (is_in_turn) window_.on_messages(replica_);
+  if (is_in_turn) window_.on_messages(replica_, group.bytes);
   return id;
 }
 
@@ -143,7 +144,7 @@ void Engine::copy(Asker asker, std::vector<PassEntry> entries, std::uint64_t byt
   const auto core = step();
   const bool is_in_turn = append_queue_.on_append(bytes);
   core->copy(requests_.add(std::move(asker)), std::move(entries));
-  if (is_in_turn) window_.on_messages(replica_);
+  if (is_in_turn) window_.on_messages(replica_, bytes);
 }
 
 std::optional<replication::RequestId> Engine::run(Asker asker, const RunRequest& request) {
@@ -197,6 +198,7 @@ void Engine::finish() {
     seal_if_worth_it();
     window_.follow(replica_, now_);
   }
+  if (window_.pacing().is_holding() && replica_.is_established()) append_queue_.on_paced();
   finishing_ = false;
   ticked_ = false;
   write_checkpoint_that_was_asked_for();

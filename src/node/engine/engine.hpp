@@ -84,6 +84,8 @@ class Engine {
   void copy(Asker asker, std::vector<PassEntry> entries, std::uint64_t bytes);
   // Producers and compaction wait in this queue, and commands pass it.
   AppendQueue& append_queue() { return append_queue_; }
+  // Returns the member for which this leader slows producers down, or `nobody`.
+  NodeId paced_by() const { return replica_.is_established() ? window_.pacing().held_by() : nobody; }
 
   void on_durable(RecordNumber upto);  // from the disk, on this thread
   void stop();                         // no step after it: the disk failed, or the node ends
@@ -156,7 +158,7 @@ class Engine {
   const StepName commands_name_{"commands"};
   const StepName checkpoint_name_{"checkpoint"};
   asio::steady_timer timer_;
-  replication::AppendWindow window_{replication::AppendWindow::Limits()};
+  replication::AppendWindow window_;
   AppendQueue append_queue_;
   // Without an archive on the disk, this one is empty and has the base as its cut.
   std::shared_ptr<const storage::Manifest> archive_;

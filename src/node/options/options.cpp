@@ -300,6 +300,9 @@ void define_membership(std::vector<settings::Flag>& flags, Raw& raw) {
        .value = "SECONDS",
        .help = "as leader, remove a member that has been unreachable for this long (default: never)",
        .reader = settings::into_duration(raw.evict_after, seconds(1), seconds(0), days(365))});
+  flags.push_back({.names = "--no-pacing",
+                   .help = "as leader, do not slow producers down for a voter that falls behind",
+                   .reader = settings::into_switch(raw.options.no_pacing)});
   flags.push_back({.names = "--leave-on-terminate",
                    .help = "SIGTERM leaves the cluster, as SIGINT does",
                    .reader = settings::into_switch(raw.options.leave_on_terminate)});
@@ -383,7 +386,8 @@ std::vector<settings::HelpSection> help_sections() {
           {"DNS", {"--dns-from", "--dns-port", "--dns-domain", "--dns-ttl"}},
           {"TLS and authentication", {"--secret", "--allow-open", "--certificate", "--syslog-from"}},
           {"Membership and leader election",
-           {"--priority", "--heartbeat", "--learner", "--rejoin", "--evict-after", "--leave-on-terminate"}},
+           {"--priority", "--heartbeat", "--learner", "--rejoin", "--evict-after", "--no-pacing",
+            "--leave-on-terminate"}},
           {"Diagnostics",
            {"--quiet", "--log-level", "--log-format", "--log-file", "--traces", "--traces-headers"}}};
 }

@@ -72,6 +72,7 @@ struct Options {
   std::string syslog_log;                       // gets what comes by syslog; empty: `messages`
   std::vector<std::string> names;               // others by which clients know this node
   bool no_new_logs = false;
+  bool no_pacing = false;
   std::uint32_t default_partitions = 1;
   // With 0, new topics keep everything.
   std::chrono::milliseconds default_retention{0};

@@ -60,7 +60,7 @@ struct FloodedStage : SharedStage {
       core.append(request, {.count = batch_messages, .bytes = static_cast<std::uint32_t>(messages.size())},
                   messages);
       core.seal();
-      window.on_messages(core);
+      window.on_messages(core, messages.size());
       window.follow(core, cluster.now());
       sent_bytes += messages.size();
     });

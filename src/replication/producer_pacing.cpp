@@ -1,0 +1,109 @@
+#include "replication/producer_pacing.hpp"
+
+#include <algorithm>
+
+namespace bellwether::replication {
+namespace {
+
+// Producers get this share of what a lagging member acknowledges, and the rest reduces its lag.
+constexpr double producers_share = 0.5;
+// The floor rate is this share of the majority's rate, so that one bad member cannot stop the messages.
+constexpr double floor_share = 0.1;
+// These two times are multiples of the tolerance. The first is 4 s in a node.
+constexpr Ticks deficit_tolerances_max = 25;
+constexpr Ticks held_for_tolerances = 12;
+// A member acknowledges a whole chunk at once, and the credit for one has to fit.
+constexpr double credit_bursts_max = 16;
+constexpr std::uint64_t silent_heartbeats_max = 4;
+constexpr std::size_t paced_commits_max = 80;
+
+}  // namespace
+
+ProducerPacing::ProducerPacing(Ticks tolerance, std::uint64_t burst_bytes)
+    : tolerance_(tolerance),
+      burst_bytes_(static_cast<double>(burst_bytes)),
+      floor_rate_(burst_bytes_ / static_cast<double>(tolerance)) {}
+
+// Either credit lets a batch pass, so no debt is greater than the last batch.
+void ProducerPacing::on_messages(std::uint64_t bytes) {
+  const auto spend = [bytes](double& credit) { credit = std::max(credit, 0.0) - static_cast<double>(bytes); };
+  spend(floor_credit_bytes_);
+  for (auto& [id, member] : members_) spend(member.credit_bytes);
+}
+
+// Paced producers do not fill the links, so their commits can only show that the majority is faster than was thought.
+void ProducerPacing::on_committed(std::uint64_t bytes, Ticks latency) {
+  constexpr double fading = 0.875;
+  committed_bytes_ = fading * committed_bytes_ + static_cast<double>(bytes);
+  committed_ticks_ = fading * committed_ticks_ + static_cast<double>(latency);
+  const double rate = floor_share * committed_bytes_ / committed_ticks_;
+  floor_rate_ = held_by_ == nobody ? rate : std::max(floor_rate_, rate);
+}
+
+void ProducerPacing::follow(const Replica& replica, Ticks now) {
+  if (!is_holding() && now < followed_at_ + tolerance_ / 16) return;
+  const auto elapsed = static_cast<double>(now - followed_at_);
+  followed_at_ = now;
+  if (commits_.empty() || now >= commits_.back().at + tolerance_ / 4) {
+    commits_.push_back({replica.decided(), now});
+    if (commits_.size() > paced_commits_max) commits_.pop_front();
+  }
+  floor_credit_bytes_ = std::min(floor_credit_bytes_ + floor_rate_ * elapsed,
+                                 std::max(burst_bytes_, floor_rate_ * static_cast<double>(tolerance_)));
+  const state::Members& config = replica.tail_state().members();
+  const auto is_to_vote = [&config](NodeId id) {
+    const state::Member* member = config.find(id);
+    return member != nullptr &&
+           (member->votes || (!member->stays_learner && config.voters().size() < limits::voters_max));
+  };
+  std::erase_if(members_, [&](const auto& known) { return !is_to_vote(known.first); });
+  for (const auto& [id, member] : config.all()) {
+    if (id != replica.promised().id && is_to_vote(id)) follow_member(replica, id, elapsed);
+  }
+  if (is_holding()) {
+    held_by_ = member_without_credit();
+    held_at_ = now;
+  } else if (now >= held_at_ + held_for_tolerances * tolerance_) {
+    held_by_ = nobody;
+  }
+}
+
+void ProducerPacing::follow_member(const Replica& replica, NodeId id, double elapsed) {
+  const PeerView peer = replica.peer(id);
+  Member& member = members_[id];
+  const Index match = replica.last() - peer.lag.value_or(replica.last());
+  // The first response under this leader says what the member had before.
+  const auto acknowledged_bytes =
+      static_cast<double>(member.match == 0 ? 0 : replica.estimated_bytes(member.match, match));
+  member.match = match;
+  // On a congested link a few heartbeats get lost, which must not release the flood.
+  const bool is_silent = peer.silent_rounds > silent_heartbeats_max;
+  if (is_silent || !peer.has_room || !lags(match, peer.round_trip.value_or(0))) {
+    member = {.match = match};
+    return;
+  }
+  if (member.state == State::ignored && !peer.answered) return;
+  const auto deficit_max = static_cast<double>(deficit_tolerances_max * tolerance_);
+  member.credit_bytes =
+      std::min(member.credit_bytes + producers_share * acknowledged_bytes, credit_bursts_max * burst_bytes_);
+  member.deficit = std::clamp(member.deficit + elapsed - acknowledged_bytes / floor_rate_, 0.0, deficit_max);
+  if (member.deficit >= deficit_max) {
+    member.state = State::too_slow;
+  } else if (member.state == State::ignored || member.deficit <= 0) {
+    member.state = State::paced;
+  }
+}
+
+bool ProducerPacing::lags(Index match, Ticks round_trip) const {
+  const auto missing = std::ranges::upper_bound(commits_, match, {}, &Commit::index);
+  return missing != commits_.end() && followed_at_ > missing->at + tolerance_ + round_trip;
+}
+
+NodeId ProducerPacing::member_without_credit() const {
+  for (const auto& [id, member] : members_) {
+    if (member.state == State::paced && member.credit_bytes < 0) return id;
+  }
+  return nobody;
+}
+
+}  // namespace bellwether::replication
