@@ -191,6 +191,8 @@ Dispatcher::Events Node::dispatcher_events() {
   events.on_heartbeat = [this](NodeId from, const HeartbeatRequest& heartbeat) {
     member_states_.on_heartbeat(from, heartbeat);
     link_watch_.links().on_heartbeat(from, peers_.is_stalled(from), OneWayLinks::Clock::now());
+    engine_.step()->on_scarce_space(from, heartbeat.report.is_space_scarce);
+    engine_.step()->on_scarce_space(own_.id, service_.own_report().is_space_scarce);
   };
   events.purge_files = [this](Index index) { return compactor_.purge(index); };
   events.on_silent = [this](NodeId peer) {

@@ -127,6 +127,7 @@ void fields(auto& io, Is<HeartbeatRequest> auto& request) {
   io.optional("backup_ms", request.report.restore_point_ms);
   io.optional("backup_bytes", request.report.restore_point_bytes);
   io.optional("paced_by", request.report.paced_by);
+  io.optional("scarce", request.report.is_space_scarce);
 }
 
 void fields(auto& io, Is<HeartbeatReply> auto& reply) {

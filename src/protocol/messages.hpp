@@ -57,6 +57,8 @@ struct MemberReport {
   std::uint64_t restore_point_bytes = 0;
   // A leader names the member for which it slows producers down.
   std::optional<NodeId> paced_by = {};
+  // See DiskSpace::is_scarce().
+  bool is_space_scarce = false;
 };
 
 struct HeartbeatRequest {

@@ -58,6 +58,8 @@ struct Core {
   std::set<NodeId> without_kept_space;     // a subset of them
   std::set<NodeId> without_majority;       // likewise: they did not hear one
   std::map<NodeId, std::uint32_t> levels;  // of other members' releases, as they said at the last connection
+  // The disks of these members will soon be full of messages. This node may be among them.
+  std::set<NodeId> with_scarce_space;
   // What the runtime decodes at the moment. Nothing else is fetched meanwhile, which bounds the memory. The ballot is the one
   // under which the last byte came.
   struct Decoding {

@@ -23,8 +23,23 @@ bool Leader::has_majority_without(const std::set<NodeId>& full) const {
   return std::cmp_greater_equal(std::ranges::count_if(voters, can_store), core_.config().majority());
 }
 
+// Returns true if messages stop for a single voter that has only its kept space left. Disks of about one size fill
+// together, so the majority could take little more, and that little would cost the cluster its fault tolerance.
+bool Leader::spares_kept_space() const {
+  const auto is_worth_sparing = [this](NodeId id) {
+    return core_.config().is_voter(id) && !core_.without_kept_space.contains(id) &&
+           core_.silent_rounds.contains(id) &&
+           core_.silent_rounds.at(id) <= election::patience_heartbeats_max;
+  };
+  const auto has_plenty = [this](NodeId id) {
+    return !core_.with_scarce_space.contains(id) && !core_.without_room.contains(id);
+  };
+  return !core_.with_scarce_space.empty() && std::ranges::any_of(core_.without_room, is_worth_sparing) &&
+         std::cmp_less(std::ranges::count_if(core_.config().voters(), has_plenty), core_.config().majority());
+}
+
 bool Leader::has_room_for_messages() const {
-  return core_.has_room() && has_majority_without(core_.without_room);
+  return core_.has_room() && has_majority_without(core_.without_room) && !spares_kept_space();
 }
 
 bool Leader::has_kept_space() const {

@@ -95,6 +95,14 @@ void Replica::on_durable(RecordNumber upto) {
 
 void Replica::on_room(Room room) { impl_->core.room = room; }
 
+void Replica::on_scarce_space(NodeId member, bool is_scarce) {
+  if (is_scarce) {
+    impl_->core.with_scarce_space.insert(member);
+  } else {
+    impl_->core.with_scarce_space.erase(member);
+  }
+}
+
 void Replica::compact(const SnapshotPtr& base) {
   if (base->index > this->base()) impl_->core.log.compact(base);
 }

@@ -58,6 +58,8 @@ class Replica {
   void on_durable(RecordNumber upto);
   // S5: how much room there is for what would be written next. Safe to repeat at every step.
   void on_room(Room room);
+  // Tells whether the disk of a member, which may be this one, will soon be full of messages (S5).
+  void on_scarce_space(NodeId member, bool is_scarce);
   // S6: the disk cannot give back these entries, [first, last]. Those that are decided are fetched from the others and come
   // back in Output::repaired; call it again whenever a read fails there.
   void on_damaged(Index first, Index last);

@@ -21,6 +21,10 @@ struct DiskSpace {
     return message_bytes_max() - std::min(message_bytes_max(), used_bytes);
   }
   bool is_nearly_full() const { return used_bytes > 3 * free_for_messages(); }
+  // Returns true if so little is left for messages that it is not worth losing a voter whose disk is full already.
+  bool is_scarce() const {
+    return free_for_messages() < std::max(capacity_bytes / 10, std::uint64_t{1} << 30);
+  }
 };
 
 // The kept space holds the newest segment, the next one, the cleaner's file, the messages that were in flight, and

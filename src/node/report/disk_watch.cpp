@@ -33,6 +33,7 @@ void DiskWatch::look() {
   if (now - compared_at_ >= std::chrono::seconds(5)) find_fastest();
   const auto space = store_.space();
   if (space) report_ = {status_of(*space).free_for_messages_bytes, space->is_nearly_full()};
+  report_.is_space_scarce = space && space->is_scarce();
   if (space) log_cleaning(space->used_bytes, now);
   if (!space || !space->is_nearly_full()) return;
   if (now < warns_again_at_ && 2 * space->free_for_messages() >= free_at_warning_) return;
