@@ -126,7 +126,8 @@ struct InitCluster {  // the first entry of a cluster: its first member, a voter
   std::uint32_t priority = 0;
   friend bool operator==(const InitCluster&, const InitCluster&) = default;
 };
-struct AddMember {  // as a learner
+// Adds a learner. With the record of a voter, the entry takes its vote away (consensus.md G11).
+struct AddMember {
   NodeId id = nobody;
   std::string token;
   std::string address;

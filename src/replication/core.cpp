@@ -95,6 +95,7 @@ void Core::count_silence() {
     note(without_kept_space, id, !reply.room && !reply.has_kept_space);
     note(without_majority, id, !reply.quorum_connected);
   }
+  replacements.end_round(config(), silent_rounds);
 }
 
 // A member of an older release counts as agreeing with this one. One that misses a round counts with its last

@@ -19,6 +19,7 @@
 #include "replication/log.hpp"
 #include "replication/options.hpp"
 #include "replication/output.hpp"
+#include "replication/replacements.hpp"
 #include "replication/room.hpp"
 #include "replication/snapshot_assembly.hpp"
 #include "replication/waiters.hpp"
@@ -52,6 +53,7 @@ struct Core {
   std::uint64_t round_heartbeats = 1;
   // For so many heartbeats each other member has been silent. Only whole rounds count.
   std::map<NodeId, std::uint64_t> silent_rounds;
+  Replacements replacements{options.self, is_voter()};
   // Parts of a large message have arrived from these members in the running round (M5).
   std::set<NodeId> receiving_from;
   std::set<NodeId> without_room;           // other members, as they said last

@@ -139,6 +139,7 @@ std::optional<Change> Membership::due_change() const {
     if (id == core_.options.self) continue;
     if (is_due_a_vote(id, member)) return Change{.content = PromoteMember{.id = id}, .notice = {}};
     if (auto change = eviction(id)) return change;
+    if (auto change = demotion(id, member)) return change;
   }
   return std::nullopt;
 }
@@ -146,8 +147,11 @@ std::optional<Change> Membership::due_change() const {
 // A learner gets its vote when it answers and has caught up. A vote without the log could stop the cluster: the
 // learner would count for the majority, and could not help to decide anything.
 bool Membership::is_due_a_vote(NodeId id, const state::Member& member) const {
+  return core_.config().voters().size() < limits::voters_max && is_ready_to_vote(id, member);
+}
+
+bool Membership::is_ready_to_vote(NodeId id, const state::Member& member) const {
   if (member.votes || member.stays_learner) return false;
-  if (core_.config().voters().size() >= limits::voters_max) return false;
   return core_.bully.has_answered(id) && replicator_.has_caught_up(id) && replicator_.match(id) >= start_;
 }
 
@@ -159,6 +163,28 @@ std::optional<Change> Membership::eviction(NodeId member) const {
   return Change{.content = RemoveMember{.id = member},
                 .notice = name_of(member) + " is removed: it has not answered for " +
                           std::to_string(silent->second) + " heartbeats"};
+}
+
+// A dead voter beside its replacement raises the majority, so the cluster would survive no further failure. The entry
+// adds the member again, which makes it a learner in every release and needs no new format.
+std::optional<Change> Membership::demotion(NodeId id, const state::Member& member) const {
+  constexpr std::size_t remaining_voters_min = 3;
+  const state::Members& config = core_.config();
+  const auto silent = core_.silent_rounds.find(id);
+  if (!member.votes || config.voters().size() <= remaining_voters_min ||
+      silent == core_.silent_rounds.end() ||
+      silent->second * core_.options.heartbeat < core_.options.demote_after)
+    return std::nullopt;
+  const bool blocks_newcomer = config.voters().size() >= limits::voters_max &&
+                               std::ranges::any_of(config.all(), [this](const auto& other) {
+                                 return is_ready_to_vote(other.first, other.second);
+                               });
+  if (!blocks_newcomer && !core_.replacements.is_replaced(id, config)) return std::nullopt;
+  if (!majority_answers_without(id)) return std::nullopt;
+  return Change{
+      .content =
+          AddMember{.id = id, .token = member.token, .address = member.address, .priority = member.priority},
+      .notice = {}};
 }
 
 }  // namespace bellwether::replication

@@ -47,8 +47,10 @@ class Membership {
   bool may_grow() const { return may_change() && !core_.bully.is_suspended(); }
   std::optional<NodeId> replaced_by(const Join& join) const;
   Decision remove_again(NodeId former) const;
-  bool is_due_a_vote(NodeId id, const state::Member& member) const;  // G5
-  std::optional<Change> eviction(NodeId member) const;               // G7
+  bool is_due_a_vote(NodeId id, const state::Member& member) const;              // G5
+  std::optional<Change> eviction(NodeId member) const;                           // G7
+  std::optional<Change> demotion(NodeId id, const state::Member& member) const;  // G11
+  bool is_ready_to_vote(NodeId id, const state::Member& member) const;
   bool majority_answers_without(NodeId member) const;
 
   const Core& core_;

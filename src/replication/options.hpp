@@ -27,6 +27,8 @@ struct Options {
   Ticks answer_within = 10'000;
   std::uint64_t evict_rounds = 0;       // a member silent for that many heartbeats is removed; 0: never
   std::uint64_t preferred_lag = 1'000;  // entries that a node may lack and still be preferred as leader (E4)
+  // A voter that has been silent for this time loses its vote to a newcomer (G11).
+  Ticks demote_after = 30'000;
   // A node that lacks more bytes than this is not in sync, and stands for election only if no other does (E4).
   std::uint64_t in_sync_bytes = limits::mib;
   std::size_t chunk_entries_max = 1'024;

@@ -32,7 +32,10 @@ std::string Notices::name(NodeId id, const replication::Replica& replica) const 
 void Notices::on_decided(const replication::DecidedEntry& decided, const replication::Replica& replica) {
   if (!introduced_) return;  // history, that was news once
   const auto& content = decided.entry->content;
-  if (const auto* added = std::get_if<AddMember>(&content)) {
+  if (const auto* added = std::get_if<AddMember>(&content); added != nullptr && added->id < next_id_) {
+    log::info(name(added->id, replica) +
+              " was silent and has been replaced: it is a learner until it has caught up");
+  } else if (added != nullptr) {
     log::info(name_of(added->id) + " at " + added->address + " joins");
   } else if (const auto* promoted = std::get_if<PromoteMember>(&content)) {
     log::info(name(promoted->id, replica) + " has caught up and votes now");
@@ -48,6 +51,7 @@ void Notices::on_decided(const replication::DecidedEntry& decided, const replica
 }
 
 void Notices::on_step(const replication::Replica& replica) {
+  next_id_ = replica.decided_state().members().next_id();
   if (replica.is_removed()) return;
   if (replica.is_in_doubt()) return watch_doubt(replica);
   in_doubt_since_.reset();

@@ -32,6 +32,8 @@ class Notices {
   std::string name(NodeId id, const replication::Replica& replica) const;
 
   NodeId self_;
+  // The members with lower ids had joined before this step.
+  NodeId next_id_ = nobody;
   Clock::duration patience_;  // a majority that comes back sooner is not worth a word
   bool stays_learner_;
   bool introduced_ = false;

@@ -171,7 +171,13 @@ void History::change_members(const EntryContent& content, KnownMembers& members)
   if (std::holds_alternative<InitCluster>(content)) {
     const auto& init = std::get<InitCluster>(content);
     add(NodeId{1}, {.votes = true, .token = init.token, .address = init.address, .priority = init.priority});
-  } else if (const auto* added = std::get_if<AddMember>(&content)) {
+  } else if (const auto* added = std::get_if<AddMember>(&content);
+             added != nullptr && members.voters().contains(added->id)) {
+    KnownMember& voter = members.all.at(added->id);
+    voter.votes = false;
+    if (voter != KnownMember{false, added->stays_learner, added->token, added->address, added->priority})
+      throw Violation("G11: a demotion changes more than the vote of node " + text(added->id));
+  } else if (added != nullptr) {
     add(added->id, {.votes = false,
                     .stays_learner = added->stays_learner,
                     .token = added->token,

@@ -138,6 +138,7 @@ replication::Options Cluster::options_of(const Machine& machine) const {
   options.heartbeat = static_cast<Ticks>(static_cast<double>(heartbeat) * machine.rate);
   options.answer_within = rounds(12);
   options.evict_rounds = shape.evict_rounds;
+  options.demote_after = shape.demote_after;
   options.preferred_lag = 8;
   options.chunk_entries_max = shape.chunk_entries;
   options.window_bytes = shape.window_bytes;
