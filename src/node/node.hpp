@@ -25,6 +25,7 @@
 #include "node/links/inbound.hpp"
 #include "node/links/member_names.hpp"
 #include "node/links/peers.hpp"
+#include "node/links/uplink.hpp"
 #include "node/member_service.hpp"
 #include "node/member_states.hpp"
 #include "node/options/options.hpp"
@@ -102,6 +103,7 @@ class Node {
   Events events_;
   std::unique_ptr<Printer> printer_;  // none: quiet
   Notices notices_;
+  Uplink uplink_{io_};
   Peers peers_;
   Inbound inbound_;
   Engine engine_;

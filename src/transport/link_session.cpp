@@ -34,6 +34,7 @@ asio::awaitable<std::error_code> LinkSession::connect(std::string address, std::
   if (!is_open_) co_return std::make_error_code(std::errc::operation_canceled);
   socket_ = *std::move(connected);
   set_link_options(socket_.socket());
+  socket_.mark_as_member_link();
   co_return std::error_code();
 }
 

@@ -4,6 +4,11 @@
 #include <netinet/tcp.h>
 #include <sys/socket.h>
 
+#include <algorithm>
+#include <array>
+#include <cstddef>
+#include <limits>
+
 namespace bellwether::transport {
 namespace {
 
@@ -20,6 +25,20 @@ constexpr std::chrono::milliseconds stalled_after{600};
 // The kernel sends probes in the place of data if it had no route, or if the other side has no room. A machine that lives
 // may leave one or two of them unanswered (tcp_invalid_ratelimit).
 constexpr int unanswered_probes_max = 2;
+
+// This is Linux's tcp_info as of 4.10. The C library's ends earlier, and its header conflicts with <linux/tcp.h>.
+struct LongTcpInfo {
+  std::array<std::byte, 24> before_unacked;
+  std::uint32_t unacked;
+  std::array<std::byte, 92> before_bytes_acked;
+  std::uint64_t bytes_acked;
+  std::array<std::byte, 16> before_notsent_bytes;
+  std::uint32_t notsent_bytes;
+  std::array<std::byte, 28> before_rwnd_limited;
+  std::uint64_t rwnd_limited;
+};
+static_assert(offsetof(LongTcpInfo, unacked) == offsetof(tcp_info, tcpi_unacked) &&
+              sizeof(LongTcpInfo) == 184);
 
 void set(asio::ip::tcp::socket& socket, int level, int option, int value) {
   static_cast<void>(::setsockopt(socket.native_handle(), level, option, &value, sizeof value));
@@ -50,6 +69,22 @@ PathState path_state(asio::ip::tcp::socket& socket) {
   const std::chrono::milliseconds silence(info.tcpi_last_ack_recv);
   const bool repeats = info.tcpi_retransmits > 0 || info.tcpi_probes > unanswered_probes_max;
   return {.round_trip = round_trip, .is_stalled = repeats && silence >= stalled_after + 2 * round_trip};
+}
+
+SendState send_state(asio::ip::tcp::socket& socket) {
+  LongTcpInfo info{};
+  socklen_t size = sizeof info;
+  if (::getsockopt(socket.native_handle(), IPPROTO_TCP, TCP_INFO, &info, &size) != 0) return {};
+  return {.acknowledged_bytes = info.bytes_acked,
+          .has_backlog = info.unacked > 0 && info.notsent_bytes > 0,
+          .waited_for_receiver = std::chrono::microseconds(info.rwnd_limited)};
+}
+
+// A value with all bits set means no limit.
+void limit_send_rate(asio::ip::tcp::socket& socket, std::optional<std::uint64_t> bytes_per_second) {
+  constexpr std::uint64_t most = std::numeric_limits<int>::max();
+  set(socket, SOL_SOCKET, SO_MAX_PACING_RATE,
+      bytes_per_second ? static_cast<int>(std::min(*bytes_per_second, most)) : -1);
 }
 
 }  // namespace bellwether::transport

@@ -3,6 +3,8 @@
 
 #include <asio/ip/tcp.hpp>
 #include <chrono>
+#include <cstdint>
+#include <optional>
 
 namespace bellwether::transport {
 
@@ -22,5 +24,18 @@ struct PathState {
 };
 // Returns the default values if the socket is closed.
 PathState path_state(asio::ip::tcp::socket& socket);
+
+struct SendState {
+  std::uint64_t acknowledged_bytes = 0;
+  // Data is in flight, and more waits in the socket.
+  bool has_backlog = false;
+  // The socket has waited so long in all for a receiver that did not read.
+  std::chrono::microseconds waited_for_receiver{0};
+};
+// Returns the default values if the socket is closed.
+SendState send_state(asio::ip::tcp::socket& socket);
+
+// The kernel applies the limit also to what the socket has already buffered. nullopt lifts it.
+void limit_send_rate(asio::ip::tcp::socket& socket, std::optional<std::uint64_t> bytes_per_second);
 
 }  // namespace bellwether::transport

@@ -6,6 +6,8 @@
 #include <cstring>
 #include <utility>
 
+#include "transport/bulk_senders.hpp"
+
 namespace bellwether::transport {
 namespace {
 
@@ -19,7 +21,11 @@ asio::awaitable<void> end_later(const asio::any_io_executor& executor) {
 
 }  // namespace
 
+Stream::Stream(Stream&& other) noexcept
+    : socket_(std::move(other.socket_)), tls_(std::move(other.tls_)), seen_(std::move(other.seen_)) {}
+
 Stream& Stream::operator=(Stream&& other) {
+  sender_.reset();
   std::error_code ignored;
   close(ignored);
   socket_ = std::move(other.socket_);
@@ -130,11 +136,24 @@ asio::awaitable<std::error_code> Stream::look_ahead() {
 
 // ---- output
 
+void Stream::note_write(std::span<const asio::const_buffer> buffers) {
+  if (sender_ && sender_->is_listed) return;
+  if (!is_member_link_ && asio::buffer_size(buffers) < BulkSenders::write_bytes_min) return;
+  asio::execution_context& context = asio::query(socket_.get_executor(), asio::execution::context);
+  if (!asio::has_service<BulkSenders>(context)) return;
+  auto& listed = asio::use_service<BulkSenders>(context).newly_listed;
+  if (!is_member_link_ && listed.size() >= BulkSenders::clients_max) return;
+  sender_ = std::make_shared<BulkSender>(BulkSender{&socket_, is_member_link_, true});
+  listed.push_back(sender_);
+}
+
 Stream::Moved Stream::async_write_some(std::span<const asio::const_buffer> buffers, const AsResult& token) {
+  note_write(buffers);
   return tls_ ? write_by_tls(buffers) : socket_.async_write_some(buffers, token);
 }
 
 Stream::Moved Stream::async_write_some(asio::const_buffer buffer, const AsResult& token) {
+  note_write({&buffer, 1});
   return tls_ ? write_one_by_tls(buffer) : socket_.async_write_some(buffer, token);
 }
 
@@ -153,6 +172,7 @@ std::size_t Stream::write_some(asio::const_buffer buffer, std::error_code& error
 }
 
 std::size_t Stream::write_some(std::span<const asio::const_buffer> buffers, std::error_code& error) {
+  note_write(buffers);
   if (!tls_ || !socket_.is_open()) return socket_.write_some(buffers, error);
   const TlsSession::Step step = tls_->write(buffers);
   error = step.wait == TlsSession::Wait::nothing ? step.error : std::error_code(asio::error::would_block);

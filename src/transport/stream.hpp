@@ -21,6 +21,8 @@
 
 namespace bellwether::transport {
 
+struct BulkSender;
+
 class Stream {
  public:
   using Socket = asio::ip::tcp::socket;
@@ -29,7 +31,7 @@ class Stream {
   Stream(Socket socket)
       : socket_(std::move(socket)) {}  // NOLINT(google-explicit-constructor): a socket is a stream
   explicit Stream(const asio::any_io_executor& executor) : socket_(executor) {}
-  Stream(Stream&& other) = default;
+  Stream(Stream&& other) noexcept;
   Stream& operator=(Stream&& other);
   ~Stream();
 
@@ -67,8 +69,11 @@ class Stream {
   bool is_open() const { return socket_.is_open(); }
   asio::any_io_executor get_executor() { return socket_.get_executor(); }
   Socket& socket() { return socket_; }  // for its options and addresses
+  // Other streams give way to this one when the uplink is congested (bulk_senders.hpp).
+  void mark_as_member_link() { is_member_link_ = true; }
 
  private:
+  void note_write(std::span<const asio::const_buffer> buffers);
   // Makes a step of TLS, again and again for as long as the socket is not ready for it.
   template <typename Step>
   Moved repeat(Step step);
@@ -82,6 +87,9 @@ class Stream {
   std::unique_ptr<TlsSession> tls_;
   std::string seen_;  // read already, for whoever reads next
   std::uint64_t cancelled_ = 0;
+  bool is_member_link_ = false;
+  // This record points to `socket_`, so it does not move with the stream.
+  std::shared_ptr<BulkSender> sender_;
 };
 
 }  // namespace bellwether::transport
