@@ -138,13 +138,21 @@ TEST_P(Mutants, AreCaught) {
 }
 
 constexpr Prey all_prey[] = {
-    {Mutant::durable_before_sync, 10, true},      {Mutant::durable_before_sync, 50, false, campaign},
-    {Mutant::promises_forgotten, 10, true},       {Mutant::synced_entries_lost, 60, false},
-    {Mutant::directory_emptied, 10, false},       {Mutant::durable_match_is_match, 10, true},
-    {Mutant::durable_match_is_match, 300, false}, {Mutant::promises_look_empty, 50, false},
-    {Mutant::promises_forged, 50, false},         {Mutant::decided_exaggerated, 10, false},
-    {Mutant::wrong_entries_attached, 10, false},  {Mutant::reads_unconfirmed, 50, false},
-    {Mutant::removal_told_early, 20, false},      {Mutant::answered_twice, 5, false},
+    {Mutant::durable_before_sync, 10, true},
+    {Mutant::durable_before_sync, 50, false, campaign},
+    {Mutant::promises_forgotten, 10, true},
+    {Mutant::synced_entries_lost, 60, false},
+    {Mutant::directory_emptied, 10, false},
+    {Mutant::durable_match_is_match, 10, true},
+    {Mutant::durable_match_is_match, 300, false},
+    {Mutant::promises_look_empty, 50, false},
+    {Mutant::promises_forged, 50, false},
+    {Mutant::decided_exaggerated, 10, false},
+    {Mutant::wrong_entries_attached, 10, false},
+    {Mutant::reads_unconfirmed, 50, false},
+    {Mutant::removal_told_early, 20, false},
+    {Mutant::answered_twice, 5, false},
+    {Mutant::heartbeats_after_entries, 20, false, load},
 };
 
 INSTANTIATE_TEST_SUITE_P(All, Mutants, testing::ValuesIn(all_prey),

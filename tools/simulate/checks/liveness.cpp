@@ -18,11 +18,13 @@ void stop_all_faults(Cluster& cluster) {
   cluster.network.faults = {};
   cluster.network.distance = 0;
   cluster.network.remoteness.clear();
+  cluster.bandwidth().bytes_per_tick.clear();
   cluster.sync_time = {};
   cluster.decode_time = {};
   cluster.large_run_time = {};
   for (auto& [id, machine] : cluster.machines()) {
     machine.slowness = 1.0;
+    machine.disk_bytes_per_tick = 0;
     cluster.fill_up(id, false);
     cluster.fail_next_sync(id, false);
     if (machine.bytes) machine.bytes->cut_cleaner_off(std::nullopt);

@@ -52,7 +52,16 @@ struct Campaign : Theatre {
                           .retransmissions = chance.one_of({0.0, 0.0, 0.03, 0.1})});
     }
     if (chance.chance(0.4)) cluster.sync_time = chance.one_of<SyncTime>({{0.5, 10}, {5, 30}, {0.1, 0.5}});
+    if (cluster.shape.life.seed % 5 == 0) limit_rates();
     choose_troubles();
+  }
+
+  // At the lowest rate, a chunk of eight entries takes about a round.
+  void limit_rates() {
+    for (auto& [id, machine] : cluster.machines()) {
+      cluster.bandwidth().bytes_per_tick[id] = chance.one_of<std::uint64_t>({1, 5, 20});
+      machine.disk_bytes_per_tick = chance.one_of<std::uint64_t>({0, 1, 5});
+    }
   }
 
   static Shape shape_of(std::uint64_t seed) {
@@ -64,6 +73,7 @@ struct Campaign : Theatre {
     shape.window_bytes = random.one_of<std::size_t>({300, 2'000, 1 << 20});
     shape.evict_rounds = random.one_of<std::uint64_t>({0, 0, 8, 15});
     if (seed % 2 == 0) shape.demote_after = rounds(4);
+    if (seed % 5 < 2) shape.promise_bytes = shape.in_sync_bytes = 150;
     if (random.chance(0.3)) {
       shape.producer_limits = {.producers_max = random.one_of<std::size_t>({3, 5, 8}),
                                .groups_per_producer_max = random.one_of<std::size_t>({1, 2, 3, 8}),

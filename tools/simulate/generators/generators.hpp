@@ -28,6 +28,7 @@ Outcome penta(const Life& life);
 Outcome graph(const Life& life);
 Outcome files(const Life& life);
 Outcome archives(const Life& life);
+Outcome load(const Life& life);
 Outcome transactions(const Life& life);
 // Some lives of transactions() are of this kind.
 Outcome archives_with_transactions(const Life& life);
@@ -53,6 +54,7 @@ inline constexpr Generator generators[] = {
      archives},
     {"transactions", "a campaign or archives, with transactional producers; it runs only if it is named",
      transactions},
+    {"load", "leaders die during floods and catch-ups on limited links; it runs only if it is named", load},
 };
 // The first so many generators take the seeds in turn. With another count, other seeds would have to catch the mutants.
 constexpr std::size_t generators_in_turn = 9;

@@ -1,8 +1,7 @@
 // Topics that fill the links and the disks leave keys and leases alone (docs/internals/backpressure.md).
 #include <algorithm>
 
-#include "replication/append_window.hpp"
-#include "scenarios/session_stage.hpp"
+#include "scenarios/load_stage.hpp"
 #include "world/byte_disk.hpp"
 #include "world/log_clients.hpp"
 #include "world/topic_load.hpp"
@@ -36,9 +35,7 @@ struct SharedStage : SessionStage {
   const SessionId lease = open_lease(leader, 5'000);
 };
 
-// Plays the engine's part for a producer that never pauses. A round stands for 100 ms.
 struct FloodedStage : SharedStage {
-  static constexpr std::uint32_t batch_messages = 100;
   static constexpr std::uint64_t bytes_per_tick = 12;
 
   explicit FloodedStage(const Life& life) : SharedStage(quick(shape_of(life, 3))) {
@@ -49,46 +46,32 @@ struct FloodedStage : SharedStage {
     for (auto& [id, machine] : cluster.machines()) machine.disk_bytes_per_tick = bytes_per_tick;
   }
 
-  void flood() {
-    cluster.step(leader, [this](replication::Replica& core) {
-      window.follow(core, cluster.now());
-      if (!window.is_open(core)) return;
-      const Tag tag = cluster.next_tag();
-      const replication::RequestId request{1'000'000 + tag};
-      const Bytes messages = messages_with(tag, batch_messages);
-      cluster.expect_answer_to(request, leader, tag, no_producer);
-      core.append(request, {.count = batch_messages, .bytes = static_cast<std::uint32_t>(messages.size())},
-                  messages);
-      core.seal();
-      window.on_messages(core, messages.size());
-      window.follow(core, cluster.now());
-      sent_bytes += messages.size();
-    });
-    cluster.after(unit / 2, [this] { flood(); });
+  void limit_links() {
+    for (const NodeId id : cluster.ids()) cluster.bandwidth().bytes_per_tick[id] = 2 * bytes_per_tick;
   }
+
+  void flood() { producer.batch_bytes = 1'200; }
 
   void expect_isolation(double rounds_max) {
     const Ticks start = cluster.now();
-    sent_bytes = 0;
+    producer.sent_bytes = 0;
     while (cluster.now() < start + rounds(30)) {
       expect(time_of([this] { return is_done(*put(1)); }) < rounds(rounds_max), "a put waits only briefly");
       expect(time_of([this] { return renew(leader, lease, 5'000).value_or(false); }) < rounds(rounds_max),
              "a renewal waits only briefly");
     }
-    expect(sent_bytes > (cluster.now() - start) * bytes_per_tick * 2 / 3,
+    expect(producer.sent_bytes > (cluster.now() - start) * bytes_per_tick * 2 / 3,
            "the producer gets most of the rate");
   }
 
-  replication::AppendWindow window{
-      {.margin = rounds(0.4), .probe_interval_min = rounds(10), .bytes_min = 2'000}};
-  std::uint64_t sent_bytes = 0;
+  Flood producer{cluster};
 };
 
 // One producer on a link of 100 Mbit/s once delayed renewals until Patroni demoted its primary.
 void a_flood_delays_commands_only_briefly(const Life& life) {
   FloodedStage stage(life);
   if (life.seed % 2 == 0) stage.limit_disks();
-  if (life.seed % 2 == 1) stage.cluster.network.uplink_bytes_per_tick = 2 * FloodedStage::bytes_per_tick;
+  if (life.seed % 2 == 1) stage.limit_links();
   stage.flood();
   stage.cluster.run_for(rounds(5));
   stage.expect_isolation(1.5);
@@ -104,14 +87,14 @@ void a_flood_waits_only_for_a_slightly_slower_follower(const Life& life) {
   stage.cluster.run_for(rounds(100));
   const Index decided = stage.cluster.history().last();
   stage.wait_until([&] { return stage.replica(slow).durable() >= decided; }, 6, "the follower keeps up");
-  stage.cluster.machine(slow).disk_bytes_per_tick = 1;
+  stage.cluster.machine(slow).slowness = 10'000;
   stage.cluster.run_for(rounds(60));
   stage.expect_isolation(1.5);
 }
 
 void a_long_link_keeps_its_throughput(const Life& life) {
   FloodedStage stage(life);
-  stage.cluster.network.uplink_bytes_per_tick = 2 * FloodedStage::bytes_per_tick;
+  stage.limit_links();
   stage.flood();
   stage.cluster.run_for(rounds(3));
   stage.cluster.network.distance = rounds(0.35);

@@ -20,6 +20,7 @@ struct Scenario {
 };
 inline void PrintTo(const Scenario& scenario, std::ostream* out) { *out << scenario.name; }  // GoogleTest
 
+std::vector<Scenario> bad_day_scenarios();
 std::vector<Scenario> client_scenarios();
 std::vector<Scenario> damage_scenarios();
 std::vector<Scenario> disk_scenarios();

@@ -139,7 +139,10 @@ replication::Options Cluster::options_of(const Machine& machine) const {
   options.answer_within = rounds(12);
   options.evict_rounds = shape.evict_rounds;
   options.demote_after = shape.demote_after;
-  options.preferred_lag = 8;
+  options.preferred_lag = shape.preferred_lag;
+  options.in_sync_bytes = shape.in_sync_bytes;
+  options.chunk_bytes_max = shape.chunk_bytes;
+  options.promise_bytes_max = shape.promise_bytes;
   options.chunk_entries_max = shape.chunk_entries;
   options.window_bytes = shape.window_bytes;
   options.unsynced_bytes_max = shape.unsynced_bytes_max;
@@ -183,6 +186,7 @@ void Cluster::start(NodeId id) {
   machine.replica = std::make_unique<Replica>(options_of(machine), stable, now());
   machine.replica->on_room(machine.room);
   archives_.on_start(machine);
+  bandwidth_.disconnect(id);
   note(number(id));
   drain(machine, machine.replica->tail_state().members().voters());
   for (const auto& [other, peer] : machines_) {
@@ -195,6 +199,7 @@ void Cluster::crash(NodeId id, bool peers_notice, Crash kind) {
   if (!machine.is_running()) return;
   ++totals.faults[Fault::crash];
   crash_disk(machine, kind);
+  bandwidth_.disconnect(id);
   machine.replica.reset();
   machine.held_up.clear();
   ++machine.incarnation;

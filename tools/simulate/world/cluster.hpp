@@ -27,6 +27,7 @@
 #include "protocol/packets.hpp"
 #include "storage/retention.hpp"
 #include "world/archives.hpp"
+#include "world/bandwidth.hpp"
 #include "world/disk_copy.hpp"
 #include "world/life.hpp"
 #include "world/machine.hpp"
@@ -52,6 +53,10 @@ struct Shape {
   bool learners_stay = false;
   std::map<NodeId, std::uint32_t> priorities;
   std::size_t chunk_entries = 3;
+  std::size_t chunk_bytes = replication::Options{}.chunk_bytes_max;
+  std::size_t promise_bytes = replication::Options{}.promise_bytes_max;
+  std::uint64_t preferred_lag = 8;
+  std::uint64_t in_sync_bytes = replication::Options{}.in_sync_bytes;
   std::size_t window_bytes = std::size_t{1} << 20;
   std::uint64_t unsynced_bytes_max = std::uint64_t{64} << 20;
   std::size_t snapshot_chunk_bytes = 300;
@@ -180,6 +185,7 @@ class Cluster {
   Machine* settled_leader();  // the one with the greatest ballot; null: none
 
   // ---- links
+  Bandwidth& bandwidth() { return bandwidth_; }
   void post(NodeId from, NodeId to, Message message);
   // Whatever is sent to that node's address reaches a machine of another cluster, until it leads nowhere else again.
   void lead_elsewhere(NodeId id, Cluster& cluster, NodeId there);
@@ -277,6 +283,7 @@ class Cluster {
   void send(Machine& from, NodeId to, Message message);
   void dispatch(Machine& from, NodeId to, Message message);
   void transmit(NodeId from, NodeId to, Message message);
+  Bandwidth::Events bandwidth_events();
   void check_range(const Machine& from, const Message& message, const EntryRange& range) const;
   bool attach(const Machine& from, Message& message);
   bool can_read(Machine& machine, const EntryRange& range);
@@ -300,6 +307,7 @@ class Cluster {
   void note(std::uint64_t value);
 
   std::shared_ptr<World> world_;
+  Bandwidth bandwidth_{world_->timeline, bandwidth_events()};
   Machines machines_;
   std::map<NodeId, Place> elsewhere_;  // where the addresses of some nodes lead
   Checkers checkers_;

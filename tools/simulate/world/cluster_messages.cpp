@@ -53,8 +53,16 @@ bool Cluster::attach(const Machine& from, Message& message) {
 // rest of an accept follows behind it; a candidate asks for the rest of a suffix or promise itself.
 std::optional<Message> Cluster::cut_somewhere(Message& message) {
   EntryRange* range = range_of(message);
-  if (range == nullptr || range->items.size() < 2 || !random.chance(0.1)) return std::nullopt;
-  const std::size_t kept = 1 + random.below(range->items.size() - 1);
+  if (range == nullptr || range->items.size() < 2) return std::nullopt;
+  std::size_t kept = 1;
+  for (std::size_t bytes = range->items.front()->encoded_bytes; kept < range->items.size(); ++kept) {
+    bytes += range->items[kept]->encoded_bytes;
+    if (bytes > shape.chunk_bytes) break;
+  }
+  if (kept == range->items.size()) {
+    if (!random.chance(0.1)) return std::nullopt;
+    kept = 1 + random.below(range->items.size() - 1);
+  }
   std::optional<Message> rest;
   if (const auto* accept = std::get_if<Accept>(&message)) {
     Accept behind = *accept;
@@ -138,7 +146,11 @@ void Cluster::dispatch(Machine& from, NodeId to, Message message) {
   }
   auto rest = cut_somewhere(message);
   post(from.id, to, std::move(message));
-  if (rest) post(from.id, to, *std::move(rest));
+  while (rest) {
+    Message part = *std::move(rest);
+    rest = cut_somewhere(part);
+    post(from.id, to, std::move(part));
+  }
 }
 
 // ---- entries that cannot be read (S6)
@@ -202,17 +214,31 @@ void Cluster::store_repaired(Machine& machine, const replication::Output& output
   });
 }
 
-// Heartbeats have a connection of their own, so they pass the queue of a limited uplink.
+// Heartbeats have a connection of their own (M6). Only entries and snapshots take time on a limited link.
 void Cluster::post(NodeId from, NodeId to, Message message) {
-  if (network.uplink_bytes_per_tick == 0 || std::holds_alternative<HeartbeatRequest>(message) ||
-      std::holds_alternative<HeartbeatReply>(message))
+  const bool is_heartbeat =
+      std::holds_alternative<HeartbeatRequest>(message) || std::holds_alternative<HeartbeatReply>(message);
+  if (is_heartbeat && shape.life.mutant != Mutant::heartbeats_after_entries)
     return transmit(from, to, std::move(message));
   std::uint64_t bytes = 0;
   if (const EntryRange* range = range_of(message)) {
     for (const EntryPtr& entry : range->items) bytes += entry->encoded_bytes;
   }
-  after(network.enqueue(from, bytes, now()),
-        [this, from, to, queued = std::move(message)] { transmit(from, to, queued); });
+  if (const auto* chunk = std::get_if<SnapshotChunk>(&message)) bytes = chunk->bytes.size();
+  bandwidth_.send({from, to}, std::move(message), bytes);
+}
+
+Bandwidth::Events Cluster::bandwidth_events() {
+  Bandwidth::Events events;
+  events.on_carried = [this](Direction way, Message message) {
+    transmit(way.first, way.second, std::move(message));
+  };
+  events.on_partly_carried = [this](Direction way) {
+    if (!machines_.contains(way.second) || network.is_cut(way.first, way.second)) return;
+    after(network.distance,
+          [this, way] { step(way.second, [way](Replica& replica) { replica.on_receiving(way.first); }); });
+  };
+  return events;
 }
 
 void Cluster::transmit(NodeId from, NodeId to, Message message) {

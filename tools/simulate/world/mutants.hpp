@@ -23,6 +23,8 @@ enum class Mutant {
   reads_unconfirmed,       // whoever thinks that it leads answers reads at once (Q2)
   removal_told_early,  // a leader tells a member that it is removed when the entry is merely appended (X3)
   answered_twice,      // the runtime repeats an answer
+  // Heartbeats share the connection of the entries (M6).
+  heartbeats_after_entries,
 };
 
 inline constexpr std::pair<std::string_view, Mutant> mutant_names[] = {
@@ -39,6 +41,7 @@ inline constexpr std::pair<std::string_view, Mutant> mutant_names[] = {
     {"reads_unconfirmed", Mutant::reads_unconfirmed},
     {"removal_told_early", Mutant::removal_told_early},
     {"answered_twice", Mutant::answered_twice},
+    {"heartbeats_after_entries", Mutant::heartbeats_after_entries},
 };
 
 inline std::optional<Mutant> mutant_from(std::string_view name) {

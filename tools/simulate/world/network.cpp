@@ -22,12 +22,6 @@ Ticks Network::retransmission() {
   return rounds(random_.chance(faults.retransmissions) ? 4 : 2);
 }
 
-Ticks Network::enqueue(NodeId from, std::uint64_t bytes, Ticks now) {
-  Ticks& free_at = uplink_free_at_[from];
-  free_at = std::max(free_at, now) + bytes / uplink_bytes_per_tick;
-  return free_at - now;
-}
-
 std::vector<Ticks> Network::send(NodeId from, NodeId to, Ticks now) {
   if (is_cut(from, to) || loses()) return {};
   std::vector<Ticks> arrivals;

@@ -37,8 +37,6 @@ class Network {
   Ticks distance = 0;
   std::map<NodeId, Ticks> remoteness;
   Ticks longest_way = 0;  // so far
-  // All links of a member share this rate, unless it is 0.
-  std::uint64_t uplink_bytes_per_tick = 0;
 
   bool is_cut(NodeId from, NodeId to) const { return cuts_.contains({from, to}); }
   bool is_linked(NodeId a, NodeId b) const { return !is_cut(a, b) && !is_cut(b, a); }
@@ -51,8 +49,6 @@ class Network {
   bool reads_late() { return strikes(Fault::late_read, faults.late_reads); }
   // When the copies of a message that is sent now arrive, as delays: none, one or two.
   std::vector<Ticks> send(NodeId from, NodeId to, Ticks now);
-  // Queues the bytes at the sender's uplink, and returns how long they take to leave it.
-  Ticks enqueue(NodeId from, std::uint64_t bytes, Ticks now);
 
  private:
   Ticks way(NodeId from, NodeId to);
@@ -67,7 +63,6 @@ class Network {
   double delay_min_;
   double delay_max_;
   std::set<Direction> cuts_;
-  std::map<NodeId, Ticks> uplink_free_at_;
   std::map<Direction, Ticks> last_arrival_;  // what isn't reordered arrives in the order of sending
 };
 
