@@ -82,6 +82,22 @@ void check_silence(const StatusAnswer& status, const MemberStatus& member, const
   report.add(std::move(problem));
 }
 
+bool holds_producers_back(const MemberFacts& facts, NodeId id) {
+  return std::ranges::any_of(facts.status.members, [&](const MemberStatus& leader) {
+    return leader.leads && facts.vitals.members.at(leader.id).report.paced_by == id;
+  });
+}
+
+// Returns a warning if this voter lags, and those that keep up are only just a majority.
+std::string lost_tolerance(const MemberFacts& facts, const MemberStatus& member) {
+  const auto& members = facts.status.members;
+  const auto keeping_up = std::ranges::count_if(members, [&](const MemberStatus& other) {
+    return other.vote && other.reachable && !is_behind(facts, other);
+  });
+  if (!member.vote || keeping_up > std::ranges::count_if(members, &MemberStatus::vote) / 2 + 1) return {};
+  return "; the next failure would stop all writes until it has caught up";
+}
+
 void check_disk(const MemberStatus& member, const service::Vitals& vitals, Report& report) {
   const MemberReport& disk = vitals.members.at(member.id).report;
   if (member.room && !disk.is_disk_nearly_full) return;
@@ -103,10 +119,13 @@ void check_disk(const MemberStatus& member, const service::Vitals& vitals, Repor
        .topic = names_topic ? topic : ""});
 }
 
-void check_lag(const MemberStatus& member, std::chrono::milliseconds age, Report& report) {
+void check_lag(const MemberFacts& facts, const MemberStatus& member, std::chrono::milliseconds age,
+               Report& report) {
   if (!report.has_lasted(age, behind_after)) return;
+  std::string effects = holds_producers_back(facts, member.id) ? ", so the leader slows producers down" : "";
+  if (is_behind(facts, member)) effects += lost_tolerance(facts, member);
   report.add({.kind = Kind::member_behind,
-              .summary = name_of(member) + " has been behind the others for " + age_in_words(age),
+              .summary = name_of(member) + " has been behind the others for " + age_in_words(age) + effects,
               .advice = "A new or restarted member catches up by itself. If its lag does not shrink, check "
                         "its disk and its network. The leader shows the lag:",
               .command = "bellwetherctl watch",
@@ -171,7 +190,7 @@ void check_own(NodeId self, const service::Vitals& vitals, Report& report) {
 
 void follow_members(const MemberFacts& facts, const History& before, Time now, History& next) {
   for (const MemberStatus& member : facts.status.members) {
-    if (is_behind(facts, member))
+    if (is_behind(facts, member) || holds_producers_back(facts, member.id))
       next.behind_since[member.id] =
           before.behind_since.contains(member.id) ? before.behind_since.at(member.id) : now;
   }
@@ -189,8 +208,8 @@ void check_members(const MemberFacts& facts, const History& history, Time now, R
       continue;
     }
     check_disk(member, facts.vitals, report);
-    if (is_behind(facts, member))
-      check_lag(member, time_between(current.behind_since.at(member.id), now), report);
+    if (current.behind_since.contains(member.id))
+      check_lag(facts, member, time_between(current.behind_since.at(member.id), now), report);
     if (member.leads && vitals.report.overdue_compactions > 0) {
       report.add({Kind::compaction_overdue, false,
                   "the leader fails to compact " + plural(vitals.report.overdue_compactions, "partition") +
