@@ -150,6 +150,24 @@ TEST(Bully, E4AHigherIdThatLagsFarBehindIsNotWaitedFor) {
   EXPECT_TRUE(e.close());
 }
 
+TEST(Bully, E4ANodeThatLacksManyBytesGivesWayUntilAllOthersHadTheirTurn) {
+  Election e;
+  for (int round = 0; round <= out_of_sync_yield_rounds; ++round) {
+    HeartbeatReply ahead = e.reply(ballot(0, n1), ballot(5, n3), false, true, 102);
+    ahead.in_sync_from = 101;
+    e.hear(n1, ahead);
+    EXPECT_EQ(e.close(), round == out_of_sync_yield_rounds);
+  }
+}
+
+TEST(Bully, E4AmongThoseInSyncTheHigherIdStands) {
+  Election e;
+  HeartbeatReply ahead = e.reply(ballot(0, n1), ballot(5, n3), false, true, 102);
+  ahead.in_sync_from = 100;
+  e.hear(n1, ahead);
+  EXPECT_TRUE(e.close());
+}
+
 TEST(Bully, E4AHigherIdThatIsNotConnectedIsNotWaitedFor) {
   Election e;
   e.hear(n3, e.reply(ballot(0, n3), ballot(5, n3), false, false));
