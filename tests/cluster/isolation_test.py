@@ -1,5 +1,6 @@
 """One application cannot take the disks, the connections or the table of groups from the others."""
 import os
+import subprocess
 import unittest
 
 from case import ClusterTest, thorough
@@ -23,8 +24,8 @@ def append_to(node: Node, topic: str) -> str:
 
 @unittest.skipUnless(os.geteuid() == 0, "only root can mount a small file system")
 class KeptSpace(ClusterTest):
-    def fill(self, *sizes: str) -> Node:
-        """Starts a member on each disk, opens a transaction, and fills the disks with topics. Returns the leader."""
+    def start(self, *sizes: str) -> Node:
+        """Starts a member on each disk, and returns the leader."""
         for size in sizes:
             node = self.cluster.new_node()
             self.addCleanup(SmallDisk(node.data, size).close)
@@ -32,6 +33,11 @@ class KeptSpace(ClusterTest):
             flags = ["--makeMasterOnError", "--join-timeout", "0.1"] if node is leader else []
             node.start("--quiet", "--heartbeat", "1000", "--clusterip", leader.address, *flags)
             until(lambda: self.cluster.is_voter(node), "the node votes")
+        return leader
+
+    def fill(self, *sizes: str) -> Node:
+        """Starts a member on each disk, opens a transaction, and fills the disks with topics. Returns the leader."""
+        leader = self.start(*sizes)
         self.assertEqual("", append_to(leader, "quiet"))
         self.producer = Transactor(self.enterContext(Client(leader, "quiet")), "open")
         self.assertEqual(0, self.producer.produce("quiet", [b"pending"]))
@@ -60,6 +66,26 @@ class KeptSpace(ClusterTest):
     @thorough("the simulator shows it: scenario kept-space")
     def test_with_unequal_disks_and_a_member_down(self) -> None:
         self.go_on_and_get_out(self.fill("2g", "640m", "2g"), puts=2_000)
+
+    @thorough("the simulator shows it: scenario one-full-disk")
+    def test_messages_stop_at_the_smallest_of_similar_disks(self) -> None:
+        leader = self.start("1g", "400m", "1g")
+        until(lambda: append_to(leader, "flood") == "disk-full", "the smallest disk is full")
+        leader.kill()
+        self.assertEqual([True], call(self.cluster.wait_until_serving(), "PUT", "kv/key", "1"))
+
+    @thorough("it writes 1.4 GB")
+    def test_enlarging_a_much_smaller_disk_ends_the_outage(self) -> None:
+        leader = self.start("4g", "400m", "4g")
+        _, small, third = self.cluster.nodes
+        for _ in range(120):
+            self.assertEqual("", append_to(leader, "flood"))
+        until(lambda: b"the next failure would stop all writes" in self.cluster.ctl("doctor", "--after", "0s").stdout,
+              "doctor warns")
+        leader.kill()
+        until(lambda: curl(third, "/readyz").body == b"cannot-commit\n", "the new leader cannot commit")
+        subprocess.run(["mount", "-o", "remount,size=4g", small.data], check=True)
+        until(lambda: self.cluster.ctl("put", "key", "1").returncode == 0, "writes resume")
 
 
 class LargestUser(ClusterTest):

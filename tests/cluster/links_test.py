@@ -5,7 +5,7 @@ import subprocess
 import unittest
 
 from case import ClusterTest, programs
-from harness import network, slow_links
+from harness import network, packets, slow_links
 from harness.curl import curl
 from harness.waiting import until
 
@@ -50,3 +50,11 @@ class Links(ClusterTest):
         until(lambda: f"the packets to node {other.id} get lost" in node.said(), "the log names the link")
         self.cluster.network.heal()
         self.store()
+
+    def test_that_are_busy_with_a_large_message_still_carry_heartbeats(self):
+        # The followers once took the leader for silent while the message was on the link, here for 3 s.
+        leader = self.cluster.wait_for_leader()
+        ballot = leader.status()["ballot"]
+        leader.host.limit_uplink(40)
+        self.assertEqual("appended", leader.ask({"type": "append", "count": 1}, packets.pack([bytes(8_000_000)]))["type"])
+        self.assertEqual(ballot, leader.status()["ballot"])
