@@ -4,6 +4,7 @@
 // Threads: none, no lock.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <map>
 #include <optional>
@@ -96,6 +97,10 @@ struct Core {
   bool has_kept_space() const { return room <= Room::kept; }
   bool keeps_archive() const { return has_met_archive || log.decided_state().has_retention(); }
   void agree_on_time();
+  // Returns the end of the log for the election's ranks. A later leader may have replaced the undecided entries of an
+  // earlier ballot, so those do not count (E4).
+  Index ranked_last() const { return log.last_ballot() < bully.leader() ? log.decided() : log.last(); }
+  Index in_sync_from() const { return std::min(log.start_of_last(options.in_sync_bytes), ranked_last()); }
   ChunkLimits chunk() const { return {options.chunk_entries_max, options.chunk_bytes_max}; }
 
   void send(NodeId to, Message message);

@@ -66,11 +66,17 @@ void Log::add_size(const Entry& entry) {
   sizes_.push_back((sizes_.empty() ? bytes_before_ : sizes_.back()) + entry.encoded_bytes);
 }
 
+// Two logs with entries of one ballot agree as far as both have them, because both have copied that ballot's leader.
+Index Log::shared_with(Index last, Ballot last_ballot, Index decided) const {
+  if (has(last, last_ballot)) return last;
+  const auto later = std::ranges::upper_bound(ballots_.runs(), last_ballot, {}, &BallotRuns::Run::ballot);
+  const Index end = later == ballots_.runs().end() ? this->last() : later->first - 1;
+  return end > decided && end < last && has(end, last_ballot) ? end : std::min(decided, this->last());
+}
+
 Missing Log::missing(Index last, Ballot last_ballot, Index decided, const ChunkLimits& limits) const {
-  if (has(last, last_ballot)) return {.base = std::nullopt, .entries = range(last, limits)};
-  if (decided >= base_index()) {
-    return {.base = std::nullopt, .entries = range(std::min(decided, this->last()), limits)};
-  }
+  const Index shared = shared_with(last, last_ballot, decided);
+  if (shared >= base_index()) return {.base = std::nullopt, .entries = range(shared, limits)};
   return {.base = name_of(*base_), .entries = range(base_index(), {.entries_max = 0, .bytes_max = 0})};  // K2
 }
 

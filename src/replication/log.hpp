@@ -93,6 +93,8 @@ class Log {
   void append_batch(const EntryPtr& entry);  // whose groups have their places already
   void discard_open_batch() { rebuild_tail(); }
 
+  // Returns the last index up to which the log of a peer that ends like this is known to equal this log (L2).
+  Index shared_with(Index last, Ballot last_ballot, Index decided) const;
   // What a peer that has decided `decided` and whose log ends with `last`, `last_ballot` lacks, at most one
   // chunk; none behind a base, which it has to take first.
   Missing missing(Index last, Ballot last_ballot, Index decided, const ChunkLimits& limits) const;

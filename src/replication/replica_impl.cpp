@@ -83,8 +83,8 @@ void Replica::Impl::end_round() {
   const bool raises = core.bully.close_round(
       {.voters = core.config().voters(),
        .promised = core.promised,
-       .last = core.log.last(),
-       .in_sync_from = core.log.start_of_last(core.options.in_sync_bytes),
+       .last = core.ranked_last(),
+       .in_sync_from = core.in_sync_from(),
        .is_tired = !leader && (!candidate || candidate->is_tired()),
        .is_unfit = core.disk_stalled() || !core.log.is_whole(),
        .has_room = core.has_room(),
@@ -271,12 +271,12 @@ void Replica::Impl::release_promises() {
 void Replica::Impl::on(NodeId from, const HeartbeatRequest& request) {
   if (request.in_doubt) return answer_doubt(from, request);
   if (core.bully.shares_loss(request, is_following_voter())) look_again();
-  HeartbeatReply reply = core.bully.answer(request, core.log.last(), core.has_room());
+  HeartbeatReply reply = core.bully.answer(request, core.ranked_last(), core.has_room());
   reply.quorum_connected &= may_take_over();
   compare(from, request, reply);
   reply.clock_ms = core.time.own_ms();
   reply.has_kept_space = core.room == Room::kept;
-  reply.in_sync_from = core.log.start_of_last(core.options.in_sync_bytes);
+  reply.in_sync_from = core.in_sync_from();
   core.send(from, std::move(reply));
 }
 

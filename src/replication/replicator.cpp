@@ -21,8 +21,7 @@ Replicator::Replicator(Core& core, const Candidate::Promises& promises)
 
 // L2: returns the first entry that a member may lack whose log ends like this.
 Index Replicator::first_missing(Index last, Ballot last_ballot, Index decided) const {
-  const bool same_end = core_.log.has(last, last_ballot);
-  return std::min(same_end ? last : decided, core_.log.last()) + 1;
+  return core_.log.shared_with(last, last_ballot, decided) + 1;
 }
 
 Progress& Replicator::progress_of(NodeId id) {

@@ -210,6 +210,22 @@ TEST(CandidateRules, C1AVoterWhoseRemovalIsUndecidedIsAskedButNotCounted) {
   EXPECT_EQ(table.replica->role(), Role::candidate);
 }
 
+// A former leader with a long tail that had been replaced counted as in sync, and stood for election.
+TEST(CandidateRules, E4EntriesThatALaterLeaderMayHaveReplacedDoNotRaiseTheRank) {
+  Table table(n3, 3);
+  const Ballot former = ballot(2, n1);
+  const auto reported_last = [&] {
+    table.hear(n1, HeartbeatRequest{});
+    return table.sent_to<HeartbeatReply>(n1).value().last;
+  };
+  table.hear(
+      n1,
+      Accept{.ballot = former, .entries = table.entries(5, ballot(1, n1), {former, former}), .decided = 5});
+  EXPECT_EQ(reported_last(), 7u);
+  table.hear(n2, Accept{.ballot = ballot(3, n2), .entries = table.entries(6, ballot(3, n2), {})});
+  EXPECT_EQ(reported_last(), 5u);
+}
+
 TEST(CandidateRules, R3ANewBallotIsAboveThePromisedOneAfterARestart) {
   Election e;
   e.table.sync();

@@ -88,6 +88,13 @@ TEST(LeaderRules, L2AMismatchIsAnsweredFromWhereTheLogsAgree) {
   EXPECT_EQ(accept->entries.previous, 4u);
 }
 
+// A former leader was sent 24 MiB that it had, because one entry after them had been replaced.
+TEST(LeaderRules, L2ALongerRunOfAKnownBallotIsAnsweredFromTheEndOfTheLeadersRun) {
+  Reign r;
+  r.table.hear(n1, Mismatch{.ballot = r.own, .last = 8, .last_ballot = ballot(1, n1), .decided = 3});
+  EXPECT_EQ(r.table.sent_to<Accept>(n1).value().entries.previous, 5u);
+}
+
 TEST(LeaderRules, L2AnUnknownEndIsAnsweredFromTheDecidedEntries) {
   Reign r;
   r.table.hear(n1, Mismatch{.ballot = r.own, .last = 5, .last_ballot = ballot(1, n2), .decided = 3});
