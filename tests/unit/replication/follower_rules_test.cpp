@@ -90,9 +90,22 @@ TEST(FollowerRules, C3ACandidateWithAShortLogIsPromisedAndGetsWhatItLacks) {
   f.table.hear(n3, prepare(f.lead, 3));
   f.table.sync();
   const auto promise = f.table.sent_to<Promise>(n3);
-  ASSERT_TRUE(promise && promise->missing);
-  EXPECT_EQ(promise->missing->previous, 3u);
-  EXPECT_EQ(promise->missing->end, 6u);
+  ASSERT_TRUE(promise);
+  EXPECT_FALSE(promise->missing) << "the entries from before the start may be large";
+  f.table.hear(n3, Pull{.ballot = f.lead, .last = 3, .last_ballot = f.old, .decided = 3});
+  const Suffix suffix = f.table.sent_to<Suffix>(n3).value();
+  EXPECT_EQ(suffix.entries.previous, 3u);
+  EXPECT_EQ(suffix.entries.end, 6u);
+}
+
+TEST(FollowerRules, C2APromiseCarriesEntriesThatAreKnownToBeSmall) {
+  Follower f;
+  f.table.hear(n3, Accept{.ballot = f.lead, .entries = f.table.entries(5, f.old, {f.lead})});
+  f.table.hear(n3, prepare(ballot(99, n3), 5));
+  f.table.sync();
+  const EntryRange missing = f.table.sent_to<Promise>(n3).value().missing.value();
+  EXPECT_EQ(missing.previous, 5u);
+  EXPECT_EQ(missing.end, 7u);
 }
 
 TEST(FollowerRules, R4APromiseThatWasNotSyncedIsForgottenByARestart) {

@@ -91,6 +91,7 @@ TEST(LeaderRules, L2AMismatchIsAnsweredFromWhereTheLogsAgree) {
 // A former leader was sent 24 MiB that it had, because one entry after them had been replaced.
 TEST(LeaderRules, L2ALongerRunOfAKnownBallotIsAnsweredFromTheEndOfTheLeadersRun) {
   Reign r;
+  r.decide();
   r.table.hear(n1, Mismatch{.ballot = r.own, .last = 8, .last_ballot = ballot(1, n1), .decided = 3});
   EXPECT_EQ(r.table.sent_to<Accept>(n1).value().entries.previous, 5u);
 }
