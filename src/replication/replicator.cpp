@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "protocol/urgent_messages.hpp"
+
 namespace bellwether::replication {
 namespace {
 
@@ -77,18 +79,29 @@ void Replicator::on_link_up(NodeId peer) {
 
 // ---- sending
 
-void Replicator::send_entries() { send_to_all(false); }
+void Replicator::send_entries() {
+  for (const auto& [id, member] : core_.config().all()) {
+    if (id != core_.options.self) send(id, false);
+  }
+}
 
 std::uint64_t Replicator::start_read_round() {
   ++read_round_;
-  send_to_all(true);
+  for (const auto& [id, member] : core_.config().all()) {
+    if (id != core_.options.self) send_read_round(id);
+  }
   return read_round_;
 }
 
-void Replicator::send_to_all(bool even_if_empty) {
-  for (const auto& [id, member] : core_.config().all()) {
-    if (id != core_.options.self) send(id, even_if_empty);
-  }
+// Reads and lease renewals would wait for seconds after a large batch on a slow link, so the round overtakes it (M6).
+// It must not overtake a probe or a snapshot, because the echo would then say that the chunk was lost (L4).
+void Replicator::send_read_round(NodeId to) {
+  const Progress& progress = progress_of(to);
+  const bool overtakes =
+      state_for_next(progress) == Progress::State::replicate && core_.log.decided() > 0 &&
+      core_.log.bytes_between(progress.reported, progress.next - 1) > core_.options.promise_bytes_max;
+  if (overtakes) core_.send(to, bare_read_round(core_.promised, core_.log.decided(), read_round_));
+  send(to, !overtakes);
 }
 
 // Sends what the member's state allows. If that is nothing, `even_if_empty` has the leader send an empty message.

@@ -61,7 +61,7 @@ class Replicator {
   Progress::State state_for_next(const Progress& progress) const;
   bool window_is_full(const Progress& progress) const;
 
-  void send_to_all(bool even_if_empty);
+  void send_read_round(NodeId to);
   void send(NodeId to, bool even_if_empty);
   void fill_window(NodeId to, Progress& progress, bool even_if_empty);
   void send_chunk(NodeId to, Progress& progress);

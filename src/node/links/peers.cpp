@@ -6,6 +6,7 @@
 
 #include "node/report/log.hpp"
 #include "protocol/codec.hpp"
+#include "protocol/urgent_messages.hpp"
 
 namespace bellwether::node {
 namespace {
@@ -57,10 +58,9 @@ void Peers::send(NodeId to, Message message) {
   const auto found = peers_.find(to);
   if (found == peers_.end() || !found->second.link->is_up()) return;
   Peer& peer = found->second;
-  const bool is_heartbeat =
-      std::holds_alternative<HeartbeatRequest>(message) || std::holds_alternative<HeartbeatReply>(message);
+  const bool overtakes = is_urgent(message);
   auto packet = encode(Packet(std::move(message)));
-  if (is_heartbeat) return link_for_heartbeats(peer).send_first(std::move(packet));
+  if (overtakes) return link_for_heartbeats(peer).send_first(std::move(packet));
   const Time now = Time::clock::now();
   const auto takes = slowest_link_byte_time * static_cast<std::int64_t>(packet.bytes());
   peer.busy_until = std::min(std::max(peer.busy_until, now) + takes, now + link_busy_max);

@@ -49,6 +49,20 @@ void large_messages_cause_no_election(const Life& life) {
                "the producer gets most of the rate");
 }
 
+// A renewal waited for 3.8 s, because its read round was queued after such a message.
+void renewals_overtake_large_messages(const Life& life) {
+  LoadStage stage(life, 3, scaled_mbit(100));
+  const NodeId leader = stage.steady_leader(0);
+  const SessionId lease = stage.open_lease(leader, 100);
+  stage.flood.batch_bytes = 8 * scaled_mib;
+  for (int renewals = 0; renewals < 10; ++renewals) {
+    stage.run_without_election(3);
+    const Ticks asked_at = stage.cluster.now();
+    stage.expect(stage.renew(leader, lease, 100).value_or(false), "the lease is renewed");
+    stage.expect(stage.cluster.now() < asked_at + rounds(1), "the renewal waits for no message");
+  }
+}
+
 // After 20 s of load, the leader's death stopped all renewals for over 45 s.
 void producers_wait_for_a_slow_voter(const Life& life) {
   LoadStage stage(life, 3, scaled_mbit(200));
@@ -136,6 +150,7 @@ std::vector<Scenario> bad_day_scenarios() {
       {"lagging-member", "T36", "a lagging member leaves the election to others",
        a_lagging_member_leaves_the_election_to_others},
       {"large-messages", "T36", "large messages cause no election", large_messages_cause_no_election},
+      {"renewal-overtakes", "T36", "renewals overtake large messages", renewals_overtake_large_messages},
       {"slow-voter", "T37", "producers wait for a slow voter", producers_wait_for_a_slow_voter},
       {"very-slow-voter", "T37", "producers leave a very slow voter behind",
        producers_leave_a_very_slow_voter_behind},

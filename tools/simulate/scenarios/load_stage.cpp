@@ -109,7 +109,7 @@ Ticks LoadStage::fail_over(bool peers_notice) {
   cluster.crash(cluster.settled_leader()->id, peers_notice);
   std::map<NodeId, std::uint64_t> sent_before;
   for (const NodeId id : cluster.running()) sent_before[id] = cluster.bandwidth().bytes_sent_to(id);
-  // What has left the leader's link still arrives.
+  // Messages that have left the leader's link still arrive.
   cluster.run_for(units(cluster.shape.delay_max));
   const NodeId best = std::ranges::max(cluster.running(), {}, [this](NodeId id) {
     return std::pair(cluster.machine(id).memory.last_ballot(), replica(id).last());

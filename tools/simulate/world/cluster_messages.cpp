@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <variant>
 
+#include "protocol/urgent_messages.hpp"
 #include "world/byte_disk.hpp"
 #include "world/cluster.hpp"
 #include "world/story.hpp"
@@ -24,6 +25,7 @@ namespace {
 constexpr std::uint64_t in_flight_max = 20'000;
 
 EntryRange* range_of(Message& message) {
+  if (is_bare_read_round(message)) return nullptr;
   if (auto* accept = std::get_if<Accept>(&message)) return &accept->entries;
   if (auto* suffix = std::get_if<Suffix>(&message)) return &suffix->entries;
   if (auto* entries = std::get_if<Entries>(&message)) return &entries->entries;
@@ -214,11 +216,9 @@ void Cluster::store_repaired(Machine& machine, const replication::Output& output
   });
 }
 
-// Heartbeats have a connection of their own (M6). Only entries and snapshots take time on a limited link.
+// Urgent messages have a connection of their own (M6). Only entries and snapshots take time on a limited link.
 void Cluster::post(NodeId from, NodeId to, Message message) {
-  const bool is_heartbeat =
-      std::holds_alternative<HeartbeatRequest>(message) || std::holds_alternative<HeartbeatReply>(message);
-  if (is_heartbeat && shape.life.mutant != Mutant::heartbeats_after_entries)
+  if (is_urgent(message) && shape.life.mutant != Mutant::heartbeats_after_entries)
     return transmit(from, to, std::move(message));
   std::uint64_t bytes = 0;
   if (const EntryRange* range = range_of(message)) {
