@@ -42,12 +42,14 @@ UplinkShare::Sample Uplink::measure(Time now) {
     if (state.acknowledged_bytes <= before.acknowledged_bytes) continue;
     const auto rate = static_cast<std::uint64_t>(
         static_cast<double>(state.acknowledged_bytes - before.acknowledged_bytes) / elapsed.count());
+    const bool is_waiting = before.has_backlog && state.has_backlog &&
+                            state.waited_for_receiver - before.waited_for_receiver < elapsed / 2;
     if (sender->is_member_link) {
       sample.members_rate += rate;
-      sample.is_member_waiting |= before.has_backlog && state.has_backlog &&
-                                  state.waited_for_receiver - before.waited_for_receiver < elapsed / 2;
+      sample.is_member_waiting |= is_waiting;
     } else {
       sample.client_rates.push_back(rate);
+      if (is_waiting) sample.waiting_clients_rate += rate;
       if (state.has_backlog || rate >= quiet_client_rate) watched.busy_at = now;
     }
   }

@@ -29,6 +29,8 @@ class UplinkShare {
     bool is_member_waiting = false;
     std::uint64_t members_rate = 0;
     std::vector<std::uint64_t> client_rates = {};
+    // This is the sum for the clients that have waited for the network, too. Without any, the uplink is not full.
+    std::uint64_t waiting_clients_rate = 0;
   };
 
   void observe(const Sample& sample, Time now) {
@@ -36,7 +38,7 @@ class UplinkShare {
     if (sample.is_member_waiting) waited_at_ = now;
     if (limit_ && (now >= waited_at_ + kept_for || now >= began_at_ + measured_every)) return limit_.reset();
     if (!limit_) {
-      if (!sample.is_member_waiting || clients_rate <= 2 * sample.members_rate) return;
+      if (!sample.is_member_waiting || sample.waiting_clients_rate <= 2 * sample.members_rate) return;
       began_at_ = now;
       uplink_rate_ = 0;
     }

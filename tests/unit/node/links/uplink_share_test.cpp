@@ -10,7 +10,7 @@ using namespace std::chrono_literals;
 constexpr UplinkShare::Time start{1h};
 // Two followers and 48 consumers share 12 MB/s evenly.
 UplinkShare::Sample crowded(bool is_member_waiting = true) {
-  return {is_member_waiting, 480'000, std::vector<std::uint64_t>(48, 240'000)};
+  return {is_member_waiting, 480'000, std::vector<std::uint64_t>(48, 240'000), 11'520'000};
 }
 
 TEST(UplinkShare, ConsumersKeepHalfWhileAMemberWaits) {
@@ -23,7 +23,13 @@ TEST(UplinkShare, ConsumersKeepHalfWhileAMemberWaits) {
 
 TEST(UplinkShare, ConsumersThatTakeLittleAreNotLimited) {
   UplinkShare share;
-  share.observe({true, 6'000'000, {3'000'000, 3'000'000}}, start);
+  share.observe({true, 6'000'000, {3'000'000, 3'000'000}, 6'000'000}, start);
+  EXPECT_FALSE(share.limit());
+}
+
+TEST(UplinkShare, ConsumersThatKeepUpAreNotLimitedForADistantMember) {
+  UplinkShare share;
+  share.observe({true, 2'000'000, std::vector<std::uint64_t>(8, 1'000'000), 0}, start);
   EXPECT_FALSE(share.limit());
 }
 
