@@ -69,10 +69,10 @@ std::optional<std::string> FileWatch::find_loss() {
 
 // The segment after the newest one is made ahead of time, and the log will write to it without opening it again.
 std::optional<std::string> FileWatch::find_missing_segment() {
-  const auto [oldest, newest] = store_.segments_in_use();
-  seen_segments_.erase(seen_segments_.begin(), seen_segments_.lower_bound(oldest));
-  seen_segments_.insert(newest);
-  for (std::uint64_t segment = oldest; segment <= newest + 1; ++segment) {
+  const storage::SegmentNumbers used = store_.segments_in_use();
+  seen_segments_.erase(seen_segments_.begin(), seen_segments_.lower_bound(used.oldest));
+  seen_segments_.insert(used.newest);
+  for (std::uint64_t segment = used.oldest; segment <= used.newest + 1; ++segment) {
     const std::filesystem::path path = path_of(segment);
     if (std::error_code error; std::filesystem::exists(path, error)) {
       seen_segments_.insert(segment);

@@ -56,5 +56,6 @@ class Links(ClusterTest):
         leader = self.cluster.wait_for_leader()
         ballot = leader.status()["ballot"]
         leader.host.limit_uplink(40)
-        self.assertEqual("appended", leader.ask({"type": "append", "count": 1}, packets.pack([bytes(8_000_000)]))["type"])
+        response = leader.ask({"type": "append", "count": 1}, packets.pack([bytes(8_000_000)]))
+        self.assertEqual("appended", response["type"])
         self.assertEqual(ballot, leader.status()["ballot"])

@@ -135,7 +135,8 @@ def main() -> None:
                 with concurrent.futures.ProcessPoolExecutor(1, multiprocessing.get_context("spawn")) as pool:
                     pauses[kind.__name__].append(pool.submit(measure, options.bin, kind, situation, mbit).result())
             print(f"{mbit:5} Mbit/s  {situation:11}",
-                  *(f"{name} {statistics.median(all_s):5.2f} {max(all_s):5.2f}  " for name, all_s in pauses.items()), flush=True)
+                  *(f"{name} {statistics.median(all_s):5.2f} {max(all_s):5.2f}  " for name, all_s in pauses.items()),
+                  flush=True)
 
 
 if __name__ == "__main__":
