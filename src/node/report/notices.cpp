@@ -146,12 +146,12 @@ void Notices::watch_room(const replication::Replica& replica) {
   const bool refuses = replica.lacks_room_for_messages() && room_ == Room::enough;
   if (refuses && !refuses_for_others_) {
     log::error(
-        "messages are refused (disk-full): no majority of the voters answers and has disk space. These are "
+        "messages are refused (disk-full): too few of the voters answer and have disk space. These are "
         "full: " +
         names_of(voters_without_room(replica, self_)) +
         ". Free disk space there, and writes resume by themselves");
   } else if (!refuses && refuses_for_others_ && replica.is_established()) {
-    log::info("a majority of the voters has disk space again: messages are accepted again");
+    log::info("enough voters have disk space again: messages are accepted again");
   }
   refuses_for_others_ = refuses;
 }

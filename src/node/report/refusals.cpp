@@ -33,7 +33,7 @@ Words words_for(ErrorCode code) {
     case ErrorCode::busy:
       return {"the cluster is overloaded", "try again a little later"};
     case ErrorCode::disk_full:
-      return {"the disk of this node, or those of a majority, are too full for this write",
+      return {"the disk of this node, or those of other voters, are too full for this write",
               "nothing was stored; free disk space, delete a topic or shorten its retention, and try again"};
     case ErrorCode::lock_lost:
       return {"the session does not hold the lock that this append depends on",
