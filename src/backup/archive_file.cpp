@@ -36,7 +36,7 @@ void count_chunk(ArchiveFile& file, const storage::ArchiveChunk& chunk, const By
   file.bytes += encoded.size();
   const auto sum = encoded.span().last(sizeof(std::uint64_t));
   file.chain = add_to_chain(file.chain, load_little_endian<std::uint64_t>(sum.data()));
-  for (const StoredGroup& batch : chunk.batches) {
+  for (const StoredBatch& batch : chunk.batches) {
     if (batch.part == messages_part) file.messages += batch.count;
   }
 }

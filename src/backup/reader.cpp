@@ -148,14 +148,14 @@ Result<state::State> state_of(const replication::SnapshotPtr& base) {
   return replication::decoded_state_of(*base);
 }
 
-Offset first_kept(const state::Part& part, const storage::Cut& cut) {
-  return part.first_kept([&cut](PartId id) { return storage::offset_in(cut.dropped, id); });
+Offset first_kept(const state::Partition& part, const storage::Cut& cut) {
+  return part.first_kept([&cut](PartitionId id) { return storage::offset_in(cut.dropped, id); });
 }
 
-std::uint64_t count_kept(const state::Logs& logs, const state::NamedLog& topic, const storage::Cut& cut) {
+std::uint64_t count_kept(const state::Topics& logs, const state::Topic& topic, const storage::Cut& cut) {
   std::uint64_t count = 0;
-  for (const PartId id : topic.parts) {
-    const state::Part& part = *logs.find(id);
+  for (const PartitionId id : topic.parts) {
+    const state::Partition& part = *logs.find(id);
     count += part.gaps.count(first_kept(part, cut), part.next);
   }
   return count;

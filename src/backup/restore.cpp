@@ -56,7 +56,7 @@ class Restoration {
   // Returns the names of the topics that had a retention.
   Result<std::vector<std::string>> remove_retentions() {
     std::vector<std::string> names;
-    const state::Logs::ByName before = state_.logs().all();
+    const state::Topics::ByName before = state_.logs().all();
     for (const auto& [name, log] : before) {
       if (log.retain_ms == 0 && !log.policy.retain_bytes) continue;
       const SetLog change{.name = name,
@@ -154,7 +154,7 @@ Result<LaterRevocations> replay(Reader& from, const RestorePoint& point, const L
   // The end is noted after every entry, because the topic may be deleted later.
   Offset part_end = 0;
   const auto note_part_end = [&] {
-    if (const state::Part* part = restoration.state().logs().find(point.part)) part_end = part->next;
+    if (const state::Partition* part = restoration.state().logs().find(point.part)) part_end = part->next;
   };
   note_part_end();
   Reader::Visitor visitor;

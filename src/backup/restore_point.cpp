@@ -108,7 +108,7 @@ class WindowSearch {
 
   // Returns the partition's next offset. A name may have belonged to several topics, of which the last one is meant.
   std::optional<Offset> follow_topic(const state::Tables& tables) {
-    const state::NamedLog* log = tables.logs().find(topic_);
+    const state::Topic* log = tables.logs().find(topic_);
     if (log == nullptr) return parts_.empty() ? std::optional<Offset>(0) : std::nullopt;
     if (!parts_.empty() && parts_.front() != log->parts.front()) {
       for (Window& window : windows_) window.first.offset = window.last.offset = 0;
@@ -119,7 +119,7 @@ class WindowSearch {
 
   const LogLimit& limit_;
   const std::string topic_;
-  std::vector<PartId> parts_;
+  std::vector<PartitionId> parts_;
   std::vector<Window> windows_;
 };
 
@@ -147,7 +147,7 @@ Result<LastSeen> find_last_seen(Reader& from, const std::string& name, std::uint
     if (!base) return tl::unexpected(base.error());
     state::Tables tables = *base;
     const auto look = [&](Index index, std::uint64_t time_ms) {
-      const state::NamedLog* topic = tables.logs().find(name);
+      const state::Topic* topic = tables.logs().find(name);
       // A deletion may share its millisecond with the entry before it.
       if (topic == nullptr && index == seen.index + 1) seen.until_ms = std::min(seen.until_ms, time_ms);
       if (topic == nullptr || index < stretch.usable_at) return;

@@ -12,14 +12,14 @@ namespace bellwether::backup {
 struct RestorePoint {
   Stretch stretch;
   // The limit's offset counts in this partition.
-  PartId part = messages_part;
+  PartitionId part = messages_part;
 };
 
 Result<RestorePoint> find_restore_point(Reader& from, const LogLimit& limit);
 
 // The last restorable entry after which a topic exists.
 struct LastSeen {
-  LogId id = no_log_id;
+  TopicId id = no_log_id;
   Index index = 0;
   // A restore up to this time still has the topic.
   std::uint64_t until_ms = 0;

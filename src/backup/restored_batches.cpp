@@ -65,19 +65,19 @@ Result<storage::Cut> restore_archive(Reader& from, const std::filesystem::path& 
 
 Result<std::vector<std::string>> find_expired_topics(Reader& from, const state::Tables& restored,
                                                      std::uint64_t now_ms, const Progress& progress) {
-  const state::Logs& logs = restored.logs();
-  const auto expires = [now_ms](const state::NamedLog& log) {
+  const state::Topics& logs = restored.logs();
+  const auto expires = [now_ms](const state::Topic& log) {
     return log.policy.deletes && log.retain_ms > 0 && log.retain_ms < now_ms;
   };
-  if (std::ranges::none_of(logs.all(), expires, &state::Logs::ByName::value_type::second)) return {};
+  if (std::ranges::none_of(logs.all(), expires, &state::Topics::ByName::value_type::second)) return {};
 
   const state::LiveTable table = state::live_table_of(restored);
   std::set<std::string> names;
   const auto examine = [&](const storage::ArchiveChunk& chunk) {
-    for (const StoredGroup& batch : chunk.batches) {
+    for (const StoredBatch& batch : chunk.batches) {
       const state::LiveRange* range = table.find(batch.part);
       if (range == nullptr || batch.next() <= range->first) continue;
-      const state::NamedLog& log = *logs.find(logs.find(range->partition)->log);
+      const state::Topic& log = *logs.find(logs.find(range->partition)->log);
       if (expires(log) && batch.time_ms < now_ms - log.retain_ms) names.insert(log.name);
     }
     return Result<void>();

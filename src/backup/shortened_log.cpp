@@ -9,7 +9,7 @@
 
 namespace bellwether::backup {
 
-EntryPtr within(const LogLimit& limit, PartId part, Index index, const EntryPtr& entry, Offset next) {
+EntryPtr within(const LogLimit& limit, PartitionId part, Index index, const EntryPtr& entry, Offset next) {
   if (limit.last_entry && index > *limit.last_entry) return nullptr;
   if (limit.time_ms && entry->time_ms >= *limit.time_ms) return nullptr;
   const auto* batch = std::get_if<Batch>(&entry->content);

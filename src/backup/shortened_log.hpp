@@ -9,7 +9,7 @@
 #include <string>
 
 #include "protocol/entry.hpp"
-#include "protocol/ids.hpp"
+#include "protocol/topic_ids.hpp"
 #include "state/revoked.hpp"
 
 namespace bellwether::backup {
@@ -31,7 +31,7 @@ struct LogLimit {
 // Returns what of this entry stays: all of it, its first groups, or nothing (null). The limit's offset counts in `part`, and `next` is the
 // next offset of `messages`. A group, and so a record batch, is stored whole or not at all: the one that brings the message at the limit
 // goes with it, and so does all that came behind it, in whichever log.
-EntryPtr within(const LogLimit& limit, PartId part, Index index, const EntryPtr& entry, Offset next);
+EntryPtr within(const LogLimit& limit, PartitionId part, Index index, const EntryPtr& entry, Offset next);
 
 // The revocations among the commands that a shorter log leaves out: they are for good, whatever the log forgets.
 class LaterRevocations {

@@ -12,7 +12,7 @@
 namespace bellwether::backup {
 namespace {
 
-constexpr storage::GroupPicker::Limits read_limits{.bytes_max = 8 * limits::mib, .groups_max = 65'536};
+constexpr storage::BatchPicker::Limits read_limits{.bytes_max = 8 * limits::mib, .groups_max = 65'536};
 
 }  // namespace
 
@@ -37,10 +37,10 @@ Result<TopicReader> TopicReader::open(Reader& from, const std::filesystem::path&
   return reader;
 }
 
-Result<std::vector<StoredGroup>> TopicReader::read_some(state::StoredRange& range) const {
-  const storage::PartWant want{
+Result<std::vector<StoredBatch>> TopicReader::read_some(state::StoredRange& range) const {
+  const storage::WantedPartition want{
       .part = range.id, .offset = range.first, .until = range.end, .bytes_left = read_limits.bytes_max};
-  const auto picker = std::make_shared<storage::GroupPicker>(std::vector{want}, read_limits);
+  const auto picker = std::make_shared<storage::BatchPicker>(std::vector{want}, read_limits);
   const auto done = std::make_shared<std::promise<void>>();
   const std::future<void> finished = done->get_future();
   log_.store->read_parts(picker, state().applied() + 1, [done] { done->set_value(); });
@@ -51,19 +51,19 @@ Result<std::vector<StoredGroup>> TopicReader::read_some(state::StoredRange& rang
 }
 
 // A restore aborts the open transactions (TX16), so their batches go, too.
-Result<void> TopicReader::keep_committed(const state::Part& part, std::vector<StoredGroup>& batches) const {
+Result<void> TopicReader::keep_committed(const state::Partition& part, std::vector<StoredBatch>& batches) const {
   records::AbortFilter filter(part.aborts_end);
-  for (const StoredGroup& batch : batches) filter.add(batch);
+  for (const StoredBatch& batch : batches) filter.add(batch);
   while (const auto from = filter.wants()) {
     state::StoredRange list{txn::abort_list_of(part.id), *from, part.aborts_end};
     const auto items = read_some(list);
     if (!items) return tl::unexpected(items.error());
-    const auto takes = [&filter](const StoredGroup& item) { return !filter.wants() || filter.take(item); };
+    const auto takes = [&filter](const StoredBatch& item) { return !filter.wants() || filter.take(item); };
     if (items->empty() || !std::ranges::all_of(*items, takes))
       return failure(std::errc::bad_message, "the abort of a transaction is missing from the backup");
   }
-  for (StoredGroup& batch : batches) filter.apply(batch);
-  std::erase_if(batches, [&](const StoredGroup& batch) {
+  for (StoredBatch& batch : batches) filter.apply(batch);
+  std::erase_if(batches, [&](const StoredBatch& batch) {
     if (!records::has_messages(batch)) return true;
     if (!batch.is_record_batch) return false;
     const auto header = records::read_header(batch.bytes.span());
@@ -75,7 +75,7 @@ Result<void> TopicReader::keep_committed(const state::Part& part, std::vector<St
   return {};
 }
 
-Result<void> TopicReader::read(const state::Part& part, const Visit& visit) const {
+Result<void> TopicReader::read(const state::Partition& part, const Visit& visit) const {
   for (Offset offset = first_kept(part, restored_.cut); offset < part.next;) {
     state::StoredRange range = part.range_at(offset);
     const Offset first = range.first;

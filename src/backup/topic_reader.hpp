@@ -25,20 +25,20 @@ class TopicReader {
 
   const Restored& restored() const { return restored_; }
   const state::State& state() const { return log_.state.decided_state(); }
-  const state::NamedLog& topic() const { return *state().logs().find(name_); }
+  const state::Topic& topic() const { return *state().logs().find(name_); }
   // Returns the time limit that restores an earlier, deleted topic of the same name, or 0.
   std::uint64_t namesake_ms() const { return namesake_ms_; }
 
   // Visits the partition's batches in order, some megabytes at a time. Messages before `first` are deleted.
-  using Visit = std::function<Result<void>(const std::vector<StoredGroup>& batches, Offset first)>;
-  Result<void> read(const state::Part& part, const Visit& visit) const;
+  using Visit = std::function<Result<void>(const std::vector<StoredBatch>& batches, Offset first)>;
+  Result<void> read(const state::Partition& part, const Visit& visit) const;
 
  private:
   TopicReader() = default;
 
   // Returns the first batches of the range, and moves its start past them.
-  Result<std::vector<StoredGroup>> read_some(state::StoredRange& range) const;
-  Result<void> keep_committed(const state::Part& part, std::vector<StoredGroup>& batches) const;
+  Result<std::vector<StoredBatch>> read_some(state::StoredRange& range) const;
+  Result<void> keep_committed(const state::Partition& part, std::vector<StoredBatch>& batches) const;
 
   std::string name_;
   std::uint64_t namesake_ms_ = 0;

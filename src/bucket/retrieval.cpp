@@ -188,7 +188,7 @@ class Retrieval {
   Listing listing_;
   const fs::path directory_ = request_.scratch / "backup";
   // This is the latest topic that had the wanted name.
-  std::optional<LogId> topic_;
+  std::optional<TopicId> topic_;
 };
 
 }  // namespace

@@ -8,7 +8,7 @@
 namespace bellwether::client {
 
 // From the first place on, offsets say where to go on. "The last ten" or a reader's places may mean others by the next request.
-LogReading::Passed LogReading::on_place(const ReadPlace& place) {
+ReadCursor::Passed ReadCursor::on_place(const ReadPlace& place) {
   request_.log_id = place.log_id;
   request_.from.reset();
   request_.reader.clear();
@@ -23,7 +23,7 @@ LogReading::Passed LogReading::on_place(const ReadPlace& place) {
   return passed;
 }
 
-Result<void> LogReading::on_messages(const LogMessages& messages) {
+Result<void> ReadCursor::on_messages(const LogMessages& messages) {
   if (!request_.log_id) return failure(std::errc::protocol_error, "sent messages without their offsets");
   std::vector<Offset> next = request_.offsets;
   std::uint64_t count = 0;

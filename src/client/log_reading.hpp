@@ -12,12 +12,12 @@
 
 namespace bellwether::client {
 
-class LogReading {
+class ReadCursor {
  public:
   // Each item has the number of a partition, and its next offset.
   using Passed = std::vector<std::pair<std::uint32_t, Offset>>;
 
-  explicit LogReading(ReadRequest first) : request_(std::move(first)) {}
+  explicit ReadCursor(ReadRequest first) : request_(std::move(first)) {}
 
   // Returns the request for what has not come yet.
   const ReadRequest& request() const { return request_; }
@@ -33,5 +33,6 @@ class LogReading {
  private:
   ReadRequest request_;
 };
+using LogReading = ReadCursor;
 
 }  // namespace bellwether::client

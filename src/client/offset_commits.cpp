@@ -11,7 +11,7 @@ std::string path_of_reader(std::string_view reader) {
   return path;
 }
 
-asio::awaitable<HttpClient::Outcome> OffsetCommits::commit(HttpClient& http, HttpTerms terms, LogId log_id,
+asio::awaitable<HttpClient::Outcome> OffsetCommits::commit(HttpClient& http, HttpTerms terms, TopicId log_id,
                                                            Offsets next) {
   const auto put = [&](const std::string& fields) {
     return http.call({"PUT", path_, "{" + fields + ",\"log_id\":" + std::to_string(number(log_id)) + "}"},

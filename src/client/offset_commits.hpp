@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "client/http_client.hpp"
-#include "protocol/ids.hpp"
+#include "protocol/topic_ids.hpp"
 
 namespace bellwether::client {
 
@@ -28,7 +28,7 @@ class OffsetCommits {
   // Returns the outcome of the first request that has failed, or else a response with the status 200. A
   // commit never moves an offset back, so retries are safe. `log_id` keeps the offsets of a removed topic
   // away from a later one of the same name.
-  asio::awaitable<HttpClient::Outcome> commit(HttpClient& http, HttpTerms terms, LogId log_id, Offsets next);
+  asio::awaitable<HttpClient::Outcome> commit(HttpClient& http, HttpTerms terms, TopicId log_id, Offsets next);
 
  private:
   std::string path_;

@@ -8,12 +8,12 @@
 
 namespace bellwether::compaction {
 
-Job::Job(const state::Tables& decided, std::span<const PartId> partitions, const JobOptions& options)
+Job::Job(const state::Tables& decided, std::span<const PartitionId> partitions, const JobOptions& options)
     : options_(options),
       may_have_holes_(decided.epoch() > 0),
       keys_(partitions.size(), options.keys_max, options.seed) {
-  for (const PartId id : partitions) {
-    const state::Part* part = decided.logs().find(id);
+  for (const PartitionId id : partitions) {
+    const state::Partition* part = decided.logs().find(id);
     if (part == nullptr || !part->new_copy.exists()) continue;
     const auto number = static_cast<std::uint16_t>(passes_.size());
     const Offset cursor = part->new_copy.end;
@@ -21,15 +21,15 @@ Job::Job(const state::Tables& decided, std::span<const PartId> partitions, const
   }
 }
 
-std::vector<Job::Position> Job::wants(const state::Logs& decided) {
+std::vector<Job::Position> Job::wants(const state::Topics& decided) {
   std::erase_if(passes_, [&decided](const auto& each) {
-    const state::Part* part = decided.find(each.first);
+    const state::Partition* part = decided.find(each.first);
     return part == nullptr || !decided.find(part->log)->policy.compacts ||
            part->new_copy.id != each.second.part.new_copy.id || part->new_copy.end != each.second.cursor;
   });
   std::vector<Position> wanted;
   for (auto& [id, pass] : passes_) {
-    const state::Part& part = *decided.find(id);
+    const state::Partition& part = *decided.find(id);
     pass.keep_tombstones_ms = decided.find(part.log)->policy.keep_tombstones_ms;
     pass.position = std::max(pass.position, part.first);
     if (!pass.is_read()) wanted.push_back({id, pass.position});
@@ -37,17 +37,17 @@ std::vector<Job::Position> Job::wants(const state::Logs& decided) {
   return wanted;
 }
 
-void Job::give_up(PartId partition, std::string reason) {
+void Job::give_up(PartitionId partition, std::string reason) {
   if (passes_.erase(partition) > 0) failures_.push_back({partition, std::move(reason)});
 }
 
-std::vector<PassEntry> Job::take(std::span<const StoredGroup> batches, std::span<const Position> nexts,
+std::vector<PassEntry> Job::take(std::span<const StoredBatch> batches, std::span<const Position> nexts,
                                  std::uint64_t now_ms) {
   now_ms_ = now_ms;
   // Small batches may expand enormously. Those beyond the limit are read again.
   for (std::size_t bytes = 0; !batches.empty() && bytes < records::unpacked_bytes_max;
        batches = batches.subspan(1)) {
-    const StoredGroup& stored = batches.front();
+    const StoredBatch& stored = batches.front();
     if (Pass* pass = advance(stored.part, stored.offset)) bytes += take_batch(*pass, stored);
   }
   if (batches.empty()) {
@@ -70,7 +70,7 @@ std::vector<PassEntry> Job::take(std::span<const StoredGroup> batches, std::span
 
 // A batch that this member's read had skipped would be deleted at all members. So a gap is checked against the
 // state: produced batches have none, and a copy has none at its end. Only a forced recovery breaks that rule.
-Job::Pass* Job::advance(PartId partition, Offset offset) {
+Job::Pass* Job::advance(PartitionId partition, Offset offset) {
   const auto found = passes_.find(partition);
   if (found == passes_.end() || found->second.is_read()) return nullptr;
   Pass& pass = found->second;
@@ -84,7 +84,7 @@ Job::Pass* Job::advance(PartId partition, Offset offset) {
   return pass.is_read() ? nullptr : &pass;
 }
 
-std::size_t Job::take_batch(Pass& pass, const StoredGroup& stored) {
+std::size_t Job::take_batch(Pass& pass, const StoredBatch& stored) {
   const auto skipped = static_cast<std::uint32_t>(pass.position - stored.offset);
   pass.position = stored.next();
   if (!records::has_messages(stored)) return 0;
@@ -106,7 +106,7 @@ std::size_t Job::take_batch(Pass& pass, const StoredGroup& stored) {
   pass.replaced_bytes += stored.bytes.size();
   const auto survivors = choose_survivors(pass, stored, *batch, first);
   if (const auto thinned = thin_out(stored, *batch, survivors, options_.batch_bytes_max)) {
-    for (const StoredGroup& rebuilt : *thinned) copy(pass, rebuilt);
+    for (const StoredBatch& rebuilt : *thinned) copy(pass, rebuilt);
   } else {
     give_up(stored.part, "a record of the batch at offset " + std::to_string(stored.offset) +
                              " is too large to be copied; trim the partition beyond it (DeleteRecords needs "
@@ -117,7 +117,7 @@ std::size_t Job::take_batch(Pass& pass, const StoredGroup& stored) {
 
 // The older values of a key are gone only since its tombstone was first copied, so the tombstone's time counts
 // from then. The last record stays, because consumers read until they reach the end offset (RT17).
-std::vector<std::uint32_t> Job::choose_survivors(Pass& pass, const StoredGroup& stored,
+std::vector<std::uint32_t> Job::choose_survivors(Pass& pass, const StoredBatch& stored,
                                                  const records::Unpacked& batch, std::uint32_t first) {
   const std::uint64_t since_ms = stored.copied_ms;
   const bool has_expired =
@@ -136,7 +136,7 @@ std::vector<std::uint32_t> Job::choose_survivors(Pass& pass, const StoredGroup& 
   return survivors;
 }
 
-void Job::copy(Pass& pass, const StoredGroup& stored) {
+void Job::copy(Pass& pass, const StoredBatch& stored) {
   if (!pass.groups.empty()) {
     const bool spans_too_much =
         stored.next() - pass.groups.front().offset > std::numeric_limits<std::uint32_t>::max();

@@ -35,32 +35,32 @@ struct JobOptions {
 class Job {
  public:
   struct Position {
-    PartId partition{};
+    PartitionId partition{};
     Offset offset = 0;
   };
   struct Failure {
-    PartId partition{};
+    PartitionId partition{};
     std::string reason;
   };
 
   // Leaves out the partitions whose pass has not begun.
-  Job(const state::Tables& decided, std::span<const PartId> partitions, const JobOptions& options);
+  Job(const state::Tables& decided, std::span<const PartitionId> partitions, const JobOptions& options);
 
   bool is_done() const { return passes_.empty(); }
   // Returns where to read next, which may be nowhere. Ends the passes that cannot go on in this state.
-  std::vector<Position> wants(const state::Logs& decided);
+  std::vector<Position> wants(const state::Topics& decided);
   // Takes a committed read that has passed the check of RT10. The batches name their partitions, not their generations.
   // `nexts` says how far the read has come. Returns the entries to append, in their order.
-  std::vector<PassEntry> take(std::span<const StoredGroup> batches, std::span<const Position> nexts,
+  std::vector<PassEntry> take(std::span<const StoredBatch> batches, std::span<const Position> nexts,
                               std::uint64_t now_ms);
-  void give_up(PartId partition, std::string reason);
+  void give_up(PartitionId partition, std::string reason);
   // Returns the partitions that were given up since the last call.
   std::vector<Failure> take_failures() { return std::exchange(failures_, {}); }
 
  private:
   struct Pass {
     // The partition was in this state when the job began.
-    state::Part part;
+    state::Partition part;
     std::uint16_t number = 0;
     std::uint64_t keep_tombstones_ms = 0;
     // The entries that were returned reach up to the cursor, and the reads up to the position.
@@ -77,12 +77,12 @@ class Job {
   };
 
   // Returns null unless the partition has a pass that goes on at `offset`.
-  Pass* advance(PartId partition, Offset offset);
+  Pass* advance(PartitionId partition, Offset offset);
   // Returns the number of bytes that were decompressed.
-  std::size_t take_batch(Pass& pass, const StoredGroup& stored);
-  std::vector<std::uint32_t> choose_survivors(Pass& pass, const StoredGroup& stored,
+  std::size_t take_batch(Pass& pass, const StoredBatch& stored);
+  std::vector<std::uint32_t> choose_survivors(Pass& pass, const StoredBatch& stored,
                                               const records::Unpacked& batch, std::uint32_t first);
-  void copy(Pass& pass, const StoredGroup& stored);
+  void copy(Pass& pass, const StoredBatch& stored);
   void close_entry(Pass& pass, Offset to);
 
   JobOptions options_;
@@ -90,7 +90,7 @@ class Job {
   KeyMap keys_;
   bool is_copying_ = false;
   std::uint64_t now_ms_ = 0;
-  std::map<PartId, Pass> passes_;
+  std::map<PartitionId, Pass> passes_;
   std::vector<PassEntry> entries_;
   std::vector<Failure> failures_;
 };

@@ -4,7 +4,7 @@
 
 namespace bellwether::compaction {
 
-bool is_due(const state::Part& part, const TopicPolicy& policy, Offset end, std::uint64_t now_ms,
+bool is_due(const state::Partition& part, const TopicPolicy& policy, Offset end, std::uint64_t now_ms,
             Urgency urgency) {
   if (!policy.compacts) return false;
   if (part.new_copy.exists()) return true;
@@ -27,7 +27,7 @@ bool is_due(const state::Part& part, const TopicPolicy& policy, Offset end, std:
          idle_ms >= within_ms;
 }
 
-PassEntry begin_pass(const state::Part& part, Offset end, std::uint64_t now_ms) {
+PassEntry begin_pass(const state::Partition& part, Offset end, std::uint64_t now_ms) {
   end = std::min(end, part.stable());
   const Offset from = part.old_copy.end;
   // A pass has to end between two batches, and a trim may have put the first offset inside of one.

@@ -8,7 +8,7 @@
 namespace bellwether::compaction {
 namespace {
 
-StoredGroup rebuild(StoredGroup stored, const records::Unpacked& batch, std::span<const std::uint32_t> kept) {
+StoredBatch rebuild(StoredBatch stored, const records::Unpacked& batch, std::span<const std::uint32_t> kept) {
   const std::uint32_t skipped = batch.offset_delta(kept.front());
   records::BatchBuilder builder;
   for (const std::uint32_t position : kept)
@@ -26,19 +26,19 @@ StoredGroup rebuild(StoredGroup stored, const records::Unpacked& batch, std::spa
 
 // Timestamps are stored relative to the first record's, so the records may also grow before compression. Readers
 // would then refuse a batch that was close to their limit.
-bool stays_readable(const StoredGroup& rebuilt, const records::Unpacked& original) {
+bool stays_readable(const StoredBatch& rebuilt, const records::Unpacked& original) {
   return original.bytes() < records::unpacked_bytes_max / 2 ||
          records::Unpacked(rebuilt.bytes, rebuilt.count).is_readable();
 }
 
 }  // namespace
 
-std::optional<std::vector<StoredGroup>> thin_out(const StoredGroup& stored, const records::Unpacked& batch,
+std::optional<std::vector<StoredBatch>> thin_out(const StoredBatch& stored, const records::Unpacked& batch,
                                                  std::span<const std::uint32_t> kept, std::size_t bytes_max) {
   if (kept.size() == batch.count()) return std::vector{stored};
-  std::vector<StoredGroup> rebuilt;
+  std::vector<StoredBatch> rebuilt;
   for (std::size_t count = kept.size(); !kept.empty();) {
-    StoredGroup next = rebuild(stored, batch, kept.first(count));
+    StoredBatch next = rebuild(stored, batch, kept.first(count));
     if (next.bytes.size() > bytes_max || !stays_readable(next, batch)) {
       if (count == 1) return std::nullopt;
       count /= 2;

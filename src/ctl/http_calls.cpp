@@ -82,7 +82,7 @@ Result<TopicFacts> ask_about_topic(const Options& options, const std::string& na
     return failure(is_missing ? no_such_topic : std::errc::io_error, json.error().what);
   }
   const auto topic = nlohmann::json::parse(*json);
-  return TopicFacts{LogId{topic.at("id").get<std::uint64_t>()}, topic.at("parts"), topic.at("messages"),
+  return TopicFacts{TopicId{topic.at("id").get<std::uint64_t>()}, topic.at("parts"), topic.at("messages"),
                     topic.at("next"), *json};
 }
 

@@ -43,7 +43,7 @@ client::HttpTerms terms_about_logs();
 std::string path_in(const FieldNames& words, std::string path);
 
 struct TopicFacts {
-  LogId id = no_log_id;
+  TopicId id = no_log_id;
   std::uint32_t partitions = 0;
   std::uint64_t messages = 0;
   // This is the sum of the end offsets.

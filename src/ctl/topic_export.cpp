@@ -17,7 +17,7 @@ namespace bellwether::ctl {
 namespace {
 
 // A member sends an explanation in the place of a message that it cannot deliver.
-bool is_placeholder(const LogMessage& message) {
+bool is_placeholder(const TopicMessage& message) {
   return !message.own_time_ms && !message.key && message.value.value_or("").starts_with("This message ") &&
          (message.value->ends_with("a client of Kafka can read it.") ||
           message.value->starts_with("This message is in a batch that"));
@@ -55,7 +55,7 @@ class TopicExport {
   bool add(const LogMessages& messages) {
     auto run = messages.runs.begin();
     std::uint32_t taken = 0;
-    for_each_log_message(messages, [&](const Stamp& stamp, const LogMessage& message) {
+    for_each_log_message(messages, [&](const Stamp& stamp, const TopicMessage& message) {
       for (; taken == run->count; ++run) taken = 0;
       ++taken;
       ++exported_;

@@ -103,7 +103,7 @@ std::string settings_line(const std::string& topic) {
   return line.dump() + "\n";
 }
 
-void add_exported_line(std::string& text, MessageLines& lines, const Stamp& stamp, const LogMessage& message,
+void add_exported_line(std::string& text, MessageLines& lines, const Stamp& stamp, const TopicMessage& message,
                        bool in_batch) {
   if (!in_batch || message.own_time_ms.value_or(year_2200_ms) < year_2200_ms)
     return lines.add_of_part(text, stamp, message, standard_words);

@@ -59,7 +59,7 @@ class TopicRestore {
   using Offsets = client::OffsetCommits::Offsets;
 
   Result<TopicFacts> create_topic() {
-    const state::NamedLog& topic = source_.topic();
+    const state::Topic& topic = source_.topic();
     nlohmann::json settings = {{"parts", topic.parts.size()},
                                {"retain_ms", options_.no_retention ? 0 : topic.retain_ms}};
     std::string others = topic.configs;
@@ -87,14 +87,14 @@ class TopicRestore {
 
   Result<void> copy_partitions() {
     ProgressLine progress("restoring " + name_);
-    const state::Logs& logs = source_.state().logs();
+    const state::Topics& logs = source_.state().logs();
     const std::uint64_t expected = backup::count_kept(logs, source_.topic(), source_.restored().cut);
-    for (const PartId id : source_.topic().parts) {
-      const state::Part& part = *logs.find(id);
+    for (const PartitionId id : source_.topic().parts) {
+      const state::Partition& part = *logs.find(id);
       begin_partition(part);
-      auto copied = source_.read(part, [&](const std::vector<StoredGroup>& batches, Offset first) {
+      auto copied = source_.read(part, [&](const std::vector<StoredBatch>& batches, Offset first) {
         progress.show_messages(writer_.stored(), expected);
-        for (const StoredGroup& batch : batches) {
+        for (const StoredBatch& batch : batches) {
           if (auto added = copy_batch(part.number, batch, first); !added) return added;
         }
         return writer_.flush();
@@ -108,15 +108,15 @@ class TopicRestore {
     return {};
   }
 
-  void begin_partition(const state::Part& part) {
+  void begin_partition(const state::Partition& part) {
     next_ = 0;
     if (options_.no_groups) return;
-    source_.state().store().readers().visit([&](const state::Reader& group) {
-      if (const state::Place* place = group.find(part.id)) untranslated_.emplace(place->next, group.name());
+    source_.state().store().readers().visit([&](const state::ConsumerGroup& group) {
+      if (const state::CommittedOffset* place = group.find(part.id)) untranslated_.emplace(place->next, group.name());
     });
   }
 
-  Result<void> copy_batch(std::uint32_t partition, const StoredGroup& stored, Offset first) {
+  Result<void> copy_batch(std::uint32_t partition, const StoredBatch& stored, Offset first) {
     const records::Unpacked batch(
         stored.is_record_batch
             ? stored.bytes
@@ -146,7 +146,7 @@ class TopicRestore {
   }
 
   // Returns false after it has printed the commands that set the offsets later.
-  bool commit(const std::string& group, const Offsets& offsets, LogId topic) const {
+  bool commit(const std::string& group, const Offsets& offsets, TopicId topic) const {
     client::OffsetCommits commits(group, name_, client::OffsetCommits::IfPassed::fails);
     const auto outcome = ask_members(writer_.members(), options_.timeout, [&](client::HttpClient& http) {
       return commits.commit(http, terms_about_logs(), topic, offsets);

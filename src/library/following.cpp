@@ -40,11 +40,11 @@ std::optional<ReadFrom> beginning_of(const FollowOptions& options) {
   return ReadFrom{ReadFrom::Kind::time, static_cast<std::uint64_t>(std::max<std::int64_t>(ms, 0))};
 }
 
-StoredMessage as_stored(const Stamp& stamp, const LogMessage& message) {
+StoredMessage as_stored(const Stamp& stamp, const TopicMessage& message) {
   StoredMessage stored;
   stored.text = message.value.value_or("");
   stored.key = message.key;
-  for (const LogMessage::Header& header : message.headers)
+  for (const TopicMessage::Header& header : message.headers)
     stored.headers.push_back({header.name, header.value.value_or("")});
   stored.part = stamp.part;
   stored.offset = stamp.offset;
@@ -140,7 +140,7 @@ class Following::State {
     delivery_ = std::move(delivery);
     messages_.clear();
     taken_ = 0;
-    for_each_log_message(delivery_.messages, [this](const Stamp& stamp, const LogMessage& message) {
+    for_each_log_message(delivery_.messages, [this](const Stamp& stamp, const TopicMessage& message) {
       messages_.push_back(as_stored(stamp, message));
     });
   }

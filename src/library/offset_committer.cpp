@@ -13,7 +13,7 @@ OffsetCommitter::OffsetCommitter(Runtime& runtime, const std::string& reader, st
 
 // ---- the program's threads
 
-Expected<void> OffsetCommitter::mark(LogId log_id, std::uint32_t part, Offset next) {
+Expected<void> OffsetCommitter::mark(TopicId log_id, std::uint32_t part, Offset next) {
   const std::lock_guard lock(mutex_);
   if (refusal_) return *refusal_;
   log_id_ = log_id;
@@ -74,7 +74,7 @@ asio::awaitable<void> OffsetCommitter::run() {
   is_running_ = false;
 }
 
-asio::awaitable<Expected<void>> OffsetCommitter::commit(LogId log_id, client::OffsetCommits::Offsets next) {
+asio::awaitable<Expected<void>> OffsetCommitter::commit(TopicId log_id, client::OffsetCommits::Offsets next) {
   client::HttpTerms terms = terms_of(runtime_, abandoned_);
   const auto outcome = co_await commits_.commit(*http_, std::move(terms), log_id, std::move(next));
   if (outcome && outcome->status == 200) co_return Expected<void>();

@@ -29,7 +29,7 @@ class OffsetCommitter : public std::enable_shared_from_this<OffsetCommitter> {
   OffsetCommitter(Runtime& runtime, const std::string& reader, std::string log);
 
   // Marks the partition's messages before `next` as processed. Fails if the cluster has refused a commit.
-  Expected<void> mark(LogId log_id, std::uint32_t part, Offset next);
+  Expected<void> mark(TopicId log_id, std::uint32_t part, Offset next);
   // Waits until all marked offsets are committed. The client's thread must not call this.
   Expected<void> wait_until_committed(std::chrono::milliseconds within, OnClose on_close);
   // Drops the uncommitted offsets. Only the client's thread may call this.
@@ -37,7 +37,7 @@ class OffsetCommitter : public std::enable_shared_from_this<OffsetCommitter> {
 
  private:
   asio::awaitable<void> run();
-  asio::awaitable<Expected<void>> commit(LogId log_id, client::OffsetCommits::Offsets next);
+  asio::awaitable<Expected<void>> commit(TopicId log_id, client::OffsetCommits::Offsets next);
   void on_waiting(const std::string& why);
 
   Runtime& runtime_;
@@ -51,7 +51,7 @@ class OffsetCommitter : public std::enable_shared_from_this<OffsetCommitter> {
 
   std::mutex mutex_;
   std::condition_variable changed_;
-  LogId log_id_ = no_log_id;
+  TopicId log_id_ = no_log_id;
   client::OffsetCommits::Offsets marked_;
   // The numbers of messages that are marked, that are committed, and that a thread waits for.
   std::uint64_t marks_ = 0;

@@ -89,7 +89,7 @@ asio::awaitable<Result<Offset>> Prefetcher::read_once_there_is_a_log() {
 void Prefetcher::make_tail() {
   client::Tail::Events events;
   events.on_log_messages = [this](const LogMessages& messages) { return put(messages); };
-  events.on_place = [this](const client::LogReading::Passed& passed) {
+  events.on_place = [this](const client::ReadCursor::Passed& passed) {
     if (!passed.empty()) put(passed);
     on_position();
   };
@@ -108,7 +108,7 @@ bool Prefetcher::put(const LogMessages& messages) {
 }
 
 // A position cannot pause the reading, so it is left out if the buffer is full.
-void Prefetcher::put(const client::LogReading::Passed& passed) {
+void Prefetcher::put(const client::ReadCursor::Passed& passed) {
   const std::lock_guard lock(mutex_);
   if (bytes_ >= prefetch_bytes_max) return;
   deliveries_.push_back({{}, *tail_->reading().request().log_id, passed});

@@ -24,8 +24,8 @@ class Prefetcher : public std::enable_shared_from_this<Prefetcher> {
 
   struct Delivery {
     LogMessages messages;
-    LogId log_id = no_log_id;
-    client::LogReading::Passed passed = {};
+    TopicId log_id = no_log_id;
+    client::ReadCursor::Passed passed = {};
   };
 
   Prefetcher(Runtime& runtime, client::TailOptions options)
@@ -45,7 +45,7 @@ class Prefetcher : public std::enable_shared_from_this<Prefetcher> {
   asio::awaitable<Result<Offset>> read_once_there_is_a_log();
   void make_tail();
   bool put(const LogMessages& messages);
-  void put(const client::LogReading::Passed& passed);
+  void put(const client::ReadCursor::Passed& passed);
   void on_position();
   void on_reading_ended(const Result<Offset>& end);
 

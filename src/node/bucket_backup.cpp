@@ -25,7 +25,7 @@ void repeat_until_stopped(BucketMember& member, const std::function<bool()>& ste
 }  // namespace
 
 BucketBackup::BucketBackup(asio::io_context& io, const Options& options, const std::string& cluster,
-                           Engine& engine, Tails& tails, service::LogService& logs,
+                           Engine& engine, Tails& tails, service::TopicService& logs,
                            const MemberStates& members)
     : engine_(engine),
       logs_(logs),

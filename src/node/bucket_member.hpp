@@ -12,7 +12,7 @@ namespace bellwether::node {
 
 class BucketMember final : public bucket::Member {
  public:
-  BucketMember(asio::io_context& io, Engine& engine, Tails& tails, service::LogService& logs, bool is_secured)
+  BucketMember(asio::io_context& io, Engine& engine, Tails& tails, service::TopicService& logs, bool is_secured)
       : io_(io), engine_(engine), tails_(tails), logs_(logs), is_secured_(is_secured) {}
 
   bucket::LogState state() override;
@@ -48,7 +48,7 @@ class BucketMember final : public bucket::Member {
   asio::io_context& io_;
   Engine& engine_;
   Tails& tails_;
-  service::LogService& logs_;
+  service::TopicService& logs_;
   const bool is_secured_;
   const std::shared_ptr<Signal> signal_ = std::make_shared<Signal>();
   // Only the uploader's thread counts the sessions, and only the I/O thread uses them.

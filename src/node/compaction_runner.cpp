@@ -25,7 +25,7 @@ namespace bellwether::node {
 // append(), read() and work(), until end_job() leads to the next look().
 class CompactionRunner::Impl : public std::enable_shared_from_this<Impl> {
  public:
-  Impl(asio::io_context& io, service::LogService& logs, Engine& engine)
+  Impl(asio::io_context& io, service::TopicService& logs, Engine& engine)
       : io_(io), logs_(logs), engine_(engine), timer_(io), thread_(io, 1) {}
 
   void look_later() { after(looks_every, &Impl::look); }
@@ -64,30 +64,30 @@ class CompactionRunner::Impl : public std::enable_shared_from_this<Impl> {
 
   const replication::Replica& replica() const { return engine_.replica(); }
   bool still_leads() const { return replica().is_established() && replica().promised() == ballot_; }
-  Offset first_kept(PartId id) const { return logs_.span(id, service::own_work).value().first; }
-  bool has_dropped(const state::Part& part) const { return first_kept(part.id) > part.first; }
+  Offset first_kept(PartitionId id) const { return logs_.span(id, service::own_work).value().first; }
+  bool has_dropped(const state::Partition& part) const { return first_kept(part.id) > part.first; }
 
-  void trim_to_dropped(LogId id);
-  compaction::Urgency urgency_of(PartId id) const;
-  void end_purge_of(PartId id);
+  void trim_to_dropped(TopicId id);
+  compaction::Urgency urgency_of(PartitionId id) const;
+  void end_purge_of(PartitionId id);
   void look();
-  std::vector<const state::Part*> choose_partitions();
+  std::vector<const state::Partition*> choose_partitions();
   void begin_passes(const std::vector<compaction::Job::Position>& ends);
   void append();
   void read();
-  void work(const std::vector<service::PartFrom>& from, service::PartsRead read);
+  void work(const std::vector<service::ReadPosition>& from, service::ReadResult read);
   void log_finished_passes();
   void end_job();
-  void fail(PartId id, const std::string& reason);
+  void fail(PartitionId id, const std::string& reason);
 
   asio::io_context& io_;
-  service::LogService& logs_;
+  service::TopicService& logs_;
   Engine& engine_;
   const StepName name_{"compaction"};
   asio::steady_timer timer_;
-  std::unordered_set<LogId> compacted_;
-  std::unordered_set<PartId> failed_;
-  std::unordered_map<PartId, Clock::time_point> resting_until_;
+  std::unordered_set<TopicId> compacted_;
+  std::unordered_set<PartitionId> failed_;
+  std::unordered_map<PartitionId, Clock::time_point> resting_until_;
   // The passes that were begun have used up the time until this moment.
   Clock::time_point passes_paid_until_ = Clock::time_point::min();
   Clock::time_point copies_at_;
@@ -96,15 +96,15 @@ class CompactionRunner::Impl : public std::enable_shared_from_this<Impl> {
   std::size_t produced_bytes_ = 0;
 
   Ballot ballot_;
-  std::vector<PartId> partitions_;
+  std::vector<PartitionId> partitions_;
   std::shared_ptr<compaction::Job> job_;
   std::deque<PassEntry> entries_;
   // These partitions are still to be compacted up to these offsets, and these topics could not be.
   Index purge_ = 0;
-  std::unordered_map<PartId, Offset> purge_ends_;
+  std::unordered_map<PartitionId, Offset> purge_ends_;
   std::set<std::string> unpurged_;
   // The running job has begun passes for the purge in these partitions, which had these copies before.
-  std::vector<std::pair<PartId, PartId>> purging_;
+  std::vector<std::pair<PartitionId, PartitionId>> purging_;
   Workers thread_;
 };
 
@@ -121,9 +121,9 @@ void CompactionRunner::Impl::on_decided(const Entry& entry) {
   } else if (const auto* removal = std::get_if<RemoveLog>(&entry.content)) {
     compacted_.erase(removal->id);
   } else if (const auto* change = std::get_if<SetLog>(&entry.content)) {
-    const state::NamedLog* topic = logs_.logs().find(change->name);
+    const state::Topic* topic = logs_.logs().find(change->name);
     if (topic == nullptr) return;
-    for (const PartId id : topic->parts) resting_until_.erase(id);
+    for (const PartitionId id : topic->parts) resting_until_.erase(id);
     if (!topic->policy.compacts) return void(compacted_.erase(topic->id));
     const bool is_own = replica().is_established() && entry.ballot == replica().promised();
     if (compacted_.insert(topic->id).second && is_own)
@@ -133,12 +133,12 @@ void CompactionRunner::Impl::on_decided(const Entry& entry) {
 
 // A pass needs all offsets of its partition, so a topic that begins to compact gives up those that the leader's
 // retention flags have dropped (RT14).
-void CompactionRunner::Impl::trim_to_dropped(LogId id) {
-  const state::NamedLog* topic = logs_.logs().find(id);
-  const auto lacks_some = [this](PartId part) { return has_dropped(*logs_.logs().find(part)); };
+void CompactionRunner::Impl::trim_to_dropped(TopicId id) {
+  const state::Topic* topic = logs_.logs().find(id);
+  const auto lacks_some = [this](PartitionId part) { return has_dropped(*logs_.logs().find(part)); };
   if (topic == nullptr || std::ranges::none_of(topic->parts, lacks_some)) return;
-  ChangeLogRequest trim{.action = ChangeLogRequest::Action::trim, .log = topic->name, .id = id};
-  for (const PartId part : topic->parts) trim.firsts.push_back(first_kept(part));
+  ChangeTopicRequest trim{.action = ChangeTopicRequest::Action::trim, .log = topic->name, .id = id};
+  for (const PartitionId part : topic->parts) trim.firsts.push_back(first_kept(part));
   logs_.change(std::move(trim), service::own_work, [](const auto&) {});
 }
 
@@ -149,7 +149,7 @@ PurgeAnswer CompactionRunner::Impl::purge(Index index) {
     resting_until_.clear();
     for (const auto& [name, topic] : logs_.logs().all()) {
       if (!topic.policy.compacts) continue;
-      for (const PartId id : topic.parts) purge_ends_[id] = logs_.logs().find(id)->next;
+      for (const PartitionId id : topic.parts) purge_ends_[id] = logs_.logs().find(id)->next;
     }
   }
   PurgeAnswer answer{purge_ends_.empty(), replica().decided(), purge_ends_.size()};
@@ -158,14 +158,14 @@ PurgeAnswer CompactionRunner::Impl::purge(Index index) {
   return answer;
 }
 
-compaction::Urgency CompactionRunner::Impl::urgency_of(PartId id) const {
+compaction::Urgency CompactionRunner::Impl::urgency_of(PartitionId id) const {
   if (purge_ends_.contains(id)) return compaction::Urgency::purge;
   return logs_.is_out_of_space() ? compaction::Urgency::full_disk : compaction::Urgency::usual;
 }
 
-void CompactionRunner::Impl::end_purge_of(PartId id) {
+void CompactionRunner::Impl::end_purge_of(PartitionId id) {
   const auto wanted = purge_ends_.extract(id);
-  const state::Part* part = logs_.logs().find(id);
+  const state::Partition* part = logs_.logs().find(id);
   if (!wanted || part == nullptr) return;
   const Offset compacted = std::max(part->first, part->old_copy.end);
   if (compacted < wanted.mapped() && part->gaps.count(compacted, wanted.mapped()) > 0)
@@ -175,7 +175,7 @@ void CompactionRunner::Impl::end_purge_of(PartId id) {
 void CompactionRunner::Impl::look() {
   const std::uint64_t now_ms = replica().agreed_ms();
   std::erase_if(purge_ends_, [this](const auto& wanted) {
-    const state::Part* part = logs_.logs().find(wanted.first);
+    const state::Partition* part = logs_.logs().find(wanted.first);
     return part == nullptr || !compacted_.contains(part->log);
   });
   if (compacted_.empty() || !logs_.leadership().is_here() || now_ms == 0) {
@@ -185,8 +185,8 @@ void CompactionRunner::Impl::look() {
   }
   ballot_ = replica().promised();
   std::vector<compaction::Job::Position> ends;
-  std::vector<service::PartSince> young;
-  for (const state::Part* part : choose_partitions()) {
+  std::vector<service::TimeLookup> young;
+  for (const state::Partition* part : choose_partitions()) {
     const std::uint64_t lag_ms = logs_.logs().find(part->log)->policy.compact_after_ms;
     if (lag_ms == 0 || part->new_copy.exists()) {
       ends.push_back({part->id, part->next});
@@ -200,10 +200,10 @@ void CompactionRunner::Impl::look() {
   logs_.find_times(young, service::own_work, while_alive([this, ends, young](const auto& times) {
                      auto all = ends;
                      for (std::size_t at = 0; times && at < young.size(); ++at) {
-                       const service::PartTime& time = (*times)[at];
-                       if (time.fault == service::PartFault::none)
+                       const service::OffsetAndTime& time = (*times)[at];
+                       if (time.fault == service::ReadError::none)
                          all.push_back({young[at].part, time.offset});
-                       if (time.fault == service::PartFault::unreadable)
+                       if (time.fault == service::ReadError::unreadable)
                          fail(young[at].part, "the leader cannot read it");
                      }
                      begin_passes(all);
@@ -211,24 +211,24 @@ void CompactionRunner::Impl::look() {
 }
 
 // Returns partitions that are due if no message is too young. Those that have waited longest go first.
-std::vector<const state::Part*> CompactionRunner::Impl::choose_partitions() {
+std::vector<const state::Partition*> CompactionRunner::Impl::choose_partitions() {
   const Clock::time_point now = Clock::now();
   const std::uint64_t now_ms = replica().agreed_ms();
-  const state::Logs& logs = logs_.logs();
-  const auto due_part = [&](PartId id, const TopicPolicy& policy) {
-    const state::Part* part = logs.find(id);
+  const state::Topics& logs = logs_.logs();
+  const auto due_part = [&](PartitionId id, const TopicPolicy& policy) {
+    const state::Partition* part = logs.find(id);
     return compaction::is_due(*part, policy, part->next, now_ms, urgency_of(id)) ? part : nullptr;
   };
   std::erase_if(resting_until_, [now](const auto& resting) { return resting.second <= now; });
-  std::erase_if(failed_, [&](PartId id) {
-    const state::Part* part = logs.find(id);
+  std::erase_if(failed_, [&](PartitionId id) {
+    const state::Partition* part = logs.find(id);
     return part == nullptr || due_part(id, logs.find(part->log)->policy) == nullptr;
   });
-  std::vector<const state::Part*> due;
+  std::vector<const state::Partition*> due;
   for (const auto& [name, topic] : logs.all()) {
     if (!topic.policy.compacts) continue;
-    for (const PartId id : topic.parts) {
-      const state::Part* part = due_part(id, topic.policy);
+    for (const PartitionId id : topic.parts) {
+      const state::Partition* part = due_part(id, topic.policy);
       if (part == nullptr) end_purge_of(id);
       if (part != nullptr && !resting_until_.contains(id)) due.push_back(part);
     }
@@ -238,7 +238,7 @@ std::vector<const state::Part*> CompactionRunner::Impl::choose_partitions() {
   const auto end =
       due.begin() + static_cast<std::ptrdiff_t>(std::min({due.size(), affordable, job_partitions_max}));
   std::ranges::nth_element(due, end, {},
-                           [](const state::Part* part) { return std::pair(part->passed_ms, part->id); });
+                           [](const state::Partition* part) { return std::pair(part->passed_ms, part->id); });
   due.erase(end, due.end());
   return due;
 }
@@ -246,7 +246,7 @@ std::vector<const state::Part*> CompactionRunner::Impl::choose_partitions() {
 void CompactionRunner::Impl::begin_passes(const std::vector<compaction::Job::Position>& ends) {
   const std::uint64_t now_ms = replica().agreed_ms();
   for (const auto& [id, end] : ends) {
-    const state::Part* part = logs_.logs().find(id);
+    const state::Partition* part = logs_.logs().find(id);
     failed_.erase(id);
     if (part == nullptr ||
         !compaction::is_due(*part, logs_.logs().find(part->log)->policy, end, now_ms, urgency_of(id))) {
@@ -302,7 +302,7 @@ void CompactionRunner::Impl::read() {
     job_ = std::make_shared<compaction::Job>(replica().decided_state(), partitions_,
                                              compaction::JobOptions{.seed = storage::random_bits()});
   for (const auto& [id, reason] : job_->take_failures()) fail(id, reason);
-  std::vector<service::PartFrom> from;
+  std::vector<service::ReadPosition> from;
   for (const auto& [id, offset] : job_->wants(logs_.logs())) from.push_back({id, offset});
   if (job_->is_done()) {
     log_finished_passes();
@@ -312,15 +312,15 @@ void CompactionRunner::Impl::read() {
              while_alive([this, from](auto read) { read ? work(from, *std::move(read)) : end_job(); }));
 }
 
-void CompactionRunner::Impl::work(const std::vector<service::PartFrom>& from, service::PartsRead read) {
+void CompactionRunner::Impl::work(const std::vector<service::ReadPosition>& from, service::ReadResult read) {
   std::vector<compaction::Job::Position> nexts;
   for (std::size_t at = 0; at < from.size(); ++at) {
-    const PartId id = from[at].part;
-    const service::PartFault fault = read.parts[at].fault;
-    if (fault == service::PartFault::none) nexts.push_back({id, read.parts[at].next});
-    if (fault == service::PartFault::unreadable) job_->give_up(id, read.damage);
+    const PartitionId id = from[at].part;
+    const service::ReadError fault = read.parts[at].fault;
+    if (fault == service::ReadError::none) nexts.push_back({id, read.parts[at].next});
+    if (fault == service::ReadError::unreadable) job_->give_up(id, read.damage);
     // After a trim the job goes on at the new first offset.
-    if (fault == service::PartFault::dropped && has_dropped(*logs_.logs().find(id)))
+    if (fault == service::ReadError::dropped && has_dropped(*logs_.logs().find(id)))
       job_->give_up(id, "the leader's retention flags have dropped some of it");
   }
   auto take = [job = job_, read = std::move(read), nexts = std::move(nexts), now_ms = replica().agreed_ms()] {
@@ -335,10 +335,10 @@ void CompactionRunner::Impl::work(const std::vector<service::PartFrom>& from, se
 // A busy topic is compacted every few seconds, so at most one job a minute is logged.
 void CompactionRunner::Impl::log_finished_passes() {
   std::erase_if(partitions_,
-                [this](PartId id) { return failed_.contains(id) || logs_.logs().find(id) == nullptr; });
+                [this](PartitionId id) { return failed_.contains(id) || logs_.logs().find(id) == nullptr; });
   if (partitions_.empty() || Clock::now() < logs_passes_at_) return;
   logs_passes_at_ = Clock::now() + std::chrono::minutes(1);
-  const state::Part& part = *logs_.logs().find(partitions_.front());
+  const state::Partition& part = *logs_.logs().find(partitions_.front());
   const std::size_t more = partitions_.size() - 1;
   log::info("compacted partition " + std::to_string(part.number) + " of " +
             logs_.logs().find(part.log)->name + (more > 0 ? ", and " + std::to_string(more) + " more" : ""));
@@ -347,7 +347,7 @@ void CompactionRunner::Impl::log_finished_passes() {
 // Freeing the key map would hold up the I/O thread.
 void CompactionRunner::Impl::end_job() {
   for (const auto& [id, former_copy] : std::exchange(purging_, {})) {
-    const state::Part* part = logs_.logs().find(id);
+    const state::Partition* part = logs_.logs().find(id);
     if (part != nullptr && part->old_copy.id != former_copy) end_purge_of(id);
   }
   partitions_.clear();
@@ -356,8 +356,8 @@ void CompactionRunner::Impl::end_job() {
   thread_.put_aside(std::move(destroy), while_alive([this](bool) { look_later(); }));
 }
 
-void CompactionRunner::Impl::fail(PartId id, const std::string& reason) {
-  const state::Part* part = logs_.logs().find(id);
+void CompactionRunner::Impl::fail(PartitionId id, const std::string& reason) {
+  const state::Partition* part = logs_.logs().find(id);
   if (part == nullptr) return;
   const Clock::time_point now = Clock::now();
   failed_.insert(id);
@@ -369,7 +369,7 @@ void CompactionRunner::Impl::fail(PartId id, const std::string& reason) {
             " cannot be compacted: " + reason);
 }
 
-CompactionRunner::CompactionRunner(asio::io_context& io, service::LogService& logs, Engine& engine)
+CompactionRunner::CompactionRunner(asio::io_context& io, service::TopicService& logs, Engine& engine)
     : impl_(std::make_shared<Impl>(io, logs, engine)) {
   impl_->note_compacted_topics();
   impl_->look_later();

@@ -14,7 +14,7 @@ Result<void> use_temporary_data(Options& options, storage::ScratchDirectory& dir
 
 asio::awaitable<void> announce_when_ready(service::Service& service, std::string address) {
   asio::steady_timer timer(co_await asio::this_coro::executor);
-  service::LogService& topics = *service.logs();
+  service::TopicService& topics = *service.logs();
   while (!topics.is_prepared() || service.sync_state() != service::SyncState::in_sync) {
     if (topics.leadership().is_here()) topics.prepare([](const auto&) {});
     timer.expires_after(std::chrono::milliseconds(5));

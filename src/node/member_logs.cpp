@@ -18,7 +18,7 @@ namespace {
 
 // The leader's response was lost, and now the topic exists. If it has the requested settings, it counts as
 // the result of this request. Otherwise another client was first (LG5).
-service::Reply<Done> outcome_of_making(const ChangeLogRequest& request, const state::NamedLog& log,
+service::Reply<Done> outcome_of_making(const ChangeTopicRequest& request, const state::Topic& log,
                                        const TopicDefaults& defaults) {
   const SetLog wanted = replication::settings_after(nullptr, request, defaults);
   if (log.parts.size() == wanted.parts && log.retain_ms == wanted.retain_ms && log.configs == wanted.configs)
@@ -26,7 +26,7 @@ service::Reply<Done> outcome_of_making(const ChangeLogRequest& request, const st
   return tl::unexpected(refusal(ErrorCode::log_exists, "there is a topic " + log.name + " already"));
 }
 
-std::optional<ErrorAnswer> refuse_batch(const service::LogService::RecordBatch& batch) {
+std::optional<ErrorAnswer> refuse_batch(const service::TopicService::RecordBatch& batch) {
   if (batch.bytes.size() > limits::client_body_bytes_max || batch.count > limits::record_batch_messages_max)
     return refusal(ErrorCode::too_large, "the batch is too large", "send smaller batches");
   if (batch.count == 0 || batch.number.first >= state::batch_numbers_end)
@@ -37,10 +37,10 @@ std::optional<ErrorAnswer> refuse_batch(const service::LogService::RecordBatch& 
 
 }  // namespace
 
-service::TopicUsage MemberLogs::usage_of(const state::NamedLog& log) const {
+service::TopicUsage MemberTopics::usage_of(const state::Topic& log) const {
   const auto& reported = engine_.disk_report().partitions;
   service::TopicUsage usage;
-  for (const PartId part : log.parts) {
+  for (const PartitionId part : log.parts) {
     const auto found = reported.find(part);
     if (found == reported.end()) continue;
     usage.live_bytes += found->second.live_bytes;
@@ -49,12 +49,12 @@ service::TopicUsage MemberLogs::usage_of(const state::NamedLog& log) const {
   return usage;
 }
 
-service::NodeRetention MemberLogs::node_retention() const {
+service::NodeRetention MemberTopics::node_retention() const {
   const storage::Retention flags = engine_.store().retention();
   return {.age_ms = flags.age_ms, .bytes = flags.bytes};
 }
 
-service::LogService::Leadership MemberLogs::leadership() const {
+service::TopicService::Leadership MemberTopics::leadership() const {
   const replication::Replica& replica = engine_.replica();
   const state::Tables& decided = replica.decided_state();
   Leadership known{.self = self_, .cut_off_since = members_.cut_off_since()};
@@ -65,7 +65,7 @@ service::LogService::Leadership MemberLogs::leadership() const {
   return known;
 }
 
-Subscription MemberLogs::watch_leadership(std::function<void()> changed) {
+Subscription MemberTopics::watch_leadership(std::function<void()> changed) {
   // Expired watchers are removed only when the list would grow, so each costs constant time on average.
   if (watchers_.size() == watchers_.capacity())
     std::erase_if(watchers_, [](const auto& watcher) { return watcher.expired(); });
@@ -74,19 +74,19 @@ Subscription MemberLogs::watch_leadership(std::function<void()> changed) {
   return watcher;
 }
 
-void MemberLogs::on_step() {
+void MemberTopics::on_step() {
   relay_.on_step();
   if (const Leadership now = leadership(); std::exchange(told_, now) != now) tell_watchers();
 }
 
 // The list is copied, because a watcher may add another.
-void MemberLogs::tell_watchers() {
+void MemberTopics::tell_watchers() {
   for (const auto& weak : std::vector(watchers_)) {
     if (const auto changed = weak.lock()) (*changed)();
   }
 }
 
-void MemberLogs::confirm(OnDone done) {
+void MemberTopics::confirm(OnDone done) {
   const auto read_index = std::make_shared<ReadIndex>(io_, engine_, "try again soon");
   const auto kept = confirmations_.insert(confirmations_.end(), read_index);
   read_index->ask([this, kept, done = std::move(done)](const tl::expected<Index, ErrorAnswer>& decided) {
@@ -96,7 +96,7 @@ void MemberLogs::confirm(OnDone done) {
   });
 }
 
-std::optional<ErrorAnswer> MemberLogs::refuse_level(std::uint32_t level, const std::string& feature) const {
+std::optional<ErrorAnswer> MemberTopics::refuse_level(std::uint32_t level, const std::string& feature) const {
   const replication::Replica& replica = engine_.replica();
   if (replica.decided_state().level() >= level) return std::nullopt;
   for (const auto& [id, member] : replica.decided_state().members().all()) {
@@ -108,7 +108,7 @@ std::optional<ErrorAnswer> MemberLogs::refuse_level(std::uint32_t level, const s
   return std::nullopt;
 }
 
-bool MemberLogs::can_store_configs() const {
+bool MemberTopics::can_store_configs() const {
   const replication::Replica& replica = engine_.replica();
   return replica.decided_state().has_configs() ||
          std::ranges::all_of(replica.decided_state().members().all(), [&](const auto& member) {
@@ -116,15 +116,15 @@ bool MemberLogs::can_store_configs() const {
          });
 }
 
-void MemberLogs::change(ChangeLogRequest request, OnDone done) {
-  const state::NamedLog* topic = logs().find(request.id);
-  if (request.action != ChangeLogRequest::Action::trim || topic == nullptr || !request.empty_ranges.empty() ||
+void MemberTopics::change(ChangeTopicRequest request, OnDone done) {
+  const state::Topic* topic = logs().find(request.id);
+  if (request.action != ChangeTopicRequest::Action::trim || topic == nullptr || !request.empty_ranges.empty() ||
       !transactions().was_ever_used() || !leadership().is_here())
     return submit(request, std::move(done));
   auto on_found = [this, retain_ms = topic->retain_ms, policy = topic->policy, epoch = leadership().epoch,
-                   done = std::move(done)](const ChangeLogRequest& trim) {
+                   done = std::move(done)](const ChangeTopicRequest& trim) {
     // The trim must not follow a change of the settings by which it was decided.
-    const state::NamedLog* now = engine_.replica().tail_state().logs().find(trim.id);
+    const state::Topic* now = engine_.replica().tail_state().logs().find(trim.id);
     const bool is_outdated = now != nullptr && (now->retain_ms != retain_ms || now->policy != policy);
     if (is_outdated || !leadership().is_here() || leadership().epoch != epoch)
       return done(tl::unexpected(
@@ -134,7 +134,7 @@ void MemberLogs::change(ChangeLogRequest request, OnDone done) {
   find_empty_ranges(io_, *this, lifetime_.watch(), std::move(request), std::move(on_found));
 }
 
-void MemberLogs::submit(const ChangeLogRequest& request, OnDone done) {
+void MemberTopics::submit(const ChangeTopicRequest& request, OnDone done) {
   // A leader of an older release would ignore the configs, and report success.
   const std::uint32_t level = replication::level_for(request);
   if (level >= state::configs_level) {
@@ -144,9 +144,9 @@ void MemberLogs::submit(const ChangeLogRequest& request, OnDone done) {
   }
   OnDone on_changed = [this, request, level, done = std::move(done)](const service::Reply<Done>& answer) {
     if (!answer && answer.error().code == ErrorCode::unknown &&
-        request.action == ChangeLogRequest::Action::make) {
+        request.action == ChangeTopicRequest::Action::make) {
       return confirm([this, request, done, answer](const auto& seen) {
-        const state::NamedLog* log = seen ? logs().find(request.log) : nullptr;
+        const state::Topic* log = seen ? logs().find(request.log) : nullptr;
         done(log == nullptr ? answer : outcome_of_making(request, *log, engine_.replica().topic_defaults()));
       });
     }
@@ -168,7 +168,7 @@ void MemberLogs::submit(const ChangeLogRequest& request, OnDone done) {
 }
 
 // The leader checks a forwarded request again, since this member may not know the topic's newest rules.
-void MemberLogs::append(AppendRequest request, OnAppended done) {
+void MemberTopics::append(AppendRequest request, OnAppended done) {
   const AppendCheck check(engine_.replica(), request);
   if (!check.has_rules()) return relay_.append(std::move(request), service::from_packet(std::move(done)));
   auto forward = lifetime_.guard([this, done = std::move(done)](AppendCheck::Checked checked) {
@@ -184,7 +184,7 @@ void MemberLogs::append(AppendRequest request, OnAppended done) {
       std::move(forward));
 }
 
-void MemberLogs::append(RecordBatch batch, OnBatchAppended done) {
+void MemberTopics::append(RecordBatch batch, OnBatchAppended done) {
   if (auto refused = refuse_batch(batch)) return done(tl::unexpected(*std::move(refused)), txn::Status::ok);
   Asker asker;
   asker.callback = [this, done = std::move(done)](const replication::Answer& answer) {
@@ -208,7 +208,7 @@ void MemberLogs::append(RecordBatch batch, OnBatchAppended done) {
                   .crc = batch.crc});
 }
 
-void MemberLogs::transact(const txn::Request& request, OnTransacted done) {
+void MemberTopics::transact(const txn::Request& request, OnTransacted done) {
   Asker asker;
   asker.callback = [this, done = std::move(done)](const replication::Answer& answer) {
     if (const auto* judged = std::get_if<replication::TransactionDone>(&answer))
@@ -223,7 +223,7 @@ void MemberLogs::transact(const txn::Request& request, OnTransacted done) {
   engine_.transact(std::move(asker), request);
 }
 
-std::unique_ptr<service::MessageStream> MemberLogs::begin_stream(const service::StreamRequest& request,
+std::unique_ptr<service::MessageStream> MemberTopics::begin_stream(const service::StreamRequest& request,
                                                                  const service::GrantPtr& grant,
                                                                  std::function<void()> on_more) {
   return std::make_unique<TailReading>(tails_, request, grant, std::move(on_more));

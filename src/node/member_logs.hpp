@@ -1,4 +1,4 @@
-// node/member_logs.hpp: the LogService of a node that is a member.
+// node/member_logs.hpp: the TopicService of a node that is a member.
 // Threads: the I/O thread.
 #pragma once
 
@@ -22,9 +22,9 @@
 
 namespace bellwether::node {
 
-class MemberLogs : public service::LogService {
+class MemberTopics : public service::TopicService {
  public:
-  MemberLogs(asio::io_context& io, NodeId self, Engine& engine, const MemberStates& members, Tails& tails)
+  MemberTopics(asio::io_context& io, NodeId self, Engine& engine, const MemberStates& members, Tails& tails)
       : io_(io),
         self_(self),
         engine_(engine),
@@ -38,7 +38,7 @@ class MemberLogs : public service::LogService {
   void on_installed() { parts_.on_installed(); }
   void end() { parts_.end(); }
 
-  const state::Logs& logs() const override { return engine_.replica().decided_state().logs(); }
+  const state::Topics& logs() const override { return engine_.replica().decided_state().logs(); }
   bool is_prepared() const override { return engine_.replica().decided_state().has_logs(); }
   bool is_of_older_release(NodeId member) const override {
     return !is_prepared() &&
@@ -47,7 +47,7 @@ class MemberLogs : public service::LogService {
   MemberState state_of(NodeId member) const override { return members_.of(member); }
   std::vector<NodeId> voters() const override { return engine_.replica().decided_state().members().voters(); }
   std::uint32_t default_parts() const override { return engine_.replica().topic_defaults().parts; }
-  service::TopicUsage usage_of(const state::NamedLog& log) const override;
+  service::TopicUsage usage_of(const state::Topic& log) const override;
   service::NodeRetention node_retention() const override;
   bool can_store_configs() const override;
   std::uint64_t now_ms() const override { return credible_now_ms(engine_.replica()); }
@@ -75,7 +75,7 @@ class MemberLogs : public service::LogService {
   }
 
  private:
-  void change(ChangeLogRequest request, OnDone done) override;
+  void change(ChangeTopicRequest request, OnDone done) override;
   void append(AppendRequest request, OnAppended done) override;
   void register_producer(ClientName client, OnRegistered done) override {
     relay_.register_producer(std::move(client), service::from_packet(std::move(done)));
@@ -85,14 +85,14 @@ class MemberLogs : public service::LogService {
   void abort_transaction(AbortTransactionRequest request, OnDone done) override {
     relay_.abort_transaction(request, service::from_packet(std::move(done)));
   }
-  std::optional<service::PartSpan> span(PartId part) const override { return parts_.span(part); }
-  void read(std::vector<service::PartFrom> parts, const service::ReadLimits& limits, OnRead done) override {
+  std::optional<service::PartitionBounds> span(PartitionId part) const override { return parts_.span(part); }
+  void read(std::vector<service::ReadPosition> parts, const service::ReadLimits& limits, OnRead done) override {
     parts_.read(std::move(parts), limits, std::move(done));
   }
-  void find_times(std::vector<service::PartSince> parts, OnTimes done) override {
+  void find_times(std::vector<service::TimeLookup> parts, OnTimes done) override {
     misdated_.find_times(std::move(parts), std::move(done));
   }
-  Subscription wait(const std::vector<service::PartFrom>& parts, std::function<void()> woken) override {
+  Subscription wait(const std::vector<service::ReadPosition>& parts, std::function<void()> woken) override {
     return parts_.wait(parts, std::move(woken));
   }
   std::unique_ptr<service::MessageStream> begin_stream(const service::StreamRequest& request,
@@ -100,7 +100,7 @@ class MemberLogs : public service::LogService {
                                                        std::function<void()> on_more) override;
   // Returns an error if a member is known not to speak the level. `feature` says what that member cannot do.
   std::optional<ErrorAnswer> refuse_level(std::uint32_t level, const std::string& feature) const;
-  void submit(const ChangeLogRequest& request, OnDone done);
+  void submit(const ChangeTopicRequest& request, OnDone done);
   void tell_watchers();
 
   asio::io_context& io_;
@@ -116,5 +116,6 @@ class MemberLogs : public service::LogService {
   std::list<std::shared_ptr<ReadIndex>> confirmations_;
   Lifetime lifetime_;
 };
+using MemberLogs = MemberTopics;
 
 }  // namespace bellwether::node

@@ -101,7 +101,7 @@ std::string MemberStates::release_of(NodeId member) const {
   return members_.contains(member) ? members_.at(member).release : std::string();
 }
 
-service::LogService::MemberState MemberStates::of(NodeId member) const {
+service::TopicService::MemberState MemberStates::of(NodeId member) const {
   const auto found = members_.find(member);
   if (found == members_.end()) return {.is_in_sync = false};
   const Member& known = found->second;

@@ -33,7 +33,7 @@ class MemberStates {
   void on_reached(NodeId member, const std::string& address) { members_[member].reached_at = address; }
   void on_step(const replication::Replica& replica, Time now);
 
-  service::LogService::MemberState of(NodeId member) const;
+  service::TopicService::MemberState of(NodeId member) const;
   MemberReport report_of(NodeId member) const;
   std::string release_of(NodeId member) const;
   service::SyncState own_state() const;

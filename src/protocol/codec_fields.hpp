@@ -134,7 +134,7 @@ struct Numbers {
 // ---- how a value of each type looks. A type that only one packet has stands with that packet.
 
 template <typename T>
-concept WholeNumber = Is<T, std::uint32_t, std::uint64_t, NodeId, ProducerId, CallerId, LogId>;
+concept WholeNumber = Is<T, std::uint32_t, std::uint64_t, NodeId, ProducerId, CallerId, TopicId>;
 
 template <WholeNumber T>
 void read_field(PacketReader& in, std::string_view name, T& value) {

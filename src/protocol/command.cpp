@@ -11,7 +11,7 @@ void fields(auto& io, Is<std::string_view> auto& text) { io.text(text); }
 
 void fields(auto& io, Is<SessionId> auto& id) { io.numbers(id.high, id.low); }
 
-void fields(auto& io, Is<PartId> auto& part) { io.numbers(part); }
+void fields(auto& io, Is<PartitionId> auto& part) { io.numbers(part); }
 
 void fields(auto& io, Is<KeyRange> auto& range) {
   io.text(range.first);
@@ -136,19 +136,19 @@ void fields(auto& io, Is<Revoke> auto& revoke) {
 
 // ---- readers
 
-void fields(auto& io, Is<ReaderTerms> auto& terms) {
+void fields(auto& io, Is<GroupFence> auto& terms) {
   io.options(terms.generation, terms.epoch);
   if (terms.generation) io.numbers(*terms.generation);
   if (terms.epoch) io.numbers(*terms.epoch);
 }
 
-void fields(auto& io, Is<Place> auto& place) {
+void fields(auto& io, Is<CommittedOffset> auto& place) {
   io.numbers(place.part, place.next);
   io.text(place.text);
   io.require(place.text.size() <= place_text_bytes_max);
 }
 
-void fields(auto& io, Is<SetPlaces> auto& setting) {
+void fields(auto& io, Is<CommitOffsets> auto& setting) {
   io.text(setting.reader);
   fields(io, setting.terms);
   io.flag(setting.back);
@@ -156,15 +156,15 @@ void fields(auto& io, Is<SetPlaces> auto& setting) {
   io.require(is_reader_name(setting.reader));
 }
 
-void fields(auto& io, Is<RemovePlaces> auto& removal) {
+void fields(auto& io, Is<DeleteOffsets> auto& removal) {
   io.text(removal.reader);
   fields(io, removal.terms);
   io.list(removal.parts);
 }
 
-void fields(auto& io, Is<RemoveReader> auto& removal) { io.text(removal.reader); }
+void fields(auto& io, Is<DeleteGroup> auto& removal) { io.text(removal.reader); }
 
-void fields(auto& io, Is<SetAgreement> auto& setting) {
+void fields(auto& io, Is<StoreAssignment> auto& setting) {
   io.text(setting.reader);
   fields(io, setting.terms);
   io.numbers(setting.generation, setting.members);
@@ -173,12 +173,12 @@ void fields(auto& io, Is<SetAgreement> auto& setting) {
   io.require(is_reader_name(setting.reader));
 }
 
-void fields(auto& io, Is<ForgetParts> auto& forgetting) { io.list(forgetting.parts); }
+void fields(auto& io, Is<ForgetPartitions> auto& forgetting) { io.list(forgetting.parts); }
 
 namespace {
 
 constexpr std::uint8_t first_kind_for_readers = 7;
-static_assert(std::is_same_v<std::variant_alternative_t<first_kind_for_readers - 1, Command>, SetPlaces>);
+static_assert(std::is_same_v<std::variant_alternative_t<first_kind_for_readers - 1, Command>, CommitOffsets>);
 constexpr std::uint8_t command_version = 1;
 constexpr std::size_t usual_bytes = 200;  // of a command
 
@@ -186,8 +186,8 @@ constexpr std::size_t usual_bytes = 200;  // of a command
 std::size_t bytes_of_values(const Command& command) {
   constexpr std::size_t place_bytes = 16;
   std::size_t bytes = 0;
-  if (const auto* commit = std::get_if<SetPlaces>(&command)) {
-    for (const Place& place : commit->places) bytes += place_bytes + place.text.size();
+  if (const auto* commit = std::get_if<CommitOffsets>(&command)) {
+    for (const CommittedOffset& place : commit->places) bytes += place_bytes + place.text.size();
   }
   const auto* transaction = std::get_if<Transaction>(&command);
   if (transaction == nullptr) return bytes;

@@ -43,7 +43,7 @@
 #include <variant>
 #include <vector>
 
-#include "protocol/ids.hpp"
+#include "protocol/topic_ids.hpp"
 #include "protocol/key_range.hpp"
 #include "protocol/session.hpp"
 
@@ -212,67 +212,69 @@ constexpr bool is_reader_name(std::string_view name) {
 }
 
 // Says when a reader may be changed. The default is right for everybody but the coordinator of Kafka's groups.
-struct ReaderTerms {
+struct GroupFence {
   // The command fails unless the reader has agreed on this generation (`other_generation`), which is 0 before the first
   // agreement. Without a generation it fails if the reader has members (`has_members`).
   std::optional<std::uint32_t> generation = {};
   // The command fails if a coordinator with a greater epoch has changed the reader (`deposed`).
   std::optional<std::uint32_t> epoch = {};
 
-  friend bool operator==(const ReaderTerms&, const ReaderTerms&) = default;
+  friend bool operator==(const GroupFence&, const GroupFence&) = default;
 };
-struct Place {
-  PartId part{};
+struct CommittedOffset {
+  PartitionId part{};
   Offset next = 0;
   std::string_view text = {};
 
-  friend bool operator==(const Place&, const Place&) = default;
+  friend bool operator==(const CommittedOffset&, const CommittedOffset&) = default;
 };
 // Sets all of the places or none, and makes the reader if there is none. Without `back` it fails if a place would go back
 // (`behind`): the failure has the number of that place as its `operation`, and the offset that stays as `modified`. It also
 // fails if readers with members leave no room (`readers_full`).
-struct SetPlaces {
+struct CommitOffsets {
   std::string_view reader;
-  std::vector<Place> places;
+  std::vector<CommittedOffset> places;
   bool back = false;
-  ReaderTerms terms = {};
+  GroupFence terms = {};
 
-  friend bool operator==(const SetPlaces&, const SetPlaces&) = default;
+  friend bool operator==(const CommitOffsets&, const CommitOffsets&) = default;
 };
+using SetPlaces = CommitOffsets;
 // Fails if there is no such reader (`reader_absent`). A reader that never was a group goes with its last place.
-struct RemovePlaces {
+struct DeleteOffsets {
   std::string_view reader;
-  std::vector<PartId> parts;
-  ReaderTerms terms = {};
+  std::vector<PartitionId> parts;
+  GroupFence terms = {};
 
-  friend bool operator==(const RemovePlaces&, const RemovePlaces&) = default;
+  friend bool operator==(const DeleteOffsets&, const DeleteOffsets&) = default;
 };
 // Removes a reader with all its places. Fails with `reader_absent` or `has_members`.
-struct RemoveReader {
+struct DeleteGroup {
   std::string_view reader;
 
-  friend bool operator==(const RemoveReader&, const RemoveReader&) = default;
+  friend bool operator==(const DeleteGroup&, const DeleteGroup&) = default;
 };
-// Stores what a rebalance has led to (state::Agreement). Only the coordinator makes this command. It may fail with `readers_full`.
-struct SetAgreement {
+// Stores what a rebalance has led to (state::GroupAssignment). Only the coordinator makes this command. It may fail with `readers_full`.
+struct StoreAssignment {
   std::string_view reader;
-  ReaderTerms terms = {};
+  GroupFence terms = {};
   std::uint32_t generation = 0;
   std::uint32_t members = 0;
   std::string_view kind = {};
   std::string_view bytes = {};
 
-  friend bool operator==(const SetAgreement&, const SetAgreement&) = default;
+  friend bool operator==(const StoreAssignment&, const StoreAssignment&) = default;
 };
+using SetAgreement = StoreAssignment;
 // Removes the places of all readers in these parts. Only the leader makes this command, behind the entry that removes their log.
-struct ForgetParts {
-  std::vector<PartId> parts;
+struct ForgetPartitions {
+  std::vector<PartitionId> parts;
 
-  friend bool operator==(const ForgetParts&, const ForgetParts&) = default;
+  friend bool operator==(const ForgetPartitions&, const ForgetPartitions&) = default;
 };
 
-using Command = std::variant<Transaction, Open, End, Lift, Compact, Revoke, SetPlaces, RemovePlaces,
-                             RemoveReader, SetAgreement, ForgetParts>;
+using Command = std::variant<Transaction, Open, End, Lift, Compact, Revoke, CommitOffsets, DeleteOffsets,
+                             DeleteGroup, StoreAssignment, ForgetPartitions>;
 
 // Appends the command's bytes.
 void write(std::string& bytes, const Command& command);

@@ -9,7 +9,7 @@
 #include <variant>
 #include <vector>
 
-#include "protocol/ids.hpp"
+#include "protocol/topic_ids.hpp"
 
 namespace bellwether::txn {
 
@@ -22,9 +22,9 @@ constexpr std::size_t marker_bytes_max = 200;
 
 // The aborted transactions of a partition are stored like a partition of their own, under an id with this bit (TX11).
 constexpr std::uint32_t abort_list_bit = 0x8000'0000;
-constexpr PartId abort_list_of(PartId partition) { return PartId{number(partition) | abort_list_bit}; }
-constexpr bool is_abort_list(PartId id) { return (number(id) & abort_list_bit) != 0; }
-constexpr PartId partition_of(PartId abort_list) { return PartId{number(abort_list) & ~abort_list_bit}; }
+constexpr PartitionId abort_list_of(PartitionId partition) { return PartitionId{number(partition) | abort_list_bit}; }
+constexpr bool is_abort_list(PartitionId id) { return (number(id) & abort_list_bit) != 0; }
+constexpr PartitionId partition_of(PartitionId abort_list) { return PartitionId{number(abort_list) & ~abort_list_bit}; }
 
 // These are Kafka's producer id and epoch. The id 0 stands for no producer.
 struct Producer {
@@ -49,8 +49,8 @@ struct Request {
   // Only `init` has a timeout.
   std::uint32_t timeout_ms = 0;
   // `add` adds these partitions. Without any it only opens the transaction, as AddOffsetsToTxn does.
-  std::vector<PartId> partitions = {};
-  // `stage` has the bytes of one valid command::SetPlaces, which the commit will carry out.
+  std::vector<PartitionId> partitions = {};
+  // `stage` has the bytes of one valid command::CommitOffsets, which the commit will carry out.
   std::string offsets = {};
   // This names the request's token as state::Revoked would. It is empty without a token.
   std::string bearer = {};
@@ -88,7 +88,7 @@ struct SetEpoch {
 // Adds partitions that the transaction lacks. The other fields count only if this operation opens it.
 struct Add {
   std::string id;
-  std::vector<PartId> partitions;
+  std::vector<PartitionId> partitions;
   bool is_version_2 = false;
   std::uint64_t clock_ms = 0;
   std::uint64_t wall_ms = 0;

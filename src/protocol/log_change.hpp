@@ -9,7 +9,7 @@
 #include <string_view>
 #include <vector>
 
-#include "protocol/ids.hpp"
+#include "protocol/topic_ids.hpp"
 #include "protocol/limits.hpp"
 #include "protocol/offset_range.hpp"
 
@@ -36,7 +36,7 @@ struct TopicDefaults {
   std::uint64_t retain_bytes = 0;
 };
 
-struct ChangeLogRequest {
+struct ChangeTopicRequest {
   enum class Action : std::uint8_t {
     // Changes no log. The cluster gets the level that logs and readers need, or says which members are too old for it.
     prepare,
@@ -54,7 +54,7 @@ struct ChangeLogRequest {
   Action action = Action::prepare;
   std::string log = {};
   // Keeps a request that is repeated from changing a later log of the same name.
-  LogId id = no_log_id;
+  TopicId id = no_log_id;
   // A new topic has the TopicDefaults unless these say otherwise. A retention of 0 is none.
   std::optional<std::uint32_t> parts = {};
   std::optional<std::uint64_t> retain_ms = {};
@@ -69,10 +69,11 @@ struct ChangeLogRequest {
   // `prepare` raises the log to this level, if that is higher. Packets do not carry it either.
   std::uint32_t level = 0;
 };
+using ChangeLogRequest = ChangeTopicRequest;
 
 // Kafka Streams deletes the records of its repartition topics once it has processed them.
-inline bool is_purge(const ChangeLogRequest& change) {
-  return change.action == ChangeLogRequest::Action::trim && change.log.ends_with("-repartition");
+inline bool is_purge(const ChangeTopicRequest& change) {
+  return change.action == ChangeTopicRequest::Action::trim && change.log.ends_with("-repartition");
 }
 
 // Where an append goes. The leader chooses the part, since only its table of logs is certain to be up to date (LG3).

@@ -16,13 +16,13 @@ class BodyWalk {
  public:
   explicit BodyWalk(const std::vector<Bytes>& body) : body_(body) {}
 
-  LogMessage take(bool is_detailed) {
+  TopicMessage take(bool is_detailed) {
     while (at_ == body_[piece_].size()) ++piece_, at_ = 0;
     const auto size = load_little_endian<std::uint32_t>(body_[piece_].data() + at_);
     const std::string_view bytes = body_[piece_].text().substr(at_ + sizeof size, size);
     at_ += sizeof size + size;
     auto detailed = is_detailed ? read_detailed(bytes) : std::nullopt;
-    return detailed ? *std::move(detailed) : LogMessage{.value = bytes};
+    return detailed ? *std::move(detailed) : TopicMessage{.value = bytes};
   }
 
  private:
@@ -33,7 +33,7 @@ class BodyWalk {
 
 }  // namespace
 
-void append_detailed(std::string& body, const LogMessage& message) {
+void append_detailed(std::string& body, const TopicMessage& message) {
   const std::size_t front = body.size();
   FieldWriter out(std::move(body));
   const int details = (message.own_time_ms ? has_own_time : 0) | (message.key ? has_key : 0) |
@@ -42,7 +42,7 @@ void append_detailed(std::string& body, const LogMessage& message) {
   if (message.own_time_ms) out.put(*message.own_time_ms);
   if (message.key) out.put_long(*message.key);
   out.put(static_cast<std::uint32_t>(message.headers.size()));
-  for (const LogMessage::Header& header : message.headers) {
+  for (const TopicMessage::Header& header : message.headers) {
     out.put_long(header.name);
     out.put(static_cast<std::uint8_t>(header.value.has_value()));
     if (header.value) out.put_long(*header.value);
@@ -52,14 +52,14 @@ void append_detailed(std::string& body, const LogMessage& message) {
   body = out.take();
 }
 
-std::optional<LogMessage> read_detailed(std::string_view bytes) {
+std::optional<TopicMessage> read_detailed(std::string_view bytes) {
   FieldReader in(std::as_bytes(std::span(bytes)));
-  LogMessage message;
+  TopicMessage message;
   const auto details = in.take<std::uint8_t>();
   if ((details & has_own_time) != 0) message.own_time_ms = in.take<std::uint64_t>();
   if ((details & has_key) != 0) message.key = in.take_long_view();
   for (auto left = in.take<std::uint32_t>(); left > 0 && !in.has_run_over(); --left) {
-    LogMessage::Header& header = message.headers.emplace_back();
+    TopicMessage::Header& header = message.headers.emplace_back();
     header.name = in.take_long_view();
     if (in.take<std::uint8_t>() != 0) header.value = in.take_long_view();
   }

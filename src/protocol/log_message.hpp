@@ -15,7 +15,7 @@
 namespace bellwether {
 
 // It only views bytes that somebody else keeps. An absent key or value is not the same as an empty one.
-struct LogMessage {
+struct TopicMessage {
   struct Header {
     std::string_view name;
     std::optional<std::string_view> value;
@@ -28,8 +28,9 @@ struct LogMessage {
   // The time that its producer gave it, in milliseconds since 1970.
   std::optional<std::uint64_t> own_time_ms = {};
 
-  friend bool operator==(const LogMessage&, const LogMessage&) = default;
+  friend bool operator==(const TopicMessage&, const TopicMessage&) = default;
 };
+using LogMessage = TopicMessage;
 
 // Where a message stands, and when the leader took it.
 struct Stamp {
@@ -39,13 +40,13 @@ struct Stamp {
 };
 
 // Appends the message in the detailed form to the body of a packet, behind its length.
-void append_detailed(std::string& body, const LogMessage& message);
+void append_detailed(std::string& body, const TopicMessage& message);
 // `bytes` stand behind such a length. Returns nullopt if they do not have the detailed form.
-std::optional<LogMessage> read_detailed(std::string_view bytes);
+std::optional<TopicMessage> read_detailed(std::string_view bytes);
 
 // These functions call `visit` with each message of the packet, in order. Bytes that should have the detailed form and do not are
 // shown as the value. The views live as long as the packet's body.
-using VisitMessage = std::function<void(const Stamp&, const LogMessage&)>;
+using VisitMessage = std::function<void(const Stamp&, const TopicMessage&)>;
 void for_each_log_message(const LogMessages& messages, const VisitMessage& visit);
 void for_each_log_message(const Messages& messages, const VisitMessage& visit);
 

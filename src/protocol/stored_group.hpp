@@ -6,12 +6,12 @@
 
 #include "base/bytes.hpp"
 #include "protocol/entry.hpp"
-#include "protocol/ids.hpp"
+#include "protocol/topic_ids.hpp"
 
 namespace bellwether {
 
-struct StoredGroup {
-  PartId part{};
+struct StoredBatch {
+  PartitionId part{};
   Offset offset = 0;        // of its first message
   std::uint32_t count = 0;  // offsets; a copy may have fewer messages
   // The bytes are one record batch of Kafka's. Otherwise each message is a u32 length and its bytes.
@@ -24,10 +24,11 @@ struct StoredGroup {
 
   Offset next() const { return offset + count; }
 };
+using StoredGroup = StoredBatch;
 
 // Returns a group of the entry at `index` without its bytes. `first` is the offset of its first message.
-inline StoredGroup stored_group_of(const Group& group, Offset first, Index index, const Entry& entry) {
-  StoredGroup stored{group.part, first, group.count, group.is_record_batch, index, entry.time_ms, {}};
+inline StoredBatch stored_group_of(const Group& group, Offset first, Index index, const Entry& entry) {
+  StoredBatch stored{group.part, first, group.count, group.is_record_batch, index, entry.time_ms, {}};
   if (!group.is_copy) return stored;
   stored.time_ms = group.appended_ms();
   stored.copied_ms = group.copied_ms() != 0 ? group.copied_ms() : entry.time_ms;
@@ -35,7 +36,7 @@ inline StoredGroup stored_group_of(const Group& group, Offset first, Index index
 }
 
 // Returns the header under which a pass stores the batch in its generation.
-inline Group copy_of(const StoredGroup& stored, PartId generation) {
+inline Group copy_of(const StoredBatch& stored, PartitionId generation) {
   return {.producer = ProducerId{stored.time_ms},
           .sequence = stored.copied_ms,
           .count = stored.count,

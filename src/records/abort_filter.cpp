@@ -8,7 +8,7 @@
 
 namespace bellwether::records {
 
-bool has_messages(const StoredGroup& batch) {
+bool has_messages(const StoredBatch& batch) {
   if (is_omitted(batch)) return false;
   if (!batch.is_record_batch || batch.count != 1) return true;
   const auto header = read_header(batch.bytes.span());
@@ -16,14 +16,14 @@ bool has_messages(const StoredGroup& batch) {
 }
 
 // Compaction copies only committed records, and their abort list is gone.
-std::optional<std::uint64_t> AbortFilter::producer_of(const StoredGroup& batch) const {
+std::optional<std::uint64_t> AbortFilter::producer_of(const StoredBatch& batch) const {
   if (!batch.is_record_batch || batch.copied_ms != 0 || batch.next() >= aborts_end_) return std::nullopt;
   const auto header = read_header(batch.bytes.span());
   if (!header || !header->is_transactional || header->is_control) return std::nullopt;
   return static_cast<std::uint64_t>(header->producer_id);
 }
 
-void AbortFilter::add(const StoredGroup& batch) {
+void AbortFilter::add(const StoredBatch& batch) {
   const auto producer = producer_of(batch);
   if (!producer) return;
   if (by_producer_.empty()) position_ = batch.next();
@@ -35,7 +35,7 @@ std::optional<Offset> AbortFilter::wants() const {
   return stable_ < candidates_end_ && position_ < aborts_end_ ? std::optional(position_) : std::nullopt;
 }
 
-bool AbortFilter::take(const StoredGroup& item) {
+bool AbortFilter::take(const StoredBatch& item) {
   const auto range = read_aborted_range(item.bytes);
   if (!range || range->previous_end > position_ || item.offset < position_) return false;
   position_ = item.next();
@@ -48,7 +48,7 @@ bool AbortFilter::take(const StoredGroup& item) {
   return true;
 }
 
-void AbortFilter::apply(StoredGroup& batch) const {
+void AbortFilter::apply(StoredBatch& batch) const {
   BELLWETHER_ASSERT(!wants());
   const auto producer = producer_of(batch);
   if (!producer) return;

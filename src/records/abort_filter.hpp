@@ -18,9 +18,9 @@
 namespace bellwether::records {
 
 // An omitted batch keeps its offsets, so that readers can tell it from a batch that is missing.
-inline bool is_omitted(const StoredGroup& batch) { return batch.is_record_batch && batch.bytes.size() == 0; }
+inline bool is_omitted(const StoredBatch& batch) { return batch.is_record_batch && batch.bytes.size() == 0; }
 // Returns false for a marker and for an omitted batch.
-bool has_messages(const StoredGroup& batch);
+bool has_messages(const StoredBatch& batch);
 
 class AbortFilter {
  public:
@@ -29,13 +29,13 @@ class AbortFilter {
 
   Offset aborts_end() const { return aborts_end_; }
   // The batches ascend.
-  void add(const StoredGroup& batch);
+  void add(const StoredBatch& batch);
   // Returns the offset from which the abort list has to be read, or nullopt once each batch's outcome is known.
   std::optional<Offset> wants() const;
   // Returns false, and changes nothing, if the item is malformed or an earlier one is missing.
-  [[nodiscard]] bool take(const StoredGroup& item);
+  [[nodiscard]] bool take(const StoredBatch& item);
   // Omits the batch if it was aborted.
-  void apply(StoredGroup& batch) const;
+  void apply(StoredBatch& batch) const;
 
  private:
   struct Candidate {
@@ -44,7 +44,7 @@ class AbortFilter {
   };
 
   // Returns nullopt if the batch cannot have been aborted.
-  std::optional<std::uint64_t> producer_of(const StoredGroup& batch) const;
+  std::optional<std::uint64_t> producer_of(const StoredBatch& batch) const;
 
   Offset aborts_end_;
   std::map<std::uint64_t, std::vector<Candidate>> by_producer_;

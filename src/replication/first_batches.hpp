@@ -33,7 +33,7 @@ class FirstBatches {
     std::uint32_t crc = 0;
   };
 
-  std::map<std::pair<std::uint64_t, PartId>, Batch> batches_;
+  std::map<std::pair<std::uint64_t, PartitionId>, Batch> batches_;
 };
 
 }  // namespace bellwether::replication

@@ -21,7 +21,7 @@ void Leader::append_to(RequestId request, Group group, Bytes messages, AppendTer
   if (producers.knows(group.producer) && group.sequence <= producers.last_sequence(group.producer))
     return append(request, group, std::move(messages), terms);
 
-  const state::NamedLog* log = log_for(request, to, terms.may_make_log);
+  const state::Topic* log = log_for(request, to, terms.may_make_log);
   if (log == nullptr) return;
   const auto part = parts_.choose(*log, to);
   if (!part) return answer_once_confirmed(request, no_such_log(to, log));
@@ -41,14 +41,14 @@ void Leader::append_to(RequestId request, Group group, Bytes messages, AppendTer
 }
 
 // Returns null if the request has got its answer, or will get it.
-const state::NamedLog* Leader::log_for(RequestId request, const Destination& to, bool may_make) {
+const state::Topic* Leader::log_for(RequestId request, const Destination& to, bool may_make) {
   if (!core_.log.tail_state().has_logs() && !raise_level(request, state::logs_level)) return nullptr;
-  const state::Logs& logs = core_.log.tail_state().logs();
-  if (const state::NamedLog* log = logs.find(to.name())) return log;
+  const state::Topics& logs = core_.log.tail_state().logs();
+  if (const state::Topic* log = logs.find(to.name())) return log;
   // A new topic would be of no use to an append that names a partition beyond the default number.
   if (!may_make || to.part.value_or(0) >= core_.options.new_topics.parts)
     return answer_once_confirmed(request, no_such_log(to, nullptr)), nullptr;
-  auto decision = decide({.action = ChangeLogRequest::Action::ensure, .log = to.log});
+  auto decision = decide({.action = ChangeTopicRequest::Action::ensure, .log = to.log});
   if (auto* answer = std::get_if<Answer>(&decision))
     return answer_once_confirmed(request, std::move(*answer)), nullptr;
   if (!has_room_for_messages()) return core_.refuse(request, ErrorCode::disk_full), nullptr;
@@ -57,7 +57,7 @@ const state::NamedLog* Leader::log_for(RequestId request, const Destination& to,
 }
 
 // The default size waits for its level, so that topics can still be created during an upgrade.
-std::variant<Answer, EntryContent> Leader::decide(const ChangeLogRequest& change) {
+std::variant<Answer, EntryContent> Leader::decide(const ChangeTopicRequest& change) {
   TopicDefaults defaults = core_.options.new_topics;
   if (defaults.retain_bytes > 0) enable_retention();
   if (!core_.log.tail_state().has_retention()) defaults.retain_bytes = 0;
@@ -100,7 +100,7 @@ bool Leader::take_room_for(const EntryContent& change) {
   if (std::holds_alternative<RemoveLog>(change)) return true;
   const auto* set = std::get_if<SetLog>(&change);
   if (set != nullptr) {
-    const state::NamedLog* log = core_.log.tail_state().logs().find(set->name);
+    const state::Topic* log = core_.log.tail_state().logs().find(set->name);
     if (log == nullptr || log->parts.size() != set->parts) return false;
   }
   const std::size_t bytes = set != nullptr
@@ -112,7 +112,7 @@ bool Leader::take_room_for(const EntryContent& change) {
   return true;
 }
 
-void Leader::change_log(RequestId request, const ChangeLogRequest& change) {
+void Leader::change_log(RequestId request, const ChangeTopicRequest& change) {
   if (!core_.log.tail_state().has_logs() && !raise_level(request, state::logs_level)) return;
   // raise_level() goes no further than retention_level at once.
   while (core_.log.tail_state().level() < change.level) {
@@ -131,11 +131,11 @@ void Leader::change_log(RequestId request, const ChangeLogRequest& change) {
   if (core_.log.tail_state().level() < level && !raise_level(request, level)) return;
   seal();
   core_.waiters.add(core_.log.last() + 1, core_.promised, request, AdminDone{}, core_.now);
-  if (change.action != ChangeLogRequest::Action::remove)
+  if (change.action != ChangeTopicRequest::Action::remove)
     return append_entry(std::get<EntryContent>(std::move(decision)));
   // Readers stand in the store, which only commands change. If a crash loses this command, the places stay unseen (LG11).
   std::string forgetting;
-  command::write(forgetting, command::ForgetParts{core_.log.tail_state().logs().find(change.id)->parts});
+  command::write(forgetting, command::ForgetPartitions{core_.log.tail_state().logs().find(change.id)->parts});
   parts_.forget(change.id);
   append_entry(std::get<EntryContent>(std::move(decision)));
   commands_.add(forgetting);

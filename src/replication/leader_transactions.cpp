@@ -23,7 +23,7 @@ Cost size_in_entry(const txn::Operation& operation, const state::Transactions& t
     size.records += table.partition_count_of(end->producer);
   if (const auto* add = std::get_if<txn::Add>(&operation))
     size += {.records = add->partitions.size(),
-             .bytes = add->id.size() + add->bearer.size() + add->partitions.size() * sizeof(PartId)};
+             .bytes = add->id.size() + add->bearer.size() + add->partitions.size() * sizeof(PartitionId)};
   return size;
 }
 
@@ -115,7 +115,7 @@ Index Leader::append_operations(std::vector<txn::Operation> operations) {
 void Leader::append_markers(const txn::End& end) {
   const state::Tables& tail = core_.log.tail_state();
   const txn::Producer producer = tail.transactions().find_open(end.producer)->producer;
-  const auto append_marker = [&](PartId id, Offset offset, const Bytes& bytes) {
+  const auto append_marker = [&](PartitionId id, Offset offset, const Bytes& bytes) {
     const Group marker{
         .count = 1,
         .bytes = static_cast<std::uint32_t>(bytes.size()),
@@ -129,7 +129,7 @@ void Leader::append_markers(const txn::End& end) {
   };
   const Bytes control = records::control_batch(producer, end.commits(), core_.wall_ms);
   for (const state::AddedPartition& added : tail.transactions().partitions_of(end.producer)) {
-    const state::Part* partition = tail.logs().find(added.partition);
+    const state::Partition* partition = tail.logs().find(added.partition);
     if (partition == nullptr || !added.has_records()) continue;
     const Offset offset = partition->next;
     append_marker(added.partition, offset, control);

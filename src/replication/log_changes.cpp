@@ -10,7 +10,7 @@
 namespace bellwether::replication {
 namespace {
 
-using LogDecision = std::variant<Answer, EntryContent>;
+using TopicDecision = std::variant<Answer, EntryContent>;
 
 Refused refused_change(ErrorCode code, std::string reason) {
   Refused refused;
@@ -19,7 +19,7 @@ Refused refused_change(ErrorCode code, std::string reason) {
   return refused;
 }
 
-LogDecision decide_set(const state::Logs& logs, const state::NamedLog* log, const ChangeLogRequest& change,
+TopicDecision decide_set(const state::Topics& logs, const state::Topic* log, const ChangeTopicRequest& change,
                        const TopicDefaults& defaults) {
   const auto had = static_cast<std::uint32_t>(log == nullptr ? 0 : log->parts.size());
   const SetLog set = settings_after(log, change, defaults);
@@ -43,14 +43,14 @@ LogDecision decide_set(const state::Logs& logs, const state::NamedLog* log, cons
                                                   " partitions together");
 }
 
-LogDecision decide_trim(const state::NamedLog& log, const ChangeLogRequest& change) {
+TopicDecision decide_trim(const state::Topic& log, const ChangeTopicRequest& change) {
   if (change.firsts.size() <= log.parts.size()) return TrimLog{log.id, change.firsts};
   return no_such_log({.log = log.name, .part = static_cast<std::uint32_t>(log.parts.size())}, &log);
 }
 
 }  // namespace
 
-SetLog settings_after(const state::NamedLog* log, const ChangeLogRequest& change,
+SetLog settings_after(const state::Topic* log, const ChangeTopicRequest& change,
                       const TopicDefaults& defaults) {
   SetLog set{.name = change.log, .parts = defaults.parts, .retain_ms = 0, .configs = {}};
   if (log != nullptr) {
@@ -68,12 +68,12 @@ SetLog settings_after(const state::NamedLog* log, const ChangeLogRequest& change
   return set;
 }
 
-std::variant<Answer, EntryContent> decide_change(const state::Logs& logs, const ChangeLogRequest& change,
+std::variant<Answer, EntryContent> decide_change(const state::Topics& logs, const ChangeTopicRequest& change,
                                                  bool makes_logs, const TopicDefaults& defaults) {
-  using enum ChangeLogRequest::Action;
+  using enum ChangeTopicRequest::Action;
   if (change.action == prepare) return AdminDone{};
   if (!is_log_name(change.log)) return refused_change(ErrorCode::bad_packet, std::string(log_name_rule));
-  const state::NamedLog* log = logs.find(change.log);
+  const state::Topic* log = logs.find(change.log);
   if (change.action == ensure) {
     if (log != nullptr) return AdminDone{};
     if (makes_logs) return decide_set(logs, log, change, defaults);
@@ -98,15 +98,15 @@ std::variant<Answer, EntryContent> decide_change(const state::Logs& logs, const 
                         "the topic messages is always there; trim it or give it a retention instead");
 }
 
-std::uint32_t level_for(const ChangeLogRequest& change) {
+std::uint32_t level_for(const ChangeTopicRequest& change) {
   const TopicPolicy policy = policy_of(change.config_edits);
-  const bool shortens = change.action == ChangeLogRequest::Action::trim || change.retain_ms.value_or(0) != 0;
+  const bool shortens = change.action == ChangeTopicRequest::Action::trim || change.retain_ms.value_or(0) != 0;
   if (policy.compacts || policy.retain_bytes || (shortens && change.log == messages_log_name))
     return state::retention_level;
   return change.config_edits.empty() ? state::logs_level : state::configs_level;
 }
 
-Refused no_such_log(const Destination& to, const state::NamedLog* log) {
+Refused no_such_log(const Destination& to, const state::Topic* log) {
   const std::string name(to.name());
   if (log == nullptr) return refused_change(ErrorCode::no_log, "there is no topic " + name);
   return refused_change(ErrorCode::no_log, "the topic " + name + " has no partition " +
@@ -114,13 +114,13 @@ Refused no_such_log(const Destination& to, const state::NamedLog* log) {
                                                std::to_string(log->parts.size() - 1));
 }
 
-AppendKey key_in_log(const AppendKey& key, LogId log) {
+AppendKey key_in_log(const AppendKey& key, TopicId log) {
   if (key == no_key || log == messages_log) return key;
   const AppendKey own{key.high ^ number(log), key.low};
   return own == no_key ? AppendKey{0, 1} : own;
 }
 
-std::optional<PartId> PartChoice::choose(const state::NamedLog& log, const Destination& to) {
+std::optional<PartitionId> PartChoice::choose(const state::Topic& log, const Destination& to) {
   if (to.part) return *to.part < log.parts.size() ? std::optional(log.parts[*to.part]) : std::nullopt;
   if (log.parts.size() == 1) return log.parts.front();
   return log.parts[(to.hash ? *to.hash : turns_[log.id]++) % log.parts.size()];

@@ -16,29 +16,29 @@
 namespace bellwether::replication {
 
 // Returns the entry that does what is asked. If none is needed or possible, returns the answer, which only a confirmed leader may give.
-std::variant<Answer, EntryContent> decide_change(const state::Logs& logs, const ChangeLogRequest& change,
+std::variant<Answer, EntryContent> decide_change(const state::Topics& logs, const ChangeTopicRequest& change,
                                                  bool makes_logs, const TopicDefaults& defaults = {});
 
 // Returns the topic's settings after the change. `log` is null for a new topic.
-SetLog settings_after(const state::NamedLog* log, const ChangeLogRequest& change,
+SetLog settings_after(const state::Topic* log, const ChangeTopicRequest& change,
                       const TopicDefaults& defaults);
 
 // Returns the level that the log needs for this change (KV11).
-std::uint32_t level_for(const ChangeLogRequest& change);
+std::uint32_t level_for(const ChangeTopicRequest& change);
 
-Refused no_such_log(const Destination& to, const state::NamedLog* log);
+Refused no_such_log(const Destination& to, const state::Topic* log);
 
 // An idempotency key belongs to one log, and not to a later one of the same name (LG7).
-AppendKey key_in_log(const AppendKey& key, LogId log);
+AppendKey key_in_log(const AppendKey& key, TopicId log);
 
 class PartChoice {
  public:
   // Returns nullopt if the destination names a part that the log lacks (LG3).
-  std::optional<PartId> choose(const state::NamedLog& log, const Destination& to);
-  void forget(LogId log) { turns_.erase(log); }
+  std::optional<PartitionId> choose(const state::Topic& log, const Destination& to);
+  void forget(TopicId log) { turns_.erase(log); }
 
  private:
-  std::map<LogId, std::uint32_t> turns_;
+  std::map<TopicId, std::uint32_t> turns_;
 };
 
 }  // namespace bellwether::replication

@@ -87,14 +87,14 @@ Ruling TransactionRules::init(const txn::Request& request, const Id* id) const {
   return ruling;
 }
 
-Ruling TransactionRules::add(const Id& id, std::vector<PartId> partitions, bool is_version_2,
+Ruling TransactionRules::add(const Id& id, std::vector<PartitionId> partitions, bool is_version_2,
                              std::string_view bearer) const {
   std::ranges::sort(partitions);
   partitions.erase(std::ranges::unique(partitions).begin(), partitions.end());
   if (partitions.size() > txn::partitions_max || std::ranges::binary_search(partitions, messages_part))
     return {txn::Status::not_allowed};
   std::erase_if(partitions,
-                [&](PartId partition) { return table_.find_added(id.current.id, partition) != nullptr; });
+                [&](PartitionId partition) { return table_.find_added(id.current.id, partition) != nullptr; });
   Ruling ruling{.producer = id.current};
   if (id.is_open && partitions.empty()) return ruling;
   if (table_.partition_count_of(id.current.id) + partitions.size() > txn::partitions_max)

@@ -21,13 +21,13 @@ std::string list_partitions(const std::vector<Item>& items, const Describe& desc
   return shown == items.size() ? text : text + " and " + std::to_string(items.size() - shown) + " more";
 }
 
-std::string partition_name(PartId id, const state::Logs& logs) {
-  const state::Part* part = logs.find(id);
+std::string partition_name(PartitionId id, const state::Topics& logs) {
+  const state::Partition* part = logs.find(id);
   return part == nullptr ? "a deleted partition"
                          : logs.find(part->log)->name + "/" + std::to_string(part->number);
 }
 
-std::string settings_in(const ChangeLogRequest& change) {
+std::string settings_in(const ChangeTopicRequest& change) {
   std::string text;
   if (change.parts) text += " partitions=" + std::to_string(*change.parts);
   if (change.retain_ms)
@@ -40,8 +40,8 @@ std::string settings_in(const ChangeLogRequest& change) {
   return text.empty() ? text : ":" + text;
 }
 
-std::string describe_change(const ChangeLogRequest& change) {
-  using enum ChangeLogRequest::Action;
+std::string describe_change(const ChangeTopicRequest& change) {
+  using enum ChangeTopicRequest::Action;
   if (change.action == make) return "created the topic " + change.log + settings_in(change);
   if (change.action == set) return "changed the topic " + change.log + settings_in(change);
   if (change.action == remove) return "deleted the topic " + change.log;
@@ -67,7 +67,7 @@ std::string audit_line(const access::Grant* grant, std::string_view address, std
   return line.append(" at ").append(address).append(" (").append(protocol).append(") ").append(what);
 }
 
-std::string audit_of(const ChangeLogRequest& change, const Reply<Done>& response) {
+std::string audit_of(const ChangeTopicRequest& change, const Reply<Done>& response) {
   return response ? describe_change(change) : if_possibly_done(describe_change(change), response.error());
 }
 
@@ -76,30 +76,30 @@ std::string audit_of(std::string what, const tl::expected<Outcome, ErrorAnswer>&
   return outcome->verdict == Outcome::Verdict::done ? std::move(what) : std::string();
 }
 
-bool rewinds(const command::SetPlaces& commit, const state::Reader* before) {
-  return before != nullptr && std::ranges::any_of(commit.places, [before](const command::Place& place) {
-           const state::Place* old = before->find(place.part);
+bool rewinds(const command::CommitOffsets& commit, const state::ConsumerGroup* before) {
+  return before != nullptr && std::ranges::any_of(commit.places, [before](const command::CommittedOffset& place) {
+           const state::CommittedOffset* old = before->find(place.part);
            return old != nullptr && place.next < old->next;
          });
 }
 
-std::string describe(const command::SetPlaces& commit, const state::Reader* before, const state::Logs& logs) {
+std::string describe(const command::CommitOffsets& commit, const state::ConsumerGroup* before, const state::Topics& logs) {
   return "set offsets of the group " + printable(commit.reader) +
-         list_partitions(commit.places, [&](const command::Place& place) {
-           const state::Place* old = before == nullptr ? nullptr : before->find(place.part);
+         list_partitions(commit.places, [&](const command::CommittedOffset& place) {
+           const state::CommittedOffset* old = before == nullptr ? nullptr : before->find(place.part);
            return partition_name(place.part, logs) +
                   (old == nullptr ? "" : " from " + std::to_string(old->next)) + " to " +
                   std::to_string(place.next);
          });
 }
 
-std::string describe(const command::RemovePlaces& removal, const state::Logs& logs) {
+std::string describe(const command::DeleteOffsets& removal, const state::Topics& logs) {
   if (removal.parts.empty()) return {};
   return "deleted offsets of the group " + printable(removal.reader) +
-         list_partitions(removal.parts, [&](PartId part) { return partition_name(part, logs); });
+         list_partitions(removal.parts, [&](PartitionId part) { return partition_name(part, logs); });
 }
 
-std::string describe(const command::RemoveReader& removal) {
+std::string describe(const command::DeleteGroup& removal) {
   return "deleted the group " + printable(removal.reader);
 }
 

@@ -21,13 +21,13 @@ std::string audit_line(const access::Grant* grant, std::string_view address, std
                        std::string_view what);
 
 // These two return what the client has done or may have done, or an empty text if there is nothing to log.
-std::string audit_of(const ChangeLogRequest& change, const Reply<Done>& response);
+std::string audit_of(const ChangeTopicRequest& change, const Reply<Done>& response);
 std::string audit_of(std::string what, const tl::expected<Outcome, ErrorAnswer>& outcome);
 
 // `before` is null for a new group.
-bool rewinds(const command::SetPlaces& commit, const state::Reader* before);
-std::string describe(const command::SetPlaces& commit, const state::Reader* before, const state::Logs& logs);
-std::string describe(const command::RemovePlaces& removal, const state::Logs& logs);
-std::string describe(const command::RemoveReader& removal);
+bool rewinds(const command::CommitOffsets& commit, const state::ConsumerGroup* before);
+std::string describe(const command::CommitOffsets& commit, const state::ConsumerGroup* before, const state::Topics& logs);
+std::string describe(const command::DeleteOffsets& removal, const state::Topics& logs);
+std::string describe(const command::DeleteGroup& removal);
 
 }  // namespace bellwether::service

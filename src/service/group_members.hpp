@@ -36,7 +36,7 @@ class GroupMembers {
   virtual ~GroupMembers() = default;
   // Returns a function that lists the members of the group's last rebalance. Any thread may call that function,
   // and its cost is linear in Reader::bytes().
-  virtual Decode members_of(const state::Reader& group) const = 0;
+  virtual Decode members_of(const state::ConsumerGroup& group) const = 0;
 };
 
 }  // namespace bellwether::service

@@ -37,36 +37,36 @@ class RefusedStream : public MessageStream {
 
 }  // namespace
 
-void LogService::prepare(OnDone done) {
+void TopicService::prepare(OnDone done) {
   if (is_prepared()) return done(Done{});
-  change(ChangeLogRequest{}, std::move(done));
+  change(ChangeTopicRequest{}, std::move(done));
 }
 
-void LogService::prepare_consumer_protocol(OnDone done) {
+void TopicService::prepare_consumer_protocol(OnDone done) {
   change({.level = state::consumer_protocol_level}, std::move(done));
 }
 
-void LogService::change(ChangeLogRequest request, const GrantPtr& grant, OnDone done) {
+void TopicService::change(ChangeTopicRequest request, const GrantPtr& grant, OnDone done) {
   if (auto refusal = refuse_change(grant, request)) return done(tl::unexpected(*std::move(refusal)));
-  if (request.action != ChangeLogRequest::Action::prepare && !is_log_name(request.log))
+  if (request.action != ChangeTopicRequest::Action::prepare && !is_log_name(request.log))
     return done(tl::unexpected(
         refusal(ErrorCode::bad_packet, "that is not a valid topic name", std::string(log_name_rule))));
   change(std::move(request), std::move(done));
 }
 
-void LogService::append(AppendRequest request, const GrantPtr& grant, OnAppended done) {
+void TopicService::append(AppendRequest request, const GrantPtr& grant, OnAppended done) {
   if (auto refusal = refuse_append(grant, request)) return done(tl::unexpected(*std::move(refusal)));
   if (grant) request.client = grant->name();
   append(std::move(request), std::move(done));
 }
 
-void LogService::new_producer(const GrantPtr& grant, OnRegistered done) {
+void TopicService::new_producer(const GrantPtr& grant, OnRegistered done) {
   if (auto refusal = refuse(grant, access::Right::append)) return done(tl::unexpected(*std::move(refusal)));
   register_producer(grant ? ClientName(grant->name()) : std::nullopt, std::move(done));
 }
 
-void LogService::append(RecordBatch batch, const GrantPtr& grant, OnBatchAppended done) {
-  auto refusal = refuse(grant, OfLog{access::Right::append, batch.log});
+void TopicService::append(RecordBatch batch, const GrantPtr& grant, OnBatchAppended done) {
+  auto refusal = refuse(grant, OfTopic{access::Right::append, batch.log});
   if (!refusal && batch.number.is_transactional)
     refusal = refuse_transactional_id(grant, batch.transactional_id);
   if (refusal) return done(tl::unexpected(*std::move(refusal)), txn::Status::ok);
@@ -77,7 +77,7 @@ void LogService::append(RecordBatch batch, const GrantPtr& grant, OnBatchAppende
 }
 
 // An added partition is neither held back nor marked until it has a batch, and append() checks its topic.
-void LogService::transact(txn::Request request, const GrantPtr& grant, OnTransacted done) {
+void TopicService::transact(txn::Request request, const GrantPtr& grant, OnTransacted done) {
   BELLWETHER_ASSERT(request.action != txn::Request::Action::stage);
   if (auto refusal = refuse_transactional_id(grant, request.id))
     return done(tl::unexpected(*std::move(refusal)));
@@ -85,7 +85,7 @@ void LogService::transact(txn::Request request, const GrantPtr& grant, OnTransac
   transact(request, std::move(done));
 }
 
-void LogService::stage(txn::Request request, const command::SetPlaces& offsets, const GrantPtr& grant,
+void TopicService::stage(txn::Request request, const command::CommitOffsets& offsets, const GrantPtr& grant,
                        OnTransacted done) {
   auto refusal = refuse_transactional_id(grant, request.id);
   if (!refusal) refusal = refuse_read(grant, offsets.places);
@@ -95,13 +95,13 @@ void LogService::stage(txn::Request request, const command::SetPlaces& offsets, 
   transact(request, std::move(done));
 }
 
-void LogService::abort_transaction(const state::OpenTransaction& open, const GrantPtr& grant, OnDone done) {
+void TopicService::abort_transaction(const state::OpenTransaction& open, const GrantPtr& grant, OnDone done) {
   if (auto refusal = refuse_transactional_id(grant, open.id))
     return done(tl::unexpected(*std::move(refusal)));
   abort_transaction({open.producer.id, open.opened_at}, std::move(done));
 }
 
-ErrorAnswer LogService::no_such_log(std::string_view name, const GrantPtr& grant) const {
+ErrorAnswer TopicService::no_such_log(std::string_view name, const GrantPtr& grant) const {
   name = name.substr(0, limits::log_name_bytes_max);
   std::vector<std::string> names;
   std::size_t letters = 0;
@@ -118,54 +118,54 @@ ErrorAnswer LogService::no_such_log(std::string_view name, const GrantPtr& grant
                      : "did you mean " + meant + "?");
 }
 
-const state::NamedLog* LogService::log_of(PartId part) const {
-  const state::Part* const found = logs().find(part);
+const state::Topic* TopicService::log_of(PartitionId part) const {
+  const state::Partition* const found = logs().find(part);
   return found == nullptr ? nullptr : logs().find(found->log);
 }
 
 // The partitions of one topic usually follow one another, and then the topic is checked only once.
 template <typename Parts>
-std::optional<ErrorAnswer> LogService::refuse_read(const GrantPtr& grant, const Parts& parts) const {
+std::optional<ErrorAnswer> TopicService::refuse_read(const GrantPtr& grant, const Parts& parts) const {
   if (!grant) return std::nullopt;
-  const state::NamedLog* allowed = nullptr;
+  const state::Topic* allowed = nullptr;
   for (const auto& named : parts) {
-    const state::NamedLog* const log = log_of(named.part);
+    const state::Topic* const log = log_of(named.part);
     if (log == nullptr || log == allowed) continue;
-    if (auto refusal = refuse(grant, OfLog{access::Right::read, log->name})) return refusal;
+    if (auto refusal = refuse(grant, OfTopic{access::Right::read, log->name})) return refusal;
     allowed = log;
   }
   return std::nullopt;
 }
 
-std::optional<PartSpan> LogService::span(PartId part, const GrantPtr& grant) const {
+std::optional<PartitionBounds> TopicService::span(PartitionId part, const GrantPtr& grant) const {
   if (grant) {
-    const state::NamedLog* const log = log_of(part);
+    const state::Topic* const log = log_of(part);
     if (log == nullptr || !may_use_log(grant, log->name)) return std::nullopt;
   }
   return span(part);
 }
 
-void LogService::read(std::vector<PartFrom> parts, const ReadLimits& limits, const GrantPtr& grant,
+void TopicService::read(std::vector<ReadPosition> parts, const ReadLimits& limits, const GrantPtr& grant,
                       OnRead done) {
   if (auto refusal = refuse_read(grant, parts)) return done(tl::unexpected(*std::move(refusal)));
   read(std::move(parts), limits, std::move(done));
 }
 
-void LogService::find_times(std::vector<PartSince> parts, const GrantPtr& grant, OnTimes done) {
+void TopicService::find_times(std::vector<TimeLookup> parts, const GrantPtr& grant, OnTimes done) {
   if (auto refusal = refuse_read(grant, parts)) return done(tl::unexpected(*std::move(refusal)));
   find_times(std::move(parts), std::move(done));
 }
 
-Subscription LogService::wait(const std::vector<PartFrom>& parts, const GrantPtr& grant,
+Subscription TopicService::wait(const std::vector<ReadPosition>& parts, const GrantPtr& grant,
                               std::function<void()> woken) {
   return refuse_read(grant, parts) ? nullptr : wait(parts, std::move(woken));
 }
 
-std::unique_ptr<MessageStream> LogService::open_stream(const StreamRequest& request, const GrantPtr& grant,
+std::unique_ptr<MessageStream> TopicService::open_stream(const StreamRequest& request, const GrantPtr& grant,
                                                        std::function<void()> on_more) {
   const auto* named = std::get_if<ReadRequest>(&request);
   const std::string_view log = named != nullptr ? std::string_view(named->log) : messages_log_name;
-  if (auto refusal = refuse(grant, OfLog{access::Right::read, log}))
+  if (auto refusal = refuse(grant, OfTopic{access::Right::read, log}))
     return std::make_unique<RefusedStream>(*std::move(refusal));
   return begin_stream(request, grant, std::move(on_more));
 }

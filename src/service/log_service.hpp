@@ -3,7 +3,7 @@
 // state calls confirm() first (KA11).
 // Errors:  an ErrorAnswer. With the code `unknown` the request may have been carried out; with any other code
 //          it was not. A read fails as a whole only with `refused` or `leaving`, and reports everything else
-//          as the PartFault of one partition.
+//          as the ReadError of one partition.
 // Cost:    a read is linear in the partitions that it names. The reader thread does the rest.
 // Threads: the I/O thread. A callback is called once, possibly before the call returns. It may also be called
 //          after the caller is gone, so it holds the caller by a weak pointer.
@@ -67,7 +67,7 @@ struct TransactionResult {
   Outcome staging = {};
 };
 
-class LogService {
+class TopicService {
  public:
   using OnDone = OnReply<Done>;
   using OnAppended = OnReply<Appended>;
@@ -75,8 +75,8 @@ class LogService {
   // If the batch's transaction does not allow it, the reply is an error, and the status says why.
   using OnBatchAppended = std::function<void(const Reply<Appended>&, txn::Status)>;
   using OnTransacted = OnReply<TransactionResult>;
-  using OnRead = std::function<void(Reply<PartsRead>)>;
-  using OnTimes = std::function<void(Reply<std::vector<PartTime>>)>;
+  using OnRead = std::function<void(Reply<ReadResult>)>;
+  using OnTimes = std::function<void(Reply<std::vector<OffsetAndTime>>)>;
 
   struct Leadership {
     NodeId self = nobody;
@@ -121,7 +121,7 @@ class LogService {
     std::string bearer = {};
   };
 
-  virtual ~LogService() = default;
+  virtual ~TopicService() = default;
 
   // ---- the cluster
 
@@ -150,15 +150,15 @@ class LogService {
   // ---- topics
 
   // Returns all topics. The caller shows only those that may_use_log() allows.
-  virtual const state::Logs& logs() const = 0;
+  virtual const state::Topics& logs() const = 0;
   virtual std::uint32_t default_parts() const { return 1; }
-  virtual TopicUsage usage_of(const state::NamedLog& log) const = 0;
+  virtual TopicUsage usage_of(const state::Topic& log) const = 0;
   virtual NodeRetention node_retention() const = 0;
   // Has the leader change a topic, and responds with Done once logs() shows the change. `remove` and `trim`
   // need the id from logs(). Beside the errors of an append there are `no_log`, `log_exists`, `log_limit`
   // (too many topics or partitions, or fewer partitions than the topic has), `bad_packet` (the name, or a
   // change of `messages`) and `version`.
-  void change(ChangeLogRequest request, const GrantPtr& grant, OnDone done);
+  void change(ChangeTopicRequest request, const GrantPtr& grant, OnDone done);
   // Returns the error for a topic that is not in logs(), with the nearest name that the grant may use (LG5).
   ErrorAnswer no_such_log(std::string_view name, const GrantPtr& grant) const;
 
@@ -193,7 +193,7 @@ class LogService {
   virtual std::optional<ErrorAnswer> refuse_transactions() const = 0;
   // These two give the request to this node's core, and never forward it (TX2). Only stage() takes offsets.
   void transact(txn::Request request, const GrantPtr& grant, OnTransacted done);
-  void stage(txn::Request request, const command::SetPlaces& offsets, const GrantPtr& grant,
+  void stage(txn::Request request, const command::CommitOffsets& offsets, const GrantPtr& grant,
              OnTransacted done);
   // Has the leader abort the transaction as a timeout does, and responds with Done. The error `no_log` means
   // that the transaction has ended already.
@@ -202,17 +202,17 @@ class LogService {
   // ---- reading
 
   // Returns nullopt if there is no such partition, or if the grant may not use its topic.
-  std::optional<PartSpan> span(PartId part, const GrantPtr& grant) const;
+  std::optional<PartitionBounds> span(PartitionId part, const GrantPtr& grant) const;
   // Reads stored batches, and never waits for new ones: a partition whose offset is at its end, or beyond,
   // has no batches and no fault. A partition that is named twice is read at only one of its offsets.
-  void read(std::vector<PartFrom> parts, const ReadLimits& limits, const GrantPtr& grant, OnRead done);
+  void read(std::vector<ReadPosition> parts, const ReadLimits& limits, const GrantPtr& grant, OnRead done);
   // Searches the messages that are kept. Each partition may be named once, and the results are in the order
   // of the request.
-  void find_times(std::vector<PartSince> parts, const GrantPtr& grant, OnTimes done);
+  void find_times(std::vector<TimeLookup> parts, const GrantPtr& grant, OnTimes done);
   // Calls `woken` once, never from within this call: when a partition has grown beyond the given offset or is
   // unknown, when its topic changes, after a snapshot, or when this member stops (KA9). The caller passes
-  // PartRead::next, and cancels by destroying the handle. Returns null if the grant may not read.
-  [[nodiscard]] Subscription wait(const std::vector<PartFrom>& parts, const GrantPtr& grant,
+  // PartitionResult::next, and cancels by destroying the handle. Returns null if the grant may not read.
+  [[nodiscard]] Subscription wait(const std::vector<ReadPosition>& parts, const GrantPtr& grant,
                                   std::function<void()> woken);
   // Streams single messages, by the three functions above. `on_more` is called whenever take() has a packet.
   std::unique_ptr<MessageStream> open_stream(const StreamRequest& request, const GrantPtr& grant,
@@ -220,25 +220,26 @@ class LogService {
 
  protected:
   // These functions run after the permission check. Front ends cannot call them, so none can skip the check.
-  virtual void change(ChangeLogRequest request, OnDone done) = 0;
+  virtual void change(ChangeTopicRequest request, OnDone done) = 0;
   virtual void append(AppendRequest request, OnAppended done) = 0;
   virtual void register_producer(ClientName client, OnRegistered done) = 0;
   virtual void append(RecordBatch batch, OnBatchAppended done) = 0;
   virtual void transact(const txn::Request& request, OnTransacted done) = 0;
   virtual void abort_transaction(AbortTransactionRequest request, OnDone done) = 0;
-  virtual std::optional<PartSpan> span(PartId part) const = 0;
-  virtual void read(std::vector<PartFrom> parts, const ReadLimits& limits, OnRead done) = 0;
-  virtual void find_times(std::vector<PartSince> parts, OnTimes done) = 0;
-  virtual Subscription wait(const std::vector<PartFrom>& parts, std::function<void()> woken) = 0;
+  virtual std::optional<PartitionBounds> span(PartitionId part) const = 0;
+  virtual void read(std::vector<ReadPosition> parts, const ReadLimits& limits, OnRead done) = 0;
+  virtual void find_times(std::vector<TimeLookup> parts, OnTimes done) = 0;
+  virtual Subscription wait(const std::vector<ReadPosition>& parts, std::function<void()> woken) = 0;
   // The grant decides which other topic an error may suggest.
   virtual std::unique_ptr<MessageStream> begin_stream(const StreamRequest& request, const GrantPtr& grant,
                                                       std::function<void()> on_more) = 0;
 
  private:
   // Returns null if there is no such partition.
-  const state::NamedLog* log_of(PartId part) const;
+  const state::Topic* log_of(PartitionId part) const;
   template <typename Parts>
   std::optional<ErrorAnswer> refuse_read(const GrantPtr& grant, const Parts& parts) const;
 };
+using LogService = TopicService;
 
 }  // namespace bellwether::service

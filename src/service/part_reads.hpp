@@ -1,4 +1,4 @@
-// service/part_reads.hpp: the requests and results of LogService's reads of partitions.
+// service/part_reads.hpp: the requests and results of TopicService's reads of partitions.
 #pragma once
 
 #include <algorithm>
@@ -13,7 +13,7 @@
 #include <vector>
 
 #include "base/lifetime.hpp"
-#include "protocol/ids.hpp"
+#include "protocol/topic_ids.hpp"
 #include "protocol/stored_group.hpp"
 
 namespace bellwether::service {
@@ -22,7 +22,7 @@ namespace bellwether::service {
 enum class Isolation : std::uint8_t { committed, uncommitted };
 
 // This member can read the offsets [first, next) of a partition. Offsets within a gap (LG13) have no message.
-struct PartSpan {
+struct PartitionBounds {
   Offset first = 0;
   Offset next = 0;
   // An open transaction holds committed reads back from this offset on.
@@ -30,22 +30,23 @@ struct PartSpan {
 
   Offset stable() const { return std::min(held_from, next); }
   Offset end(Isolation isolation) const { return isolation == Isolation::committed ? stable() : next; }
-  friend bool operator==(const PartSpan&, const PartSpan&) = default;
+  friend bool operator==(const PartitionBounds&, const PartitionBounds&) = default;
 };
+using PartSpan = PartitionBounds;
 
-enum class PartFault {
+enum class ReadError {
   none,
   // The topic was removed, or this member has not learned of the partition yet.
   unknown,
-  // The offset lies before PartSpan::first.
+  // The offset lies before PartitionBounds::first.
   dropped,
   // An entry is damaged on the disk, and this member is fetching it from others (S6). The caller retries
   // after a pause, because wait() would return at once.
   unreadable,
 };
 
-struct PartFrom {
-  PartId part{};
+struct ReadPosition {
+  PartitionId part{};
   Offset offset = 0;
   // The partition's first batch is returned even if it is larger.
   std::size_t bytes_max = std::numeric_limits<std::size_t>::max();
@@ -71,23 +72,23 @@ struct ReadLimits {
   std::function<bool()> is_gone = {};
 };
 
-struct PartRead {
+struct PartitionResult {
   // The fault `unreadable` may come with the batches that precede the damage.
-  PartFault fault = PartFault::none;
+  ReadError fault = ReadError::none;
   // The partition had this span when the read ended.
-  PartSpan span;
+  PartitionBounds span;
   // The next read begins here: after the returned batches, and after a gap that follows them.
   Offset next = 0;
 };
 
-struct PartsRead {
+struct ReadResult {
   // The batches are in the order of the log. Each partition begins with the batch that contains its offset,
   // or with the first batch after the gap that contains it. There is at least one batch if a partition
   // without a fault has anything to read. Markers are among the batches, and a committed read returns aborted
   // batches without their bytes. records::has_messages() is false for both.
-  std::vector<StoredGroup> groups;
+  std::vector<StoredBatch> groups;
   // The partitions are in the order of the request.
-  std::vector<PartRead> parts;
+  std::vector<PartitionResult> parts;
   // This text tells an operator why a partition is unreadable.
   std::string damage;
   // The batches count in the read budget until the lease is destroyed. The caller keeps it until the client
@@ -95,8 +96,8 @@ struct PartsRead {
   Reservation lease = {};
 };
 
-struct PartSince {
-  PartId part{};
+struct TimeLookup {
+  PartitionId part{};
   // The time 0 finds the oldest message that is kept. That result is cached, so it is cheap.
   std::uint64_t time_ms = 0;
   // The search leaves out the offsets before `from`, and the batches that are dated after `until_ms`.
@@ -104,8 +105,8 @@ struct PartSince {
   std::uint64_t until_ms = std::numeric_limits<std::uint64_t>::max();
 };
 
-struct PartTime {
-  PartFault fault = PartFault::none;
+struct OffsetAndTime {
+  ReadError fault = ReadError::none;
   // These fields describe the first message that was appended at the requested time or later. If there is
   // no such message, they are the partition's next offset and nullopt.
   Offset offset = 0;

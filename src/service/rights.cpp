@@ -39,7 +39,7 @@ struct Missing {
     if (right == Right::manage) return unless(grant.has(right), "the permission operate or manage=PREFIX");
     return grant.has(right) ? Text() : "the permission " + std::string(to_string(right));
   }
-  Text operator()(const OfLog& log) const {
+  Text operator()(const OfTopic& log) const {
     constexpr std::size_t shown_bytes_max = 256;
     if (!grant.has(log.right) && (log.name == messages_log_name || log.right == Right::manage))
       return (*this)(log.right);
@@ -95,11 +95,11 @@ struct Missing {
   Text operator()(const command::Compact&) const { return (*this)(Right::operate); }
   Text operator()(const command::Revoke&) const { return (*this)(Right::operate); }
   // refuse_parts() checks the topics that these three commands touch.
-  Text operator()(const command::SetPlaces&) const { return (*this)(Right::read); }
-  Text operator()(const command::RemovePlaces&) const { return (*this)(Right::read); }
-  Text operator()(const command::RemoveReader&) const { return (*this)(Right::read); }
-  Text operator()(const command::SetAgreement&) const { return (*this)(Right::member); }
-  Text operator()(const command::ForgetParts&) const { return (*this)(Right::member); }
+  Text operator()(const command::CommitOffsets&) const { return (*this)(Right::read); }
+  Text operator()(const command::DeleteOffsets&) const { return (*this)(Right::read); }
+  Text operator()(const command::DeleteGroup&) const { return (*this)(Right::read); }
+  Text operator()(const command::StoreAssignment&) const { return (*this)(Right::member); }
+  Text operator()(const command::ForgetPartitions&) const { return (*this)(Right::member); }
 };
 
 template <typename Variant>
@@ -117,8 +117,8 @@ std::optional<ErrorAnswer> refuse_lock(const Grant* grant, const AppendRequest& 
                 "make a token with get=KEY as well, under another name");
 }
 
-Need need_of(const AppendRequest& append) { return OfLog{Right::append, append.to.name()}; }
-Need need_of(const TailRequest&) { return OfLog{Right::read, messages_log_name}; }
+Need need_of(const AppendRequest& append) { return OfTopic{Right::append, append.to.name()}; }
+Need need_of(const TailRequest&) { return OfTopic{Right::read, messages_log_name}; }
 
 std::optional<ErrorAnswer> refuse_append_for(const Grant* grant, const AppendRequest& append) {
   auto refusal = refuse_for(grant, need_of(append));
@@ -128,8 +128,8 @@ std::optional<ErrorAnswer> refuse_append_for(const Grant* grant, const AppendReq
 // A token that may append to a topic may create it (LG8). Raising the level for topics shuts out older
 // releases for good, so only a token that could raise it by using a topic or a consumer group may request
 // that.
-std::optional<ErrorAnswer> refuse_change_for(const Grant* grant, const ChangeLogRequest& change) {
-  using enum ChangeLogRequest::Action;
+std::optional<ErrorAnswer> refuse_change_for(const Grant* grant, const ChangeTopicRequest& change) {
+  using enum ChangeTopicRequest::Action;
   if (grant == nullptr || grant->may_use_log(Right::manage, change.log)) return std::nullopt;
   if (change.action == prepare)
     return grant->has(Right::read) || grant->has(Right::manage) ? std::nullopt
@@ -137,7 +137,7 @@ std::optional<ErrorAnswer> refuse_change_for(const Grant* grant, const ChangeLog
   const bool makes = change.action == ensure || change.action == make;
 
   return refuse_for(grant,
-                    Need(OfLog{makes || is_purge(change) ? Right::append : Right::manage, change.log}));
+                    Need(OfTopic{makes || is_purge(change) ? Right::append : Right::manage, change.log}));
 }
 
 // The front ends check sizes and sessions before they build a command. A packet has not passed them, so a
@@ -188,7 +188,7 @@ constexpr bool is_one_of = (std::is_same_v<Kind, Kinds> || ...);
 
 template <typename Kind>
 constexpr Right right_of_kind() {
-  if (is_one_of<Kind, RegisterRequest, AppendRequest, ChangeLogRequest>) return Right::append;
+  if (is_one_of<Kind, RegisterRequest, AppendRequest, ChangeTopicRequest>) return Right::append;
   if (is_one_of<Kind, TailRequest, ReadRequest>) return Right::read;
   if (is_one_of<Kind, RunRequest>) return Right::keys;
   if (is_one_of<Kind, BackupRequest>) return Right::backup;
@@ -231,13 +231,13 @@ std::optional<ErrorAnswer> refuse_append(const GrantPtr& grant, const AppendRequ
   return refuse_append_for(grant.get(), append);
 }
 
-std::optional<ErrorAnswer> refuse_change(const GrantPtr& grant, const ChangeLogRequest& change) {
+std::optional<ErrorAnswer> refuse_change(const GrantPtr& grant, const ChangeTopicRequest& change) {
   return refuse_change_for(grant.get(), change);
 }
 
 std::optional<ErrorAnswer> refuse_transactional_id(const GrantPtr& grant, std::string_view id) {
   if (!grant || grant->has(Right::operate)) return std::nullopt;
-  return refuse(grant, OfLog{Right::append, id});
+  return refuse(grant, OfTopic{Right::append, id});
 }
 
 std::optional<ErrorAnswer> refuse_packet(const transport::Standing& standing, const Packet& packet) {
@@ -252,7 +252,7 @@ std::optional<ErrorAnswer> refuse_packet(const transport::Standing& standing, co
   }
   const Grant* grant = &*standing.grant;
   if (const auto* append = std::get_if<AppendRequest>(&packet)) return refuse_append_for(grant, *append);
-  if (const auto* change = std::get_if<ChangeLogRequest>(&packet)) {
+  if (const auto* change = std::get_if<ChangeTopicRequest>(&packet)) {
     // Only the Kafka front end of a member validates configs.
     if (!change->config_edits.empty()) return refuse_for(grant, Need(Right::member));
     return refuse_change_for(grant, *change);
@@ -260,7 +260,7 @@ std::optional<ErrorAnswer> refuse_packet(const transport::Standing& standing, co
   if (const auto* run = std::get_if<RunRequest>(&packet)) return refuse_run_for(grant, *run);
   if (const auto* tail = std::get_if<TailRequest>(&packet)) return refuse_for(grant, need_of(*tail));
   if (const auto* read = std::get_if<ReadRequest>(&packet))
-    return refuse_for(grant, Need(OfLog{Right::read, read->log}));
+    return refuse_for(grant, Need(OfTopic{Right::read, read->log}));
   return refuse_for(grant, Need(right));
 }
 
@@ -293,10 +293,10 @@ Cost cost_of_use(const Grant& grant, const state::Sessions& sessions, const std:
   return {.records = used.size() + (is_by_keys ? sessions.held() : 0)};
 }
 
-std::optional<ErrorAnswer> refuse_parts(const GrantPtr& grant, const std::vector<PartId>& parts,
-                                        const LogOfPart& log_of) {
+std::optional<ErrorAnswer> refuse_parts(const GrantPtr& grant, const std::vector<PartitionId>& parts,
+                                        const TopicOfPartition& log_of) {
   if (!grant || grant->may_use_log(Right::read, {})) return std::nullopt;
-  for (const PartId part : parts) {
+  for (const PartitionId part : parts) {
     const auto name = log_of(part);
     if (name && !grant->may_use_log(Right::read, *name)) {
       return denial("the token of " + grant->name() + " may not read every topic that this group is in",
@@ -306,19 +306,19 @@ std::optional<ErrorAnswer> refuse_parts(const GrantPtr& grant, const std::vector
   return std::nullopt;
 }
 
-std::vector<PartId> parts_named_by(const command::Command& command) {
-  if (const auto* removal = std::get_if<command::RemovePlaces>(&command)) return removal->parts;
-  std::vector<PartId> parts;
-  if (const auto* setting = std::get_if<command::SetPlaces>(&command)) {
-    for (const command::Place& place : setting->places) parts.push_back(place.part);
+std::vector<PartitionId> parts_named_by(const command::Command& command) {
+  if (const auto* removal = std::get_if<command::DeleteOffsets>(&command)) return removal->parts;
+  std::vector<PartitionId> parts;
+  if (const auto* setting = std::get_if<command::CommitOffsets>(&command)) {
+    for (const command::CommittedOffset& place : setting->places) parts.push_back(place.part);
   }
   return parts;
 }
 
-std::vector<PartId> parts_read_by(const state::Reader* reader) {
-  std::vector<PartId> parts;
+std::vector<PartitionId> parts_read_by(const state::ConsumerGroup* reader) {
+  std::vector<PartitionId> parts;
   if (reader != nullptr)
-    reader->visit_places([&](const state::Place& place) { parts.push_back(place.part); });
+    reader->visit_places([&](const state::CommittedOffset& place) { parts.push_back(place.part); });
   return parts;
 }
 

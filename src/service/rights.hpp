@@ -31,20 +31,20 @@ inline const GrantPtr own_work;
 enum class Deed { see_sessions, hold_sessions, end_sessions, transact, change_services, hash_keys };
 // This is the permission `read`, `append` or `manage` for the topic of that name, whether it exists or not
 // (LG8). A token for any topic has the bare permission, so that is not enough where a topic is touched.
-struct OfLog {
+struct OfTopic {
   access::Right right;
   std::string_view name;
 };
 // A request needs a permission, an action, a permission for a topic, the permission to read a range, or the
 // permissions for all compares and operations of a transaction.
-using Need = std::variant<access::Right, Deed, OfLog, const KeyRange*, const command::Transaction*>;
+using Need = std::variant<access::Right, Deed, OfTopic, const KeyRange*, const command::Transaction*>;
 
 // These functions return the reason why the grant is not enough, or nullopt if it is.
 std::optional<ErrorAnswer> refuse(const GrantPtr& grant, const Need& need);
 // refuse_use() checks the sessions that the command uses.
 std::optional<ErrorAnswer> refuse_command(const GrantPtr& grant, const command::Command& command);
 std::optional<ErrorAnswer> refuse_append(const GrantPtr& grant, const AppendRequest& append);
-std::optional<ErrorAnswer> refuse_change(const GrantPtr& grant, const ChangeLogRequest& change);
+std::optional<ErrorAnswer> refuse_change(const GrantPtr& grant, const ChangeTopicRequest& change);
 // A transactional id needs `append` as if it were a topic's name, or `operate` (TX14).
 std::optional<ErrorAnswer> refuse_transactional_id(const GrantPtr& grant, std::string_view id);
 std::optional<ErrorAnswer> refuse_packet(const transport::Standing& standing, const Packet& packet);
@@ -60,15 +60,15 @@ Cost cost_of_use(const access::Grant& grant, const state::Sessions& sessions,
                  const std::vector<SessionId>& used);
 
 // Returns the name of the partition's topic, or nullopt if the partition is gone.
-using LogOfPart = std::function<std::optional<std::string_view>(PartId)>;
+using TopicOfPartition = std::function<std::optional<std::string_view>(PartitionId)>;
 // A token that may read a topic may commit offsets in it (LG8). To delete or join a consumer group, a token
 // must be able to read every topic in which the group has a committed offset. The refusal names no topic,
 // because the token may not know of it.
-std::optional<ErrorAnswer> refuse_parts(const GrantPtr& grant, const std::vector<PartId>& parts,
-                                        const LogOfPart& log_of);
-std::vector<PartId> parts_named_by(const command::Command& command);
+std::optional<ErrorAnswer> refuse_parts(const GrantPtr& grant, const std::vector<PartitionId>& parts,
+                                        const TopicOfPartition& log_of);
+std::vector<PartitionId> parts_named_by(const command::Command& command);
 // The consumer group may be null.
-std::vector<PartId> parts_read_by(const state::Reader* reader);
+std::vector<PartitionId> parts_read_by(const state::ConsumerGroup* reader);
 
 // These two filter responses that contain keys which the client did not name, or the output of health checks.
 bool may_see_key(const GrantPtr& grant, std::string_view key);

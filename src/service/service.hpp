@@ -24,7 +24,8 @@
 namespace bellwether::service {
 
 class GroupMembers;
-class LogService;
+class TopicService;
+using LogService = TopicService;
 class StoreService;
 
 // Returns the error for a request that needs a member, at a node that is still joining.

@@ -44,7 +44,7 @@ void StoreService::remove_reader(std::string name, const GrantPtr& grant, OnOutc
          if (!store) return done(tl::unexpected(store.error()));
          const auto refusal = refuse_parts(grant, parts_read_by(store->readers().find(name)),
                                            std::bind_front(&StoreService::log_of, this));
-         refusal ? done(tl::unexpected(*refusal)) : run(command::RemoveReader{name}, done, trace);
+         refusal ? done(tl::unexpected(*refusal)) : run(command::DeleteGroup{name}, done, trace);
        });
 }
 
@@ -57,7 +57,7 @@ void StoreService::run(const command::Command& command, const GrantPtr& grant, O
     owned.session.owner = grant->name();
     return run(owned, std::move(done), requester.trace);
   }
-  if (const auto* removal = std::get_if<command::RemoveReader>(&command))
+  if (const auto* removal = std::get_if<command::DeleteGroup>(&command))
     return remove_reader(std::string(removal->reader), grant, std::move(done), requester.trace);
   if (auto refusal =
           refuse_parts(grant, parts_named_by(command), std::bind_front(&StoreService::log_of, this)))

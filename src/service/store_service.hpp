@@ -103,8 +103,8 @@ class StoreService {
   virtual void renew(const SessionId& session, OnRenewed done) = 0;
   virtual void ask_time_left(const SessionId& session, OnTimeLeft done) = 0;
   virtual Subscription watch(KeyRange range, std::function<void()> changed) = 0;
-  // This function serves as a LogOfPart. The empty name stands for all topics.
-  virtual std::optional<std::string_view> log_of(PartId) const { return std::string_view(); }
+  // This function serves as a TopicOfPartition. The empty name stands for all topics.
+  virtual std::optional<std::string_view> log_of(PartitionId) const { return std::string_view(); }
 
  private:
   using OnChecked = std::function<void(const std::optional<ErrorAnswer>&)>;

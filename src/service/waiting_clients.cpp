@@ -18,7 +18,7 @@ void append_waiting_clients(std::string& metadata, const std::vector<std::string
   metadata += waiting_list_end;
 }
 
-std::vector<std::string> waiting_clients_of(const state::Reader& group) {
+std::vector<std::string> waiting_clients_of(const state::ConsumerGroup& group) {
   std::vector<std::string> names;
   if (group.members() == 0 || !group.agreement()->terms.ends_with(waiting_list_end)) return names;
   std::string_view rest = group.agreement()->terms;

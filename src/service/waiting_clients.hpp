@@ -15,6 +15,6 @@ constexpr std::size_t waiting_clients_max = 8;
 
 // The names must be printable.
 void append_waiting_clients(std::string& metadata, const std::vector<std::string>& names);
-std::vector<std::string> waiting_clients_of(const state::Reader& group);
+std::vector<std::string> waiting_clients_of(const state::ConsumerGroup& group);
 
 }  // namespace bellwether::service

@@ -19,7 +19,7 @@ std::uint64_t table_name_of(const BatchNumber& number) {
 
 }  // namespace
 
-BatchNumbers::Judged BatchNumbers::judge(const BatchNumber& number, PartId part, std::uint32_t count) const {
+BatchNumbers::Judged BatchNumbers::judge(const BatchNumber& number, PartitionId part, std::uint32_t count) const {
   using enum Judged::Verdict;
   const Pair* pair = pairs_.find({table_name_of(number), part});
   if (pair == nullptr) return {next};
@@ -98,7 +98,7 @@ bool BatchNumbers::decode(FieldReader& in, Index applied) {
   for (std::uint32_t i = 0; i < count; ++i) {
     Pair pair;
     pair.name.first = in.take<std::uint64_t>();
-    pair.name.second = PartId{in.take<std::uint32_t>()};
+    pair.name.second = PartitionId{in.take<std::uint32_t>()};
     pair.turn = in.take<std::uint64_t>();
     pair.epoch = in.take<std::uint16_t>();
     pair.known = in.take<std::uint32_t>();

@@ -13,7 +13,7 @@
 #include <utility>
 
 #include "protocol/entry.hpp"
-#include "protocol/ids.hpp"
+#include "protocol/topic_ids.hpp"
 #include "state/tree.hpp"
 
 namespace bellwether {
@@ -52,7 +52,7 @@ class BatchNumbers {
 
   explicit BatchNumbers(std::size_t pairs_max) : pairs_max_(pairs_max) {}
 
-  Judged judge(const BatchNumber& number, PartId part, std::uint32_t count) const;
+  Judged judge(const BatchNumber& number, PartitionId part, std::uint32_t count) const;
   // Returns false, and changes nothing, unless the group's verdict is `next`.
   bool place(const Group& group, Index index, Offset offset);
   // Ends the pinning of a transactional producer's pairs, and forgets them if they are of no further use.
@@ -72,7 +72,7 @@ class BatchNumbers {
   bool decode(FieldReader& in, Index applied);
 
  private:
-  using PairName = std::pair<std::uint64_t, PartId>;
+  using PairName = std::pair<std::uint64_t, PartitionId>;
   struct Pair {
     PairName name;
     // The pair's last batch was the so-manieth one of all.

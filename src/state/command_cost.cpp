@@ -23,7 +23,7 @@ void CommandCost::add_recall(const command::Command& command, Revision earlier) 
 }
 
 // Unlike a committed offset, a staged one is always new.
-void CommandCost::add_staging(const command::SetPlaces& offsets) {
+void CommandCost::add_staging(const command::CommitOffsets& offsets) {
   new_places_.records += offsets.places.size();
   count(offsets);
 }
@@ -63,23 +63,23 @@ void CommandCost::count(const command::Revoke&) {
   sum_.records += records_per_change * (1 + store_.sessions().size() + 2 * store_.sessions().held());
 }
 
-void CommandCost::count(const command::SetPlaces& setting) {
-  const Reader* reader = store_.readers().find(setting.reader);
+void CommandCost::count(const command::CommitOffsets& setting) {
+  const ConsumerGroup* reader = store_.readers().find(setting.reader);
   if (reader == nullptr) ++new_readers_;
   sum_.records += records_per_change * setting.places.size();
   if (!is_within_limit()) return;
   Cost added{.bytes = setting.reader.size()};
-  for (const command::Place& place : setting.places)
+  for (const command::CommittedOffset& place : setting.places)
     added +=
         {.records = reader == nullptr || reader->find(place.part) == nullptr, .bytes = place.text.size()};
   count_for_reader(added.records, added.bytes);
 }
 
-void CommandCost::count(const command::RemovePlaces& removal) {
+void CommandCost::count(const command::DeleteOffsets& removal) {
   sum_.records += records_per_change * (1 + removal.parts.size());
 }
 
-void CommandCost::count(const command::SetAgreement& setting) {
+void CommandCost::count(const command::StoreAssignment& setting) {
   if (store_.readers().find(setting.reader) == nullptr) ++new_readers_;
   count_for_reader(0, setting.reader.size() + setting.kind.size() + setting.bytes.size());
 }
@@ -93,7 +93,7 @@ void CommandCost::count_for_reader(std::uint64_t places, std::uint64_t bytes) {
 }
 
 void CommandCost::count_all_readers() {
-  const Readers& readers = store_.readers();
+  const ConsumerGroups& readers = store_.readers();
   sum_.records +=
       records_per_change * (1 + readers.size() + new_readers_ + readers.place_count() + new_places_.records);
 }

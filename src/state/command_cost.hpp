@@ -23,7 +23,7 @@ class CommandCost {
   void add(const command::Command& command);
   // A command that has run already is run again on the keys of an earlier revision, if its outcome tells records (KV5).
   void add_recall(const command::Command& command, Revision earlier);
-  void add_staging(const command::SetPlaces& offsets);
+  void add_staging(const command::CommitOffsets& offsets);
   void add_settling(std::uint64_t producer);
 
   const Cost& sum() const { return sum_; }
@@ -36,11 +36,11 @@ class CommandCost {
   void count(const command::Lift&) { sum_.records += records_per_change; }
   void count(const command::Compact& compaction);
   void count(const command::Revoke&);
-  void count(const command::SetPlaces& setting);
-  void count(const command::RemovePlaces& removal);
-  void count(const command::RemoveReader&) { sum_.records += records_per_change; }
-  void count(const command::SetAgreement& setting);
-  void count(const command::ForgetParts&) { count_all_readers(); }
+  void count(const command::CommitOffsets& setting);
+  void count(const command::DeleteOffsets& removal);
+  void count(const command::DeleteGroup&) { sum_.records += records_per_change; }
+  void count(const command::StoreAssignment& setting);
+  void count(const command::ForgetPartitions&) { count_all_readers(); }
 
   void count(const command::Put& put);
   void count(const command::Delete& removal);

@@ -92,7 +92,7 @@ bool Transactions::run(const txn::SetEpoch& set, const Scope& scope) {
 bool Transactions::run(const txn::Add& add, const Scope& scope) {
   const TransactionalId* known = find(add.id);
   if (known == nullptr) return false;
-  for (const PartId partition : add.partitions) {
+  for (const PartitionId partition : add.partitions) {
     if (find_added(known->current.id, partition) != nullptr) return false;
     store_added({known->current.id, partition});
   }
@@ -123,7 +123,7 @@ bool Transactions::run(const txn::End& end, const Scope& scope) {
   for (const AddedPartition& added : partitions_of(end.producer)) {
     if (!added.has_records()) continue;
     // Only the partition of a deleted topic has got no marker (TX15).
-    Part* partition = scope.logs.find_for_transactions(added.partition);
+    Partition* partition = scope.logs.find_for_transactions(added.partition);
     if (release(added, partition) && partition != nullptr) return false;
     if (partition != nullptr && end.commits())
       partition->uncommitted_tail = std::min(partition->uncommitted_tail, partition->next - added.end);
@@ -148,7 +148,7 @@ bool Transactions::run(const txn::Clock& clock, const Scope& /*scope*/) {
 // Tables::place() inlines all that it calls, which would make megabytes of code out of the trees.
 [[gnu::noinline]] bool Transactions::place(const Group& group, const Scope& scope) {
   const AddedPartition* found = find_added(group.number.producer, txn::partition_of(group.part));
-  Part* partition = scope.logs.find_for_transactions(txn::partition_of(group.part));
+  Partition* partition = scope.logs.find_for_transactions(txn::partition_of(group.part));
   if (found == nullptr || partition == nullptr || (group.is_marker && group.count != 1)) return false;
   if (txn::is_abort_list(group.part)) {
     partition->aborts_end = partition->next;
@@ -166,13 +166,13 @@ bool Transactions::run(const txn::Clock& clock, const Scope& /*scope*/) {
   return scope.numbers.place(group, scope.index, group.offset);
 }
 
-void Transactions::hold(const AddedPartition& added, Part& partition) {
+void Transactions::hold(const AddedPartition& added, Partition& partition) {
   holds_.put(added);
   partition.held_from = std::min(added.first, partition.held_from.value_or(added.first));
 }
 
 // Returns false if the transaction did not hold the partition back. `partition` is null if its topic was deleted.
-bool Transactions::release(const AddedPartition& added, Part* partition) {
+bool Transactions::release(const AddedPartition& added, Partition* partition) {
   const std::size_t holds_before = holds_.size();
   holds_.erase(ByFirstOffset::key_of(added));
   if (holds_.size() == holds_before) return false;
@@ -200,7 +200,7 @@ const OpenTransaction* Transactions::first_to_expire() const {
   return first;
 }
 
-const AddedPartition* Transactions::find_added(std::uint64_t producer, PartId partition) const {
+const AddedPartition* Transactions::find_added(std::uint64_t producer, PartitionId partition) const {
   const std::span<const AddedPartition> all = partitions_of(producer);
   const auto found = std::ranges::lower_bound(all, partition, {}, &AddedPartition::partition);
   return found != all.end() && found->partition == partition ? &*found : nullptr;
@@ -219,7 +219,7 @@ void Transactions::visit_open(const std::function<bool(const OpenTransaction&)>&
   open_.visit({}, visit);
 }
 
-void Transactions::visit_holders(PartId partition,
+void Transactions::visit_holders(PartitionId partition,
                                  const std::function<bool(std::uint64_t, Offset)>& visit) const {
   const ByFirstOffset::Key first{partition, 0};
   holds_.visit({.first = &first}, [&](const AddedPartition& held) {

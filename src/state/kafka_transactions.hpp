@@ -61,7 +61,7 @@ struct OpenTransaction {
 // A partition of an open transaction. Its topic may have been deleted since it was added.
 struct AddedPartition {
   std::uint64_t producer = 0;
-  PartId partition{};
+  PartitionId partition{};
   // The transaction's records lie within [first, end).
   Offset first = 0;
   Offset end = 0;
@@ -74,7 +74,7 @@ class Transactions {
   // An operation changes these other tables, too. `index` is that of its entry.
   struct Scope {
     Index index;
-    Logs& logs;
+    Topics& logs;
     BatchNumbers& numbers;
     bool evicts_fairly = false;
   };
@@ -89,7 +89,7 @@ class Transactions {
   // These functions return null if there is no such item.
   const TransactionalId* find(std::string_view id) const { return ids_.find(id); }
   const OpenTransaction* find_open(std::uint64_t producer) const { return open_.find(producer); }
-  const AddedPartition* find_added(std::uint64_t producer, PartId partition) const;
+  const AddedPartition* find_added(std::uint64_t producer, PartitionId partition) const;
   const OpenTransaction* first_to_expire() const;
 
   // The partitions ascend by id, and stay valid while markers are placed.
@@ -98,7 +98,7 @@ class Transactions {
   // These functions call `visit` until it returns false: by name, by producer id, and by first offset.
   void visit_ids(const std::function<bool(const TransactionalId&)>& visit) const;
   void visit_open(const std::function<bool(const OpenTransaction&)>& visit) const;
-  void visit_holders(PartId partition,
+  void visit_holders(PartitionId partition,
                      const std::function<bool(std::uint64_t producer, Offset first)>& visit) const;
 
   const TransactionLimits& limits() const { return limits_; }
@@ -115,9 +115,9 @@ class Transactions {
   std::uint64_t clock_ms() const { return clock_ms_; }
   bool was_ever_used() const { return last_producer_id_ != 0; }
 
-  // kafka_transactions_encoding.cpp has the format. decode() fills an empty table, and Part::held_from.
+  // kafka_transactions_encoding.cpp has the format. decode() fills an empty table, and Partition::held_from.
   void encode(FieldWriter& out) const;
-  bool decode(FieldReader& in, Logs& logs);
+  bool decode(FieldReader& in, Topics& logs);
 
  private:
   static constexpr std::uint64_t never = std::numeric_limits<std::uint64_t>::max();
@@ -166,7 +166,7 @@ class Transactions {
   };
   struct ByFirstOffset {
     using Item = AddedPartition;
-    using Key = std::pair<PartId, Offset>;
+    using Key = std::pair<PartitionId, Offset>;
     struct Summary {};
     static Key key_of(const Item& added) { return {added.partition, added.first}; }
     static Summary summary_of(const Item& /*added*/) { return {}; }
@@ -181,8 +181,8 @@ class Transactions {
   void store(TransactionalId id, const Scope& scope);
   EvictionSamples sample_ids(std::size_t kind) const;
   void store_added(const AddedPartition& added);
-  void hold(const AddedPartition& added, Part& partition);
-  bool release(const AddedPartition& added, Part* partition);
+  void hold(const AddedPartition& added, Partition& partition);
+  bool release(const AddedPartition& added, Partition* partition);
 
   TransactionLimits limits_;
   std::uint64_t last_producer_id_ = 0;

@@ -41,7 +41,7 @@ void Transactions::encode(FieldWriter& out) const {
   });
 }
 
-bool Transactions::decode(FieldReader& in, Logs& logs) {
+bool Transactions::decode(FieldReader& in, Topics& logs) {
   ByteReader io(in);
   const auto decode_open = [&](const TransactionalId& id) {
     OpenTransaction open{id.name, id.current};
@@ -50,11 +50,11 @@ bool Transactions::decode(FieldReader& in, Logs& logs) {
     open_.put(std::move(open));
     AddedPartition added{.producer = id.current.id};
     for (auto left = in.take<std::uint32_t>(); left > 0 && !io.has_refused(); --left) {
-      const PartId before = added.partition;
+      const PartitionId before = added.partition;
       io.numbers(added.partition, added.first, added.end);
       io.require(added.partition > before && added.first <= added.end);
       store_added(added);
-      Part* partition = logs.find_for_transactions(added.partition);
+      Partition* partition = logs.find_for_transactions(added.partition);
       if (partition == nullptr || !added.has_records()) continue;
       io.require(added.end <= partition->next);
       hold(added, *partition);

@@ -8,23 +8,23 @@
 
 namespace bellwether::state {
 
-const LiveRange* LiveTable::find(PartId id) const {
+const LiveRange* LiveTable::find(PartitionId id) const {
   id = txn::partition_of(id);
   const auto found = std::ranges::lower_bound(ranges, id, {}, &LiveRange::id);
   return found != ranges.end() && found->id == id ? &*found : nullptr;
 }
 
 LiveTable live_table_of(const Tables& decided) {
-  const Logs& logs = decided.logs();
+  const Topics& logs = decided.logs();
   LiveTable table{.index = decided.applied(), .ranges = {}};
   table.ranges.reserve(logs.named_parts() + 1);
   std::vector<LiveRange> copies;
-  const auto add = [&](std::span<const Part> of_one_topic) {
-    const NamedLog& log = *logs.find(of_one_topic.front().log);
+  const auto add = [&](std::span<const Partition> of_one_topic) {
+    const Topic& log = *logs.find(of_one_topic.front().log);
     const auto retain_bytes = log.policy.deletes ? log.policy.retain_bytes : std::nullopt;
     const std::uint64_t retain_ms = log.policy.deletes ? log.retain_ms : 0;
-    for (const Part& part : of_one_topic) {
-      const PartId id = part.id;
+    for (const Partition& part : of_one_topic) {
+      const PartitionId id = part.id;
       Offset first = part.first;
       for (const Generation* copy : {&part.new_copy, &part.old_copy}) {
         if (copy->exists()) copies.push_back({copy->id, id, first, log.policy.compacts, retain_bytes});

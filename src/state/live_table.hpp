@@ -7,7 +7,7 @@
 #include <optional>
 #include <vector>
 
-#include "protocol/ids.hpp"
+#include "protocol/topic_ids.hpp"
 
 namespace bellwether::state {
 
@@ -15,9 +15,9 @@ class Tables;
 
 // The batches that are stored under `id` are live if they have an offset from `first` on.
 struct LiveRange {
-  PartId id{};
+  PartitionId id{};
   // Clients know the batches as those of this partition. It differs from `id` for a compacted copy (RT13).
-  PartId partition{};
+  PartitionId partition{};
   Offset first = 0;
   // The node's retention flags do not apply (RT11).
   bool is_exempt = false;
@@ -38,7 +38,7 @@ struct LiveTable {
 
   // Returns null if nothing with this id is live. An abort list has the range of its partition, so each of its items
   // lives exactly as long as the marker at the same offset (TX11).
-  const LiveRange* find(PartId id) const;
+  const LiveRange* find(PartitionId id) const;
 };
 
 LiveTable live_table_of(const Tables& decided);

@@ -5,16 +5,16 @@
 
 namespace bellwether::state {
 
-LogView::LogView(const Logs& logs, const Viewer& viewer) {
+TopicsView::TopicsView(const Topics& logs, const Viewer& viewer) {
   logs_.reserve(logs.all().size());
   parts_.reserve(logs.named_parts() + 1);
   for (const auto& [name, named] : logs.all()) {
-    Log log{.name = name,
+    Topic log{.name = name,
             .may_be_named = viewer.may_name(name),
             .first_part = parts_.size(),
             .parts = named.parts.size()};
-    for (const PartId id : named.parts) {
-      const state::Part& part = *logs.find(id);
+    for (const PartitionId id : named.parts) {
+      const state::Partition& part = *logs.find(id);
       const Offset first = std::min(viewer.first_kept(id), part.next);
       parts_.push_back(
           {id, logs_.size(), first, part.next, part.gaps, part.committed_end(), part.deleted_end(first)});
@@ -28,32 +28,32 @@ LogView::LogView(const Logs& logs, const Viewer& viewer) {
   }
 }
 
-std::uint64_t LogView::Part::kept_from(Offset place) const {
+std::uint64_t TopicsView::Partition::kept_from(Offset place) const {
   return gaps.count(std::max(place, first), committed_end);
 }
 
-LogView::Lags::Lags(const LogView& view) : view_(view) {
-  for (const Part& part : view.parts_) by_id_.emplace(part.id, &part);
+TopicsView::Lags::Lags(const TopicsView& view) : view_(view) {
+  for (const Partition& part : view.parts_) by_id_.emplace(part.id, &part);
 }
 
-std::map<std::size_t, std::uint64_t> LogView::Lags::of(const Reader& reader) const {
+std::map<std::size_t, std::uint64_t> TopicsView::Lags::of(const ConsumerGroup& reader) const {
   std::map<std::size_t, std::uint64_t> by_log;
-  reader.visit_places([&](const Place& place) {
+  reader.visit_places([&](const CommittedOffset& place) {
     const auto found = by_id_.find(place.part);
     if (found == by_id_.end()) return;
-    const Part& part = *found->second;
+    const Partition& part = *found->second;
     const auto behind = by_log.try_emplace(part.log, view_.logs_[part.log].lag_max).first;
     behind->second -= part.kept_from(part.first) - part.kept_from(place.next);
   });
   return by_log;
 }
 
-std::map<std::size_t, std::uint64_t> LogView::Lags::lost_by(const Reader& reader) const {
+std::map<std::size_t, std::uint64_t> TopicsView::Lags::lost_by(const ConsumerGroup& reader) const {
   std::map<std::size_t, std::uint64_t> by_log;
-  reader.visit_places([&](const Place& place) {
+  reader.visit_places([&](const CommittedOffset& place) {
     const auto found = by_id_.find(place.part);
     if (found == by_id_.end()) return;
-    const Part& part = *found->second;
+    const Partition& part = *found->second;
     const std::uint64_t lost = part.gaps.count(place.next, part.deleted_end);
     if (lost > 0) by_log[part.log] += lost;
   });

@@ -19,15 +19,15 @@
 
 namespace bellwether::state {
 
-class LogView {
+class TopicsView {
  public:
   struct Viewer {
     // Returns true if the viewer may learn of this log.
     std::function<bool(std::string_view log)> may_name;
     // Returns the first offset of the part that this member can still read.
-    std::function<Offset(PartId)> first_kept;
+    std::function<Offset(PartitionId)> first_kept;
   };
-  struct Log {
+  struct Topic {
     std::string name;
     bool may_be_named = false;
     // The log's parts begin here in the list of all parts.
@@ -41,8 +41,8 @@ class LogView {
     // So many offsets lie beyond the last stable offsets (TX9).
     std::uint64_t held_back = 0;
   };
-  struct Part {
-    PartId id{};
+  struct Partition {
+    PartitionId id{};
     // The part's log stands here in logs().
     std::size_t log = 0;
     Offset first = 0;
@@ -50,7 +50,7 @@ class LogView {
     OffsetGaps gaps = {};
     // Only markers and uncommitted records follow this offset, and they count for no lag (TX12).
     Offset committed_end = 0;
-    // See state::Part::deleted_end().
+    // See state::Partition::deleted_end().
     Offset deleted_end = 0;
 
     // Returns how many kept messages a reader with this place has still to read.
@@ -60,30 +60,30 @@ class LogView {
   // Making this index takes as long as the view itself, so it is left to the worker. The view has to outlive it.
   class Lags {
    public:
-    explicit Lags(const LogView& view);
+    explicit Lags(const TopicsView& view);
     // Returns how many messages the reader is behind in each log in which it has a place, by the log's position in logs(). In a part
     // where it has none it would begin with the oldest message, so all that is kept there counts.
-    std::map<std::size_t, std::uint64_t> of(const Reader& reader) const;
+    std::map<std::size_t, std::uint64_t> of(const ConsumerGroup& reader) const;
     // Returns how many messages after the group's committed offsets were deleted, for the topics that have any.
-    std::map<std::size_t, std::uint64_t> lost_by(const Reader& reader) const;
+    std::map<std::size_t, std::uint64_t> lost_by(const ConsumerGroup& reader) const;
 
    private:
-    const LogView& view_;
-    std::unordered_map<PartId, const Part*> by_id_;
+    const TopicsView& view_;
+    std::unordered_map<PartitionId, const Partition*> by_id_;
   };
 
-  LogView(const Logs& logs, const Viewer& viewer);
+  TopicsView(const Topics& logs, const Viewer& viewer);
 
   // The logs stand in the order of their names, and the parts of each in the order of their numbers.
-  const std::vector<Log>& logs() const { return logs_; }
-  std::span<const Part> parts_of(const Log& log) const {
+  const std::vector<Topic>& logs() const { return logs_; }
+  std::span<const Partition> parts_of(const Topic& log) const {
     return std::span(parts_).subspan(log.first_part, log.parts);
   }
   std::size_t part_count() const { return parts_.size(); }
 
  private:
-  std::vector<Log> logs_;
-  std::vector<Part> parts_;
+  std::vector<Topic> logs_;
+  std::vector<Partition> parts_;
 };
 
 }  // namespace bellwether::state

@@ -16,47 +16,47 @@ constexpr std::uint32_t generation_ids_end = txn::abort_list_bit - 0x100'0000;
 
 }  // namespace
 
-Logs::Logs() {
+Topics::Topics() {
   const std::string name(messages_log_name);
-  by_name_.emplace(name, NamedLog{.id = messages_log, .name = name, .parts = {messages_part}});
+  by_name_.emplace(name, Topic{.id = messages_log, .name = name, .parts = {messages_part}});
   names_.emplace(messages_log, name);
 }
 
-const NamedLog* Logs::find(std::string_view name) const {
+const Topic* Topics::find(std::string_view name) const {
   const auto found = by_name_.find(name);
   return found == by_name_.end() ? nullptr : &found->second;
 }
 
-const NamedLog* Logs::find(LogId id) const {
+const Topic* Topics::find(TopicId id) const {
   const auto found = names_.find(id);
   return found == names_.end() ? nullptr : find(found->second);
 }
 
-const Part* Logs::find(PartId id) const { return id == messages_part ? &messages_ : parts_.find(id); }
+const Partition* Topics::find(PartitionId id) const { return id == messages_part ? &messages_ : parts_.find(id); }
 
-NextOffsets Logs::next_offsets() const {
+NextOffsets Topics::next_offsets() const {
   NextOffsets offsets;
   offsets.reserve(parts_.size());
   for (const PartitionTable::Run& run : parts_.runs()) {
-    for (const Part& part : run.partitions) offsets.emplace_back(part.id, part.next);
+    for (const Partition& part : run.partitions) offsets.emplace_back(part.id, part.next);
   }
   return offsets;
 }
 
-bool Logs::has_room_for(std::size_t more_logs, std::size_t more_parts) const {
+bool Topics::has_room_for(std::size_t more_logs, std::size_t more_parts) const {
   return by_name_.size() - 1 + more_logs <= limits::logs_max &&
          parts_.size() + more_parts <= limits::parts_max && next_part_ + more_parts <= txn::abort_list_bit;
 }
 
-bool Logs::set(const SetLog& change, LogId id_if_new, std::uint64_t origin_if_new, std::uint64_t time_ms) {
-  const NamedLog* known = find(change.name);
+bool Topics::set(const SetLog& change, TopicId id_if_new, std::uint64_t origin_if_new, std::uint64_t time_ms) {
+  const Topic* known = find(change.name);
   const std::size_t had = known == nullptr ? 0 : known->parts.size();
   const TopicPolicy policy = policy_of(change.configs);
   if (change.name == messages_log_name && (change.parts != 1 || policy.compacts)) return false;
   const bool fits = is_log_name(change.name) && change.configs.size() <= limits::topic_configs_bytes_max &&
                     change.parts > 0 && change.parts >= had && change.parts <= limits::log_parts_max;
   if (!fits || !has_room_for(known == nullptr ? 1 : 0, change.parts - had)) return false;
-  NamedLog& log = by_name_[change.name];
+  Topic& log = by_name_[change.name];
   if (known == nullptr) {
     log.id = id_if_new;
     log.origin = origin_if_new;
@@ -67,29 +67,29 @@ bool Logs::set(const SetLog& change, LogId id_if_new, std::uint64_t origin_if_ne
   log.configs = change.configs;
   log.policy = policy;
   for (auto number = static_cast<std::uint32_t>(had); number < change.parts; ++number) {
-    log.parts.push_back(PartId{next_part_++});
+    log.parts.push_back(PartitionId{next_part_++});
     parts_.add({.log = log.id, .number = number, .id = log.parts.back()});
   }
   if (!policy.compacts) return true;
-  for (const PartId id : log.parts) {
-    if (Part& part = *parts_.find(id); part.passed_ms == 0) part.passed_ms = time_ms;
+  for (const PartitionId id : log.parts) {
+    if (Partition& part = *parts_.find(id); part.passed_ms == 0) part.passed_ms = time_ms;
   }
   return true;
 }
 
-bool Logs::remove(const RemoveLog& removal) {
-  const NamedLog* log = find(removal.id);
+bool Topics::remove(const RemoveLog& removal) {
+  const Topic* log = find(removal.id);
   if (log == nullptr || log->id == messages_log) return false;
   parts_.remove(log->parts);
   by_name_.erase(names_.extract(removal.id).mapped());
   return true;
 }
 
-bool Logs::trim(const TrimLog& trimming) {
-  const NamedLog* log = find(trimming.id);
+bool Topics::trim(const TrimLog& trimming) {
+  const Topic* log = find(trimming.id);
   if (log == nullptr || trimming.firsts.size() > log->parts.size()) return false;
   for (std::size_t number = 0; number < trimming.firsts.size(); ++number) {
-    Part& part = log->id == messages_log ? messages_ : *parts_.find(log->parts[number]);
+    Partition& part = log->id == messages_log ? messages_ : *parts_.find(log->parts[number]);
     part.first = std::clamp(trimming.firsts[number], part.first, part.next);
     if (log->id != messages_log && number < trimming.empty_ranges.size())
       part.note_empty(trimming.empty_ranges[number]);
@@ -97,21 +97,21 @@ bool Logs::trim(const TrimLog& trimming) {
   return true;
 }
 
-bool Logs::may_copy(const Batch& batch) const {
-  const Part* part = find(batch.step->partition);
+bool Topics::may_copy(const Batch& batch) const {
+  const Partition* part = find(batch.step->partition);
   if (part == nullptr || !find(part->log)->policy.compacts) return false;
   return part->fits(batch) && (!batch.step->begins() || next_part_ < generation_ids_end);
 }
 
-bool Logs::copy(const Batch& batch) {
+bool Topics::copy(const Batch& batch) {
   if (!may_copy(batch)) return false;
-  parts_.find(batch.step->partition)->apply(batch, PartId{next_part_});
+  parts_.find(batch.step->partition)->apply(batch, PartitionId{next_part_});
   if (batch.step->begins()) ++next_part_;
   return true;
 }
 
-const Part* Logs::place(const Group& group, bool counts_bytes) {
-  Part* part = &messages_;
+const Partition* Topics::place(const Group& group, bool counts_bytes) {
+  Partition* part = &messages_;
   if (group.part != messages_part) {
     part = parts_.find(group.part);
     if (part == nullptr || part->next != group.offset) return nullptr;
@@ -123,9 +123,9 @@ const Part* Logs::place(const Group& group, bool counts_bytes) {
   return part;
 }
 
-void Logs::pass_over_lost_offsets(bool records_gaps) {
+void Topics::pass_over_lost_offsets(bool records_gaps) {
   for (const auto& [id, next] : next_offsets()) {
-    Part& part = *parts_.find(id);
+    Partition& part = *parts_.find(id);
     if (records_gaps) part.gaps.add(next, next + offsets_passed_over);
     part.next += offsets_passed_over;
     if (part.uncommitted_tail > 0) part.uncommitted_tail += offsets_passed_over;
@@ -133,20 +133,20 @@ void Logs::pass_over_lost_offsets(bool records_gaps) {
   total_ += parts_.size() * offsets_passed_over;
 }
 
-void Logs::encode(FieldWriter& out) const {
+void Topics::encode(FieldWriter& out) const {
   out.put_all(total_, messages_.bytes, next_part_, static_cast<std::uint32_t>(by_name_.size() - 1));
   for (const auto& [name, log] : by_name_) {
     if (log.id == messages_log) continue;
     out.put(std::string_view(name));
     out.put_all(number(log.id), log.retain_ms, static_cast<std::uint32_t>(log.parts.size()));
-    for (const PartId id : log.parts) {
-      const Part& part = *parts_.find(id);
+    for (const PartitionId id : log.parts) {
+      const Partition& part = *parts_.find(id);
       out.put_all(number(id), part.first, part.next, part.bytes);
     }
   }
 }
 
-bool Logs::decode(FieldReader& in) {
+bool Topics::decode(FieldReader& in) {
   total_ = in.take<std::uint64_t>();
   messages_.bytes = in.take<std::uint64_t>();
   next_part_ = in.take<std::uint32_t>();
@@ -161,16 +161,16 @@ bool Logs::decode(FieldReader& in) {
   return parts_.size() <= limits::parts_max;
 }
 
-void Logs::encode_additions(FieldWriter& out) const {
+void Topics::encode_additions(FieldWriter& out) const {
   for (const auto& [name, log] : by_name_) {
     out.put(std::string_view(log.configs));
     if (log.id == messages_log) continue;
     out.put(log.origin);
-    for (const PartId id : log.parts) parts_.find(id)->gaps.encode(out);
+    for (const PartitionId id : log.parts) parts_.find(id)->gaps.encode(out);
   }
 }
 
-bool Logs::decode_additions(FieldReader& in) {
+bool Topics::decode_additions(FieldReader& in) {
   for (auto& [name, log] : by_name_) {
     log.configs = in.take_text();
     if (log.configs.size() > limits::topic_configs_bytes_max) return false;
@@ -178,49 +178,49 @@ bool Logs::decode_additions(FieldReader& in) {
     if (log.id == messages_log && log.policy.compacts) return false;
     if (log.id == messages_log) continue;
     log.origin = in.take<std::uint64_t>();
-    for (const PartId id : log.parts) {
-      Part& part = *parts_.find(id);
+    for (const PartitionId id : log.parts) {
+      Partition& part = *parts_.find(id);
       if (!part.gaps.decode(in, part.next)) return false;
     }
   }
   return true;
 }
 
-void Logs::encode_copies(FieldWriter& out) const {
+void Topics::encode_copies(FieldWriter& out) const {
   out.put_all(find(messages_log)->retain_ms, messages_.first);
   for (const auto& [name, log] : by_name_) {
     if (log.id == messages_log) continue;
-    for (const PartId id : log.parts) parts_.find(id)->encode_copies(out);
+    for (const PartitionId id : log.parts) parts_.find(id)->encode_copies(out);
   }
 }
 
-bool Logs::decode_copies(FieldReader& in) {
+bool Topics::decode_copies(FieldReader& in) {
   by_name_.find(messages_log_name)->second.retain_ms = in.take<std::uint64_t>();
   messages_.first = in.take<Offset>();
   for (const auto& [name, log] : by_name_) {
     if (log.id == messages_log) continue;
-    for (const PartId id : log.parts) {
-      if (!parts_.find(id)->decode_copies(in, PartId{next_part_})) return false;
+    for (const PartitionId id : log.parts) {
+      if (!parts_.find(id)->decode_copies(in, PartitionId{next_part_})) return false;
     }
   }
   return messages_.first <= messages_.next;
 }
 
-void Logs::encode_transaction_ends(FieldWriter& out) const {
+void Topics::encode_transaction_ends(FieldWriter& out) const {
   for (const auto& [name, log] : by_name_) {
     if (log.id == messages_log) continue;
-    for (const PartId id : log.parts) {
-      const Part& part = *parts_.find(id);
+    for (const PartitionId id : log.parts) {
+      const Partition& part = *parts_.find(id);
       out.put_all(part.aborts_end, part.uncommitted_tail);
     }
   }
 }
 
-bool Logs::decode_transaction_ends(FieldReader& in) {
+bool Topics::decode_transaction_ends(FieldReader& in) {
   for (const auto& [name, log] : by_name_) {
     if (log.id == messages_log) continue;
-    for (const PartId id : log.parts) {
-      Part& part = *parts_.find(id);
+    for (const PartitionId id : log.parts) {
+      Partition& part = *parts_.find(id);
       part.aborts_end = in.take<Offset>();
       part.uncommitted_tail = in.take<Offset>();
       if (std::max(part.aborts_end, part.uncommitted_tail) > part.next) return false;
@@ -229,13 +229,13 @@ bool Logs::decode_transaction_ends(FieldReader& in) {
   return true;
 }
 
-void Logs::encode_empty_ranges(FieldWriter& out) const {
+void Topics::encode_empty_ranges(FieldWriter& out) const {
   for (const PartitionTable::Run& run : parts_.runs()) {
-    for (const Part& part : run.partitions) out.put_all(part.empty_range.first, part.empty_range.end);
+    for (const Partition& part : run.partitions) out.put_all(part.empty_range.first, part.empty_range.end);
   }
 }
 
-bool Logs::decode_empty_ranges(FieldReader& in) {
+bool Topics::decode_empty_ranges(FieldReader& in) {
   for (const auto& [id, next] : next_offsets()) {
     OffsetRange& range = parts_.find(id)->empty_range;
     range.first = in.take<Offset>();
@@ -245,16 +245,16 @@ bool Logs::decode_empty_ranges(FieldReader& in) {
   return true;
 }
 
-bool Logs::decode_log(FieldReader& in, const std::string& name) {
-  NamedLog log;
+bool Topics::decode_log(FieldReader& in, const std::string& name) {
+  Topic log;
   log.name = name;
-  log.id = LogId{in.take<std::uint64_t>()};
+  log.id = TopicId{in.take<std::uint64_t>()};
   log.retain_ms = in.take<std::uint64_t>();
   const auto count = in.take<std::uint32_t>();
   if (!is_log_name(name) || log.id == no_log_id || count == 0 || count > limits::log_parts_max) return false;
   for (std::uint32_t at = 0; at < count; ++at) {
-    const PartId id{in.take<std::uint32_t>()};
-    Part part{.log = log.id, .number = at, .id = id};
+    const PartitionId id{in.take<std::uint32_t>()};
+    Partition part{.log = log.id, .number = at, .id = id};
     part.first = in.take<std::uint64_t>();
     part.next = in.take<std::uint64_t>();
     part.bytes = in.take<std::uint64_t>();

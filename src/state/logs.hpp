@@ -14,7 +14,7 @@
 #include <vector>
 
 #include "protocol/entry.hpp"
-#include "protocol/ids.hpp"
+#include "protocol/topic_ids.hpp"
 #include "protocol/topic_configs.hpp"
 #include "state/part.hpp"
 #include "state/partition_table.hpp"
@@ -29,12 +29,12 @@ namespace bellwether::state {
 // A forced recovery moves the parts of named logs on by so many offsets (LG13).
 constexpr Offset offsets_passed_over = 1'000'000;
 
-struct NamedLog {
-  LogId id = no_log_id;
+struct Topic {
+  TopicId id = no_log_id;
   std::string name;
   // 0: the log keeps what the nodes keep.
   std::uint64_t retain_ms = 0;
-  std::vector<PartId> parts;
+  std::vector<PartitionId> parts;
   // protocol/topic_configs.hpp has the format.
   std::string configs = {};
   // This hash of the cluster's name makes the topic's id unique among clusters. It is 0 if the topic was
@@ -43,22 +43,23 @@ struct NamedLog {
   // The policy follows from the configs.
   TopicPolicy policy = {};
 };
+using NamedLog = Topic;
 
 // The next offset of each named part, ascending by part.
-using NextOffsets = std::vector<std::pair<PartId, Offset>>;
+using NextOffsets = std::vector<std::pair<PartitionId, Offset>>;
 
-class Logs {
+class Topics {
  public:
-  using ByName = std::map<std::string, NamedLog, std::less<>>;
+  using ByName = std::map<std::string, Topic, std::less<>>;
 
-  Logs();
+  Topics();
 
   // These functions return null for what is not there. `messages` always is.
-  const NamedLog* find(std::string_view name) const;
-  const NamedLog* find(LogId id) const;
-  const Part* find(PartId id) const;
+  const Topic* find(std::string_view name) const;
+  const Topic* find(TopicId id) const;
+  const Partition* find(PartitionId id) const;
   const ByName& all() const { return by_name_; }
-  const Part& messages() const { return messages_; }
+  const Partition& messages() const { return messages_; }
   const PartitionTable& partitions() const { return parts_; }
   // Returns how many parts the logs beside `messages` have.
   std::size_t named_parts() const { return parts_.size(); }
@@ -73,15 +74,15 @@ class Logs {
   bool may_copy(const Batch& batch) const;
 
   // These functions return false, and change nothing, for what no leader would have appended here.
-  bool set(const SetLog& change, LogId id_if_new, std::uint64_t origin_if_new = 0, std::uint64_t time_ms = 0);
+  bool set(const SetLog& change, TopicId id_if_new, std::uint64_t origin_if_new = 0, std::uint64_t time_ms = 0);
   bool remove(const RemoveLog& removal);
   bool trim(const TrimLog& trimming);
   bool copy(const Batch& batch);
   // Returns the part as it is behind the group, or null if the group does not stand at the end of a part.
-  const Part* place(const Group& group, bool counts_bytes);
+  const Partition* place(const Group& group, bool counts_bytes);
   void pass_over_lost_offsets(bool records_gaps);
   // Lets Transactions keep its three fields of a partition. Returns null if the topic was deleted.
-  Part* find_for_transactions(PartId id) { return parts_.find(id); }
+  Partition* find_for_transactions(PartitionId id) { return parts_.find(id); }
 
   // state_encoding.hpp has the format. Both decode functions are for a table that has only an empty `messages`.
   void encode(FieldWriter& out) const;
@@ -104,12 +105,13 @@ class Logs {
   bool decode_log(FieldReader& in, const std::string& name);
 
   ByName by_name_;
-  std::unordered_map<LogId, std::string> names_;
+  std::unordered_map<TopicId, std::string> names_;
   // This part stands apart, so that a cluster with one log looks nothing up.
-  Part messages_;
+  Partition messages_;
   PartitionTable parts_;
   std::uint32_t next_part_ = 1;
   std::uint64_t total_ = 0;
 };
+using Logs = Topics;
 
 }  // namespace bellwether::state

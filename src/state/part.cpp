@@ -28,20 +28,20 @@ void fields_of_copies(auto& io, auto& part) {
 
 }  // namespace
 
-void Part::note_empty(OffsetRange range) {
+void Partition::note_empty(OffsetRange range) {
   if (!range.has_offsets() || range.end > next || range.end < empty_range.end) return;
   if (gaps.count(empty_range.end, range.first) == 0) range.first = std::min(range.first, empty_range.first);
   empty_range = range;
 }
 
-Offset Part::deleted_end(Offset first_kept) const {
+Offset Partition::deleted_end(Offset first_kept) const {
   // The deleted records of an open transaction may still commit.
   const Offset end =
       held_from.value_or(next) < first_kept ? first_kept : std::min(first_kept, committed_end());
   return gaps.lowest(gaps.lowest(end) <= empty_range.end ? std::min(end, empty_range.first) : end);
 }
 
-StoredRange Part::range_at(Offset offset, std::uint64_t since_ms) const {
+StoredRange Partition::range_at(Offset offset, std::uint64_t since_ms) const {
   for (const Generation* copy : {&new_copy, &old_copy}) {
     if (offset < copy->next && copy->latest_ms >= since_ms) return {copy->id, offset, copy->next};
     offset = std::max(offset, copy->end);
@@ -49,7 +49,7 @@ StoredRange Part::range_at(Offset offset, std::uint64_t since_ms) const {
   return {id, offset, next};
 }
 
-std::uint64_t Part::estimate_bytes_from(Offset offset) const {
+std::uint64_t Partition::estimate_bytes_from(Offset offset) const {
   std::uint64_t copied = 0;
   for (const Generation* copy : {&new_copy, &old_copy}) {
     const Offset from = std::clamp(offset, copy->first, copy->next);
@@ -59,7 +59,7 @@ std::uint64_t Part::estimate_bytes_from(Offset offset) const {
   return copied + share_of(bytes - passed_bytes, gaps.count(offset, next), gaps.count(copied_end(), next));
 }
 
-bool Part::fits(const Batch& batch) const {
+bool Partition::fits(const Batch& batch) const {
   const PassStep& step = *batch.step;
   if (step.generation != new_copy.id) return false;
   if (step.begins())
@@ -77,7 +77,7 @@ bool Part::fits(const Batch& batch) const {
   return offset <= step.to && step.to <= pass_end;
 }
 
-void Part::apply(const Batch& batch, PartId unused) {
+void Partition::apply(const Batch& batch, PartitionId unused) {
   const PassStep& step = *batch.step;
   if (step.begins()) {
     new_copy.id = unused;
@@ -99,12 +99,12 @@ void Part::apply(const Batch& batch, PartId unused) {
   passed_ms = step.agreed_ms;
 }
 
-void Part::encode_copies(FieldWriter& out) const {
+void Partition::encode_copies(FieldWriter& out) const {
   ByteWriter io(out);
   fields_of_copies(io, *this);
 }
 
-bool Part::decode_copies(FieldReader& in, PartId unused) {
+bool Partition::decode_copies(FieldReader& in, PartitionId unused) {
   ByteReader io(in);
   fields_of_copies(io, *this);
   for (const Generation* copy : {&new_copy, &old_copy}) {

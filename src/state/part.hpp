@@ -12,7 +12,7 @@
 #include <optional>
 
 #include "protocol/entry.hpp"
-#include "protocol/ids.hpp"
+#include "protocol/topic_ids.hpp"
 #include "state/offset_gaps.hpp"
 
 namespace bellwether::state {
@@ -20,7 +20,7 @@ namespace bellwether::state {
 // The batches that one compaction pass has copied. Storage keeps them like a partition of their own.
 struct Generation {
   // The id is 0 if there is no such generation.
-  PartId id{};
+  PartitionId id{};
   // The generation replaces all offsets before this one. During its pass, this is the cursor.
   Offset end = 0;
   // The batches lie within [first, next).
@@ -31,21 +31,21 @@ struct Generation {
   std::uint64_t latest_ms = 0;
   bool has_tombstones = false;
 
-  bool exists() const { return id != PartId{}; }
+  bool exists() const { return id != PartitionId{}; }
 };
 
 // The batches with the offsets [first, end) are stored under `id`.
 struct StoredRange {
-  PartId id{};
+  PartitionId id{};
   Offset first = 0;
   Offset end = 0;
 };
 
-struct Part {
-  LogId log = messages_log;
+struct Partition {
+  TopicId log = messages_log;
   // Clients know a part by this number within its log.
   std::uint32_t number = 0;
-  PartId id = messages_part;
+  PartitionId id = messages_part;
   // The log has given up the messages before this offset (LG6). A member may have dropped more of them.
   Offset first = 0;
   Offset next = 0;
@@ -99,11 +99,12 @@ struct Part {
 
   // These two functions take a batch with a step. A step that begins a pass gives it the id `unused`.
   bool fits(const Batch& batch) const;
-  void apply(const Batch& batch, PartId unused);
+  void apply(const Batch& batch, PartitionId unused);
 
   void encode_copies(FieldWriter& out) const;
   // Returns false if the copies contradict the partition, or have an id from `unused` on.
-  bool decode_copies(FieldReader& in, PartId unused);
+  bool decode_copies(FieldReader& in, PartitionId unused);
 };
+using Part = Partition;
 
 }  // namespace bellwether::state

@@ -4,10 +4,10 @@
 
 namespace bellwether::state {
 
-bool PartitionTable::add(Part partition) {
+bool PartitionTable::add(Partition partition) {
   if (find(partition.id) != nullptr) return false;
   const auto after = std::ranges::upper_bound(runs_, partition.id, {}, &Run::first);
-  const Part* before = after == runs_.begin() ? nullptr : &std::prev(after)->partitions.back();
+  const Partition* before = after == runs_.begin() ? nullptr : &std::prev(after)->partitions.back();
   const bool continues_run =
       before != nullptr && before->log == partition.log && number(before->id) + 1 == number(partition.id);
   const auto run = continues_run ? std::prev(after) : runs_.insert(after, {partition.id, {}});
@@ -16,8 +16,8 @@ bool PartitionTable::add(Part partition) {
   return true;
 }
 
-void PartitionTable::remove(const std::vector<PartId>& all_of_a_topic) {
-  for (const PartId id : all_of_a_topic) {
+void PartitionTable::remove(const std::vector<PartitionId>& all_of_a_topic) {
+  for (const PartitionId id : all_of_a_topic) {
     const auto run = std::ranges::lower_bound(runs_, id, {}, &Run::first);
     if (run != runs_.end() && run->first == id) run->partitions.clear();
   }

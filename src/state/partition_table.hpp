@@ -18,23 +18,23 @@ class PartitionTable {
  public:
   // A run has partitions of one topic with consecutive ids, and is never empty.
   struct Run {
-    PartId first{};
-    std::vector<Part> partitions;
+    PartitionId first{};
+    std::vector<Partition> partitions;
   };
 
   // These two functions return null for an unknown id.
-  const Part* find(PartId id) const { return find_in(runs_, id); }
-  Part* find(PartId id) { return find_in(runs_, id); }
+  const Partition* find(PartitionId id) const { return find_in(runs_, id); }
+  Partition* find(PartitionId id) { return find_in(runs_, id); }
   // The runs ascend by id.
   std::span<const Run> runs() const { return runs_; }
   std::size_t size() const { return size_; }
 
   // Returns false if the id is taken.
-  bool add(Part partition);
-  void remove(const std::vector<PartId>& all_of_a_topic);
+  bool add(Partition partition);
+  void remove(const std::vector<PartitionId>& all_of_a_topic);
 
  private:
-  static auto find_in(auto& runs, PartId id) -> decltype(runs.front().partitions.data()) {
+  static auto find_in(auto& runs, PartitionId id) -> decltype(runs.front().partitions.data()) {
     const auto after = std::ranges::upper_bound(runs, id, {}, &Run::first);
     if (after == runs.begin()) return nullptr;
     auto& run = *std::prev(after);

@@ -7,22 +7,22 @@
 namespace bellwether::state {
 namespace {
 
-Readers::Failure refused_for(FailedOperation::Why why) { return FailedOperation{.why = why}; }
+ConsumerGroups::Failure refused_for(FailedOperation::Why why) { return FailedOperation{.why = why}; }
 
-Place stored_place_of(const command::Place& place, std::uint64_t order) {
+CommittedOffset stored_place_of(const command::CommittedOffset& place, std::uint64_t order) {
   return {place.part, place.next,
           place.text.empty() ? nullptr : std::make_shared<const std::string>(place.text), 0, order};
 }
 
 }  // namespace
 
-std::uint64_t Reader::bytes() const {
+std::uint64_t ConsumerGroup::bytes() const {
   const std::uint64_t agreed = agreement_ ? agreement_->kind.size() + agreement_->terms.size() : 0;
   return name_.size() + places_.summary().text_bytes + staged_.summary().text_bytes + agreed;
 }
 
-std::vector<PartId> Reader::staged_partitions() const {
-  std::vector<PartId> partitions;
+std::vector<PartitionId> ConsumerGroup::staged_partitions() const {
+  std::vector<PartitionId> partitions;
   staged_.visit({}, [&](const StagedOrder::Item& staged) {
     partitions.push_back(staged.place.part);
     return true;
@@ -31,7 +31,7 @@ std::vector<PartId> Reader::staged_partitions() const {
   return partitions;
 }
 
-Readers::Order::Summary Readers::Order::summary_of(const Item& reader) {
+ConsumerGroups::Order::Summary ConsumerGroups::Order::summary_of(const Item& reader) {
   const bool has_members = reader->members() > 0;
   return {.readers = 1,
           .places = reader->place_count() + reader->staged_count(),
@@ -43,8 +43,8 @@ Readers::Order::Summary Readers::Order::summary_of(const Item& reader) {
 
 // Tools make a group with a random name for each look at a log. Readers without places go first, so that these groups do not
 // push out a job that runs once a month (LG11).
-Readers::Order::Summary Readers::Order::join(const Summary& left, const Summary& right) {
-  const auto rank = [](const Reader* reader) {
+ConsumerGroups::Order::Summary ConsumerGroups::Order::join(const Summary& left, const Summary& right) {
+  const auto rank = [](const ConsumerGroup* reader) {
     return std::pair(reader->place_count() > 0, reader->changed_);
   };
   const bool is_left_first =
@@ -58,25 +58,25 @@ Readers::Order::Summary Readers::Order::join(const Summary& left, const Summary&
           .first_to_go = is_left_first ? left.first_to_go : right.first_to_go};
 }
 
-const Reader* Readers::find(std::string_view name) const {
-  const ReaderPtr* found = tree_.find(name);
+const ConsumerGroup* ConsumerGroups::find(std::string_view name) const {
+  const GroupPtr* found = tree_.find(name);
   return found == nullptr ? nullptr : found->get();
 }
 
-bool Readers::has_room_for(std::uint64_t readers, std::uint64_t places, std::uint64_t bytes) const {
+bool ConsumerGroups::has_room_for(std::uint64_t readers, std::uint64_t places, std::uint64_t bytes) const {
   const Order::Summary all = tree_.summary();
   return size() + readers <= limits_.readers_max && all.places + places <= limits_.places_max &&
          all.bytes + bytes <= limits_.bytes_max;
 }
 
-Reader Readers::copy_of(std::string_view name) const {
-  const Reader* found = find(name);
-  return found == nullptr ? Reader(name) : *found;
+ConsumerGroup ConsumerGroups::copy_of(std::string_view name) const {
+  const ConsumerGroup* found = find(name);
+  return found == nullptr ? ConsumerGroup(name) : *found;
 }
 
 // A member passes commands on to whoever leads, so those of a deposed coordinator arrive, and may arrive late. They must not undo
 // what its successor has stored.
-Readers::Failure Readers::admit(Reader& reader, const command::ReaderTerms& terms) {
+ConsumerGroups::Failure ConsumerGroups::admit(ConsumerGroup& reader, const command::GroupFence& terms) {
   if (terms.epoch && *terms.epoch < reader.epoch_) return refused_for(FailedOperation::Why::deposed);
   if (terms.generation && *terms.generation != reader.generation())
     return refused_for(FailedOperation::Why::other_generation);
@@ -89,15 +89,15 @@ Readers::Failure Readers::admit(Reader& reader, const command::ReaderTerms& term
 }
 
 // Returns null if no group can make space for the newcomer, which is in the table already.
-const Reader* Readers::next_to_go(const Reader& newcomer) const {
+const ConsumerGroup* ConsumerGroups::next_to_go(const ConsumerGroup& newcomer) const {
   const Order::Summary all = tree_.summary();
-  const Reader* oldest = all.first_to_go;
+  const ConsumerGroup* oldest = all.first_to_go;
   if (!evicts_fairly_ || oldest == nullptr || oldest->place_count() == 0) return oldest;
   auto scarce = &Order::Summary::readers;
   if (all.places > limits_.places_max) scarce = &Order::Summary::places;
   if (all.bytes > limits_.bytes_max) scarce = &Order::Summary::bytes;
   const auto sample_at = [&](std::uint64_t position) {
-    const ReaderPtr& reader =
+    const GroupPtr& reader =
         tree_.at(position, [scarce](const Order::Summary& some) { return some.*scarce; });
     return EvictionSample{reader->name(), reader->changed_, Order::summary_of(reader).first_to_go != nullptr};
   };
@@ -105,9 +105,9 @@ const Reader* Readers::next_to_go(const Reader& newcomer) const {
   return victim ? find(*victim) : nullptr;
 }
 
-Readers::Failure Readers::store(Reader reader) {
+ConsumerGroups::Failure ConsumerGroups::store(ConsumerGroup reader) {
   reader.changed_ = tree_.summary().last_change + 1;
-  const auto stored = std::make_shared<const Reader>(std::move(reader));
+  const auto stored = std::make_shared<const ConsumerGroup>(std::move(reader));
   if (has_room_for(1, stored->place_count() + stored->staged_count(), stored->bytes())) {
     tree_.put(stored);
     return std::nullopt;
@@ -116,7 +116,7 @@ Readers::Failure Readers::store(Reader reader) {
   Evictions evictions = evictions_;
   tree_.put(stored);
   while (!has_room_for(0, 0, 0)) {
-    const Reader* going = next_to_go(*stored);
+    const ConsumerGroup* going = next_to_go(*stored);
     if (going == nullptr || going == stored.get()) {
       tree_ = std::move(before);
       return refused_for(FailedOperation::Why::readers_full);
@@ -129,37 +129,37 @@ Readers::Failure Readers::store(Reader reader) {
 }
 
 // A group stays without places, because its clients go on from its generation.
-void Readers::store_shrunk(Reader reader) {
+void ConsumerGroups::store_shrunk(ConsumerGroup reader) {
   if (reader.place_count() + reader.staged_count() == 0 && !reader.agreement_)
     return tree_.erase(reader.name());
-  tree_.put(std::make_shared<const Reader>(std::move(reader)));
+  tree_.put(std::make_shared<const ConsumerGroup>(std::move(reader)));
 }
 
-Readers::Failure Readers::run(const command::SetPlaces& command) {
-  Reader reader = copy_of(command.reader);
+ConsumerGroups::Failure ConsumerGroups::run(const command::CommitOffsets& command) {
+  ConsumerGroup reader = copy_of(command.reader);
   if (auto failure = admit(reader, command.terms)) return failure;
   if (command.places.empty()) return std::nullopt;
   for (std::uint32_t i = 0; i < command.places.size(); ++i) {
-    const command::Place& place = command.places[i];
-    const Place* old = reader.find(place.part);
+    const command::CommittedOffset& place = command.places[i];
+    const CommittedOffset* old = reader.find(place.part);
     if (old != nullptr && place.next < old->next && !command.back)
       return FailedOperation{.operation = i, .why = FailedOperation::Why::behind, .modified = old->next};
-    Place committed = stored_place_of(place, reader.next_order());
+    CommittedOffset committed = stored_place_of(place, reader.next_order());
     committed.committed_ms = time_ms_;
     reader.places_.put(std::move(committed));
   }
   return store(std::move(reader));
 }
 
-Readers::Failure Readers::stage(std::uint64_t producer, const command::SetPlaces& command, bool is_ordered) {
-  Reader reader = copy_of(command.reader);
-  const command::ReaderTerms terms{command.terms.generation.value_or(reader.generation()),
+ConsumerGroups::Failure ConsumerGroups::stage(std::uint64_t producer, const command::CommitOffsets& command, bool is_ordered) {
+  ConsumerGroup reader = copy_of(command.reader);
+  const command::GroupFence terms{command.terms.generation.value_or(reader.generation()),
                                    command.terms.epoch};
   if (auto failure = admit(reader, terms)) return failure;
   if (command.places.empty()) return std::nullopt;
   reader.is_ordered_ = reader.is_ordered_ || is_ordered;
   const std::size_t staged_before = reader.staged_count();
-  for (const command::Place& place : command.places)
+  for (const command::CommittedOffset& place : command.places)
     reader.staged_.put({producer, stored_place_of(place, reader.next_order())});
   const std::size_t more = reader.staged_count() - staged_before;
   if (auto failure = store(std::move(reader))) return failure;
@@ -167,29 +167,29 @@ Readers::Failure Readers::stage(std::uint64_t producer, const command::SetPlaces
   return std::nullopt;
 }
 
-void Readers::count_staged(std::uint64_t producer, std::string_view group, std::uint64_t more) {
+void ConsumerGroups::count_staged(std::uint64_t producer, std::string_view group, std::uint64_t more) {
   const auto* known = stagings_.find({producer, group});
   stagings_.put({producer, std::string(group), more + (known == nullptr ? 0 : known->offsets)});
 }
 
-std::uint64_t Readers::staged_by(std::uint64_t producer) const {
+std::uint64_t ConsumerGroups::staged_by(std::uint64_t producer) const {
   const StagingOrder::Key first{producer, {}};
   const StagingOrder::Key end{producer + 1, {}};
   return stagings_.summary({&first, &end});
 }
 
 // Both walks are over copies, because they change the trees.
-void Readers::settle(std::uint64_t producer, bool commits) {
+void ConsumerGroups::settle(std::uint64_t producer, bool commits) {
   const StagingOrder::Key first_group{producer, {}};
-  const Reader::StagedOrder::Key first_offset{producer, {}};
+  const ConsumerGroup::StagedOrder::Key first_offset{producer, {}};
   Tree(stagings_).visit({.first = &first_group}, [&](const StagingOrder::Item& staging) {
     if (staging.producer != producer) return false;
-    Reader reader = copy_of(staging.group);
-    Tree(reader.staged_).visit({.first = &first_offset}, [&](const Reader::StagedOrder::Item& staged) {
+    ConsumerGroup reader = copy_of(staging.group);
+    Tree(reader.staged_).visit({.first = &first_offset}, [&](const ConsumerGroup::StagedOrder::Item& staged) {
       if (staged.producer != producer) return false;
-      Place place = staged.place;
+      CommittedOffset place = staged.place;
       place.committed_ms = time_ms_;
-      const Place* committed = reader.find(place.part);
+      const CommittedOffset* committed = reader.find(place.part);
       if (commits && (committed == nullptr || committed->order <= place.order))
         reader.places_.put(std::move(place));
       reader.staged_.erase({producer, staged.place.part});
@@ -201,17 +201,17 @@ void Readers::settle(std::uint64_t producer, bool commits) {
   });
 }
 
-Readers::Failure Readers::run(const command::RemovePlaces& command) {
+ConsumerGroups::Failure ConsumerGroups::run(const command::DeleteOffsets& command) {
   if (find(command.reader) == nullptr) return refused_for(FailedOperation::Why::reader_absent);
-  Reader reader = copy_of(command.reader);
+  ConsumerGroup reader = copy_of(command.reader);
   if (auto failure = admit(reader, command.terms)) return failure;
-  for (const PartId part : command.parts) reader.places_.erase(part);
+  for (const PartitionId part : command.parts) reader.places_.erase(part);
   store_shrunk(std::move(reader));
   return std::nullopt;
 }
 
-Readers::Failure Readers::run(const command::RemoveReader& command) {
-  const Reader* reader = find(command.reader);
+ConsumerGroups::Failure ConsumerGroups::run(const command::DeleteGroup& command) {
+  const ConsumerGroup* reader = find(command.reader);
   if (reader == nullptr) return refused_for(FailedOperation::Why::reader_absent);
   if (reader->members() > 0 || reader->staged_count() > 0)
     return refused_for(FailedOperation::Why::has_members);
@@ -219,26 +219,26 @@ Readers::Failure Readers::run(const command::RemoveReader& command) {
   return std::nullopt;
 }
 
-Readers::Failure Readers::run(const command::SetAgreement& command) {
-  Reader reader = copy_of(command.reader);
+ConsumerGroups::Failure ConsumerGroups::run(const command::StoreAssignment& command) {
+  ConsumerGroup reader = copy_of(command.reader);
   if (auto failure = admit(reader, command.terms)) return failure;
-  reader.agreement_ = std::make_shared<const Agreement>(
-      Agreement{command.generation, command.members, std::string(command.kind), std::string(command.bytes)});
+  reader.agreement_ = std::make_shared<const GroupAssignment>(
+      GroupAssignment{command.generation, command.members, std::string(command.kind), std::string(command.bytes)});
   return store(std::move(reader));
 }
 
-Readers::Failure Readers::run(const command::ForgetParts& command) {
-  std::vector<PartId> parts = command.parts;
+ConsumerGroups::Failure ConsumerGroups::run(const command::ForgetPartitions& command) {
+  std::vector<PartitionId> parts = command.parts;
   std::ranges::sort(parts);
-  std::vector<Reader> shrunk;
-  visit([&](const Reader& reader) {
-    Reader rest = reader;
-    reader.visit_places([&](const Place& place) {
+  std::vector<ConsumerGroup> shrunk;
+  visit([&](const ConsumerGroup& reader) {
+    ConsumerGroup rest = reader;
+    reader.visit_places([&](const CommittedOffset& place) {
       if (std::ranges::binary_search(parts, place.part)) rest.places_.erase(place.part);
     });
     if (rest.place_count() < reader.place_count()) shrunk.push_back(std::move(rest));
   });
-  for (Reader& reader : shrunk) store_shrunk(std::move(reader));
+  for (ConsumerGroup& reader : shrunk) store_shrunk(std::move(reader));
   return std::nullopt;
 }
 

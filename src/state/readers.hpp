@@ -1,7 +1,7 @@
 // state/readers.hpp: the readers of logs, the place of each in the parts that it reads, and what Kafka's groups have agreed on
 // (docs/internals/logs.md, LG9 to LG11). A change here has no revision and no history, and wakes no watch. So only a read of the
 // `latest` store is sure to show it.
-// Bounds:  ReaderLimits. Beyond them readers without members are forgotten (LG17). No clock.
+// Bounds:  GroupLimits. Beyond them readers without members are forgotten (LG17). No clock.
 // Threads: none, no lock. Copying costs nothing.
 #pragma once
 
@@ -15,7 +15,7 @@
 #include <vector>
 
 #include "protocol/command.hpp"
-#include "protocol/ids.hpp"
+#include "protocol/topic_ids.hpp"
 #include "protocol/outcome.hpp"
 #include "state/eviction.hpp"
 #include "state/tree.hpp"
@@ -29,8 +29,8 @@ namespace bellwether::state {
 
 // A command that races with the removal of a log may leave a place in a part that is gone. No other part gets that id, so
 // whoever shows places leaves out those whose part it does not find.
-struct Place {
-  PartId part{};
+struct CommittedOffset {
+  PartitionId part{};
   Offset next = 0;
   // The text that the reader has stored beside the offset, or null for an empty one.
   std::shared_ptr<const std::string> shared_text;
@@ -41,9 +41,10 @@ struct Place {
 
   std::string_view text() const { return shared_text ? std::string_view(*shared_text) : std::string_view(); }
 };
+using Place = CommittedOffset;
 
 // What the last rebalance of a group has led to (KA7).
-struct Agreement {
+struct GroupAssignment {
   std::uint32_t generation = 0;
   std::uint32_t members = 0;
   // Kafka's protocol type, such as "consumer".
@@ -52,22 +53,22 @@ struct Agreement {
   std::string terms;
 };
 
-class Reader {
+class ConsumerGroup {
  public:
-  explicit Reader(std::string_view name) : name_(name) {}
+  explicit ConsumerGroup(std::string_view name) : name_(name) {}
 
   const std::string& name() const { return name_; }
   // Returns null if the reader never was a group of Kafka's.
-  const std::shared_ptr<const Agreement>& agreement() const { return agreement_; }
+  const std::shared_ptr<const GroupAssignment>& agreement() const { return agreement_; }
   std::uint32_t generation() const { return agreement_ ? agreement_->generation : 0; }
   std::uint32_t members() const { return agreement_ ? agreement_->members : 0; }
 
   // Returns null if the reader has no place in the part.
-  const Place* find(PartId part) const { return places_.find(part); }
+  const CommittedOffset* find(PartitionId part) const { return places_.find(part); }
   std::size_t place_count() const { return places_.size(); }
   // Returns how many offsets open transactions have staged, and for which partitions, ascending (TX7).
   std::size_t staged_count() const { return staged_.size(); }
-  std::vector<PartId> staged_partitions() const;
+  std::vector<PartitionId> staged_partitions() const;
   // Returns what the name, the texts and the agreement count for the limit.
   std::uint64_t bytes() const;
   // Calls `visit` with each place, in the order of the parts' ids.
@@ -75,18 +76,18 @@ class Reader {
   void visit_places(const Visit& visit) const {
     places_.visit(
         {}, [](const auto&) { return true; },
-        [&](const Place& place) {
+        [&](const CommittedOffset& place) {
           visit(place);
           return true;
         });
   }
 
  private:
-  friend class Readers;
+  friend class ConsumerGroups;
 
   struct Order {
-    using Item = Place;
-    using Key = PartId;
+    using Item = CommittedOffset;
+    using Key = PartitionId;
     struct Summary {
       std::uint64_t text_bytes = 0;
     };
@@ -100,9 +101,9 @@ class Reader {
   struct StagedOrder : Order {
     struct Item {
       std::uint64_t producer = 0;
-      Place place;
+      CommittedOffset place;
     };
-    using Key = std::pair<std::uint64_t, PartId>;
+    using Key = std::pair<std::uint64_t, PartitionId>;
     static Key key_of(const Item& staged) { return {staged.producer, staged.place.part}; }
     static Summary summary_of(const Item& staged) { return Order::summary_of(staged.place); }
   };
@@ -116,45 +117,47 @@ class Reader {
   std::uint64_t changed_ = 0;
   // The epoch of the latest coordinator that has changed this reader.
   std::uint32_t epoch_ = 0;
-  std::shared_ptr<const Agreement> agreement_;
+  std::shared_ptr<const GroupAssignment> agreement_;
   Tree<Order> places_;
   Tree<StagedOrder> staged_;
 };
+using Reader = ConsumerGroup;
 
-struct ReaderLimits {
+struct GroupLimits {
   std::uint64_t readers_max = 10'000;
   std::uint64_t places_max = 100'000;
   std::uint64_t bytes_max = 64 * 1024 * 1024;
 };
+using ReaderLimits = GroupLimits;
 
-class Readers {
+class ConsumerGroups {
  public:
   // These functions return why the command has failed and changed nothing, or nullopt.
   using Failure = std::optional<FailedOperation>;
 
-  Readers() = default;
-  explicit Readers(const ReaderLimits& limits) : limits_(limits) {}
+  ConsumerGroups() = default;
+  explicit ConsumerGroups(const GroupLimits& limits) : limits_(limits) {}
 
-  // Sets Place::committed_ms for the commits that follow.
+  // Sets CommittedOffset::committed_ms for the commits that follow.
   void set_time(std::uint64_t time_ms) { time_ms_ = time_ms; }
   // From now on the largest application gives way, and not the longest unchanged group (LG17).
   void evict_fairly() { evicts_fairly_ = true; }
   const Evictions& evictions() const { return evictions_; }
 
-  Failure run(const command::SetPlaces& command);
-  Failure run(const command::RemovePlaces& command);
-  Failure run(const command::RemoveReader& command);
-  Failure run(const command::SetAgreement& command);
-  Failure run(const command::ForgetParts& command);
+  Failure run(const command::CommitOffsets& command);
+  Failure run(const command::DeleteOffsets& command);
+  Failure run(const command::DeleteGroup& command);
+  Failure run(const command::StoreAssignment& command);
+  Failure run(const command::ForgetPartitions& command);
   // Keeps the offsets beside the committed ones until the producer's transaction ends (TX7). Without a generation
   // this works even if the group has members.
-  Failure stage(std::uint64_t producer, const command::SetPlaces& command, bool is_ordered = false);
+  Failure stage(std::uint64_t producer, const command::CommitOffsets& command, bool is_ordered = false);
   // Commits or drops all offsets that the producer has staged. They count for the limits already, so this cannot fail.
   void settle(std::uint64_t producer, bool commits);
   std::uint64_t staged_by(std::uint64_t producer) const;
 
   // Returns null if there is no such reader. The pointer is good for as long as this copy does not change.
-  const Reader* find(std::string_view name) const;
+  const ConsumerGroup* find(std::string_view name) const;
   std::size_t size() const { return tree_.size(); }
   std::uint64_t place_count() const { return tree_.summary().places; }
   std::uint64_t bytes() const { return tree_.summary().bytes; }
@@ -166,7 +169,7 @@ class Readers {
   void visit(const Visit& visit) const {
     tree_.visit(
         {}, [](const auto&) { return true; },
-        [&](const ReaderPtr& reader) {
+        [&](const GroupPtr& reader) {
           visit(*reader);
           return true;
         });
@@ -177,7 +180,7 @@ class Readers {
   bool visit_with_members(std::string_view first, const Visit& visit) const {
     return tree_.visit(
         {.first = &first, .end = nullptr}, [](const Order::Summary& summary) { return summary.has_members; },
-        [&](const ReaderPtr& reader) { return reader->members() == 0 || visit(*reader); });
+        [&](const GroupPtr& reader) { return reader->members() == 0 || visit(*reader); });
   }
 
   // The readers stand at the very end of the encoded store, and take no byte if there are none (readers_encoding.cpp).
@@ -186,9 +189,9 @@ class Readers {
   bool decode(FieldReader& in);
 
  private:
-  using ReaderPtr = std::shared_ptr<const Reader>;
+  using GroupPtr = std::shared_ptr<const ConsumerGroup>;
   struct Order {
-    using Item = ReaderPtr;
+    using Item = GroupPtr;
     using Key = std::string_view;
     struct Summary {
       std::uint64_t readers = 0;
@@ -197,7 +200,7 @@ class Readers {
       std::uint64_t last_change = 0;
       bool has_members = false;
       // The reader without members and staged offsets that is forgotten first, or null.
-      const Reader* first_to_go = nullptr;
+      const ConsumerGroup* first_to_go = nullptr;
     };
     static Key key_of(const Item& reader) { return reader->name(); }
     static Summary summary_of(const Item& reader);
@@ -219,19 +222,20 @@ class Readers {
   };
 
   void count_staged(std::uint64_t producer, std::string_view group, std::uint64_t more);
-  bool decode_staged(FieldReader& in, Reader& reader);
-  Reader copy_of(std::string_view name) const;
-  static Failure admit(Reader& reader, const command::ReaderTerms& terms);
-  Failure store(Reader reader);
-  const Reader* next_to_go(const Reader& newcomer) const;
-  void store_shrunk(Reader reader);
+  bool decode_staged(FieldReader& in, ConsumerGroup& reader);
+  ConsumerGroup copy_of(std::string_view name) const;
+  static Failure admit(ConsumerGroup& reader, const command::GroupFence& terms);
+  Failure store(ConsumerGroup reader);
+  const ConsumerGroup* next_to_go(const ConsumerGroup& newcomer) const;
+  void store_shrunk(ConsumerGroup reader);
 
   std::uint64_t time_ms_ = 0;
   bool evicts_fairly_ = false;
   Evictions evictions_;
-  ReaderLimits limits_;
+  GroupLimits limits_;
   Tree<Order> tree_;
   Tree<StagingOrder> stagings_;
 };
+using Readers = ConsumerGroups;
 
 }  // namespace bellwether::state

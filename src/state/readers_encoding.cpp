@@ -20,24 +20,24 @@ constexpr unsigned agreement_flag = 1;
 constexpr unsigned staged_flag = 2;
 constexpr unsigned ordered_flag = 4;
 
-std::shared_ptr<const Agreement> read_agreement(FieldReader& in) {
-  Agreement agreement;
+std::shared_ptr<const GroupAssignment> read_agreement(FieldReader& in) {
+  GroupAssignment agreement;
   agreement.generation = in.take<std::uint32_t>();
   agreement.members = in.take<std::uint32_t>();
   agreement.kind = in.take_text();
   agreement.terms = in.take_long_view();
-  return std::make_shared<const Agreement>(std::move(agreement));
+  return std::make_shared<const GroupAssignment>(std::move(agreement));
 }
 
-void write_place(FieldWriter& out, const Place& place, bool is_ordered) {
+void write_place(FieldWriter& out, const CommittedOffset& place, bool is_ordered) {
   out.put_all(number(place.part), place.next);
   out.put(place.text());
   if (is_ordered) out.put(place.order);
 }
 
-std::optional<Place> read_place(FieldReader& in, bool is_ordered) {
-  Place place;
-  place.part = PartId{in.take<std::uint32_t>()};
+std::optional<CommittedOffset> read_place(FieldReader& in, bool is_ordered) {
+  CommittedOffset place;
+  place.part = PartitionId{in.take<std::uint32_t>()};
   place.next = in.take<std::uint64_t>();
   if (std::string text = in.take_text(); !text.empty())
     place.shared_text = std::make_shared<const std::string>(std::move(text));
@@ -46,8 +46,8 @@ std::optional<Place> read_place(FieldReader& in, bool is_ordered) {
   return place;
 }
 
-std::optional<std::vector<Place>> read_places(FieldReader& in, bool is_ordered) {
-  std::vector<Place> places;
+std::optional<std::vector<CommittedOffset>> read_places(FieldReader& in, bool is_ordered) {
+  std::vector<CommittedOffset> places;
   for (auto left = in.take<std::uint32_t>(); left > 0; --left) {
     auto place = read_place(in, is_ordered);
     if (!place || (!places.empty() && places.back().part >= place->part)) return std::nullopt;
@@ -58,10 +58,10 @@ std::optional<std::vector<Place>> read_places(FieldReader& in, bool is_ordered) 
 
 }  // namespace
 
-void Readers::encode(FieldWriter& out) const {
+void ConsumerGroups::encode(FieldWriter& out) const {
   if (size() == 0) return;
   out.put(static_cast<std::uint32_t>(size()));
-  visit([&](const Reader& reader) {
+  visit([&](const ConsumerGroup& reader) {
     out.put(std::string_view(reader.name_));
     const unsigned flags = (reader.agreement_ ? agreement_flag : 0) |
                            (reader.staged_count() > 0 ? staged_flag : 0) |
@@ -73,9 +73,9 @@ void Readers::encode(FieldWriter& out) const {
       out.put_long(agreement->terms);
     }
     out.put(static_cast<std::uint32_t>(reader.place_count()));
-    reader.visit_places([&](const Place& place) { write_place(out, place, reader.is_ordered_); });
+    reader.visit_places([&](const CommittedOffset& place) { write_place(out, place, reader.is_ordered_); });
     if (reader.staged_count() > 0) out.put(static_cast<std::uint32_t>(reader.staged_count()));
-    reader.staged_.visit({}, [&](const Reader::StagedOrder::Item& staged) {
+    reader.staged_.visit({}, [&](const ConsumerGroup::StagedOrder::Item& staged) {
       out.put(staged.producer);
       write_place(out, staged.place, reader.is_ordered_);
       return true;
@@ -83,8 +83,8 @@ void Readers::encode(FieldWriter& out) const {
   });
 }
 
-bool Readers::decode_staged(FieldReader& in, Reader& reader) {
-  Reader::StagedOrder::Key before{};
+bool ConsumerGroups::decode_staged(FieldReader& in, ConsumerGroup& reader) {
+  ConsumerGroup::StagedOrder::Key before{};
   for (auto left = in.take<std::uint32_t>(); left > 0; --left) {
     const auto producer = in.take<std::uint64_t>();
     auto place = read_place(in, reader.is_ordered_);
@@ -96,13 +96,13 @@ bool Readers::decode_staged(FieldReader& in, Reader& reader) {
   return reader.staged_count() > 0;
 }
 
-bool Readers::decode(FieldReader& in) {
+bool ConsumerGroups::decode(FieldReader& in) {
   if (in.left() == 0) return true;
   const auto count = in.take<std::uint32_t>();
   if (count == 0 || count > limits_.readers_max) return false;
-  std::vector<ReaderPtr> readers;
+  std::vector<GroupPtr> readers;
   for (std::uint32_t i = 0; i < count; ++i) {
-    Reader reader(in.take_text());
+    ConsumerGroup reader(in.take_text());
     reader.changed_ = in.take<std::uint64_t>();
     reader.epoch_ = in.take<std::uint32_t>();
     const auto flags = in.take<std::uint8_t>();
@@ -114,8 +114,8 @@ bool Readers::decode(FieldReader& in) {
         !command::is_reader_name(reader.name_))
       return false;
     if ((flags & staged_flag) != 0 && !decode_staged(in, reader)) return false;
-    reader.places_ = Tree<Reader::Order>::of(*places);
-    readers.push_back(std::make_shared<const Reader>(std::move(reader)));
+    reader.places_ = Tree<ConsumerGroup::Order>::of(*places);
+    readers.push_back(std::make_shared<const ConsumerGroup>(std::move(reader)));
   }
   tree_ = Tree<Order>::of(readers);
   return has_room_for(0, 0, 0);

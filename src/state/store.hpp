@@ -62,7 +62,7 @@ class Store {
   const History& history() const { return history_; }
   const Sessions& sessions() const { return sessions_; }
   const Revoked& revoked() const { return revoked_; }
-  const Readers& readers() const { return readers_; }
+  const ConsumerGroups& readers() const { return readers_; }
   void set_commit_time(std::uint64_t time_ms) { readers_.set_time(time_ms); }
   void evict_fairly() { readers_.evict_fairly(); }
   Revision sessions_index() const { return sessions_index_; }  // the last time that one was opened or ended
@@ -115,7 +115,7 @@ class Store {
   Revision sessions_index_ = 1;
   Callers callers_;
   Revoked revoked_;
-  Readers readers_;
+  ConsumerGroups readers_;
 };
 
 }  // namespace bellwether::state

@@ -37,7 +37,7 @@ void Store::run(const Batch& batch, Outcomes* outcomes) {
       Outcome& outcome = results.emplace_back();
       outcome.revision = revision_;
       if (const auto failure = readers_.stage(
-              stage->producer, std::get<command::SetPlaces>(command_of(*stage)), stage->is_ordered)) {
+              stage->producer, std::get<command::CommitOffsets>(command_of(*stage)), stage->is_ordered)) {
         outcome.verdict = Outcome::Verdict::failed;
         outcome.failures.push_back(*failure);
       }
@@ -51,7 +51,7 @@ std::optional<Cost> Store::cost_within(const Cost& limit, const Batch& batch) co
   for (const auto& [position, operation] : batch.operations) {
     if (const auto* end = std::get_if<txn::End>(&operation)) cost.add_settling(end->producer);
     if (const auto* stage = std::get_if<txn::Stage>(&operation))
-      cost.add_staging(std::get<command::SetPlaces>(command_of(*stage)));
+      cost.add_staging(std::get<command::CommitOffsets>(command_of(*stage)));
     if (!cost.is_within_limit()) return std::nullopt;
   }
   return cost.sum();

@@ -54,7 +54,7 @@ bool Tables::follow_logs(Index index, const Entry& entry) {
     if (level_ < (needs_configs ? configs_level : logs_level)) return false;
     if (set->name == messages_log_name && set->retain_ms != 0 && !has_retention()) return false;
     const std::uint64_t origin = has_configs() ? Checksum::of(std::as_bytes(std::span(cluster_)), 0) : 0;
-    return logs_.set(*set, LogId{number(producer_id(epoch_, index))}, origin,
+    return logs_.set(*set, TopicId{number(producer_id(epoch_, index))}, origin,
                      has_retention() ? entry.time_ms : 0);
   }
   if (const auto* removal = std::get_if<RemoveLog>(&content)) return logs_.remove(*removal);
@@ -110,7 +110,7 @@ bool Tables::place(const txn::Operation& operation) {
 [[gnu::flatten]] bool Tables::place(const Group& group) {
   if (group.is_copy || (group.is_record_batch && !has_logs())) return false;
   if (group.number.is_transactional) return transactions_.place(group, {applied_ + 1, logs_, batch_numbers_});
-  const Part* part = logs_.place(group, has_logs());
+  const Partition* part = logs_.place(group, has_logs());
   if (part == nullptr) return false;
   const Index index = applied_ + 1;
   const Offset offset = part->next - group.count;

@@ -68,7 +68,7 @@ class Tables {
 
   Index applied() const { return applied_; }
   Offset next_offset() const { return logs_.messages().next; }
-  const Logs& logs() const { return logs_; }
+  const Topics& logs() const { return logs_; }
   const BatchNumbers& batch_numbers() const { return batch_numbers_; }
   const Transactions& transactions() const { return transactions_; }
   // Counts the leaders since the log has logs_level, and 1,000 more for each forced recovery (docs/internals/kafka.md, KA2).
@@ -104,7 +104,7 @@ class Tables {
   bool decode_former(FieldReader& in);
 
   Index applied_ = 0;
-  Logs logs_;
+  Topics logs_;
   std::uint64_t leaderships_ = 0;
   std::uint64_t epoch_ = 0;
   Index recovered_at_ = 0;

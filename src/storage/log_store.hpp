@@ -35,7 +35,8 @@
 
 namespace bellwether::storage {
 
-class GroupPicker;
+class BatchPicker;
+using GroupPicker = BatchPicker;
 struct ArchiveChunk;
 struct CleanerEvents;
 struct CleanerView;

@@ -110,7 +110,7 @@ PartFinding PartIndex::find(const PartQuery& query) const {
   return finding;
 }
 
-void PartIndex::put_list(PartId part, std::vector<PartPoint> list) {
+void PartIndex::put_list(PartitionId part, std::vector<PartPoint> list) {
   last_ = std::max(last_, list.back().index);
   lists_[part] = std::move(list);
 }

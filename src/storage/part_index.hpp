@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "protocol/entry.hpp"
-#include "protocol/ids.hpp"
+#include "protocol/topic_ids.hpp"
 
 namespace bellwether::storage {
 
@@ -46,7 +46,7 @@ std::uint64_t sum_of_batch(const Bytes& batch, const Ballot& ballot);
 
 // Looks for a part's entries among `entries` that have messages from `offset` on.
 struct PartQuery {
-  PartId part{};
+  PartitionId part{};
   Offset offset = 0;
   EntryRun entries;
   std::size_t points_max = 1;
@@ -64,7 +64,7 @@ struct PartFinding {
 
 class PartIndex {
  public:
-  using Lists = std::unordered_map<PartId, std::vector<PartPoint>>;
+  using Lists = std::unordered_map<PartitionId, std::vector<PartPoint>>;
 
   void append(Index index, const Entry& entry, std::uint64_t position);
   // These entries cannot be read, so they may have messages of any part.
@@ -76,7 +76,7 @@ class PartIndex {
   const Lists& lists() const { return lists_; }  // none is empty
   const std::vector<EntryRun>& unread() const { return unread_; }
   // For an index that is read from its file, list by list. The list is not empty.
-  void put_list(PartId part, std::vector<PartPoint> list);
+  void put_list(PartitionId part, std::vector<PartPoint> list);
 
  private:
   void append_batches(Index index, const Entry& entry, std::uint64_t position);

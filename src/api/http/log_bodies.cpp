@@ -143,10 +143,10 @@ std::optional<std::string> read_configs(const Json& configs, TopicChange& change
 }
 
 // Returns false if the value is none of those that `offset` takes.
-bool read_next(const Json& next, ReaderMove& move) {
+bool read_next(const Json& next, OffsetReset& move) {
   if (next.is_string()) {
-    move.to = next == "earliest" || next == "start" ? ReaderMove::To::start : ReaderMove::To::end;
-    return move.to == ReaderMove::To::start || next == "latest" || next == "end";
+    move.to = next == "earliest" || next == "start" ? OffsetReset::To::start : OffsetReset::To::end;
+    return move.to == OffsetReset::To::start || next == "latest" || next == "end";
   }
   if (next.is_object() || next.empty()) return false;
   // A single number is iterated as a list of one.
@@ -158,11 +158,11 @@ bool read_next(const Json& next, ReaderMove& move) {
 }
 
 // Returns false for any other field, and for a value that the field does not take.
-bool read_reset_field(std::string_view name, const Json& value, ReaderMove& move) {
+bool read_reset_field(std::string_view name, const Json& value, OffsetReset& move) {
   if (name == "shift") {
     if (value.is_number_unsigned() ? !is_number_up_to(value, INT64_MAX) : !value.is_number_integer())
       return false;
-    move.to = ReaderMove::To::shift;
+    move.to = OffsetReset::To::shift;
     move.shift = value.get<std::int64_t>();
     return true;
   }
@@ -241,7 +241,7 @@ tl::expected<TopicChange, Refusal> read_log_settings(std::string_view body) {
   return change;
 }
 
-tl::expected<ReaderMove, Refusal> read_reader_move(std::string_view body, std::uint64_t now_ms) {
+tl::expected<OffsetReset, Refusal> read_reader_move(std::string_view body, std::uint64_t now_ms) {
   constexpr std::string_view example =
       R"(send {"offset":18}, {"partition":2,"offset":18}, {"offset":[18,5,0]}, {"offset":"earliest"}, {"offset":"latest"} or {"since":"2h"})";
   const auto object = parse_object(body,
@@ -257,7 +257,7 @@ tl::expected<ReaderMove, Refusal> read_reader_move(std::string_view body, std::u
   if (!object) return tl::unexpected(object.error());
   if (object->count("offset") + object->count("since") + object->count("shift") != 1)
     return not_understood(R"(the body needs exactly one of "offset", "since" and "shift")", example);
-  ReaderMove move;
+  OffsetReset move;
   move.is_reset = object->contains("shift") || object->contains("dry_run") || object->contains("create");
   for (const auto& [name, value] : object->get_ref<const Json::object_t&>()) {
     if (name == "offset" && read_next(value, move)) continue;
@@ -266,12 +266,12 @@ tl::expected<ReaderMove, Refusal> read_reader_move(std::string_view body, std::u
       if (!from)
         return not_understood("\"since\" is not a time",
                               "write 2026-12-18T10:00Z, or how long ago it was, 2h");
-      move.to = ReaderMove::To::time;
+      move.to = OffsetReset::To::time;
       move.time_ms = from->value;
     } else if (name == "partition" && is_number_up_to(value, UINT32_MAX)) {
       move.part = value.get<std::uint32_t>();
     } else if (name == "topic_id" && value.is_number_unsigned()) {
-      move.log_id = LogId{value.get<std::uint64_t>()};
+      move.log_id = TopicId{value.get<std::uint64_t>()};
     } else if (!read_reset_field(name, value, move)) {
       return not_understood('"' + name + "\" has an invalid value", example);
     }

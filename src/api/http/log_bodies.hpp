@@ -36,14 +36,14 @@ inline constexpr PolicyDuration policy_durations[] = {
     {"compact_after", "min.compaction.lag.ms", &TopicPolicy::compact_after_ms},
     {"compact_within", "max.compaction.lag.ms", &TopicPolicy::compact_within_ms}};
 
-struct TopicChange : ChangeLogRequest {
+struct TopicChange : ChangeTopicRequest {
   // The body has the field "configs".
   bool names_configs = false;
 };
 // Fills in `parts`, `retain_ms` and `config_edits`. An empty body asks for nothing.
 tl::expected<TopicChange, Refusal> read_log_settings(std::string_view body);
 
-struct ReaderMove {
+struct OffsetReset {
   enum class To { offsets, start, end, time, shift };
   To to = To::offsets;
   // One for each part that is moved.
@@ -51,7 +51,7 @@ struct ReaderMove {
   std::uint64_t time_ms = 0;
   // The reader is moved in all parts unless this names one.
   std::optional<std::uint32_t> part = {};
-  std::optional<LogId> log_id = {};
+  std::optional<TopicId> log_id = {};
   bool back = false;
   std::int64_t shift = 0;
   bool is_dry_run = false;
@@ -60,6 +60,6 @@ struct ReaderMove {
   bool is_reset = false;
 };
 // `now_ms` is what a time such as 2h counts from.
-tl::expected<ReaderMove, Refusal> read_reader_move(std::string_view body, std::uint64_t now_ms);
+tl::expected<OffsetReset, Refusal> read_reader_move(std::string_view body, std::uint64_t now_ms);
 
 }  // namespace bellwether::http

@@ -19,20 +19,20 @@
 
 namespace bellwether::http {
 
-class LogCall : public std::enable_shared_from_this<LogCall> {
+class TopicCall : public std::enable_shared_from_this<TopicCall> {
  public:
-  using Ptr = std::shared_ptr<LogCall>;
+  using Ptr = std::shared_ptr<TopicCall>;
   using Step = std::function<void(const Ptr&)>;
 
   // Calls `first` if this node is a member, and returns the response that some step has given.
   static asio::awaitable<Response> serve(Request request, Exchange& exchange, Step first);
 
-  LogCall(Request request, service::Service& service) : request_(std::move(request)), service_(service) {}
+  TopicCall(Request request, service::Service& service) : request_(std::move(request)), service_(service) {}
 
   const Request& request() const { return request_; }
   const service::GrantPtr& grant() const { return request_.grant; }
   service::Service& service() const { return service_; }
-  const state::Logs& logs() const { return service_.logs()->logs(); }
+  const state::Topics& logs() const { return service_.logs()->logs(); }
   // Returns true for a GET with `local`, which wants what this member has at once.
   bool is_local() const;
 
@@ -45,7 +45,7 @@ class LogCall : public std::enable_shared_from_this<LogCall> {
   // Logs that the client has done `what` (service/audit.hpp), unless the text is empty.
   void audit(const std::string& what) const;
   // Changes a topic for the client, and logs that.
-  void change(const ChangeLogRequest& change, service::OnReply<Done> done);
+  void change(const ChangeTopicRequest& change, service::OnReply<Done> done);
 
   // These functions answer the call.
   void answer(std::string json);
@@ -53,7 +53,7 @@ class LogCall : public std::enable_shared_from_this<LogCall> {
   void refuse(const Refusal& refusal) { finish(response_of(refusal)); }
   void refuse(const ErrorAnswer& error);
   // Returns the log, or answers that there is none and returns null.
-  const state::NamedLog* find_or_refuse(const std::string& name);
+  const state::Topic* find_or_refuse(const std::string& name);
 
  private:
   void finish(Response response);
@@ -65,7 +65,7 @@ class LogCall : public std::enable_shared_from_this<LogCall> {
   service::Service::OnAnswered on_finished_;
 };
 
-// Returns LogService::now_ms(), or the clock of a node that has not joined yet.
+// Returns TopicService::now_ms(), or the clock of a node that has not joined yet.
 std::uint64_t now_ms_at(service::Service& service);
 
 }  // namespace bellwether::http

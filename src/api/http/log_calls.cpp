@@ -18,38 +18,38 @@
 namespace bellwether::http {
 namespace {
 
-struct LogFacts {
+struct TopicFacts {
   std::string name;
-  LogId id = no_log_id;
+  TopicId id = no_log_id;
   std::uint64_t retain_ms = 0;
   TopicPolicy policy;
   service::TopicUsage usage;
-  std::vector<service::PartSpan> spans = {};
+  std::vector<service::PartitionBounds> spans = {};
   std::uint64_t messages = 0;
   // The count is that of offsets, some of which may be compacted, aborted or markers.
   bool is_upper_bound = false;
   std::uint64_t bytes = 0;
   std::optional<std::uint64_t> oldest_ms = {};
 };
-using AllFacts = std::shared_ptr<std::vector<LogFacts>>;
+using AllFacts = std::shared_ptr<std::vector<TopicFacts>>;
 
 struct OldestSearch {
-  struct Part {
-    PartId id{};
+  struct Partition {
+    PartitionId id{};
     // The place of its log among the facts.
     std::size_t log = 0;
   };
-  AllFacts facts = std::make_shared<std::vector<LogFacts>>();
+  AllFacts facts = std::make_shared<std::vector<TopicFacts>>();
   // The parts that have messages, and are still to be searched.
-  std::vector<Part> parts;
+  std::vector<Partition> parts;
   std::function<void(const AllFacts&)> done;
 };
 
 // To search 10,000 parts in one step would take too long (CA1). The way to a worker and back gives others their turn.
-void find_oldest(const LogCall::Ptr& call, const std::shared_ptr<OldestSearch>& search) {
+void find_oldest(const TopicCall::Ptr& call, const std::shared_ptr<OldestSearch>& search) {
   constexpr std::size_t parts_at_once_max = 256;
   const std::size_t first = search->parts.size() - std::min(search->parts.size(), parts_at_once_max);
-  std::vector<service::PartSince> asked;
+  std::vector<service::TimeLookup> asked;
   for (std::size_t at = first; at < search->parts.size(); ++at) asked.push_back({search->parts[at].id, 0});
   auto found = [call, search, first](const auto& times) {
     call->resume();
@@ -68,15 +68,15 @@ void find_oldest(const LogCall::Ptr& call, const std::shared_ptr<OldestSearch>& 
 }
 
 // The caller has chosen the logs by the token's rights. A token that only appends to a log is told these facts, too.
-void gather_facts(const LogCall::Ptr& call, const std::vector<const state::NamedLog*>& logs,
+void gather_facts(const TopicCall::Ptr& call, const std::vector<const state::Topic*>& logs,
                   std::function<void(const AllFacts&)> done) {
   const auto search = std::make_shared<OldestSearch>();
   search->done = std::move(done);
-  for (const state::NamedLog* log : logs) {
-    LogFacts facts{log->name, log->id, log->retain_ms, log->policy, call->service().logs()->usage_of(*log)};
-    for (const PartId part : log->parts) {
-      const auto span = call->service().logs()->span(part, service::own_work).value_or(service::PartSpan{});
-      const state::Part& stored = *call->logs().find(part);
+  for (const state::Topic* log : logs) {
+    TopicFacts facts{log->name, log->id, log->retain_ms, log->policy, call->service().logs()->usage_of(*log)};
+    for (const PartitionId part : log->parts) {
+      const auto span = call->service().logs()->span(part, service::own_work).value_or(service::PartitionBounds{});
+      const state::Partition& stored = *call->logs().find(part);
       facts.spans.push_back({std::max(span.first, stored.first), span.next});
       if (span.first >= span.next) continue;
       facts.messages += stored.gaps.count(span.first, span.next);
@@ -91,9 +91,9 @@ void gather_facts(const LogCall::Ptr& call, const std::vector<const state::Named
   brief&& flag_of(*brief).value_or(false) ? search->done(search->facts) : find_oldest(call, search);
 }
 
-void write_facts(JsonWriter& out, const LogFacts& log, const FieldNames& words) {
+void write_facts(JsonWriter& out, const TopicFacts& log, const FieldNames& words) {
   std::uint64_t next = 0;
-  for (const service::PartSpan& span : log.spans) next += span.next;
+  for (const service::PartitionBounds& span : log.spans) next += span.next;
   out.word("name", log.name).number("id", number(log.id)).number(words.partitions, log.spans.size());
   out.number("messages", log.messages).number("next", next).number("bytes", log.bytes);
   out.raw("oldest", log.oldest_ms ? '"' + rfc3339(*log.oldest_ms) + '"' : "null");
@@ -108,17 +108,17 @@ void write_facts(JsonWriter& out, const LogFacts& log, const FieldNames& words) 
   if (log.is_upper_bound) out.flag("messages_is_upper_bound", true);
 }
 
-std::string json_of_logs(const std::vector<LogFacts>& logs, const FieldNames& words) {
+std::string json_of_logs(const std::vector<TopicFacts>& logs, const FieldNames& words) {
   JsonWriter out;
   out.open_object().open_list(words.topics);
-  for (const LogFacts& log : logs) {
+  for (const TopicFacts& log : logs) {
     write_facts(out.open_object(), log, words);
     out.close_object();
   }
   return out.close_list().close_object().take_line();
 }
 
-std::string json_of_log(const LogFacts& log, std::string_view configs, const Request& request) {
+std::string json_of_log(const TopicFacts& log, std::string_view configs, const Request& request) {
   const FieldNames& words = vocabulary_of(request);
   JsonWriter out;
   write_facts(out.open_object(), log, words);
@@ -144,8 +144,8 @@ std::string json_of_log(const LogFacts& log, std::string_view configs, const Req
   return out.close_list().close_object().take_line();
 }
 
-void answer_with_logs(const LogCall::Ptr& call) {
-  std::vector<const state::NamedLog*> usable;
+void answer_with_logs(const TopicCall::Ptr& call) {
+  std::vector<const state::Topic*> usable;
   for (const auto& [name, log] : call->logs().all()) {
     if (service::may_use_log(call->grant(), name)) usable.push_back(&log);
   }
@@ -157,8 +157,8 @@ void answer_with_logs(const LogCall::Ptr& call) {
   });
 }
 
-void answer_with_log(const LogCall::Ptr& call, const std::string& name) {
-  const state::NamedLog* log = call->find_or_refuse(name);
+void answer_with_log(const TopicCall::Ptr& call, const std::string& name) {
+  const state::Topic* log = call->find_or_refuse(name);
   if (log == nullptr) return;
   gather_facts(call, {log},
                [call, configs = configs_as_set(log->configs, log->retain_ms)](const AllFacts& gathered) {
@@ -167,16 +167,16 @@ void answer_with_log(const LogCall::Ptr& call, const std::string& name) {
 }
 
 // Returns the name in the path, or answers why the token hears nothing of that log, not even whether it is there.
-std::optional<std::string> usable_log(const LogCall::Ptr& call) {
+std::optional<std::string> usable_log(const TopicCall::Ptr& call) {
   const auto name = log_in_path(call->request());
   if (!name) return call->refuse(name.error()), std::nullopt;
   if (service::may_use_log(call->grant(), *name)) return *name;
-  call->refuse(*service::refuse(call->grant(), service::OfLog{access::Right::read, *name}));
+  call->refuse(*service::refuse(call->grant(), service::OfTopic{access::Right::read, *name}));
   return std::nullopt;
 }
 
 // A field that names its default changes nothing, whereas a config has to read back as it was set.
-bool is_as_wanted(const state::NamedLog& log, const TopicChange& change) {
+bool is_as_wanted(const state::Topic& log, const TopicChange& change) {
   const std::string edited = edit_configs(log.configs, change.config_edits);
   return change.parts.value_or(log.parts.size()) == log.parts.size() &&
          change.retain_ms.value_or(log.retain_ms) == log.retain_ms &&
@@ -184,80 +184,80 @@ bool is_as_wanted(const state::NamedLog& log, const TopicChange& change) {
 }
 
 // To make a log takes fewer rights than to change one (LG8), and a request that changes nothing may be repeated with these.
-void apply_settings(const LogCall::Ptr& call, TopicChange change) {
-  const state::NamedLog* log = call->logs().find(change.log);
+void apply_settings(const TopicCall::Ptr& call, TopicChange change) {
+  const state::Topic* log = call->logs().find(change.log);
   if (log != nullptr && is_as_wanted(*log, change)) return answer_with_log(call, change.log);
-  change.action = log == nullptr ? ChangeLogRequest::Action::make : ChangeLogRequest::Action::set;
+  change.action = log == nullptr ? ChangeTopicRequest::Action::make : ChangeTopicRequest::Action::set;
   change.id = log == nullptr ? no_log_id : log->id;
   const auto show =
-      call->then([name = change.log](const LogCall::Ptr& same) { answer_with_log(same, name); });
+      call->then([name = change.log](const TopicCall::Ptr& same) { answer_with_log(same, name); });
   call->change(change, [call, change, show](const auto& answer) {
     if (answer || answer.error().code != ErrorCode::log_exists) return show(answer);
     // Somebody else has made the log meanwhile.
-    call->confirm([change](const LogCall::Ptr& same) { apply_settings(same, change); });
+    call->confirm([change](const TopicCall::Ptr& same) { apply_settings(same, change); });
   });
 }
 
-void begin_to_list_logs(const LogCall::Ptr& call) { call->confirm(answer_with_logs); }
+void begin_to_list_logs(const TopicCall::Ptr& call) { call->confirm(answer_with_logs); }
 
-void begin_to_show_log(const LogCall::Ptr& call) {
+void begin_to_show_log(const TopicCall::Ptr& call) {
   const auto name = usable_log(call);
-  if (name) call->confirm([name = *name](const LogCall::Ptr& same) { answer_with_log(same, name); });
+  if (name) call->confirm([name = *name](const TopicCall::Ptr& same) { answer_with_log(same, name); });
 }
 
-void begin_to_put_log(const LogCall::Ptr& call) {
+void begin_to_put_log(const TopicCall::Ptr& call) {
   const auto name = usable_log(call);
   if (!name) return;
   auto change = read_log_settings(call->request().body());
   if (!change) return call->refuse(change.error());
   change->log = *name;
-  call->confirm([change = *change](const LogCall::Ptr& same) { apply_settings(same, change); });
+  call->confirm([change = *change](const TopicCall::Ptr& same) { apply_settings(same, change); });
 }
 
 // The action is `remove` for the topic, or `trim` for all of its messages.
-void begin_to_delete(ChangeLogRequest::Action action, const LogCall::Ptr& call) {
+void begin_to_delete(ChangeTopicRequest::Action action, const TopicCall::Ptr& call) {
   const auto name = log_in_path(call->request());
   if (!name) return call->refuse(name.error());
-  if (const auto why = service::refuse(call->grant(), service::OfLog{access::Right::manage, *name}))
+  if (const auto why = service::refuse(call->grant(), service::OfTopic{access::Right::manage, *name}))
     return call->refuse(*why);
-  call->confirm([action, name = *name](const LogCall::Ptr& same) {
-    const state::NamedLog* log = same->find_or_refuse(name);
+  call->confirm([action, name = *name](const TopicCall::Ptr& same) {
+    const state::Topic* log = same->find_or_refuse(name);
     if (log == nullptr) return;
-    ChangeLogRequest change{action, name, log->id};
-    if (action == ChangeLogRequest::Action::trim) {
+    ChangeTopicRequest change{action, name, log->id};
+    if (action == ChangeTopicRequest::Action::trim) {
       // As with Kafka's DeleteRecords, the only value of a key is protected.
       if (!log->policy.deletes)
         return same->refuse(refuse(409, ErrorCode::refused,
                                    "the topic " + name + " keeps the last message of each key",
                                    "set its cleanup to compact,delete first"));
-      for (const PartId partition : log->parts) change.firsts.push_back(same->logs().find(partition)->next);
+      for (const PartitionId partition : log->parts) change.firsts.push_back(same->logs().find(partition)->next);
     }
-    same->change(change, same->then([](const LogCall::Ptr& done) { done->answer("{}\n"); }));
+    same->change(change, same->then([](const TopicCall::Ptr& done) { done->answer("{}\n"); }));
   });
 }
 
 }  // namespace
 
 asio::awaitable<Response> list_logs(Request request, Manner& /*manner*/, Exchange& exchange) {
-  return LogCall::serve(std::move(request), exchange, begin_to_list_logs);
+  return TopicCall::serve(std::move(request), exchange, begin_to_list_logs);
 }
 
 asio::awaitable<Response> show_log(Request request, Manner& /*manner*/, Exchange& exchange) {
-  return LogCall::serve(std::move(request), exchange, begin_to_show_log);
+  return TopicCall::serve(std::move(request), exchange, begin_to_show_log);
 }
 
 asio::awaitable<Response> put_log(Request request, Manner& /*manner*/, Exchange& exchange) {
-  return LogCall::serve(std::move(request), exchange, begin_to_put_log);
+  return TopicCall::serve(std::move(request), exchange, begin_to_put_log);
 }
 
 asio::awaitable<Response> remove_log(Request request, Manner& /*manner*/, Exchange& exchange) {
-  return LogCall::serve(std::move(request), exchange,
-                        std::bind_front(begin_to_delete, ChangeLogRequest::Action::remove));
+  return TopicCall::serve(std::move(request), exchange,
+                        std::bind_front(begin_to_delete, ChangeTopicRequest::Action::remove));
 }
 
 asio::awaitable<Response> empty_topic(Request request, Manner& /*manner*/, Exchange& exchange) {
-  return LogCall::serve(std::move(request), exchange,
-                        std::bind_front(begin_to_delete, ChangeLogRequest::Action::trim));
+  return TopicCall::serve(std::move(request), exchange,
+                        std::bind_front(begin_to_delete, ChangeTopicRequest::Action::trim));
 }
 
 }  // namespace bellwether::http

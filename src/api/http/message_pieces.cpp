@@ -136,7 +136,7 @@ class MessagePieces final : public Pieces, public std::enable_shared_from_this<M
   bool fetch() {
     if (next_) return true;
     if (!stream_) {
-      service::LogService* logs = exchange_.service().logs();
+      service::TopicService* logs = exchange_.service().logs();
       if (logs == nullptr) {
         next_ = service::not_joined_yet();
         return true;
@@ -217,7 +217,7 @@ using AskedMessages = std::variant<MessageQuery, Refusal>;
 // The session has only seen that the token may read some log.
 AskedMessages read_query_of(const Request& request, std::string_view log, bool is_named,
                             std::uint64_t now_ms) {
-  if (const auto why = service::refuse(request.grant, service::OfLog{access::Right::read, log}))
+  if (const auto why = service::refuse(request.grant, service::OfTopic{access::Right::read, log}))
     return Refusal{403, *why};
   const std::string_view query = target_of(request).query;
   return is_named ? read_log_query(request, std::string(log), query, now_ms)

@@ -8,7 +8,7 @@
 namespace bellwether::http {
 namespace {
 
-void respond_with_problems(const LogCall::Ptr& call) {
+void respond_with_problems(const TopicCall::Ptr& call) {
   const auto parameter = [&](const char* name) {
     return decoded(query_value(target_of(call->request()).query, name).value_or(""));
   };
@@ -26,7 +26,7 @@ void respond_with_problems(const LogCall::Ptr& call) {
 }  // namespace
 
 asio::awaitable<Response> list_problems(Request request, Manner& /*manner*/, Exchange& exchange) {
-  return LogCall::serve(std::move(request), exchange, respond_with_problems);
+  return TopicCall::serve(std::move(request), exchange, respond_with_problems);
 }
 
 }  // namespace bellwether::http

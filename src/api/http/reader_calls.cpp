@@ -26,9 +26,9 @@ Refusal no_such_reader(std::string_view name) {
 }
 
 // A read of the latest store confirms the topics, too.
-void with_groups(const LogCall::Ptr& call, std::function<void(const state::Readers&)> done) {
+void with_groups(const TopicCall::Ptr& call, std::function<void(const state::ConsumerGroups&)> done) {
   auto look = [](const state::Store& store) { return store.readers(); };
-  auto found = [call, done = std::move(done)](const tl::expected<state::Readers, ErrorAnswer>& readers) {
+  auto found = [call, done = std::move(done)](const tl::expected<state::ConsumerGroups, ErrorAnswer>& readers) {
     readers ? done(*readers) : call->refuse(readers.error());
   };
   const auto freshness =
@@ -38,9 +38,9 @@ void with_groups(const LogCall::Ptr& call, std::function<void(const state::Reade
 }
 
 // As with Kafka's DescribeGroups, a token sees the members only if it may read all topics of the group. An operator sees them, too.
-service::GroupMembers::Decode visible_members(const LogCall& call, const state::Reader* group) {
-  const auto log_of = [&logs = call.logs()](PartId id) {
-    const state::Part* part = logs.find(id);
+service::GroupMembers::Decode visible_members(const TopicCall& call, const state::ConsumerGroup* group) {
+  const auto log_of = [&logs = call.logs()](PartitionId id) {
+    const state::Partition* part = logs.find(id);
     return part == nullptr ? std::nullopt : std::optional<std::string_view>(logs.find(part->log)->name);
   };
   const auto may_see = [&] {
@@ -56,15 +56,15 @@ service::GroupMembers::Decode visible_members(const LogCall& call, const state::
 // ---- showing
 
 // The places come first and the ends of the parts after them, so that no place lies beyond an end that is shown.
-void with_readers(const LogCall::Ptr& call, std::function<void(const state::Readers&, ReadersText)> done) {
-  with_groups(call, [call, done = std::move(done)](const state::Readers& readers) {
+void with_readers(const TopicCall::Ptr& call, std::function<void(const state::ConsumerGroups&, GroupsJson)> done) {
+  with_groups(call, [call, done = std::move(done)](const state::ConsumerGroups& readers) {
     done(readers,
-         ReadersText(call->logs(), *call->service().logs(), call->grant(), vocabulary_of(call->request())));
+         GroupsJson(call->logs(), *call->service().logs(), call->grant(), vocabulary_of(call->request())));
   });
 }
 
-void begin_to_list_readers(const LogCall::Ptr& call) {
-  with_readers(call, [call](const state::Readers& readers, ReadersText text) {
+void begin_to_list_readers(const TopicCall::Ptr& call) {
+  with_readers(call, [call](const state::ConsumerGroups& readers, GroupsJson text) {
     constexpr std::uint64_t bytes_of_a_line = 128;
     const std::uint64_t lines = readers.size() + readers.place_count();
     const Cost cost{.records = lines + text.parts(), .bytes = lines * bytes_of_a_line};
@@ -72,11 +72,11 @@ void begin_to_list_readers(const LogCall::Ptr& call) {
   });
 }
 
-void begin_to_show_reader(const LogCall::Ptr& call) {
+void begin_to_show_reader(const TopicCall::Ptr& call) {
   const auto name = reader_in_path(call->request());
   if (!name) return call->refuse(name.error());
-  with_readers(call, [call, name = *name](const state::Readers& readers, ReadersText text) {
-    const state::Reader* reader = readers.find(name);
+  with_readers(call, [call, name = *name](const state::ConsumerGroups& readers, GroupsJson text) {
+    const state::ConsumerGroup* reader = readers.find(name);
     if (reader == nullptr) return call->refuse(no_such_reader(name));
     const Cost cost{.records = reader->place_count() + reader->members() + text.parts(),
                     .bytes = reader->bytes()};
@@ -94,14 +94,14 @@ void begin_to_show_reader(const LogCall::Ptr& call) {
 struct Moving {
   std::string reader;
   std::string log;
-  ReaderMove move;
-  std::vector<command::Place> places = {};
+  OffsetReset move;
+  std::vector<command::CommittedOffset> places = {};
   // This is the group before the move. It is not looked up for a commit that can only go forward.
-  std::shared_ptr<const state::Reader> before = {};
+  std::shared_ptr<const state::ConsumerGroup> before = {};
   std::vector<Offset> ends = {};
 
-  const state::Place* previous(PartId part) const { return before ? before->find(part) : nullptr; }
-  bool is_commit() const { return !move.is_reset && move.to == ReaderMove::To::offsets; }
+  const state::CommittedOffset* previous(PartitionId part) const { return before ? before->find(part) : nullptr; }
+  bool is_commit() const { return !move.is_reset && move.to == OffsetReset::To::offsets; }
   std::uint32_t part_number(std::size_t place) const {
     return move.part.value_or(0) + static_cast<std::uint32_t>(place);
   }
@@ -122,11 +122,11 @@ Refusal refusal_of(const FailedOperation& failure, std::string_view reader) {
                 "stop them first");
 }
 
-void refuse_change(const LogCall::Ptr& call, const FailedOperation& failure, const std::string& name) {
+void refuse_change(const TopicCall::Ptr& call, const FailedOperation& failure, const std::string& name) {
   const Refusal refusal = refusal_of(failure, name);
   if (failure.why != FailedOperation::Why::has_members) return call->refuse(refusal);
-  with_groups(call, [call, refusal, name](const state::Readers& groups) {
-    if (const state::Reader* group = groups.find(name);
+  with_groups(call, [call, refusal, name](const state::ConsumerGroups& groups) {
+    if (const state::ConsumerGroup* group = groups.find(name);
         group != nullptr && group->members() == 0 && group->staged_count() > 0) {
       return call->refuse(refuse(409, ErrorCode::refused,
                                  "an open transaction has offsets of the group " + printable(name),
@@ -142,14 +142,14 @@ void refuse_change(const LogCall::Ptr& call, const FailedOperation& failure, con
 }
 
 // Only the groups of the topic are suggested, because the token may not know of others.
-void refuse_unknown_group(const LogCall::Ptr& call, const state::Readers& groups, const Moving& moving) {
-  const state::NamedLog* log = call->find_or_refuse(moving.log);
+void refuse_unknown_group(const TopicCall::Ptr& call, const state::ConsumerGroups& groups, const Moving& moving) {
+  const state::Topic* log = call->find_or_refuse(moving.log);
   if (log == nullptr) return;
   auto explain = [groups, typed = moving.reader, parts = log->parts] {
     constexpr std::size_t compared_max = 1000;
     std::vector<std::string> known;
-    groups.visit([&](const state::Reader& group) {
-      const auto has_offset = [&group](PartId part) { return group.find(part) != nullptr; };
+    groups.visit([&](const state::ConsumerGroup& group) {
+      const auto has_offset = [&group](PartitionId part) { return group.find(part) != nullptr; };
       if (known.size() < compared_max && std::ranges::any_of(parts, has_offset))
         known.push_back(group.name());
     });
@@ -178,7 +178,7 @@ std::string json_of_move(const Moving& moving, const FieldNames& words) {
     out.open_object().number(words.partition, moving.part_number(at));
     out.number(words.offset, moving.places[at].next);
     if (moving.move.is_reset) {
-      const state::Place* old = moving.previous(moving.places[at].part);
+      const state::CommittedOffset* old = moving.previous(moving.places[at].part);
       out.raw("previous", old != nullptr ? std::to_string(old->next) : "null").number("end", moving.ends[at]);
     }
     out.close_object();
@@ -186,18 +186,18 @@ std::string json_of_move(const Moving& moving, const FieldNames& words) {
   return out.close_list().close_object().take_line();
 }
 
-void preview(const LogCall::Ptr& call, const Moving& moving) {
+void preview(const TopicCall::Ptr& call, const Moving& moving) {
   for (std::uint32_t at = 0; at < moving.places.size() && !moving.move.back; ++at) {
-    const state::Place* old = moving.previous(moving.places[at].part);
+    const state::CommittedOffset* old = moving.previous(moving.places[at].part);
     if (old != nullptr && moving.places[at].next < old->next)
       return call->refuse(would_go_back({.operation = at, .modified = old->next}, moving));
   }
   call->answer(json_of_move(moving, vocabulary_of(call->request())));
 }
 
-void set_places(const LogCall::Ptr& call, const Moving& moving) {
+void set_places(const TopicCall::Ptr& call, const Moving& moving) {
   if (moving.move.is_dry_run) return preview(call, moving);
-  const command::SetPlaces commit{moving.reader, moving.places, moving.move.back};
+  const command::CommitOffsets commit{moving.reader, moving.places, moving.move.back};
   const bool is_audited = !moving.is_commit() || service::rewinds(commit, moving.before.get());
   const std::string what = is_audited ? service::describe(commit, moving.before.get(), call->logs()) : "";
   auto ran = [call, moving, what](const tl::expected<Outcome, ErrorAnswer>& outcome) {
@@ -213,14 +213,14 @@ void set_places(const LogCall::Ptr& call, const Moving& moving) {
   call->service().store()->run(commit, call->grant(), std::move(ran), {.trace = call->request().trace});
 }
 
-void find_places_by_time(const LogCall::Ptr& call, Moving moving) {
-  std::vector<service::PartSince> parts;
-  for (const command::Place& place : moving.places) parts.push_back({place.part, moving.move.time_ms});
+void find_places_by_time(const TopicCall::Ptr& call, Moving moving) {
+  std::vector<service::TimeLookup> parts;
+  for (const command::CommittedOffset& place : moving.places) parts.push_back({place.part, moving.move.time_ms});
   auto found = [call, moving = std::move(moving)](const auto& times) mutable {
     call->resume();
     if (!times) return call->refuse(times.error());
     for (std::size_t at = 0; at < times->size(); ++at) {
-      if ((*times)[at].fault != service::PartFault::none) {
+      if ((*times)[at].fault != service::ReadError::none) {
         return call->refuse(refuse(503, ErrorCode::retry, "this member cannot search the topic at the moment",
                                    "try again, or ask another member"));
       }
@@ -231,7 +231,7 @@ void find_places_by_time(const LogCall::Ptr& call, Moving moving) {
   call->service().logs()->find_times(std::move(parts), call->grant(), std::move(found));
 }
 
-std::optional<Refusal> refuse_move(const ReaderMove& move, const state::NamedLog& log) {
+std::optional<Refusal> refuse_move(const OffsetReset& move, const state::Topic& log) {
   const std::size_t parts = log.parts.size();
   if (move.log_id.value_or(log.id) != log.id) {
     return refuse(404, ErrorCode::no_log,
@@ -243,7 +243,7 @@ std::optional<Refusal> refuse_move(const ReaderMove& move, const state::NamedLog
                   "the topic " + log.name + " has no partition " + std::to_string(*move.part),
                   "its partitions are 0 to " + std::to_string(parts - 1));
   }
-  if (move.to == ReaderMove::To::offsets && move.offsets.size() != (move.part ? 1 : parts)) {
+  if (move.to == OffsetReset::To::offsets && move.offsets.size() != (move.part ? 1 : parts)) {
     return refuse(
         400, ErrorCode::bad_packet,
         "\"offset\" is not one offset for each partition that is moved; " + log.name + " has " +
@@ -253,32 +253,32 @@ std::optional<Refusal> refuse_move(const ReaderMove& move, const state::NamedLog
   return std::nullopt;
 }
 
-Offset shifted(Offset offset, std::int64_t shift, const service::PartSpan& span) {
+Offset shifted(Offset offset, std::int64_t shift, const service::PartitionBounds& span) {
   const auto distance = static_cast<Offset>(shift);
   const Offset moved = shift < 0 ? offset - std::min(offset, 0 - distance) : offset + distance;
   return std::min(std::max(moved, span.first), span.next);
 }
 
-void find_places(const LogCall::Ptr& call, Moving moving) {
-  const state::NamedLog* log = call->find_or_refuse(moving.log);
+void find_places(const TopicCall::Ptr& call, Moving moving) {
+  const state::Topic* log = call->find_or_refuse(moving.log);
   if (log == nullptr) return;
-  const ReaderMove& move = moving.move;
+  const OffsetReset& move = moving.move;
   if (const auto refusal = refuse_move(move, *log)) return call->refuse(*refusal);
   for (std::size_t at = 0; at < (move.part ? 1 : log->parts.size()); ++at) {
-    const PartId part = log->parts[moving.part_number(at)];
-    const service::PartSpan span =
-        call->service().logs()->span(part, call->grant()).value_or(service::PartSpan{});
-    const state::Place* old = moving.previous(part);
-    if (move.to == ReaderMove::To::shift && old == nullptr) {
+    const PartitionId part = log->parts[moving.part_number(at)];
+    const service::PartitionBounds span =
+        call->service().logs()->span(part, call->grant()).value_or(service::PartitionBounds{});
+    const state::CommittedOffset* old = moving.previous(part);
+    if (move.to == OffsetReset::To::shift && old == nullptr) {
       return call->refuse(refuse(409, ErrorCode::refused,
                                  "the group " + printable(moving.reader) +
                                      " has no offset to shift in partition " +
                                      std::to_string(moving.part_number(at)) + " of " + moving.log,
                                  "name another partition, or set an offset"));
     }
-    const Offset next = move.to == ReaderMove::To::offsets ? move.offsets[at]
-                        : move.to == ReaderMove::To::shift ? shifted(old->next, move.shift, span)
-                        : move.to == ReaderMove::To::start ? span.first
+    const Offset next = move.to == OffsetReset::To::offsets ? move.offsets[at]
+                        : move.to == OffsetReset::To::shift ? shifted(old->next, move.shift, span)
+                        : move.to == OffsetReset::To::start ? span.first
                                                            : span.stable();
     // Nobody has read so far, and the reader would leave out the messages that are still to come.
     if (next > span.next) {
@@ -291,43 +291,43 @@ void find_places(const LogCall::Ptr& call, Moving moving) {
     moving.places.push_back({part, next});
     moving.ends.push_back(span.next);
   }
-  move.to == ReaderMove::To::time ? find_places_by_time(call, std::move(moving)) : set_places(call, moving);
+  move.to == OffsetReset::To::time ? find_places_by_time(call, std::move(moving)) : set_places(call, moving);
 }
 
-void begin_to_move_reader(const LogCall::Ptr& call) {
+void begin_to_move_reader(const TopicCall::Ptr& call) {
   const auto reader = reader_in_path(call->request());
   if (!reader) return call->refuse(reader.error());
   const auto log = log_in_path(call->request());
   if (!log) return call->refuse(log.error());
-  if (const auto why = service::refuse(call->grant(), service::OfLog{access::Right::read, *log}))
+  if (const auto why = service::refuse(call->grant(), service::OfTopic{access::Right::read, *log}))
     return call->refuse(*why);
   const auto move = read_reader_move(call->request().body(), now_ms_at(call->service()));
   if (!move) return call->refuse(move.error());
   Moving moving{*reader, *log, *move};
   if (moving.is_commit() && !move->back)
-    return call->confirm([moving](const LogCall::Ptr& same) { find_places(same, moving); });
-  with_groups(call, [call, moving](const state::Readers& groups) mutable {
-    if (const state::Reader* group = groups.find(moving.reader))
-      moving.before = std::make_shared<const state::Reader>(*group);
+    return call->confirm([moving](const TopicCall::Ptr& same) { find_places(same, moving); });
+  with_groups(call, [call, moving](const state::ConsumerGroups& groups) mutable {
+    if (const state::ConsumerGroup* group = groups.find(moving.reader))
+      moving.before = std::make_shared<const state::ConsumerGroup>(*group);
     moving.before || moving.move.may_create ? find_places(call, moving)
                                             : refuse_unknown_group(call, groups, moving);
   });
 }
 
-void begin_to_remove_reader(const LogCall::Ptr& call) {
+void begin_to_remove_reader(const TopicCall::Ptr& call) {
   const auto name = reader_in_path(call->request());
   if (!name) return call->refuse(name.error());
   // A command for readers raises the level of the cluster, which a reader that is not there is no reason for.
-  call->confirm([name = *name](const LogCall::Ptr& same) {
+  call->confirm([name = *name](const TopicCall::Ptr& same) {
     if (!same->service().logs()->is_prepared()) return same->refuse(no_such_reader(name));
     auto ran = [same, name](const tl::expected<Outcome, ErrorAnswer>& outcome) {
       same->resume();
-      same->audit(service::audit_of(service::describe(command::RemoveReader{name}), outcome));
+      same->audit(service::audit_of(service::describe(command::DeleteGroup{name}), outcome));
       if (!outcome) return same->refuse(outcome.error());
       if (outcome->verdict == Outcome::Verdict::done) return same->answer("{}\n");
       refuse_change(same, failure_of(*outcome), name);
     };
-    same->service().store()->run(command::RemoveReader{name}, same->grant(), std::move(ran),
+    same->service().store()->run(command::DeleteGroup{name}, same->grant(), std::move(ran),
                                  {.trace = same->request().trace});
   });
 }
@@ -335,19 +335,19 @@ void begin_to_remove_reader(const LogCall::Ptr& call) {
 }  // namespace
 
 asio::awaitable<Response> list_readers(Request request, Manner& /*manner*/, Exchange& exchange) {
-  return LogCall::serve(std::move(request), exchange, begin_to_list_readers);
+  return TopicCall::serve(std::move(request), exchange, begin_to_list_readers);
 }
 
 asio::awaitable<Response> show_reader(Request request, Manner& /*manner*/, Exchange& exchange) {
-  return LogCall::serve(std::move(request), exchange, begin_to_show_reader);
+  return TopicCall::serve(std::move(request), exchange, begin_to_show_reader);
 }
 
 asio::awaitable<Response> move_reader(Request request, Manner& /*manner*/, Exchange& exchange) {
-  return LogCall::serve(std::move(request), exchange, begin_to_move_reader);
+  return TopicCall::serve(std::move(request), exchange, begin_to_move_reader);
 }
 
 asio::awaitable<Response> remove_reader(Request request, Manner& /*manner*/, Exchange& exchange) {
-  return LogCall::serve(std::move(request), exchange, begin_to_remove_reader);
+  return TopicCall::serve(std::move(request), exchange, begin_to_remove_reader);
 }
 
 }  // namespace bellwether::http

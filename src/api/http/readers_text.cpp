@@ -10,12 +10,12 @@
 
 namespace bellwether::http {
 
-class ReadersText::Writer {
+class GroupsJson::Writer {
  public:
-  explicit Writer(const ReadersText& text) : text_(text), words_(*text.words_), lags_(text.view_) {}
+  explicit Writer(const GroupsJson& text) : text_(text), words_(*text.words_), lags_(text.view_) {}
 
   // Returns false, and writes nothing, if the reader is not shown. A listing passes no members, and gets no offsets.
-  bool add(const state::Reader& reader, const std::vector<service::GroupMember>* members) {
+  bool add(const state::ConsumerGroup& reader, const std::vector<service::GroupMember>* members) {
     const auto& logs = text_.view_.logs();
     auto behind_by_log = lags_.of(reader);
     std::erase_if(behind_by_log, [&logs](const auto& behind) { return !logs[behind.first].may_be_named; });
@@ -66,7 +66,7 @@ class ReadersText::Writer {
   // Clients write the assignments, which may therefore name any topic and partition.
   void add_assigned(const service::GroupMember& member, const service::GroupMember::Topic& topic) {
     const auto& logs = text_.view_.logs();
-    const auto log = std::ranges::lower_bound(logs, topic.name, {}, &state::LogView::Log::name);
+    const auto log = std::ranges::lower_bound(logs, topic.name, {}, &state::TopicsView::Topic::name);
     if (log == logs.end() || log->name != topic.name || !log->may_be_named) return;
     out.open_object().word(words_.topic, topic.name).open_list(words_.partitions);
     for (const std::int32_t partition : topic.partitions) {
@@ -78,7 +78,7 @@ class ReadersText::Writer {
     out.close_list().close_object();
   }
 
-  void add_owner(PartId part) {
+  void add_owner(PartitionId part) {
     const auto owner = owners_.find(part);
     if (owner == owners_.end()) return void(out.raw("owner", "null"));
     out.open_object("owner");
@@ -87,12 +87,12 @@ class ReadersText::Writer {
   }
 
   // Lists the partitions without a committed offset that have an owner, or that count for the group's lag.
-  void add_uncommitted(const state::Reader& group, const std::map<std::size_t, std::uint64_t>& lag_by_topic) {
+  void add_uncommitted(const state::ConsumerGroup& group, const std::map<std::size_t, std::uint64_t>& lag_by_topic) {
     bool is_open = false;
-    for (const state::LogView::Log& topic : text_.view_.logs()) {
+    for (const state::TopicsView::Topic& topic : text_.view_.logs()) {
       const auto partitions = text_.view_.parts_of(topic);
       for (std::size_t number = 0; number < partitions.size(); ++number) {
-        const state::LogView::Part& partition = partitions[number];
+        const state::TopicsView::Partition& partition = partitions[number];
         const bool has_lag = lag_by_topic.contains(partition.log) && partition.kept_from(0) > 0;
         if ((!has_lag && !owners_.contains(partition.id)) || group.find(partition.id) != nullptr) continue;
         if (!std::exchange(is_open, true)) out.open_list("uncommitted");
@@ -108,11 +108,11 @@ class ReadersText::Writer {
     if (is_open) out.close_list();
   }
 
-  void add_places(const state::Reader& reader, const state::LogView::Log& log) {
+  void add_places(const state::ConsumerGroup& reader, const state::TopicsView::Topic& log) {
     out.open_list(words_.offsets);
     const auto parts = text_.view_.parts_of(log);
     for (std::size_t number = 0; number < parts.size(); ++number) {
-      const state::Place* place = reader.find(parts[number].id);
+      const state::CommittedOffset* place = reader.find(parts[number].id);
       if (place == nullptr) continue;
       out.open_object()
           .number(words_.partition, number)
@@ -128,30 +128,30 @@ class ReadersText::Writer {
     out.close_list();
   }
 
-  const ReadersText& text_;
+  const GroupsJson& text_;
   const FieldNames& words_;
-  const state::LogView::Lags lags_;
-  std::map<PartId, const service::GroupMember*> owners_;
+  const state::TopicsView::Lags lags_;
+  std::map<PartitionId, const service::GroupMember*> owners_;
 };
 
-ReadersText::ReadersText(const state::Logs& logs, const service::LogService& parts,
+GroupsJson::GroupsJson(const state::Topics& logs, const service::TopicService& parts,
                          const service::GrantPtr& grant, const FieldNames& words)
     : view_(logs, {.may_name = [&grant](std::string_view log) { return service::may_use_log(grant, log); },
                    .first_kept =
-                       [&parts](PartId part) {
-                         return parts.span(part, service::own_work).value_or(service::PartSpan()).first;
+                       [&parts](PartitionId part) {
+                         return parts.span(part, service::own_work).value_or(service::PartitionBounds()).first;
                        }}),
       sees_all_(service::may_use_log(grant, {})),
       words_(&words) {}
 
-std::string ReadersText::of_all(const state::Readers& readers) const {
+std::string GroupsJson::of_all(const state::ConsumerGroups& readers) const {
   Writer writer(*this);
   writer.out.open_object().open_list(words_->groups);
-  readers.visit([&writer](const state::Reader& reader) { writer.add(reader, nullptr); });
+  readers.visit([&writer](const state::ConsumerGroup& reader) { writer.add(reader, nullptr); });
   return writer.out.close_list().close_object().take_line();
 }
 
-std::optional<std::string> ReadersText::of_one(const state::Reader& reader,
+std::optional<std::string> GroupsJson::of_one(const state::ConsumerGroup& reader,
                                                const std::vector<service::GroupMember>& members) const {
   Writer writer(*this);
   if (!writer.add(reader, &members)) return std::nullopt;

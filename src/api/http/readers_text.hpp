@@ -16,23 +16,23 @@
 
 namespace bellwether::http {
 
-class ReadersText {
+class GroupsJson {
  public:
   // A reader is shown with its places in the logs that the grant may use, and not at all if it has none there. Only a grant for all
   // logs sees readers without a place (LG8).
-  ReadersText(const state::Logs& logs, const service::LogService& parts, const service::GrantPtr& grant,
+  GroupsJson(const state::Topics& logs, const service::TopicService& parts, const service::GrantPtr& grant,
               const FieldNames& words);
 
   std::size_t parts() const { return view_.part_count(); }
-  std::string of_all(const state::Readers& readers) const;
+  std::string of_all(const state::ConsumerGroups& readers) const;
   // Returns nullopt if the reader is not shown.
-  std::optional<std::string> of_one(const state::Reader& reader,
+  std::optional<std::string> of_one(const state::ConsumerGroup& reader,
                                     const std::vector<service::GroupMember>& members = {}) const;
 
  private:
   class Writer;
 
-  state::LogView view_;
+  state::TopicsView view_;
   bool sees_all_ = false;
   const FieldNames* words_;
 };

@@ -25,7 +25,7 @@ struct OpenTransactions {
   std::optional<std::string> topic = {};
   state::Transactions table = state::Transactions();
   // These are the topics that the grant may use.
-  std::vector<std::pair<std::string, std::vector<PartId>>> topics = {};
+  std::vector<std::pair<std::string, std::vector<PartitionId>>> topics = {};
 };
 
 class TransactionsWriter {
@@ -83,11 +83,11 @@ class TransactionsWriter {
 
   const OpenTransactions& source_;
   const std::uint64_t now_ms_ = wall_clock_ms();
-  std::map<PartId, PartitionName> names_;
+  std::map<PartitionId, PartitionName> names_;
   JsonWriter out_;
 };
 
-void respond_with_transactions(const LogCall::Ptr& call, OpenTransactions source) {
+void respond_with_transactions(const TopicCall::Ptr& call, OpenTransactions source) {
   constexpr std::uint64_t line_bytes = 128;
   source.table = call->service().logs()->transactions();
   const std::uint64_t lines = source.table.open_count() + source.table.open_partition_count();
@@ -100,7 +100,7 @@ void respond_with_transactions(const LogCall::Ptr& call, OpenTransactions source
   call->answer(cost, [source = std::move(source)] { return TransactionsWriter(source).write(); });
 }
 
-void begin_to_list_transactions(const LogCall::Ptr& call) {
+void begin_to_list_transactions(const TopicCall::Ptr& call) {
   constexpr std::array<std::string_view, 3> known = {"limit", "topic", "local"};
   const std::string_view query = target_of(call->request()).query;
   if (const auto refusal = refuse_misspelt(query, known)) return call->refuse(*refusal);
@@ -113,7 +113,7 @@ void begin_to_list_transactions(const LogCall::Ptr& call) {
           refuse(400, ErrorCode::bad_packet, "limit is not a whole number", "write limit=100, for example"));
     source.limit = *limit;
   }
-  call->confirm([source](const LogCall::Ptr& same) { respond_with_transactions(same, source); });
+  call->confirm([source](const TopicCall::Ptr& same) { respond_with_transactions(same, source); });
 }
 
 Refusal no_open_transaction(std::string_view id) {
@@ -122,8 +122,8 @@ Refusal no_open_transaction(std::string_view id) {
                 "bellwetherctl transactions lists the open transactions");
 }
 
-void abort_open_transaction(const LogCall::Ptr& call, const std::string& name) {
-  service::LogService& logs = *call->service().logs();
+void abort_open_transaction(const TopicCall::Ptr& call, const std::string& name) {
+  service::TopicService& logs = *call->service().logs();
   const state::TransactionalId* id = logs.transactions().find(name);
   const state::OpenTransaction* open =
       id == nullptr ? nullptr : logs.transactions().find_open(id->current.id);
@@ -140,21 +140,21 @@ void abort_open_transaction(const LogCall::Ptr& call, const std::string& name) {
   });
 }
 
-void begin_to_abort_transaction(const LogCall::Ptr& call) {
+void begin_to_abort_transaction(const TopicCall::Ptr& call) {
   const std::string_view path = target_of(call->request()).path;
   const std::string id = decoded(path.substr(path.rfind('/') + 1));
   if (const auto refusal = service::refuse_transactional_id(call->grant(), id)) return call->refuse(*refusal);
-  call->confirm([id](const LogCall::Ptr& same) { abort_open_transaction(same, id); });
+  call->confirm([id](const TopicCall::Ptr& same) { abort_open_transaction(same, id); });
 }
 
 }  // namespace
 
 asio::awaitable<Response> list_transactions(Request request, Manner& /*manner*/, Exchange& exchange) {
-  return LogCall::serve(std::move(request), exchange, begin_to_list_transactions);
+  return TopicCall::serve(std::move(request), exchange, begin_to_list_transactions);
 }
 
 asio::awaitable<Response> abort_transaction(Request request, Manner& /*manner*/, Exchange& exchange) {
-  return LogCall::serve(std::move(request), exchange, begin_to_abort_transaction);
+  return TopicCall::serve(std::move(request), exchange, begin_to_abort_transaction);
 }
 
 }  // namespace bellwether::http

@@ -30,9 +30,9 @@ constexpr std::int32_t on_group = read | remove | describe;
 // The caller must have checked that the token may see the topic.
 inline std::int32_t on_topic(const service::GrantPtr& grant, std::string_view name) {
   std::int32_t allowed = describe | describe_configs;
-  if (!service::refuse(grant, service::OfLog{access::Right::read, name})) allowed |= read;
-  if (!service::refuse(grant, service::OfLog{access::Right::append, name})) allowed |= write | create;
-  if (!service::refuse(grant, service::OfLog{access::Right::manage, name}))
+  if (!service::refuse(grant, service::OfTopic{access::Right::read, name})) allowed |= read;
+  if (!service::refuse(grant, service::OfTopic{access::Right::append, name})) allowed |= write | create;
+  if (!service::refuse(grant, service::OfTopic{access::Right::manage, name}))
     allowed |= create | remove | alter | alter_configs;
   return allowed;
 }
@@ -40,7 +40,7 @@ inline std::int32_t on_topic(const service::GrantPtr& grant, std::string_view na
 inline std::int32_t on_cluster(const service::GrantPtr& grant) {
   std::int32_t allowed = describe | describe_configs;
   if (!service::refuse(grant, access::Right::append)) allowed |= idempotent_write;
-  if (!service::refuse(grant, service::OfLog{access::Right::manage, {}})) allowed |= create;
+  if (!service::refuse(grant, service::OfTopic{access::Right::manage, {}})) allowed |= create;
   return allowed;
 }
 

@@ -20,7 +20,7 @@ constexpr std::uint64_t uuid_prefix = 0x6265'6c6c'7765'7468;
 // The timer's handler owns the wait.
 class LeaderWait : public std::enable_shared_from_this<LeaderWait> {
  public:
-  LeaderWait(service::LogService& logs, const asio::any_io_executor& executor, std::function<void(bool)> then)
+  LeaderWait(service::TopicService& logs, const asio::any_io_executor& executor, std::function<void(bool)> then)
       : logs_(logs), timer_(executor, limits::leader_timeout), then_(std::move(then)) {}
 
   void start() {
@@ -50,7 +50,7 @@ class LeaderWait : public std::enable_shared_from_this<LeaderWait> {
     if (const auto then = std::exchange(then_, nullptr)) then(is_confirmed);
   }
 
-  service::LogService& logs_;
+  service::TopicService& logs_;
   asio::steady_timer timer_;
   std::function<void(bool)> then_;
   Subscription watch_;
@@ -68,8 +68,8 @@ struct ListedBroker {
   }
 };
 
-bool is_broker(const MemberStatus& member, const service::LogService::MemberState& state,
-               const service::LogService::Leadership& leadership) {
+bool is_broker(const MemberStatus& member, const service::TopicService::MemberState& state,
+               const service::TopicService::Leadership& leadership) {
   if (state.has_stopped) return false;
   if (leadership.leader == nobody) return member.id != leadership.self;
   return member.reachable || member.unreachable_ms < limits::silent_broker_ms;
@@ -102,7 +102,7 @@ void write_brokers(Wire& io, const ClusterView& view, bool with_racks) {
 }
 
 ClusterView view_of(const RequestContext& context) {
-  const service::LogService& logs = *context.service().logs();
+  const service::TopicService& logs = *context.service().logs();
   const auto leadership = logs.leadership();
   const StatusAnswer status = std::get<StatusAnswer>(context.service().status());
   ClusterView view;
@@ -139,7 +139,7 @@ void with_leader(const ContextPtr& context, std::function<void(bool)> then) {
   std::make_shared<LeaderWait>(*context->service().logs(), context->executor(), std::move(done))->start();
 }
 
-Uuid uuid_of(const state::NamedLog& topic) {
+Uuid uuid_of(const state::Topic& topic) {
   Uuid uuid{};
   // The highest bit stays 0, or the id's base64 form could begin with a hyphen, which tools take for an option.
   records::store_big_endian<std::uint64_t>(uuid.data(), uuid_prefix ^ topic.origin >> 1);
@@ -147,15 +147,15 @@ Uuid uuid_of(const state::NamedLog& topic) {
   return uuid;
 }
 
-const state::NamedLog* find_topic(const state::Logs& logs, const Uuid& uuid) {
-  const state::NamedLog* topic =
-      logs.find(LogId{records::load_big_endian<std::uint64_t>(uuid.data() + sizeof uuid_prefix)});
+const state::Topic* find_topic(const state::Topics& logs, const Uuid& uuid) {
+  const state::Topic* topic =
+      logs.find(TopicId{records::load_big_endian<std::uint64_t>(uuid.data() + sizeof uuid_prefix)});
   return topic != nullptr && uuid_of(*topic) == uuid ? topic : nullptr;
 }
 
-std::int64_t shown_offset(const state::Logs& logs, PartId partition, Offset position,
+std::int64_t shown_offset(const state::Topics& logs, PartitionId partition, Offset position,
                           service::Isolation isolation) {
-  if (const state::Part* stored = logs.find(partition)) {
+  if (const state::Partition* stored = logs.find(partition)) {
     position = stored->gaps.highest(position);
     const Offset end = isolation == service::Isolation::committed ? stored->stable() : stored->next;
     if (position == end) position = stored->gaps.lowest(position);
@@ -163,7 +163,7 @@ std::int64_t shown_offset(const state::Logs& logs, PartId partition, Offset posi
   return static_cast<std::int64_t>(position);
 }
 
-std::optional<PartId> find_partition(const state::NamedLog* topic, std::int32_t partition_index) {
+std::optional<PartitionId> find_partition(const state::Topic* topic, std::int32_t partition_index) {
   const auto index = static_cast<std::size_t>(partition_index);
   if (topic == nullptr || partition_index < 0 || index >= topic->parts.size()) return std::nullopt;
   return topic->parts[index];

@@ -10,7 +10,7 @@
 
 #include "api/kafka/request_context.hpp"
 #include "api/kafka/wire.hpp"
-#include "protocol/ids.hpp"
+#include "protocol/topic_ids.hpp"
 #include "service/part_reads.hpp"
 #include "state/logs.hpp"
 
@@ -60,16 +60,16 @@ ClusterView view_of(const RequestContext& context);
 // the connection is closed once the response is sent, so that the client turns to another broker.
 void with_leader(const ContextPtr& context, std::function<void(bool is_confirmed)> then);
 
-Uuid uuid_of(const state::NamedLog& topic);
+Uuid uuid_of(const state::Topic& topic);
 // Returns null if no topic has this id.
-const state::NamedLog* find_topic(const state::Logs& logs, const Uuid& uuid);
+const state::Topic* find_topic(const state::Topics& logs, const Uuid& uuid);
 
 // Returns the offset that clients are told for a position in a partition. They count messages by subtracting
 // offsets, so a position in a gap (LG13) is shown next to a message: the one after the gap if the client can read one.
-std::int64_t shown_offset(const state::Logs& logs, PartId partition, Offset position,
+std::int64_t shown_offset(const state::Topics& logs, PartitionId partition, Offset position,
                           service::Isolation isolation = service::Isolation::uncommitted);
 
 // Returns nullopt if the topic is null or has no such partition.
-std::optional<PartId> find_partition(const state::NamedLog* topic, std::int32_t partition_index);
+std::optional<PartitionId> find_partition(const state::Topic* topic, std::int32_t partition_index);
 
 }  // namespace bellwether::kafka

@@ -139,11 +139,11 @@ class Metadata : public std::enable_shared_from_this<Metadata> {
     for (const MetadataRequest::Topic& topic : *request_.topics) {
       const std::string_view name = topic.name.value_or("");
       if (!is_log_name(name) || logs_.logs().find(name) != nullptr) continue;
-      if (service::refuse(context_->grant(), service::OfLog{access::Right::append, name})) continue;
+      if (service::refuse(context_->grant(), service::OfTopic{access::Right::append, name})) continue;
       outcomes_.emplace(name, Code::leader_not_available);
       if (outcomes_.size() > auto_created_topics_max) continue;
       ++awaited_;
-      ChangeLogRequest change{.action = ChangeLogRequest::Action::ensure, .log = std::string(name)};
+      ChangeTopicRequest change{.action = ChangeTopicRequest::Action::ensure, .log = std::string(name)};
       logs_.change(
           std::move(change), context_->grant(),
           [self = shared_from_this(), name](const auto& response) { self->on_created(name, response); });
@@ -180,7 +180,7 @@ class Metadata : public std::enable_shared_from_this<Metadata> {
     context_->respond(std::move(response), cost);
   }
 
-  MetadataResponse::Topic describe(const state::NamedLog& topic) const {
+  MetadataResponse::Topic describe(const state::Topic& topic) const {
     return {Code::none,
             topic.name,
             uuid_of(topic),
@@ -193,14 +193,14 @@ class Metadata : public std::enable_shared_from_this<Metadata> {
   MetadataResponse::Topic describe(const MetadataRequest::Topic& requested) const {
     if (requested.is_by_id()) {
       if (!is_confirmed_) return {Code::leader_not_available, std::nullopt, requested.topic_id};
-      const state::NamedLog* topic = find_topic(logs_.logs(), requested.topic_id);
+      const state::Topic* topic = find_topic(logs_.logs(), requested.topic_id);
       if (topic != nullptr && service::may_use_log(context_->grant(), topic->name)) return describe(*topic);
       return {topic == nullptr ? Code::unknown_topic_id : Code::topic_authorization_failed, std::nullopt,
               requested.topic_id};
     }
     const std::string name(requested.name.value_or(""));
     if (!service::may_use_log(context_->grant(), name)) return {Code::topic_authorization_failed, name};
-    if (const state::NamedLog* topic = logs_.logs().find(name); topic != nullptr && is_confirmed_)
+    if (const state::Topic* topic = logs_.logs().find(name); topic != nullptr && is_confirmed_)
       return describe(*topic);
     if (!is_log_name(name)) return {Code::invalid_topic_exception, name};
     if (!is_confirmed_) return {Code::leader_not_available, name};
@@ -211,7 +211,7 @@ class Metadata : public std::enable_shared_from_this<Metadata> {
 
   const ContextPtr context_;
   const MetadataRequest request_;
-  service::LogService& logs_;
+  service::TopicService& logs_;
   const StepName step_ = StepName::current();
   bool is_confirmed_ = false;
   // The leader runs with `--no-new-logs`.

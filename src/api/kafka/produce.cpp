@@ -154,7 +154,7 @@ class Produce : public std::enable_shared_from_this<Produce> {
 
   // Returns nullopt if there is nothing to apply. A follower's configs may be stale.
   std::optional<TopicRules> rules_of(std::string_view name) const {
-    const state::NamedLog* topic = logs_.logs().find(name);
+    const state::Topic* topic = logs_.logs().find(name);
     if (topic == nullptr || topic->policy.rules == TopicRules() || is_unchecked_ ||
         !logs_.leadership().is_here())
       return std::nullopt;
@@ -229,7 +229,7 @@ class Produce : public std::enable_shared_from_this<Produce> {
   void append(const Target& target) {
     ProducePartition& partition = *target.partition;
     if (const auto refusal =
-            service::refuse(context_->grant(), service::OfLog{access::Right::append, target.topic}))
+            service::refuse(context_->grant(), service::OfTopic{access::Right::append, target.topic}))
       return partition.refuse(Code::topic_authorization_failed, refusal->message);
     if (partition.header.is_transactional) {
       if (const auto why = why_id_is_refused(context_->grant(), request_.transactional_id))
@@ -243,7 +243,7 @@ class Produce : public std::enable_shared_from_this<Produce> {
     if (needs_copy(partition)) partition.records = partition.copy_to_store();
     ++awaited_;
     ++context_->client().batches_in_flight;
-    service::LogService::RecordBatch batch{std::string(target.topic),
+    service::TopicService::RecordBatch batch{std::string(target.topic),
                                            static_cast<std::uint32_t>(partition.index),
                                            partition.header.count,
                                            std::move(partition.records),
@@ -296,7 +296,7 @@ class Produce : public std::enable_shared_from_this<Produce> {
     count_down();
   }
 
-  std::optional<PartId> find_target(const Target& target) const {
+  std::optional<PartitionId> find_target(const Target& target) const {
     return find_partition(logs_.logs().find(target.topic), target.partition->index);
   }
 
@@ -334,7 +334,7 @@ class Produce : public std::enable_shared_from_this<Produce> {
 
   const ContextPtr context_;
   ProduceRequest request_;
-  service::LogService& logs_;
+  service::TopicService& logs_;
   const StepName step_ = StepName::current();
   PauseHandle pause_;
   // The connection's next request, if that has started before this one has appended all its batches.

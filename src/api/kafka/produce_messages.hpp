@@ -199,7 +199,7 @@ struct ProduceRequest {
   // A few compressed bytes can keep a worker busy for long, which an unauthorized client must not cause.
   void refuse_unauthorized(const service::GrantPtr& grant) {
     for (ProduceTopic& topic : topic_data) {
-      if (!service::refuse(grant, service::OfLog{access::Right::append, topic.name})) continue;
+      if (!service::refuse(grant, service::OfTopic{access::Right::append, topic.name})) continue;
       for (ProducePartition& partition : topic.partitions)
         partition.error_code = Code::topic_authorization_failed;
     }

@@ -65,7 +65,7 @@ void SharedState::warn(const std::string& line) {
 }
 
 Index SharedState::decided() const {
-  const service::LogService* logs = service.logs();
+  const service::TopicService* logs = service.logs();
   return logs == nullptr ? 0 : logs->decided();
 }
 

@@ -97,11 +97,11 @@ void respond_to_add(const ContextPtr& context, AddPartitionsToTxnRequest& reques
 }
 
 // Returns the partitions that may be added, and gives the others their errors.
-std::vector<PartId> addable_partitions(const RequestContext& context, TopicErrors& topics) {
-  std::vector<PartId> addable;
+std::vector<PartitionId> addable_partitions(const RequestContext& context, TopicErrors& topics) {
+  std::vector<PartitionId> addable;
   for (auto& [name, partitions] : topics) {
     const bool may_append = !context.grant() || context.grant()->may_use_log(access::Right::append, name);
-    const state::NamedLog* topic = context.service().logs()->logs().find(name);
+    const state::Topic* topic = context.service().logs()->logs().find(name);
     for (PartitionError& partition : partitions) {
       const auto id = find_partition(topic, partition.partition_index);
       if (!may_append) {

@@ -43,15 +43,15 @@ void Monitor::start() {
 }
 
 Monitor::Facts Monitor::gather() const {
-  const service::LogService& logs = *service_.logs();
-  const state::LogView::Viewer everything{
+  const service::TopicService& logs = *service_.logs();
+  const state::TopicsView::Viewer everything{
       [](std::string_view) { return true; },
-      [&logs](PartId partition) {
-        return logs.span(partition, service::own_work).value_or(service::PartSpan()).first;
+      [&logs](PartitionId partition) {
+        return logs.span(partition, service::own_work).value_or(service::PartitionBounds()).first;
       }};
   const state::Store store = service_.store()->snapshot();
   return {{std::get<StatusAnswer>(service_.status()), service_.vitals()},
-          {state::LogView(logs.logs(), everything), store.readers(), logs.transactions(), logs.now_ms()},
+          {state::TopicsView(logs.logs(), everything), store.readers(), logs.transactions(), logs.now_ms()},
           store,
           consul::Nodes(service_),
           history_,

@@ -31,7 +31,7 @@ struct History {
     Time since;
   };
   std::map<NodeId, Time> behind_since;
-  std::map<std::string, std::map<PartId, Standstill>> standstills;
+  std::map<std::string, std::map<PartitionId, Standstill>> standstills;
 };
 
 struct MemberFacts {
@@ -40,8 +40,8 @@ struct MemberFacts {
 };
 
 struct TopicFacts {
-  state::LogView topics;
-  state::Readers groups;
+  state::TopicsView topics;
+  state::ConsumerGroups groups;
   state::Transactions transactions;
   std::uint64_t wall_clock_ms = 0;
 };

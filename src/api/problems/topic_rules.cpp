@@ -8,23 +8,23 @@
 namespace bellwether::problems {
 namespace {
 
-using Partition = state::LogView::Part;
+using Partition = state::TopicsView::Partition;
 using std::chrono::milliseconds;
 
 class TopicRules {
  public:
   TopicRules(const TopicFacts& facts, const History& history, Time now)
       : facts_(facts), history_(history), now_(now) {
-    for (const state::LogView::Log& topic : facts.topics.logs()) {
+    for (const state::TopicsView::Topic& topic : facts.topics.logs()) {
       for (const Partition& partition : facts.topics.parts_of(topic)) partitions_[partition.id] = &partition;
     }
     facts.transactions.visit_open(
         [this](const state::OpenTransaction& open) { return note_holds(open), true; });
   }
 
-  void follow(const state::Reader& group, History& next) const;
+  void follow(const state::ConsumerGroup& group, History& next) const;
   void check(const state::OpenTransaction& open, Report& report) const;
-  void check(const state::Reader& group, Report& report) const;
+  void check(const state::ConsumerGroup& group, Report& report) const;
 
  private:
   // The oldest open transaction of a partition holds back everything from this offset on.
@@ -33,7 +33,7 @@ class TopicRules {
     Offset from = 0;
   };
 
-  const Partition* find(PartId id) const { return partitions_.contains(id) ? partitions_.at(id) : nullptr; }
+  const Partition* find(PartitionId id) const { return partitions_.contains(id) ? partitions_.at(id) : nullptr; }
   const std::string& topic_of(const Partition& partition) const {
     return facts_.topics.logs()[partition.log].name;
   }
@@ -44,19 +44,19 @@ class TopicRules {
     return milliseconds(facts_.wall_clock_ms - std::min(facts_.wall_clock_ms, open.opened_wall_ms));
   }
   void note_holds(const state::OpenTransaction& open);
-  void check_waiting(const state::Reader& group, Report& report) const;
+  void check_waiting(const state::ConsumerGroup& group, Report& report) const;
   // Returns the transaction for which a consumer at this offset waits, or null.
-  const state::OpenTransaction* holder_of(const state::Place& offset) const;
-  Time unchanged_since(const state::Reader& group, const state::Place& offset) const;
+  const state::OpenTransaction* holder_of(const state::CommittedOffset& offset) const;
+  Time unchanged_since(const state::ConsumerGroup& group, const state::CommittedOffset& offset) const;
   Problem about(const state::OpenTransaction& open, const Partition& partition, const Report& report) const;
-  std::optional<Problem> stall_of(const state::Reader& group, const state::Place& offset,
+  std::optional<Problem> stall_of(const state::ConsumerGroup& group, const state::CommittedOffset& offset,
                                   const Partition& partition, const Report& report) const;
 
   const TopicFacts& facts_;
   const History& history_;
   const Time now_;
-  std::unordered_map<PartId, const Partition*> partitions_;
-  std::unordered_map<PartId, Hold> holds_;
+  std::unordered_map<PartitionId, const Partition*> partitions_;
+  std::unordered_map<PartitionId, Hold> holds_;
 };
 
 void TopicRules::note_holds(const state::OpenTransaction& open) {
@@ -69,14 +69,14 @@ void TopicRules::note_holds(const state::OpenTransaction& open) {
 
 // A consumer may have committed the offset of the previous transaction's marker. A group beyond the transaction's
 // first offset reads uncommitted messages, and is not held back.
-const state::OpenTransaction* TopicRules::holder_of(const state::Place& offset) const {
+const state::OpenTransaction* TopicRules::holder_of(const state::CommittedOffset& offset) const {
   const auto hold = holds_.find(offset.part);
   if (hold == holds_.end()) return nullptr;
   return offset.next == hold->second.from || offset.next + 1 == hold->second.from ? hold->second.by : nullptr;
 }
 
 // The time of the last commit would not do, because a stuck consumer may commit the same offset again and again.
-Time TopicRules::unchanged_since(const state::Reader& group, const state::Place& offset) const {
+Time TopicRules::unchanged_since(const state::ConsumerGroup& group, const state::CommittedOffset& offset) const {
   const auto known = history_.standstills.find(group.name());
   if (known == history_.standstills.end()) return now_;
   const auto standstill = known->second.find(offset.part);
@@ -85,8 +85,8 @@ Time TopicRules::unchanged_since(const state::Reader& group, const state::Place&
              : now_;
 }
 
-void TopicRules::follow(const state::Reader& group, History& next) const {
-  group.visit_places([&](const state::Place& offset) {
+void TopicRules::follow(const state::ConsumerGroup& group, History& next) const {
+  group.visit_places([&](const state::CommittedOffset& offset) {
     const Partition* partition = find(offset.part);
     // Waiting for a transaction does not count, or the group would look stuck as soon as that has ended.
     if (partition != nullptr && partition->kept_from(offset.next) > 0 && holder_of(offset) == nullptr)
@@ -120,7 +120,7 @@ void TopicRules::check(const state::OpenTransaction& open, Report& report) const
   for (const auto& [topic, partition] : first_of_topic) report.add(about(open, *partition, report));
 }
 
-std::optional<Problem> TopicRules::stall_of(const state::Reader& group, const state::Place& offset,
+std::optional<Problem> TopicRules::stall_of(const state::ConsumerGroup& group, const state::CommittedOffset& offset,
                                             const Partition& partition, const Report& report) const {
   const std::uint64_t lag = partition.kept_from(offset.next);
   if (lag == 0) return std::nullopt;
@@ -151,13 +151,13 @@ std::optional<Problem> TopicRules::stall_of(const state::Reader& group, const st
 }
 
 // A token sees these clients on the same terms as the group's members.
-void TopicRules::check_waiting(const state::Reader& group, Report& report) const {
+void TopicRules::check_waiting(const state::ConsumerGroup& group, Report& report) const {
   std::string clients;
   for (const std::string& client : service::waiting_clients_of(group))
     clients += (clients.empty() ? "" : ", ") + client;
   if (clients.empty()) return;
   const service::GrantPtr& grant = report.query().grant;
-  const auto name_topic = [this](PartId id) {
+  const auto name_topic = [this](PartitionId id) {
     return find(id) == nullptr ? std::nullopt : std::optional<std::string_view>(topic_of(*find(id)));
   };
   if (service::refuse(grant, access::Right::operate) &&
@@ -174,11 +174,11 @@ void TopicRules::check_waiting(const state::Reader& group, Report& report) const
 }
 
 // A group has at most one problem of each kind for each topic.
-void TopicRules::check(const state::Reader& group, Report& report) const {
+void TopicRules::check(const state::ConsumerGroup& group, Report& report) const {
   check_waiting(group, report);
   std::map<std::size_t, bool> is_stalled;
   std::map<std::size_t, std::pair<const Partition*, std::uint64_t>> losses;
-  group.visit_places([&](const state::Place& offset) {
+  group.visit_places([&](const state::CommittedOffset& offset) {
     const Partition* partition = find(offset.part);
     if (partition == nullptr) return;
     if (const std::uint64_t lost = partition->gaps.count(offset.next, partition->deleted_end)) {
@@ -209,7 +209,7 @@ void TopicRules::check(const state::Reader& group, Report& report) const {
 
 void follow_groups(const TopicFacts& facts, const History& before, Time now, History& next) {
   const TopicRules rules(facts, before, now);
-  facts.groups.visit([&](const state::Reader& group) { rules.follow(group, next); });
+  facts.groups.visit([&](const state::ConsumerGroup& group) { rules.follow(group, next); });
 }
 
 void check_topics(const TopicFacts& facts, const History& history, Time now, Report& report) {
@@ -217,7 +217,7 @@ void check_topics(const TopicFacts& facts, const History& history, Time now, Rep
   facts.transactions.visit_open(
       [&](const state::OpenTransaction& open) { return rules.check(open, report), true; });
   const std::string& wanted = report.query().group;
-  facts.groups.visit([&](const state::Reader& group) {
+  facts.groups.visit([&](const state::ConsumerGroup& group) {
     if (wanted.empty() || wanted == group.name()) rules.check(group, report);
   });
 }

@@ -27,7 +27,7 @@ std::size_t body_bytes(const Packet& request) {
 }
 
 bool is_change(const Packet& request) {
-  return std::holds_alternative<ChangeLogRequest>(request) ||
+  return std::holds_alternative<ChangeTopicRequest>(request) ||
          std::holds_alternative<AbortTransactionRequest>(request);
 }
 
@@ -116,7 +116,7 @@ asio::awaitable<Packet> LeaderLine::carry(Packet request, Clock::time_point bega
     if (next == Attempts::Next::repeat && numbering_.sender == sender) co_await pause();
   }
   if (next == Attempts::Next::unknown) last = unknown_fate(kind);
-  if (next == Attempts::Next::unknown && std::holds_alternative<ChangeLogRequest>(request))
+  if (next == Attempts::Next::unknown && std::holds_alternative<ChangeTopicRequest>(request))
     last =
         refusal(ErrorCode::unknown, "the request timed out, and it is unknown whether the topic was changed",
                 "look at the topic, or ask again");
@@ -231,7 +231,7 @@ std::optional<replication::RequestId> LeaderLine::submit(Asker asker, const Pack
   } else if (const auto* renew = std::get_if<RenewRequest>(&request)) {
     step->renew(id, renew->sessions, renew->only_asks);
   } else {
-    step->change_log(id, std::get<ChangeLogRequest>(request));
+    step->change_log(id, std::get<ChangeTopicRequest>(request));
   }
   return id;
 }

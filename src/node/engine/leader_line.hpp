@@ -28,7 +28,7 @@ class LeaderLine : public std::enable_shared_from_this<LeaderLine> {
   LeaderLine(asio::io_context& io, NodeId self, Engine& engine)
       : io_(io), self_(self), engine_(engine), wakeup_(io.get_executor()) {}
 
-  // Takes an AppendRequest, a RegisterRequest, a ChangeLogRequest, an AbortTransactionRequest, a RunRequest or a
+  // Takes an AppendRequest, a RegisterRequest, a ChangeTopicRequest, an AbortTransactionRequest, a RunRequest or a
   // RenewRequest that has waited since `began`. Returns the answer that belongs to it, or an ErrorAnswer.
   // The line numbers commands, and appends that have neither a producer nor a key.
   asio::awaitable<Packet> carry(Packet request, Clock::time_point began);

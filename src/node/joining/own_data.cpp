@@ -195,7 +195,7 @@ void OwnData::note_removal(const replication::StableState& log) {
 
 void OwnData::say_what_was_found(const storage::LogStore::Opened& opened) const {
   const auto archive = opened.store->archive();
-  const state::Logs& topics = opened.state.decided_state().logs();
+  const state::Topics& topics = opened.state.decided_state().logs();
   const Offset dropped =
       archive ? storage::offset_in(archive->cut.dropped, messages_part) : opened.store->base().next_offset;
   const Offset first = std::max(dropped, topics.messages().first);

@@ -6,18 +6,18 @@
 
 namespace bellwether::node {
 
-AbortSearch::AbortSearch(storage::GroupPicker batches, Filters filters)
+AbortSearch::AbortSearch(storage::BatchPicker batches, Filters filters)
     : batches_(std::move(batches)), filters_(std::move(filters)) {
-  for (const StoredGroup& batch : batches_.groups()) {
+  for (const StoredBatch& batch : batches_.groups()) {
     if (const auto found = filters_.find(batch.part); found != filters_.end()) found->second.add(batch);
   }
   std::erase_if(filters_, [](const auto& each) { return !each.second.wants(); });
   for (const auto& [partition, filter] : filters_) unfinished_.push_back(partition);
 }
 
-std::vector<storage::PartWant> AbortSearch::next_round() {
-  std::vector<storage::PartWant> wants;
-  for (const PartId partition : std::exchange(unfinished_, {})) {
+std::vector<storage::WantedPartition> AbortSearch::next_round() {
+  std::vector<storage::WantedPartition> wants;
+  for (const PartitionId partition : std::exchange(unfinished_, {})) {
     const records::AbortFilter& filter = filters_.at(partition);
     wants.push_back({.part = txn::abort_list_of(partition),
                      .offset = filter.wants().value(),
@@ -28,17 +28,17 @@ std::vector<storage::PartWant> AbortSearch::next_round() {
   return wants;
 }
 
-void AbortSearch::take(storage::GroupPicker& items) {
-  std::set<PartId> broken;
-  for (const StoredGroup& item : items.groups()) {
+void AbortSearch::take(storage::BatchPicker& items) {
+  std::set<PartitionId> broken;
+  for (const StoredBatch& item : items.groups()) {
     records::AbortFilter& filter = filters_.at(txn::partition_of(item.part));
     if (filter.wants() && !filter.take(item)) broken.insert(item.part);
   }
-  for (const storage::PartWant& list : items.wants()) {
-    const PartId partition = txn::partition_of(list.part);
+  for (const storage::WantedPartition& list : items.wants()) {
+    const PartitionId partition = txn::partition_of(list.part);
     const auto position = filters_.at(partition).wants();
     if (!position) continue;
-    if (list.state == storage::PartWant::State::unreadable) {
+    if (list.state == storage::WantedPartition::State::unreadable) {
       give_up(partition, items.damage());
     } else if (list.offset >= list.until || broken.contains(list.part)) {
       give_up(partition,
@@ -50,20 +50,20 @@ void AbortSearch::take(storage::GroupPicker& items) {
 }
 
 // The want loses its progress, so that the next read begins where this one did.
-void AbortSearch::give_up(PartId partition, const std::string& why) {
-  storage::PartWant& want =
-      *std::ranges::lower_bound(batches_.wants(), partition, {}, &storage::PartWant::part);
+void AbortSearch::give_up(PartitionId partition, const std::string& why) {
+  storage::WantedPartition& want =
+      *std::ranges::lower_bound(batches_.wants(), partition, {}, &storage::WantedPartition::part);
   want.offset = 0;
   want.has_group = false;
   batches_.give_up(want, why);
 }
 
-storage::GroupPicker& AbortSearch::finish() {
-  std::erase_if(batches_.groups(), [this](const StoredGroup& batch) {
+storage::BatchPicker& AbortSearch::finish() {
+  std::erase_if(batches_.groups(), [this](const StoredBatch& batch) {
     const auto found = filters_.find(batch.part);
     return found != filters_.end() && found->second.wants();
   });
-  for (StoredGroup& batch : batches_.groups()) {
+  for (StoredBatch& batch : batches_.groups()) {
     if (const auto found = filters_.find(batch.part); found != filters_.end()) found->second.apply(batch);
   }
   return batches_;

@@ -16,24 +16,24 @@ namespace bellwether::node {
 class AbortSearch {
  public:
   // Only these partitions of the read are filtered.
-  using Filters = std::map<PartId, records::AbortFilter>;
+  using Filters = std::map<PartitionId, records::AbortFilter>;
 
-  static constexpr storage::GroupPicker::Limits round_limits{.bytes_max = 32 * 1024, .groups_max = 1024};
+  static constexpr storage::BatchPicker::Limits round_limits{.bytes_max = 32 * 1024, .groups_max = 1024};
 
-  AbortSearch(storage::GroupPicker batches, Filters filters);
+  AbortSearch(storage::BatchPicker batches, Filters filters);
 
   bool is_done() const { return unfinished_.empty(); }
-  std::vector<storage::PartWant> next_round();
-  void take(storage::GroupPicker& items);
+  std::vector<storage::WantedPartition> next_round();
+  void take(storage::BatchPicker& items);
   // Omits the aborted batches. A partition whose list could not be followed is unreadable, and has no batches.
-  storage::GroupPicker& finish();
+  storage::BatchPicker& finish();
 
  private:
-  void give_up(PartId partition, const std::string& why);
+  void give_up(PartitionId partition, const std::string& why);
 
-  storage::GroupPicker batches_;
+  storage::BatchPicker batches_;
   Filters filters_;
-  std::vector<PartId> unfinished_;
+  std::vector<PartitionId> unfinished_;
   // Each item may cost a read of its entry, and the first one often suffices. So the rounds begin small.
   std::size_t list_bytes_max_ = 32;
 };

@@ -33,12 +33,12 @@ class DecompressedBatches {
   bool has_waiters() const { return memory_.has_waiters(); }
 
   // Returns null unless another reader holds the batch.
-  BatchPtr find(const StoredGroup& group) const {
+  BatchPtr find(const StoredBatch& group) const {
     const auto found = batches_.find(key_of(group));
     return found == batches_.end() ? nullptr : found->second.lock();
   }
   // Counts the messages until their last reader releases them. Returns another reader's copy if there is one.
-  BatchPtr share(const StoredGroup& group, const std::shared_ptr<const records::Unpacked>& messages) {
+  BatchPtr share(const StoredBatch& group, const std::shared_ptr<const records::Unpacked>& messages) {
     if (BatchPtr known = find(group)) return known;
     if (batches_.size() >= sweeps_at_) {
       std::erase_if(batches_, [](const auto& item) { return item.second.expired(); });
@@ -51,8 +51,8 @@ class DecompressedBatches {
 
  private:
   // The entry tells a batch from its compacted copy.
-  using Key = std::tuple<Index, PartId, Offset>;
-  static Key key_of(const StoredGroup& group) { return {group.index, group.part, group.offset}; }
+  using Key = std::tuple<Index, PartitionId, Offset>;
+  static Key key_of(const StoredBatch& group) { return {group.index, group.part, group.offset}; }
 
   const std::size_t bytes_max_;
   transport::Semaphore memory_;

@@ -12,16 +12,16 @@ namespace {
 // Partitions can only be read forwards, so the search goes back in windows of growing size.
 class EmptyRangeSearch : public std::enable_shared_from_this<EmptyRangeSearch> {
  public:
-  EmptyRangeSearch(asio::io_context& io, service::LogService& logs, std::weak_ptr<void> alive,
-                   ChangeLogRequest trim, std::function<void(ChangeLogRequest)> done)
+  EmptyRangeSearch(asio::io_context& io, service::TopicService& logs, std::weak_ptr<void> alive,
+                   ChangeTopicRequest trim, std::function<void(ChangeTopicRequest)> done)
       : io_(io), logs_(logs), alive_(std::move(alive)), trim_(std::move(trim)), done_(std::move(done)) {}
 
   void next_partition() {
-    const state::NamedLog* topic = logs_.logs().find(trim_.id);
+    const state::Topic* topic = logs_.logs().find(trim_.id);
     const std::size_t count = topic == nullptr ? 0 : std::min(topic->parts.size(), trim_.firsts.size());
     std::vector<OffsetRange>& ranges = trim_.empty_ranges;
     while (ranges.size() < count) {
-      const state::Part& part = *logs_.logs().find(topic->parts[ranges.size()]);
+      const state::Partition& part = *logs_.logs().find(topic->parts[ranges.size()]);
       const Offset first = std::min(trim_.firsts[ranges.size()], part.stable());
       ranges.push_back(first >= part.committed_end() ? empty_tail_of(part) : OffsetRange{first, first});
       if (first <= part.first || first >= part.committed_end()) continue;
@@ -61,11 +61,11 @@ class EmptyRangeSearch : public std::enable_shared_from_this<EmptyRangeSearch> {
                });
   }
 
-  void on_read(const service::PartsRead& found) {
-    const service::PartRead& part = found.parts.front();
-    if (part.fault != service::PartFault::none || part.next <= next_)
+  void on_read(const service::ReadResult& found) {
+    const service::PartitionResult& part = found.parts.front();
+    if (part.fault != service::ReadError::none || part.next <= next_)
       return later(&EmptyRangeSearch::next_partition);
-    for (const StoredGroup& batch : found.groups) {
+    for (const StoredBatch& batch : found.groups) {
       if (batch.offset < range().first && records::has_messages(batch))
         messages_end_ = std::min(batch.next(), range().first);
     }
@@ -76,11 +76,11 @@ class EmptyRangeSearch : public std::enable_shared_from_this<EmptyRangeSearch> {
   }
 
   asio::io_context& io_;
-  service::LogService& logs_;
+  service::TopicService& logs_;
   const std::weak_ptr<void> alive_;
-  ChangeLogRequest trim_;
-  const std::function<void(ChangeLogRequest)> done_;
-  PartId partition_{};
+  ChangeTopicRequest trim_;
+  const std::function<void(ChangeTopicRequest)> done_;
+  PartitionId partition_{};
   // The window ends where the empty range begins so far.
   Offset window_first_ = 0;
   Offset next_ = 0;
@@ -89,12 +89,12 @@ class EmptyRangeSearch : public std::enable_shared_from_this<EmptyRangeSearch> {
 
 }  // namespace
 
-OffsetRange empty_tail_of(const state::Part& part) {
+OffsetRange empty_tail_of(const state::Partition& part) {
   return {part.committed_end(), std::max(part.committed_end(), part.held_from.value_or(part.next))};
 }
 
-void find_empty_ranges(asio::io_context& io, service::LogService& logs, std::weak_ptr<void> alive,
-                       ChangeLogRequest trim, std::function<void(ChangeLogRequest)> done) {
+void find_empty_ranges(asio::io_context& io, service::TopicService& logs, std::weak_ptr<void> alive,
+                       ChangeTopicRequest trim, std::function<void(ChangeTopicRequest)> done) {
   std::make_shared<EmptyRangeSearch>(io, logs, std::move(alive), std::move(trim), std::move(done))
       ->next_partition();
 }

@@ -22,7 +22,7 @@ std::size_t end_of_message(const Bytes& group, std::size_t position) {
 
 }  // namespace
 
-class GroupQueue::Piece {
+class BatchQueue::Piece {
  public:
   explicit Piece(const Room& room) : room_(room) {}
 
@@ -67,13 +67,13 @@ class GroupQueue::Piece {
   std::size_t bytes_ = 0;
 };
 
-void GroupQueue::add(StoredGroup group, std::uint32_t part, Offset first) {
+void BatchQueue::add(StoredBatch group, std::uint32_t part, Offset first) {
   bytes_ += group.bytes.size();
   const auto next = static_cast<std::uint32_t>(first - group.offset);
   items_.push_back({std::move(group), part, next});
 }
 
-Cost GroupQueue::cost(const Room& room) const {
+Cost BatchQueue::cost(const Room& room) const {
   Cost cost;
   std::uint64_t count = 0;
   for (std::size_t at = 0; at < std::min(items_.size(), groups_max(room.forms)) && count < room.count; ++at) {
@@ -91,11 +91,11 @@ Cost GroupQueue::cost(const Room& room) const {
   return cost;
 }
 
-LogMessages GroupQueue::take(const Room& room) {
+LogMessages BatchQueue::take(const Room& room) {
   Piece piece(room);
   while (!items_.empty() && !piece.is_full()) {
     Item& item = items_.front();
-    const StoredGroup& group = item.group;
+    const StoredBatch& group = item.group;
     const bool is_detailed = group.is_record_batch && room.forms != MessageForms::values;
     if (!piece.takes_form(is_detailed)) break;
     const std::uint32_t count = group.is_record_batch ? add_unpacked(piece, room.forms) : add_plain(piece);
@@ -115,7 +115,7 @@ LogMessages GroupQueue::take(const Room& room) {
   return piece.finish();
 }
 
-std::uint32_t GroupQueue::add_plain(Piece& piece) {
+std::uint32_t BatchQueue::add_plain(Piece& piece) {
   const Item& item = items_.front();
   const Bytes& bytes = item.group.bytes;
   for (; walked_ < item.next; ++walked_) position_ = end_of_message(bytes, position_);
@@ -139,7 +139,7 @@ std::uint32_t GroupQueue::add_plain(Piece& piece) {
   return walked_ - item.next;
 }
 
-std::uint32_t GroupQueue::add_unpacked(Piece& piece, MessageForms forms) {
+std::uint32_t BatchQueue::add_unpacked(Piece& piece, MessageForms forms) {
   const auto append = forms == MessageForms::values ? append_message_value : append_detailed_message;
   Item& item = items_.front();
   if (!unpacked_) unpacked_ = std::make_shared<const records::Unpacked>(item.group.bytes, item.group.count);
@@ -158,7 +158,7 @@ std::uint32_t GroupQueue::add_unpacked(Piece& piece, MessageForms forms) {
   return number - first;
 }
 
-void GroupQueue::pop() {
+void BatchQueue::pop() {
   bytes_ -= items_.front().group.bytes.size();
   items_.pop_front();
   walked_ = 0;

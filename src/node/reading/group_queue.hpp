@@ -18,7 +18,7 @@
 
 namespace bellwether::node {
 
-class GroupQueue {
+class BatchQueue {
  public:
   // The limits of one packet. Its first message is taken whatever its size.
   struct Room {
@@ -33,10 +33,10 @@ class GroupQueue {
   }
 
   // Queues the messages of the batch from the offset `first` on. `part` is the partition's number in its topic.
-  void add(StoredGroup group, std::uint32_t part, Offset first);
+  void add(StoredBatch group, std::uint32_t part, Offset first);
   bool empty() const { return items_.empty(); }
   bool has_unpacked() const { return unpacked_ != nullptr; }
-  const StoredGroup& front() const { return items_.front().group; }
+  const StoredBatch& front() const { return items_.front().group; }
   const std::shared_ptr<const records::Unpacked>& unpacked() const { return unpacked_; }
   // Sets the messages of the first batch to a copy that is counted elsewhere, or to null. No packet goes beyond such
   // a batch, since the next one needs memory of its own.
@@ -56,7 +56,7 @@ class GroupQueue {
  private:
   class Piece;
   struct Item {
-    StoredGroup group;
+    StoredBatch group;
     std::uint32_t part = 0;
     // The messages before this offset within the batch have been taken.
     std::uint32_t next = 0;

@@ -14,10 +14,10 @@ namespace bellwether::node {
 class LastRead {
  public:
   // `read` began at `from` and has `bytes` in its batches.
-  void remember(const service::PartFrom& from, bool has_runs, const service::PartsRead& read,
+  void remember(const service::ReadPosition& from, bool has_runs, const service::ReadResult& read,
                 std::size_t bytes) {
-    const service::PartRead& part = read.parts.front();
-    if (read.groups.empty() || part.fault != service::PartFault::none ||
+    const service::PartitionResult& part = read.parts.front();
+    if (read.groups.empty() || part.fault != service::ReadError::none ||
         part.next != part.span.end(from.isolation))
       return;
     from_ = from;
@@ -28,8 +28,8 @@ class LastRead {
   }
 
   // Returns null unless the remembered result is the one that this read would have.
-  const service::PartsRead* find(const service::PartFrom& from, const service::ReadLimits& limits,
-                                 const service::PartSpan& span) const {
+  const service::ReadResult* find(const service::ReadPosition& from, const service::ReadLimits& limits,
+                                 const service::PartitionBounds& span) const {
     const bool is_same = !read_.groups.empty() && from.part == read_.groups.front().part &&
                          from.offset == from_.offset && from.isolation == from_.isolation &&
                          span == read_.parts.front().span && limits.wants_runs == has_runs_;
@@ -39,10 +39,10 @@ class LastRead {
   }
 
  private:
-  service::PartFrom from_;
+  service::ReadPosition from_;
   bool has_runs_ = false;
   std::size_t bytes_ = 0;
-  service::PartsRead read_;
+  service::ReadResult read_;
 };
 
 }  // namespace bellwether::node

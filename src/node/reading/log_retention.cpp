@@ -17,12 +17,12 @@ constexpr std::size_t parts_per_look = 1'000;
 
 }  // namespace
 
-LogRetention::LogRetention(asio::io_context& io, service::LogService& logs, const Engine& engine)
+RetentionRunner::RetentionRunner(asio::io_context& io, service::TopicService& logs, const Engine& engine)
     : logs_(logs), engine_(engine), timer_(io) {
   look_later();
 }
 
-void LogRetention::look_later() {
+void RetentionRunner::look_later() {
   timer_.expires_after(looks_every);
   timer_.async_wait(lifetime_.guard([this](const std::error_code& error) {
     if (error) return;
@@ -31,14 +31,14 @@ void LogRetention::look_later() {
   }));
 }
 
-void LogRetention::look(std::uint64_t now_ms) {
+void RetentionRunner::look(std::uint64_t now_ms) {
   if (!logs_.is_prepared() || !logs_.leadership().is_here()) return;
-  const state::Logs::ByName& all = logs_.logs().all();
+  const state::Topics::ByName& all = logs_.logs().all();
   if (searched_ms_.size() > 2 * all.size())
     std::erase_if(searched_ms_,
                   [this](const auto& searched) { return logs_.logs().find(searched.first) == nullptr; });
   // A search may end at once, and its trim may change the table. So the topics are chosen first.
-  std::vector<state::NamedLog> due;
+  std::vector<state::Topic> due;
   std::size_t parts = 0;
   auto next = all.upper_bound(last_name_);
   for (std::size_t left = all.size();
@@ -49,24 +49,24 @@ void LogRetention::look(std::uint64_t now_ms) {
     parts += next->second.parts.size();
     last_name_ = next->first;
   }
-  for (const state::NamedLog& log : due) search(log, now_ms);
+  for (const state::Topic& log : due) search(log, now_ms);
   trim_by_size();
   note_dropped_tails();
 }
 
 // The node's flags drop messages without a trim. So a trim that moves nothing notes the empty range (TX22).
-void LogRetention::note_dropped_tails() {
+void RetentionRunner::note_dropped_tails() {
   if (!engine_.replica().decided_state().has_transaction_details()) return;
-  const state::Logs& logs = logs_.logs();
-  std::vector<ChangeLogRequest> requests;
+  const state::Topics& logs = logs_.logs();
+  std::vector<ChangeTopicRequest> requests;
   auto next = logs.all().upper_bound(last_noted_name_);
   for (std::size_t parts = 0;
        next != logs.all().end() && parts < parts_per_look && in_flight_ + requests.size() < 2 * logs_per_look;
        ++next) {
-    const state::NamedLog& log = next->second;
-    ChangeLogRequest request{.action = ChangeLogRequest::Action::trim, .log = log.name, .id = log.id};
-    for (const PartId id : log.parts) {
-      const state::Part& part = *logs.find(id);
+    const state::Topic& log = next->second;
+    ChangeTopicRequest request{.action = ChangeTopicRequest::Action::trim, .log = log.name, .id = log.id};
+    for (const PartitionId id : log.parts) {
+      const state::Partition& part = *logs.find(id);
       const OffsetRange tail = empty_tail_of(part);
       if (!tail.has_offsets() || engine_.first_offset(id) <= std::max(tail.first, part.empty_range.end) ||
           tail.end <= part.empty_range.end)
@@ -80,24 +80,24 @@ void LogRetention::note_dropped_tails() {
     last_noted_name_ = log.name;
   }
   if (next == logs.all().end()) last_noted_name_.clear();
-  for (ChangeLogRequest& request : requests) submit(std::move(request));
+  for (ChangeTopicRequest& request : requests) submit(std::move(request));
 }
 
 // The cleaner's report may be older than the topic's setting, so it names the size for which it holds (RT19).
-void LogRetention::trim_by_size() {
-  const state::Logs& logs = logs_.logs();
+void RetentionRunner::trim_by_size() {
+  const state::Topics& logs = logs_.logs();
   const auto& reported = engine_.disk_report().partitions;
-  std::vector<ChangeLogRequest> requests;
+  std::vector<ChangeTopicRequest> requests;
   auto next = logs.all().upper_bound(last_sized_name_);
   for (std::size_t left = logs.all().size(), parts = 0;
        left > 0 && in_flight_ + requests.size() < 2 * logs_per_look && parts < parts_per_look;
        --left, ++next) {
     if (next == logs.all().end()) next = logs.all().begin();
-    const state::NamedLog& log = next->second;
+    const state::Topic& log = next->second;
     const TopicPolicy& policy = log.policy;
     if (!policy.deletes || !policy.retain_bytes) continue;
-    requests.push_back({.action = ChangeLogRequest::Action::trim, .log = log.name, .id = log.id});
-    for (const PartId part : log.parts) {
+    requests.push_back({.action = ChangeTopicRequest::Action::trim, .log = log.name, .id = log.id});
+    for (const PartitionId part : log.parts) {
       const auto found = reported.find(part);
       const bool moves = found != reported.end() && found->second.retain_bytes >= *policy.retain_bytes &&
                          found->second.trim_to > logs.find(part)->first;
@@ -106,10 +106,10 @@ void LogRetention::trim_by_size() {
     parts += log.parts.size();
     last_sized_name_ = log.name;
   }
-  for (ChangeLogRequest& request : requests) submit(std::move(request));
+  for (ChangeTopicRequest& request : requests) submit(std::move(request));
 }
 
-bool LogRetention::is_due(const state::NamedLog& log, std::uint64_t now_ms) const {
+bool RetentionRunner::is_due(const state::Topic& log, std::uint64_t now_ms) const {
   if (log.retain_ms == 0 || log.retain_ms >= now_ms || !log.policy.deletes) return false;
   const auto searched = searched_ms_.find(log.id);
   if (searched == searched_ms_.end() || searched->second > now_ms) return true;
@@ -117,11 +117,11 @@ bool LogRetention::is_due(const state::NamedLog& log, std::uint64_t now_ms) cons
          std::clamp(log.retain_ms / searches_per_retention, search_pause_ms_min, search_pause_ms_max);
 }
 
-void LogRetention::search(const state::NamedLog& log, std::uint64_t now_ms) {
+void RetentionRunner::search(const state::Topic& log, std::uint64_t now_ms) {
   searched_ms_[log.id] = now_ms;
   const auto since = [parts = log.parts](std::uint64_t time_ms) {
-    std::vector<service::PartSince> all;
-    for (const PartId part : parts) all.push_back({part, time_ms});
+    std::vector<service::TimeLookup> all;
+    for (const PartitionId part : parts) all.push_back({part, time_ms});
     return all;
   };
   ++in_flight_;
@@ -145,24 +145,24 @@ void LogRetention::search(const state::NamedLog& log, std::uint64_t now_ms) {
 
 // A partition whose oldest message here has not expired is not trimmed, because other members may have
 // earlier messages whose age this member does not know. A trim that fails is retried after the next search.
-void LogRetention::trim(LogId id, std::uint64_t retain_ms, const std::vector<service::PartTime>& young) {
-  const state::NamedLog* const log = logs_.logs().find(id);
+void RetentionRunner::trim(TopicId id, std::uint64_t retain_ms, const std::vector<service::OffsetAndTime>& young) {
+  const state::Topic* const log = logs_.logs().find(id);
   if (log == nullptr || log->retain_ms != retain_ms || !logs_.leadership().is_here()) return;
-  ChangeLogRequest request{.action = ChangeLogRequest::Action::trim, .log = log->name, .id = id};
+  ChangeTopicRequest request{.action = ChangeTopicRequest::Action::trim, .log = log->name, .id = id};
   for (std::size_t number = 0; number < young.size(); ++number) {
     const Offset first =
-        logs_.span(log->parts[number], service::own_work).value_or(service::PartSpan{}).first;
-    const bool moves = young[number].fault == service::PartFault::none && young[number].offset > first;
+        logs_.span(log->parts[number], service::own_work).value_or(service::PartitionBounds{}).first;
+    const bool moves = young[number].fault == service::ReadError::none && young[number].offset > first;
     request.firsts.push_back(moves ? young[number].offset : 0);
   }
   submit(std::move(request));
 }
 
-void LogRetention::submit(ChangeLogRequest request) {
+void RetentionRunner::submit(ChangeTopicRequest request) {
   if (std::ranges::max(request.firsts) == 0 && request.empty_ranges.empty()) return;
   // The trim would follow a change of the settings that is still in flight.
-  const state::NamedLog* const log = logs_.logs().find(request.id);
-  const state::NamedLog* const changed = engine_.replica().tail_state().logs().find(request.id);
+  const state::Topic* const log = logs_.logs().find(request.id);
+  const state::Topic* const changed = engine_.replica().tail_state().logs().find(request.id);
   if (log == nullptr || changed == nullptr || changed->retain_ms != log->retain_ms ||
       changed->policy != log->policy || !log->policy.deletes)
     return;

@@ -19,12 +19,12 @@
 
 namespace bellwether::node {
 
-class LogRetention {
+class RetentionRunner {
  public:
   static constexpr std::chrono::milliseconds looks_every{250};
   static constexpr std::size_t logs_per_look = 16;
 
-  LogRetention(asio::io_context& io, service::LogService& logs, const Engine& engine);
+  RetentionRunner(asio::io_context& io, service::TopicService& logs, const Engine& engine);
 
   // The timer calls this function with the agreed time (RT22).
   void look(std::uint64_t now_ms);
@@ -33,16 +33,16 @@ class LogRetention {
   void look_later();
   void trim_by_size();
   void note_dropped_tails();
-  void submit(ChangeLogRequest request);
-  bool is_due(const state::NamedLog& log, std::uint64_t now_ms) const;
-  void search(const state::NamedLog& log, std::uint64_t now_ms);
-  void trim(LogId id, std::uint64_t retain_ms, const std::vector<service::PartTime>& young);
+  void submit(ChangeTopicRequest request);
+  bool is_due(const state::Topic& log, std::uint64_t now_ms) const;
+  void search(const state::Topic& log, std::uint64_t now_ms);
+  void trim(TopicId id, std::uint64_t retain_ms, const std::vector<service::OffsetAndTime>& young);
 
-  service::LogService& logs_;
+  service::TopicService& logs_;
   const Engine& engine_;
   asio::steady_timer timer_;
   // Each topic was last searched at this time.
-  std::unordered_map<LogId, std::uint64_t> searched_ms_;
+  std::unordered_map<TopicId, std::uint64_t> searched_ms_;
   // The next pass begins after this topic.
   std::string last_name_;
   std::string last_sized_name_;
@@ -50,5 +50,6 @@ class LogRetention {
   std::size_t in_flight_ = 0;
   Lifetime lifetime_;
 };
+using LogRetention = RetentionRunner;
 
 }  // namespace bellwether::node

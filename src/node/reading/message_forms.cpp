@@ -28,7 +28,7 @@ void append_message_value(std::string& body, const records::Unpacked& batch, std
 
 void append_detailed_message(std::string& body, const records::Unpacked& batch, std::uint32_t position) {
   const records::Message stored = batch.message(position);
-  LogMessage shown{.value = stored.value, .key = stored.key};
+  TopicMessage shown{.value = stored.value, .key = stored.key};
   if (stored.time_ms >= 0) shown.own_time_ms = static_cast<std::uint64_t>(stored.time_ms);
   const std::size_t value_bytes = stored.value.value_or("").size();
   std::size_t bytes = value_bytes + stored.key.value_or("").size();

@@ -7,20 +7,20 @@
 
 namespace bellwether::node {
 
-void MisdatedBatches::find_times(std::vector<service::PartSince> wanted, PartitionReads::OnTimes done) {
+void MisdatedBatches::find_times(std::vector<service::TimeLookup> wanted, PartitionReads::OnTimes done) {
   auto on_times = [this, wanted, done = std::move(done)](auto times) mutable {
     times ? on_found(std::move(wanted), *std::move(times), std::move(done)) : done(std::move(times));
   };
   parts_.find_times(std::move(wanted), std::move(on_times));
 }
 
-void MisdatedBatches::on_found(std::vector<service::PartSince> wanted, std::vector<service::PartTime> times,
+void MisdatedBatches::on_found(std::vector<service::TimeLookup> wanted, std::vector<service::OffsetAndTime> times,
                                PartitionReads::OnTimes done) {
   const std::uint64_t now_ms = credible_now_ms(engine_.replica());
-  std::vector<service::PartSince> unknown;
+  std::vector<service::TimeLookup> unknown;
   bool has_moved = false;
   for (std::size_t at = 0; at < times.size(); ++at) {
-    service::PartTime& time = times[at];
+    service::OffsetAndTime& time = times[at];
     // If the client asks for the future, too, then this member's clock may be the wrong one.
     if (!is_misdated(time.time_ms.value_or(0), now_ms) || is_misdated(wanted[at].time_ms, now_ms)) continue;
     const auto run = runs_.upper_bound({wanted[at].part, time.offset});
@@ -46,16 +46,16 @@ void MisdatedBatches::on_found(std::vector<service::PartSince> wanted, std::vect
   });
 }
 
-bool MisdatedBatches::remember(const std::vector<service::PartSince>& starts,
-                               const std::vector<service::PartTime>& ends) {
+bool MisdatedBatches::remember(const std::vector<service::TimeLookup>& starts,
+                               const std::vector<service::OffsetAndTime>& ends) {
   if (starts.empty()) return true;
   std::erase_if(runs_, [this](const auto& run) {
     const auto span = parts_.span(run.first.first);
     return !span || run.first.second <= span->first;
   });
   for (std::size_t at = 0; at < starts.size(); ++at) {
-    const PartId part = starts[at].part;
-    if (ends[at].fault != service::PartFault::none || ends[at].offset <= starts[at].from) return false;
+    const PartitionId part = starts[at].part;
+    if (ends[at].fault != service::ReadError::none || ends[at].offset <= starts[at].from) return false;
     // The new run replaces the known ones that end within it, or a search would never get to it.
     runs_.erase(runs_.upper_bound({part, starts[at].from}), runs_.upper_bound({part, ends[at].offset}));
     runs_[{part, ends[at].offset}] = {starts[at].from, ends[at].time_ms, std::chrono::steady_clock::now()};

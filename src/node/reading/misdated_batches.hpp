@@ -20,8 +20,8 @@ class MisdatedBatches {
   MisdatedBatches(asio::io_context& io, const Engine& engine, PartitionReads& parts)
       : io_(io), engine_(engine), parts_(parts) {}
 
-  // Works like LogService::find_times().
-  void find_times(std::vector<service::PartSince> wanted, PartitionReads::OnTimes done);
+  // Works like TopicService::find_times().
+  void find_times(std::vector<service::TimeLookup> wanted, PartitionReads::OnTimes done);
 
  private:
   struct Run {
@@ -31,16 +31,16 @@ class MisdatedBatches {
     std::chrono::steady_clock::time_point found_at;
   };
 
-  void on_found(std::vector<service::PartSince> wanted, std::vector<service::PartTime> times,
+  void on_found(std::vector<service::TimeLookup> wanted, std::vector<service::OffsetAndTime> times,
                 PartitionReads::OnTimes done);
   // Returns false if the end of a run could not be found.
-  bool remember(const std::vector<service::PartSince>& starts, const std::vector<service::PartTime>& ends);
+  bool remember(const std::vector<service::TimeLookup>& starts, const std::vector<service::OffsetAndTime>& ends);
 
   asio::io_context& io_;
   const Engine& engine_;
   PartitionReads& parts_;
   // The key has the partition and the run's end.
-  std::map<std::pair<PartId, Offset>, Run> runs_;
+  std::map<std::pair<PartitionId, Offset>, Run> runs_;
   Lifetime lifetime_;
 };
 

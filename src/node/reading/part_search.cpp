@@ -8,7 +8,7 @@
 namespace bellwether::node {
 namespace {
 
-// The unit is that of GroupPicker::work(). A turn takes about a millisecond.
+// The unit is that of BatchPicker::work(). A turn takes about a millisecond.
 constexpr std::uint64_t picking_work_per_turn = 100'000;
 constexpr std::uint64_t work_of_aiming = 16;
 // A caller that names more partitions than this has used up its own turn.
@@ -16,25 +16,25 @@ constexpr std::size_t parts_searched_at_once_max = 2'000;
 
 }  // namespace
 
-PartSearch::PartSearch(asio::io_context& io, Engine& engine, std::vector<storage::PartWant> wants,
-                       const storage::GroupPicker::Limits& limits)
-    : io_(io), engine_(engine), picker_(std::make_shared<storage::GroupPicker>(std::move(wants), limits)) {
+PartitionSearch::PartitionSearch(asio::io_context& io, Engine& engine, std::vector<storage::WantedPartition> wants,
+                       const storage::BatchPicker::Limits& limits)
+    : io_(io), engine_(engine), picker_(std::make_shared<storage::BatchPicker>(std::move(wants), limits)) {
   ends_.reserve(picker_->wants().size());
   starts_.reserve(picker_->wants().size());
-  for (const storage::PartWant& want : picker_->wants()) {
+  for (const storage::WantedPartition& want : picker_->wants()) {
     starts_.push_back(want.offset);
     ends_.push_back(want.until);
   }
 }
 
-void PartSearch::start(std::function<void(storage::GroupPicker&)> done) {
+void PartitionSearch::start(std::function<void(storage::BatchPicker&)> done) {
   done_ = std::move(done);
   if (ends_.size() > parts_searched_at_once_max) return continuation()();
   go_on();
 }
 
 // The returned function may be called on any thread.
-std::function<void()> PartSearch::continuation() {
+std::function<void()> PartitionSearch::continuation() {
   return [&io = io_, weak = weak_from_this()] {
     asio::post(io, [weak] {
       const auto self = weak.lock();
@@ -47,7 +47,7 @@ std::function<void()> PartSearch::continuation() {
 
 // The cache may evict entries during a disk read, so the disk may be needed again. A read that already has
 // batches ends instead.
-void PartSearch::go_on() {
+void PartitionSearch::go_on() {
   if (std::exchange(has_read_disk_, false)) check_disk_read();
   if (!picker_->is_full() && aim_at_disk()) {
     picker_->end_early();
@@ -61,22 +61,22 @@ void PartSearch::go_on() {
 
 // The caller compares the result with the decided state and the first offsets. That finds all that the cleaner has
 // removed only if both are as new as the archive that was read (RT9, RT10).
-void PartSearch::check_disk_read() {
+void PartitionSearch::check_disk_read() {
   engine_.follow_archive();
   if (engine_.may_read_disk()) return;
   picker_->groups().clear();
   auto start = starts_.begin();
-  for (storage::PartWant& want : picker_->wants()) {
+  for (storage::WantedPartition& want : picker_->wants()) {
     want.offset = *start++;
     picker_->give_up(want, "this member has to catch up before it can read older messages");
   }
 }
 
 // Returns true if a partition wants messages that precede those in the cache.
-bool PartSearch::aim_at_disk() {
+bool PartitionSearch::aim_at_disk() {
   bool needs_disk = false;
   auto end = ends_.begin();
-  for (storage::PartWant& want : picker_->wants()) {
+  for (storage::WantedPartition& want : picker_->wants()) {
     want.until = *end++;
     if (!want.wants_more()) continue;
     want.until = std::min(want.until, engine_.cache().first_offset(want.part).value_or(want.until));
@@ -86,17 +86,17 @@ bool PartSearch::aim_at_disk() {
 }
 
 // Returns false if the search needs another turn.
-bool PartSearch::read_memory() {
-  using Aim = std::pair<Index, storage::PartWant*>;
+bool PartitionSearch::read_memory() {
+  using Aim = std::pair<Index, storage::WantedPartition*>;
   const EntryCache& cache = engine_.cache();
   std::priority_queue<Aim, std::vector<Aim>, std::greater<>> aimed;
-  const auto aim = [&](storage::PartWant& want, Index from) {
+  const auto aim = [&](storage::WantedPartition& want, Index from) {
     if (!want.wants_more()) return;
     if (const auto next = cache.next_entry(want.part, want.offset, from)) return aimed.emplace(*next, &want);
     want.offset = want.until;
   };
   auto end = ends_.begin();
-  for (storage::PartWant& want : picker_->wants()) {
+  for (storage::WantedPartition& want : picker_->wants()) {
     want.until = *end++;
     aim(want, want.since_ms == 0 || !want.wants_more() ? 0 : cache.before_time(want.since_ms));
   }
@@ -110,7 +110,7 @@ bool PartSearch::read_memory() {
     const Entry& entry = *cache.at(index);
     picker_->take(index, entry, cache.offset_of(index), entry.encoded_bytes);
     for (; !picker_->is_full() && !aimed.empty() && aimed.top().first == index; ++aims) {
-      storage::PartWant& want = *aimed.top().second;
+      storage::WantedPartition& want = *aimed.top().second;
       aimed.pop();
       aim(want, index + 1);
     }

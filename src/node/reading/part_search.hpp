@@ -1,4 +1,4 @@
-// node/reading/part_search.hpp: fills a GroupPicker in the order of the log: first from the disk, for
+// node/reading/part_search.hpp: fills a BatchPicker in the order of the log: first from the disk, for
 // partitions whose offsets precede the entry cache, and then from that cache. A consumer that keeps up never
 // touches the disk.
 // Threads: the I/O thread.
@@ -15,15 +15,15 @@
 
 namespace bellwether::node {
 
-class PartSearch : public std::enable_shared_from_this<PartSearch> {
+class PartitionSearch : public std::enable_shared_from_this<PartitionSearch> {
  public:
   // Each want ends at its `until`, which the engine's cache must have reached. Destroying the search cancels
   // it.
-  PartSearch(asio::io_context& io, Engine& engine, std::vector<storage::PartWant> wants,
-             const storage::GroupPicker::Limits& limits);
+  PartitionSearch(asio::io_context& io, Engine& engine, std::vector<storage::WantedPartition> wants,
+             const storage::BatchPicker::Limits& limits);
 
   // Calls `done` once, possibly at once. Messages that were dropped in the meantime may have been skipped.
-  void start(std::function<void(storage::GroupPicker&)> done);
+  void start(std::function<void(storage::BatchPicker&)> done);
 
  private:
   std::function<void()> continuation();
@@ -34,13 +34,13 @@ class PartSearch : public std::enable_shared_from_this<PartSearch> {
 
   asio::io_context& io_;
   Engine& engine_;
-  const std::shared_ptr<storage::GroupPicker> picker_;
+  const std::shared_ptr<storage::BatchPicker> picker_;
   // These are the original offsets and ends of the picker's wants.
   std::vector<Offset> starts_;
   std::vector<Offset> ends_;
   bool has_read_disk_ = false;
   const StepName name_ = StepName::current();
-  std::function<void(storage::GroupPicker&)> done_;
+  std::function<void(storage::BatchPicker&)> done_;
 };
 
 }  // namespace bellwether::node

@@ -12,13 +12,13 @@ namespace {
 
 constexpr std::chrono::milliseconds waking_turn{1};
 
-Offset readable_end(const state::Part& part, service::Isolation isolation) {
+Offset readable_end(const state::Partition& part, service::Isolation isolation) {
   return isolation == service::Isolation::committed ? part.stable() : part.next;
 }
 
 }  // namespace
 
-struct PartWaiters::Link {
+struct PartitionWaiters::Link {
   Waiter* waiter = nullptr;
   WaitList* list = nullptr;
   std::uint32_t position = 0;
@@ -26,7 +26,7 @@ struct PartWaiters::Link {
   Offset offset = 0;
 };
 
-struct PartWaiters::Waiter : std::enable_shared_from_this<Waiter> {
+struct PartitionWaiters::Waiter : std::enable_shared_from_this<Waiter> {
   ~Waiter() { leave_lists(); }
 
   void leave_lists() {
@@ -40,7 +40,7 @@ struct PartWaiters::Waiter : std::enable_shared_from_this<Waiter> {
     links.clear();
   }
 
-  std::weak_ptr<PartWaiters> owner;
+  std::weak_ptr<PartitionWaiters> owner;
   std::function<void()> woken;
   StepName name = StepName::current();
   // This vector never grows beyond its reserved size, because the lists point into it.
@@ -48,14 +48,14 @@ struct PartWaiters::Waiter : std::enable_shared_from_this<Waiter> {
   bool is_due = false;
 };
 
-Subscription PartWaiters::add(const std::vector<service::PartFrom>& parts, std::function<void()> woken) {
+Subscription PartitionWaiters::add(const std::vector<service::ReadPosition>& parts, std::function<void()> woken) {
   const auto waiter = std::make_shared<Waiter>();
   waiter->owner = weak_from_this();
   waiter->woken = std::move(woken);
   waiter->links.reserve(parts.size());
-  const state::Logs& logs = logs_();
-  for (const service::PartFrom& from : parts) {
-    const state::Part* const part = logs.find(from.part);
+  const state::Topics& logs = logs_();
+  for (const service::ReadPosition& from : parts) {
+    const state::Partition* const part = logs.find(from.part);
     if (part == nullptr || readable_end(*part, from.isolation) > from.offset) {
       queue(*waiter);
       break;
@@ -68,27 +68,27 @@ Subscription PartWaiters::add(const std::vector<service::PartFrom>& parts, std::
   return waiter;
 }
 
-void PartWaiters::on_decided(const Entry& entry) {
+void PartitionWaiters::on_decided(const Entry& entry) {
   if (lists_.empty()) return;
   if (const auto* batch = std::get_if<Batch>(&entry.content)) {
     for (const Group& group : batch->groups) note(group.part, false);
   } else if (const auto* change = std::get_if<SetLog>(&entry.content)) {
-    const state::NamedLog* const log = logs_().find(change->name);
+    const state::Topic* const log = logs_().find(change->name);
     if (log == nullptr) return;
-    for (const PartId part : log->parts) note(part, true);
+    for (const PartitionId part : log->parts) note(part, true);
   } else if (std::holds_alternative<RemoveLog>(entry.content)) {
     has_removal_ = true;
     take_turn_soon();
   }
 }
 
-void PartWaiters::wake_all() {
+void PartitionWaiters::wake_all() {
   for (const auto& [part, list] : lists_) note(part, true);
   has_removal_ = true;
   take_turn_soon();
 }
 
-void PartWaiters::note(PartId part, bool wakes_all) {
+void PartitionWaiters::note(PartitionId part, bool wakes_all) {
   const auto found = lists_.find(part);
   if (found == lists_.end() || found->second.links.empty()) return;
   WaitList& list = found->second;
@@ -97,12 +97,12 @@ void PartWaiters::note(PartId part, bool wakes_all) {
   take_turn_soon();
 }
 
-void PartWaiters::queue(Waiter& waiter) {
+void PartitionWaiters::queue(Waiter& waiter) {
   if (!std::exchange(waiter.is_due, true)) due_.push_back(waiter.weak_from_this());
   take_turn_soon();
 }
 
-void PartWaiters::take_turn_soon() {
+void PartitionWaiters::take_turn_soon() {
   if (std::exchange(has_turn_, true)) return;
   asio::post(io_, [weak = weak_from_this()] {
     if (const auto self = weak.lock()) self->take_turn();
@@ -110,7 +110,7 @@ void PartWaiters::take_turn_soon() {
 }
 
 // Waiters that are due go first, because they leave the lists of their other partitions.
-void PartWaiters::take_turn() {
+void PartitionWaiters::take_turn() {
   const auto until = std::chrono::steady_clock::now() + waking_turn;
   if (std::exchange(has_removal_, false)) note_removed();
   while (!due_.empty() || !noted_.empty()) {
@@ -132,8 +132,8 @@ void PartWaiters::take_turn() {
 }
 
 // The list of a removed partition is erased once it is empty, at the next removal at the latest.
-void PartWaiters::note_removed() {
-  const state::Logs& logs = logs_();
+void PartitionWaiters::note_removed() {
+  const state::Topics& logs = logs_();
   for (auto list = lists_.begin(); list != lists_.end();) {
     const bool is_removed = logs.find(list->first) == nullptr;
     if (is_removed) note(list->first, true);
@@ -142,10 +142,10 @@ void PartWaiters::note_removed() {
   }
 }
 
-void PartWaiters::look_at(PartId part) {
+void PartitionWaiters::look_at(PartitionId part) {
   WaitList& list = lists_.at(part);
   list.is_noted = false;
-  const state::Part* const decided = logs_().find(part);
+  const state::Partition* const decided = logs_().find(part);
   const bool wakes_all = std::exchange(list.wakes_all, false) || decided == nullptr;
   for (const Link* link : list.links) {
     if (wakes_all || readable_end(*decided, link->isolation) > link->offset) queue(*link->waiter);

@@ -18,14 +18,14 @@
 
 namespace bellwether::node {
 
-class PartWaiters : public std::enable_shared_from_this<PartWaiters> {
+class PartitionWaiters : public std::enable_shared_from_this<PartitionWaiters> {
  public:
-  using DecidedLogs = std::function<const state::Logs&()>;
+  using DecidedTopics = std::function<const state::Topics&()>;
 
-  PartWaiters(asio::io_context& io, DecidedLogs logs) : io_(io), logs_(std::move(logs)) {}
+  PartitionWaiters(asio::io_context& io, DecidedTopics logs) : io_(io), logs_(std::move(logs)) {}
 
-  // LogService::wait() has the contract.
-  Subscription add(const std::vector<service::PartFrom>& parts, std::function<void()> woken);
+  // TopicService::wait() has the contract.
+  Subscription add(const std::vector<service::ReadPosition>& parts, std::function<void()> woken);
   void on_decided(const Entry& entry);
   void wake_all();
 
@@ -39,18 +39,18 @@ class PartWaiters : public std::enable_shared_from_this<PartWaiters> {
     bool wakes_all = false;
   };
 
-  void note(PartId part, bool wakes_all);
+  void note(PartitionId part, bool wakes_all);
   void queue(Waiter& waiter);
   void take_turn_soon();
   void take_turn();
   void note_removed();
-  void look_at(PartId part);
+  void look_at(PartitionId part);
 
   asio::io_context& io_;
-  const DecidedLogs logs_;
+  const DecidedTopics logs_;
   // A list lives as long as its partition, because a consumer comes back at once.
-  std::unordered_map<PartId, WaitList> lists_;
-  std::deque<PartId> noted_;
+  std::unordered_map<PartitionId, WaitList> lists_;
+  std::deque<PartitionId> noted_;
   std::deque<std::weak_ptr<Waiter>> due_;
   bool has_removal_ = false;
   bool has_turn_ = false;

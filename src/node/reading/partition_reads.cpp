@@ -17,23 +17,23 @@ tl::unexpected<ErrorAnswer> reads_no_more() {
   return tl::unexpected(refusal(ErrorCode::leaving, "this member stops", "read from another member"));
 }
 
-bool is_unreadable(const storage::PartWant& want) {
-  return want.state == storage::PartWant::State::unreadable;
+bool is_unreadable(const storage::WantedPartition& want) {
+  return want.state == storage::WantedPartition::State::unreadable;
 }
 
-storage::GroupPicker::Limits picker_limits(const service::ReadLimits& limits, std::size_t bytes_max) {
+storage::BatchPicker::Limits picker_limits(const service::ReadLimits& limits, std::size_t bytes_max) {
   return {.bytes_max = bytes_max, .groups_max = limits.groups_max, .wants_runs = limits.wants_runs};
 }
 
-std::size_t bytes_of_groups(const std::vector<StoredGroup>& groups) {
+std::size_t bytes_of_groups(const std::vector<StoredBatch>& groups) {
   std::size_t bytes = 0;
-  for (const StoredGroup& group : groups) bytes += group.bytes.size();
+  for (const StoredBatch& group : groups) bytes += group.bytes.size();
   return bytes;
 }
 
 // Returns the position of the batch's partition in the request.
-std::size_t request_of(const StoredGroup& group, storage::GroupPicker& picker) {
-  return std::ranges::lower_bound(picker.wants(), group.part, {}, &storage::PartWant::part)->request;
+std::size_t request_of(const StoredBatch& group, storage::BatchPicker& picker) {
+  return std::ranges::lower_bound(picker.wants(), group.part, {}, &storage::WantedPartition::part)->request;
 }
 
 }  // namespace
@@ -42,7 +42,7 @@ PartitionReads::PartitionReads(asio::io_context& io, Engine& engine,
                                const transport::ConnectionLimits& limits)
     : io_(io),
       engine_(engine),
-      waiters_(std::make_shared<PartWaiters>(io, [this]() -> const state::Logs& { return logs(); })),
+      waiters_(std::make_shared<PartitionWaiters>(io, [this]() -> const state::Topics& { return logs(); })),
       disk_budget_(std::make_shared<ReadBudget>(io, limits.bytes_for(transport::MemoryShare::disk_reads))),
       cache_budget_(std::make_shared<ReadBudget>(io, limits.bytes_for(transport::MemoryShare::cache_reads))),
       little_bytes_(limits.output_bytes_pause_min) {}
@@ -67,20 +67,20 @@ void PartitionReads::on_installed() {
   waiters_->wake_all();
 }
 
-std::optional<service::PartSpan> PartitionReads::span(PartId part) const {
-  const state::Part* const found = logs().find(part);
+std::optional<service::PartitionBounds> PartitionReads::span(PartitionId part) const {
+  const state::Partition* const found = logs().find(part);
   return found == nullptr ? std::nullopt : std::optional(span_of(*found));
 }
 
-service::PartSpan PartitionReads::span_of(const state::Part& part) const {
-  const Offset first = part.first_kept([this](PartId id) { return engine_.first_offset(id); });
+service::PartitionBounds PartitionReads::span_of(const state::Partition& part) const {
+  const Offset first = part.first_kept([this](PartitionId id) { return engine_.first_offset(id); });
   // A consumer that rests before a gap has missed nothing when retention passes the gap.
-  service::PartSpan span{.first = part.gaps.lowest(first), .next = part.next};
+  service::PartitionBounds span{.first = part.gaps.lowest(first), .next = part.next};
   if (part.held_from) span.held_from = std::max(first, *part.held_from);
   return span;
 }
 
-Subscription PartitionReads::wait(const std::vector<service::PartFrom>& parts, std::function<void()> woken) {
+Subscription PartitionReads::wait(const std::vector<service::ReadPosition>& parts, std::function<void()> woken) {
   auto waiter = waiters_->add(parts, std::move(woken));
   if (is_ending_) waiters_->wake_all();
   return waiter;
@@ -98,21 +98,21 @@ void PartitionReads::after_step(std::function<void()> again) {
              });
 }
 
-void PartitionReads::search(std::vector<storage::PartWant> wants, const storage::GroupPicker::Limits& limits,
+void PartitionReads::search(std::vector<storage::WantedPartition> wants, const storage::BatchPicker::Limits& limits,
                             OnPicked done) {
-  const auto search = std::make_shared<PartSearch>(io_, engine_, std::move(wants), limits);
+  const auto search = std::make_shared<PartitionSearch>(io_, engine_, std::move(wants), limits);
   const auto kept = searches_.insert(searches_.end(), search);
-  search->start([this, kept, done = std::move(done)](storage::GroupPicker& picker) {
+  search->start([this, kept, done = std::move(done)](storage::BatchPicker& picker) {
     searches_.erase(kept);
     done(picker);
   });
 }
 
-void PartitionReads::search_and_filter(std::vector<storage::PartWant> wants, AbortSearch::Filters filters,
-                                       const storage::GroupPicker::Limits& limits, OnPicked done) {
+void PartitionReads::search_and_filter(std::vector<storage::WantedPartition> wants, AbortSearch::Filters filters,
+                                       const storage::BatchPicker::Limits& limits, OnPicked done) {
   if (filters.empty()) return search(std::move(wants), limits, std::move(done));
   search(std::move(wants), limits,
-         [this, filters = std::move(filters), done = std::move(done)](storage::GroupPicker& batches) mutable {
+         [this, filters = std::move(filters), done = std::move(done)](storage::BatchPicker& batches) mutable {
            search_aborts(std::make_shared<AbortSearch>(std::move(batches), std::move(filters)),
                          std::move(done));
          });
@@ -124,14 +124,14 @@ void PartitionReads::search_aborts(const std::shared_ptr<AbortSearch>& aborts, O
   if (aborts->is_done()) return done(aborts->finish());
   after_step([this, aborts, done = std::move(done)]() mutable {
     search(aborts->next_round(), AbortSearch::round_limits,
-           [this, aborts, done = std::move(done)](storage::GroupPicker& items) mutable {
+           [this, aborts, done = std::move(done)](storage::BatchPicker& items) mutable {
              aborts->take(items);
              search_aborts(aborts, std::move(done));
            });
   });
 }
 
-void PartitionReads::read(std::vector<service::PartFrom> parts, const service::ReadLimits& limits,
+void PartitionReads::read(std::vector<service::ReadPosition> parts, const service::ReadLimits& limits,
                           OnRead done) {
   // The remembered result is so small that it needs no lease.
   const auto kept = parts.size() == 1 && !is_ending_ ? span(parts.front().part) : std::nullopt;
@@ -152,22 +152,22 @@ void PartitionReads::admit(Request request) {
     if (!is_follow_up && !plan.needs_disk) return read_little_or_wait(std::move(request), std::move(plan));
     if (!is_follow_up) return wait_for(budget, std::move(request));
   }
-  request.done(service::PartsRead{.groups = {}, .parts = std::move(plan.parts), .damage = {}});
+  request.done(service::ReadResult{.groups = {}, .parts = std::move(plan.parts), .damage = {}});
 }
 
-PartitionReads::Plan PartitionReads::plan_of(const std::vector<service::PartFrom>& parts) const {
+PartitionReads::Plan PartitionReads::plan_of(const std::vector<service::ReadPosition>& parts) const {
   Plan plan;
   plan.parts.reserve(parts.size());
   plan.ranges.resize(parts.size());
-  for (const service::PartFrom& from : parts) {
+  for (const service::ReadPosition& from : parts) {
     const std::size_t at = plan.parts.size();
-    const state::Part* const part = logs().find(from.part);
-    const service::PartSpan kept = part == nullptr ? service::PartSpan{} : span_of(*part);
-    const service::PartFault fault = part == nullptr            ? service::PartFault::unknown
-                                     : from.offset < kept.first ? service::PartFault::dropped
-                                                                : service::PartFault::none;
+    const state::Partition* const part = logs().find(from.part);
+    const service::PartitionBounds kept = part == nullptr ? service::PartitionBounds{} : span_of(*part);
+    const service::ReadError fault = part == nullptr            ? service::ReadError::unknown
+                                     : from.offset < kept.first ? service::ReadError::dropped
+                                                                : service::ReadError::none;
     plan.parts.push_back({.fault = fault, .span = kept, .next = from.offset});
-    if (fault != service::PartFault::none || from.offset >= kept.end(from.isolation)) continue;
+    if (fault != service::ReadError::none || from.offset >= kept.end(from.isolation)) continue;
     auto& [id, first, end] = plan.ranges[at] = part->range_at(from.offset);
     end = std::min(end, kept.end(from.isolation));
     if (first < part->aborts_end && id == part->id && from.isolation == service::Isolation::committed)
@@ -187,7 +187,7 @@ void PartitionReads::read_within(ReadBudget& budget, Request request, Plan plan)
   auto filters = std::exchange(plan.filters, {});
   search_and_filter(std::move(wants), std::move(filters), limits,
                     [this, &budget, lease = std::move(lease), plan = std::move(plan),
-                     request = std::move(request)](storage::GroupPicker& picker) mutable {
+                     request = std::move(request)](storage::BatchPicker& picker) mutable {
                       auto read = finish_read(request, std::move(plan), picker);
                       // Omitted batches count, because they may share their buffers with the others.
                       lease->resize(read && !read->groups.empty() ? picker.bytes() : 0);
@@ -210,7 +210,7 @@ void PartitionReads::read_little_or_wait(Request request, Plan plan) {
   auto filters = std::exchange(plan.filters, {});
   search_and_filter(
       std::move(wants), std::move(filters), limits,
-      [this, request = std::move(request), plan = std::move(plan)](storage::GroupPicker& picker) mutable {
+      [this, request = std::move(request), plan = std::move(plan)](storage::BatchPicker& picker) mutable {
         auto read = finish_read(request, std::move(plan), picker);
         if (!read) return admit(std::move(request));
         if (bytes_of_groups(read->groups) <= little_bytes_) return request.done(*std::move(read));
@@ -224,7 +224,7 @@ void PartitionReads::wait_for(ReadBudget& budget, Request request) {
   const auto until = request.limits.wait_until;
   if (now >= until)
     return request.done(
-        service::PartsRead{.groups = {}, .parts = plan_of(request.parts).parts, .damage = {}});
+        service::ReadResult{.groups = {}, .parts = plan_of(request.parts).parts, .damage = {}});
   const auto since = request.limits.waits_since.value_or(now);
   request.limits.waits_since = since;
   request.has_waited = true;
@@ -235,17 +235,17 @@ void PartitionReads::wait_for(ReadBudget& budget, Request request) {
 
 // A partition may have been trimmed, removed or compacted during the disk read. Storage may then have skipped
 // some of its batches, so none of them is returned (RT10).
-std::optional<service::PartsRead> PartitionReads::finish_read(const Request& request, Plan plan,
-                                                              storage::GroupPicker& picker) const {
-  std::vector<PartId> lost;
+std::optional<service::ReadResult> PartitionReads::finish_read(const Request& request, Plan plan,
+                                                              storage::BatchPicker& picker) const {
+  std::vector<PartitionId> lost;
   bool has_copies = false;
   bool is_overtaken = false;
-  for (const storage::PartWant& want : picker.wants()) {
-    service::PartRead& read = plan.parts[want.request];
-    const state::Part* const part = logs().find(request.parts[want.request].part);
-    read.span = part == nullptr ? service::PartSpan{} : span_of(*part);
+  for (const storage::WantedPartition& want : picker.wants()) {
+    service::PartitionResult& read = plan.parts[want.request];
+    const state::Partition* const part = logs().find(request.parts[want.request].part);
+    read.span = part == nullptr ? service::PartitionBounds{} : span_of(*part);
     if (part == nullptr || read.next < read.span.first) {
-      read.fault = part != nullptr ? service::PartFault::dropped : service::PartFault::unknown;
+      read.fault = part != nullptr ? service::ReadError::dropped : service::ReadError::unknown;
       lost.push_back(want.part);
       continue;
     }
@@ -256,36 +256,36 @@ std::optional<service::PartsRead> PartitionReads::finish_read(const Request& req
       continue;
     }
     has_copies = has_copies || want.part != part->id;
-    read.fault = is_unreadable(want) ? service::PartFault::unreadable : service::PartFault::none;
+    read.fault = is_unreadable(want) ? service::ReadError::unreadable : service::ReadError::none;
     // Fetch would pass a bare gap by an empty batch, on which several clients fail (RT17). So a gap is passed
     // together with the batch after it, if there is one.
     if (want.has_group || want.offset >= planned.end) read.next = want.offset;
   }
-  std::vector<StoredGroup>& groups = picker.groups();
+  std::vector<StoredBatch>& groups = picker.groups();
   if (!lost.empty())
     std::erase_if(groups,
-                  [&lost](const StoredGroup& group) { return std::ranges::binary_search(lost, group.part); });
+                  [&lost](const StoredBatch& group) { return std::ranges::binary_search(lost, group.part); });
   if (is_overtaken && groups.empty()) return std::nullopt;
   if (has_copies) {
-    for (StoredGroup& group : groups) group.part = request.parts[request_of(group, picker)].part;
+    for (StoredBatch& group : groups) group.part = request.parts[request_of(group, picker)].part;
   }
-  return service::PartsRead{
+  return service::ReadResult{
       .groups = std::move(groups), .parts = std::move(plan.parts), .damage = picker.damage()};
 }
 
-void PartitionReads::find_times(std::vector<service::PartSince> parts, OnTimes done) {
+void PartitionReads::find_times(std::vector<service::TimeLookup> parts, OnTimes done) {
   if (is_ending_) return done(reads_no_more());
   if (!engine_.is_cache_current()) {
     return after_step([this, parts = std::move(parts), done = std::move(done)] { find_times(parts, done); });
   }
-  std::vector<service::PartTime> times;
+  std::vector<service::OffsetAndTime> times;
   times.reserve(parts.size());
-  std::vector<storage::PartWant> wants;
+  std::vector<storage::WantedPartition> wants;
   for (const auto& [part, time_ms, from, until_ms] : parts) {
-    service::PartTime& time = times.emplace_back();
+    service::OffsetAndTime& time = times.emplace_back();
     const auto kept = span(part);
     if (!kept) {
-      time.fault = service::PartFault::unknown;
+      time.fault = service::ReadError::unknown;
       continue;
     }
     const auto oldest = from == 0 && until_ms == UINT64_MAX ? oldest_.find(part) : oldest_.end();
@@ -306,7 +306,7 @@ void PartitionReads::find_times(std::vector<service::PartSince> parts, OnTimes d
   constexpr std::size_t any = std::numeric_limits<std::size_t>::max();
   search(std::move(wants), {.bytes_max = any, .groups_max = any, .wants_bytes = false},
          [this, parts = std::move(parts), times = std::move(times),
-          done = std::move(done)](storage::GroupPicker& picker) mutable {
+          done = std::move(done)](storage::BatchPicker& picker) mutable {
            auto found = finish_times(parts, std::move(times), picker);
            found ? done(*std::move(found)) : find_times(std::move(parts), std::move(done));
          });
@@ -314,25 +314,25 @@ void PartitionReads::find_times(std::vector<service::PartSince> parts, OnTimes d
 
 // Each partition has at most one batch, because its want has no bytes left. A pass that has copied only older
 // batches meanwhile does no harm, so a long search ends although the cursor moves all the time.
-std::optional<std::vector<service::PartTime>> PartitionReads::finish_times(
-    const std::vector<service::PartSince>& parts, std::vector<service::PartTime> times,
-    storage::GroupPicker& picker) {
-  for (const storage::PartWant& want : picker.wants()) {
-    const state::Part* const part = logs().find(parts[want.request].part);
+std::optional<std::vector<service::OffsetAndTime>> PartitionReads::finish_times(
+    const std::vector<service::TimeLookup>& parts, std::vector<service::OffsetAndTime> times,
+    storage::BatchPicker& picker) {
+  for (const storage::WantedPartition& want : picker.wants()) {
+    const state::Partition* const part = logs().find(parts[want.request].part);
     if (part != nullptr &&
         part->range_at(std::max(span_of(*part).first, parts[want.request].from), want.since_ms).id !=
             want.part)
       return std::nullopt;
-    if (is_unreadable(want)) times[want.request].fault = service::PartFault::unreadable;
+    if (is_unreadable(want)) times[want.request].fault = service::ReadError::unreadable;
   }
   // Removed partitions are erased here, many at a time.
   if (oldest_.size() > 2 * limits::parts_max)
     std::erase_if(oldest_, [this](const auto& known) { return logs().find(known.first) == nullptr; });
-  for (const StoredGroup& group : picker.groups()) {
+  for (const StoredBatch& group : picker.groups()) {
     const std::size_t at = request_of(group, picker);
     const auto [part, since_ms, from, until_ms] = parts[at];
-    const Offset first = span(part).value_or(service::PartSpan{}).first;
-    service::PartTime& time = times[at];
+    const Offset first = span(part).value_or(service::PartitionBounds{}).first;
+    service::OffsetAndTime& time = times[at];
     time.offset = std::max(group.offset, first);
     time.time_ms = group.time_ms;
     const bool takes_any = since_ms == 0 && from == 0 && until_ms == UINT64_MAX;

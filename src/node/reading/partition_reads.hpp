@@ -24,15 +24,15 @@ namespace bellwether::node {
 
 class PartitionReads {
  public:
-  using OnRead = service::LogService::OnRead;
-  using OnTimes = service::LogService::OnTimes;
+  using OnRead = service::TopicService::OnRead;
+  using OnTimes = service::TopicService::OnTimes;
 
   PartitionReads(asio::io_context& io, Engine& engine, const transport::ConnectionLimits& limits = {});
 
-  std::optional<service::PartSpan> span(PartId part) const;
-  void read(std::vector<service::PartFrom> parts, const service::ReadLimits& limits, OnRead done);
-  void find_times(std::vector<service::PartSince> parts, OnTimes done);
-  Subscription wait(const std::vector<service::PartFrom>& parts, std::function<void()> woken);
+  std::optional<service::PartitionBounds> span(PartitionId part) const;
+  void read(std::vector<service::ReadPosition> parts, const service::ReadLimits& limits, OnRead done);
+  void find_times(std::vector<service::TimeLookup> parts, OnTimes done);
+  Subscription wait(const std::vector<service::ReadPosition>& parts, std::function<void()> woken);
 
   void on_decided(const Entry& entry);
   void on_installed();
@@ -40,7 +40,7 @@ class PartitionReads {
   void end();
 
  private:
-  using OnPicked = std::function<void(storage::GroupPicker&)>;
+  using OnPicked = std::function<void(storage::BatchPicker&)>;
 
   // This is the oldest message of a partition, as long as the partition begins at `first`.
   struct Oldest {
@@ -51,15 +51,15 @@ class PartitionReads {
 
   // This is a call of read() that has not begun yet.
   struct Request {
-    std::vector<service::PartFrom> parts;
+    std::vector<service::ReadPosition> parts;
     service::ReadLimits limits;
     OnRead done;
     bool has_waited = false;
   };
   // A plan says which of a request's partitions have batches to read, and whether that needs the disk.
   struct Plan {
-    std::vector<service::PartRead> parts;
-    std::vector<storage::PartWant> wants;
+    std::vector<service::PartitionResult> parts;
+    std::vector<storage::WantedPartition> wants;
     // Each partition is read from one range (RT13).
     std::vector<state::StoredRange> ranges;
     // These partitions are read committed, and have an abort after their offset.
@@ -67,37 +67,37 @@ class PartitionReads {
     bool needs_disk = false;
   };
 
-  const state::Logs& logs() const { return engine_.replica().decided_state().logs(); }
-  service::PartSpan span_of(const state::Part& part) const;
+  const state::Topics& logs() const { return engine_.replica().decided_state().logs(); }
+  service::PartitionBounds span_of(const state::Partition& part) const;
   void after_step(std::function<void()> again);
-  void search(std::vector<storage::PartWant> wants, const storage::GroupPicker::Limits& limits,
+  void search(std::vector<storage::WantedPartition> wants, const storage::BatchPicker::Limits& limits,
               OnPicked done);
-  void search_and_filter(std::vector<storage::PartWant> wants, AbortSearch::Filters filters,
-                         const storage::GroupPicker::Limits& limits, OnPicked done);
+  void search_and_filter(std::vector<storage::WantedPartition> wants, AbortSearch::Filters filters,
+                         const storage::BatchPicker::Limits& limits, OnPicked done);
   void search_aborts(const std::shared_ptr<AbortSearch>& aborts, OnPicked done);
   void admit(Request request);
-  Plan plan_of(const std::vector<service::PartFrom>& parts) const;
+  Plan plan_of(const std::vector<service::ReadPosition>& parts) const;
   void read_within(ReadBudget& budget, Request request, Plan plan);
   void read_little_or_wait(Request request, Plan plan);
   void wait_for(ReadBudget& budget, Request request);
   // These two return nullopt if compaction has overtaken the search, which then has to be repeated (RT10).
-  std::optional<service::PartsRead> finish_read(const Request& request, Plan plan,
-                                                storage::GroupPicker& picker) const;
-  std::optional<std::vector<service::PartTime>> finish_times(const std::vector<service::PartSince>& parts,
-                                                             std::vector<service::PartTime> times,
-                                                             storage::GroupPicker& picker);
+  std::optional<service::ReadResult> finish_read(const Request& request, Plan plan,
+                                                storage::BatchPicker& picker) const;
+  std::optional<std::vector<service::OffsetAndTime>> finish_times(const std::vector<service::TimeLookup>& parts,
+                                                             std::vector<service::OffsetAndTime> times,
+                                                             storage::BatchPicker& picker);
 
   asio::io_context& io_;
   Engine& engine_;
-  const std::shared_ptr<PartWaiters> waiters_;
+  const std::shared_ptr<PartitionWaiters> waiters_;
   // Reads from the entry cache have their own budget, so that consumers that keep up do not wait for those
   // that catch up.
   const std::shared_ptr<ReadBudget> disk_budget_;
   const std::shared_ptr<ReadBudget> cache_budget_;
   // A read of at most this many bytes from the cache never waits.
   const std::size_t little_bytes_;
-  std::list<std::shared_ptr<PartSearch>> searches_;
-  std::unordered_map<PartId, Oldest> oldest_;
+  std::list<std::shared_ptr<PartitionSearch>> searches_;
+  std::unordered_map<PartitionId, Oldest> oldest_;
   LastRead last_read_;
   bool is_ending_ = false;
 };

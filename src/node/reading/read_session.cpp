@@ -25,7 +25,7 @@ constexpr std::size_t bytes_for_a_group = 256;
 constexpr std::size_t bytes_for_a_message = 16;
 constexpr std::size_t cheap_steps_bytes_max = 32 * limits::kib;
 
-std::uint32_t count_messages_in(const StoredGroup& group) {
+std::uint32_t count_messages_in(const StoredBatch& group) {
   if (!group.is_record_batch) return group.count;
   const auto header = records::read_header(group.bytes.span());
   return header ? header->count : group.count;
@@ -72,9 +72,9 @@ bool ReadSession::needs_leader() const {
 // A read of the latest store waits until this member has all committed entries, so it confirms the topics,
 // too.
 void ReadSession::fetch_committed_offsets() {
-  using Found = std::optional<state::Reader>;
+  using Found = std::optional<state::ConsumerGroup>;
   auto look = [name = request_.reader](const state::Store& store) {
-    const state::Reader* reader = store.readers().find(name);
+    const state::ConsumerGroup* reader = store.readers().find(name);
     return reader != nullptr ? Found(*reader) : Found();
   };
   auto done = while_running([this](const tl::expected<Found, ErrorAnswer>& found) {
@@ -83,12 +83,12 @@ void ReadSession::fetch_committed_offsets() {
   });
   const auto freshness =
       request_.local ? service::StoreService::Freshness::present : service::StoreService::Freshness::latest;
-  service_.store()->ask(freshness, grant_, service::OfLog{access::Right::read, request_.log},
+  service_.store()->ask(freshness, grant_, service::OfTopic{access::Right::read, request_.log},
                         service::StoreService::glance, std::move(look), std::move(done));
 }
 
-void ReadSession::begin(const state::Reader* committed) {
-  const state::NamedLog* log = service_.logs()->logs().find(request_.log);
+void ReadSession::begin(const state::ConsumerGroup* committed) {
+  const state::Topic* log = service_.logs()->logs().find(request_.log);
   if (const auto error = refuse_log(log)) return fail(*error);
   log_ = log->id;
   add_cursors(*log);
@@ -113,7 +113,7 @@ void ReadSession::begin(const state::Reader* committed) {
   begin_sending();
 }
 
-std::optional<ErrorAnswer> ReadSession::refuse_log(const state::NamedLog* log) const {
+std::optional<ErrorAnswer> ReadSession::refuse_log(const state::Topic* log) const {
   if (log == nullptr) return service_.logs()->no_such_log(request_.log, grant_);
   if (request_.log_id.value_or(log->id) != log->id) {
     return refusal(ErrorCode::no_log,
@@ -147,16 +147,16 @@ std::optional<ErrorAnswer> ReadSession::refuse_log(const state::NamedLog* log) c
 
 // Returns true if only markers and aborted records were dropped after the cursor (TX22).
 bool ReadSession::has_missed_nothing(const Cursor& cursor, Offset first_kept) const {
-  const state::Part* part = service_.logs()->logs().find(cursor.part);
+  const state::Partition* part = service_.logs()->logs().find(cursor.part);
   return !request_.uncommitted && part != nullptr && cursor.next >= part->deleted_end(first_kept);
 }
 
 // Adds a cursor at the oldest message of each requested partition that has none yet.
-void ReadSession::add_cursors(const state::NamedLog& log) {
+void ReadSession::add_cursors(const state::Topic& log) {
   const std::size_t end = request_.part ? *request_.part + 1 : log.parts.size();
   for (std::size_t number = request_.part.value_or(0) + cursors_.size(); number < end; ++number) {
-    const service::PartSpan span =
-        service_.logs()->span(log.parts[number], grant_).value_or(service::PartSpan{});
+    const service::PartitionBounds span =
+        service_.logs()->span(log.parts[number], grant_).value_or(service::PartitionBounds{});
     Offset upto = span.end(isolation());
     if (cursors_.size() < request_.before.size())
       upto = std::min(upto, std::max(span.first, request_.before[cursors_.size()]));
@@ -168,7 +168,7 @@ void ReadSession::begin_with_last(std::uint64_t count) {
   bool has_holes = service_.logs()->transactions().was_ever_used();
   for (Cursor& cursor : cursors_) {
     cursor.reach = count;
-    const state::Part& part = *service_.logs()->logs().find(cursor.part);
+    const state::Partition& part = *service_.logs()->logs().find(cursor.part);
     cursor.last_end = request_.uncommitted ? cursor.end : std::min(cursor.end, part.committed_end());
     has_holes = has_holes || part.first < part.copied_end();
   }
@@ -183,9 +183,9 @@ void ReadSession::begin_with_last(std::uint64_t count) {
 
 void ReadSession::go_to_last() {
   for (Cursor& cursor : cursors_) {
-    const Offset oldest = service_.logs()->span(cursor.part, grant_).value_or(service::PartSpan{}).first;
+    const Offset oldest = service_.logs()->span(cursor.part, grant_).value_or(service::PartitionBounds{}).first;
     // The next read reports a topic that has been removed.
-    const state::Part* part = service_.logs()->logs().find(cursor.part);
+    const state::Partition* part = service_.logs()->logs().find(cursor.part);
     if (part != nullptr) cursor.next = std::max(oldest, part->gaps.go_back(cursor.last_end, cursor.reach));
     cursor.has_older = part != nullptr && cursor.next > oldest;
     cursor.counted = 0;
@@ -213,7 +213,7 @@ void ReadSession::on_counted() {
 std::uint64_t ReadSession::removals() const {
   std::uint64_t sum = 0;
   for (const Cursor& cursor : cursors_) {
-    if (const state::Part* part = service_.logs()->logs().find(cursor.part))
+    if (const state::Partition* part = service_.logs()->logs().find(cursor.part))
       sum += part->first + part->new_copy.end + part->old_copy.end + number(part->old_copy.id);
   }
   return sum;
@@ -244,7 +244,7 @@ void ReadSession::pass(Cursor& cursor, Offset first, std::uint64_t count) {
 }
 
 // A compacted batch has fewer messages than offsets. It is decompressed only if just some of its messages count.
-void ReadSession::pass(Cursor& cursor, StoredGroup group) {
+void ReadSession::pass(Cursor& cursor, StoredBatch group) {
   sent_bytes_ += group.bytes.size();
   const Offset first = std::max(group.offset, cursor.next);
   const std::uint64_t offsets = std::min(group.next(), cursor.end) - first;
@@ -266,17 +266,17 @@ void ReadSession::begin_sending() {
 }
 
 void ReadSession::find_time() {
-  std::vector<service::PartSince> parts;
+  std::vector<service::TimeLookup> parts;
   for (const Cursor& cursor : cursors_) parts.push_back({cursor.part, request_.from->value});
   pause_ = Pause::for_callback;
   auto done = while_running([this](const auto& times) { times ? on_times(*times) : fail(times.error()); });
   service_.logs()->find_times(std::move(parts), grant_, std::move(done));
 }
 
-void ReadSession::on_times(const std::vector<service::PartTime>& times) {
+void ReadSession::on_times(const std::vector<service::OffsetAndTime>& times) {
   for (std::size_t at = 0; at < times.size(); ++at) {
-    if (times[at].fault == service::PartFault::unknown) return fail_removed();
-    if (times[at].fault == service::PartFault::unreadable) return wait_for_repair("an entry is damaged");
+    if (times[at].fault == service::ReadError::unknown) return fail_removed();
+    if (times[at].fault == service::ReadError::unreadable) return wait_for_repair("an entry is damaged");
     cursors_[at].next = times[at].offset;
   }
   repaired_by_.reset();
@@ -338,7 +338,7 @@ void ReadSession::wait_for_messages() {
 bool ReadSession::notice_changes() {
   // A session that follows one partition learns of the removal from its next read.
   if (is_following() && request_.part) return false;
-  const state::NamedLog* log = service_.logs()->logs().find(log_);
+  const state::Topic* log = service_.logs()->logs().find(log_);
   if (log == nullptr) return fail_removed(), true;
   if (!is_following() || log->parts.size() == cursors_.size()) return false;
   add_cursors(*log);
@@ -357,7 +357,7 @@ void ReadSession::list_parts_to_read() {
   }
 }
 
-ReadSession::Cursor& ReadSession::cursor_of(PartId part) {
+ReadSession::Cursor& ReadSession::cursor_of(PartitionId part) {
   return *std::ranges::find(cursors_, part, &Cursor::part);
 }
 
@@ -366,43 +366,43 @@ void ReadSession::read() {
   list_parts_to_read();
   const service::ReadLimits bounds{
       .bytes_max = std::min(limits::messages_answer_bytes_max, reader_->share()),
-      .groups_max = GroupQueue::groups_max(reader_->forms()),
+      .groups_max = BatchQueue::groups_max(reader_->forms()),
       .wants_runs = true,
       .is_gone = [this, weak = weak_from_this()] { return weak.expired() || is_done(); }};
-  auto done = while_running([this](tl::expected<service::PartsRead, ErrorAnswer> answer) {
+  auto done = while_running([this](tl::expected<service::ReadResult, ErrorAnswer> answer) {
     if (answer) return on_read(*std::move(answer));
     answer.error().code == ErrorCode::leaving ? end("leaving") : fail(answer.error());
   });
   service_.logs()->read(to_read_, bounds, grant_, std::move(done));
 }
 
-void ReadSession::on_read(service::PartsRead read) {
+void ReadSession::on_read(service::ReadResult read) {
   // A new partition may have messages that precede these batches, so the read is repeated.
   if (notice_changes()) return;
   bool is_damaged = false;
   for (std::size_t at = 0; at < to_read_.size(); ++at) {
-    const service::PartRead& part = read.parts[at];
+    const service::PartitionResult& part = read.parts[at];
     Cursor& cursor = cursor_of(to_read_[at].part);
-    if (part.fault == service::PartFault::unknown) return fail_removed();
+    if (part.fault == service::ReadError::unknown) return fail_removed();
     if (is_following()) cursor.end = part.span.end(isolation());
     if (!is_following() && reads_to_end()) keep_up_with_compaction(cursor);
-    if (part.fault == service::PartFault::dropped) {
+    if (part.fault == service::ReadError::dropped) {
       if ((cursor.is_named || sent_count_ > 0) && !has_missed_nothing(cursor, part.span.first))
         return fail_dropped(cursor, part.span.first);
       cursor.next = part.span.first;
       has_passed_ = has_passed_ || cursor.is_named;
       return go_on();
     }
-    is_damaged = is_damaged || part.fault == service::PartFault::unreadable;
+    is_damaged = is_damaged || part.fault == service::ReadError::unreadable;
     // Only a gap follows the cursor (LG13).
-    if (read.groups.empty() && part.fault == service::PartFault::none)
+    if (read.groups.empty() && part.fault == service::ReadError::none)
       cursor.next = std::max(cursor.next, std::min(part.next, cursor.end));
   }
   // Batches of other partitions may follow the damaged entry, and would overtake its messages.
   if (is_damaged && (read.groups.empty() || to_read_.size() > 1)) return wait_for_repair(read.damage);
   repaired_by_.reset();
   sent_bytes_ += (to_read_.size() + read.groups.size()) * bytes_for_a_group;
-  for (StoredGroup& group : read.groups) {
+  for (StoredBatch& group : read.groups) {
     take(std::move(group));
     if (phase_ == Phase::skipping && to_skip_ == 0) return on_skipped();
     // The later batches must not overtake one that has to be decompressed, so they are read again.
@@ -420,11 +420,11 @@ bool ReadSession::reads_to_end() const {
 // A pass that has overtaken the read may have removed a value whose successor lies after the read's end. The read then goes
 // on to the end of that pass, so that it misses no key (RT23).
 void ReadSession::keep_up_with_compaction(Cursor& cursor) const {
-  const state::Part* part = service_.logs()->logs().find(cursor.part);
+  const state::Partition* part = service_.logs()->logs().find(cursor.part);
   if (part != nullptr && cursor.next < part->copied_end()) cursor.end = std::max(cursor.end, part->pass_end);
 }
 
-void ReadSession::take(StoredGroup group) {
+void ReadSession::take(StoredBatch group) {
   Cursor& cursor = cursor_of(group.part);
   const Offset first = std::max(group.offset, cursor.next);
   if (first >= cursor.end) {
@@ -464,7 +464,7 @@ void ReadSession::go_on() {
   if (!is_in_turn_) events.on_ready();
 }
 
-GroupQueue::Room ReadSession::room() const {
+BatchQueue::Room ReadSession::room() const {
   std::uint64_t count = limits::messages_answer_count_max;
   if (reader_->writes_text()) count /= 1 + (cursors_.size() - 1) / parts_in_short_id_max;
   if (request_.limit && phase_ == Phase::sending) count = std::min(count, *request_.limit - sent_count_);
@@ -473,7 +473,7 @@ GroupQueue::Room ReadSession::room() const {
 }
 
 void ReadSession::make_piece() {
-  const GroupQueue::Room room = this->room();
+  const BatchQueue::Room room = this->room();
   const Cost cost = groups_.cost(room);
   if (service_.workers().takes_at_once(cost)) return send(groups_.take(room));
   pause_ = Pause::for_callback;
@@ -482,7 +482,7 @@ void ReadSession::make_piece() {
     LogMessages messages = groups.take(room);
     return std::pair(std::move(groups), std::move(messages));
   };
-  auto done = while_running([this](std::pair<GroupQueue, LogMessages> made) {
+  auto done = while_running([this](std::pair<BatchQueue, LogMessages> made) {
     groups_ = std::move(made.first);
     send(std::move(made.second));
   });

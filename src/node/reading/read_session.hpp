@@ -27,7 +27,7 @@
 #include "service/service.hpp"
 
 namespace bellwether::state {
-class Reader;
+class ConsumerGroup;
 }
 
 namespace bellwether::node {
@@ -50,7 +50,7 @@ class ReadSession : public LogSession, public std::enable_shared_from_this<ReadS
   enum class Phase { asking, finding_time, counting, skipping, sending, done };
   enum class Pause { none, for_callback, for_messages, for_repair };
   struct Cursor {
-    PartId part{};
+    PartitionId part{};
     std::uint32_t number = 0;
     Offset next = 0;
     // The partition ended here when the session began. A following session updates it with each read.
@@ -75,20 +75,20 @@ class ReadSession : public LogSession, public std::enable_shared_from_this<ReadS
   bool needs_leader() const;
   void fetch_committed_offsets();
   // `committed` is null unless the request names a consumer group that exists.
-  void begin(const state::Reader* committed);
-  std::optional<ErrorAnswer> refuse_log(const state::NamedLog* log) const;
+  void begin(const state::ConsumerGroup* committed);
+  std::optional<ErrorAnswer> refuse_log(const state::Topic* log) const;
   bool has_missed_nothing(const Cursor& cursor, Offset first_kept) const;
-  void add_cursors(const state::NamedLog& log);
+  void add_cursors(const state::Topic& log);
   void begin_with_last(std::uint64_t count);
   void go_to_last();
   void on_counted();
   std::uint64_t removals() const;
   void on_skipped();
   void pass(Cursor& cursor, Offset first, std::uint64_t count);
-  void pass(Cursor& cursor, StoredGroup group);
+  void pass(Cursor& cursor, StoredBatch group);
   void begin_sending();
   void find_time();
-  void on_times(const std::vector<service::PartTime>& times);
+  void on_times(const std::vector<service::OffsetAndTime>& times);
 
   bool send_piece() override;
   bool can_step() const { return !is_done() && pause_ == Pause::none && !reader_->is_full(); }
@@ -100,15 +100,15 @@ class ReadSession : public LogSession, public std::enable_shared_from_this<ReadS
   void wait_for_messages();
   bool notice_changes();
   void list_parts_to_read();
-  Cursor& cursor_of(PartId part);
+  Cursor& cursor_of(PartitionId part);
   void read();
-  void on_read(service::PartsRead read);
+  void on_read(service::ReadResult read);
   bool reads_to_end() const;
   void keep_up_with_compaction(Cursor& cursor) const;
-  void take(StoredGroup group);
+  void take(StoredBatch group);
   void wait_for_repair(const std::string& damage);
   void go_on();
-  GroupQueue::Room room() const;
+  BatchQueue::Room room() const;
   void make_piece();
   bool reserve_memory(const Cost& cost);
   void share_batch();
@@ -126,12 +126,12 @@ class ReadSession : public LogSession, public std::enable_shared_from_this<ReadS
   const std::shared_ptr<DecompressedBatches> decompressed_;
   Phase phase_ = Phase::asking;
   Pause pause_ = Pause::for_callback;
-  LogId log_ = no_log_id;
+  TopicId log_ = no_log_id;
   // The cursors are ordered by partition number.
   std::vector<Cursor> cursors_;
   // The last read or wait has named these partitions.
-  std::vector<service::PartFrom> to_read_;
-  GroupQueue groups_;
+  std::vector<service::ReadPosition> to_read_;
+  BatchQueue groups_;
   // The session has reserved memory to decompress the queue's batches, or holds the first of them since that time.
   transport::Semaphore::Permit reserved_;
   DecompressedBatches::BatchPtr batch_;

@@ -17,7 +17,7 @@ namespace {
 // The header line of a `messages` packet has a time of 14 characters for each message.
 static_assert(limits::messages_answer_count_max * 14 + 1024 < limits::header_line_bytes_max);
 
-TextMessage text_of(const Stamp& stamp, const LogMessage& message) {
+TextMessage text_of(const Stamp& stamp, const TopicMessage& message) {
   return {stamp.offset, std::string(message.value.value_or(""))};
 }
 
@@ -75,7 +75,7 @@ void TailAdapter::add_as_text(const LogMessages& messages) {
   std::size_t bytes = 0;
   for (const Bytes& chunk : messages.body) bytes += chunk.size();
   if (bytes > LogSession::text_piece_bytes_max) return add_long_text(messages, bytes);
-  for_each_log_message(messages, [this](const Stamp& stamp, const LogMessage& message) {
+  for_each_log_message(messages, [this](const Stamp& stamp, const TopicMessage& message) {
     next_ = stamp.offset + 1;
     client_->add(Packet(text_of(stamp, message)));
   });
@@ -85,7 +85,7 @@ void TailAdapter::add_as_text(const LogMessages& messages) {
 void TailAdapter::add_long_text(const LogMessages& message, std::size_t bytes) {
   auto escape = [message, id = client_->request_id()] {
     std::string line;
-    for_each_log_message(message, [&](const Stamp& stamp, const LogMessage& only) {
+    for_each_log_message(message, [&](const Stamp& stamp, const TopicMessage& only) {
       line = encode(Packet(text_of(stamp, only)), id).header;
     });
     // The I/O thread frees each chunk when it is written. Freeing the whole line would take milliseconds.

@@ -61,11 +61,11 @@ void DiskWatch::log_cleaning(std::uint64_t used_bytes, Clock::time_point now) {
 }
 
 DiskWatch::Sizes DiskWatch::take_sizes() const {
-  const state::Logs& logs = replica_.decided_state().logs();
+  const state::Topics& logs = replica_.decided_state().logs();
   Sizes sizes{Clock::now(), {{messages_log, logs.messages().bytes}}};
   for (const state::PartitionTable::Run& run : logs.partitions().runs()) {
     std::uint64_t& bytes = sizes.appended_bytes[run.partitions.front().log];
-    for (const state::Part& part : run.partitions) bytes += part.bytes;
+    for (const state::Partition& part : run.partitions) bytes += part.bytes;
   }
   return sizes;
 }
@@ -73,7 +73,7 @@ DiskWatch::Sizes DiskWatch::take_sizes() const {
 void DiskWatch::find_fastest() {
   Sizes sizes = take_sizes();
   compared_at_ = sizes.at;
-  std::pair<std::uint64_t, LogId> most{0, no_log_id};
+  std::pair<std::uint64_t, TopicId> most{0, no_log_id};
   for (const auto& [id, bytes] : sizes.appended_bytes) {
     const std::uint64_t growth = bytes - std::min(bytes, older_.appended_bytes[id]);
     if (growth > most.first) most = {growth, id};
@@ -92,7 +92,7 @@ DiskStatus DiskWatch::status_of(const storage::DiskSpace& space) const {
   const bool has_room = replica_.room() == replication::Room::enough;
   DiskStatus disk{space.used_bytes, std::min(space.used_bytes, dead_bytes_()), space.free_bytes,
                   space.kept_bytes, has_room ? space.free_for_messages() : 0};
-  if (const state::NamedLog* topic = replica_.decided_state().logs().find(fastest_);
+  if (const state::Topic* topic = replica_.decided_state().logs().find(fastest_);
       topic != nullptr && bytes_per_second_ > 0) {
     disk.fastest_topic = topic->name;
     disk.fastest_bytes_per_second = bytes_per_second_;

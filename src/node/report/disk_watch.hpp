@@ -21,7 +21,7 @@ class DiskWatch {
             std::function<std::uint64_t()> dead_bytes);
 
   // Returns the topic's bytes per second if it grows fastest, and otherwise 0.
-  std::uint64_t growth_if_fastest(LogId topic) const { return topic == fastest_ ? bytes_per_second_ : 0; }
+  std::uint64_t growth_if_fastest(TopicId topic) const { return topic == fastest_ ? bytes_per_second_ : 0; }
   // The report is up to a quarter of a second old.
   const MemberReport& report() const { return report_; }
   void add_to(StatusAnswer& status) const;
@@ -31,7 +31,7 @@ class DiskWatch {
   using Clock = std::chrono::steady_clock;
   struct Sizes {
     Clock::time_point at;
-    std::unordered_map<LogId, std::uint64_t> appended_bytes;
+    std::unordered_map<TopicId, std::uint64_t> appended_bytes;
   };
 
   void look();
@@ -47,7 +47,7 @@ class DiskWatch {
   Sizes older_;
   Sizes newer_;
   Clock::time_point compared_at_;
-  LogId fastest_ = no_log_id;
+  TopicId fastest_ = no_log_id;
   std::uint64_t bytes_per_second_ = 0;
   Clock::time_point warns_again_at_;
   std::uint64_t free_at_warning_ = 0;

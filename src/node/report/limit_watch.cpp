@@ -20,12 +20,12 @@ std::string limit_warning(const LimitUse& use) {
 }  // namespace
 
 std::vector<LimitUse> LimitWatch::uses() const {
-  constexpr state::ReaderLimits group_limits;
+  constexpr state::GroupLimits group_limits;
   constexpr const char* groups_go = "at the limit, the application with the most groups loses idle ones";
   constexpr const char* producers_wait = "at the limit, producers have to retry";
   const state::Store& store = replica_.store();
-  const state::Readers& groups = store.readers();
-  const state::Logs& topics = replica_.decided_state().logs();
+  const state::ConsumerGroups& groups = store.readers();
+  const state::Topics& topics = replica_.decided_state().logs();
   const state::Transactions& transactions = replica_.decided_state().transactions();
   std::vector<LimitUse> all = {
       {"store_bytes", "keys and values", store.bytes(), replica_.store_bytes_max(),

@@ -30,37 +30,37 @@ void keep_first_series(std::vector<Item>& items, IsBefore is_before) {
 
 }  // namespace
 
-LogCensus::LogCensus(const state::Logs& logs, state::Readers readers, const View& view,
+TopicCensus::TopicCensus(const state::Topics& logs, state::ConsumerGroups readers, const View& view,
                      std::vector<Stored> stored)
     : view_(logs, view), readers_(std::move(readers)), stored_(std::move(stored)) {
   stored_.resize(view_.logs().size());
 }
 
 // A series takes as long to write as ten records take to look at.
-Cost LogCensus::cost() const {
+Cost TopicCensus::cost() const {
   constexpr std::uint64_t series_of_log = 7, series_of_place = 2, records_of_series = 10;
   const std::uint64_t series = series_of_log * view_.logs().size() + series_of_place * readers_.place_count();
   return {.records = view_.part_count() + readers_.size() + records_of_series * series};
 }
 
-std::vector<const LogCensus::Log*> LogCensus::busiest_logs() const {
-  std::vector<const Log*> named;
-  for (const Log& log : view_.logs()) {
+std::vector<const TopicCensus::Topic*> TopicCensus::busiest_logs() const {
+  std::vector<const Topic*> named;
+  for (const Topic& log : view_.logs()) {
     if (log.may_be_named) named.push_back(&log);
   }
-  keep_first_series(named, [](const Log* left, const Log* right) {
+  keep_first_series(named, [](const Topic* left, const Topic* right) {
     return std::tie(right->messages, left->name) < std::tie(left->messages, right->name);
   });
   return named;
 }
 
-std::vector<LogCensus::Lag> LogCensus::greatest_lags(Measure measure) const {
-  const state::LogView::Lags lags_by_log(view_);
-  const std::vector<Log>& logs = view_.logs();
+std::vector<TopicCensus::Lag> TopicCensus::greatest_lags(Measure measure) const {
+  const state::TopicsView::Lags lags_by_log(view_);
+  const std::vector<Topic>& logs = view_.logs();
   std::vector<Lag> lags;
   // Alerts have to work for a token without rights, too. It gets the greatest of the lags whose names it may not see.
   std::optional<Lag> hidden;
-  readers_.visit([&](const state::Reader& reader) {
+  readers_.visit([&](const state::ConsumerGroup& reader) {
     for (const auto& [log, behind] : (lags_by_log.*measure)(reader)) {
       if (logs[log].may_be_named) {
         lags.push_back({reader.name(), logs[log].name, behind, reader.members()});
@@ -76,10 +76,10 @@ std::vector<LogCensus::Lag> LogCensus::greatest_lags(Measure measure) const {
   return lags;
 }
 
-void LogCensus::add_stored(metrics::Exposition& exposition, const std::vector<const Log*>& busiest) const {
-  const std::vector<Log>& logs = view_.logs();
+void TopicCensus::add_stored(metrics::Exposition& exposition, const std::vector<const Topic*>& busiest) const {
+  const std::vector<Topic>& logs = view_.logs();
   std::vector<metrics::Exposition::Sample> live, on_disk, held_back, cut;
-  for (const Log* log : busiest) {
+  for (const Topic* log : busiest) {
     const Stored& stored = stored_[static_cast<std::size_t>(log - logs.data())];
     live.push_back({{{"log", log->name}}, static_cast<double>(stored.live_bytes)});
     on_disk.push_back({{{"log", log->name}}, static_cast<double>(stored.disk_bytes)});
@@ -107,38 +107,38 @@ void LogCensus::add_stored(metrics::Exposition& exposition, const std::vector<co
                     "1 for each topic whose retention the nodes' flags have cut short.", cut);
 }
 
-std::string LogCensus::text() const {
+std::string TopicCensus::text() const {
   using Samples = std::vector<metrics::Exposition::Sample>;
-  const std::vector<const Log*> busiest = busiest_logs();
-  const auto by_log = [&](std::uint64_t Log::*count) {
+  const std::vector<const Topic*> busiest = busiest_logs();
+  const auto by_log = [&](std::uint64_t Topic::*count) {
     Samples samples;
-    for (const Log* log : busiest)
+    for (const Topic* log : busiest)
       samples.push_back({{{"log", log->name}}, static_cast<double>(log->*count)});
     return samples;
   };
   Samples behind;
   Samples members;
-  for (const Lag& lag : greatest_lags(&state::LogView::Lags::of)) {
+  for (const Lag& lag : greatest_lags(&state::TopicsView::Lags::of)) {
     const metrics::Exposition::Labels labels = {{"reader", label_of_reader(lag.reader)},
                                                 {"log", std::string(lag.log)}};
     behind.push_back({labels, static_cast<double>(lag.messages)});
     members.push_back({labels, static_cast<double>(lag.members)});
   }
   Samples lost;
-  for (const Lag& lag : greatest_lags(&state::LogView::Lags::lost_by))
+  for (const Lag& lag : greatest_lags(&state::TopicsView::Lags::lost_by))
     lost.push_back({{{"reader", label_of_reader(lag.reader)}, {"log", std::string(lag.log)}},
                     static_cast<double>(lag.messages)});
 
   metrics::Exposition exposition;
   exposition.gauge("bellwether_logs", "Topics of the cluster, including the topic messages.",
                    static_cast<double>(view_.logs().size()));
-  exposition.gauges("bellwether_log_parts", "Partitions of each topic.", by_log(&Log::parts));
+  exposition.gauges("bellwether_log_parts", "Partitions of each topic.", by_log(&Topic::parts));
   exposition.counters("bellwether_log_messages_total", "Messages appended to each topic since its creation.",
-                      by_log(&Log::messages));
+                      by_log(&Topic::messages));
   exposition.counters("bellwether_log_message_bytes_total", "Bytes of these messages, as they are stored.",
-                      by_log(&Log::bytes));
+                      by_log(&Topic::bytes));
   exposition.gauges("bellwether_log_kept_messages", "Messages of each topic that this member still has.",
-                    by_log(&Log::kept_messages));
+                    by_log(&Topic::kept_messages));
   exposition.gauge("bellwether_readers", "Consumer groups of the cluster.",
                    static_cast<double>(readers_.size()));
   exposition.gauges("bellwether_reader_behind_messages", "The lag of a consumer group in a topic.", behind);

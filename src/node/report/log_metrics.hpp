@@ -1,6 +1,6 @@
 // node/report/log_metrics.hpp: the metrics by log and by reader, never by part (docs/internals/logs.md, LG12).
 // Bounds:  `series_by_name_max` logs, and as many pairs of a reader and a log.
-// Threads: no state. A LogCensus is a value, so its text may be made on any thread.
+// Threads: no state. A TopicCensus is a value, so its text may be made on any thread.
 #pragma once
 
 #include <cstddef>
@@ -20,9 +20,9 @@ namespace bellwether::node {
 constexpr std::size_t series_by_name_max = 1'000;
 
 // What a member has of logs and readers at one moment.
-class LogCensus {
+class TopicCensus {
  public:
-  using View = state::LogView::Viewer;
+  using View = state::TopicsView::Viewer;
 
   struct Stored {
     std::uint64_t live_bytes = 0;
@@ -33,14 +33,14 @@ class LogCensus {
   };
 
   // Looks once at each part, and at no reader. `stored` is in the order of the topics' names.
-  LogCensus(const state::Logs& logs, state::Readers readers, const View& view,
+  TopicCensus(const state::Topics& logs, state::ConsumerGroups readers, const View& view,
             std::vector<Stored> stored = {});
 
   Cost cost() const;
   std::string text() const;
 
  private:
-  using Log = state::LogView::Log;
+  using Topic = state::TopicsView::Topic;
   struct Lag {
     std::string_view reader;
     std::string_view log;
@@ -48,14 +48,15 @@ class LogCensus {
     std::uint32_t members = 0;
   };
 
-  std::vector<const Log*> busiest_logs() const;
-  using Measure = decltype(&state::LogView::Lags::of);
+  std::vector<const Topic*> busiest_logs() const;
+  using Measure = decltype(&state::TopicsView::Lags::of);
   std::vector<Lag> greatest_lags(Measure measure) const;
-  void add_stored(metrics::Exposition& exposition, const std::vector<const Log*>& busiest) const;
+  void add_stored(metrics::Exposition& exposition, const std::vector<const Topic*>& busiest) const;
 
-  state::LogView view_;
-  state::Readers readers_;
+  state::TopicsView view_;
+  state::ConsumerGroups readers_;
   std::vector<Stored> stored_;
 };
+using LogCensus = TopicCensus;
 
 }  // namespace bellwether::node

@@ -24,13 +24,13 @@ void RetentionWatch::add_to(StatusAnswer& status) const {
 
 void RetentionWatch::look() {
   constexpr std::size_t named_max = 5;
-  const state::Logs& topics = logs_.logs();
-  const auto is_cut = [&](PartId part) {
-    return logs_.span(part, service::own_work).value_or(service::PartSpan()).first > topics.find(part)->first;
+  const state::Topics& topics = logs_.logs();
+  const auto is_cut = [&](PartitionId part) {
+    return logs_.span(part, service::own_work).value_or(service::PartitionBounds()).first > topics.find(part)->first;
   };
   cut_.clear();
   names_.clear();
-  std::erase_if(warned_, [&](LogId id) { return topics.find(id) == nullptr; });
+  std::erase_if(warned_, [&](TopicId id) { return topics.find(id) == nullptr; });
   for (const auto& [name, topic] : topics.all()) {
     const bool has_retention = topic.retain_ms > 0 || topic.policy.retain_bytes;
     if (!has_retention || topic.policy.compacts || std::ranges::none_of(topic.parts, is_cut)) continue;

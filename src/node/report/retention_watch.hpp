@@ -15,18 +15,18 @@ namespace bellwether::node {
 
 class RetentionWatch {
  public:
-  RetentionWatch(asio::io_context& io, const service::LogService& logs)
+  RetentionWatch(asio::io_context& io, const service::TopicService& logs)
       : logs_(logs), ticker_(io, std::chrono::seconds(1), [this] { look(); }) {}
 
-  bool is_cut_short(LogId topic) const { return cut_.contains(topic); }
+  bool is_cut_short(TopicId topic) const { return cut_.contains(topic); }
   void add_to(StatusAnswer& status) const;
 
  private:
   void look();
 
-  const service::LogService& logs_;
-  std::set<LogId> cut_;
-  std::set<LogId> warned_;
+  const service::TopicService& logs_;
+  std::set<TopicId> cut_;
+  std::set<TopicId> warned_;
   // This text lists the first few topics of cut_.
   std::string names_;
   Ticker ticker_;

@@ -46,9 +46,9 @@ bool MemberStore::is_too_old(const state::Store& copy) const {
   return more - less > engine_.replica().store_bytes_max();
 }
 
-std::optional<std::string_view> MemberStore::log_of(PartId part) const {
-  const state::Logs& logs = engine_.replica().decided_state().logs();
-  const state::Part* found = logs.find(part);
+std::optional<std::string_view> MemberStore::log_of(PartitionId part) const {
+  const state::Topics& logs = engine_.replica().decided_state().logs();
+  const state::Partition* found = logs.find(part);
   if (found == nullptr) return std::nullopt;
   return logs.find(found->log)->name;
 }

@@ -32,7 +32,7 @@ Result<void> end_archive_at(Index end, Archive& archive, Manifest& manifest, std
   while (position < end) {
     const auto chunk = reader.read(position, end, limits::mib);
     if (!chunk) return tl::unexpected(chunk.error());
-    for (const StoredGroup& batch : chunk->batches) {
+    for (const StoredBatch& batch : chunk->batches) {
       if (auto added = writer.add(batch); !added) return added;
     }
     position = chunk->to;
@@ -43,10 +43,10 @@ Result<void> end_archive_at(Index end, Archive& archive, Manifest& manifest, std
 
 void lower_cut(Cut& cut, const state::Tables& after) {
   cut.index = std::min(cut.index, after.applied());
-  std::map<PartId, Offset> ends{{messages_part, after.next_offset()}};
+  std::map<PartitionId, Offset> ends{{messages_part, after.next_offset()}};
   for (const auto& [id, next] : after.logs().next_offsets()) {
     ends[id] = next - state::offsets_passed_over;
-    const state::Part& part = *after.logs().find(id);
+    const state::Partition& part = *after.logs().find(id);
     for (const state::Generation& copy : {part.new_copy, part.old_copy}) {
       if (copy.exists()) ends[copy.id] = copy.end;
     }

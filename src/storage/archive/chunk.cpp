@@ -22,7 +22,7 @@ std::optional<state::LiveTable> take_table(FieldReader& in) {
   state::LiveTable table{.index = in.take<Index>(), .ranges = {}};
   table.ranges.resize(take_count(in, 17));
   for (state::LiveRange& range : table.ranges) {
-    range = {PartId{in.take<std::uint32_t>()}, PartId{in.take<std::uint32_t>()}, in.take<Offset>(),
+    range = {PartitionId{in.take<std::uint32_t>()}, PartitionId{in.take<std::uint32_t>()}, in.take<Offset>(),
              in.take<std::uint8_t>() != 0};
   }
   if (table.index == 0) return std::nullopt;
@@ -30,9 +30,9 @@ std::optional<state::LiveTable> take_table(FieldReader& in) {
 }
 
 bool is_in_order(const ArchiveChunk& chunk) {
-  const std::vector<StoredGroup>& batches = chunk.batches;
+  const std::vector<StoredBatch>& batches = chunk.batches;
   return chunk.from <= chunk.to && std::ranges::is_sorted(chunk.cut.dropped) &&
-         std::ranges::is_sorted(batches, {}, &StoredGroup::index) &&
+         std::ranges::is_sorted(batches, {}, &StoredBatch::index) &&
          (batches.empty() || (batches.front().index > chunk.from && batches.back().index <= chunk.to)) &&
          (!chunk.table || std::ranges::is_sorted(chunk.table->ranges, {}, &state::LiveRange::id));
 }
@@ -44,7 +44,7 @@ void Cut::raise_to(const Cut& other) {
   raise_offsets(dropped, other.dropped);
 }
 
-Offset offset_in(const state::NextOffsets& offsets, PartId part) {
+Offset offset_in(const state::NextOffsets& offsets, PartitionId part) {
   const auto found = std::ranges::lower_bound(offsets, std::pair(part, Offset{0}));
   return found != offsets.end() && found->first == part ? found->second : 0;
 }
@@ -60,7 +60,7 @@ void raise_offsets(state::NextOffsets& offsets, const state::NextOffsets& others
   }
 }
 
-Offset first_live(const state::LiveTable& table, const Cut& cut, PartId part, Index index) {
+Offset first_live(const state::LiveTable& table, const Cut& cut, PartitionId part, Index index) {
   const Offset dropped = offset_in(cut.dropped, txn::partition_of(part));
   if (const state::LiveRange* range = table.find(part)) return std::max(range->first, dropped);
   // The partition may have been created after the table was made.
@@ -74,7 +74,7 @@ std::optional<Ballot> ballot_in(const Ballots& ballots, Index index) {
   return std::prev(after)->ballot;
 }
 
-void put_batch(FieldWriter& out, const StoredGroup& batch) {
+void put_batch(FieldWriter& out, const StoredBatch& batch) {
   const unsigned flags =
       (batch.is_record_batch ? record_batch_bit : 0) | (batch.copied_ms != 0 ? copy_bit : 0);
   out.put_all(static_cast<std::uint8_t>(flags), number(batch.part), batch.offset, batch.count, batch.index,
@@ -83,14 +83,14 @@ void put_batch(FieldWriter& out, const StoredGroup& batch) {
   out.put_long(batch.bytes.text());
 }
 
-Result<std::vector<StoredGroup>> take_batches(FieldReader& in, const Bytes& bytes) {
-  std::vector<StoredGroup> batches;
+Result<std::vector<StoredBatch>> take_batches(FieldReader& in, const Bytes& bytes) {
+  std::vector<StoredBatch> batches;
   unsigned all_flags = 0;
   while (in.left() > 0) {
     const unsigned flags = in.take<std::uint8_t>();
     all_flags |= flags;
-    StoredGroup& batch = batches.emplace_back();
-    batch.part = PartId{in.take<std::uint32_t>()};
+    StoredBatch& batch = batches.emplace_back();
+    batch.part = PartitionId{in.take<std::uint32_t>()};
     batch.offset = in.take<Offset>();
     batch.count = in.take<std::uint32_t>();
     batch.is_record_batch = (flags & record_batch_bit) != 0;
@@ -111,7 +111,7 @@ Bytes encode_chunk(const ArchiveChunk& chunk) {
   put_offsets(out, chunk.cut.dropped);
   put_ballots(out, chunk.ballots);
   put_table(out, chunk.table.value_or(state::LiveTable()));
-  for (const StoredGroup& batch : chunk.batches) put_batch(out, batch);
+  for (const StoredBatch& batch : chunk.batches) put_batch(out, batch);
   return Bytes::of(seal_section(out.bytes(), chunk_version));
 }
 

@@ -23,12 +23,12 @@ struct Cut {
 };
 
 // Returns 0 if the partition is not listed.
-Offset offset_in(const state::NextOffsets& offsets, PartId part);
+Offset offset_in(const state::NextOffsets& offsets, PartitionId part);
 void raise_offsets(state::NextOffsets& offsets, const state::NextOffsets& others);
 
 // Returns the first live offset of the partition in entries up to `index`. It is beyond all offsets if nothing
 // of the partition is live (RT1, RT2).
-Offset first_live(const state::LiveTable& table, const Cut& cut, PartId part, Index index);
+Offset first_live(const state::LiveTable& table, const Cut& cut, PartitionId part, Index index);
 
 // Returns nullopt if the runs begin later.
 std::optional<Ballot> ballot_in(const Ballots& ballots, Index index);
@@ -43,7 +43,7 @@ struct ArchiveChunk {
   Cut cut = {};
   // These runs cover the entries [from, to], as far as the sender knows them.
   Ballots ballots = {};
-  std::vector<StoredGroup> batches = {};  // in the log's order
+  std::vector<StoredBatch> batches = {};  // in the log's order
   // Only the response to a request for the table has one (RT12).
   std::optional<state::LiveTable> table = {};
 };
@@ -55,7 +55,7 @@ Result<ArchiveChunk> decode_chunk(const Bytes& bytes);
 
 // Chunks and packed files store batches alike. `in` reads `bytes`, up to their end.
 constexpr std::size_t packed_header_bytes = 37;
-void put_batch(FieldWriter& out, const StoredGroup& batch);
-Result<std::vector<StoredGroup>> take_batches(FieldReader& in, const Bytes& bytes);
+void put_batch(FieldWriter& out, const StoredBatch& batch);
+Result<std::vector<StoredBatch>> take_batches(FieldReader& in, const Bytes& bytes);
 
 }  // namespace bellwether::storage

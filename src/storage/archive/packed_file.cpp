@@ -19,7 +19,7 @@ void note_in_list(std::vector<BlockRef>& list, const BlockRef& block) {
 
 std::string packed_name(std::uint64_t id) { return numbered_name(id, packed_suffix); }
 
-Result<void> PackedWriter::add(const StoredGroup& batch) {
+Result<void> PackedWriter::add(const StoredBatch& batch) {
   if (!block_.bytes().empty() && block_.bytes().size() + batch.bytes.size() > block_bytes_) {
     if (auto written = write_section(std::exchange(block_, {}).bytes()); !written) return written;
   }
@@ -126,10 +126,10 @@ Result<ArchiveChunk> PackedReader::read(Index from, Index to, std::size_t bytes_
       // The damaged block may have more batches of the last entry.
       chunk.to = chunk.batches.empty() ? from : chunk.batches.back().index - 1;
       if (chunk.to == from) return tl::unexpected(std::move(next.error()));
-      std::erase_if(chunk.batches, [&](const StoredGroup& batch) { return batch.index > chunk.to; });
+      std::erase_if(chunk.batches, [&](const StoredBatch& batch) { return batch.index > chunk.to; });
       return chunk;
     }
-    for (StoredGroup& batch : next->batches) {
+    for (StoredBatch& batch : next->batches) {
       if (batch.index > chunk.to) return chunk;
       if (batch.index <= from) continue;
       bytes += batch.bytes.size() + packed_header_bytes;

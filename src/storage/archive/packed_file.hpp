@@ -53,7 +53,7 @@ class PackedWriter {
   PackedWriter(Folder& folder, const PackedFile& file, std::size_t block_bytes)
       : folder_(folder), file_(file), block_bytes_(block_bytes) {}
 
-  Result<void> add(const StoredGroup& batch);
+  Result<void> add(const StoredBatch& batch);
   // Sends the new blocks to the device, unless they are very few. A sync of the log then queues behind little.
   Result<void> write_back();
   std::uint64_t bytes() const { return file_.bytes + block_.bytes().size(); }
@@ -77,13 +77,13 @@ class PackedWriter {
   std::uint64_t written_back_bytes_ = 0;
   FieldWriter block_;
   std::vector<BlockRef> blocks_;
-  std::map<PartId, Listed> parts_;
+  std::map<PartitionId, Listed> parts_;
 };
 
 class PackedReader {
  public:
   struct Block {
-    std::vector<StoredGroup> batches;
+    std::vector<StoredBatch> batches;
     std::uint64_t bytes = 0;  // in the file
   };
 

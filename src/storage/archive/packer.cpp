@@ -24,7 +24,7 @@ Result<void> Packer::add(const ArchiveChunk& chunk, const state::LiveTable& tabl
   BELLWETHER_ASSERT(chunk.from == position_);
   next_.cut.raise_to(chunk.cut);
   std::size_t left_out = chunk.batches.size();
-  for (const StoredGroup& batch : chunk.batches) {
+  for (const StoredBatch& batch : chunk.batches) {
     if (batch.next() <= first_live(table, next_.cut, batch.part, batch.index)) continue;
     auto added = writer_.add(batch);
     if (added && pace != Pace::full_speed) added = writer_.write_back();

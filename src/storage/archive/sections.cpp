@@ -57,7 +57,7 @@ void put_offsets(FieldWriter& out, const state::NextOffsets& offsets) {
 
 state::NextOffsets take_offsets(FieldReader& in) {
   state::NextOffsets offsets(take_count(in, 12));
-  for (auto& item : offsets) item = {PartId{in.take<std::uint32_t>()}, in.take<Offset>()};
+  for (auto& item : offsets) item = {PartitionId{in.take<std::uint32_t>()}, in.take<Offset>()};
   return offsets;
 }
 

@@ -9,7 +9,7 @@
 
 namespace bellwether::storage {
 
-const UsageLine* Usage::find(PartId part) const {
+const UsageLine* Usage::find(PartitionId part) const {
   const auto found = std::ranges::lower_bound(lines, part, {}, &UsageLine::part);
   return found != lines.end() && found->part == part ? &*found : nullptr;
 }
@@ -27,7 +27,7 @@ Result<Usage> decode_usage(const Bytes& bytes) {
   Usage usage{.from = in.take<Index>(), .to = in.take<Index>(), .lines = {}};
   usage.lines.resize(take_count(in, 44));
   for (UsageLine& line : usage.lines) {
-    line = {PartId{in.take<std::uint32_t>()}, in.take<Offset>(),        in.take<Offset>(),
+    line = {PartitionId{in.take<std::uint32_t>()}, in.take<Offset>(),        in.take<Offset>(),
             in.take<std::uint64_t>(),         in.take<std::uint64_t>(), in.take<std::uint64_t>()};
   }
   if (!in.complete()) return failure(std::errc::bad_message, "a list of partitions is malformed");

@@ -16,7 +16,7 @@
 namespace bellwether::storage {
 
 struct UsageLine {
-  PartId part{};
+  PartitionId part{};
   Offset first = 0;
   Offset next = 0;
   std::uint64_t bytes = 0;
@@ -41,7 +41,7 @@ struct Usage {
   // A usage that is not exact may include truncated entries or lack damaged ones. It is never stored.
   bool is_exact = true;
 
-  const UsageLine* find(PartId part) const;
+  const UsageLine* find(PartitionId part) const;
 };
 
 std::string encode_usage(const Usage& usage);
@@ -64,7 +64,7 @@ class UsageTally {
   Index from_ = 0;
   Index to_ = 0;
   bool is_exact_ = true;
-  std::unordered_map<PartId, UsageLine> lines_;
+  std::unordered_map<PartitionId, UsageLine> lines_;
 };
 
 }  // namespace bellwether::storage

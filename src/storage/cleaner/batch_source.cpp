@@ -23,7 +23,7 @@ Ballots ballots_between(const Ballots& ballots, Index from, Index to) {
 
 }  // namespace
 
-void append_batches_of(Index index, const Entry& entry, Offset& offset, std::vector<StoredGroup>& batches) {
+void append_batches_of(Index index, const Entry& entry, Offset& offset, std::vector<StoredBatch>& batches) {
   const auto* batch = std::get_if<Batch>(&entry.content);
   if (batch == nullptr) return;
   PieceCutter cutter(entry.encoded);
@@ -42,7 +42,7 @@ Result<ArchiveChunk> BatchSource::read(const Manifest& manifest, const state::Li
   auto chunk = from < manifest.end ? read_archive(manifest, from, std::min(to, manifest.end), bytes_max)
                                    : read_log(manifest.cut, table, from, std::min(to, settled), bytes_max);
   if (!chunk) return chunk;
-  const std::size_t left_out = std::erase_if(chunk->batches, [&](const StoredGroup& batch) {
+  const std::size_t left_out = std::erase_if(chunk->batches, [&](const StoredBatch& batch) {
     return batch.next() <= first_live(table, manifest.cut, batch.part, batch.index);
   });
   chunk->ballots = ballots_between(from < manifest.end ? manifest.ballots : chunk->ballots, from, chunk->to);

@@ -14,7 +14,7 @@
 namespace bellwether::storage {
 
 // `offset` is that of the entry's first message in the topic `messages`, and is moved past the entry.
-void append_batches_of(Index index, const Entry& entry, Offset& offset, std::vector<StoredGroup>& batches);
+void append_batches_of(Index index, const Entry& entry, Offset& offset, std::vector<StoredBatch>& batches);
 
 class BatchSource {
  public:

@@ -23,7 +23,7 @@ constexpr unsigned urgent_doublings_max = 2;
 // The log may grow by several segments while the cleaner is gentle.
 constexpr std::uint64_t spare_segments = 16;
 
-bool is_exempt(const state::LiveTable& table, PartId part) {
+bool is_exempt(const state::LiveTable& table, PartitionId part) {
   const state::LiveRange* range = table.find(part);
   return range == nullptr || range->is_exempt;
 }

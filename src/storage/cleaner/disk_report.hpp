@@ -6,7 +6,7 @@
 #include <cstdint>
 #include <unordered_map>
 
-#include "protocol/ids.hpp"
+#include "protocol/topic_ids.hpp"
 
 namespace bellwether::storage {
 
@@ -21,7 +21,7 @@ struct DiskReport {
     std::uint64_t retain_bytes = 0;
   };
 
-  std::unordered_map<PartId, Partition> partitions;
+  std::unordered_map<PartitionId, Partition> partitions;
   // These are the bytes of all segments and packed files. The dead ones include old commands and deleted topics.
   std::uint64_t bytes = 0;
   std::uint64_t dead_bytes = 0;

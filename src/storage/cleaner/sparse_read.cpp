@@ -15,7 +15,7 @@ namespace {
 constexpr std::size_t seeks_per_segment = 2048;
 
 struct LivePoint {
-  PartId part{};
+  PartitionId part{};
   PartPoint point;
 };
 // The key is the position in the log, so an entry that several partitions share is read once.
@@ -48,7 +48,7 @@ std::optional<LivePoints> find_live_points(SegmentIndexes& indexes, const Segmen
 
 // Returns false if the bytes cannot be read or fail their check.
 bool append_batches_at(const LivePoint& live, SegmentFiles& files, const SegmentHeader& segment,
-                       const replication::BallotRuns& ballots, std::vector<StoredGroup>& batches) {
+                       const replication::BallotRuns& ballots, std::vector<StoredBatch>& batches) {
   const PartPoint& point = live.point;
   auto bytes = files.read(segment, point.position - segment.start, point.bytes);
   if (!bytes) return false;
@@ -80,7 +80,7 @@ std::optional<SparseChunk> read_sparsely(EntryReader& reader, const SegmentPlace
     // A chunk consists of whole entries, so the other batches of this one still follow.
     if (chunk.cost_bytes >= cost_bytes_max) chunk.to = next.point.index;
   }
-  std::erase_if(chunk.batches, [&](const StoredGroup& batch) { return live.find(batch.part) == nullptr; });
+  std::erase_if(chunk.batches, [&](const StoredBatch& batch) { return live.find(batch.part) == nullptr; });
   return chunk;
 }
 

@@ -13,7 +13,7 @@ namespace bellwether::storage {
 
 struct SparseChunk {
   Index to = 0;
-  std::vector<StoredGroup> batches = {};
+  std::vector<StoredBatch> batches = {};
   // These are the bytes read, plus an allowance for each seek.
   std::uint64_t cost_bytes = 0;
 };

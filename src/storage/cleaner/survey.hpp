@@ -54,7 +54,7 @@ class Survey {
   std::uint64_t lines_ = 0;
   // These two are used during a sweep.
   std::optional<DiskReport> report_;
-  std::unordered_map<PartId, Met> met_;
+  std::unordered_map<PartitionId, Met> met_;
 };
 
 }  // namespace bellwether::storage

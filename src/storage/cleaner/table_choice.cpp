@@ -11,7 +11,7 @@ namespace {
 
 // Returns the ranges of `own` whose partitions are compacted in `later`, without the offsets that were trimmed since.
 std::vector<state::LiveRange> compacted_ranges(const state::LiveTable& own, const state::LiveTable& later) {
-  std::map<PartId, Offset> firsts;
+  std::map<PartitionId, Offset> firsts;
   for (const state::LiveRange& range : later.ranges) {
     if (!range.is_of_compaction()) continue;
     Offset& first = firsts.try_emplace(range.partition, range.first).first->second;

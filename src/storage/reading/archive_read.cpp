@@ -15,9 +15,9 @@ constexpr std::size_t listed_blocks_max = 4096;
 
 }  // namespace
 
-Result<std::optional<UsageLine>> PackedUsages::find(Folder& folder, const PackedFile& file, PartId part) {
+Result<std::optional<UsageLine>> PackedUsages::find(Folder& folder, const PackedFile& file, PartitionId part) {
   // The rotation gives each partition a second bit, for its abort list.
-  const auto bit_of_part = [](PartId id) { return std::rotl(number(id), 1) % (2 * bits_max); };
+  const auto bit_of_part = [](PartitionId id) { return std::rotl(number(id), 1) % (2 * bits_max); };
   if (const auto known = bits_.find(file.id); known != bits_.end()) {
     if (bit_of_part(part) >= known->second.size() || !known->second[bit_of_part(part)]) return std::nullopt;
   }
@@ -45,11 +45,11 @@ void PackedUsages::forget_unlisted(const Manifest& manifest) {
   if (bits_.size() > 2 * manifest.files.size() + new_files_per_turn) *this = {};
 }
 
-ArchiveRead::ArchiveRead(Archive& archive, ManifestPtr manifest, PackedUsages& usages, GroupPicker& picker,
+ArchiveRead::ArchiveRead(Archive& archive, ManifestPtr manifest, PackedUsages& usages, BatchPicker& picker,
                          Index end)
     : archive_(archive), manifest_(std::move(manifest)), usages_(usages), picker_(picker), end_(end) {
   usages.forget_unlisted(*manifest_);
-  for (PartWant& want : picker.wants()) {
+  for (WantedPartition& want : picker.wants()) {
     if (want.wants_more() && want.offset < offset_in(manifest_->next_offsets, want.part))
       cursors_.push_back({&want});
   }
@@ -74,7 +74,7 @@ ArchiveRead::Turn ArchiveRead::take_turn() {
 
 // Returns false if that takes another turn.
 bool ArchiveRead::aim(Cursor& cursor) {
-  PartWant& want = *cursor.want;
+  WantedPartition& want = *cursor.want;
   while (want.wants_more() && !is_outdated_) {
     if (!cursor.blocks.empty()) {
       aimed_[{cursor.file, cursor.blocks.back().position}].emplace(want.part, &cursor);
@@ -90,7 +90,7 @@ bool ArchiveRead::aim(Cursor& cursor) {
 
 // Finds the first file with offsets that are still wanted. Returns false if that takes another turn.
 bool ArchiveRead::find_file(Cursor& cursor, std::optional<Found>& found) {
-  PartWant& want = *cursor.want;
+  WantedPartition& want = *cursor.want;
   const std::vector<PackedFile>& files = manifest_->files;
   if (want.offset >= offset_in(manifest_->next_offsets, want.part)) return true;
   while (cursor.file < files.size() && files[cursor.file].latest_ms < want.since_ms) ++cursor.file;
@@ -126,7 +126,7 @@ bool ArchiveRead::find_file(Cursor& cursor, std::optional<Found>& found) {
 }
 
 void ArchiveRead::list_blocks(Cursor& cursor, const Found& found) {
-  PartWant& want = *cursor.want;
+  WantedPartition& want = *cursor.want;
   read_bytes_ += bytes_of_a_list;
   const auto blocks = reader_of(found.file).list(found.line.list_at);
   if (!blocks) return give_up(want, found.file, blocks.error());
@@ -149,7 +149,7 @@ void ArchiveRead::read_next_block() {
   }
   if (!block) return;
 
-  for (StoredGroup& batch : block->batches) {
+  for (StoredBatch& batch : block->batches) {
     if (picker_.is_full() || batch.index >= end_) {
       aimed_.clear();
       unaimed_.clear();
@@ -177,7 +177,7 @@ PackedReader& ArchiveRead::reader_of(std::size_t file) {
   return *reader_;
 }
 
-void ArchiveRead::give_up(PartWant& want, std::size_t file, const Error& error) {
+void ArchiveRead::give_up(WantedPartition& want, std::size_t file, const Error& error) {
   is_outdated_ = archive_.manifest() != manifest_;
   if (is_outdated_) return;
   archive_.on_damage(manifest_->files[file].id, error.what);

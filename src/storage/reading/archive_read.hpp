@@ -1,4 +1,4 @@
-// storage/reading/archive_read.hpp: gives a GroupPicker the batches that it wants from the archive, in the log's
+// storage/reading/archive_read.hpp: gives a BatchPicker the batches that it wants from the archive, in the log's
 // order. Each partition's file is found by a binary search, and only the blocks that have the partition are read.
 // Errors:  a partition whose next batch may be in a damaged file is given up, and the archive is told.
 // Threads: one reader thread.
@@ -22,7 +22,7 @@ class PackedUsages {
  public:
   bool knows(const PackedFile& file) const { return bits_.contains(file.id); }
   // Returns nullopt if the file has nothing of the partition.
-  Result<std::optional<UsageLine>> find(Folder& folder, const PackedFile& file, PartId part);
+  Result<std::optional<UsageLine>> find(Folder& folder, const PackedFile& file, PartitionId part);
   void forget_unlisted(const Manifest& manifest);
 
  private:
@@ -45,13 +45,13 @@ class ArchiveRead {
   };
 
   // Reads the entries before `end`.
-  ArchiveRead(Archive& archive, ManifestPtr manifest, PackedUsages& usages, GroupPicker& picker, Index end);
+  ArchiveRead(Archive& archive, ManifestPtr manifest, PackedUsages& usages, BatchPicker& picker, Index end);
 
   Turn take_turn();
 
  private:
   struct Cursor {
-    PartWant* want = nullptr;
+    WantedPartition* want = nullptr;
     // The files before this one have nothing more for the partition.
     std::size_t file = 0;
     std::vector<BlockRef> blocks = {};  // the next one last
@@ -68,16 +68,16 @@ class ArchiveRead {
   void list_blocks(Cursor& cursor, const Found& found);
   void read_next_block();
   PackedReader& reader_of(std::size_t file);
-  void give_up(PartWant& want, std::size_t file, const Error& error);
+  void give_up(WantedPartition& want, std::size_t file, const Error& error);
 
   Archive& archive_;
   const ManifestPtr manifest_;
   PackedUsages& usages_;
-  GroupPicker& picker_;
+  BatchPicker& picker_;
   const Index end_;
   std::vector<Cursor> cursors_;
   std::vector<Cursor*> unaimed_;
-  std::map<BlockName, std::map<PartId, Cursor*>> aimed_;
+  std::map<BlockName, std::map<PartitionId, Cursor*>> aimed_;
   std::optional<PackedReader> reader_;
   std::uint64_t read_bytes_ = 0;
   std::size_t new_files_left_ = 0;

@@ -20,19 +20,19 @@ constexpr std::uint64_t copied_bytes_per_work = 64;
 
 }  // namespace
 
-GroupPicker::GroupPicker(std::vector<PartWant> wants, const Limits& limits)
+BatchPicker::BatchPicker(std::vector<WantedPartition> wants, const Limits& limits)
     : wants_(std::move(wants)), limits_(limits) {
-  if (!std::ranges::is_sorted(wants_, {}, &PartWant::part))
-    std::ranges::stable_sort(wants_, {}, &PartWant::part);
-  wants_.erase(std::ranges::unique(wants_, {}, &PartWant::part).begin(), wants_.end());
+  if (!std::ranges::is_sorted(wants_, {}, &WantedPartition::part))
+    std::ranges::stable_sort(wants_, {}, &WantedPartition::part);
+  wants_.erase(std::ranges::unique(wants_, {}, &WantedPartition::part).begin(), wants_.end());
 }
 
-PartWant* GroupPicker::find(PartId part) {
-  const auto found = std::ranges::lower_bound(wants_, part, {}, &PartWant::part);
+WantedPartition* BatchPicker::find(PartitionId part) {
+  const auto found = std::ranges::lower_bound(wants_, part, {}, &WantedPartition::part);
   return found == wants_.end() || found->part != part ? nullptr : &*found;
 }
 
-void GroupPicker::take(Index index, const Entry& entry, std::optional<Offset> offset,
+void BatchPicker::take(Index index, const Entry& entry, std::optional<Offset> offset,
                        std::size_t kept_alive_bytes, Source source) {
   const auto* batch = std::get_if<Batch>(&entry.content);
   work_ += work_of_an_entry;
@@ -54,9 +54,9 @@ void GroupPicker::take(Index index, const Entry& entry, std::optional<Offset> of
     const bool is_named = group->part != messages_part;
     if (!is_named && !offset) continue;
     const Offset first = is_named ? group->offset : std::exchange(*offset, *offset + group->count);
-    PartWant* const want = find(group->part);
+    WantedPartition* const want = find(group->part);
     if (want == nullptr) continue;
-    StoredGroup stored = stored_group_of(*group, first, index, entry);
+    StoredBatch stored = stored_group_of(*group, first, index, entry);
     if (!admits(*want, stored, group->bytes)) continue;
     count(*want, stored, group->bytes);
     if (position == run_end && continues_run(stored, end - run_begin)) {
@@ -75,14 +75,14 @@ void GroupPicker::take(Index index, const Entry& entry, std::optional<Offset> of
   if (limits_.wants_bytes) copy_if_small(groups_before, bytes_ - bytes_before, kept_alive_bytes, source);
 }
 
-bool GroupPicker::continues_run(const StoredGroup& group, std::size_t run_bytes) const {
+bool BatchPicker::continues_run(const StoredBatch& group, std::size_t run_bytes) const {
   if (!limits_.wants_runs || groups_.empty() || run_bytes > run_bytes_max) return false;
-  const StoredGroup& run = groups_.back();
+  const StoredBatch& run = groups_.back();
   return run.index == group.index && run.part == group.part && run.next() == group.offset &&
          run.time_ms == group.time_ms && !run.is_record_batch && !group.is_record_batch;
 }
 
-bool GroupPicker::admits(PartWant& want, const StoredGroup& group, std::size_t bytes) {
+bool BatchPicker::admits(WantedPartition& want, const StoredBatch& group, std::size_t bytes) {
   if (!want.wants_more() || group.next() <= want.offset || group.count == 0) return false;
   // A gap may end at the last stable offset, and the batch after it must not be read (TX9).
   if (group.offset >= want.until) {
@@ -96,9 +96,9 @@ bool GroupPicker::admits(PartWant& want, const StoredGroup& group, std::size_t b
   return fits(want, bytes);
 }
 
-bool GroupPicker::fits(PartWant& want, std::size_t bytes) {
+bool BatchPicker::fits(WantedPartition& want, std::size_t bytes) {
   if (want.has_group && bytes > want.bytes_left) {
-    want.state = PartWant::State::full;
+    want.state = WantedPartition::State::full;
     return false;
   }
   if (!groups_.empty() && bytes_ + bytes > limits_.bytes_max) {
@@ -108,23 +108,23 @@ bool GroupPicker::fits(PartWant& want, std::size_t bytes) {
   return true;
 }
 
-void GroupPicker::add(PartWant& want, StoredGroup group, std::size_t bytes) {
+void BatchPicker::add(WantedPartition& want, StoredBatch group, std::size_t bytes) {
   count(want, group, bytes);
   groups_.push_back(std::move(group));
   is_full_ = groups_.size() >= limits_.groups_max;
 }
 
-void GroupPicker::count(PartWant& want, const StoredGroup& group, std::size_t bytes) {
+void BatchPicker::count(WantedPartition& want, const StoredBatch& group, std::size_t bytes) {
   bytes_ += bytes;
   want.bytes_left -= std::min(want.bytes_left, bytes);
   want.offset = group.next();
   want.has_group = true;
-  if (want.bytes_left == 0) want.state = PartWant::State::full;
+  if (want.bytes_left == 0) want.state = WantedPartition::State::full;
 }
 
 // The budget for reads counts only the groups (LG14), so groups from the disk may keep little else alive. The reader thread copies
 // them, and has just read and hashed the whole entry, which took longer.
-void GroupPicker::copy_if_small(std::size_t first_group, std::size_t bytes, std::size_t kept_alive_bytes,
+void BatchPicker::copy_if_small(std::size_t first_group, std::size_t bytes, std::size_t kept_alive_bytes,
                                 Source source) {
   const std::size_t fraction = kept_alive_bytes / kept_alive_ratio_max;
   if (bytes >= (source == Source::disk ? kept_alive_bytes - fraction : fraction)) return;
@@ -136,8 +136,8 @@ void GroupPicker::copy_if_small(std::size_t first_group, std::size_t bytes, std:
   }
 }
 
-void GroupPicker::give_up(PartWant& want, const std::string& why) {
-  want.state = PartWant::State::unreadable;
+void BatchPicker::give_up(WantedPartition& want, const std::string& why) {
+  want.state = WantedPartition::State::unreadable;
   if (damage_.empty()) damage_ = why;
 }
 

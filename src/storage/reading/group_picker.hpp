@@ -15,10 +15,10 @@
 namespace bellwether::storage {
 
 // What a reader wants of one part.
-struct PartWant {
+struct WantedPartition {
   enum class State { open, full, unreadable };
 
-  PartId part{};
+  PartitionId part{};
   Offset offset = 0;           // of the first message that is still wanted
   Offset until = 0;            // no group that begins here or later is wanted
   std::uint64_t since_ms = 0;  // groups of older entries are passed over
@@ -31,8 +31,9 @@ struct PartWant {
 
   bool wants_more() const { return state == State::open && offset < until; }
 };
+using PartWant = WantedPartition;
 
-class GroupPicker {
+class BatchPicker {
  public:
   struct Limits {
     std::size_t bytes_max = 0;  // the first group may be larger
@@ -46,7 +47,7 @@ class GroupPicker {
   enum class Source { cache, disk };
 
   // Of several wants of one part the first one stays.
-  GroupPicker(std::vector<PartWant> wants, const Limits& limits);
+  BatchPicker(std::vector<WantedPartition> wants, const Limits& limits);
 
   // `offset` is that of the entry's first message of `messages`; without it those groups are passed over. `kept_alive_bytes` is the size
   // of the buffer that the entry lies in: groups that are small beside it are copied, so that a slow reader keeps little more than it gets.
@@ -54,11 +55,11 @@ class GroupPicker {
             Source source = Source::cache);
   // These two take a batch of `bytes` bytes without its entry. The caller reads and adds the batch only if it is
   // admitted. Otherwise the want has moved past the batch, or has reached a limit.
-  bool admits(PartWant& want, const StoredGroup& group, std::size_t bytes);
-  void add(PartWant& want, StoredGroup group, std::size_t bytes);
+  bool admits(WantedPartition& want, const StoredBatch& group, std::size_t bytes);
+  void add(WantedPartition& want, StoredBatch group, std::size_t bytes);
   // Returns false, and ends the want or the whole read, if so many bytes would exceed a limit.
-  bool fits(PartWant& want, std::size_t bytes);
-  void give_up(PartWant& want, const std::string& why);
+  bool fits(WantedPartition& want, std::size_t bytes);
+  void give_up(WantedPartition& want, const std::string& why);
   // The read has cost enough, so it ends if it has a group. A search by time goes on until each part has its answer.
   void end_early() { is_full_ = is_full_ || (limits_.wants_bytes && !groups_.empty()); }
 
@@ -68,23 +69,24 @@ class GroupPicker {
   std::size_t bytes() const { return bytes_; }
   // Counts what take() has done so far. A unit takes some nanoseconds.
   std::uint64_t work() const { return work_; }
-  std::vector<PartWant>& wants() { return wants_; }  // ascending by part
-  std::vector<StoredGroup>& groups() { return groups_; }
+  std::vector<WantedPartition>& wants() { return wants_; }  // ascending by part
+  std::vector<StoredBatch>& groups() { return groups_; }
   const std::string& damage() const { return damage_; }  // why the first part was given up
 
  private:
-  PartWant* find(PartId part);
-  bool continues_run(const StoredGroup& group, std::size_t run_bytes) const;
-  void count(PartWant& want, const StoredGroup& group, std::size_t bytes);
+  WantedPartition* find(PartitionId part);
+  bool continues_run(const StoredBatch& group, std::size_t run_bytes) const;
+  void count(WantedPartition& want, const StoredBatch& group, std::size_t bytes);
   void copy_if_small(std::size_t first_group, std::size_t bytes, std::size_t kept_alive_bytes, Source source);
 
-  std::vector<PartWant> wants_;
+  std::vector<WantedPartition> wants_;
   Limits limits_;
-  std::vector<StoredGroup> groups_;
+  std::vector<StoredBatch> groups_;
   std::size_t bytes_ = 0;
   std::uint64_t work_ = 0;
   bool is_full_ = false;
   std::string damage_;
 };
+using GroupPicker = BatchPicker;
 
 }  // namespace bellwether::storage

@@ -11,7 +11,7 @@ constexpr std::size_t part_bits_max = 32'768;
 constexpr std::size_t new_segments_per_turn = 8;
 
 // The rotation gives an abort list a bit of its own, so that a search passes over the segments without aborts.
-std::size_t bit_of(PartId part) { return std::rotl(number(part), 1) % part_bits_max; }
+std::size_t bit_of(PartitionId part) { return std::rotl(number(part), 1) % part_bits_max; }
 
 EntryRun live_among(const SegmentPlace& place, const EntryRun& entries) {
   return {std::max(entries.first, place.first.index), std::min(entries.end, place.live_end)};
@@ -19,7 +19,7 @@ EntryRun live_among(const SegmentPlace& place, const EntryRun& entries) {
 
 }  // namespace
 
-void PartFinder::begin_turn(Segments segments) {
+void PartitionFinder::begin_turn(Segments segments) {
   new_segments_left_ = new_segments_per_turn;
   const std::uint64_t oldest = segments.front().header.number;
   parts_.erase(parts_.begin(), parts_.lower_bound(oldest));
@@ -27,7 +27,7 @@ void PartFinder::begin_turn(Segments segments) {
 }
 
 // The segments before `low` have nothing that is wanted. Of those from `high` on, `best` is the first one that has.
-Result<std::optional<PartFinder::Found>> PartFinder::find(Segments segments, const PartQuery& query,
+Result<std::optional<PartitionFinder::Found>> PartitionFinder::find(Segments segments, const PartQuery& query,
                                                           bool is_near) {
   const auto ends_before = [&](const SegmentPlace& place) { return place.live_end <= query.entries.first; };
   auto low = static_cast<std::size_t>(std::ranges::partition_point(segments, ends_before) - segments.begin());
@@ -60,7 +60,7 @@ Result<std::optional<PartFinder::Found>> PartFinder::find(Segments segments, con
 }
 
 // Returns the first of the segments [first, end) that has the part, or an empty finding. Returns nullopt if the turn is over.
-Result<std::optional<PartFinder::Probe>> PartFinder::probe(Segments segments, std::size_t first,
+Result<std::optional<PartitionFinder::Probe>> PartitionFinder::probe(Segments segments, std::size_t first,
                                                            std::size_t end, PartQuery query) {
   query.points_max = 0;
   const std::size_t bit = bit_of(query.part);
@@ -84,7 +84,7 @@ Result<std::optional<PartFinder::Probe>> PartFinder::probe(Segments segments, st
   return Probe{};
 }
 
-Result<PartFinding> PartFinder::ask(const SegmentPlace& place, PartQuery query) {
+Result<PartFinding> PartitionFinder::ask(const SegmentPlace& place, PartQuery query) {
   query.entries = live_among(place, query.entries);
   auto newest = map_.find_in_newest(place.header.number, query);
   auto finding = newest ? Result<PartFinding>(*std::move(newest)) : indexes_.find(place, query);
@@ -92,7 +92,7 @@ Result<PartFinding> PartFinder::ask(const SegmentPlace& place, PartQuery query) 
   return finding;
 }
 
-Result<void> PartFinder::note_parts(const SegmentPlace& place) {
+Result<void> PartitionFinder::note_parts(const SegmentPlace& place) {
   const auto lines = indexes_.lines(place);
   if (!lines) return tl::unexpected(lines.error());
   std::size_t size = 0;
@@ -107,7 +107,7 @@ Result<void> PartFinder::note_parts(const SegmentPlace& place) {
   return {};
 }
 
-std::optional<Index> PartFinder::first_unread(Segments segments, const EntryRun& entries) const {
+std::optional<Index> PartitionFinder::first_unread(Segments segments, const EntryRun& entries) const {
   for (const auto& [number, runs] : unread_) {
     const auto place = std::ranges::lower_bound(segments, number, {},
                                                 [](const SegmentPlace& one) { return one.header.number; });

@@ -21,7 +21,7 @@
 
 namespace bellwether::storage {
 
-class PartFinder {
+class PartitionFinder {
  public:
   using Segments = std::span<const SegmentPlace>;  // as LogMap::segments() has told them
 
@@ -31,7 +31,7 @@ class PartFinder {
     Index passed = 0;               // as in PartFinding
   };
 
-  PartFinder(const LogMap& map, SegmentIndexes& indexes) : map_(map), indexes_(indexes) {}
+  PartitionFinder(const LogMap& map, SegmentIndexes& indexes) : map_(map), indexes_(indexes) {}
 
   // Searches may meet some new segments from now on.
   void begin_turn(Segments segments);

@@ -35,9 +35,9 @@ constexpr std::size_t points_of_a_part_min = 8;
 
 // Each part has a cursor that is aimed at the next entry which it needs. The least of these entries is read, and the cursors that
 // stood there are aimed anew.
-class PartReader::Read {
+class PartitionReader::Read {
  public:
-  Read(PartReader& reader, std::shared_ptr<GroupPicker> picker, Index end)
+  Read(PartitionReader& reader, std::shared_ptr<BatchPicker> picker, Index end)
       : map_(reader.map_),
         entries_(reader.entries_),
         finder_(reader.finder_),
@@ -51,7 +51,7 @@ class PartReader::Read {
 
  private:
   struct Cursor {
-    PartWant* want = nullptr;
+    WantedPartition* want = nullptr;
     Index from = 0;  // the entries before it have nothing more for the part
     bool has_begun = false;
     bool is_near = false;
@@ -92,7 +92,7 @@ class PartReader::Read {
     EntryPtr entry;
     std::optional<Offset> offset;
     std::size_t kept_alive_bytes = 0;
-    GroupPicker::Source source = GroupPicker::Source::disk;
+    BatchPicker::Source source = BatchPicker::Source::disk;
   };
 
   void begin_at(const BaseMark& base);
@@ -113,10 +113,10 @@ class PartReader::Read {
 
   const LogMap& map_;
   EntryReader& entries_;
-  PartFinder& finder_;
+  PartitionFinder& finder_;
   Archive& archive_;
   PackedUsages& usages_;
-  const std::shared_ptr<GroupPicker> picker_;
+  const std::shared_ptr<BatchPicker> picker_;
   const Index end_;
   BaseMark base_;
   std::optional<ArchiveRead> archive_read_;
@@ -139,15 +139,15 @@ class PartReader::Read {
   std::uint64_t batches_at_ = 0;  // in the log
 };
 
-void PartReader::read(std::shared_ptr<GroupPicker> picker, Index end, std::function<void()> done) {
+void PartitionReader::read(std::shared_ptr<BatchPicker> picker, Index end, std::function<void()> done) {
   take_turn_soon(begin_read(std::move(picker), end), std::move(done));
 }
 
-std::function<bool()> PartReader::begin_read(std::shared_ptr<GroupPicker> picker, Index end) {
+std::function<bool()> PartitionReader::begin_read(std::shared_ptr<BatchPicker> picker, Index end) {
   return [read = std::make_shared<Read>(*this, std::move(picker), end)] { return read->take_turn(); };
 }
 
-void PartReader::take_turn_soon(std::function<bool()> read, std::function<void()> done) {
+void PartitionReader::take_turn_soon(std::function<bool()> read, std::function<void()> done) {
   entries_.run_soon([this, read = std::move(read), done = std::move(done)]() mutable {
     if (!read()) return take_turn_soon(std::move(read), std::move(done));
     read = nullptr;
@@ -156,7 +156,7 @@ void PartReader::take_turn_soon(std::function<bool()> read, std::function<void()
 }
 
 // Files may go while they are being read. So an error counts only if the base has stayed, and otherwise the read begins behind the new one.
-bool PartReader::Read::take_turn() {
+bool PartitionReader::Read::take_turn() {
   if (segments_.empty() || has_base_moved()) begin_at(map_.base());
   if (archive_read_) {
     const ArchiveRead::Turn turn = archive_read_->take_turn();
@@ -174,7 +174,7 @@ bool PartReader::Read::take_turn() {
       if (!take_next_batch() && !leaves_next_entry() && !take_next_entry()) return false;
       continue;
     }
-    PartWant& want = *unaimed_.back()->want;
+    WantedPartition& want = *unaimed_.back()->want;
     const Offset before = want.offset;
     const auto is_aimed = aim(*unaimed_.back());
     if (has_base_moved()) {
@@ -189,7 +189,7 @@ bool PartReader::Read::take_turn() {
   return false;
 }
 
-void PartReader::Read::begin_at(const BaseMark& base) {
+void PartitionReader::Read::begin_at(const BaseMark& base) {
   base_ = base;
   segments_ = map_.segments();
   ballots_ = map_.ballots();
@@ -201,7 +201,7 @@ void PartReader::Read::begin_at(const BaseMark& base) {
   // The archive reaches an entry before the base does, so the manifest is looked at second.
   const ManifestPtr manifest = archive_.manifest();
   const Index archived = manifest ? manifest->end : base.index;
-  for (PartWant& want : picker_->wants()) {
+  for (WantedPartition& want : picker_->wants()) {
     if (want.wants_more() && archived < base.index)
       picker_->give_up(want, "entries up to " + std::to_string(base.index) + " are not archived yet");
     if (!want.wants_more()) continue;
@@ -214,8 +214,8 @@ void PartReader::Read::begin_at(const BaseMark& base) {
 }
 
 // Returns false if that takes another turn.
-Result<bool> PartReader::Read::aim(Cursor& cursor) {
-  PartWant& want = *cursor.want;
+Result<bool> PartitionReader::Read::aim(Cursor& cursor) {
+  WantedPartition& want = *cursor.want;
   if (!want.wants_more()) return true;
   if (!std::exchange(cursor.has_begun, true) && want.since_ms > 0) {
     if (auto passed = pass_older_entries(cursor); !passed) return tl::unexpected(std::move(passed.error()));
@@ -228,8 +228,8 @@ Result<bool> PartReader::Read::aim(Cursor& cursor) {
   return aim_at_messages(cursor).map([] { return true; });
 }
 
-Result<void> PartReader::Read::pass_older_entries(Cursor& cursor) {
-  PartWant& want = *cursor.want;
+Result<void> PartitionReader::Read::pass_older_entries(Cursor& cursor) {
+  WantedPartition& want = *cursor.want;
   ++searches_;
   const auto young = entries_.before_time(want.since_ms);
   if (!young) return tl::unexpected(young.error());
@@ -240,8 +240,8 @@ Result<void> PartReader::Read::pass_older_entries(Cursor& cursor) {
   });
 }
 
-Result<void> PartReader::Read::aim_at_messages(Cursor& cursor) {
-  PartWant& want = *cursor.want;
+Result<void> PartitionReader::Read::aim_at_messages(Cursor& cursor) {
+  WantedPartition& want = *cursor.want;
   want.offset = std::clamp(base_.next_offset, want.offset, want.until);
   while (want.wants_more()) {
     if (next_of_messages_ == messages_.entries.size()) {
@@ -265,7 +265,7 @@ Result<void> PartReader::Read::aim_at_messages(Cursor& cursor) {
 
 // A large read of a stretch that consists mostly of `messages` uses most of the buffers that it keeps alive, so its
 // groups need no copy.
-bool PartReader::Read::is_worth_sharing(const EntriesFrom& chunk) const {
+bool PartitionReader::Read::is_worth_sharing(const EntriesFrom& chunk) const {
   if (!picker_->limits().wants_runs || picker_->limits().bytes_max < SegmentFiles::piece_bytes) return false;
   std::size_t all = 0;
   std::size_t wanted = 0;
@@ -280,8 +280,8 @@ bool PartReader::Read::is_worth_sharing(const EntriesFrom& chunk) const {
 
 // Where the next listed entry does not go on at the offset, there is a gap of LG13, or the messages are in an entry that could not be
 // read when its segment was indexed. So those entries are tried first, and no message is left out in silence.
-Result<bool> PartReader::Read::aim_at_part(Cursor& cursor) {
-  PartWant& want = *cursor.want;
+Result<bool> PartitionReader::Read::aim_at_part(Cursor& cursor) {
+  WantedPartition& want = *cursor.want;
   std::vector<PartPoint>& points = cursor.points;
   while (!points.empty() && (points.back().index < cursor.from || points.back().next() <= want.offset))
     points.pop_back();
@@ -313,7 +313,7 @@ Result<bool> PartReader::Read::aim_at_part(Cursor& cursor) {
 }
 
 // Returns the bytes that so many reads like this one will need, as far as the cursors know them, in ascending order.
-std::vector<PartReader::Read::Extent> PartReader::Read::upcoming(std::size_t reads) const {
+std::vector<PartitionReader::Read::Extent> PartitionReader::Read::upcoming(std::size_t reads) const {
   const std::size_t bytes_max = std::min(picker_->limits().bytes_max, read_bytes_per_answer);
   std::vector<Extent> wanted;
   for (const Cursor& cursor : cursors_) {
@@ -341,7 +341,7 @@ std::vector<PartReader::Read::Extent> PartReader::Read::upcoming(std::size_t rea
 
 // The system's own readahead serves a reader of most of the log best, but it cannot guess where the batches of a few
 // partitions lie. So it is told what this read and the consumer's next one will need.
-void PartReader::Read::plan() {
+void PartitionReader::Read::plan() {
   planned_ = upcoming(1);
   planned_upto_ = planned_.empty() ? end_ : planned_.back().last;
   const auto is_dense = [](const std::vector<Extent>& extents) {
@@ -359,7 +359,7 @@ void PartReader::Read::plan() {
 }
 
 // Reads the planned batches that follow by the same call. Returns no bytes if the file cannot be read.
-Bytes PartReader::Read::load_batch(const SegmentHeader& segment, const PartPoint& point) {
+Bytes PartitionReader::Read::load_batch(const SegmentHeader& segment, const PartPoint& point) {
   const std::uint64_t end = point.position + point.bytes;
   if (point.position < batches_at_ || end > batches_at_ + batches_.size()) {
     const auto extent = std::ranges::lower_bound(planned_, end, {}, &Extent::end);
@@ -374,12 +374,12 @@ Bytes PartReader::Read::load_batch(const SegmentHeader& segment, const PartPoint
 }
 
 // Returns false if the whole entry has to be read. That way also reports damage, and finds its repair.
-bool PartReader::Read::take_next_batch() {
+bool PartitionReader::Read::take_next_batch() {
   const auto [index, position, cursor] = aimed_.top();
   if (position == 0 || index <= ballots_.base().index) return false;
   const PartPoint& point = cursor->points.back();
-  PartWant& want = *cursor->want;
-  StoredGroup batch = batch_at(point, want.part);
+  WantedPartition& want = *cursor->want;
+  StoredBatch batch = batch_at(point, want.part);
   if (picker_->admits(want, batch, point.bytes)) {
     Bytes bytes = load_batch(segments_[cursor->segment].header, point);
     if (sum_of_batch(bytes, ballots_.at(index)) != point.sum) return false;
@@ -394,7 +394,7 @@ bool PartReader::Read::take_next_batch() {
 
 // Returns true if a large entry is left for the next read, because it exceeds a limit and would be read twice. Its size
 // stands for that of the partition's batches only if this read has used most of what it has read so far.
-bool PartReader::Read::leaves_next_entry() {
+bool PartitionReader::Read::leaves_next_entry() {
   const Cursor& cursor = *aimed_.top().cursor;
   const PartPoint* point = cursor.point_in(aimed_.top().index);
   if (point == nullptr || point->bytes < large_entry_bytes || 2 * picker_->bytes() < read_bytes_)
@@ -405,7 +405,7 @@ bool PartReader::Read::leaves_next_entry() {
 }
 
 // Returns false if the entry may have been dropped.
-bool PartReader::Read::take_next_entry() {
+bool PartitionReader::Read::take_next_entry() {
   const Index index = aimed_.top().index;
   for (; !aimed_.empty() && aimed_.top().index == index; aimed_.pop())
     unaimed_.push_back(aimed_.top().cursor);
@@ -423,11 +423,11 @@ bool PartReader::Read::take_next_entry() {
 }
 
 // The cursors that stood at the entry are in unaimed_.
-Result<PartReader::Read::Loaded> PartReader::Read::load(Index index) {
+Result<PartitionReader::Read::Loaded> PartitionReader::Read::load(Index index) {
   if (next_of_messages_ < messages_.entries.size() && messages_.first + next_of_messages_ == index) {
     const EntryPtr& entry = messages_.entries[next_of_messages_];
     if (shares_messages_)
-      return Loaded{entry, messages_.offset, entry->encoded_bytes, GroupPicker::Source::cache};
+      return Loaded{entry, messages_.offset, entry->encoded_bytes, BatchPicker::Source::cache};
     return Loaded{entry, messages_.offset, std::max(entry->encoded_bytes, SegmentFiles::piece_bytes)};
   }
   const auto listed = std::ranges::find_if(unaimed_, [index](const Cursor* cursor) {
@@ -447,7 +447,7 @@ Result<PartReader::Read::Loaded> PartReader::Read::load(Index index) {
 }
 
 // Returns null if the entry is not whole at that place.
-EntryPtr PartReader::Read::load_listed(const SegmentHeader& segment, const PartPoint& point) {
+EntryPtr PartitionReader::Read::load_listed(const SegmentHeader& segment, const PartPoint& point) {
   const std::uint64_t end = point.position + point.bytes;
   const bool is_near =
       last_end_ != 0 && point.position >= last_end_ && point.position - last_end_ <= near_bytes;

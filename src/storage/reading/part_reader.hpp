@@ -1,4 +1,4 @@
-// storage/reading/part_reader.hpp: reads the batches that a GroupPicker wants, in the log's order: each by itself if the index lists it, and
+// storage/reading/part_reader.hpp: reads the batches that a BatchPicker wants, in the log's order: each by itself if the index lists it, and
 // otherwise with its entry, which is read once for all partitions.
 // The archive comes first. A long read takes turns with the other work of the reader thread.
 // Errors:  a part whose entry cannot be read is given up in the picker, and the other parts go on.
@@ -16,15 +16,15 @@
 
 namespace bellwether::storage {
 
-class PartReader {
+class PartitionReader {
  public:
-  PartReader(const LogMap& map, EntryReader& entries, Archive& archive)
+  PartitionReader(const LogMap& map, EntryReader& entries, Archive& archive)
       : map_(map), entries_(entries), finder_(map, entries.indexes()), archive_(archive) {}
 
   // As LogStore::read_parts().
-  void read(std::shared_ptr<GroupPicker> picker, Index end, std::function<void()> done);
+  void read(std::shared_ptr<BatchPicker> picker, Index end, std::function<void()> done);
   // Returns the same read as a function that takes one turn, and returns true after the last one.
-  std::function<bool()> begin_read(std::shared_ptr<GroupPicker> picker, Index end);
+  std::function<bool()> begin_read(std::shared_ptr<BatchPicker> picker, Index end);
 
  private:
   class Read;
@@ -33,7 +33,7 @@ class PartReader {
 
   const LogMap& map_;
   EntryReader& entries_;
-  PartFinder finder_;
+  PartitionFinder finder_;
   Archive& archive_;
   PackedUsages usages_;
 };

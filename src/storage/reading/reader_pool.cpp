@@ -14,7 +14,7 @@ ReaderPool::ReaderPool(Archive& archive, const LogMap& map, const SegmentIndexes
   while (readers_.size() < reader_threads) readers_.emplace_back(archive, map, on_rebuilt, tell_both);
 }
 
-void ReaderPool::read_parts(std::shared_ptr<GroupPicker> picker, Index end, std::function<void()> done) {
+void ReaderPool::read_parts(std::shared_ptr<BatchPicker> picker, Index end, std::function<void()> done) {
   Reader& reader =
       *std::ranges::min_element(readers_, {}, [](const Reader& one) { return one.reads_in_flight.load(); });
   ++reader.reads_in_flight;

@@ -25,7 +25,7 @@ class ReaderPool {
 
   EntryReader& first() { return readers_.front().entries; }
   // LogStore::read_parts() has the contract.
-  void read_parts(std::shared_ptr<GroupPicker> picker, Index end, std::function<void()> done);
+  void read_parts(std::shared_ptr<BatchPicker> picker, Index end, std::function<void()> done);
   void forget_before(std::uint64_t segment);
   // Calls `done` on a reader thread, once all of them see the repair files as they are now.
   void forget_repairs(const std::function<void()>& done);
@@ -38,7 +38,7 @@ class ReaderPool {
         : entries(archive.folder(), map, on_rebuilt, on_damage), parts(map, entries, archive) {}
 
     EntryReader entries;
-    PartReader parts;
+    PartitionReader parts;
     std::atomic<int> reads_in_flight = 0;
   };
 

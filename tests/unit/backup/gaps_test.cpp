@@ -16,7 +16,7 @@ using testing::ElementsAre;
 using testing::HasSubstr;
 using testing::IsEmpty;
 
-constexpr PartId metrics{1};
+constexpr PartitionId metrics{1};
 
 // Entry N has the time N * 10 s. Each batch has one message for `messages` and one for `metrics`.
 class Gaps : public test::OwlsTest {
@@ -27,7 +27,7 @@ class Gaps : public test::OwlsTest {
     append(SetLog{"metrics", 1, 1'000, "retention.bytes=9\nsegment.ms=5\n"});
     append_batches(2);  // 4, 5
     entries_.push_back(test::revocation(6, "billing"));
-    append(TrimLog{LogId{3}, {1}});
+    append(TrimLog{TopicId{3}, {1}});
     append_batches(5);  // 8 to 12
   }
 
@@ -92,12 +92,12 @@ class Gaps : public test::OwlsTest {
     return check(reader, {}).has_value();
   }
 
-  std::vector<Offset> archived(PartId part) {
+  std::vector<Offset> archived(PartitionId part) {
     std::vector<Offset> offsets;
     const auto manifest = storage::inspect_log(log_).archive;
     for (const storage::PackedFile& file : manifest->files) {
       const auto read = storage::PackedReader(log_, file).read(file.from, file.to, limits::mib);
-      for (const StoredGroup& batch : read.value().batches) {
+      for (const StoredBatch& batch : read.value().batches) {
         if (batch.part == part) offsets.push_back(batch.offset);
       }
     }
@@ -211,7 +211,7 @@ TEST_F(Gaps, TopicsWithExpiredMessagesAreNamedOrLoseTheirRetention) {
   EXPECT_THAT(restore_to().value().expired_topics, ElementsAre("metrics"));
   EXPECT_THAT(restore_to({0, {}}).value().expired_topics, IsEmpty());
   EXPECT_THAT(restore_to({}, TopicRetention::remove).value().removed_retentions, ElementsAre("metrics"));
-  const state::NamedLog topic = *restored_state().logs().find("metrics");
+  const state::Topic topic = *restored_state().logs().find("metrics");
   EXPECT_EQ(topic.retain_ms, 0u);
   EXPECT_EQ(topic.configs, "segment.ms=5\n");
 }

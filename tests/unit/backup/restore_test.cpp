@@ -98,12 +98,12 @@ class RestoreWithLogs : public Restore {
     auto entries = test::log_of_owls();
     entries.push_back(make_entry(6, test::ballot, 1'006, RaiseLevel{state::logs_level}));
     entries.push_back(make_entry(7, test::ballot, 1'007, SetLog{"orders"}));
-    entries.push_back(node::test::mixed(8, {plain_group({"old", "old", "old"}, PartId{1})}));
-    entries.push_back(make_entry(9, test::ballot, 1'009, RemoveLog{LogId{7}}));
+    entries.push_back(node::test::mixed(8, {plain_group({"old", "old", "old"}, PartitionId{1})}));
+    entries.push_back(make_entry(9, test::ballot, 1'009, RemoveLog{TopicId{7}}));
     entries.push_back(make_entry(10, test::ballot, 1'010, SetLog{"orders", 2}));
     entries.push_back(node::test::mixed(
-        11, {plain_group({"0", "1"}, PartId{2}), plain_group({"g"}), plain_group({"0"}, PartId{3}),
-             node::test::batch_group(Bytes::of("h and i"), 2), plain_group({"2"}, PartId{2}, 2)}));
+        11, {plain_group({"0", "1"}, PartitionId{2}), plain_group({"g"}), plain_group({"0"}, PartitionId{3}),
+             node::test::batch_group(Bytes::of("h and i"), 2), plain_group({"2"}, PartitionId{2}, 2)}));
     return entries;
   }
   void SetUp() override { back_up(entries()); }
@@ -114,9 +114,9 @@ class RestoreWithLogs : public Restore {
     const auto restored = restore_to(limit);
     EXPECT_TRUE(restored && restored->named_logs == 1);
     const auto found = log();
-    const state::Logs& logs = found.decided_state().logs();
+    const state::Topics& logs = found.decided_state().logs();
     std::vector<Offset> ends{logs.messages().next};
-    for (const PartId part : logs.find("orders")->parts)
+    for (const PartitionId part : logs.find("orders")->parts)
       ends.push_back(logs.find(part)->next - state::offsets_passed_over);
     return ends;
   }

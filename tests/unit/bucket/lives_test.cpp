@@ -81,7 +81,7 @@ class Life {
       if (const auto* entries = std::get_if<Entries>(&part)) text += messages_in(entries->entries.items);
       if (const auto* archived = std::get_if<Archived>(&part)) {
         const storage::ArchiveChunk chunk = storage::decode_chunk(archived->chunk).value();
-        for (const StoredGroup& batch : chunk.batches) text += batch.bytes.text();
+        for (const StoredBatch& batch : chunk.batches) text += batch.bytes.text();
       }
       return Result<void>();
     }));

@@ -131,7 +131,7 @@ TEST_F(Retrieval, FindsAPointInAnOlderSeriesButNoneBetweenTwo) {
 
 TEST_F(Retrieval, FindsADeletedTopicInAnOlderSeries) {
   append(world_, log_, SetLog{"orders", 1, 0, ""});
-  const LogId orders{log_.size()};
+  const TopicId orders{log_.size()};
   pass(minute);
   const std::string with_topic = last();
   append(world_, log_, RemoveLog{orders});

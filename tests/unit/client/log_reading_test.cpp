@@ -8,12 +8,12 @@ namespace {
 
 using testing::ElementsAre;
 
-constexpr LogId orders{7};
+constexpr TopicId orders{7};
 
 LogMessages runs(std::vector<MessageRun> all) { return {std::move(all), {}}; }
 
 TEST(LogReading, GoesOnByOffsetsAndByTheIdOnceItKnowsAPlace) {
-  LogReading reading(
+  ReadCursor reading(
       {.log = "orders", .from = ReadFrom{ReadFrom::Kind::last, 10}, .reader = "billing", .limit = 10});
   EXPECT_TRUE(reading.request().from.has_value());
   reading.on_place({orders, {5, 0}});
@@ -29,21 +29,21 @@ TEST(LogReading, GoesOnByOffsetsAndByTheIdOnceItKnowsAPlace) {
 }
 
 TEST(LogReading, NoPlaceTakesItBack) {
-  LogReading reading({.log = "orders"});
+  ReadCursor reading({.log = "orders"});
   reading.on_place({orders, {5, 9, 1}});
   reading.on_place({orders, {8, 2}});
   EXPECT_THAT(reading.next(), ElementsAre(8, 9, 1));
 }
 
 TEST(LogReading, TakesNewPartsAndOffsetsThatWereLeftOut) {
-  LogReading reading({.log = "orders"});
+  ReadCursor reading({.log = "orders"});
   reading.on_place({orders, {5}});
   ASSERT_TRUE(reading.on_messages(runs({{2, 0, 1}, {0, 1'000'005, 1}})));
   EXPECT_THAT(reading.next(), ElementsAre(1'000'006, 0, 1));
 }
 
 TEST(LogReading, RefusesWhatHasComeBefore) {
-  LogReading reading({.log = "orders"});
+  ReadCursor reading({.log = "orders"});
   EXPECT_FALSE(reading.on_messages(runs({{0, 0, 1}}))) << "no place has come";
   reading.on_place({orders, {5, 0}});
   const auto taken = reading.on_messages(runs({{1, 0, 1}, {0, 4, 2}}));
@@ -53,7 +53,7 @@ TEST(LogReading, RefusesWhatHasComeBefore) {
 }
 
 TEST(LogReading, OfOnePartHasOneOffset) {
-  LogReading reading({.log = "orders", .part = 3});
+  ReadCursor reading({.log = "orders", .part = 3});
   reading.on_place({orders, {5}});
   ASSERT_TRUE(reading.on_messages(runs({{3, 5, 2}})));
   EXPECT_THAT(reading.next(), ElementsAre(7));

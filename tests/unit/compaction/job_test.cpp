@@ -14,8 +14,8 @@
 namespace bellwether::compaction::job_test {
 namespace {
 
-constexpr PartId one{1};
-constexpr std::array both{one, PartId{2}};
+constexpr PartitionId one{1};
+constexpr std::array both{one, PartitionId{2}};
 constexpr std::uint64_t keep_tombstones_ms = 60;
 
 struct Record {
@@ -36,7 +36,7 @@ struct Topic {
     set_policy("compact");
   }
 
-  const state::Part& part(PartId id = one) const { return *state.logs().find(id); }
+  const state::Partition& part(PartitionId id = one) const { return *state.logs().find(id); }
   const TopicPolicy& policy() const { return state.logs().find("users")->policy; }
   void set_policy(const std::string& name) {
     add(SetLog{"users", 2, 0,
@@ -59,14 +59,14 @@ struct Topic {
         disk.back().bytes = messages_of(*entry).slice(std::exchange(at, at + group.bytes), group.bytes);
       }
     }
-    std::erase_if(disk, [table = state::live_table_of(state)](const StoredGroup& stored) {
+    std::erase_if(disk, [table = state::live_table_of(state)](const StoredBatch& stored) {
       const state::LiveRange* live = table.find(stored.part);
       return live == nullptr || stored.next() <= live->first;
     });
   }
 
   // An empty list stands for a plain message.
-  void produce(PartId id, const std::vector<Record>& sent, records::Compression compression = {}) {
+  void produce(PartitionId id, const std::vector<Record>& sent, records::Compression compression = {}) {
     records::BatchBuilder builder;
     const Offset offset = part(id).next;
     model[id][offset] = {{}, "", now_ms + 1};
@@ -108,9 +108,9 @@ struct Topic {
   }
 
   // Returns the offset at which the next read begins.
-  Offset read(PartId id, Offset offset, std::size_t count, std::vector<StoredGroup>& batches) const {
+  Offset read(PartitionId id, Offset offset, std::size_t count, std::vector<StoredBatch>& batches) const {
     const state::StoredRange range = part(id).range_at(offset);
-    for (const StoredGroup& stored : disk) {
+    for (const StoredBatch& stored : disk) {
       if (stored.part != range.id || stored.next() <= range.first) continue;
       batches.emplace_back(stored).part = id;
       if (--count == 0) return stored.next();
@@ -118,12 +118,12 @@ struct Topic {
     return range.end;
   }
 
-  Records consume(PartId id) const {
+  Records consume(PartitionId id) const {
     Records seen;
     for (Offset next = part(id).first; next < part(id).next;) {
-      std::vector<StoredGroup> batches;
+      std::vector<StoredBatch> batches;
       const Offset from = std::exchange(next, read(id, next, 1, batches));
-      for (const StoredGroup& stored : batches) {
+      for (const StoredBatch& stored : batches) {
         const Bytes bytes =
             stored.is_record_batch ? stored.bytes : records::batch_of_plain({stored.bytes.span()}).bytes;
         const records::Unpacked batch(bytes, stored.count);
@@ -139,7 +139,7 @@ struct Topic {
   }
 
   std::vector<PassEntry> step(Job& job, std::size_t count) const {
-    std::vector<StoredGroup> batches;
+    std::vector<StoredBatch> batches;
     auto positions = job.wants(state.logs());
     for (auto& [id, offset] : positions) offset = read(id, offset, count, batches);
     return job.take(batches, positions, now_ms);
@@ -157,8 +157,8 @@ struct Topic {
 
   std::uint64_t now_ms = 1'000;
   state::State state;
-  std::vector<StoredGroup> disk;
-  std::map<PartId, Records> model;
+  std::vector<StoredBatch> disk;
+  std::map<PartitionId, Records> model;
 };
 
 class RandomLife : public Topic {
@@ -166,7 +166,7 @@ class RandomLife : public Topic {
   explicit RandomLife(std::uint64_t seed) : random_(seed) {}
 
   void act() {
-    const PartId id = both.at(below(2));
+    const PartitionId id = both.at(below(2));
     const std::uint64_t dice = below(200);
     if (dice < 40) return produce_some(id);
     if (dice < 50) return void(append(begin_pass(part(id), part(id).next, now_ms)));
@@ -188,7 +188,7 @@ class RandomLife : public Topic {
  private:
   std::uint64_t below(std::uint64_t end) { return random_() % end; }
 
-  void produce_some(PartId id) {
+  void produce_some(PartitionId id) {
     std::vector<Record> sent(below(12) == 0 ? 0 : 1 + below(8));
     for (Record& record : sent) {
       if (below(30) > 0) record.key = std::string(below(16), 'k');
@@ -231,7 +231,7 @@ TEST(CompactionJob, AfterEveryEntryAConsumerSeesExactlyWhatTheModelKeeps) {
     RandomLife life(seed);
     for (int turn = 0; turn < 400; ++turn) {
       life.act();
-      for (const PartId id : both) {
+      for (const PartitionId id : both) {
         const Records kept(life.model[id].lower_bound(life.part(id).first), life.model[id].end());
         ASSERT_TRUE(life.consume(id) == kept) << "seed " << seed << ", turn " << turn;
       }
@@ -271,13 +271,13 @@ TEST(CompactionJob, TheFlagsSpareAPartitionAndItsCopyOnlyWhileItCompacts) {
   topic.produce(one, {{"a", "1"}});
   EXPECT_TRUE(is_exempt());
   topic.run_pass();
-  const PartId copy = topic.part().old_copy.id;
+  const PartitionId copy = topic.part().old_copy.id;
   EXPECT_TRUE(state::live_table_of(topic.state).find(copy)->is_exempt);
   topic.set_policy("delete");
   EXPECT_FALSE(is_exempt());
   EXPECT_FALSE(state::live_table_of(topic.state).find(copy)->is_exempt);
-  EXPECT_EQ(topic.part().first_kept([](PartId id) -> Offset { return id == one ? 1 : 0; }), 0U);
-  EXPECT_EQ(topic.part().first_kept([copy](PartId id) -> Offset { return id == copy ? 1 : 0; }), 1U);
+  EXPECT_EQ(topic.part().first_kept([](PartitionId id) -> Offset { return id == one ? 1 : 0; }), 0U);
+  EXPECT_EQ(topic.part().first_kept([copy](PartitionId id) -> Offset { return id == copy ? 1 : 0; }), 1U);
 }
 
 TEST(CompactionSchedule, APassIsDueWhenTheNewBytesReachThoseOfTheCopyOrTheLagIsOver) {
@@ -333,10 +333,10 @@ TEST(CompactionThinning, ARebuiltBatchKeepsCodecProducerTimesAndHeaders) {
     const Bytes bytes = std::move(builder).finish(
         0, {.compression = codec, .producer_id = 7, .producer_epoch = 2, .base_sequence = INT32_MAX});
     EXPECT_TRUE(records::check_messages(bytes.span(), records::check_batch(bytes.span()).value()));
-    const StoredGroup stored{one, 10, 5, true, 0, 0, bytes};
+    const StoredBatch stored{one, 10, 5, true, 0, 0, bytes};
     const records::Unpacked before(bytes, 5);
     const std::array kept{1U, 3U};
-    const StoredGroup rebuilt = thin_out(stored, before, kept, limits::mib).value().at(0);
+    const StoredBatch rebuilt = thin_out(stored, before, kept, limits::mib).value().at(0);
     const records::Unpacked after(rebuilt.bytes, rebuilt.count);
     const records::BatchHeader& header = after.header();
     EXPECT_EQ(std::tuple(rebuilt.offset, rebuilt.count, after.count()), std::tuple(11U, 3U, 2U));

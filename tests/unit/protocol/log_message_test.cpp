@@ -13,16 +13,16 @@
 namespace bellwether::log_message_test {
 namespace {
 
-const LogMessage full{"value", "key", {{"a", "b"}, {"a", std::nullopt}, {"", "\xff"}}, 1500};
+const TopicMessage full{"value", "key", {{"a", "b"}, {"a", std::nullopt}, {"", "\xff"}}, 1500};
 
-std::string detailed(const LogMessage& message) {
+std::string detailed(const TopicMessage& message) {
   std::string body;
   append_detailed(body, message);
   return body;
 }
 
 TEST(DetailedMessage, KeepsWhatIsAbsentApartFromWhatIsEmpty) {
-  for (const LogMessage& message : {full, LogMessage{}, LogMessage{"", ""}, LogMessage{.key = "k"}}) {
+  for (const TopicMessage& message : {full, TopicMessage{}, TopicMessage{"", ""}, TopicMessage{.key = "k"}}) {
     const std::string bytes = detailed(message).substr(4);
     EXPECT_EQ(read_detailed(bytes), message);
   }
@@ -47,7 +47,7 @@ TEST(LogMessages, AreShownWithTheirPartsAcrossRunsAndPieces) {
                               Bytes::copy_of(message_bytes("") + detailed(full) + detailed({}))}};
   std::string text;
   MessageLines lines;
-  for_each_log_message(messages, [&](const Stamp& stamp, const LogMessage& message) {
+  for_each_log_message(messages, [&](const Stamp& stamp, const TopicMessage& message) {
     lines.add_of_part(text, stamp, message);
   });
   EXPECT_EQ(text,

@@ -12,7 +12,7 @@
 namespace bellwether::records::abort_filter_test {
 namespace {
 
-StoredGroup stored_at(Offset offset, Bytes bytes) {
+StoredBatch stored_at(Offset offset, Bytes bytes) {
   return {.offset = offset, .count = 1, .is_record_batch = true, .bytes = std::move(bytes)};
 }
 
@@ -52,12 +52,12 @@ struct History {
     AbortFilter filter(aborts_end);
     for (Offset at = first; at < next; ++at) filter.add(batches[at]);
     while (const auto from = filter.wants()) {
-      const auto item = std::ranges::lower_bound(items, *from, {}, &StoredGroup::offset);
+      const auto item = std::ranges::lower_bound(items, *from, {}, &StoredBatch::offset);
       if (item == items.end() || !filter.take(*item)) return std::nullopt;
     }
     std::set<Offset> visible;
     for (Offset at = first; at < next; ++at) {
-      StoredGroup batch = batches[at];
+      StoredBatch batch = batches[at];
       filter.apply(batch);
       if (has_messages(batch)) visible.insert(at);
     }
@@ -78,8 +78,8 @@ struct History {
     return failed;
   }
 
-  std::vector<StoredGroup> batches;
-  std::vector<StoredGroup> items;
+  std::vector<StoredBatch> batches;
+  std::vector<StoredBatch> items;
   std::map<std::uint64_t, std::vector<Offset>> open;
   std::set<Offset> committed;
   Offset aborts_end = 0;
@@ -104,7 +104,7 @@ TEST(AbortFilter, AMissingItemNeverLooksLikeACommit) {
 
 TEST(AbortFilter, ReadsNoMoreOfTheListThanItNeeds) {
   AbortFilter filter(100);
-  StoredGroup copy = stored_at(1, test::transactional_batch(1));
+  StoredBatch copy = stored_at(1, test::transactional_batch(1));
   copy.copied_ms = 1;
   filter.add(copy);
   filter.add(stored_at(2, control_batch({1}, false, 0)));

@@ -9,27 +9,27 @@
 namespace bellwether::replication::log_changes_test {
 namespace {
 
-using Action = ChangeLogRequest::Action;
-constexpr LogId orders{7};
+using Action = ChangeTopicRequest::Action;
+constexpr TopicId orders{7};
 
-class LogChangesTest : public testing::Test {
+class TopicChangesTest : public testing::Test {
  protected:
-  LogChangesTest() { logs.set({"orders", 3, 5'000}, orders); }
+  TopicChangesTest() { logs.set({"orders", 3, 5'000}, orders); }
 
-  EntryContent entry_for(const ChangeLogRequest& change) const {
+  EntryContent entry_for(const ChangeTopicRequest& change) const {
     return std::get<EntryContent>(decide_change(logs, change, true));
   }
   // Returns nullopt if the answer is that nothing is left to do.
-  std::optional<ErrorCode> refusal_of(const ChangeLogRequest& change, bool makes_logs = true) const {
+  std::optional<ErrorCode> refusal_of(const ChangeTopicRequest& change, bool makes_logs = true) const {
     const Answer answer = std::get<Answer>(decide_change(logs, change, makes_logs));
     const auto* refused = std::get_if<Refused>(&answer);
     return refused == nullptr ? std::nullopt : std::optional(refused->code);
   }
 
-  state::Logs logs;
+  state::Topics logs;
 };
 
-TEST_F(LogChangesTest, WhatAChangeLeavesOutStays) {
+TEST_F(TopicChangesTest, WhatAChangeLeavesOutStays) {
   EXPECT_EQ(entry_for({.action = Action::set, .log = "orders", .parts = 4}),
             EntryContent(SetLog{"orders", 4, 5'000}));
   EXPECT_EQ(entry_for({.action = Action::set, .log = "orders", .retain_ms = 0}),
@@ -38,7 +38,7 @@ TEST_F(LogChangesTest, WhatAChangeLeavesOutStays) {
   EXPECT_EQ(refusal_of({.action = Action::set, .log = "orders", .parts = 2}), ErrorCode::log_limit);
 }
 
-TEST_F(LogChangesTest, ALeaderThatMakesNoLogsByItselfMakesThoseThatAreAskedFor) {
+TEST_F(TopicChangesTest, ALeaderThatMakesNoLogsByItselfMakesThoseThatAreAskedFor) {
   EXPECT_EQ(refusal_of({.action = Action::ensure, .log = "bills"}, false), ErrorCode::no_log);
   EXPECT_EQ(refusal_of({.action = Action::ensure, .log = "orders"}, false), std::nullopt);
   EXPECT_TRUE(std::holds_alternative<EntryContent>(
@@ -46,17 +46,17 @@ TEST_F(LogChangesTest, ALeaderThatMakesNoLogsByItselfMakesThoseThatAreAskedFor) 
   EXPECT_EQ(refusal_of({.action = Action::make, .log = "orders"}), ErrorCode::log_exists);
 }
 
-TEST_F(LogChangesTest, ARepeatedRequestLeavesALaterLogOfTheSameNameAlone) {
+TEST_F(TopicChangesTest, ARepeatedRequestLeavesALaterLogOfTheSameNameAlone) {
   EXPECT_EQ(entry_for({.action = Action::remove, .log = "orders", .id = orders}),
             EntryContent(RemoveLog{orders}));
-  EXPECT_EQ(refusal_of({.action = Action::remove, .log = "orders", .id = LogId{6}}), std::nullopt);
-  EXPECT_EQ(refusal_of({.action = Action::trim, .log = "orders", .id = LogId{6}}), ErrorCode::no_log);
+  EXPECT_EQ(refusal_of({.action = Action::remove, .log = "orders", .id = TopicId{6}}), std::nullopt);
+  EXPECT_EQ(refusal_of({.action = Action::trim, .log = "orders", .id = TopicId{6}}), ErrorCode::no_log);
 }
 
-TEST_F(LogChangesTest, TheTopicMessagesTakesARetentionAndTrimsAtLevel5ButNeverCompacts) {
-  const ChangeLogRequest retain{.action = Action::set, .log = "messages", .retain_ms = 9};
-  const ChangeLogRequest trim{.action = Action::trim, .log = "messages", .id = messages_log, .firsts = {1}};
-  const ChangeLogRequest compact{
+TEST_F(TopicChangesTest, TheTopicMessagesTakesARetentionAndTrimsAtLevel5ButNeverCompacts) {
+  const ChangeTopicRequest retain{.action = Action::set, .log = "messages", .retain_ms = 9};
+  const ChangeTopicRequest trim{.action = Action::trim, .log = "messages", .id = messages_log, .firsts = {1}};
+  const ChangeTopicRequest compact{
       .action = Action::set, .log = "messages", .config_edits = "cleanup.policy=compact\n"};
   EXPECT_EQ(entry_for(retain), EntryContent(SetLog{"messages", 1, 9}));
   EXPECT_EQ(entry_for(trim), EntryContent(TrimLog{messages_log, {1}}));
@@ -69,17 +69,17 @@ TEST_F(LogChangesTest, TheTopicMessagesTakesARetentionAndTrimsAtLevel5ButNeverCo
   EXPECT_EQ(level_for({.action = Action::trim, .log = "orders"}), 3u);
 }
 
-TEST_F(LogChangesTest, NoLogIsMadeBeyondTheLimits) {
+TEST_F(TopicChangesTest, NoLogIsMadeBeyondTheLimits) {
   for (std::uint64_t i = 1; i < limits::logs_max; ++i)
-    ASSERT_TRUE(logs.set({std::to_string(i), 10, 0}, LogId{10 + i}));
+    ASSERT_TRUE(logs.set({std::to_string(i), 10, 0}, TopicId{10 + i}));
   EXPECT_EQ(refusal_of({.action = Action::make, .log = "bills"}), ErrorCode::log_limit);
   EXPECT_EQ(entry_for({.action = Action::set, .log = "orders", .parts = 10}),
             EntryContent(SetLog{"orders", 10, 5'000}));
   EXPECT_EQ(refusal_of({.action = Action::set, .log = "orders", .parts = 11}), ErrorCode::log_limit);
 }
 
-TEST_F(LogChangesTest, APartIsNamedOrHashedOrTakesItsTurn) {
-  const state::NamedLog& log = *logs.find(orders);
+TEST_F(TopicChangesTest, APartIsNamedOrHashedOrTakesItsTurn) {
+  const state::Topic& log = *logs.find(orders);
   PartChoice choice;
   EXPECT_EQ(choice.choose(log, {.part = 2, .hash = 4}), log.parts[2]);
   EXPECT_EQ(choice.choose(log, {.part = 3}), std::nullopt);
@@ -91,10 +91,10 @@ TEST(KeyInLog, DiffersFromLogToLogAndStaysInMessages) {
   const AppendKey key{1, 2};
   EXPECT_EQ(key_in_log(key, messages_log), key);
   EXPECT_NE(key_in_log(key, orders), key);
-  EXPECT_NE(key_in_log(key, orders), key_in_log(key, LogId{8}));
+  EXPECT_NE(key_in_log(key, orders), key_in_log(key, TopicId{8}));
 }
 
-TEST_F(LogChangesTest, OnlyANewTopicThatDeletesGetsTheDefaultRetention) {
+TEST_F(TopicChangesTest, OnlyANewTopicThatDeletesGetsTheDefaultRetention) {
   const TopicDefaults defaults{2, 60'000, 1'000};
   EXPECT_EQ(settings_after(nullptr, {.log = "new"}, defaults),
             (SetLog{"new", 2, 60'000, "retention.bytes=1000\n"}));

@@ -79,7 +79,7 @@ TEST_F(StoreRules, KV11TheFirstCommandWaitsForTheLastOldMember) {
 }
 
 TEST_F(StoreRules, KV11ReadersWaitForTheLastMemberWithoutThemAndKeysDoNot) {
-  const command::SetPlaces setting{"billing", {{messages_part, 7}}};
+  const command::CommitOffsets setting{"billing", {{messages_part, 7}}};
   tell_level(n1, 3);
   tell_level(n2, 2);
   EXPECT_EQ(std::get<Refused>(*table.answer_to(run(setting))).code, ErrorCode::version);

@@ -17,7 +17,7 @@ using enum txn::Request::Action;
 using enum txn::Status;
 using txn::Producer;
 
-constexpr PartId p0{1}, p1{2}, p2{3};
+constexpr PartitionId p0{1}, p1{2}, p2{3};
 constexpr std::uint32_t timeout_ms = 5'000;
 constexpr state::ProducerLimits small{
     .pairs_max = 1,
@@ -41,7 +41,7 @@ class Transactions : public testing::Test {
 
   Transactions() {
     lead();
-    change({.action = ChangeLogRequest::Action::make, .log = "orders", .parts = 3});
+    change({.action = ChangeTopicRequest::Action::make, .log = "orders", .parts = 3});
   }
 
   void lead() {
@@ -87,12 +87,12 @@ class Transactions : public testing::Test {
     return table.answer_to(request).value();
   }
 
-  void change(const ChangeLogRequest& what) {
+  void change(const ChangeTopicRequest& what) {
     await(send([&](Replica& replica, RequestId request) { replica.change_log(request, what); }));
   }
 
   txn::Request request_of(const Client& client, txn::Request::Action action,
-                          std::vector<PartId> partitions = {}) const {
+                          std::vector<PartitionId> partitions = {}) const {
     return {action,
             client.id,
             client.producer,
@@ -110,7 +110,7 @@ class Transactions : public testing::Test {
     return std::get<TransactionDone>(await(transact(request))).status;
   }
 
-  txn::Status call(Client& client, txn::Request::Action action, std::vector<PartId> partitions = {}) {
+  txn::Status call(Client& client, txn::Request::Action action, std::vector<PartitionId> partitions = {}) {
     const auto done =
         std::get<TransactionDone>(await(transact(request_of(client, action, std::move(partitions)))));
     if (done.status == ok && (action == init || client.is_version_2)) client.producer = done.producer;
@@ -124,7 +124,7 @@ class Transactions : public testing::Test {
   }
 
   // A client without an id is only idempotent.
-  Answer produce(const Client& client, PartId partition, std::uint32_t sequence = 0,
+  Answer produce(const Client& client, PartitionId partition, std::uint32_t sequence = 0,
                  std::uint32_t count = 1) {
     const Destination to{.log = "orders", .part = number(partition) - 1};
     const Group group{.count = count,
@@ -141,17 +141,17 @@ class Transactions : public testing::Test {
     }));
   }
 
-  Offset write(const Client& client, PartId partition, std::uint32_t sequence = 0) {
+  Offset write(const Client& client, PartitionId partition, std::uint32_t sequence = 0) {
     return std::get<AppendDone>(produce(client, partition, sequence)).offset.value();
   }
 
-  txn::Status refusal_of_batch(const Client& client, PartId partition) {
+  txn::Status refusal_of_batch(const Client& client, PartitionId partition) {
     return std::get<TransactionDone>(produce(client, partition)).status;
   }
 
-  txn::Request staging(const Client& client, Offset offset, command::ReaderTerms terms = {}) const {
+  txn::Request staging(const Client& client, Offset offset, command::GroupFence terms = {}) const {
     txn::Request request = request_of(client, stage);
-    command::write(request.offsets, command::SetPlaces{"billing", {{p2, offset, "text"}}, true, terms});
+    command::write(request.offsets, command::CommitOffsets{"billing", {{p2, offset, "text"}}, true, terms});
     return request;
   }
 
@@ -169,8 +169,8 @@ class Transactions : public testing::Test {
     }
   }
 
-  const state::Part& partition(PartId id) const { return *follower.logs().find(id); }
-  const state::Reader* billing() const { return follower.store().readers().find("billing"); }
+  const state::Partition& partition(PartitionId id) const { return *follower.logs().find(id); }
+  const state::ConsumerGroup* billing() const { return follower.store().readers().find("billing"); }
   std::size_t open_count() const { return follower.transactions().open_count(); }
 };
 
@@ -347,13 +347,13 @@ TEST_F(Transactions, OnlyTheCurrentGenerationStagesOffsets) {
 }
 
 TEST_F(Transactions, AGroupWithStagedOffsetsIsNeitherForgottenNorDeleted) {
-  state::Readers groups({.places_max = 1});
+  state::ConsumerGroups groups({.places_max = 1});
   ASSERT_FALSE(groups.stage(1, {"billing", {{p0, 5}}}));
-  EXPECT_TRUE(groups.run(command::RemoveReader{"billing"}));
-  EXPECT_TRUE(groups.run(command::SetPlaces{"other", {{p0, 1}}}));
-  EXPECT_EQ(groups.run(command::SetPlaces{"billing", {{p0, 1}}}).value().why,
+  EXPECT_TRUE(groups.run(command::DeleteGroup{"billing"}));
+  EXPECT_TRUE(groups.run(command::CommitOffsets{"other", {{p0, 1}}}));
+  EXPECT_EQ(groups.run(command::CommitOffsets{"billing", {{p0, 1}}}).value().why,
             FailedOperation::Why::has_members);
-  EXPECT_FALSE(groups.run(command::RemovePlaces{"billing", {p0}, {.epoch = 1}}));
+  EXPECT_FALSE(groups.run(command::DeleteOffsets{"billing", {p0}, {.epoch = 1}}));
   groups.settle(1, true);
   EXPECT_EQ(groups.find("billing")->find(p0)->next, 5U);
 }
@@ -401,7 +401,7 @@ TEST_F(Transactions, OpenTransactionsAndPartitionsAreBounded) {
 TEST_F(Transactions, AnEndSkipsDeletedTopics) {
   Client client = start("a", 2);
   write(client, p0);
-  change({.action = ChangeLogRequest::Action::remove, .log = "orders", .id = partition(p0).log});
+  change({.action = ChangeTopicRequest::Action::remove, .log = "orders", .id = partition(p0).log});
   EXPECT_EQ(call(client, commit), ok);
   EXPECT_EQ(follower.transactions().open_partition_count(), 0U);
 }
@@ -460,7 +460,7 @@ TEST_F(Transactions, TheEmptyRangesOfTrimsJoinAndOutlastTheNextMessage) {
     call(client, end);
   }
   for (const OffsetRange range : {OffsetRange{1, 3}, OffsetRange{3, 4}}) {
-    change({.action = ChangeLogRequest::Action::trim,
+    change({.action = ChangeTopicRequest::Action::trim,
             .log = "orders",
             .id = partition(p0).log,
             .firsts = {range.end},

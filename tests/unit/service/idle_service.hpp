@@ -22,18 +22,18 @@ struct IdleService : Service {
   bool is_known_as(std::string_view) override { return false; }
 };
 
-struct IdleLogs : LogService {
-  const state::Logs& logs() const override { return table; }
+struct IdleLogs : TopicService {
+  const state::Topics& logs() const override { return table; }
   bool is_prepared() const override { return true; }
   bool can_store_configs() const override { return true; }
   std::uint64_t now_ms() const override { return wall_clock_ms(); }
-  service::TopicUsage usage_of(const state::NamedLog&) const override { return {}; }
+  service::TopicUsage usage_of(const state::Topic&) const override { return {}; }
   service::NodeRetention node_retention() const override { return {}; }
   Leadership leadership() const override { return {}; }
   Subscription watch_leadership(std::function<void()>) override { return nullptr; }
   void confirm(OnDone) override {}
   void wait_for_capacity(std::size_t, std::function<void()>, std::function<bool()>) override {}
-  void change(ChangeLogRequest, OnDone) override {}
+  void change(ChangeTopicRequest, OnDone) override {}
   void append(AppendRequest, OnAppended) override {}
   void register_producer(ClientName, OnRegistered) override {}
   void append(RecordBatch, OnBatchAppended) override {}
@@ -42,16 +42,16 @@ struct IdleLogs : LogService {
   std::optional<ErrorAnswer> refuse_transactions() const override { return std::nullopt; }
   void transact(const txn::Request&, OnTransacted) override {}
   void abort_transaction(AbortTransactionRequest, OnDone) override {}
-  std::optional<PartSpan> span(PartId) const override { return PartSpan{}; }
-  void read(std::vector<PartFrom>, const ReadLimits&, OnRead) override {}
-  void find_times(std::vector<PartSince>, OnTimes) override {}
-  Subscription wait(const std::vector<PartFrom>&, std::function<void()>) override { return nullptr; }
+  std::optional<PartitionBounds> span(PartitionId) const override { return PartitionBounds{}; }
+  void read(std::vector<ReadPosition>, const ReadLimits&, OnRead) override {}
+  void find_times(std::vector<TimeLookup>, OnTimes) override {}
+  Subscription wait(const std::vector<ReadPosition>&, std::function<void()>) override { return nullptr; }
   std::unique_ptr<MessageStream> begin_stream(const StreamRequest&, const GrantPtr&,
                                               std::function<void()>) override {
     return nullptr;
   }
 
-  state::Logs table;
+  state::Topics table;
   state::Transactions transaction_table = state::Transactions();
 };
 

@@ -156,7 +156,7 @@ TEST(LogRights, OfAPrefixReachTheFirstLogOnlyIfItCoversThatName) {
 }
 
 TEST(LogRights, ThatAreMissingAreNamedAsATokenTakesThem) {
-  const auto refusal = refuse(grant_of("billing append=orders"), OfLog{access::Right::read, "orders"});
+  const auto refusal = refuse(grant_of("billing append=orders"), OfTopic{access::Right::read, "orders"});
   ASSERT_TRUE(refusal);
   EXPECT_EQ(refusal->message, "the token of billing lacks read=orders");
 }
@@ -357,12 +357,12 @@ TEST_F(StoreRights, NeitherAKnownSessionNorAnOpenClusterCostsARoundToTheLeader) 
 }
 
 TEST(LogRights, AreJudgedByTheService) {
-  struct Logs : IdleLogs {
+  struct Topics : IdleLogs {
     void append(AppendRequest request, OnAppended) override { appended.push_back(std::move(request)); }
     using IdleLogs::append;
     std::vector<AppendRequest> appended;
   } node;
-  LogService& service = node;
+  TopicService& service = node;
   int refusals = 0;
   const auto count = [&](const Packet& answer) {
     if (std::get<ErrorAnswer>(answer).code == ErrorCode::refused) ++refusals;

@@ -12,9 +12,9 @@ namespace {
 
 using Verdict = BatchNumbers::Judged::Verdict;
 
-class LogsTest : public testing::Test {
+class TopicsTest : public testing::Test {
  protected:
-  LogsTest() {
+  TopicsTest() {
     follow(InitCluster{.cluster = "owls", .token = "first", .address = "a:1", .priority = 0});
     follow(RaiseLevel{logs_level});
     follow(SetLog{"orders", 2, 0});
@@ -35,13 +35,13 @@ class LogsTest : public testing::Test {
   Verdict verdict(BatchNumber number, std::uint32_t count = 1) const {
     return state.batch_numbers().judge(number, messages_part, count).verdict;
   }
-  const NamedLog& orders() const { return *state.logs().find("orders"); }
-  const Part& part(std::size_t number) const { return *state.logs().find(orders().parts.at(number)); }
+  const Topic& orders() const { return *state.logs().find("orders"); }
+  const Partition& part(std::size_t number) const { return *state.logs().find(orders().parts.at(number)); }
 
   State state{ProducerLimits{.pairs_max = 3}};
 };
 
-TEST_F(LogsTest, EachPartCountsItsOwnOffsets) {
+TEST_F(TopicsTest, EachPartCountsItsOwnOffsets) {
   ASSERT_TRUE(append({.count = 3}));
   ASSERT_TRUE(append({.count = 2, .part = orders().parts[1]}));
   ASSERT_TRUE(append({.count = 5, .part = orders().parts[1], .offset = 2}));
@@ -50,13 +50,13 @@ TEST_F(LogsTest, EachPartCountsItsOwnOffsets) {
   EXPECT_EQ(part(1).next, 7u);
 }
 
-TEST_F(LogsTest, AGroupThatIsNotAtTheEndOfAPartIsOfAnotherHistory) {
+TEST_F(TopicsTest, AGroupThatIsNotAtTheEndOfAPartIsOfAnotherHistory) {
   EXPECT_FALSE(append({.count = 1, .part = orders().parts[0], .offset = 1}));
-  EXPECT_FALSE(append({.count = 1, .part = PartId{9}}));
+  EXPECT_FALSE(append({.count = 1, .part = PartitionId{9}}));
 }
 
-TEST_F(LogsTest, ALogThatIsMadeAnewHasOtherIdsAndBeginsAtZero) {
-  const NamedLog former = orders();
+TEST_F(TopicsTest, ALogThatIsMadeAnewHasOtherIdsAndBeginsAtZero) {
+  const Topic former = orders();
   ASSERT_TRUE(append({.count = 2, .part = former.parts[0]}));
   ASSERT_TRUE(follow(RemoveLog{former.id}));
   ASSERT_TRUE(follow(SetLog{"orders", 1, 0}));
@@ -65,14 +65,14 @@ TEST_F(LogsTest, ALogThatIsMadeAnewHasOtherIdsAndBeginsAtZero) {
   EXPECT_EQ(part(0).next, 0u);
 }
 
-TEST_F(LogsTest, NoEntryTakesPartsAwayOrChangesMessages) {
+TEST_F(TopicsTest, NoEntryTakesPartsAwayOrChangesMessages) {
   EXPECT_FALSE(follow(SetLog{"orders", 1, 0}));
   EXPECT_FALSE(follow(SetLog{"messages", 2, 0}));
   EXPECT_FALSE(follow(RemoveLog{messages_log}));
   EXPECT_FALSE(follow(SetLog{"wide", limits::log_parts_max + 1, 0}));
 }
 
-TEST_F(LogsTest, AFirstOffsetNeverGoesBackNorBeyondTheEnd) {
+TEST_F(TopicsTest, AFirstOffsetNeverGoesBackNorBeyondTheEnd) {
   ASSERT_TRUE(append({.count = 5, .part = orders().parts[0]}));
   ASSERT_TRUE(follow(TrimLog{orders().id, {3, 9}}));
   ASSERT_TRUE(follow(TrimLog{orders().id, {1}}));
@@ -80,7 +80,7 @@ TEST_F(LogsTest, AFirstOffsetNeverGoesBackNorBeyondTheEnd) {
   EXPECT_EQ(part(1).first, 0u);
 }
 
-TEST_F(LogsTest, AForcedRecoveryMovesNamedPartsAndTheEpochOn) {
+TEST_F(TopicsTest, AForcedRecoveryMovesNamedPartsAndTheEpochOn) {
   ASSERT_TRUE(follow(Noop{}));
   ASSERT_TRUE(append({.count = 3}));
   ASSERT_TRUE(follow(ResetCluster{"crows", "owls", 1, NodeId{1}, "first", "a:1", 0}));
@@ -89,7 +89,7 @@ TEST_F(LogsTest, AForcedRecoveryMovesNamedPartsAndTheEpochOn) {
   EXPECT_EQ(state.leaderships(), 1'001u);
 }
 
-TEST_F(LogsTest, OnlyTopicsThatAreCreatedAtLevel4HaveTheOriginOfTheirCluster) {
+TEST_F(TopicsTest, OnlyTopicsThatAreCreatedAtLevel4HaveTheOriginOfTheirCluster) {
   EXPECT_FALSE(follow(SetLog{"orders", 2, 0, "a=b\n"}));
   ASSERT_TRUE(follow(RaiseLevel{configs_level}));
   ASSERT_TRUE(follow(SetLog{"orders", 2, 0, "a=b\n"}));
@@ -100,7 +100,7 @@ TEST_F(LogsTest, OnlyTopicsThatAreCreatedAtLevel4HaveTheOriginOfTheirCluster) {
   EXPECT_NE(state.logs().find("of-owls")->origin, state.logs().find("of-crows")->origin);
 }
 
-TEST_F(LogsTest, ARecoveryRaisesTheLevelAndTheStateKeepsWhatThatAdds) {
+TEST_F(TopicsTest, ARecoveryRaisesTheLevelAndTheStateKeepsWhatThatAdds) {
   ASSERT_TRUE(append({.count = 3, .part = orders().parts[0]}));
   ASSERT_TRUE(follow(ResetCluster{"crows", "owls", 1, NodeId{1}, "first", "a:1", 0, configs_level}));
   ASSERT_TRUE(follow(SetLog{"bills", 1, 0, "a=b\n"}));
@@ -132,7 +132,7 @@ TEST(OffsetGaps, AgreeWithAListOfOffsetsForEveryPattern) {
   }
 }
 
-TEST_F(LogsTest, BatchesAreJudgedByTheirNumbers) {
+TEST_F(TopicsTest, BatchesAreJudgedByTheirNumbers) {
   for (std::uint32_t first = 10; first < 24; first += 2) ASSERT_TRUE(append_batch({7, first, 1}, 2));
   EXPECT_EQ(verdict({7, 24, 1}), Verdict::next);
   EXPECT_EQ(verdict({7, 25, 1}), Verdict::gap);
@@ -145,13 +145,13 @@ TEST_F(LogsTest, BatchesAreJudgedByTheirNumbers) {
   EXPECT_EQ(verdict({7, 24, 2}), Verdict::gap);
 }
 
-TEST_F(LogsTest, NumbersBeginAgainWithZero) {
+TEST_F(TopicsTest, NumbersBeginAgainWithZero) {
   ASSERT_TRUE(append_batch({7, batch_numbers_end - 2, 0}, 3));
   EXPECT_EQ(verdict({7, 1, 0}), Verdict::next);
   EXPECT_EQ(verdict({7, batch_numbers_end - 2, 0}, 3), Verdict::remembered);
 }
 
-TEST_F(LogsTest, ThePairThatWasQuietForLongestIsForgotten) {
+TEST_F(TopicsTest, ThePairThatWasQuietForLongestIsForgotten) {
   for (const std::uint64_t producer : {1u, 2u, 3u}) ASSERT_TRUE(append_batch({producer, 0, 0}));
   ASSERT_TRUE(append_batch({1, 1, 0}));
   ASSERT_TRUE(append_batch({4, 0, 0}));
@@ -162,18 +162,18 @@ TEST_F(LogsTest, ThePairThatWasQuietForLongestIsForgotten) {
 
 TEST(PartitionTableTest, FindsPartitionsThatCameInAnyOrderUntilTheirTopicIsRemoved) {
   PartitionTable table;
-  for (const std::uint32_t id : {3U, 4U, 9U}) ASSERT_TRUE(table.add({.log = LogId{1}, .id = PartId{id}}));
-  for (const std::uint32_t id : {2U, 5U, 7U}) ASSERT_TRUE(table.add({.log = LogId{2}, .id = PartId{id}}));
-  EXPECT_FALSE(table.add({.log = LogId{3}, .id = PartId{4}}));
+  for (const std::uint32_t id : {3U, 4U, 9U}) ASSERT_TRUE(table.add({.log = TopicId{1}, .id = PartitionId{id}}));
+  for (const std::uint32_t id : {2U, 5U, 7U}) ASSERT_TRUE(table.add({.log = TopicId{2}, .id = PartitionId{id}}));
+  EXPECT_FALSE(table.add({.log = TopicId{3}, .id = PartitionId{4}}));
   const auto ids = [&table] {
     std::string found;
     for (std::uint32_t id = 0; id < 12; ++id) {
-      if (const Part* partition = table.find(PartId{id})) found += std::to_string(number(partition->id));
+      if (const Partition* partition = table.find(PartitionId{id})) found += std::to_string(number(partition->id));
     }
     return found;
   };
   EXPECT_EQ(ids(), "234579");
-  table.remove({PartId{3}, PartId{4}, PartId{9}});
+  table.remove({PartitionId{3}, PartitionId{4}, PartitionId{9}});
   EXPECT_EQ(ids(), "257");
   EXPECT_EQ(table.size(), 3U);
 }
@@ -182,14 +182,14 @@ TEST(BatchNumbersTest, AnEndLeavesTheForgettingToLaterBatchesAndTheTableStaysBou
   BatchNumbers numbers(1);
   for (std::uint64_t producer = 1; producer <= 5; ++producer) {
     const BatchNumber number{.producer = producer, .is_transactional = true};
-    for (const PartId part : {PartId{1}, PartId{2}, PartId{3}})
+    for (const PartitionId part : {PartitionId{1}, PartitionId{2}, PartitionId{3}})
       ASSERT_TRUE(numbers.place({.count = 1, .part = part, .number = number}, 1, 0));
     numbers.unpin(producer, false);
     EXPECT_EQ(numbers.size(), producer == 1 ? 3U : 4U);
   }
 }
 
-TEST_F(LogsTest, AStateWithLogsComesBackAsItWasAndNoShorterOneDoes) {
+TEST_F(TopicsTest, AStateWithLogsComesBackAsItWasAndNoShorterOneDoes) {
   ASSERT_TRUE(follow(RegisterProducer{}));
   const ProducerId producer{state.applied()};
   ASSERT_TRUE(append({.producer = producer, .sequence = 1, .count = 9}));
@@ -210,7 +210,7 @@ TEST_F(LogsTest, AStateWithLogsComesBackAsItWasAndNoShorterOneDoes) {
 
 TEST(GroupsOfLogs, ComeBackFromTheBytesOfTheirEntry) {
   const Batch batch{{{.count = 1, .bytes = 4},
-                     {.count = 1, .bytes = 4, .key = {1, 2}, .part = PartId{3}, .offset = 17},
+                     {.count = 1, .bytes = 4, .key = {1, 2}, .part = PartitionId{3}, .offset = 17},
                      {.count = 99, .bytes = 2, .is_record_batch = true, .number = {5, 6, 7}}}};
   const std::string messages("\0\0\0\0\0\0\0\0ab", 10);
   std::string bytes;

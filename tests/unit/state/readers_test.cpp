@@ -14,41 +14,41 @@ namespace bellwether::readers_test {
 namespace {
 
 using namespace store_samples;
-using command::SetAgreement;
-using command::SetPlaces;
+using command::StoreAssignment;
+using command::CommitOffsets;
 using Why = FailedOperation::Why;
 
-constexpr PartId one{1}, two{2}, three{3};
+constexpr PartitionId one{1}, two{2}, three{3};
 
 std::optional<Why> why(const Outcome& outcome) {
   return outcome.failures.empty() ? std::nullopt : std::optional(outcome.failures.front().why);
 }
-std::optional<Why> why(const state::Readers::Failure& failure) {
+std::optional<Why> why(const state::ConsumerGroups::Failure& failure) {
   return failure ? std::optional(failure->why) : std::nullopt;
 }
 
-std::optional<Offset> place_of(const state::Store& store, std::string_view name, PartId part) {
-  const state::Reader* reader = store.readers().find(name);
-  const state::Place* place = reader == nullptr ? nullptr : reader->find(part);
+std::optional<Offset> place_of(const state::Store& store, std::string_view name, PartitionId part) {
+  const state::ConsumerGroup* reader = store.readers().find(name);
+  const state::CommittedOffset* place = reader == nullptr ? nullptr : reader->find(part);
   return place == nullptr ? std::nullopt : std::optional(place->next);
 }
 
-SetAgreement agreement(std::string_view name, std::uint32_t generation, std::uint32_t members,
+StoreAssignment agreement(std::string_view name, std::uint32_t generation, std::uint32_t members,
                        std::uint32_t epoch = 1) {
   return {name, {generation - 1, epoch}, generation, members, "consumer", "terms"};
 }
 
-std::string names_in(const state::Readers& readers) {
+std::string names_in(const state::ConsumerGroups& readers) {
   std::string names;
-  readers.visit([&](const state::Reader& reader) { names += reader.name(); });
+  readers.visit([&](const state::ConsumerGroup& reader) { names += reader.name(); });
   return names;
 }
 
 TEST(Readers, APlaceHasNoRevisionAndLeavesCopiesAlone) {
   Writer writer;
-  writer.run(SetPlaces{"billing", {{one, 5, "note"}}});
+  writer.run(CommitOffsets{"billing", {{one, 5, "note"}}});
   const state::Store copy = writer.store;
-  writer.run(SetPlaces{"billing", {{one, 6}}});
+  writer.run(CommitOffsets{"billing", {{one, 6}}});
   EXPECT_EQ(copy.readers().find("billing")->find(one)->text(), "note");
   EXPECT_EQ(place_of(copy, "billing", one), 5u);
   EXPECT_EQ(place_of(writer.store, "billing", one), 6u);
@@ -57,45 +57,45 @@ TEST(Readers, APlaceHasNoRevisionAndLeavesCopiesAlone) {
 
 TEST(Readers, APlaceGoesBackOnlyIfTheCommandSaysSo) {
   Writer writer;
-  writer.run(SetPlaces{"billing", {{one, 5}, {two, 9}}});
-  const Outcome refused = writer.run(SetPlaces{"billing", {{one, 6}, {two, 8}}});
+  writer.run(CommitOffsets{"billing", {{one, 5}, {two, 9}}});
+  const Outcome refused = writer.run(CommitOffsets{"billing", {{one, 6}, {two, 8}}});
   ASSERT_EQ(refused.verdict, Outcome::Verdict::failed);
   EXPECT_EQ(refused.failures.front(), (FailedOperation{.operation = 1, .why = Why::behind, .modified = 9}));
   EXPECT_EQ(place_of(writer.store, "billing", one), 5u) << "a command sets all places or none";
-  EXPECT_EQ(why(writer.run(SetPlaces{"billing", {{two, 9}}})), std::nullopt);
-  writer.run(SetPlaces{"billing", {{two, 0}}, true});
+  EXPECT_EQ(why(writer.run(CommitOffsets{"billing", {{two, 9}}})), std::nullopt);
+  writer.run(CommitOffsets{"billing", {{two, 0}}, true});
   EXPECT_EQ(place_of(writer.store, "billing", two), 0u);
 }
 
 TEST(Readers, OnlyTheAgreedGenerationChangesAGroupWithMembers) {
   Writer writer;
   writer.run(agreement("g", 1, 2));
-  EXPECT_EQ(why(writer.run(SetPlaces{"g", {{one, 5}}})), Why::has_members);
-  EXPECT_EQ(why(writer.run(command::RemovePlaces{"g", {one}})), Why::has_members);
-  EXPECT_EQ(why(writer.run(command::RemoveReader{"g"})), Why::has_members);
-  EXPECT_EQ(why(writer.run(SetPlaces{"g", {{one, 5}}, true, {1, 1}})), std::nullopt);
+  EXPECT_EQ(why(writer.run(CommitOffsets{"g", {{one, 5}}})), Why::has_members);
+  EXPECT_EQ(why(writer.run(command::DeleteOffsets{"g", {one}})), Why::has_members);
+  EXPECT_EQ(why(writer.run(command::DeleteGroup{"g"})), Why::has_members);
+  EXPECT_EQ(why(writer.run(CommitOffsets{"g", {{one, 5}}, true, {1, 1}})), std::nullopt);
   EXPECT_EQ(why(writer.run(agreement("g", 1, 3))), Why::other_generation);
   writer.run(agreement("g", 2, 0));
-  EXPECT_EQ(why(writer.run(SetPlaces{"g", {{one, 6}}, true, {1, 1}})), Why::other_generation);
-  EXPECT_EQ(why(writer.run(SetPlaces{"g", {{one, 7}}})), std::nullopt);
-  EXPECT_EQ(why(writer.run(command::RemoveReader{"g"})), std::nullopt);
-  EXPECT_EQ(why(writer.run(command::RemoveReader{"g"})), Why::reader_absent);
+  EXPECT_EQ(why(writer.run(CommitOffsets{"g", {{one, 6}}, true, {1, 1}})), Why::other_generation);
+  EXPECT_EQ(why(writer.run(CommitOffsets{"g", {{one, 7}}})), std::nullopt);
+  EXPECT_EQ(why(writer.run(command::DeleteGroup{"g"})), std::nullopt);
+  EXPECT_EQ(why(writer.run(command::DeleteGroup{"g"})), Why::reader_absent);
 }
 
 TEST(Readers, ADeposedCoordinatorUndoesNothingOfItsSuccessor) {
   Writer writer;
   writer.run(agreement("g", 1, 2, 4));
-  writer.run(SetPlaces{"g", {{one, 20}}, true, {1, 5}});
-  EXPECT_EQ(why(writer.run(SetPlaces{"g", {{one, 10}}, true, {1, 4}})), Why::deposed);
+  writer.run(CommitOffsets{"g", {{one, 20}}, true, {1, 5}});
+  EXPECT_EQ(why(writer.run(CommitOffsets{"g", {{one, 10}}, true, {1, 4}})), Why::deposed);
   EXPECT_EQ(why(writer.run(agreement("g", 2, 0, 4))), Why::deposed);
   EXPECT_EQ(place_of(writer.store, "g", one), 20u);
 }
 
 TEST(Readers, ARepeatedCommandRunsOnce) {
   Writer writer;
-  const std::vector<Command> rewind = {SetPlaces{"r", {{one, 3}}, true}, command::RemoveReader{"other"}};
+  const std::vector<Command> rewind = {CommitOffsets{"r", {{one, 3}}, true}, command::DeleteGroup{"other"}};
   writer.send(CallerId{7}, 1, rewind);
-  writer.run(SetPlaces{"r", {{one, 9}}});
+  writer.run(CommitOffsets{"r", {{one, 9}}});
   const auto again = writer.send(CallerId{7}, 1, rewind);
   EXPECT_EQ(why(again[0]), std::nullopt);
   EXPECT_EQ(why(again[1]), Why::reader_absent);
@@ -104,34 +104,34 @@ TEST(Readers, ARepeatedCommandRunsOnce) {
 
 TEST(Readers, LoseTheirPlacesInPartsThatAreForgotten) {
   Writer writer;
-  writer.run(SetPlaces{"a", {{one, 1}, {three, 1}}});
-  writer.run(SetPlaces{"b", {{one, 1}, {two, 1}}});
-  writer.run(SetPlaces{"c", {{one, 1}}});
+  writer.run(CommitOffsets{"a", {{one, 1}, {three, 1}}});
+  writer.run(CommitOffsets{"b", {{one, 1}, {two, 1}}});
+  writer.run(CommitOffsets{"c", {{one, 1}}});
   writer.run(agreement("c", 1, 1));
-  writer.run(command::ForgetParts{{three, one}});
+  writer.run(command::ForgetPartitions{{three, one}});
   EXPECT_EQ(names_in(writer.store.readers()), "bc") << "a group stays without places";
   EXPECT_EQ(writer.store.readers().place_count(), 1u);
-  writer.run(command::RemovePlaces{"b", {two}});
+  writer.run(command::DeleteOffsets{"b", {two}});
   EXPECT_EQ(names_in(writer.store.readers()), "c");
 }
 
 TEST(Readers, TheLongestUnchangedWithoutMembersMakesRoom) {
-  state::Readers readers({.readers_max = 4});
+  state::ConsumerGroups readers({.readers_max = 4});
   readers.run(agreement("a", 1, 1));
-  for (const char* name : {"b", "c", "b"}) readers.run(SetPlaces{name, {{one, 1}}});
+  for (const char* name : {"b", "c", "b"}) readers.run(CommitOffsets{name, {{one, 1}}});
   readers.run(agreement("d", 1, 0));
-  readers.run(SetPlaces{"e", {{one, 1}}});
+  readers.run(CommitOffsets{"e", {{one, 1}}});
   EXPECT_EQ(names_in(readers), "abce") << "a reader without places goes first";
-  readers.run(SetPlaces{"f", {{one, 1}}});
+  readers.run(CommitOffsets{"f", {{one, 1}}});
   EXPECT_EQ(names_in(readers), "abef");
 }
 
 TEST(Readers, PlacesAndBytesAreBoundedAndARefusalForgetsNobody) {
-  state::Readers readers({.places_max = 2, .bytes_max = 20});
-  readers.run(SetPlaces{"a", {{one, 1}}});
-  readers.run(SetPlaces{"b", {{one, 1}, {two, 1}}});
+  state::ConsumerGroups readers({.places_max = 2, .bytes_max = 20});
+  readers.run(CommitOffsets{"a", {{one, 1}}});
+  readers.run(CommitOffsets{"b", {{one, 1}, {two, 1}}});
   EXPECT_EQ(names_in(readers), "b");
-  EXPECT_EQ(why(readers.run(SetPlaces{"c", {{one, 1}, {two, 1}, {three, 1}}})), Why::readers_full);
+  EXPECT_EQ(why(readers.run(CommitOffsets{"c", {{one, 1}, {two, 1}, {three, 1}}})), Why::readers_full);
   EXPECT_EQ(why(readers.run(agreement("d", 1, 1))), std::nullopt);
   EXPECT_EQ(why(readers.run(agreement("e", 1, 1))), Why::readers_full);
   EXPECT_EQ(names_in(readers), "bd");
@@ -140,7 +140,7 @@ TEST(Readers, PlacesAndBytesAreBoundedAndARefusalForgetsNobody) {
 TEST(Readers, TakeNoByteUntilThereIsOneAndComeBackAsTheyWere) {
   Writer writer;
   const std::string without = encoded(writer.store);
-  writer.run(SetPlaces{"r", {{PartId{0}, 3, "note"}, {two, 4}}});
+  writer.run(CommitOffsets{"r", {{PartitionId{0}, 3, "note"}, {two, 4}}});
   writer.run(agreement("g", 1, 2, 6));
   const std::string bytes = encoded(writer.store);
   EXPECT_TRUE(bytes.starts_with(without));
@@ -152,7 +152,7 @@ TEST(Readers, TakeNoByteUntilThereIsOneAndComeBackAsTheyWere) {
     EXPECT_EQ(encoded(store), bytes);
     EXPECT_EQ(store.readers().find("g")->agreement()->terms, "terms");
   }
-  writer.run(command::RemoveReader{"r"});
+  writer.run(command::DeleteGroup{"r"});
   EXPECT_LT(encoded(writer.store).size(), bytes.size());
 }
 
@@ -163,21 +163,21 @@ TEST(Readers, ACommandIsLargeIfItMayMakeReadersGo) {
     cost.add(command);
     return cost.is_within_limit();
   };
-  for (std::uint64_t i = 0; i < state::ReaderLimits().readers_max; ++i)
-    writer.run(SetPlaces{std::to_string(i), {{one, 1}}});
-  EXPECT_TRUE(is_small(SetPlaces{"17", {{one, 2}}}));
-  EXPECT_FALSE(is_small(SetPlaces{"new", {{one, 2}}}));
-  EXPECT_FALSE(is_small(command::ForgetParts{{one}}));
+  for (std::uint64_t i = 0; i < state::GroupLimits().readers_max; ++i)
+    writer.run(CommitOffsets{std::to_string(i), {{one, 1}}});
+  EXPECT_TRUE(is_small(CommitOffsets{"17", {{one, 2}}}));
+  EXPECT_FALSE(is_small(CommitOffsets{"new", {{one, 2}}}));
+  EXPECT_FALSE(is_small(command::ForgetPartitions{{one}}));
 }
 
 TEST(Readers, TheirCommandsAreToldFromOthersByTheirHeaders) {
   const std::vector<Command> commands = {put("key", "\7\7\7"),
                                          command::Revoke{"name", {}},
-                                         SetPlaces{"r", {{one, 1, "note"}}, true, {1, 2}},
-                                         command::RemovePlaces{"r", {one, two}, {.epoch = 2}},
-                                         command::RemoveReader{"r"},
+                                         CommitOffsets{"r", {{one, 1, "note"}}, true, {1, 2}},
+                                         command::DeleteOffsets{"r", {one, two}, {.epoch = 2}},
+                                         command::DeleteGroup{"r"},
                                          agreement("g", 3, 2),
-                                         command::ForgetParts{{one}}};
+                                         command::ForgetPartitions{{one}}};
   std::string bytes;
   for (std::size_t i = 0; i < commands.size(); ++i) {
     command::write(bytes, commands[i]);
@@ -200,11 +200,11 @@ TEST(Readers, TheApplicationWithTheMostGroupsLosesItsOwn) {
       [&] { return "test_" + word("ghijklmnopqrstuvwxyz", 9); }};
   for (const auto& next_name : kinds) {
     for (const bool is_fair : {false, true}) {
-      state::Readers readers({.readers_max = 50});
+      state::ConsumerGroups readers({.readers_max = 50});
       if (is_fair) readers.evict_fairly();
-      readers.run(SetPlaces{"billing", {{one, 5}}});
+      readers.run(CommitOffsets{"billing", {{one, 5}}});
       for (int i = 0; i < 200; ++i)
-        ASSERT_EQ(why(readers.run(SetPlaces{next_name(), {{one, 1}}})), std::nullopt);
+        ASSERT_EQ(why(readers.run(CommitOffsets{next_name(), {{one, 1}}})), std::nullopt);
       EXPECT_EQ(readers.find("billing") != nullptr, is_fair) << next_name();
       EXPECT_EQ(readers.evictions().count, 151u);
     }

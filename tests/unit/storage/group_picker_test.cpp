@@ -10,13 +10,13 @@ namespace {
 using test::LogOfParts;
 using test::texts_of;
 
-PartWant want(std::uint32_t part, Offset offset = 0, std::size_t bytes_left = 1'000'000) {
-  return {.part = PartId{part}, .offset = offset, .until = 1'000, .bytes_left = bytes_left};
+WantedPartition want(std::uint32_t part, Offset offset = 0, std::size_t bytes_left = 1'000'000) {
+  return {.part = PartitionId{part}, .offset = offset, .until = 1'000, .bytes_left = bytes_left};
 }
 
-std::vector<StoredGroup> pick(const LogOfParts& log, std::vector<PartWant> wants,
-                              GroupPicker::Limits limits = {.bytes_max = 1'000'000, .groups_max = 100}) {
-  GroupPicker picker(std::move(wants), limits);
+std::vector<StoredBatch> pick(const LogOfParts& log, std::vector<WantedPartition> wants,
+                              BatchPicker::Limits limits = {.bytes_max = 1'000'000, .groups_max = 100}) {
+  BatchPicker picker(std::move(wants), limits);
   Offset offset = 0;
   for (Index index = 1; index <= log.last(); ++index) {
     picker.take(index, *log.at(index), offset, log.at(index)->encoded_bytes);
@@ -25,7 +25,7 @@ std::vector<StoredGroup> pick(const LogOfParts& log, std::vector<PartWant> wants
   return picker.groups();
 }
 
-TEST(GroupPicker, BeginsEachPartWithTheGroupThatContainsItsOffset) {
+TEST(BatchPicker, BeginsEachPartWithTheGroupThatContainsItsOffset) {
   LogOfParts log(2);
   log.add_groups({{.part = 1, .count = 3}, {.part = 0, .count = 2}, {.part = 2}});
   log.add_groups({{.part = 0, .count = 2, .is_record_batch = true}, {.part = 1, .count = 3}, {.part = 0}});
@@ -33,7 +33,7 @@ TEST(GroupPicker, BeginsEachPartWithTheGroupThatContainsItsOffset) {
   EXPECT_EQ(texts_of(pick(log, {want(1, 5), want(0, 3)})), texts_of({all[3], all[4], all[5]}));
 }
 
-TEST(GroupPicker, TakesTheFirstGroupWhateverItsSizeAndLeavesNoneOutAtTheLimit) {
+TEST(BatchPicker, TakesTheFirstGroupWhateverItsSizeAndLeavesNoneOutAtTheLimit) {
   LogOfParts log(2);
   log.add_groups({{.part = 1, .bytes = 100}, {.part = 2, .bytes = 100}, {.part = 1, .bytes = 20}});
   const auto& all = log.groups();
@@ -43,7 +43,7 @@ TEST(GroupPicker, TakesTheFirstGroupWhateverItsSizeAndLeavesNoneOutAtTheLimit) {
             texts_of({all[0], all[1]}));
 }
 
-TEST(GroupPicker, APartThatHasItsShareEndsAndTheOthersGoOn) {
+TEST(BatchPicker, APartThatHasItsShareEndsAndTheOthersGoOn) {
   LogOfParts log(2);
   log.add_groups(
       {{.part = 1, .bytes = 100}, {.part = 1, .bytes = 100}, {.part = 1, .bytes = 20}, {.part = 2}});
@@ -51,7 +51,7 @@ TEST(GroupPicker, APartThatHasItsShareEndsAndTheOthersGoOn) {
   EXPECT_EQ(texts_of(pick(log, {want(1, 0, 150), want(2, 0, 1)})), texts_of({all[0], all[3]}));
 }
 
-TEST(GroupPicker, SharesTheBytesUnlessTheyAreASmallPieceOfTheirEntry) {
+TEST(BatchPicker, SharesTheBytesUnlessTheyAreASmallPieceOfTheirEntry) {
   LogOfParts log(2);
   log.add_groups({{.part = 1, .bytes = 100}, {.part = 2, .bytes = 10'000}});
   const auto& all = log.groups();
@@ -60,20 +60,20 @@ TEST(GroupPicker, SharesTheBytesUnlessTheyAreASmallPieceOfTheirEntry) {
   EXPECT_EQ(pick(log, {want(1), want(2)}).at(0).bytes.data(), all[0].bytes.data());
 }
 
-TEST(GroupPicker, GroupsFromTheDiskKeepLittleElseAlive) {
+TEST(BatchPicker, GroupsFromTheDiskKeepLittleElseAlive) {
   LogOfParts log(2);
   log.add_groups({{.part = 1, .bytes = 300'000}, {.part = 2, .bytes = 300'000}});
   const Entry& entry = *log.at(log.last());
-  const auto is_shared = [&](std::vector<PartWant> wants) {
-    GroupPicker picker(std::move(wants), {.bytes_max = 1'000'000, .groups_max = 9});
-    picker.take(log.last(), entry, 0, entry.encoded_bytes, GroupPicker::Source::disk);
+  const auto is_shared = [&](std::vector<WantedPartition> wants) {
+    BatchPicker picker(std::move(wants), {.bytes_max = 1'000'000, .groups_max = 9});
+    picker.take(log.last(), entry, 0, entry.encoded_bytes, BatchPicker::Source::disk);
     return picker.groups().at(0).bytes.data() == log.groups()[0].bytes.data();
   };
   EXPECT_FALSE(is_shared({want(1)}));
   EXPECT_TRUE(is_shared({want(1), want(2)}));
 }
 
-TEST(GroupPicker, JoinsNeighbouringPlainGroupsOfOnePartAndEntryIntoARun) {
+TEST(BatchPicker, JoinsNeighbouringPlainGroupsOfOnePartAndEntryIntoARun) {
   LogOfParts log(2);
   log.add_groups({{.part = 1, .count = 2},
                   {.part = 1},
@@ -83,24 +83,24 @@ TEST(GroupPicker, JoinsNeighbouringPlainGroupsOfOnePartAndEntryIntoARun) {
                   {.part = 1},
                   {.part = 1, .bytes = 70'000}});
   log.add_groups({{.part = 1}, {.part = 1, .count = 3}});
-  GroupPicker picker({want(1)}, {.bytes_max = 1'000'000, .groups_max = 9, .wants_runs = true});
+  BatchPicker picker({want(1)}, {.bytes_max = 1'000'000, .groups_max = 9, .wants_runs = true});
   for (const Index index : {log.last() - 1, log.last()}) picker.take(index, *log.at(index), 0, 0);
   std::vector<std::pair<Offset, std::uint32_t>> runs;
   std::string picked;
-  for (const StoredGroup& run : picker.groups()) {
+  for (const StoredBatch& run : picker.groups()) {
     runs.emplace_back(run.offset, run.count);
     picked += run.bytes.text();
   }
   EXPECT_EQ(runs, (decltype(runs){{0, 3}, {3, 1}, {4, 1}, {5, 1}, {6, 1}, {7, 4}}));
   std::string stored;
-  for (const StoredGroup& group : log.groups()) stored += group.part == PartId{1} ? group.bytes.text() : "";
+  for (const StoredBatch& group : log.groups()) stored += group.part == PartitionId{1} ? group.bytes.text() : "";
   EXPECT_EQ(picked, stored);
 }
 
-TEST(GroupPicker, JoinsAGroupThatLiesInSeveralPieces) {
+TEST(BatchPicker, JoinsAGroupThatLiesInSeveralPieces) {
   const Batch batch{{{.count = 1, .bytes = 4}, {.count = 1, .bytes = 5}}};
   const EntryPtr entry = make_entry(1, {}, 0, batch, {Bytes::of("..abc"), Bytes::of("de"), Bytes::of("fg")});
-  GroupPicker picker({want(0)}, {.bytes_max = 100, .groups_max = 9});
+  BatchPicker picker({want(0)}, {.bytes_max = 100, .groups_max = 9});
   picker.take(1, *entry, 0, 0);
   ASSERT_EQ(picker.groups().size(), 2u);
   EXPECT_EQ(picker.groups()[0].bytes.text(), "..ab");

@@ -16,16 +16,16 @@
 namespace bellwether::storage::test {
 
 // Everything that a group says, but its bytes only by their front and their size.
-inline std::string text_of(const StoredGroup& group) {
+inline std::string text_of(const StoredBatch& group) {
   return std::to_string(number(group.part)) + ":" + std::to_string(group.offset) + "+" +
          std::to_string(group.count) + (group.is_record_batch ? " batch" : "") + " in " +
          std::to_string(group.index) + " at " + std::to_string(group.time_ms) + " " +
          std::string(group.bytes.text().substr(0, 24)) + " " + std::to_string(group.bytes.size());
 }
 
-inline std::vector<std::string> texts_of(const std::vector<StoredGroup>& groups) {
+inline std::vector<std::string> texts_of(const std::vector<StoredBatch>& groups) {
   std::vector<std::string> texts;
-  for (const StoredGroup& group : groups) texts.push_back(text_of(group));
+  for (const StoredBatch& group : groups) texts.push_back(text_of(group));
   return texts;
 }
 
@@ -55,9 +55,9 @@ class LogOfParts {
   EntryPtr add_groups(const std::vector<NewGroup>& groups) {
     Batch batch;
     std::vector<Bytes> bytes;
-    std::map<PartId, Offset> added;
+    std::map<PartitionId, Offset> added;
     for (const NewGroup& wanted : groups) {
-      const PartId part{wanted.part};
+      const PartitionId part{wanted.part};
       const Offset offset = next(part) + std::exchange(added[part], added[part] + wanted.count);
       std::string text =
           mark_of(last() + 1) + std::to_string(bytes.size()) + "/" + std::to_string(ballot.round);
@@ -83,7 +83,7 @@ class LogOfParts {
   // Another leader goes on from there.
   void truncate(Index from) {
     entries_.resize(from - 1);
-    std::erase_if(groups_, [from](const StoredGroup& group) { return group.index >= from; });
+    std::erase_if(groups_, [from](const StoredBatch& group) { return group.index >= from; });
     state_ = state_behind(last());
     ++ballot.round;
   }
@@ -91,13 +91,13 @@ class LogOfParts {
   static std::string mark_of(Index index) { return "<entry " + std::to_string(index) + ">"; }
   Index last() const { return entries_.size(); }
   const EntryPtr& at(Index index) const { return entries_.at(index - 1); }
-  const state::Logs& logs() const { return state_.logs(); }
-  Offset next(PartId part) const { return logs().find(part)->next; }
-  const std::vector<StoredGroup>& groups() const { return groups_; }
+  const state::Topics& logs() const { return state_.logs(); }
+  Offset next(PartitionId part) const { return logs().find(part)->next; }
+  const std::vector<StoredBatch>& groups() const { return groups_; }
   // Returns the groups of the entries before `end` that have messages from these offsets on.
-  std::vector<StoredGroup> groups_from(const std::map<PartId, Offset>& offsets, Index end = ~Index{0}) const {
-    std::vector<StoredGroup> found;
-    for (const StoredGroup& group : groups_) {
+  std::vector<StoredBatch> groups_from(const std::map<PartitionId, Offset>& offsets, Index end = ~Index{0}) const {
+    std::vector<StoredBatch> found;
+    for (const StoredBatch& group : groups_) {
       const auto from = offsets.find(group.part);
       if (from != offsets.end() && group.next() > from->second && group.index < end) found.push_back(group);
     }
@@ -121,7 +121,7 @@ class LogOfParts {
 
  private:
   std::vector<EntryPtr> entries_;
-  std::vector<StoredGroup> groups_;
+  std::vector<StoredBatch> groups_;
   state::State state_;
 };
 

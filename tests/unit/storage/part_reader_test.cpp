@@ -21,7 +21,7 @@ using test::Image;
 using test::LogOfParts;
 using test::MemoryFolder;
 using test::texts_of;
-using Offsets = std::map<PartId, Offset>;
+using Offsets = std::map<PartitionId, Offset>;
 
 constexpr std::size_t any = std::numeric_limits<std::size_t>::max();
 
@@ -72,17 +72,17 @@ class PartsOnDisk : public testing::Test {
     write({model_.record_from(decided_), DecidedRecord{decided_}});
   }
 
-  std::shared_ptr<GroupPicker> search(std::vector<PartWant> wants, const GroupPicker::Limits& limits) {
+  std::shared_ptr<BatchPicker> search(std::vector<WantedPartition> wants, const BatchPicker::Limits& limits) {
     const state::State decided = model_.state_behind(decided_);
-    for (PartWant& want : wants) want.until = decided.logs().find(want.part)->next;
-    auto picker = std::make_shared<GroupPicker>(std::move(wants), limits);
+    for (WantedPartition& want : wants) want.until = decided.logs().find(want.part)->next;
+    auto picker = std::make_shared<BatchPicker>(std::move(wants), limits);
     std::promise<void> done;
     log_->read_parts(picker, decided_ + 1, [&] { done.set_value(); });
     done.get_future().get();
     return picker;
   }
-  std::shared_ptr<GroupPicker> read(const Offsets& offsets, std::size_t groups_max = any) {
-    std::vector<PartWant> wants;
+  std::shared_ptr<BatchPicker> read(const Offsets& offsets, std::size_t groups_max = any) {
+    std::vector<WantedPartition> wants;
     for (const auto& [part, offset] : offsets)
       wants.push_back({.part = part, .offset = offset, .bytes_left = any});
     return search(std::move(wants), {.bytes_max = any, .groups_max = groups_max});
@@ -90,7 +90,7 @@ class PartsOnDisk : public testing::Test {
   void expect_all_from(const Offsets& offsets) {
     const auto picker = read(offsets);
     EXPECT_EQ(texts_of(picker->groups()), texts_of(model_.groups_from(offsets, decided_ + 1)));
-    for (const PartWant& want : picker->wants()) EXPECT_GE(want.offset, want.until) << picker->damage();
+    for (const WantedPartition& want : picker->wants()) EXPECT_GE(want.offset, want.until) << picker->damage();
   }
   // Returns the number of the segment.
   static std::uint64_t spoil(Image& image, Index index) {
@@ -125,9 +125,9 @@ TEST_F(PartsOnDisk, ReadsNoEntryOfOtherParts) {
   for (std::uint32_t i = 0; i < 120; ++i) add_decided({{.part = i % 40 == 7 ? 1u : 2u, .bytes = 300}});
   for (std::uint32_t i = 0; i < 12; ++i) add_decided({{.part = 3, .bytes = 300}});
   Image image = test::with_checkpoint(stop());
-  for (const StoredGroup& group : model_.groups_from({{PartId{2}, 0}})) spoil(image, group.index);
+  for (const StoredBatch& group : model_.groups_from({{PartitionId{2}, 0}})) spoil(image, group.index);
   start(image);
-  expect_all_from({{PartId{1}, 0}});
+  expect_all_from({{PartitionId{1}, 0}});
   EXPECT_TRUE(damaged_.empty());
 }
 
@@ -137,14 +137,14 @@ TEST_F(PartsOnDisk, ALargeBatchIsReadAndCheckedWithoutTheRestOfItsEntry) {
   Image image = test::with_checkpoint(stop());
   spoil(image, 5);
   start(image);
-  for (Offset offset = 0; offset < 8; ++offset) expect_all_from({{PartId{2}, offset}});
+  for (Offset offset = 0; offset < 8; ++offset) expect_all_from({{PartitionId{2}, offset}});
   EXPECT_TRUE(damaged_.empty());
-  const auto picker = read({{PartId{1}, 0}});
+  const auto picker = read({{PartitionId{1}, 0}});
   EXPECT_EQ(picker->groups().size(), 1u);
-  EXPECT_EQ(picker->wants()[0].state, PartWant::State::unreadable);
+  EXPECT_EQ(picker->wants()[0].state, WantedPartition::State::unreadable);
   EXPECT_EQ(damaged_, std::set<Index>{5});
   repair(5);
-  expect_all_from({{PartId{1}, 0}, {PartId{2}, 0}});
+  expect_all_from({{PartitionId{1}, 0}, {PartitionId{2}, 0}});
 }
 
 // An index that a search needs is made anew, so the files tell which ones it has needed.
@@ -154,7 +154,7 @@ TEST_F(PartsOnDisk, ASearchLooksIntoFewOfManySegments) {
   remove_indexes(image);
   for (const Offset offset : {0u, 77u, 200u, 255u}) {
     start(image);
-    EXPECT_EQ(read({{PartId{1}, offset}}, 1)->groups().at(0).offset, offset);
+    EXPECT_EQ(read({{PartitionId{1}, offset}}, 1)->groups().at(0).offset, offset);
     const auto made = std::ranges::count_if(
         stop(), [](const auto& file) { return segment_number_of_index(file.first).has_value(); });
     EXPECT_LE(made, offset == 255 ? 1 : 17) << "for offset " << offset;
@@ -166,7 +166,7 @@ TEST_F(PartsOnDisk, GoesOnBehindTheGapOfARecovery) {
   model_.recover();
   write({model_.record_from(model_.last())});
   add_decided({{.part = 1}});
-  const auto picker = read({{PartId{1}, 500}, {PartId{2}, 1}});
+  const auto picker = read({{PartitionId{1}, 500}, {PartitionId{2}, 1}});
   ASSERT_EQ(picker->groups().size(), 1u);
   EXPECT_EQ(picker->groups()[0].offset, state::offsets_passed_over + 3);
   EXPECT_EQ(picker->wants()[1].offset, state::offsets_passed_over + 1);
@@ -190,21 +190,21 @@ TEST_F(PartsOnDisk, DamageStopsItsOwnPartAloneUntilItIsRepaired) {
   add_decided({{.part = 3}, {.part = 0}, {.part = 1}, {.part = 2}});
   const Image good = test::with_checkpoint(stop());
   for (const bool has_indexes : {true, false}) {
-    for (const StoredGroup& lost : model_.groups_from({{PartId{1}, 0}}, decided_)) {
+    for (const StoredBatch& lost : model_.groups_from({{PartitionId{1}, 0}}, decided_)) {
       SCOPED_TRACE(test::text_of(lost) + (has_indexes ? "" : ", without indexes"));
       Image image = good;
       spoil(image, lost.index);
       if (!has_indexes) remove_indexes(image);
       start(image);
       damaged_.clear();
-      expect_all_from({{PartId{2}, 0}, {PartId{1}, lost.next()}});
-      const auto picker = read({{PartId{1}, 0}, {PartId{3}, 0}});
-      EXPECT_EQ(picker->wants()[0].state, PartWant::State::unreadable);
+      expect_all_from({{PartitionId{2}, 0}, {PartitionId{1}, lost.next()}});
+      const auto picker = read({{PartitionId{1}, 0}, {PartitionId{3}, 0}});
+      EXPECT_EQ(picker->wants()[0].state, WantedPartition::State::unreadable);
       EXPECT_EQ(picker->wants()[0].offset, lost.offset);
       EXPECT_EQ(picker->groups().size(), lost.offset + 1);
       EXPECT_EQ(damaged_, std::set<Index>{lost.index});
       repair(lost.index);
-      expect_all_from({{PartId{1}, 0}, {PartId{2}, 0}, {messages_part, 0}});
+      expect_all_from({{PartitionId{1}, 0}, {PartitionId{2}, 0}, {messages_part, 0}});
     }
   }
 }
@@ -218,8 +218,8 @@ TEST_F(PartsOnDisk, AnotherThreadReadsWhileTheFirstIsBusyAndSeesRepairsToo) {
     // The first thread waits until this promise is destroyed.
     std::promise<void> over;
     log_->read(1, 2, 0, [until = over.get_future().share()](const auto&) { until.wait(); });
-    log_->read_parts(std::make_shared<GroupPicker>(std::vector<PartWant>(), GroupPicker::Limits()), 1, [] {});
-    return read({{PartId{1}, 0}})->groups().size();
+    log_->read_parts(std::make_shared<BatchPicker>(std::vector<WantedPartition>(), BatchPicker::Limits()), 1, [] {});
+    return read({{PartitionId{1}, 0}})->groups().size();
   };
   EXPECT_LT(read_on_another_thread(), 27U);
   repair(5);
@@ -234,9 +234,9 @@ TEST_F(PartsOnDisk, AnEntryThatAStartCouldNotReadStaysKnownWhenItsSegmentIsFull)
   start(image);
   for (int i = 0; i < 30; ++i) add_decided({{.part = 2, .bytes = 300}});
   start(test::with_checkpoint(stop()));
-  EXPECT_EQ(read({{PartId{1}, 0}})->wants()[0].state, PartWant::State::unreadable);
+  EXPECT_EQ(read({{PartitionId{1}, 0}})->wants()[0].state, WantedPartition::State::unreadable);
   repair(4);
-  expect_all_from({{PartId{1}, 0}});
+  expect_all_from({{PartitionId{1}, 0}});
 }
 
 TEST_F(PartsOnDisk, AStartIndexesLargeBatchesThatFollowAnEntryThatItCannotRead) {
@@ -245,7 +245,7 @@ TEST_F(PartsOnDisk, AStartIndexesLargeBatchesThatFollowAnEntryThatItCannotRead) 
   Image image = test::with_checkpoint(stop());
   spoil(image, decided_ - 1);
   start(image);
-  expect_all_from({{PartId{2}, 0}, {PartId{3}, 0}});
+  expect_all_from({{PartitionId{2}, 0}, {PartitionId{3}, 0}});
 }
 
 class PartsByChance : public PartsOnDisk, public testing::WithParamInterface<unsigned> {
@@ -310,8 +310,8 @@ class PartsByChance : public PartsOnDisk, public testing::WithParamInterface<uns
     const state::State at_base = model_.state_behind(base_);
     Offsets offsets;
     for (std::uint32_t i = 0, count = 1 + below(4); i < count; ++i) {
-      const PartId part{below(parts + 1)};
-      const state::Part* const first = at_base.logs().find(part);
+      const PartitionId part{below(parts + 1)};
+      const state::Partition* const first = at_base.logs().find(part);
       offsets[part] = first == nullptr ? 0 : first->next;
       const auto groups = model_.groups_from({{part, offsets[part]}});
       if (!groups.empty() && below(4) > 0) offsets[part] = groups[below(groups.size())].offset + below(4);
@@ -327,18 +327,18 @@ class PartsByChance : public PartsOnDisk, public testing::WithParamInterface<uns
     EXPECT_EQ(texts_of(read(offsets, groups_max)->groups()), texts_of(expected));
   }
   void check_times() {
-    std::vector<PartWant> wants;
-    std::map<PartId, Offset> expected;
+    std::vector<WantedPartition> wants;
+    std::map<PartitionId, Offset> expected;
     for (const auto& [part, offset] : some_offsets()) {
       wants.push_back(
           {.part = part, .offset = offset, .since_ms = model_.at(1 + below(model_.last()))->time_ms});
-      for (const StoredGroup& group : model_.groups_from({{part, offset}}, decided_ + 1)) {
+      for (const StoredBatch& group : model_.groups_from({{part, offset}}, decided_ + 1)) {
         if (group.time_ms >= wants.back().since_ms) expected.emplace(part, group.offset);
       }
     }
     const auto picker = search(std::move(wants), {.bytes_max = any, .groups_max = any, .wants_bytes = false});
-    std::map<PartId, Offset> found;
-    for (const StoredGroup& group : picker->groups())
+    std::map<PartitionId, Offset> found;
+    for (const StoredBatch& group : picker->groups())
       EXPECT_TRUE(found.emplace(group.part, group.offset).second);
     EXPECT_EQ(found, expected);
   }
@@ -364,9 +364,9 @@ class PartsByChance : public PartsOnDisk, public testing::WithParamInterface<uns
         ASSERT_FALSE(HasFailure());
         const auto picker = read(offsets);
         auto expected = model_.groups_from(offsets);
-        std::erase_if(expected, [&](const StoredGroup& group) {
-          const PartWant& want = *std::ranges::find(picker->wants(), group.part, &PartWant::part);
-          return want.state == PartWant::State::unreadable && group.next() > want.offset;
+        std::erase_if(expected, [&](const StoredBatch& group) {
+          const WantedPartition& want = *std::ranges::find(picker->wants(), group.part, &WantedPartition::part);
+          return want.state == WantedPartition::State::unreadable && group.next() > want.offset;
         });
         ASSERT_EQ(texts_of(picker->groups()), texts_of(expected));
         ASSERT_EQ(picker->damage().empty(), damaged_.empty()) << picker->damage();

@@ -52,14 +52,14 @@ class SparseRead : public testing::Test {
       const auto chunk =
           read_sparsely(reader, segment_, live, log_.map->ballots(), {from + 1, live.to + 1}, chunk_bytes);
       if (!chunk) return std::nullopt;
-      for (const StoredGroup& batch : chunk->batches) texts.push_back(test::text_of(batch));
+      for (const StoredBatch& batch : chunk->batches) texts.push_back(test::text_of(batch));
       from = chunk->to;
     }
     return texts;
   }
 
   std::vector<std::string> small_partitions() const {
-    return test::texts_of(model_.groups_from({{PartId{1}, 0}, {PartId{2}, 0}}, segment_.live_end));
+    return test::texts_of(model_.groups_from({{PartitionId{1}, 0}, {PartitionId{2}, 0}}, segment_.live_end));
   }
 
   void flip_a_bit_of(Index index) {

@@ -54,8 +54,8 @@ TEST_F(StateFileTest, TellsWhereEachPartBeginsBehindIt) {
   ASSERT_TRUE(file) << file.error().what;
   const state::NextOffsets offsets = file->snapshot()->next_offsets();
   ASSERT_EQ(offsets.size(), 10'000u);
-  EXPECT_EQ(offsets.front(), std::pair(PartId{1}, Offset{2}));
-  EXPECT_EQ(offsets.back(), std::pair(PartId{10'000}, Offset{7}));
+  EXPECT_EQ(offsets.front(), std::pair(PartitionId{1}, Offset{2}));
+  EXPECT_EQ(offsets.back(), std::pair(PartitionId{10'000}, Offset{7}));
   EXPECT_EQ(without_state(log.snapshot(log.last()))->next_offsets(), offsets);
 }
 

@@ -5,10 +5,10 @@
 namespace bellwether::storage::table_choice_test {
 namespace {
 
-state::LiveRange plain(std::uint32_t id, Offset first) { return {PartId{id}, PartId{id}, first}; }
+state::LiveRange plain(std::uint32_t id, Offset first) { return {PartitionId{id}, PartitionId{id}, first}; }
 
 state::LiveRange compacted(std::uint32_t id, std::uint32_t partition, Offset first) {
-  return {PartId{id}, PartId{partition}, first, true};
+  return {PartitionId{id}, PartitionId{partition}, first, true};
 }
 
 // Partition 1 is trimmed, 2 is trimmed and gets a new copy, 3 becomes compacted, and 4 is deleted.

@@ -39,9 +39,9 @@ std::vector<std::vector<Record>> batches_at(const std::vector<std::uint64_t>& ti
 
 // The entries before `end` have so many messages.
 std::optional<Offset> find(LogStore& store, std::uint64_t time_ms, Index end, Offset messages) {
-  const PartWant want{.part = messages_part, .until = messages, .since_ms = time_ms};
-  const auto picker = std::make_shared<GroupPicker>(
-      std::vector{want}, GroupPicker::Limits{.bytes_max = 1, .groups_max = 1, .wants_bytes = false});
+  const WantedPartition want{.part = messages_part, .until = messages, .since_ms = time_ms};
+  const auto picker = std::make_shared<BatchPicker>(
+      std::vector{want}, BatchPicker::Limits{.bytes_max = 1, .groups_max = 1, .wants_bytes = false});
   std::promise<void> done;
   store.read_parts(picker, end, [&done] { done.set_value(); });
   done.get_future().wait();

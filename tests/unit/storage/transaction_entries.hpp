@@ -8,7 +8,7 @@
 
 namespace bellwether::storage::test {
 
-inline Group group_in_transaction(std::uint64_t producer, PartId part, Offset offset, const Bytes& bytes,
+inline Group group_in_transaction(std::uint64_t producer, PartitionId part, Offset offset, const Bytes& bytes,
                                   bool is_marker) {
   return {.count = 1,
           .bytes = static_cast<std::uint32_t>(bytes.size()),
@@ -19,7 +19,7 @@ inline Group group_in_transaction(std::uint64_t producer, PartId part, Offset of
           .number = {.producer = producer, .is_transactional = true}};
 }
 
-inline void open_transaction(LogOfParts& log, std::uint64_t producer, PartId part) {
+inline void open_transaction(LogOfParts& log, std::uint64_t producer, PartitionId part) {
   const std::string id = std::to_string(producer);
   const Bytes bytes = records::test::transactional_batch(producer);
   log.add(Batch{.groups = {group_in_transaction(producer, part, log.next(part), bytes, false)},
@@ -28,8 +28,8 @@ inline void open_transaction(LogOfParts& log, std::uint64_t producer, PartId par
 }
 
 // No other transaction is open in the partition.
-inline void abort_transaction(LogOfParts& log, std::uint64_t producer, PartId id) {
-  const state::Part& part = *log.logs().find(id);
+inline void abort_transaction(LogOfParts& log, std::uint64_t producer, PartitionId id) {
+  const state::Partition& part = *log.logs().find(id);
   const Bytes marker = records::control_batch({producer}, false, 0);
   const Bytes item = records::write_aborted_range({producer, part.stable(), part.next + 1, part.aborts_end});
   log.add(Batch{.groups = {group_in_transaction(producer, id, part.next, marker, true),

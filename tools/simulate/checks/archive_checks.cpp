@@ -12,28 +12,28 @@
 namespace bellwether::simulation {
 namespace {
 
-using storage::PartWant;
+using storage::WantedPartition;
 
 storage::Manifest archive_of(const Machine& machine) {
   const auto stored = machine.bytes->manifest();
   return stored ? *stored : storage::manifest_after(machine.replica->base_snapshot());
 }
 
-std::vector<PartWant> live_wants(const Cluster& cluster, const Machine& machine, Index settled,
+std::vector<WantedPartition> live_wants(const Cluster& cluster, const Machine& machine, Index settled,
                                  Random* random) {
   const History& history = cluster.history();
   const storage::Cut cut = archive_of(machine).cut;
-  std::vector<PartWant> wants;
+  std::vector<WantedPartition> wants;
   for (const auto& [id, first] : history.logs_at(machine.replica->decided()).live_firsts()) {
     const Offset dropped = storage::offset_in(cut.dropped, txn::partition_of(id));
     if (const auto lost = batches_within(history, id, 0, dropped);
         !lost.empty() && lost.back().index > cut.index)
       fail(machine, "RT11: has dropped a batch after its cut" + at(lost.back().index));
     const auto all = history.batches_of(id);
-    const auto end = std::ranges::upper_bound(all, settled, {}, &StoredGroup::index);
+    const auto end = std::ranges::upper_bound(all, settled, {}, &StoredBatch::index);
     if (end == all.begin()) continue;
     const auto freed = cluster.freed_before_recovery.find(id);
-    PartWant want{.part = id,
+    WantedPartition want{.part = id,
                   .offset = std::max(
                       {first, dropped, freed == cluster.freed_before_recovery.end() ? 0 : freed->second}),
                   .until = std::prev(end)->next(),
@@ -46,13 +46,13 @@ std::vector<PartWant> live_wants(const Cluster& cluster, const Machine& machine,
   return wants;
 }
 
-void compare_batches(const Machine& machine, std::span<const StoredGroup> expected,
-                     std::span<const StoredGroup> found) {
-  const auto fields = [](const StoredGroup& batch) {
+void compare_batches(const Machine& machine, std::span<const StoredBatch> expected,
+                     std::span<const StoredBatch> found) {
+  const auto fields = [](const StoredBatch& batch) {
     return std::tuple(batch.offset, batch.count, batch.is_record_batch, batch.index, batch.time_ms,
                       batch.copied_ms, batch.bytes.text());
   };
-  const auto name = [](const StoredGroup& batch) {
+  const auto name = [](const StoredBatch& batch) {
     return "offset " + std::to_string(batch.offset) + " of partition " + std::to_string(number(batch.part)) +
            at(batch.index);
   };
@@ -78,11 +78,11 @@ bool can_be_helped(Cluster& cluster, const Machine& machine) {
 
 }  // namespace
 
-std::span<const StoredGroup> batches_within(const History& history, PartId id, Offset first, Offset end) {
+std::span<const StoredBatch> batches_within(const History& history, PartitionId id, Offset first, Offset end) {
   if (first >= end) return {};
   const auto all = history.batches_of(id);
-  return {std::ranges::upper_bound(all, first, {}, &StoredGroup::next),
-          std::ranges::lower_bound(all, end, {}, &StoredGroup::offset)};
+  return {std::ranges::upper_bound(all, first, {}, &StoredBatch::next),
+          std::ranges::lower_bound(all, end, {}, &StoredBatch::offset)};
 }
 
 std::string check_read(Cluster& cluster, Machine& machine, Random* random) {
@@ -90,30 +90,30 @@ std::string check_read(Cluster& cluster, Machine& machine, Random* random) {
   const Index settled = std::min(replica.decided(), replica.durable());
   const std::size_t groups_max =
       random != nullptr && random->chance(0.1) ? 1 + random->below(50) : limits::mib;
-  const auto picker = std::make_shared<storage::GroupPicker>(
+  const auto picker = std::make_shared<storage::BatchPicker>(
       live_wants(cluster, machine, settled, random),
-      storage::GroupPicker::Limits{.bytes_max = limits::mib, .groups_max = groups_max});
-  const std::vector<PartWant> starts = picker->wants();
+      storage::BatchPicker::Limits{.bytes_max = limits::mib, .groups_max = groups_max});
+  const std::vector<WantedPartition> starts = picker->wants();
   machine.bytes->read_parts(picker, settled + 1);
 
   // As in a node, the archive is looked at after the read (RT9, RT10).
   const storage::Manifest archive = archive_of(machine);
   if (archive.cleaned_at > replica.decided()) return "its archive was cleaned by a later state";
   auto start = starts.begin();
-  for (const PartWant& want : picker->wants()) {
+  for (const WantedPartition& want : picker->wants()) {
     const Offset first = (start++)->offset;
     if (first < storage::offset_in(archive.cut.dropped, txn::partition_of(want.part))) continue;
-    if (want.state == PartWant::State::unreadable && !cluster.is_harmed(machine.id))
+    if (want.state == WantedPartition::State::unreadable && !cluster.is_harmed(machine.id))
       fail(machine, "RT4: cannot read from an undamaged disk: " + picker->damage());
-    std::vector<StoredGroup> found;
+    std::vector<StoredBatch> found;
     std::ranges::copy_if(picker->groups(), std::back_inserter(found),
-                         [&](const StoredGroup& batch) { return batch.part == want.part; });
-    const bool is_complete = want.state == PartWant::State::open && !picker->is_full();
+                         [&](const StoredBatch& batch) { return batch.part == want.part; });
+    const bool is_complete = want.state == WantedPartition::State::open && !picker->is_full();
     compare_batches(
         machine, batches_within(cluster.history(), want.part, first, is_complete ? want.until : want.offset),
         found);
     cluster.totals.archived_reads += static_cast<std::uint64_t>(
-        std::ranges::upper_bound(found, archive.end, {}, &StoredGroup::index) - found.begin());
+        std::ranges::upper_bound(found, archive.end, {}, &StoredBatch::index) - found.begin());
   }
   return picker->damage();
 }

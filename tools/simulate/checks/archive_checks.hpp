@@ -10,7 +10,7 @@
 namespace bellwether::simulation {
 
 // Returns the decided batches that have an offset within [first, end).
-std::span<const StoredGroup> batches_within(const History& history, PartId id, Offset first, Offset end);
+std::span<const StoredBatch> batches_within(const History& history, PartitionId id, Offset first, Offset end);
 // Reads all partitions through the real reader, while the cleaner goes on. With `random`, a read may begin in the
 // middle and have small limits. Returns why the member cannot read, or an empty text.
 std::string check_read(Cluster& cluster, Machine& machine, Random* random = nullptr);

@@ -1,5 +1,5 @@
 // simulate/checks/log_model.hpp: the logs, their parts and the numbers of Kafka's producers, as the decided entries make them. The
-// model forgets nothing, and shares no code with state::Logs. What does not hold throws Violation.
+// model forgets nothing, and shares no code with state::Topics. What does not hold throws Violation.
 #pragma once
 
 #include <cstdint>
@@ -14,7 +14,7 @@
 
 namespace bellwether::simulation {
 
-class LogModel {
+class TopicModel {
  public:
   struct Placed {
     Offset offset = 0;
@@ -23,50 +23,51 @@ class LogModel {
   };
 
   // Takes any entry but for its groups. `new_id` is the id of a log that the entry makes.
-  void follow(const EntryContent& content, LogId new_id);
+  void follow(const EntryContent& content, TopicId new_id);
   Placed place(const Group& group);
 
   Offset next_of_messages() const { return parts_.at(messages_part).next; }
-  LogId id_of(const std::string& log) const;  // no_log_id: it is not there
-  std::optional<PartId> part_of(const std::string& log, std::uint32_t number) const;
-  bool has(PartId part) const { return parts_.contains(part); }
+  TopicId id_of(const std::string& log) const;  // no_log_id: it is not there
+  std::optional<PartitionId> part_of(const std::string& log, std::uint32_t number) const;
+  bool has(PartitionId part) const { return parts_.contains(part); }
   // Returns how many logs of that name were removed.
   std::uint64_t removals_of(const std::string& log) const;
   // Returns true if the producer has stored batches in the part, and this number follows on the last one.
-  bool is_next(const BatchNumber& number, PartId part) const;
+  bool is_next(const BatchNumber& number, PartitionId part) const;
   // Returns the first live offset of each partition, generation and abort list (RT1).
-  std::map<PartId, Offset> live_firsts() const;
+  std::map<PartitionId, Offset> live_firsts() const;
   // Returns what the tables have otherwise, or an empty text.
   std::string difference(const state::Tables& tables) const;
 
  private:
-  struct Part {
+  struct Partition {
     std::uint32_t number = 0;
     Offset first = 0;
     Offset next = 0;
     std::uint64_t messages = 0;
     // The newest generation comes first. Each replaces the offsets before its end.
-    std::vector<std::pair<PartId, Offset>> generations;
+    std::vector<std::pair<PartitionId, Offset>> generations;
     std::optional<Offset> pass_end;
   };
-  struct Log {
-    LogId id = no_log_id;
-    std::vector<PartId> parts;
+  struct Topic {
+    TopicId id = no_log_id;
+    std::vector<PartitionId> parts;
     std::string configs = {};
   };
 
   void follow(const PassStep& step);
   void count_on(const Group& group);
-  std::map<std::string, Log>::iterator log_with(LogId id);
+  std::map<std::string, Topic>::iterator log_with(TopicId id);
 
-  std::map<std::string, Log> logs_{{"messages", {messages_log, {messages_part}}}};
-  std::map<PartId, Part> parts_{{messages_part, {}}};
+  std::map<std::string, Topic> logs_{{"messages", {messages_log, {messages_part}}}};
+  std::map<PartitionId, Partition> parts_{{messages_part, {}}};
   std::map<std::string, std::uint64_t> removals_;
-  std::map<std::pair<std::uint64_t, PartId>, BatchNumber> next_numbers_;
+  std::map<std::pair<std::uint64_t, PartitionId>, BatchNumber> next_numbers_;
   std::uint32_t parts_made_ = 0;
   std::uint64_t total_ = 0;
   bool has_level_ = false;
   std::uint64_t leaderships_ = 0;
 };
+using LogModel = TopicModel;
 
 }  // namespace bellwether::simulation

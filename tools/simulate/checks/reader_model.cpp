@@ -6,7 +6,7 @@
 
 namespace bellwether::simulation {
 
-std::optional<FailedOperation> ReaderModel::admit(Reader& reader, const command::ReaderTerms& terms) {
+std::optional<FailedOperation> GroupModel::admit(ConsumerGroup& reader, const command::GroupFence& terms) {
   using Why = FailedOperation::Why;
   const std::uint32_t epoch = terms.epoch.value_or(reader.epoch);
   if (epoch < std::exchange(reader.epoch, epoch)) return FailedOperation{.why = Why::deposed};
@@ -14,10 +14,10 @@ std::optional<FailedOperation> ReaderModel::admit(Reader& reader, const command:
   return FailedOperation{.why = terms.generation ? Why::other_generation : Why::has_members};
 }
 
-std::optional<FailedOperation> ReaderModel::change(All& all, const command::Command& command) {
+std::optional<FailedOperation> GroupModel::change(All& all, const command::Command& command) {
   using Why = FailedOperation::Why;
-  if (const auto* setting = std::get_if<command::SetPlaces>(&command)) {
-    Reader& reader = all[std::string(setting->reader)];
+  if (const auto* setting = std::get_if<command::CommitOffsets>(&command)) {
+    ConsumerGroup& reader = all[std::string(setting->reader)];
     if (auto failure = admit(reader, setting->terms)) return failure;
     for (std::uint32_t i = 0; i < setting->places.size(); ++i) {
       const auto& [part, next, text] = setting->places[i];
@@ -25,30 +25,30 @@ std::optional<FailedOperation> ReaderModel::change(All& all, const command::Comm
         return FailedOperation{.operation = i, .why = Why::behind, .modified = reader.places[part].next};
       reader.places[part] = reader.send(next, text);
     }
-  } else if (const auto* agreeing = std::get_if<command::SetAgreement>(&command)) {
-    Reader& reader = all[std::string(agreeing->reader)];
+  } else if (const auto* agreeing = std::get_if<command::StoreAssignment>(&command)) {
+    ConsumerGroup& reader = all[std::string(agreeing->reader)];
     if (auto failure = admit(reader, agreeing->terms)) return failure;
     reader.is_group = true;
     reader.generation = agreeing->generation;
     reader.members = agreeing->members;
-  } else if (const auto* of_places = std::get_if<command::RemovePlaces>(&command)) {
+  } else if (const auto* of_places = std::get_if<command::DeleteOffsets>(&command)) {
     const auto found = all.find(std::string(of_places->reader));
     if (found == all.end()) return FailedOperation{.why = Why::reader_absent};
     if (auto failure = admit(found->second, of_places->terms)) return failure;
-    for (const PartId part : of_places->parts) found->second.places.erase(part);
-  } else if (const auto* of_reader = std::get_if<command::RemoveReader>(&command)) {
+    for (const PartitionId part : of_places->parts) found->second.places.erase(part);
+  } else if (const auto* of_reader = std::get_if<command::DeleteGroup>(&command)) {
     const auto removed = all.extract(std::string(of_reader->reader));
     if (!removed) return FailedOperation{.why = Why::reader_absent};
     return admit(removed.mapped(), {});
   } else {
     for (auto& [name, reader] : all) {
-      for (const PartId part : std::get<command::ForgetParts>(command).parts) reader.places.erase(part);
+      for (const PartitionId part : std::get<command::ForgetPartitions>(command).parts) reader.places.erase(part);
     }
   }
   return std::nullopt;
 }
 
-std::optional<FailedOperation> ReaderModel::run(const command::Command& command) {
+std::optional<FailedOperation> GroupModel::run(const command::Command& command) {
   All after = readers_;
   if (auto failure = change(after, command)) return failure;
   std::erase_if(after, [](const auto& one) { return !one.second.is_group && one.second.places.empty(); });
@@ -56,10 +56,10 @@ std::optional<FailedOperation> ReaderModel::run(const command::Command& command)
   return std::nullopt;
 }
 
-void ReaderModel::run(const txn::Operation& operation) {
+void GroupModel::run(const txn::Operation& operation) {
   if (const auto* stage = std::get_if<txn::Stage>(&operation)) {
     const auto commands = command::read(std::as_bytes(std::span(stage->offsets)), 1);
-    const auto& setting = std::get<command::SetPlaces>(commands->front());
+    const auto& setting = std::get<command::CommitOffsets>(commands->front());
     const auto group = readers_.find(std::string(setting.reader));
     if (group == readers_.end() || admit(group->second, setting.terms)) return;
     if (stage->is_ordered) ++group->second.sent;
@@ -76,11 +76,11 @@ void ReaderModel::run(const txn::Operation& operation) {
   }
 }
 
-std::string ReaderModel::difference(const state::Readers& readers) const {
+std::string GroupModel::difference(const state::ConsumerGroups& readers) const {
   for (const auto& [name, right] : readers_) {
-    const state::Reader* reader = readers.find(name);
+    const state::ConsumerGroup* reader = readers.find(name);
     for (const auto& [part, wanted] : right.places) {
-      const state::Place* place = reader == nullptr ? nullptr : reader->find(part);
+      const state::CommittedOffset* place = reader == nullptr ? nullptr : reader->find(part);
       if (place == nullptr || place->next < wanted.next)
         return "LG10: a place of the reader " + name + " has gone back by itself";
       if (place->next != wanted.next || place->text() != wanted.text)

@@ -15,24 +15,24 @@
 
 namespace bellwether::simulation {
 
-class ReaderModel {
+class GroupModel {
  public:
   // The command has to be one for readers. Returns why it has failed, or nullopt.
   std::optional<FailedOperation> run(const command::Command& command);
   // Stages or settles the offsets of a transaction (TX7), and ignores the other operations.
   void run(const txn::Operation& operation);
   // Returns in which way the product's readers differ, or an empty text.
-  std::string difference(const state::Readers& readers) const;
+  std::string difference(const state::ConsumerGroups& readers) const;
 
  private:
-  struct Place {
+  struct CommittedOffset {
     Offset next = 0;
     std::string text;
     std::uint64_t sent = 0;
   };
-  struct Reader {
-    std::map<PartId, Place> places;
-    std::map<std::pair<std::uint64_t, PartId>, Place> staged;
+  struct ConsumerGroup {
+    std::map<PartitionId, CommittedOffset> places;
+    std::map<std::pair<std::uint64_t, PartitionId>, CommittedOffset> staged;
     bool is_group = false;
     std::uint32_t generation = 0;
     std::uint32_t members = 0;
@@ -40,13 +40,13 @@ class ReaderModel {
     // The offsets that are sent are numbered from the first ordered staging on (TX21).
     std::uint64_t sent = 0;
 
-    Place send(Offset next, std::string_view text) {
+    CommittedOffset send(Offset next, std::string_view text) {
       return {next, std::string(text), sent == 0 ? 0 : ++sent};
     }
   };
-  using All = std::map<std::string, Reader>;
+  using All = std::map<std::string, ConsumerGroup>;
 
-  static std::optional<FailedOperation> admit(Reader& reader, const command::ReaderTerms& terms);
+  static std::optional<FailedOperation> admit(ConsumerGroup& reader, const command::GroupFence& terms);
   static std::optional<FailedOperation> change(All& all, const command::Command& command);
 
   All readers_;

@@ -71,7 +71,7 @@ class StoreModel {
   std::map<std::string, Revision> delays_;  // since when nobody may acquire the key
   std::map<CallerId, Caller> callers_;
   std::set<std::string, std::less<>> revoked_;
-  ReaderModel readers_;
+  GroupModel readers_;
 };
 
 // Ranges whose indexes are compared and watched.

@@ -27,8 +27,8 @@ std::string encoded_transactions(const state::Tables& tables) {
 }  // namespace
 
 Offset committed_input_of(const state::Store& store) {
-  const state::Reader* group = store.readers().find(group_of_workers);
-  const state::Place* place = group == nullptr ? nullptr : group->find(messages_part);
+  const state::ConsumerGroup* group = store.readers().find(group_of_workers);
+  const state::CommittedOffset* place = group == nullptr ? nullptr : group->find(messages_part);
   return place == nullptr ? 0 : place->next;
 }
 
@@ -139,7 +139,7 @@ void TransactionChecks::check_member(const Machine& machine, Random& random) {
   check_offsets(machine);
   for (const auto& [name, topic] : decided.logs().all()) {
     if (topic.id == messages_log) continue;
-    const state::Part& partition = *decided.logs().find(topic.parts.front());
+    const state::Partition& partition = *decided.logs().find(topic.parts.front());
     check_ends(machine, partition);
     check_committed_read(machine, partition, random);
   }
@@ -151,16 +151,16 @@ void TransactionChecks::check_offsets(const Machine& machine) const {
     fail(machine, "each input once: the outputs and the committed offset disagree" + at(ran));
 }
 
-const TransactionChecks::Fate* TransactionChecks::fate_of(const StoredGroup& batch) const {
+const TransactionChecks::Fate* TransactionChecks::fate_of(const StoredBatch& batch) const {
   const auto found = fates_.find({batch.part, batch.offset});
   return found == fates_.end() ? nullptr : &found->second;
 }
 
-void TransactionChecks::check_ends(const Machine& machine, const state::Part& partition) const {
+void TransactionChecks::check_ends(const Machine& machine, const state::Partition& partition) const {
   const Index decided = machine.replica->decided();
   Offset stable = partition.next;
   Offset committed_end = 0;
-  for (const StoredGroup& batch : cluster_.history().batches_of(partition.id)) {
+  for (const StoredBatch& batch : cluster_.history().batches_of(partition.id)) {
     if (batch.index > decided) break;
     const Fate* fate = fate_of(batch);
     if (fate != nullptr && (fate->ended_at == 0 || fate->ended_at > decided)) {
@@ -178,9 +178,9 @@ void TransactionChecks::check_ends(const Machine& machine, const state::Part& pa
 
 // The batches come from the history, since check_read() shows that the disks return the same. Now and then the abort
 // list has lost an item, and only then may the read fail.
-void TransactionChecks::check_committed_read(const Machine& machine, const state::Part& partition,
+void TransactionChecks::check_committed_read(const Machine& machine, const state::Partition& partition,
                                              Random& random) const {
-  const auto within = [this](PartId id, Offset first, Offset end) {
+  const auto within = [this](PartitionId id, Offset first, Offset end) {
     return batches_within(cluster_.history(), id, first, end);
   };
   auto batches = within(partition.id, std::max(partition.first, partition.copied_end()), partition.stable());
@@ -188,9 +188,9 @@ void TransactionChecks::check_committed_read(const Machine& machine, const state
   batches = batches.subspan(random.below(batches.size()));
   batches = batches.first(std::min<std::size_t>(batches.size(), 1 + random.below(20)));
   records::AbortFilter filter(partition.aborts_end);
-  for (const StoredGroup& batch : batches) filter.add(batch);
+  for (const StoredBatch& batch : batches) filter.add(batch);
   bool is_damaged = false;
-  for (const StoredGroup& item :
+  for (const StoredBatch& item :
        within(txn::abort_list_of(partition.id), filter.wants().value_or(0), partition.aborts_end)) {
     if (!filter.wants()) break;
     if (random.chance(0.1)) {
@@ -201,7 +201,7 @@ void TransactionChecks::check_committed_read(const Machine& machine, const state
   }
   if (filter.wants() && is_damaged) return;
   if (filter.wants()) fail(machine, "TX11: cannot follow an undamaged abort list");
-  for (StoredGroup batch : batches) {
+  for (StoredBatch batch : batches) {
     filter.apply(batch);
     const Fate* fate = fate_of(batch);
     const bool is_aborted = fate != nullptr && !fate->is_committed;

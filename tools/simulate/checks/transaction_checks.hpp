@@ -24,7 +24,7 @@ struct Intent {
   Ticks began = 0;
   // No other transaction uses the same transactional id.
   bool has_own_id = false;
-  std::map<Tag, PartId> batches = {};
+  std::map<Tag, PartitionId> batches = {};
   // A worker has made the batches of the input offsets [input_first, input_end).
   Offset input_first = 0;
   Offset input_end = 0;
@@ -58,10 +58,10 @@ class TransactionChecks {
   void check_commit(Index index, Tag name, const std::vector<Tag>& tags);
   void check_timeout(Index index, std::uint64_t producer) const;
   void check_offsets(const Machine& machine) const;
-  void check_ends(const Machine& machine, const state::Part& partition) const;
-  void check_committed_read(const Machine& machine, const state::Part& partition, Random& random) const;
+  void check_ends(const Machine& machine, const state::Partition& partition) const;
+  void check_committed_read(const Machine& machine, const state::Partition& partition, Random& random) const;
   // Returns null for a marker, and for a batch outside of transactions.
-  const Fate* fate_of(const StoredGroup& batch) const;
+  const Fate* fate_of(const StoredBatch& batch) const;
 
   Cluster& cluster_;
   const Intents& intents_;
@@ -72,8 +72,8 @@ class TransactionChecks {
   // This state has run every decided entry, without any snapshot or open batch.
   state::State state_;
   // These are the offsets and tags of the batches that wait for a marker, by producer id and partition.
-  std::map<std::pair<std::uint64_t, PartId>, std::map<Offset, Tag>> unmarked_;
-  std::map<std::pair<PartId, Offset>, Fate> fates_;
+  std::map<std::pair<std::uint64_t, PartitionId>, std::map<Offset, Tag>> unmarked_;
+  std::map<std::pair<PartitionId, Offset>, Fate> fates_;
   std::set<Tag> committed_;
   // From each of these entries on, so many inputs have a committed output.
   std::map<Index, Offset> outputs_{{0, 0}};

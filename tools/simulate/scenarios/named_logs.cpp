@@ -21,7 +21,7 @@ Heard answer_of_logs(Stage& stage, NodeId at, const MakeQuestion& question) {
 }
 
 Heard make_log(Stage& stage, NodeId at, const std::string& name) {
-  const ChangeLogRequest change{.action = ChangeLogRequest::Action::ensure, .log = name};
+  const ChangeTopicRequest change{.action = ChangeTopicRequest::Action::ensure, .log = name};
   return answer_of_logs(
       stage, at, [&](Hear hear) { return change_log_question(stage.cluster, change, std::move(hear)); });
 }
@@ -100,7 +100,7 @@ void named_logs_wait_until_all_members_know_them(const Life& life) {
   stage.expect(is_stored(send_batch(stage, leader, 0, stage.cluster.next_tag())),
                "the upgraded cluster stores a batch");
 
-  const ChangeLogRequest change{.action = ChangeLogRequest::Action::set, .log = "a", .config_edits = "b=c\n"};
+  const ChangeTopicRequest change{.action = ChangeTopicRequest::Action::set, .log = "a", .config_edits = "b=c\n"};
   const auto configure = [&] {
     return answer_of_logs(stage, leader, [&](Hear hear) {
       return change_log_question(stage.cluster, change, std::move(hear));
@@ -113,7 +113,7 @@ void named_logs_wait_until_all_members_know_them(const Life& life) {
   stage.cluster.start(older);
   stage.cluster.run_for(rounds(2));
   configure();
-  const state::NamedLog& topic = *stage.replica(leader).decided_state().logs().find("a");
+  const state::Topic& topic = *stage.replica(leader).decided_state().logs().find("a");
   stage.expect(topic.configs == "b=c\n" && topic.origin == 0, "the topic gets its config, and keeps its id");
 }
 

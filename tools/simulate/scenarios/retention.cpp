@@ -424,7 +424,7 @@ void a_survivor_keeps_its_own_copy_of_a_compacted_topic(const Life& life) {
   const Index last = stage.cluster.machine(stage.follower).disk.stable().last();
   stage.cluster.start(stage.follower);
   stage.wait_until([&] { return stage.archived(stage.follower) > last; }, 40, "the archive passes the log");
-  const PartId trimmed = *stage.cluster.history().logs().part_of("short", 0);
+  const PartitionId trimmed = *stage.cluster.history().logs().part_of("short", 0);
   Stage recovered(stage, stage.follower);
   std::erase_if(recovered.cluster.freed_before_recovery,
                 [&](const auto& freed) { return freed.first != trimmed; });

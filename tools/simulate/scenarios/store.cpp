@@ -351,12 +351,12 @@ void a_repeated_group_needs_no_room(const Life& life) {
 // LG10 and KA7. A member passes commands on to whoever leads, so those of a worker and of a deposed coordinator may come late.
 void a_late_command_takes_no_place_back(const Life& life) {
   Stage stage(shape_of(life, 3));
-  const auto work = [](Offset next) { return command::SetPlaces{"worker", {{messages_part, next}}}; };
+  const auto work = [](Offset next) { return command::CommitOffsets{"worker", {{messages_part, next}}}; };
   const auto commit = [](Offset next, std::uint32_t epoch) {
-    return command::SetPlaces{"group", {{messages_part, next}}, true, {.generation = 1, .epoch = epoch}};
+    return command::CommitOffsets{"group", {{messages_part, next}}, true, {.generation = 1, .epoch = epoch}};
   };
   const NodeId old = stage.steady_leader();
-  revision_of(stage, old, group_of_one(1, command::SetAgreement{"group", {0, 1}, 1, 2}));
+  revision_of(stage, old, group_of_one(1, command::StoreAssignment{"group", {0, 1}, 1, 2}));
   revision_of(stage, old, group_of_one(2, work(20)));
   stage.cluster.run_for(rounds(1));
   checkpoint_all(stage);

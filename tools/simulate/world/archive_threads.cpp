@@ -47,7 +47,7 @@ bool ArchiveThreads::backfill() {
   return true;
 }
 
-std::function<bool()> ArchiveThreads::begin_read(std::shared_ptr<storage::GroupPicker> picker, Index end) {
+std::function<bool()> ArchiveThreads::begin_read(std::shared_ptr<storage::BatchPicker> picker, Index end) {
   entries_.forget_repairs();
   return parts_.begin_read(std::move(picker), end);
 }

@@ -21,14 +21,14 @@ class ArchiveThreads {
   void on_message(NodeId from, const Message& message) { cleaner_.on_message(from, message); }
   // Does up to so many steps, and returns true if work is left.
   bool work(std::uint64_t steps);
-  std::function<bool()> begin_read(std::shared_ptr<storage::GroupPicker> picker, Index end);
+  std::function<bool()> begin_read(std::shared_ptr<storage::BatchPicker> picker, Index end);
 
  private:
   bool backfill();
 
   JobQueue backfill_jobs_;
   storage::EntryReader entries_;
-  storage::PartReader parts_;
+  storage::PartitionReader parts_;
   // The backfill has a reader of its own, because it may run in the middle of a read.
   std::optional<storage::EntryReader> backfill_entries_;
   std::optional<storage::CheckpointBackfill> backfill_;

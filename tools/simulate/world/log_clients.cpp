@@ -40,16 +40,16 @@ Question append_to_question(Cluster& cluster, const Destination& to, Group group
   return question;
 }
 
-Question change_log_question(Cluster& cluster, const ChangeLogRequest& change, Hear hear) {
+Question change_log_question(Cluster& cluster, const ChangeTopicRequest& change, Hear hear) {
   Question question;
   question.what = "change a log";
   question.ask = [change](Replica& replica, RequestId request) { replica.change_log(request, change); };
   const std::uint64_t removals = cluster.history().logs().removals_of(change.log);
   question.check = [&cluster, change, removals](const Machine& machine, const Answer& answer) {
-    const LogModel& logs = cluster.history().logs();
-    const LogId id = logs.id_of(change.log);
+    const TopicModel& logs = cluster.history().logs();
+    const TopicId id = logs.id_of(change.log);
     const auto* refused = std::get_if<Refused>(&answer);
-    if (change.action == ChangeLogRequest::Action::remove) {
+    if (change.action == ChangeTopicRequest::Action::remove) {
       if (refused == nullptr && id == change.id)
         fail(machine, "LG5: says that a log is removed, which is not");
     } else if (refused == nullptr || refused->code == ErrorCode::log_exists) {
@@ -63,7 +63,7 @@ Question change_log_question(Cluster& cluster, const ChangeLogRequest& change, H
   return question;
 }
 
-void LogClients::add_some() {
+void TopicClients::add_some() {
   if (!random_.chance(0.33)) return;
   const double period = random_.one_of({2.0, 6.0, 20.0});
   for (std::uint64_t i = 1 + random_.below(2); i > 0; --i) {
@@ -80,7 +80,7 @@ void LogClients::add_some() {
   every(random_.one_of({5.0, 30.0}), [this] { operate(); });
 }
 
-void LogClients::check_liveness() {
+void TopicClients::check_liveness() {
   if (cluster_.history().logs().id_of("a") == no_log_id) return;
   const Tag tag = cluster_.next_tag();
   is_stopped_ = false;
@@ -97,7 +97,7 @@ void LogClients::check_liveness() {
   stop();
 }
 
-void LogClients::every(double period, const std::function<void()>& action) {
+void TopicClients::every(double period, const std::function<void()>& action) {
   cluster_.after(units(random_.waiting(period)), [this, period, action] {
     if (is_stopped_) return;
     action();
@@ -105,17 +105,17 @@ void LogClients::every(double period, const std::function<void()>& action) {
   });
 }
 
-std::string LogClients::some_log() { return random_.one_of<const char*>({"a", "a", "b", "messages"}); }
+std::string TopicClients::some_log() { return random_.one_of<const char*>({"a", "a", "b", "messages"}); }
 
 // An older release knows none of these requests.
-void LogClients::ask(Question question) {
+void TopicClients::ask(Question question) {
   if (!target_ || !cluster_.machine(*target_).is_serving() || random_.chance(0.05))
     target_ = random_.pick(cluster_.ids());
   if (cluster_.machine(*target_).level < state::logs_level) return target_.reset();
   cluster_.ask(*target_, std::move(question));
 }
 
-void LogClients::follow(const Answer& answer) {
+void TopicClients::follow(const Answer& answer) {
   const auto* refused = std::get_if<Refused>(&answer);
   if (refused == nullptr) return;
   if (refused->code == ErrorCode::not_leader && cluster_.machines().contains(refused->leader)) {
@@ -126,7 +126,7 @@ void LogClients::follow(const Answer& answer) {
 }
 
 // This producer has more batches under way than the cluster remembers, and sends them in any order.
-void LogClients::write_batches(Writer& writer) {
+void TopicClients::write_batches(Writer& writer) {
   if (writer.under_way.size() < state::batches_remembered + 2 && random_.chance(0.7)) {
     const auto count = static_cast<std::uint32_t>(1 + random_.below(3));
     writer.under_way.push_back(
@@ -141,7 +141,7 @@ void LogClients::write_batches(Writer& writer) {
   }
 }
 
-void LogClients::write_groups(Writer& writer) {
+void TopicClients::write_groups(Writer& writer) {
   if (writer.under_way.empty()) {
     Sent sent{{.count = static_cast<std::uint32_t>(1 + random_.below(3))}, cluster_.next_tag()};
     const double kind = random_.real();
@@ -170,7 +170,7 @@ void LogClients::write_groups(Writer& writer) {
       [this, &writer, tag = sent.tag](const Answer& answer) { hear(writer, tag, answer); }));
 }
 
-void LogClients::hear(Writer& writer, Tag tag, const Answer& answer) {
+void TopicClients::hear(Writer& writer, Tag tag, const Answer& answer) {
   follow(answer);
   const auto sent = std::ranges::find(writer.under_way, tag, &Sent::tag);
   if (sent == writer.under_way.end()) return;
@@ -190,9 +190,9 @@ void LogClients::hear(Writer& writer, Tag tag, const Answer& answer) {
   ++writer.next.epoch;
 }
 
-void LogClients::operate() {
-  using enum ChangeLogRequest::Action;
-  ChangeLogRequest change{.action = random_.one_of({ensure, make, set, set, set, trim, trim, remove})};
+void TopicClients::operate() {
+  using enum ChangeTopicRequest::Action;
+  ChangeTopicRequest change{.action = random_.one_of({ensure, make, set, set, set, trim, trim, remove})};
   change.log = some_log();
   if (change.action == trim || change.action == remove)
     change.id = cluster_.history().logs().id_of(change.log);

@@ -17,13 +17,13 @@ using Hear = std::function<void(const replication::Answer&)>;
 
 // These questions check that a log is not said to be missing, nor a batch to leave a gap, unless that is so (KA11).
 Question append_to_question(Cluster& cluster, const Destination& to, Group group, Tag tag, Hear hear);
-Question change_log_question(Cluster& cluster, const ChangeLogRequest& change, Hear hear);
+Question change_log_question(Cluster& cluster, const ChangeTopicRequest& change, Hear hear);
 
-class LogClients {
+class TopicClients {
  public:
-  LogClients(Cluster& cluster, std::uint64_t seed) : cluster_(cluster), random_(seed) {}
-  LogClients(const LogClients&) = delete;
-  LogClients& operator=(const LogClients&) = delete;
+  TopicClients(Cluster& cluster, std::uint64_t seed) : cluster_(cluster), random_(seed) {}
+  TopicClients(const TopicClients&) = delete;
+  TopicClients& operator=(const TopicClients&) = delete;
 
   // Adds clients in one life of three.
   void add_some();
@@ -61,5 +61,6 @@ class LogClients {
   bool is_stopped_ = false;
   bool is_served_ = false;
 };
+using LogClients = TopicClients;
 
 }  // namespace bellwether::simulation

@@ -205,7 +205,7 @@ std::string StoreClients::next_command(NodeId seen_at) {
   if (subject_ == Subject::places) {
     const Machine& machine = cluster_.machine(seen_at);
     return some_reader_command(random_,
-                               machine.is_running() ? machine.replica->store().readers() : state::Readers());
+                               machine.is_running() ? machine.replica->store().readers() : state::ConsumerGroups());
   }
   values_.clear();
   command::Command command;

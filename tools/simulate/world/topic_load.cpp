@@ -17,7 +17,7 @@ void TopicLoad::append(const std::string& topic, std::uint32_t messages) {
   ask(append_to_question(cluster_, {.log = topic}, {.count = messages}, cluster_.next_tag(), {}));
 }
 
-void TopicLoad::change(ChangeLogRequest request) {
+void TopicLoad::change(ChangeTopicRequest request) {
   request.id = cluster_.history().logs().id_of(request.log);
   if (request.id != no_log_id) ask(change_log_question(cluster_, request, {}));
 }
@@ -26,11 +26,11 @@ void TopicLoad::trim(const std::string& topic, Offset kept) {
   const auto part = cluster_.history().logs().part_of(topic, 0);
   if (!part || cluster_.history().batches_of(*part).empty()) return;
   const Offset next = cluster_.history().batches_of(*part).back().next();
-  change({.action = ChangeLogRequest::Action::trim, .log = topic, .firsts = {next - std::min(next, kept)}});
+  change({.action = ChangeTopicRequest::Action::trim, .log = topic, .firsts = {next - std::min(next, kept)}});
 }
 
 void TopicLoad::set_cleanup_policy(const std::string& topic, const std::string& policy) {
-  change({.action = ChangeLogRequest::Action::set,
+  change({.action = ChangeTopicRequest::Action::set,
           .log = topic,
           .config_edits = "cleanup.policy=" + policy + "\n"});
 }
@@ -48,7 +48,7 @@ void TopicLoad::do_something(bool compacts) {
     const char* topic = random_.one_of({"long", "messages", "messages", "compacted"});
     trim(topic, random_.below(100));
   } else if (kind < 0.755) {
-    change({.action = ChangeLogRequest::Action::remove, .log = "deleted"});
+    change({.action = ChangeTopicRequest::Action::remove, .log = "deleted"});
   } else if (compacts && kind < 0.8) {
     set_cleanup_policy("compacted", random_.chance(0.8) ? "compact,delete" : "delete");
   } else if (compacts) {
@@ -60,8 +60,8 @@ void TopicLoad::do_something(bool compacts) {
 void TopicLoad::copy(const std::string& topic) {
   const Machine* leader = cluster_.settled_leader();
   if (leader == nullptr) return;
-  const state::Logs& logs = leader->replica->decided_state().logs();
-  const state::NamedLog* log = logs.find(topic);
+  const state::Topics& logs = leader->replica->decided_state().logs();
+  const state::Topic* log = logs.find(topic);
   if (log == nullptr || !log->policy.compacts) return;
   Question question;
   question.what = "copy";
@@ -72,7 +72,7 @@ void TopicLoad::copy(const std::string& topic) {
   ask(std::move(question));
 }
 
-PassEntry TopicLoad::next_step(const state::Part& part) {
+PassEntry TopicLoad::next_step(const state::Partition& part) {
   PassEntry entry;
   PassStep& step =
       entry.batch.step.emplace(PassStep{part.id, part.new_copy.id, part.old_copy.end, part.stable()});
@@ -80,7 +80,7 @@ PassEntry TopicLoad::next_step(const state::Part& part) {
   step.from = part.new_copy.end;
   const state::StoredRange range = part.range_at(step.from);
   step.to = std::min(range.end, part.pass_end);
-  for (const StoredGroup& batch : cluster_.history().batches_of(range.id)) {
+  for (const StoredBatch& batch : cluster_.history().batches_of(range.id)) {
     if (batch.next() <= std::max(range.first, part.first) || batch.offset >= step.to || random_.chance(0.4))
       continue;
     entry.batch.groups.push_back(copy_of(batch, step.generation));

@@ -21,8 +21,8 @@ class TopicLoad {
   void do_something(bool compacts);
 
  private:
-  void change(ChangeLogRequest request);
-  PassEntry next_step(const state::Part& part);
+  void change(ChangeTopicRequest request);
+  PassEntry next_step(const state::Partition& part);
   void ask(Question question);
 
   Cluster& cluster_;

@@ -92,7 +92,7 @@ void TransactionClients::check_ends() {
 
 // The first batch goes to a topic that is never deleted, so every commit shows. Returns false without that topic.
 bool TransactionClients::begin_transaction(Client& client) {
-  const LogModel& logs = cluster_.history().logs();
+  const TopicModel& logs = cluster_.history().logs();
   auto partition = logs.part_of("long", 0);
   if (!partition) return false;
   Intent intent{
@@ -231,7 +231,7 @@ txn::Request TransactionClients::request_of(const Client& client) {
     request.action = Action::stage;
     const Offset next = client.position - (step == Step::stage_some ? 1 : 0);
     command::write(request.offsets,
-                   command::SetPlaces{group_of_workers, {{messages_part, next}}, true, {client.generation}});
+                   command::CommitOffsets{group_of_workers, {{messages_part, next}}, true, {client.generation}});
   }
   return request;
 }
@@ -274,8 +274,8 @@ void TransactionClients::produce(Client& client, Tag tag, Group group, Ticks del
   question.tag = tag;
   // The batch is bound to its partition: a new topic of the same name would not know a duplicate (TX6).
   question.ask = [&client, group, batch](Replica& replica, RequestId request) {
-    const state::Logs& logs = replica.tail_state().logs();
-    const state::Part* partition = logs.find(group.part);
+    const state::Topics& logs = replica.tail_state().logs();
+    const state::Partition* partition = logs.find(group.part);
     const Destination to{.log = partition == nullptr ? "unknown" : logs.find(partition->log)->name,
                          .part = 0};
     replica.append(request, group, batch,
@@ -299,12 +299,12 @@ void TransactionClients::produce(Client& client, Tag tag, Group group, Ticks del
 void TransactionClients::join(Client& client) {
   const Machine& machine = cluster_.machine(client.connection->node);
   if (!machine.is_running()) return;
-  const state::Reader* group = machine.replica->store().readers().find(group_of_workers);
+  const state::ConsumerGroup* group = machine.replica->store().readers().find(group_of_workers);
   client.generation = static_cast<std::uint32_t>(cluster_.next_tag());
   GroupOfCommands joining{{.caller = CallerId{client.generation}, .sequence = 1, .count = 1}, {}};
-  const command::ReaderTerms terms{group == nullptr ? 0 : group->generation()};
+  const command::GroupFence terms{group == nullptr ? 0 : group->generation()};
   command::write(joining.commands,
-                 command::SetAgreement{group_of_workers, terms, client.generation, 1, "consumer"});
+                 command::StoreAssignment{group_of_workers, terms, client.generation, 1, "consumer"});
   joining.header.bytes = static_cast<std::uint32_t>(joining.commands.size());
   send(client, run_question(cluster_, joining, [this, &client](const Answer& answer) {
          return has_succeeded(std::get<RunDone>(answer)) ? advance(client) : retry(client);
@@ -322,7 +322,7 @@ void TransactionClients::fetch_offset(Client& client) {
   question.check = [stable](const Machine& machine, const Answer& answer) {
     const auto* done = std::get_if<replication::ReadDone>(&answer);
     if (done == nullptr || machine.replica->ran() < done->index) return;
-    const state::Reader* group = machine.replica->store().readers().find(group_of_workers);
+    const state::ConsumerGroup* group = machine.replica->store().readers().find(group_of_workers);
     if (group == nullptr || group->staged_partitions().empty())
       *stable = committed_input_of(machine.replica->store());
   };

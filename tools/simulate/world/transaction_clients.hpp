@@ -45,7 +45,7 @@ class TransactionClients {
     txn::Producer producer = {};
     std::uint32_t generation = 0;
     Offset position = 0;
-    std::map<PartId, std::uint32_t> sequences = {};
+    std::map<PartitionId, std::uint32_t> sequences = {};
     Tag intent = 0;
     std::map<Tag, Group> unacknowledged = {};
     // The client is at the first step, and begins a transaction when none is left.

@@ -95,15 +95,15 @@ struct DescribeLogDirsResponse {
 
 // All partitions share the segment files, so a partition's size is an estimate.
 void describe_log_dirs(const ContextPtr& context, const DescribeLogDirsRequest& request) {
-  const state::Logs& logs = context->service().logs()->logs();
+  const state::Topics& logs = context->service().logs()->logs();
   DescribeLogDirsResponse response;
   Cost cost;
   for (const auto& [name, stored_topic] : logs.all()) {
     const auto* requested = request.topics ? request.find(name) : nullptr;
     if ((request.topics && requested == nullptr) || !service::may_use_log(context->grant(), name)) continue;
     DescribeLogDirsResult::Topic topic{name};
-    for (const PartId id : stored_topic.parts) {
-      const state::Part& partition = *logs.find(id);
+    for (const PartitionId id : stored_topic.parts) {
+      const state::Partition& partition = *logs.find(id);
       const auto partition_index = static_cast<std::int32_t>(partition.number);
       if (requested != nullptr && !std::ranges::binary_search(requested->partitions, partition_index))
         continue;

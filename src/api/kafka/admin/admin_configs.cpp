@@ -95,9 +95,9 @@ struct DescribeConfigsResource {
     if (!is_log_name(resource.resource_name)) return invalid_topic_name();
     if (!service::may_use_log(context.grant(), resource.resource_name))
       return api_error_of(
-          *service::refuse(context.grant(), service::OfLog{access::Right::read, resource.resource_name}));
-    const service::LogService& logs = *context.service().logs();
-    const state::NamedLog* topic = logs.logs().find(resource.resource_name);
+          *service::refuse(context.grant(), service::OfTopic{access::Right::read, resource.resource_name}));
+    const service::TopicService& logs = *context.service().logs();
+    const state::Topic* topic = logs.logs().find(resource.resource_name);
     if (topic == nullptr) return api_error_of(logs.no_such_log(resource.resource_name, context.grant()));
     found = topic_configs(topic->retain_ms, topic->configs, size_of_cluster(context.service()),
                           logs.node_retention());
@@ -161,12 +161,12 @@ struct AlterConfigsResource {
     if (resource.resource_type != topic_resource) return unknown_resource();
     const auto found = topic_to_change(context, resource.resource_name);
     if (!found) return found.error();
-    const state::NamedLog& topic = **found;
+    const state::Topic& topic = **found;
     // AlterConfigs resets every config that the request does not name.
     ConfigChange after;
     if (std::is_same_v<Config, IncrementalAlterableConfig>) after = {topic.retain_ms, topic.configs};
     if (auto refusal = after.apply_all(configs)) return *std::move(refusal);
-    ChangeLogRequest change{.action = ChangeLogRequest::Action::set,
+    ChangeTopicRequest change{.action = ChangeTopicRequest::Action::set,
                             .log = topic.name,
                             .id = topic.id,
                             .config_edits = after.edits_since(topic.configs)};

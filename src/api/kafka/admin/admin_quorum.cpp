@@ -67,7 +67,7 @@ struct DescribeQuorumResponse {
 
 // Only the leader knows each member's lag. A follower knows who is in sync, and shows those members without lag.
 QuorumPartition quorum_of(service::Service& service) {
-  const service::LogService& logs = *service.logs();
+  const service::TopicService& logs = *service.logs();
   const StatusAnswer status = std::get<StatusAnswer>(service.status());
   QuorumPartition quorum{static_cast<std::int32_t>(number(logs.leadership().leader)), logs.leadership().epoch,
                          static_cast<std::int64_t>(status.decided)};

@@ -23,7 +23,7 @@ struct ReassignablePartition {
   }
 
   // Both lists are sorted, and `known` has no duplicates.
-  Code check(const state::NamedLog& topic, const std::vector<std::int32_t>& known) const {
+  Code check(const state::Topic& topic, const std::vector<std::int32_t>& known) const {
     if (!find_partition(&topic, partition_index)) return Code::unknown_topic_or_partition;
     if (!replicas) return Code::no_reassignment_in_progress;
     const bool is_valid = !replicas->empty() && replicas->size() <= bellwether::limits::members_max &&
@@ -44,7 +44,7 @@ struct ReassignablePartitionResponse {
 using ReassignableTopicResponse = TopicPartitions<ReassignablePartitionResponse>;
 
 // Returns the nodes that Metadata names for the topic, and the other voters.
-std::vector<std::int32_t> assignable_nodes(const ClusterView& view, const state::NamedLog& topic) {
+std::vector<std::int32_t> assignable_nodes(const ClusterView& view, const state::Topic& topic) {
   const std::size_t count = std::max(topic.policy.replication_factor, view.replicas.replica_nodes.size());
   std::vector<std::int32_t> nodes = view.replicas.with_factor(count).replica_nodes;
   for (const Broker& broker : view.brokers) nodes.push_back(broker.node_id);
@@ -57,7 +57,7 @@ struct ReassignableTopic : TopicPartitions<ReassignablePartition> {
   Plan plan(const RequestContext& context) {
     const auto found = topic_to_change(context, name);
     if (!found) return found.error();
-    const state::NamedLog& topic = **found;
+    const state::Topic& topic = **found;
     if (partitions.size() > bellwether::limits::log_parts_max) return ApiError{Code::invalid_request};
     const std::vector<std::int32_t> known = assignable_nodes(view_of(context), topic);
     std::size_t factor = 0;
@@ -70,7 +70,7 @@ struct ReassignableTopic : TopicPartitions<ReassignablePartition> {
       factor = partition.replicas->size();
     }
     if (factor == 0 || factor == topic.policy.replication_factor) return ApiError();
-    return ChangeLogRequest{.action = ChangeLogRequest::Action::set,
+    return ChangeTopicRequest{.action = ChangeTopicRequest::Action::set,
                             .log = topic.name,
                             .id = topic.id,
                             .config_edits = config_edit(replication_factor_config, std::to_string(factor))};

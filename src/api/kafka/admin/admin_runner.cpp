@@ -56,7 +56,7 @@ class AdminRunner : public std::enable_shared_from_this<AdminRunner> {
   }
 
   void run_next() {
-    service::LogService* logs = context_->service().logs();
+    service::TopicService* logs = context_->service().logs();
     if (context_->is_gone() || logs == nullptr) return;
     step_.begin();
     if (at_ == job_.count) return job_.finish();
@@ -64,7 +64,7 @@ class AdminRunner : public std::enable_shared_from_this<AdminRunner> {
     Plan plan = job_.plan(at_);
     if (auto* error = std::get_if<ApiError>(&plan)) return on_result(std::move(*error));
     if (job_.validate_only) return on_result({});
-    const auto& change = std::get<ChangeLogRequest>(plan);
+    const auto& change = std::get<ChangeTopicRequest>(plan);
     logs->change(change, context_->grant(), [self = shared_from_this(), change](const auto& response) {
       self->context_->audit(service::audit_of(change, response));
       self->on_changed(response);
@@ -103,14 +103,14 @@ ApiError api_error_of(const ErrorAnswer& error) {
 
 ApiError invalid_topic_name() { return {Code::invalid_topic_exception, std::string(log_name_rule)}; }
 
-tl::expected<const state::NamedLog*, ApiError> topic_to_change(const RequestContext& context,
+tl::expected<const state::Topic*, ApiError> topic_to_change(const RequestContext& context,
                                                                std::string_view name,
-                                                               ChangeLogRequest::Action action) {
+                                                               ChangeTopicRequest::Action action) {
   if (const auto refusal = service::refuse_change(context.grant(), {action, std::string(name)}))
     return tl::unexpected(api_error_of(*refusal));
   if (!is_log_name(name)) return tl::unexpected(invalid_topic_name());
-  const service::LogService& logs = *context.service().logs();
-  if (const state::NamedLog* topic = logs.logs().find(name)) return topic;
+  const service::TopicService& logs = *context.service().logs();
+  if (const state::Topic* topic = logs.logs().find(name)) return topic;
   return tl::unexpected(api_error_of(logs.no_such_log(name, context.grant())));
 }
 

@@ -28,7 +28,7 @@ struct ApiError {
 };
 
 // A plan is either a change to submit, or the result for a topic that stays unchanged.
-using Plan = std::variant<ApiError, ChangeLogRequest>;
+using Plan = std::variant<ApiError, ChangeTopicRequest>;
 
 struct AdminJob {
   std::size_t count = 0;
@@ -67,8 +67,8 @@ ApiError invalid_topic_name();
 // Returns the error for an attempt to change the topic `messages`.
 ApiError default_topic_is_fixed();
 // Looks up a topic to be changed. A client without the permission does not learn which topics exist.
-tl::expected<const state::NamedLog*, ApiError> topic_to_change(
+tl::expected<const state::Topic*, ApiError> topic_to_change(
     const RequestContext& context, std::string_view name,
-    ChangeLogRequest::Action action = ChangeLogRequest::Action::set);
+    ChangeTopicRequest::Action action = ChangeTopicRequest::Action::set);
 
 }  // namespace bellwether::kafka

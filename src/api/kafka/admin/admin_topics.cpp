@@ -10,10 +10,10 @@
 namespace bellwether::kafka {
 namespace {
 
-using LogAction = ChangeLogRequest::Action;
+using TopicAction = ChangeTopicRequest::Action;
 
 // The leader enforces the same limits. This check provides Kafka's error codes and serves `validate_only`.
-std::optional<ApiError> check_partition_count(const state::Logs& logs, std::size_t before,
+std::optional<ApiError> check_partition_count(const state::Topics& logs, std::size_t before,
                                               std::int64_t count) {
   using bellwether::limits::log_parts_max, bellwether::limits::logs_max, bellwether::limits::parts_max;
   if (count < 1 || static_cast<std::size_t>(count) > log_parts_max)
@@ -100,9 +100,9 @@ struct CreatableTopic {
   Plan plan(const RequestContext& context) {
     if (is_duplicate) return duplicate_topic();
     if (!is_log_name(name)) return invalid_topic_name();
-    ChangeLogRequest change{.action = LogAction::make, .log = std::string(name)};
+    ChangeTopicRequest change{.action = TopicAction::make, .log = std::string(name)};
     if (const auto refusal = service::refuse_change(context.grant(), change)) return api_error_of(*refusal);
-    const state::Logs& logs = context.service().logs()->logs();
+    const state::Topics& logs = context.service().logs()->logs();
     if (logs.find(name) != nullptr)
       return ApiError{Code::topic_already_exists, "the topic " + change.log + " exists already"};
     if (num_partitions == -1)
@@ -125,7 +125,7 @@ struct CreatableTopic {
   CreatableTopicResult result(const RequestContext& context, ApiError error) const {
     CreatableTopicResult created{name, std::move(error)};
     if (created.error.error_code != Code::none) return created;
-    const state::NamedLog* topic = context.service().logs()->logs().find(name);
+    const state::Topic* topic = context.service().logs()->logs().find(name);
     if (topic != nullptr) created.topic_id = uuid_of(*topic);
     // The leader may have added its default retention.
     const ConfigChange stored =
@@ -187,7 +187,7 @@ struct DeleteTopicState {
     if (const auto refusal = service::refuse(context.grant(), access::Right::manage))
       return api_error_of(*refusal);
     if (!name) {
-      const state::NamedLog* topic = find_topic(context.service().logs()->logs(), topic_id);
+      const state::Topic* topic = find_topic(context.service().logs()->logs(), topic_id);
       if (topic == nullptr || !service::may_use_log(context.grant(), topic->name))
         return ApiError{Code::unknown_topic_id, "no topic has this id"};
       name = topic->name;
@@ -196,7 +196,7 @@ struct DeleteTopicState {
     if (!topic) return topic.error();
     if ((*topic)->id == messages_log) return default_topic_is_fixed();
     topic_id = uuid_of(**topic);
-    return ChangeLogRequest{.action = LogAction::remove, .log = *name, .id = (*topic)->id};
+    return ChangeTopicRequest{.action = TopicAction::remove, .log = *name, .id = (*topic)->id};
   }
 
   DeletableTopicResult result(const RequestContext&, ApiError error) {
@@ -252,11 +252,11 @@ struct CreatePartitionsTopic {
     if (is_duplicate) return duplicate_topic();
     const auto found = topic_to_change(context, name);
     if (!found) return found.error();
-    const state::NamedLog& topic = **found;
+    const state::Topic& topic = **found;
     if (topic.id == messages_log) return default_topic_is_fixed();
     if (auto refusal = check_partition_count(context.service().logs()->logs(), topic.parts.size(), count))
       return *std::move(refusal);
-    return ChangeLogRequest{.action = LogAction::set,
+    return ChangeTopicRequest{.action = TopicAction::set,
                             .log = topic.name,
                             .id = topic.id,
                             .parts = static_cast<std::uint32_t>(count)};
@@ -298,7 +298,7 @@ struct DeleteRecordsPartition {
   // The records before this offset are deleted. -1 means the high watermark.
   std::int64_t offset = 0;
   Code error_code = Code::none;
-  PartId id{};
+  PartitionId id{};
   void fields(Wire& io) {
     io.field(partition_index);
     io.field(offset);
@@ -307,13 +307,13 @@ struct DeleteRecordsPartition {
 
 struct DeleteRecordsTopic : TopicPartitions<DeleteRecordsPartition> {
   Plan plan(const RequestContext& context) {
-    const auto found = topic_to_change(context, name, LogAction::trim);
+    const auto found = topic_to_change(context, name, TopicAction::trim);
     if (!found) return found.error();
-    const state::NamedLog& topic = **found;
+    const state::Topic& topic = **found;
     if (partitions.size() > bellwether::limits::log_parts_max) return ApiError{Code::invalid_request};
     // As in Kafka, a tool that purges topics must not delete the only value of a key.
     if (!topic.policy.deletes) return ApiError{Code::policy_violation};
-    ChangeLogRequest change{.action = LogAction::trim, .log = topic.name, .id = topic.id};
+    ChangeTopicRequest change{.action = TopicAction::trim, .log = topic.name, .id = topic.id};
     change.firsts.resize(topic.parts.size());
     bool moves_any = false;
     for (DeleteRecordsPartition& partition : partitions) {
@@ -323,7 +323,7 @@ struct DeleteRecordsTopic : TopicPartitions<DeleteRecordsPartition> {
         continue;
       }
       partition.id = topic.parts[index];
-      const state::Part& stored = *context.service().logs()->logs().find(partition.id);
+      const state::Partition& stored = *context.service().logs()->logs().find(partition.id);
       const Offset first = partition.offset == -1 ? stored.next : static_cast<Offset>(partition.offset);
       if (first > stored.next) {
         partition.error_code = Code::offset_out_of_range;

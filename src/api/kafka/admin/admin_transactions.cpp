@@ -81,10 +81,10 @@ using ProducersById = std::map<std::uint64_t, PartitionProducers::Producer>;
 
 // The table knows an idempotent producer by its id plus one, or in a secured cluster by an odd hash (KA6).
 // It knows a transactional one by 2^63 plus twice its id (state/batch_numbers.cpp).
-std::map<PartId, ProducersById> producers_by_partition(const TransactionsView& view) {
-  std::map<PartId, ProducersById> all;
+std::map<PartitionId, ProducersById> producers_by_partition(const TransactionsView& view) {
+  std::map<PartitionId, ProducersById> all;
   view.batches.visit(
-      [&](std::uint64_t producer, PartId partition, std::uint16_t epoch, const state::PlacedBatch& last) {
+      [&](std::uint64_t producer, PartitionId partition, std::uint16_t epoch, const state::PlacedBatch& last) {
         const bool is_transactional = producer > std::uint64_t{1} << 63U && producer % 2 == 0;
         const std::uint64_t id = is_transactional ? (producer & INT64_MAX) / 2 : (producer - 1) & INT64_MAX;
         all[partition][id] = {
@@ -94,7 +94,7 @@ std::map<PartId, ProducersById> producers_by_partition(const TransactionsView& v
   return all;
 }
 
-PartitionProducers with_open_transactions(std::int32_t index, PartId partition, ProducersById producers,
+PartitionProducers with_open_transactions(std::int32_t index, PartitionId partition, ProducersById producers,
                                           const state::Transactions& table) {
   table.visit_holders(partition, [&](std::uint64_t id, Offset first) {
     const state::OpenTransaction& open = *table.find_open(id);
@@ -109,15 +109,15 @@ PartitionProducers with_open_transactions(std::int32_t index, PartId partition, 
 
 // A repeated partition is returned once, or a short request could ask for gigabytes.
 auto response_to(const DescribeProducersRequest& request, const TransactionsView& view,
-                 const state::Logs& logs) {
+                 const state::Topics& logs) {
   ResultsResponse<TopicPartitions<PartitionProducers>> response;
-  std::set<PartId> seen;
+  std::set<PartitionId> seen;
   auto producers = producers_by_partition(view);
   for (const auto& [name, indexes] : request.topics) {
     const Code code = !service::may_use_log(view.grant, name) ? Code::topic_authorization_failed
                       : view.is_confirmed                     ? Code::none
                                                               : Code::not_leader_or_follower;
-    const state::NamedLog* topic = code == Code::none ? logs.find(name) : nullptr;
+    const state::Topic* topic = code == Code::none ? logs.find(name) : nullptr;
     response.results.push_back({name});
     auto& partitions = response.results.back().partitions;
     for (const std::int32_t index : indexes) {
@@ -164,7 +164,7 @@ struct DescribedTransaction {
 };
 
 DescribedTransaction describe_transaction(std::string_view name, const TransactionsView& view,
-                                          const state::Logs& logs) {
+                                          const state::Topics& logs) {
   if (service::refuse_transactional_id(view.grant, name))
     return {Code::transactional_id_authorization_failed, name};
   if (!view.is_confirmed) return {Code::not_coordinator, name};
@@ -180,7 +180,7 @@ DescribedTransaction describe_transaction(std::string_view name, const Transacti
     described.transaction_start_time_ms = static_cast<std::int64_t>(open->opened_wall_ms);
   std::map<std::string_view, std::vector<std::int32_t>> by_topic;
   for (const state::AddedPartition& added : view.table.partitions_of(id->current.id)) {
-    if (const state::Part* partition = logs.find(added.partition))
+    if (const state::Partition* partition = logs.find(added.partition))
       by_topic[logs.find(partition->log)->name].push_back(static_cast<std::int32_t>(partition->number));
   }
   for (auto& [topic, partitions] : by_topic) {
@@ -190,7 +190,7 @@ DescribedTransaction describe_transaction(std::string_view name, const Transacti
 }
 
 auto response_to(const DescribeTransactionsRequest& request, const TransactionsView& view,
-                 const state::Logs& logs) {
+                 const state::Topics& logs) {
   ResultsResponse<DescribedTransaction> response;
   std::set<std::string_view> seen;
   for (const std::string_view name : request.transactional_ids) {
@@ -240,7 +240,7 @@ struct ListTransactionsResponse {
 
 // Java asks every member, joins the lists, and fails on any other error than COORDINATOR_LOAD_IN_PROGRESS.
 ListTransactionsResponse response_to(const ListTransactionsRequest& request, const TransactionsView& view,
-                                     const state::Logs&) {
+                                     const state::Topics&) {
   constexpr std::array<std::string_view, 8> known_states = {
       "Empty",          "Ongoing",       "PrepareCommit", "PrepareAbort",
       "CompleteCommit", "CompleteAbort", "Dead",          "PrepareEpochFence"};
@@ -272,12 +272,12 @@ void respond_from_transactions(const ContextPtr& context, Request decoded) {
   const auto request = std::make_shared<const Request>(std::move(decoded));
   with_leader(context, [context, request, step = StepName::current()](bool is_confirmed) {
     step.begin();
-    const service::LogService& service = *context->service().logs();
+    const service::TopicService& service = *context->service().logs();
     const TransactionsView view{service.transactions(), service.batch_numbers(), context->grant(),
                                 is_confirmed, service.leadership().is_here()};
     const Cost cost{.records = request->records_in(view), .bytes = context->request_bytes()};
     respond_from_topics(context, service.logs(), cost,
-                        [request, view, version = context->version()](const state::Logs& logs) {
+                        [request, view, version = context->version()](const state::Topics& logs) {
                           auto response = response_to(*request, view, logs);
                           return encode(response, version);
                         });

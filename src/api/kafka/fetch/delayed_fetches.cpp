@@ -8,7 +8,7 @@ namespace bellwether::kafka {
 
 DelayedFetches::Queue::iterator DelayedFetches::add(FetchClock::time_point deadline,
                                                     std::shared_ptr<DelayedFetch> fetch,
-                                                    service::LogService& logs) {
+                                                    service::TopicService& logs) {
   if (!leadership_watch_) {
     leadership_watch_ = logs.watch_leadership([weak = weak_from_this()] {
       if (const auto self = weak.lock()) self->arm_timer(FetchClock::now());

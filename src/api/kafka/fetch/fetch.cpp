@@ -55,9 +55,9 @@ void keep_until_sent(Chunks& response, Reservation lease) {
   *last = Bytes(std::make_shared<std::pair<Bytes, Reservation>>(*last, std::move(lease)), last->span());
 }
 
-std::uint64_t lag_after(const service::PartsRead& read) {
+std::uint64_t lag_after(const service::ReadResult& read) {
   std::uint64_t lag = 0;
-  for (const service::PartRead& partition : read.parts)
+  for (const service::PartitionResult& partition : read.parts)
     lag += partition.span.next - std::min(partition.next, partition.span.next);
   return lag;
 }
@@ -176,7 +176,7 @@ class Fetch final : public DelayedFetch, public std::enable_shared_from_this<Fet
   }
 
   // Returns false if a partition was deleted or truncated since the validation.
-  bool add_spans(service::PartsRead& read) const {
+  bool add_spans(service::ReadResult& read) const {
     for (std::size_t at = 0; at < plan_.partitions.size(); ++at) {
       const auto span = logs_.span(plan_.partitions[at].part, context_->grant());
       if (!span || plan_.partitions[at].offset < span->first) return false;
@@ -185,11 +185,11 @@ class Fetch final : public DelayedFetch, public std::enable_shared_from_this<Fet
     return true;
   }
 
-  void read_ahead(const service::PartsRead& current) {
+  void read_ahead(const service::ReadResult& current) {
     if (plan_.partitions.size() > partitions_per_step || bytes_read(current) < read_ahead_bytes_min) return;
     std::vector<PlannedPartition> next;
     for (std::size_t at = 0; at < plan_.partitions.size(); ++at) {
-      service::PartFrom from = plan_.partitions[at];
+      service::ReadPosition from = plan_.partitions[at];
       from.offset = current.parts[at].next;
       if (from.offset < current.parts[at].span.end(from.isolation)) next.push_back({from, true});
     }
@@ -204,7 +204,7 @@ class Fetch final : public DelayedFetch, public std::enable_shared_from_this<Fet
 
   // An old consumer would ask for the same offset for ever if a partition's response had room only for markers.
   // Returns true if the read is repeated after them.
-  bool reads_past_markers(service::PartsRead& read) {
+  bool reads_past_markers(service::ReadResult& read) {
     const std::vector<std::size_t> passed = remove_markers(plan_.partitions, read);
     if (passed.empty() || counted_bytes_ > 0) return false;
     for (const std::size_t at : passed) terms_.markers_upto[plan_.partitions[at].part] = read.parts[at].next;
@@ -212,7 +212,7 @@ class Fetch final : public DelayedFetch, public std::enable_shared_from_this<Fet
     return true;
   }
 
-  void on_read(service::PartsRead read) {
+  void on_read(service::ReadResult read) {
     if (context_->is_gone()) return;
     std::vector<std::size_t> gaps;
     if (context_->version().number >= first_version_with_batches) {
@@ -231,20 +231,20 @@ class Fetch final : public DelayedFetch, public std::enable_shared_from_this<Fet
   }
 
   // If a partition was deleted or truncated meanwhile, the client's next request gets the error.
-  bool has_more(const service::PartsRead& read) const {
-    return std::ranges::any_of(read.parts, [this](const service::PartRead& partition) {
-      if (partition.fault != service::PartFault::none)
-        return partition.fault != service::PartFault::unreadable;
+  bool has_more(const service::ReadResult& read) const {
+    return std::ranges::any_of(read.parts, [this](const service::PartitionResult& partition) {
+      if (partition.fault != service::ReadError::none)
+        return partition.fault != service::ReadError::unreadable;
       return partition.next < partition.span.end(plan_.partitions.front().isolation);
     });
   }
 
   // A waiting fetch holds no records. It only counts their bytes, and reads them again once there are enough.
-  void wait(const service::PartsRead& read, std::size_t bytes) {
+  void wait(const service::ReadResult& read, std::size_t bytes) {
     counted_bytes_ = bytes;
-    std::vector<service::PartFrom> awaited;
+    std::vector<service::ReadPosition> awaited;
     for (std::size_t at = 0; at < plan_.partitions.size(); ++at) {
-      if (read.parts[at].fault != service::PartFault::none) continue;
+      if (read.parts[at].fault != service::ReadError::none) continue;
       awaited.emplace_back(plan_.partitions[at]).offset = read.parts[at].next;
       if (bytes > 0) terms_.counted_upto[awaited.back().part] = awaited.back().offset;
     }
@@ -265,7 +265,7 @@ class Fetch final : public DelayedFetch, public std::enable_shared_from_this<Fet
 
   // A partition may end in a gap that an older release has left unrecorded (LG13). Only an empty batch across
   // the gap lets a consumer reach the end.
-  void skip_gaps(const service::PartsRead& read, std::span<const std::size_t> gaps) {
+  void skip_gaps(const service::ReadResult& read, std::span<const std::size_t> gaps) {
     for (const std::size_t at : gaps)
       plan_.partitions[at].entry->records.all = {
           empty_batch(plan_.partitions[at].offset, read.parts[at].next)};
@@ -273,14 +273,14 @@ class Fetch final : public DelayedFetch, public std::enable_shared_from_this<Fet
 
   // The hash table has only the partitions with batches, since an allocation for each of thousands of others would
   // take milliseconds (CA1).
-  void add_batches(std::vector<StoredGroup> batches, RecordsBuilder& builder) {
-    std::unordered_map<PartId, FetchPartition*> partitions;
-    for (const StoredGroup& batch : batches) partitions.try_emplace(batch.part);
+  void add_batches(std::vector<StoredBatch> batches, RecordsBuilder& builder) {
+    std::unordered_map<PartitionId, FetchPartition*> partitions;
+    for (const StoredBatch& batch : batches) partitions.try_emplace(batch.part);
     for (const PlannedPartition& planned : plan_.partitions) {
       if (const auto found = partitions.find(planned.part); found != partitions.end())
         found->second = planned.entry;
     }
-    for (StoredGroup& batch : batches) {
+    for (StoredBatch& batch : batches) {
       FetchPartition& partition = *partitions.at(batch.part);
       // The records before a damaged entry are delivered first.
       partition.error_code = Code::none;
@@ -288,17 +288,17 @@ class Fetch final : public DelayedFetch, public std::enable_shared_from_this<Fet
     }
   }
 
-  void respond(service::PartsRead read, std::span<const std::size_t> gaps) {
+  void respond(service::ReadResult read, std::span<const std::size_t> gaps) {
     const Version version = context_->version();
     for (std::size_t at = 0; at < plan_.partitions.size(); ++at) {
       FetchPartition& partition = *plan_.partitions[at].entry;
-      if (read.parts[at].fault == service::PartFault::none)
+      if (read.parts[at].fault == service::ReadError::none)
         set_offsets(partition, plan_.partitions[at].part, read.parts[at].span, logs_.logs());
       // The consumer retries until the damage is repaired (S6). Clients know error 56 from version 6 on.
-      if (read.parts[at].fault == service::PartFault::unreadable)
+      if (read.parts[at].fault == service::ReadError::unreadable)
         partition.error_code = version.number >= 6 ? Code::kafka_storage_error : Code::not_leader_or_follower;
     }
-    for (const PartId id : plan_.redirected) consumer_.redirects.on_redirected(id);
+    for (const PartitionId id : plan_.redirected) consumer_.redirects.on_redirected(id);
     FetchFairness& fairness = consumer_.fairness;
     fairness.on_response(plan_.partitions, read);
     const bool lacked_memory =
@@ -329,7 +329,7 @@ class Fetch final : public DelayedFetch, public std::enable_shared_from_this<Fet
   const ContextPtr context_;
   FetchRequest request_;
   AllFetches& all_;
-  service::LogService& logs_ = *context_->service().logs();
+  service::TopicService& logs_ = *context_->service().logs();
   Consumer& consumer_ = *context_->client().consumer;
   const NodeId leader_ = logs_.leadership().leader;
   const StepName step_ = StepName::current();

@@ -12,24 +12,24 @@ namespace {
 constexpr Offset beyond_any_end = std::numeric_limits<Offset>::max();
 
 // Returns for each partition whether the read has given it a batch or an error.
-std::vector<bool> served_by(std::span<const PlannedPartition> all, const service::PartsRead& read) {
-  std::vector<PartId> with_batches;
-  for (const StoredGroup& batch : read.groups) with_batches.push_back(batch.part);
+std::vector<bool> served_by(std::span<const PlannedPartition> all, const service::ReadResult& read) {
+  std::vector<PartitionId> with_batches;
+  for (const StoredBatch& batch : read.groups) with_batches.push_back(batch.part);
   std::ranges::sort(with_batches);
   std::vector<bool> served(all.size());
   for (std::size_t at = 0; at < all.size(); ++at) {
-    const service::PartRead& partition = read.parts[at];
+    const service::PartitionResult& partition = read.parts[at];
     served[at] =
-        partition.fault != service::PartFault::none || std::ranges::binary_search(with_batches, all[at].part);
+        partition.fault != service::ReadError::none || std::ranges::binary_search(with_batches, all[at].part);
   }
   return served;
 }
 
 }  // namespace
 
-std::size_t bytes_read(const service::PartsRead& read) {
+std::size_t bytes_read(const service::ReadResult& read) {
   std::size_t bytes = 0;
-  for (const StoredGroup& batch : read.groups) bytes += batch.bytes.size();
+  for (const StoredBatch& batch : read.groups) bytes += batch.bytes.size();
   return bytes;
 }
 
@@ -46,32 +46,32 @@ std::optional<PlannedRead> FetchFairness::first_read(std::span<const PlannedPart
   if (has_responded_) bytes_max /= 2;
   if (chosen.empty()) return std::nullopt;
   PlannedRead read{{all.begin(), all.end()}, bytes_max};
-  for (service::PartFrom& partition : read.partitions) partition.offset = beyond_any_end;
+  for (service::ReadPosition& partition : read.partitions) partition.offset = beyond_any_end;
   for (const std::size_t at : chosen)
     read.partitions[at] = {all[at].part, all[at].offset,
                            std::min(all[at].bytes_max, bytes_max / chosen.size()), all[at].isolation};
   return read;
 }
 
-void FetchFairness::on_response(std::span<const PlannedPartition> all, const service::PartsRead& read) {
+void FetchFairness::on_response(std::span<const PlannedPartition> all, const service::ReadResult& read) {
   has_responded_ = true;
-  const auto has_more = [all](const service::PartRead& partition) {
+  const auto has_more = [all](const service::PartitionResult& partition) {
     return partition.next < partition.span.end(all.front().isolation);
   };
   if (std::ranges::none_of(read.parts, has_more)) return round_.clear();
   const std::vector<bool> served = served_by(all, read);
-  std::vector<PartId> left_out;
+  std::vector<PartitionId> left_out;
   for (std::size_t at = 0; at < all.size(); ++at) {
     if (!served[at] && has_more(read.parts[at])) left_out.push_back(all[at].part);
   }
   std::ranges::sort(left_out);
   // No partition joins a round that has begun, so every round ends.
-  std::vector<PartId> rest;
+  std::vector<PartitionId> rest;
   std::ranges::set_intersection(left_out, round_, std::back_inserter(rest));
   round_ = rest.empty() ? std::move(left_out) : std::move(rest);
 }
 
-PlannedRead second_read(std::span<const PlannedPartition> all, const service::PartsRead& first,
+PlannedRead second_read(std::span<const PlannedPartition> all, const service::ReadResult& first,
                         std::size_t bytes_max) {
   PlannedRead read{{all.begin(), all.end()}, bytes_max - std::min(bytes_max, bytes_read(first))};
   const std::vector<bool> served = served_by(all, first);
@@ -81,13 +81,13 @@ PlannedRead second_read(std::span<const PlannedPartition> all, const service::Pa
   return read;
 }
 
-service::PartsRead join_reads(std::span<const PlannedPartition> all, service::PartsRead first,
-                              std::optional<service::PartsRead> second, std::size_t bytes_max) {
+service::ReadResult join_reads(std::span<const PlannedPartition> all, service::ReadResult first,
+                              std::optional<service::ReadResult> second, std::size_t bytes_max) {
   // A read always returns its first batch, but only the first batch of a response may exceed the limit.
   if (second && !first.groups.empty() && bytes_read(first) + bytes_read(*second) > bytes_max) second.reset();
   const std::vector<bool> served = served_by(all, first);
   for (std::size_t at = 0; at < all.size(); ++at) {
-    service::PartRead& partition = first.parts[at];
+    service::PartitionResult& partition = first.parts[at];
     if (served[at]) continue;
     if (second) partition = second->parts[at];
     if (partition.next == beyond_any_end) partition.next = all[at].offset;

@@ -19,7 +19,7 @@ namespace bellwether::kafka {
 
 struct FetchPartition;
 
-struct PlannedPartition : service::PartFrom {
+struct PlannedPartition : service::ReadPosition {
   bool has_unread = false;
   // The partition's result goes to this entry of the request. A read ahead has none.
   FetchPartition* entry = nullptr;
@@ -27,7 +27,7 @@ struct PlannedPartition : service::PartFrom {
 
 // Each read lists all partitions of the fetch in the same order. Those to be skipped start past any end.
 struct PlannedRead {
-  std::vector<service::PartFrom> partitions;
+  std::vector<service::ReadPosition> partitions;
   std::size_t bytes_max = 0;
 };
 
@@ -36,7 +36,7 @@ class FetchFairness {
   // Returns nullopt if one read is enough.
   std::optional<PlannedRead> first_read(std::span<const PlannedPartition> all, std::size_t bytes_max) const;
   // Records which partitions the response leaves out.
-  void on_response(std::span<const PlannedPartition> all, const service::PartsRead& read);
+  void on_response(std::span<const PlannedPartition> all, const service::ReadResult& read);
 
   // If the last fetch got no memory in time, this is when it began to wait. The connection's next
   // fetch keeps that position in the queue.
@@ -44,18 +44,18 @@ class FetchFairness {
 
  private:
   // The partitions that still wait for their turn, in ascending order.
-  std::vector<PartId> round_;
+  std::vector<PartitionId> round_;
   bool has_responded_ = false;
 };
 
 // Returns the read that fills the rest of the response with the partitions that the first read did not serve.
-PlannedRead second_read(std::span<const PlannedPartition> all, const service::PartsRead& first,
+PlannedRead second_read(std::span<const PlannedPartition> all, const service::ReadResult& first,
                         std::size_t bytes_max);
 
 // Combines both results as if `all` had been read once. The second is dropped if it does not fit.
-service::PartsRead join_reads(std::span<const PlannedPartition> all, service::PartsRead first,
-                              std::optional<service::PartsRead> second, std::size_t bytes_max);
+service::ReadResult join_reads(std::span<const PlannedPartition> all, service::ReadResult first,
+                              std::optional<service::ReadResult> second, std::size_t bytes_max);
 
-std::size_t bytes_read(const service::PartsRead& read);
+std::size_t bytes_read(const service::ReadResult& read);
 
 }  // namespace bellwether::kafka

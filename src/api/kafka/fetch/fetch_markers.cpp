@@ -11,7 +11,7 @@ namespace bellwether::kafka {
 namespace {
 
 // No producer has the id 0, so the marker ends nobody's transaction.
-StoredGroup bridge_to(PartId partition, Offset next, std::uint64_t time_ms) {
+StoredBatch bridge_to(PartitionId partition, Offset next, std::uint64_t time_ms) {
   return {.part = partition,
           .offset = next - 1,
           .count = 1,
@@ -22,13 +22,13 @@ StoredGroup bridge_to(PartId partition, Offset next, std::uint64_t time_ms) {
 
 // Returns the positions in `from` of the partitions in which the read has moved on without a batch.
 std::vector<std::size_t> passed_without_batch(std::span<const PlannedPartition> from,
-                                              const service::PartsRead& read) {
-  std::unordered_set<PartId> with_batches;
-  for (const StoredGroup& batch : read.groups) with_batches.insert(batch.part);
+                                              const service::ReadResult& read) {
+  std::unordered_set<PartitionId> with_batches;
+  for (const StoredBatch& batch : read.groups) with_batches.insert(batch.part);
   std::vector<std::size_t> passed;
   for (std::size_t at = 0; at < from.size(); ++at) {
-    const service::PartRead& partition = read.parts[at];
-    if (partition.fault == service::PartFault::none && partition.next > from[at].offset &&
+    const service::PartitionResult& partition = read.parts[at];
+    if (partition.fault == service::ReadError::none && partition.next > from[at].offset &&
         !with_batches.contains(from[at].part))
       passed.push_back(at);
   }
@@ -37,12 +37,12 @@ std::vector<std::size_t> passed_without_batch(std::span<const PlannedPartition> 
 
 }  // namespace
 
-std::vector<std::size_t> bridge_omitted(std::span<const PlannedPartition> from, const state::Logs& logs,
-                                        service::PartsRead& read) {
+std::vector<std::size_t> bridge_omitted(std::span<const PlannedPartition> from, const state::Topics& logs,
+                                        service::ReadResult& read) {
   if (std::ranges::any_of(read.groups, records::is_omitted)) {
-    std::unordered_set<PartId> seen;
+    std::unordered_set<PartitionId> seen;
     for (std::size_t at = read.groups.size(); at-- > 0;) {
-      StoredGroup& batch = read.groups[at];
+      StoredBatch& batch = read.groups[at];
       if (seen.insert(batch.part).second && records::is_omitted(batch))
         batch = bridge_to(batch.part, batch.next(), batch.time_ms);
     }
@@ -50,7 +50,7 @@ std::vector<std::size_t> bridge_omitted(std::span<const PlannedPartition> from, 
   }
   std::vector<std::size_t> gaps;
   for (const std::size_t at : passed_without_batch(from, read)) {
-    const state::Part* part = logs.find(from[at].part);
+    const state::Partition* part = logs.find(from[at].part);
     if (part != nullptr && from[at].offset < part->copied_end()) {
       read.groups.push_back(bridge_to(part->id, part->gaps.lowest(read.parts[at].next), part->passed_ms));
     } else {
@@ -60,7 +60,7 @@ std::vector<std::size_t> bridge_omitted(std::span<const PlannedPartition> from, 
   return gaps;
 }
 
-std::vector<std::size_t> remove_markers(std::span<const PlannedPartition> from, service::PartsRead& read) {
+std::vector<std::size_t> remove_markers(std::span<const PlannedPartition> from, service::ReadResult& read) {
   if (std::erase_if(read.groups, std::not_fn(records::has_messages)) == 0) return {};
   std::vector<std::size_t> passed = passed_without_batch(from, read);
   std::erase_if(passed, [&read](std::size_t at) { return read.parts[at].next >= read.parts[at].span.next; });

@@ -8,7 +8,7 @@ namespace {
 class FetchPlanner {
  public:
   FetchPlanner(FetchRequest& request, const FetchTerms& terms, KnownPartitions& known,
-               const service::LogService& logs)
+               const service::TopicService& logs)
       : request_(request), terms_(terms), known_(known), logs_(logs) {}
 
   FetchPlan plan() && {
@@ -22,7 +22,7 @@ class FetchPlanner {
 
  private:
   void plan_topic(FetchTopic& topic) {
-    const state::NamedLog* stored =
+    const state::Topic* stored =
         terms_.is_by_id ? find_topic(logs_.logs(), topic.topic_id) : logs_.logs().find(topic.topic);
     const Code topic_error = validate_topic(stored, topic);
     is_listed_.assign(stored == nullptr ? 0 : stored->parts.size(), false);
@@ -45,7 +45,7 @@ class FetchPlanner {
   }
 
   // A session leaves out its quiet partitions, unless an error or a redirect may apply to them.
-  std::vector<FetchTopic> active_topics(const std::optional<std::vector<PartId>>& changed) {
+  std::vector<FetchTopic> active_topics(const std::optional<std::vector<PartitionId>>& changed) {
     FetchSession& session = known_.session;
     const bool serves =
         role_ == FetchRole::follower || (role_ == FetchRole::leader && preferred_follower_ == nobody);
@@ -54,9 +54,9 @@ class FetchPlanner {
       session.activate_all();
       return session.active_topics();
     }
-    for (const PartId id : *changed) {
-      const state::Part* partition = logs_.logs().find(id);
-      const state::NamedLog* topic = partition == nullptr ? nullptr : logs_.logs().find(partition->log);
+    for (const PartitionId id : *changed) {
+      const state::Partition* partition = logs_.logs().find(id);
+      const state::Topic* topic = partition == nullptr ? nullptr : logs_.logs().find(partition->log);
       if (topic != nullptr) {
         session.activate(topic->name, uuid_of(*topic), static_cast<std::int32_t>(partition->number));
       } else {
@@ -67,11 +67,11 @@ class FetchPlanner {
     return session.active_topics();
   }
 
-  Code validate_topic(const state::NamedLog* stored, const FetchTopic& topic) const {
+  Code validate_topic(const state::Topic* stored, const FetchTopic& topic) const {
     const bool serves = role_ != FetchRole::none;
     if (terms_.is_by_id && stored == nullptr)
       return serves ? Code::unknown_topic_id : Code::not_leader_or_follower;
-    const service::OfLog need{access::Right::read,
+    const service::OfTopic need{access::Right::read,
                               stored == nullptr ? topic.topic : std::string_view(stored->name)};
     if (service::refuse(terms_.grant, need)) return Code::topic_authorization_failed;
     return serves ? Code::none : Code::not_leader_or_follower;
@@ -83,7 +83,7 @@ class FetchPlanner {
     return Code::none;
   }
 
-  Code validate_partition(const state::NamedLog* topic, FetchPartition& partition) {
+  Code validate_partition(const state::Topic* topic, FetchPartition& partition) {
     if (role_ == FetchRole::other_follower) return redirect(partition, logs_.leadership().leader);
     const auto id = find_partition(topic, partition.partition_index);
     if (!id) return Code::unknown_topic_or_partition;
@@ -92,7 +92,7 @@ class FetchPlanner {
     return partition.is_quiet ? Code::none : look_up(*id, partition, redirects);
   }
 
-  Code look_up(PartId id, FetchPartition& partition, bool redirects) {
+  Code look_up(PartitionId id, FetchPartition& partition, bool redirects) {
     const auto span = logs_.span(id, terms_.grant);
     if (!span) return Code::unknown_topic_or_partition;
     set_offsets(partition, id, *span, logs_.logs());
@@ -115,14 +115,14 @@ class FetchPlanner {
     is_listed_[index] = true;
     const auto isolation =
         request_.isolation_level == 0 ? service::Isolation::uncommitted : service::Isolation::committed;
-    const service::PartFrom from{id, resumed_at(id, offset),
+    const service::ReadPosition from{id, resumed_at(id, offset),
                                  static_cast<std::size_t>(std::max(partition.partition_max_bytes, 0)),
                                  isolation};
     plan_.partitions.push_back({from, from.offset < span->end(isolation), &partition});
     return Code::none;
   }
 
-  Offset resumed_at(PartId id, Offset requested) const {
+  Offset resumed_at(PartitionId id, Offset requested) const {
     if (const auto counted = terms_.counted_upto.find(id); counted != terms_.counted_upto.end())
       return counted->second;
     const auto passed = terms_.markers_upto.find(id);
@@ -132,7 +132,7 @@ class FetchPlanner {
   FetchRequest& request_;
   const FetchTerms& terms_;
   KnownPartitions& known_;
-  const service::LogService& logs_;
+  const service::TopicService& logs_;
   const FetchRole role_ =
       terms_.confirmation == Confirmation::failed ? FetchRole::none : role_for(request_.rack_id, logs_);
   const NodeId preferred_follower_ = role_ == FetchRole::leader
@@ -146,12 +146,12 @@ class FetchPlanner {
 }  // namespace
 
 FetchPlan plan_fetch(FetchRequest& request, const FetchTerms& terms, KnownPartitions& known,
-                     const service::LogService& logs) {
+                     const service::TopicService& logs) {
   return FetchPlanner(request, terms, known, logs).plan();
 }
 
-void set_offsets(FetchPartition& partition, PartId id, const service::PartSpan& span,
-                 const state::Logs& topics) {
+void set_offsets(FetchPartition& partition, PartitionId id, const service::PartitionBounds& span,
+                 const state::Topics& topics) {
   partition.log_start_offset = static_cast<std::int64_t>(span.first);
   // A consumer within a gap at the end has read everything, which it concludes from equal offsets.
   const auto shown_end = [&](service::Isolation of) {

@@ -31,14 +31,14 @@ struct FetchTerms {
   std::size_t partition_count = 0;
   Confirmation confirmation = Confirmation::none;
   // A waiting request has counted the bytes of these partitions up to this offset.
-  std::unordered_map<PartId, Offset> counted_upto = {};
+  std::unordered_map<PartitionId, Offset> counted_upto = {};
   // These partitions have only markers from their fetch_offset up to this offset.
-  std::unordered_map<PartId, Offset> markers_upto = {};
+  std::unordered_map<PartitionId, Offset> markers_upto = {};
 };
 
 struct FetchPlan {
   std::vector<PlannedPartition> partitions;
-  std::vector<PartId> redirected;
+  std::vector<PartitionId> redirected;
   bool has_quiet = false;
   // A redirect counts as an error here, because it is not delayed either.
   bool has_error = false;
@@ -48,9 +48,9 @@ struct FetchPlan {
 
 // Also sets the errors and offsets in `request` that are known without reading.
 FetchPlan plan_fetch(FetchRequest& request, const FetchTerms& terms, KnownPartitions& known,
-                     const service::LogService& logs);
+                     const service::TopicService& logs);
 
-void set_offsets(FetchPartition& partition, PartId id, const service::PartSpan& span,
-                 const state::Logs& topics);
+void set_offsets(FetchPartition& partition, PartitionId id, const service::PartitionBounds& span,
+                 const state::Topics& topics);
 
 }  // namespace bellwether::kafka

@@ -17,7 +17,7 @@ constexpr int responses_after_wrong_guess = 8;
 
 class RunningRead : public std::enable_shared_from_this<RunningRead> {
  public:
-  using Done = std::function<void(std::optional<service::PartsRead>)>;
+  using Done = std::function<void(std::optional<service::ReadResult>)>;
 
   RunningRead(FetchRead read, Done done) : read_(std::move(read)), done_(std::move(done)) {}
 
@@ -27,7 +27,7 @@ class RunningRead : public std::enable_shared_from_this<RunningRead> {
   }
 
  private:
-  void read(PlannedRead planned, void (RunningRead::*then)(service::PartsRead)) {
+  void read(PlannedRead planned, void (RunningRead::*then)(service::ReadResult)) {
     service::ReadLimits bounds = read_.limits;
     bounds.bytes_max = planned.bytes_max;
     bounds.is_follow_up = !first_.groups.empty();
@@ -43,28 +43,28 @@ class RunningRead : public std::enable_shared_from_this<RunningRead> {
                     });
   }
 
-  void on_first(service::PartsRead first) {
+  void on_first(service::ReadResult first) {
     first_ = std::move(first);
     PlannedRead others = second_read(read_.partitions, first_, read_.limits.bytes_max);
     if (others.bytes_max > 0) return read(std::move(others), &RunningRead::on_second);
     finish(join_reads(read_.partitions, std::move(first_), std::nullopt, read_.limits.bytes_max));
   }
 
-  void on_second(service::PartsRead second) {
+  void on_second(service::ReadResult second) {
     finish(join_reads(read_.partitions, std::move(first_), std::move(second), read_.limits.bytes_max));
   }
 
-  void finish(service::PartsRead all) { done_(std::move(all)); }
+  void finish(service::ReadResult all) { done_(std::move(all)); }
 
   FetchRead read_;
   const Done done_;
   const StepName step_ = StepName::current();
-  service::PartsRead first_;
+  service::ReadResult first_;
 };
 
 }  // namespace
 
-void run_read(FetchRead read, std::function<void(std::optional<service::PartsRead>)> done) {
+void run_read(FetchRead read, std::function<void(std::optional<service::ReadResult>)> done) {
   std::make_shared<RunningRead>(std::move(read), std::move(done))->start();
 }
 
@@ -99,29 +99,29 @@ void ReadAhead::start(FetchRead read, transport::Semaphore::Permit share) {
   run_read(std::move(read), std::move(done));
 }
 
-std::optional<service::PartsRead> ReadAhead::take(std::span<const PlannedPartition> partitions) {
+std::optional<service::ReadResult> ReadAhead::take(std::span<const PlannedPartition> partitions) {
   const auto pending = std::exchange(pending_, nullptr);
   if (!pending) return std::nullopt;
   responses_to_skip_ = responses_after_wrong_guess;
-  const auto has_fault = [](const service::PartRead& part) { return part.fault != service::PartFault::none; };
+  const auto has_fault = [](const service::PartitionResult& part) { return part.fault != service::ReadError::none; };
   if (!pending->result || std::ranges::any_of(pending->result->parts, has_fault)) return std::nullopt;
 
-  service::PartsRead read = *std::move(pending->result);
-  const std::vector<service::PartRead> guessed = std::exchange(read.parts, {});
-  std::unordered_map<PartId, std::size_t> unused;
+  service::ReadResult read = *std::move(pending->result);
+  const std::vector<service::PartitionResult> guessed = std::exchange(read.parts, {});
+  std::unordered_map<PartitionId, std::size_t> unused;
   for (std::size_t at = 0; at < guessed.size(); ++at) unused[pending->partitions[at].part] = at;
-  for (const service::PartFrom& from : partitions) {
+  for (const service::ReadPosition& from : partitions) {
     read.parts.emplace_back().next = from.offset;
     const auto found = unused.find(from.part);
     if (found == unused.end()) continue;
-    const service::PartFrom& guess = pending->partitions[found->second];
+    const service::ReadPosition& guess = pending->partitions[found->second];
     if (guess.offset != from.offset || guess.bytes_max != from.bytes_max || guess.isolation != from.isolation)
       continue;
     read.parts.back().next = guessed[found->second].next;
     unused.erase(found);
   }
   const std::size_t guessed_bytes = bytes_read(read);
-  std::erase_if(read.groups, [&](const StoredGroup& batch) { return unused.contains(batch.part); });
+  std::erase_if(read.groups, [&](const StoredBatch& batch) { return unused.contains(batch.part); });
   if (read.groups.empty()) return std::nullopt;
   if (2 * bytes_read(read) > guessed_bytes) responses_to_skip_ = 0;
   return read;

@@ -20,7 +20,7 @@ namespace bellwether::kafka {
 constexpr std::size_t partitions_per_step = 1024;
 
 struct FetchRead {
-  service::LogService& logs;
+  service::TopicService& logs;
   asio::any_io_executor executor;
   service::GrantPtr grant;
   std::vector<PlannedPartition> partitions;
@@ -30,7 +30,7 @@ struct FetchRead {
 };
 
 // Calls `done` with nullopt if the node is stopping.
-void run_read(FetchRead read, std::function<void(std::optional<service::PartsRead>)> done);
+void run_read(FetchRead read, std::function<void(std::optional<service::ReadResult>)> done);
 
 // Reads a connection's next response from the disk while the client processes the current one.
 class ReadAhead {
@@ -47,13 +47,13 @@ class ReadAhead {
   }
   // Returns the batches of those partitions that are requested exactly as they were guessed, as the result of
   // reading `partitions`, but without their spans. Returns nullopt if there are none.
-  std::optional<service::PartsRead> take(std::span<const PlannedPartition> partitions);
+  std::optional<service::ReadResult> take(std::span<const PlannedPartition> partitions);
 
  private:
   struct Pending {
     std::vector<PlannedPartition> partitions;
     transport::Semaphore::Permit share;
-    std::optional<service::PartsRead> result;
+    std::optional<service::ReadResult> result;
     std::optional<transport::Deadline> expiry;
   };
 

@@ -24,7 +24,7 @@ constexpr std::size_t growth_in_batch_bytes = 12;
 
 std::size_t size_of_limit(std::int32_t bytes) { return static_cast<std::size_t>(std::max(bytes, 0)); }
 
-std::uint32_t skipped_in(const StoredGroup& stored, const FetchPartition& partition) {
+std::uint32_t skipped_in(const StoredBatch& stored, const FetchPartition& partition) {
   const auto from = static_cast<Offset>(partition.fetch_offset);
   return static_cast<std::uint32_t>(from - std::min(from, stored.offset));
 }
@@ -50,9 +50,9 @@ Bytes empty_batch(Offset first, Offset next) {
 
 class PlainBatch {
  public:
-  explicit PlainBatch(StoredGroup stored) : stored_(std::move(stored)) {}
+  explicit PlainBatch(StoredBatch stored) : stored_(std::move(stored)) {}
 
-  bool is_of(const StoredGroup& stored) const {
+  bool is_of(const StoredBatch& stored) const {
     return stored.part == stored_.part && stored.offset == stored_.offset;
   }
   // The first thread that calls this builds the batch.
@@ -66,19 +66,19 @@ class PlainBatch {
   }
 
  private:
-  StoredGroup stored_;
+  StoredBatch stored_;
   std::once_flag made_;
   Bytes bytes_;
 };
 
-std::shared_ptr<PlainBatch> PlainBatches::of(const StoredGroup& stored) {
+std::shared_ptr<PlainBatch> PlainBatches::of(const StoredBatch& stored) {
   std::weak_ptr<PlainBatch>& slot = recent_[(stored.offset + number(stored.part)) % recent_.size()];
   auto batch = slot.lock();
   if (!batch || !batch->is_of(stored)) slot = batch = std::make_shared<PlainBatch>(stored);
   return batch;
 }
 
-void RecordsBuilder::add(StoredGroup stored, FetchPartition& partition, PlainBatches& shared) {
+void RecordsBuilder::add(StoredBatch stored, FetchPartition& partition, PlainBatches& shared) {
   const std::size_t bytes = stored.bytes.size();
   const bool has_batches = version_ >= first_version_with_batches;
   if (!stored.is_record_batch) {
@@ -139,7 +139,7 @@ void RecordsBuilder::build() const {
 
 // A converted batch ends before the first record that does not fit, but has at least one record.
 RecordsBuilder::Converted RecordsBuilder::convert(const Item& item, std::size_t bytes_left) const {
-  const StoredGroup& stored = item.stored;
+  const StoredBatch& stored = item.stored;
   if (item.shared) return {Bytes(item.shared, item.shared->bytes().span())};
   const bool has_batches = version_ >= first_version_with_batches;
   if (stored.is_record_batch && has_batches) return {.bytes = stored.bytes, .needs_head = true};

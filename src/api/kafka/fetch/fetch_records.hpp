@@ -30,7 +30,7 @@ class PlainBatch;
 // converted batch for as long as any response holds it (KA9).
 class PlainBatches {
  public:
-  std::shared_ptr<PlainBatch> of(const StoredGroup& stored);
+  std::shared_ptr<PlainBatch> of(const StoredBatch& stored);
 
  private:
   std::array<std::weak_ptr<PlainBatch>, 61> recent_;
@@ -41,14 +41,14 @@ class RecordsBuilder {
   RecordsBuilder(std::int16_t version, std::size_t bytes_max) : version_(version), bytes_max_(bytes_max) {}
 
   // A partition's batches must be added in order. `partition` must not move until build() has returned.
-  void add(StoredGroup stored, FetchPartition& partition, PlainBatches& shared);
+  void add(StoredBatch stored, FetchPartition& partition, PlainBatches& shared);
   const Cost& cost() const { return cost_; }
   // Fills FetchPartition::records.
   void build() const;
 
  private:
   struct Item {
-    StoredGroup stored;
+    StoredBatch stored;
     FetchPartition* partition = nullptr;
     std::shared_ptr<PlainBatch> shared;
   };

@@ -4,7 +4,7 @@
 
 namespace bellwether::kafka {
 
-FetchRole role_for(std::string_view rack, const service::LogService& logs) {
+FetchRole role_for(std::string_view rack, const service::TopicService& logs) {
   const auto leadership = logs.leadership();
   if (leadership.is_here()) return FetchRole::leader;
   if (rack.empty() || leadership.leader == nobody) return FetchRole::none;
@@ -15,7 +15,7 @@ FetchRole role_for(std::string_view rack, const service::LogService& logs) {
 }
 
 // Learners are left out, because the Java client reads only from the replicas that Metadata lists.
-NodeId FetchRedirects::choose(std::string_view rack, const service::LogService& logs,
+NodeId FetchRedirects::choose(std::string_view rack, const service::TopicService& logs,
                               std::chrono::steady_clock::time_point now) {
   if (rack.empty()) return nobody;
   if (redirected_.empty() || now - cleared_at_ >= std::chrono::minutes(1)) {
@@ -32,7 +32,7 @@ NodeId FetchRedirects::choose(std::string_view rack, const service::LogService& 
   return chosen == self ? nobody : chosen;
 }
 
-void FetchRedirects::on_redirected(PartId id) {
+void FetchRedirects::on_redirected(PartitionId id) {
   redirected_.resize(bits);
   redirected_[bit_of(id)] = true;
 }

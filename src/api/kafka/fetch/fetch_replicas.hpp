@@ -20,7 +20,7 @@ enum class FetchRole {
   none,
 };
 
-FetchRole role_for(std::string_view rack, const service::LogService& logs);
+FetchRole role_for(std::string_view rack, const service::TopicService& logs);
 
 // Each connection to the leader has one of these.
 class FetchRedirects {
@@ -29,16 +29,16 @@ class FetchRedirects {
   explicit FetchRedirects(std::uint64_t seed) : seed_(seed) {}
 
   // Returns the follower that the consumer should read from, or `nobody`.
-  NodeId choose(std::string_view rack, const service::LogService& logs,
+  NodeId choose(std::string_view rack, const service::TopicService& logs,
                 std::chrono::steady_clock::time_point now);
   // A partition that comes back soon could not be read at the follower, so the leader serves it.
-  bool was_redirected(PartId id) const { return !redirected_.empty() && redirected_[bit_of(id)]; }
-  void on_redirected(PartId id);
+  bool was_redirected(PartitionId id) const { return !redirected_.empty() && redirected_[bit_of(id)]; }
+  void on_redirected(PartitionId id);
 
  private:
   // A partition that shares its bit with another one merely stays at the leader for a while.
   static constexpr std::size_t bits = 16'384;
-  static std::size_t bit_of(PartId id) { return number(id) % bits; }
+  static std::size_t bit_of(PartitionId id) { return number(id) % bits; }
 
   const std::uint64_t seed_;
   std::vector<bool> redirected_;

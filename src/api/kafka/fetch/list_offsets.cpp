@@ -71,8 +71,8 @@ struct ListOffsetsRequest {
 };
 using ListOffsetsResponse = ResultsResponse<ListOffsetsTopic, 2>;
 
-Code code_of_search(service::PartFault fault) {
-  return fault == service::PartFault::unreadable ? Code::kafka_storage_error : Code::not_leader_or_follower;
+Code code_of_search(service::ReadError fault) {
+  return fault == service::ReadError::unreadable ? Code::kafka_storage_error : Code::not_leader_or_follower;
 }
 
 class ListOffsets : public std::enable_shared_from_this<ListOffsets> {
@@ -93,10 +93,10 @@ class ListOffsets : public std::enable_shared_from_this<ListOffsets> {
  private:
   void resolve(bool is_confirmed) {
     for (ListOffsetsTopic& topic : request_.topics) {
-      const state::NamedLog* stored_topic = logs_.logs().find(topic.name);
+      const state::Topic* stored_topic = logs_.logs().find(topic.name);
       const bool may_use = service::may_use_log(context_->grant(), topic.name);
       const bool may_read =
-          !service::refuse(context_->grant(), service::OfLog{access::Right::read, topic.name});
+          !service::refuse(context_->grant(), service::OfTopic{access::Right::read, topic.name});
       cost_.records += 1 + topic.partitions.size();
       for (ListOffsetsPartition& partition : topic.partitions) {
         if (partition.is_search() ? !may_read : !may_use) {
@@ -124,7 +124,7 @@ class ListOffsets : public std::enable_shared_from_this<ListOffsets> {
                  });
   }
 
-  Code resolve_partition(const state::NamedLog* topic, ListOffsetsPartition& partition) {
+  Code resolve_partition(const state::Topic* topic, ListOffsetsPartition& partition) {
     const auto id = find_partition(topic, partition.partition_index);
     const auto span = id ? logs_.span(*id, context_->grant()) : std::nullopt;
     if (!span) return Code::unknown_topic_or_partition;
@@ -145,7 +145,7 @@ class ListOffsets : public std::enable_shared_from_this<ListOffsets> {
   }
 
   // As in Kafka, a search looks at all records, and a committed one has no result beyond the last stable offset.
-  bool is_held_back(PartId id, std::int64_t offset) const {
+  bool is_held_back(PartitionId id, std::int64_t offset) const {
     const auto span = request_.reads_committed() ? logs_.span(id, context_->grant()) : std::nullopt;
     return span && std::cmp_greater_equal(offset, span->stable());
   }
@@ -154,7 +154,7 @@ class ListOffsets : public std::enable_shared_from_this<ListOffsets> {
   void on_results(std::size_t first, const std::vector<TimeResult>& results) {
     for (std::size_t at = 0; at < results.size(); ++at) {
       ListOffsetsPartition& partition = *searched_[first + at];
-      if (results[at].fault != service::PartFault::none) {
+      if (results[at].fault != service::ReadError::none) {
         partition.error_code = code_of_search(results[at].fault);
         continue;
       }
@@ -171,10 +171,10 @@ class ListOffsets : public std::enable_shared_from_this<ListOffsets> {
   const ContextPtr context_;
   const std::shared_ptr<TimeIndex> index_;
   ListOffsetsRequest request_;
-  service::LogService& logs_;
+  service::TopicService& logs_;
   const StepName step_ = StepName::current();
   Cost cost_;
-  std::unordered_set<PartId> searched_ids_;
+  std::unordered_set<PartitionId> searched_ids_;
   // These two vectors are parallel.
   std::vector<TimeQuery> queries_;
   std::vector<ListOffsetsPartition*> searched_;

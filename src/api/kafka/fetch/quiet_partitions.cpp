@@ -5,10 +5,10 @@
 namespace bellwether::kafka {
 
 // Retention moves a partition's start without waking anybody, so nothing is remembered for long.
-std::optional<std::vector<PartId>> QuietPartitions::begin(std::chrono::steady_clock::time_point now) {
+std::optional<std::vector<PartitionId>> QuietPartitions::begin(std::chrono::steady_clock::time_point now) {
   woken_ = nullptr;
   last_ = nullptr;
-  std::vector<PartId> changed = std::exchange(changed_, {});
+  std::vector<PartitionId> changed = std::exchange(changed_, {});
   if (now - cleared_at_ < std::chrono::seconds(1)) return changed;
   cleared_at_ = now;
   blocks_.clear();
@@ -21,7 +21,7 @@ QuietPartitions::Block* QuietPartitions::find(std::uint32_t key) {
   return last_ = found == blocks_.end() ? nullptr : &found->second;
 }
 
-bool QuietPartitions::add(PartId id, const FetchPartition& partition, transport::Semaphore& memory) {
+bool QuietPartitions::add(PartitionId id, const FetchPartition& partition, transport::Semaphore& memory) {
   // This includes the block's wait.
   constexpr std::size_t block_bytes = 1280;
   const std::uint32_t key = number(id) / block_partitions;
@@ -37,9 +37,9 @@ bool QuietPartitions::add(PartId id, const FetchPartition& partition, transport:
   return true;
 }
 
-void QuietPartitions::watch(service::LogService& logs, const service::GrantPtr& grant) {
+void QuietPartitions::watch(service::TopicService& logs, const service::GrantPtr& grant) {
   constexpr int blocks_per_step = 128;
-  std::vector<service::PartFrom> ends;
+  std::vector<service::ReadPosition> ends;
   for (int left = blocks_per_step; left > 0 && has_unwatched(); --left) {
     const std::uint32_t key = unwatched_.back();
     unwatched_.pop_back();
@@ -51,7 +51,7 @@ void QuietPartitions::watch(service::LogService& logs, const service::GrantPtr& 
     for (std::uint32_t at = 0; at < block_partitions; ++at) {
       const std::int64_t end = block.partitions[at].end;
       if (end < 0) continue;
-      ends.push_back({.part = PartId{key * block_partitions + at},
+      ends.push_back({.part = PartitionId{key * block_partitions + at},
                       .offset = static_cast<Offset>(end),
                       .isolation = service::Isolation::uncommitted});
     }
@@ -63,7 +63,7 @@ void QuietPartitions::watch(service::LogService& logs, const service::GrantPtr& 
 void QuietPartitions::on_change(std::uint32_t key) {
   const auto removed = blocks_.extract(key);
   for (std::uint32_t at = 0; at < block_partitions; ++at) {
-    if (removed.mapped().partitions[at].end >= 0) changed_.push_back(PartId{key * block_partitions + at});
+    if (removed.mapped().partitions[at].end >= 0) changed_.push_back(PartitionId{key * block_partitions + at});
   }
   wake_if_changed();
 }

@@ -29,10 +29,10 @@ class QuietPartitions {
   // A validation calls begin(), then fill() or add() for each partition, and then watch() until none is
   // unwatched. A change in between is not missed, because a wait for an outdated offset ends at once.
   // begin() returns the partitions that have stopped being quiet since its last call, or nullopt if all have.
-  std::optional<std::vector<PartId>> begin(std::chrono::steady_clock::time_point now);
+  std::optional<std::vector<PartitionId>> begin(std::chrono::steady_clock::time_point now);
   // Sets the partition's offsets and returns true if it is known to end at its fetch_offset.
   // It is inline, because it runs for every partition of every request without a session.
-  bool fill(PartId id, FetchPartition& partition) {
+  bool fill(PartitionId id, FetchPartition& partition) {
     const std::uint32_t key = number(id) / block_partitions;
     const Block* block = last_ != nullptr && key == last_key_ ? last_ : find(key);
     if (block == nullptr) return false;
@@ -44,10 +44,10 @@ class QuietPartitions {
   }
   // Takes a partition that ends at its fetch_offset, and has no open transaction.
   // Returns false if there is no memory for it.
-  bool add(PartId id, const FetchPartition& partition, transport::Semaphore& memory);
+  bool add(PartitionId id, const FetchPartition& partition, transport::Semaphore& memory);
   bool has_unwatched() const { return !unwatched_.empty(); }
   // Watches as many of the added partitions as fit into one step (CA1).
-  void watch(service::LogService& logs, const service::GrantPtr& grant);
+  void watch(service::TopicService& logs, const service::GrantPtr& grant);
 
   // Calls `woken` once, possibly at once, when a partition has changed since begin().
   void wait(std::function<void()> woken);
@@ -75,7 +75,7 @@ class QuietPartitions {
   Block* last_ = nullptr;
   std::uint32_t last_key_ = 0;
   std::chrono::steady_clock::time_point cleared_at_;
-  std::vector<PartId> changed_;
+  std::vector<PartitionId> changed_;
   std::function<void()> woken_;
 };
 

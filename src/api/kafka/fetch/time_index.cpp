@@ -28,7 +28,7 @@ void remove_one_range(std::vector<TimeIndex::Range>& ranges) {
 
 }  // namespace
 
-void TimeIndex::add(PartId partition, Range range) {
+void TimeIndex::add(PartitionId partition, Range range) {
   if (range.first >= range.next) return;
   // Clearing the whole index is the only way in which deleted partitions leave it.
   if (partitions_.size() > 2 * bellwether::limits::parts_max) partitions_.clear();
@@ -41,7 +41,7 @@ void TimeIndex::add(PartId partition, Range range) {
   if (ranges.size() > ranges_max) remove_one_range(ranges);
 }
 
-Offset TimeIndex::skip_older(PartId partition, Offset offset, std::int64_t time_ms) const {
+Offset TimeIndex::skip_older(PartitionId partition, Offset offset, std::int64_t time_ms) const {
   const auto found = partitions_.find(partition);
   if (found == partitions_.end()) return offset;
   const std::vector<Range>& ranges = found->second;
@@ -51,7 +51,7 @@ Offset TimeIndex::skip_older(PartId partition, Offset offset, std::int64_t time_
   return offset;
 }
 
-void TimeIndex::forget_before(PartId partition, Offset first) {
+void TimeIndex::forget_before(PartitionId partition, Offset first) {
   const auto found = partitions_.find(partition);
   if (found == partitions_.end()) return;
   std::vector<Range>& ranges = found->second;

@@ -9,7 +9,7 @@
 #include <unordered_map>
 #include <vector>
 
-#include "protocol/ids.hpp"
+#include "protocol/topic_ids.hpp"
 
 namespace bellwether::kafka {
 
@@ -24,16 +24,16 @@ class TimeIndex {
     std::int64_t time_ms_max = -1;
   };
 
-  void add(PartId partition, Range range);
+  void add(PartitionId partition, Range range);
   // Returns the first offset at or after `offset` whose record may have a timestamp of at least `time_ms`.
-  Offset skip_older(PartId partition, Offset offset, std::int64_t time_ms) const;
-  void forget_before(PartId partition, Offset first);
+  Offset skip_older(PartitionId partition, Offset offset, std::int64_t time_ms) const;
+  void forget_before(PartitionId partition, Offset first);
   // Clears the index when the epoch changes, because a forced recovery may reuse the id of a lost partition.
   void set_epoch(std::int64_t epoch);
 
  private:
   // A partition's ranges are sorted and do not overlap.
-  std::unordered_map<PartId, std::vector<Range>> partitions_;
+  std::unordered_map<PartitionId, std::vector<Range>> partitions_;
   std::int64_t epoch_ = -1;
 };
 

@@ -29,8 +29,8 @@ struct TimeCursor {
     done,
   };
 
-  PartId partition{};
-  service::PartSpan span;
+  PartitionId partition{};
+  service::PartitionBounds span;
   std::size_t query = 0;
   Goal goal = Goal::first_match;
   Offset offset = 0;
@@ -40,7 +40,7 @@ struct TimeCursor {
   // The range that the current read has covered.
   TimeIndex::Range seen = {};
 
-  void finish(service::PartFault fault) {
+  void finish(service::ReadError fault) {
     result.fault = fault;
     goal = Goal::done;
   }
@@ -48,10 +48,10 @@ struct TimeCursor {
   // `time_ms` is the timestamp of the records in [offset, next), or an upper bound if it is below wanted_ms.
   void visit(Offset next, std::int64_t time_ms) {
     if (time_ms >= wanted_ms) {
-      result = {service::PartFault::none, static_cast<std::int64_t>(offset), time_ms};
+      result = {service::ReadError::none, static_cast<std::int64_t>(offset), time_ms};
       if (goal == Goal::first_match ||
           (goal == Goal::greatest && time_ms == std::numeric_limits<std::int64_t>::max()))
-        return finish(service::PartFault::none);
+        return finish(service::ReadError::none);
       if (goal == Goal::greatest) wanted_ms = time_ms + 1;
     }
     offset = seen.next = next;
@@ -60,7 +60,7 @@ struct TimeCursor {
 };
 
 // Returns a batch's maximum timestamp if it rules out, or applies to, all of the batch's records.
-std::optional<std::int64_t> time_of_batch(const StoredGroup& stored, std::int64_t wanted_ms) {
+std::optional<std::int64_t> time_of_batch(const StoredBatch& stored, std::int64_t wanted_ms) {
   if (!stored.is_record_batch) return static_cast<std::int64_t>(stored.time_ms);
   const auto header = records::read_header(stored.bytes.span());
   if (!header) return records::no_time;
@@ -72,7 +72,7 @@ std::optional<std::int64_t> time_of_batch(const StoredGroup& stored, std::int64_
 }
 
 // Returns the number of bytes that were decompressed.
-std::size_t search_batch(const StoredGroup& stored, TimeCursor& cursor) {
+std::size_t search_batch(const StoredBatch& stored, TimeCursor& cursor) {
   cursor.offset = std::max(cursor.offset, stored.offset);
   if (const auto time_ms = time_of_batch(stored, cursor.wanted_ms)) {
     cursor.visit(stored.next(), *time_ms);
@@ -89,14 +89,14 @@ std::size_t search_batch(const StoredGroup& stored, TimeCursor& cursor) {
 }
 
 // `read` has one partition for each cursor.
-void search_read(const service::PartsRead& read, std::vector<TimeCursor>& cursors) {
-  std::unordered_map<PartId, TimeCursor*> by_partition;
+void search_read(const service::ReadResult& read, std::vector<TimeCursor>& cursors) {
+  std::unordered_map<PartitionId, TimeCursor*> by_partition;
   for (TimeCursor& cursor : cursors) {
     cursor.seen = {cursor.offset, cursor.offset};
     by_partition.emplace(cursor.partition, &cursor);
   }
   std::size_t decompressed_bytes = 0;
-  for (const StoredGroup& stored : read.groups) {
+  for (const StoredBatch& stored : read.groups) {
     // Small batches may expand enormously. The rest is read again later, so other connections get the worker.
     if (decompressed_bytes >= records::unpacked_bytes_max) return;
     TimeCursor& cursor = *by_partition.at(stored.part);
@@ -104,11 +104,11 @@ void search_read(const service::PartsRead& read, std::vector<TimeCursor>& cursor
   }
   for (std::size_t at = 0; at < cursors.size(); ++at) {
     TimeCursor& cursor = cursors[at];
-    const service::PartRead& partition = read.parts[at];
+    const service::PartitionResult& partition = read.parts[at];
     if (cursor.goal == TimeCursor::Goal::done) continue;
-    if (partition.fault == service::PartFault::dropped) {
+    if (partition.fault == service::ReadError::dropped) {
       cursor.offset = partition.span.first;
-    } else if (partition.fault != service::PartFault::none) {
+    } else if (partition.fault != service::ReadError::none) {
       cursor.finish(partition.fault);
     } else {
       cursor.offset = cursor.seen.next = std::max(cursor.offset, partition.next);
@@ -178,7 +178,7 @@ class TimeSearch : public std::enable_shared_from_this<TimeSearch> {
 
   void read() {
     ++reads_;
-    std::vector<service::PartFrom> partitions;
+    std::vector<service::ReadPosition> partitions;
     for (const TimeCursor& cursor : cursors_)
       partitions.push_back(
           {cursor.partition, cursor.offset, cursor.bytes_max, service::Isolation::uncommitted});
@@ -189,9 +189,9 @@ class TimeSearch : public std::enable_shared_from_this<TimeSearch> {
     context_->service().logs()->read(std::move(partitions), bounds, context_->grant(), std::move(done));
   }
 
-  void search(service::PartsRead read) {
+  void search(service::ReadResult read) {
     Cost cost{.records = cursors_.size() + read.groups.size()};
-    for (const StoredGroup& stored : read.groups) {
+    for (const StoredBatch& stored : read.groups) {
       if (stored.is_record_batch) cost += records::cost_to_unpack(stored.bytes.span());
     }
     auto work = [read = std::move(read), cursors = std::exchange(cursors_, {})]() mutable {
@@ -209,7 +209,7 @@ class TimeSearch : public std::enable_shared_from_this<TimeSearch> {
   // producer's clock was far ahead.
   void skip_old_entries() {
     has_skipped_ = true;
-    std::vector<service::PartSince> partitions;
+    std::vector<service::TimeLookup> partitions;
     for (const TimeCursor& cursor : cursors_) {
       const std::int64_t since_ms =
           std::max<std::int64_t>(cursor.wanted_ms - limits::timestamp_ahead_ms_max, 0);
@@ -222,9 +222,9 @@ class TimeSearch : public std::enable_shared_from_this<TimeSearch> {
   }
 
   // A fault is ignored here, because the next read reports it again.
-  void on_entry_times(const std::vector<service::PartTime>& times) {
+  void on_entry_times(const std::vector<service::OffsetAndTime>& times) {
     for (std::size_t at = 0; at < cursors_.size(); ++at) {
-      if (times[at].fault == service::PartFault::none)
+      if (times[at].fault == service::ReadError::none)
         cursors_[at].offset = std::max(cursors_[at].offset, times[at].offset);
     }
     in_next_step(&TimeSearch::advance);
@@ -232,7 +232,7 @@ class TimeSearch : public std::enable_shared_from_this<TimeSearch> {
 
   // The permissions were checked before, so a failure means that this node is stopping.
   void fail() {
-    for (TimeCursor& cursor : cursors_) cursor.finish(service::PartFault::unknown);
+    for (TimeCursor& cursor : cursors_) cursor.finish(service::ReadError::unknown);
     advance();
   }
 

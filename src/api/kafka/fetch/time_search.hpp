@@ -17,14 +17,14 @@
 namespace bellwether::kafka {
 
 struct TimeQuery {
-  PartId partition{};
-  service::PartSpan span;
+  PartitionId partition{};
+  service::PartitionBounds span;
   // Selects the first record with at least this timestamp. Nullopt selects the first with the maximum.
   std::optional<std::int64_t> time_ms;
 };
 
 struct TimeResult {
-  service::PartFault fault = service::PartFault::none;
+  service::ReadError fault = service::ReadError::none;
   // These are -1 if there is no such record.
   std::int64_t offset = -1;
   std::int64_t time_ms = -1;

@@ -24,7 +24,7 @@ Subscribers subscribers_of(const AssignorInput& input) {
     const auto& [record, match] = input.members[at];
     for (const std::string& name : *record->names) subscribe(input.topics->find(name));
     if (record->regex.empty()) continue;
-    for (const PartId id : match ? match->topics : record->target) {
+    for (const PartitionId id : match ? match->topics : record->target) {
       if (const auto* partition = input.topics->find(id)) subscribe(partition->topic);
     }
   }
@@ -40,7 +40,7 @@ Targets assign_ranges(const AssignorInput& input) {
   Targets targets(input.members.size());
   for (auto& [topic, members] : subscribers_of(input)) {
     std::ranges::sort(members, {}, rank);
-    std::span<const PartId> rest = topic->partitions;
+    std::span<const PartitionId> rest = topic->partitions;
     for (std::size_t at = 0; !rest.empty(); ++at) {
       const std::size_t count = (rest.size() - 1) / (members.size() - at) + 1;
       std::ranges::copy(rest.first(count), std::back_inserter(targets[members[at]]));
@@ -55,14 +55,14 @@ class UniformAssignor {
   explicit UniformAssignor(const AssignorInput& input) : input_(input) {}
 
   Targets assign() && {
-    std::unordered_set<PartId> kept;
+    std::unordered_set<PartitionId> kept;
     for (std::size_t member = 0; member < targets_.size(); ++member) {
-      for (const PartId id : input_.members[member].record->target) {
+      for (const PartitionId id : input_.members[member].record->target) {
         if (is_subscribed(member, id) && kept.insert(id).second) targets_[member].push_back(id);
       }
     }
     for (const auto& [topic, members] : subscribers_) {
-      for (const PartId id : topic->partitions) {
+      for (const PartitionId id : topic->partitions) {
         if (!kept.contains(id)) shortest_target(topic).push_back(id);
       }
     }
@@ -72,13 +72,13 @@ class UniformAssignor {
   }
 
  private:
-  bool is_subscribed(std::size_t member, PartId id) const {
+  bool is_subscribed(std::size_t member, PartitionId id) const {
     const auto* partition = input_.topics->find(id);
     const auto found = subscribers_.find(partition == nullptr ? nullptr : partition->topic);
     return found != subscribers_.end() && std::ranges::binary_search(found->second, member);
   }
 
-  std::vector<PartId>& shortest_target(const TopicTable::Topic* topic) {
+  std::vector<PartitionId>& shortest_target(const TopicTable::Topic* topic) {
     return targets_[std::ranges::min(subscribers_.at(topic), {},
                                      [this](std::size_t member) { return targets_[member].size(); })];
   }
@@ -91,16 +91,16 @@ class UniformAssignor {
     std::priority_queue<std::tuple<std::size_t, std::size_t, std::size_t>> donors;
     for (std::size_t member = 0; member < targets_.size(); ++member) {
       std::ranges::stable_sort(targets_[member], {},
-                               [this](PartId id) { return input_.topics->find(id)->index; });
+                               [this](PartitionId id) { return input_.topics->find(id)->index; });
       donors.emplace(targets_[member].size(), targets_[member].size(), member);
     }
     bool has_moved = false;
     while (!donors.empty() && std::get<0>(donors.top()) >= fewest + 2) {
       const auto [size, unoffered, member] = donors.top();
       donors.pop();
-      std::vector<PartId>& own = targets_[member];
-      PartId& offered = own[unoffered - 1];
-      std::vector<PartId>& other = shortest_target(input_.topics->find(offered)->topic);
+      std::vector<PartitionId>& own = targets_[member];
+      PartitionId& offered = own[unoffered - 1];
+      std::vector<PartitionId>& other = shortest_target(input_.topics->find(offered)->topic);
       if (other.size() + 2 <= own.size()) {
         other.push_back(std::exchange(offered, own.back()));
         own.pop_back();
@@ -140,7 +140,7 @@ Cost AssignorInput::cost() const {
 
 Targets assign_partitions(const AssignorInput& input) {
   Targets targets = input.assignor == range_assignor ? assign_ranges(input) : UniformAssignor(input).assign();
-  for (std::vector<PartId>& target : targets) std::ranges::sort(target);
+  for (std::vector<PartitionId>& target : targets) std::ranges::sort(target);
   return targets;
 }
 

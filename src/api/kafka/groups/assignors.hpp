@@ -28,7 +28,7 @@ struct AssignorInput {
 };
 
 // Each member of the input has a sorted list here.
-using Targets = std::vector<std::vector<PartId>>;
+using Targets = std::vector<std::vector<PartitionId>>;
 Targets assign_partitions(const AssignorInput& input);
 
 }  // namespace bellwether::kafka

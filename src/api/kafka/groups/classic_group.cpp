@@ -63,7 +63,7 @@ bool ClassicGroup::Member::has_same_protocols(const JoinGroupRequest& request) c
   });
 }
 
-ClassicGroup::ClassicGroup(GroupEnvironment& environment, const state::Agreement* stored)
+ClassicGroup::ClassicGroup(GroupEnvironment& environment, const state::GroupAssignment* stored)
     : environment_(environment) {
   if (stored == nullptr) return;
   stored_generation_ = last_generation_ = stored->generation;

@@ -48,7 +48,7 @@ class ClassicGroup final : public CoordinatedGroup {
   enum class State { empty, preparing_rebalance, completing_rebalance, storing_assignment, stable };
 
   // Resumes from the stored metadata, which may be null. Each member gets its session minus recorded silence.
-  ClassicGroup(GroupEnvironment& environment, const state::Agreement* stored);
+  ClassicGroup(GroupEnvironment& environment, const state::GroupAssignment* stored);
 
   void join(const JoinGroupRequest& request, PendingJoin pending);
   void sync(const SyncGroupRequest& request, PendingSync pending);
@@ -168,7 +168,7 @@ class ClassicGroup final : public CoordinatedGroup {
 
   std::uint32_t stored_generation_ = 0;
   std::optional<std::uint32_t> generation_in_flight_;
-  std::optional<state::Agreement> next_write_;
+  std::optional<state::GroupAssignment> next_write_;
   std::vector<std::function<void(Code)>> after_stored_;
 };
 

@@ -26,7 +26,7 @@ struct DescribedAssignment {
   };
   std::vector<Topic> topic_partitions;
 
-  DescribedAssignment(const TopicTable& topics, std::span<const PartId> partitions) {
+  DescribedAssignment(const TopicTable& topics, std::span<const PartitionId> partitions) {
     for (TopicTable::Indexes& indexes : topics.by_topic(partitions))
       topic_partitions.push_back({std::move(indexes)});
   }
@@ -80,23 +80,23 @@ struct GroupDescriber {
   ConsumerDescribeRequest request;
   // The error applies to all groups.
   Code error = Code::none;
-  state::Readers group_store;
+  state::ConsumerGroups group_store;
   TopicTablePtr topics;
   service::GrantPtr grant;
   Version version;
   std::size_t listed_bytes = 0;
 
-  Encoded operator()(const state::Logs& logs) {
+  Encoded operator()(const state::Topics& logs) {
     ResultsResponse<DescribedConsumerGroup> response;
     for (const std::string_view group_id : request.group_ids)
       response.results.push_back(describe(group_id, logs));
     return encode(response, version);
   }
 
-  DescribedConsumerGroup describe(std::string_view group_id, const state::Logs& logs) {
+  DescribedConsumerGroup describe(std::string_view group_id, const state::Topics& logs) {
     if (error != Code::none) return {group_id, error};
     if (!command::is_reader_name(group_id)) return {group_id, Code::invalid_group_id};
-    const state::Reader* stored = group_store.find(group_id);
+    const state::ConsumerGroup* stored = group_store.find(group_id);
     if (!may_use_group(grant, stored, logs)) return {group_id, Code::group_authorization_failed};
     // After this error, clients try DescribeGroups.
     if (!uses_consumer_protocol(stored))
@@ -120,7 +120,7 @@ struct GroupDescriber {
   }
 
   bool may_see(const MemberRecord& member) const {
-    const auto may_read = [this](PartId id) {
+    const auto may_read = [this](PartitionId id) {
       const auto* partition = topics->find(id);
       return partition == nullptr || may_read_topic(grant, partition->topic->name);
     };

@@ -13,9 +13,9 @@ constexpr std::int32_t report_awaited_ms = 10'000;
 // Clients still have the epochs that a restore has lost, so epochs skip ahead (GC4).
 constexpr std::size_t epochs_skipped_by_restore = 100'000;
 
-std::optional<std::vector<PartId>> report_of(const ConsumerHeartbeatRequest& request,
+std::optional<std::vector<PartitionId>> report_of(const ConsumerHeartbeatRequest& request,
                                              const TopicTable& topics) {
-  std::vector<PartId> report;
+  std::vector<PartitionId> report;
   // A member that joins or leaves reads nothing.
   if (request.member_epoch <= 0) return report;
   if (!request.topic_partitions) return std::nullopt;
@@ -65,8 +65,8 @@ bool has_same_subscription(const MemberRecord& one, const MemberRecord& other) {
 
 }  // namespace
 
-ConsumerGroup::ConsumerGroup(GroupEnvironment& environment, std::string group_id,
-                             const state::Agreement* stored)
+ConsumerProtocolGroup::ConsumerProtocolGroup(GroupEnvironment& environment, std::string group_id,
+                             const state::GroupAssignment* stored)
     : environment_(environment),
       group_id_(std::move(group_id)),
       epoch_(static_cast<std::int32_t>(environment.restores * epochs_skipped_by_restore)) {
@@ -96,7 +96,7 @@ ConsumerGroup::ConsumerGroup(GroupEnvironment& environment, std::string group_id
 // ---- heartbeats
 
 // A static member is found by its instance id, so the result may have another member id.
-ConsumerGroup::Members::iterator ConsumerGroup::find(const MemberIdentity& identity) {
+ConsumerProtocolGroup::Members::iterator ConsumerProtocolGroup::find(const MemberIdentity& identity) {
   const auto found = members_.find(identity.member_id);
   if (found != members_.end() || !identity.group_instance_id) return found;
   return std::ranges::find_if(members_, [&](const auto& member) {
@@ -104,7 +104,7 @@ ConsumerGroup::Members::iterator ConsumerGroup::find(const MemberIdentity& ident
   });
 }
 
-std::string ConsumerGroup::outdated_regex(std::string_view member_id) const {
+std::string ConsumerProtocolGroup::outdated_regex(std::string_view member_id) const {
   const auto found = members_.find(member_id);
   if (found == members_.end()) return {};
   const Member& member = found->second;
@@ -113,7 +113,7 @@ std::string ConsumerGroup::outdated_regex(std::string_view member_id) const {
              : member.record->regex;
 }
 
-ConsumerHeartbeatResponse ConsumerGroup::check_sender(const ConsumerHeartbeatRequest& request,
+ConsumerHeartbeatResponse ConsumerProtocolGroup::check_sender(const ConsumerHeartbeatRequest& request,
                                                       const MemberRecord* known,
                                                       const Heartbeat& heartbeat) const {
   if (known == nullptr) {
@@ -130,14 +130,14 @@ ConsumerHeartbeatResponse ConsumerGroup::check_sender(const ConsumerHeartbeatReq
             "session to expire"};
   }
   if (heartbeat.epoch <= 0) return {};
-  const auto is_owned = [known](PartId id) { return known->find_owned(id) != nullptr; };
+  const auto is_owned = [known](PartitionId id) { return known->find_owned(id) != nullptr; };
   const bool has_lost_response = heartbeat.epoch == known->previous_epoch && heartbeat.report &&
                                  std::ranges::all_of(*heartbeat.report, is_owned);
   if (!known->has_left && (heartbeat.epoch == known->epoch || has_lost_response)) return {};
   return {Code::fenced_member_epoch, "the member has to give up its partitions and rejoin"};
 }
 
-void ConsumerGroup::heartbeat(const ConsumerHeartbeatRequest& request, Respond respond) {
+void ConsumerProtocolGroup::heartbeat(const ConsumerHeartbeatRequest& request, Respond respond) {
   follow_topics();
   Heartbeat heartbeat{request.member_epoch, report_of(request, *environment_.topics()), std::move(respond)};
   const auto found = find(request.member);
@@ -174,7 +174,7 @@ void ConsumerGroup::heartbeat(const ConsumerHeartbeatRequest& request, Respond r
   respond_if_stored(member);
 }
 
-MemberRecord ConsumerGroup::updated(const MemberRecord* known,
+MemberRecord ConsumerProtocolGroup::updated(const MemberRecord* known,
                                     const ConsumerHeartbeatRequest& request) const {
   MemberRecord next = known == nullptr ? MemberRecord() : *known;
   if (known == nullptr) next.instance_id = request.member.group_instance_id;
@@ -197,7 +197,7 @@ MemberRecord ConsumerGroup::updated(const MemberRecord* known,
   return next;
 }
 
-SubscribedNames ConsumerGroup::shared_names(const std::vector<std::string_view>& names) const {
+SubscribedNames ConsumerProtocolGroup::shared_names(const std::vector<std::string_view>& names) const {
   std::set<const void*> compared;
   for (const auto& [id, member] : members_) {
     const SubscribedNames& known = member.record->names;
@@ -207,7 +207,7 @@ SubscribedNames ConsumerGroup::shared_names(const std::vector<std::string_view>&
 }
 
 // Returns false if the group would become too large.
-bool ConsumerGroup::make_space_for(const MemberRecord& next, const MemberRecord* replaced) {
+bool ConsumerProtocolGroup::make_space_for(const MemberRecord& next, const MemberRecord* replaced) {
   SubscriptionSize size;
   size.add(next);
   for (const auto& [id, member] : members_) {
@@ -218,7 +218,7 @@ bool ConsumerGroup::make_space_for(const MemberRecord& next, const MemberRecord*
 }
 
 // Returns the sender, which may be new, or the successor of a static member that has left.
-ConsumerGroup::Member& ConsumerGroup::enter(Members::iterator known, const MemberRecord& next) {
+ConsumerProtocolGroup::Member& ConsumerProtocolGroup::enter(Members::iterator known, const MemberRecord& next) {
   if (known == members_.end()) {
     // A member that was removed may rejoin with the same id, and its delayed commits must have an old epoch (GC4).
     ++epoch_;
@@ -234,7 +234,7 @@ ConsumerGroup::Member& ConsumerGroup::enter(Members::iterator known, const Membe
   return members_.insert(std::move(node)).position->second;
 }
 
-void ConsumerGroup::follow_subscription(Member& member, const MemberRecord& next,
+void ConsumerProtocolGroup::follow_subscription(Member& member, const MemberRecord& next,
                                         const RegexMatchPtr& match) {
   if (!has_same_subscription(*member.record, next)) needs_assignment_ = true;
   if (member.record->regex != next.regex) member.match = nullptr;
@@ -244,7 +244,7 @@ void ConsumerGroup::follow_subscription(Member& member, const MemberRecord& next
 }
 
 // Takes the three steps of GC1 for the pending heartbeat, and makes the result the member's record.
-void ConsumerGroup::reconcile(Member& member, MemberRecord next) {
+void ConsumerProtocolGroup::reconcile(Member& member, MemberRecord next) {
   const Heartbeat& heartbeat = *member.pending;
   const auto is_unwanted = [&](const OwnedPartition& partition) {
     return !std::ranges::binary_search(next.target, partition.id);
@@ -270,7 +270,7 @@ void ConsumerGroup::reconcile(Member& member, MemberRecord next) {
     if (std::exchange(next.epoch, epoch_) != epoch_) next.previous_epoch = std::max(heartbeat.epoch, 0);
     // Until the assignor has run again, a target may have deleted partitions.
     const TopicTablePtr topics = environment_.topics();
-    for (const PartId id : next.target) {
+    for (const PartitionId id : next.target) {
       if (topics->find(id) != nullptr && owned_.insert(id).second) next.assigned.push_back({id, epoch_});
     }
     std::ranges::sort(next.assigned);
@@ -287,12 +287,12 @@ void ConsumerGroup::reconcile(Member& member, MemberRecord next) {
   member.record = std::make_shared<const MemberRecord>(std::move(next));
 }
 
-void ConsumerGroup::release(const std::vector<OwnedPartition>& partitions) {
+void ConsumerProtocolGroup::release(const std::vector<OwnedPartition>& partitions) {
   for (const OwnedPartition& partition : partitions) owned_.erase(partition.id);
 }
 
 // The response is built in a step of its own, because one write may complete a thousand heartbeats (CA1).
-void ConsumerGroup::respond_if_stored(Member& member) {
+void ConsumerProtocolGroup::respond_if_stored(Member& member) {
   if (!member.pending || member.awaited_write > writes_begun_ - (in_flight_ ? 1 : 0)) return;
   environment_.responses.emplace_back([respond = std::move(member.pending->respond), record = member.record,
                                        topics = environment_.topics()] {
@@ -308,14 +308,14 @@ void ConsumerGroup::respond_if_stored(Member& member) {
   member.pending.reset();
 }
 
-void ConsumerGroup::fail_heartbeat(Member& member, Code code) {
+void ConsumerProtocolGroup::fail_heartbeat(Member& member, Code code) {
   if (member.pending) environment_.defer(std::move(member.pending->respond), ConsumerHeartbeatResponse{code});
   member.pending.reset();
 }
 
 // ---- leaving
 
-ConsumerGroup::Members::iterator ConsumerGroup::remove(Members::iterator member) {
+ConsumerProtocolGroup::Members::iterator ConsumerProtocolGroup::remove(Members::iterator member) {
   fail_heartbeat(member->second, Code::unknown_member_id);
   release(member->second.record->assigned);
   release(member->second.record->revoking);
@@ -325,7 +325,7 @@ ConsumerGroup::Members::iterator ConsumerGroup::remove(Members::iterator member)
 }
 
 // Only admin tools send LeaveGroup to such a group. They identify a static member by its instance id alone.
-void ConsumerGroup::leave(const LeaveGroupRequest& request, std::function<void(LeaveGroupResponse)> respond) {
+void ConsumerProtocolGroup::leave(const LeaveGroupRequest& request, std::function<void(LeaveGroupResponse)> respond) {
   const std::vector<MemberRecordPtr> before = records();
   std::map<std::string_view, std::string_view> static_members;
   for (const MemberRecordPtr& record : before) {
@@ -346,7 +346,7 @@ void ConsumerGroup::leave(const LeaveGroupRequest& request, std::function<void(L
                              });
 }
 
-void ConsumerGroup::on_time() {
+void ConsumerProtocolGroup::on_time() {
   follow_topics();
   for (auto at = members_.begin(); at != members_.end();) {
     const bool is_late =
@@ -356,7 +356,7 @@ void ConsumerGroup::on_time() {
   if (liveness_.due() <= environment_.now) rewrite();
 }
 
-std::uint64_t ConsumerGroup::due() const {
+std::uint64_t ConsumerProtocolGroup::due() const {
   std::uint64_t due = is_writing() ? MemberLiveness::never : liveness_.due();
   if (has_changed_ && !wants_write()) due = next_write_at_;
   for (const auto& [id, member] : members_)
@@ -366,11 +366,11 @@ std::uint64_t ConsumerGroup::due() const {
 
 // ---- targets
 
-void ConsumerGroup::follow_topics() {
+void ConsumerProtocolGroup::follow_topics() {
   const TopicTablePtr topics = environment_.topics();
   if (std::exchange(topics_version_, topics->version()) == topics->version()) return;
   needs_assignment_ = true;
-  const auto is_deleted = [&topics](PartId id) { return topics->find(id) == nullptr; };
+  const auto is_deleted = [&topics](PartitionId id) { return topics->find(id) == nullptr; };
   if (std::erase_if(owned_, is_deleted) == 0) return;
   const auto is_gone = [this](const OwnedPartition& partition) { return !owned_.contains(partition.id); };
   for (auto& [id, member] : members_) {
@@ -383,7 +383,7 @@ void ConsumerGroup::follow_topics() {
   rewrite();
 }
 
-ConsumerGroup::InputPtr ConsumerGroup::take_assignor_input() {
+ConsumerProtocolGroup::InputPtr ConsumerProtocolGroup::take_assignor_input() {
   if (assigning_ || !std::exchange(needs_assignment_, false)) return nullptr;
   AssignorInput input{environment_.topics(), assignor_of(records())};
   for (const auto& [id, member] : members_) input.members.push_back({member.record, member.match});
@@ -392,7 +392,7 @@ ConsumerGroup::InputPtr ConsumerGroup::take_assignor_input() {
 }
 
 // If the group has changed meanwhile, the assignor runs again. Discarding this result could starve the group (GC6).
-void ConsumerGroup::on_assigned(const InputPtr& input, Targets targets) {
+void ConsumerProtocolGroup::on_assigned(const InputPtr& input, Targets targets) {
   if (input != assigning_) return;
   assigning_ = nullptr;
   bool is_new = false;
@@ -419,17 +419,17 @@ void ConsumerGroup::on_assigned(const InputPtr& input, Targets targets) {
 
 // ---- commits
 
-void ConsumerGroup::admit(Commit commit) {
+void ConsumerProtocolGroup::admit(Commit commit) {
   if (in_flight_ || wants_write()) return waiting_commits_.push_back(std::move(commit));
   start_commit(std::move(commit));
 }
 
-Code ConsumerGroup::check_commit(const Commit& commit) const {
+Code ConsumerProtocolGroup::check_commit(const Commit& commit) const {
   const MemberRecord* member = stored_.group.find(commit.member_id);
   if (member == nullptr) return Code::unknown_member_id;
   if (commit.member_epoch == member->epoch) return Code::none;
   // An old epoch is good for the partitions that the member has owned ever since (GC4).
-  const auto is_still_owned = [&](PartId id) {
+  const auto is_still_owned = [&](PartitionId id) {
     const OwnedPartition* partition = member->find_owned(id);
     return partition != nullptr && partition->epoch <= commit.member_epoch;
   };
@@ -438,7 +438,7 @@ Code ConsumerGroup::check_commit(const Commit& commit) const {
              : Code::stale_member_epoch;
 }
 
-void ConsumerGroup::start_commit(Commit commit) {
+void ConsumerProtocolGroup::start_commit(Commit commit) {
   PauseHandle pause = commits_in_flight_.lock();
   if (commits_in_flight_.expired()) {
     pause = PauseHandle(nullptr, [done = environment_.on_commits_done, id = group_id_](void*) { done(id); });
@@ -450,14 +450,14 @@ void ConsumerGroup::start_commit(Commit commit) {
 
 // ---- the store
 
-std::vector<MemberRecordPtr> ConsumerGroup::records() const {
+std::vector<MemberRecordPtr> ConsumerProtocolGroup::records() const {
   std::vector<MemberRecordPtr> all;
   all.reserve(members_.size());
   for (const auto& [id, member] : members_) all.push_back(member.record);
   return all;
 }
 
-std::optional<ConsumerGroup::Write> ConsumerGroup::take_write() {
+std::optional<ConsumerProtocolGroup::Write> ConsumerProtocolGroup::take_write() {
   if (in_flight_ || !wants_write() || !commits_in_flight_.expired()) return std::nullopt;
   has_changed_ = false;
   ++writes_begun_;
@@ -476,7 +476,7 @@ std::optional<ConsumerGroup::Write> ConsumerGroup::take_write() {
                 std::move(terms)}};
 }
 
-void ConsumerGroup::on_stored() {
+void ConsumerProtocolGroup::on_stored() {
   stored_ = *std::exchange(in_flight_, std::nullopt);
   for (Commit& commit : std::exchange(waiting_commits_, {})) start_commit(std::move(commit));
   for (auto& [id, member] : members_) respond_if_stored(member);
@@ -484,7 +484,7 @@ void ConsumerGroup::on_stored() {
     environment_.defer(std::move(after_stored_.front().second), Code::none);
 }
 
-void ConsumerGroup::fail_pending(Code code) {
+void ConsumerProtocolGroup::fail_pending(Code code) {
   for (auto& [id, member] : members_) fail_heartbeat(member, code);
   for (Commit& commit : waiting_commits_) environment_.defer(std::move(commit.then), Admission{code});
   for (auto& [write, callback] : after_stored_) environment_.defer(std::move(callback), code);
@@ -492,7 +492,7 @@ void ConsumerGroup::fail_pending(Code code) {
 
 // ---- views
 
-std::string_view ConsumerGroup::state_name() const {
+std::string_view ConsumerProtocolGroup::state_name() const {
   if (members_.empty()) return "Empty";
   const auto is_reconciled = [this](const auto& member) {
     return member.second.record->is_reconciled(epoch_);
@@ -500,18 +500,18 @@ std::string_view ConsumerGroup::state_name() const {
   return std::ranges::all_of(members_, is_reconciled) ? "Stable" : "Reconciling";
 }
 
-std::size_t ConsumerGroup::bytes() const {
+std::size_t ConsumerProtocolGroup::bytes() const {
   // A partition is in `owned_` and in two lists.
   constexpr std::size_t partition_bytes = 48;
   std::size_t bytes = subscription_bytes_;
   for (const auto& [id, member] : members_) {
     bytes += sizeof(Member) + sizeof(MemberRecord) + member.record->target.size() * partition_bytes;
-    if (member.match) bytes += member.match->regex.size() + member.match->topics.size() * sizeof(PartId);
+    if (member.match) bytes += member.match->regex.size() + member.match->topics.size() * sizeof(PartitionId);
   }
   return bytes;
 }
 
-std::map<std::string, std::uint64_t> ConsumerGroup::sessions_left_ms() const {
+std::map<std::string, std::uint64_t> ConsumerProtocolGroup::sessions_left_ms() const {
   std::map<std::string, std::uint64_t> left_ms;
   for (const auto& [id, member] : members_)
     left_ms.emplace_hint(left_ms.end(), id,

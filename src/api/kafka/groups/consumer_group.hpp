@@ -21,7 +21,7 @@
 
 namespace bellwether::kafka {
 
-class ConsumerGroup final : public CoordinatedGroup {
+class ConsumerProtocolGroup final : public CoordinatedGroup {
  public:
   using Respond = std::function<void(ConsumerHeartbeatResponse)>;
   using InputPtr = std::shared_ptr<const AssignorInput>;
@@ -35,12 +35,12 @@ class ConsumerGroup final : public CoordinatedGroup {
   struct Commit {
     std::string member_id;
     std::int32_t member_epoch = 0;
-    std::vector<PartId> partitions;
+    std::vector<PartitionId> partitions;
     std::function<void(Admission)> then;
   };
 
   // Resumes from the stored metadata, which may be null, or that of an empty classic group.
-  ConsumerGroup(GroupEnvironment& environment, std::string group_id, const state::Agreement* stored);
+  ConsumerProtocolGroup(GroupEnvironment& environment, std::string group_id, const state::GroupAssignment* stored);
 
   // Returns the member's regex if it has to be matched again before the next heartbeat, or else an empty text.
   std::string outdated_regex(std::string_view member_id) const;
@@ -72,7 +72,7 @@ class ConsumerGroup final : public CoordinatedGroup {
   struct Heartbeat {
     std::int32_t epoch = 0;
     // The report is sorted, and has only partitions that exist.
-    std::optional<std::vector<PartId>> report;
+    std::optional<std::vector<PartitionId>> report;
     Respond respond;
   };
   struct Member {
@@ -115,7 +115,7 @@ class ConsumerGroup final : public CoordinatedGroup {
   const std::string group_id_;
   Members members_;
   // These partitions are assigned to a member, or being revoked from one.
-  std::unordered_set<PartId> owned_;
+  std::unordered_set<PartitionId> owned_;
   std::int32_t epoch_ = 0;
   std::size_t subscription_bytes_ = 0;
   MemberLiveness liveness_{environment_.now};

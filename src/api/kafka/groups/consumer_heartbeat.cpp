@@ -49,7 +49,7 @@ class ConsumerHeartbeat : public std::enable_shared_from_this<ConsumerHeartbeat>
   void start() { runtime_->run(std::bind_front(&ConsumerHeartbeat::at_coordinator, shared_from_this())); }
 
  private:
-  ConsumerHeartbeatResponse check(const Coordinator* coordinator, const state::Readers& group_store) const {
+  ConsumerHeartbeatResponse check(const Coordinator* coordinator, const state::ConsumerGroups& group_store) const {
     const Code code =
         request_.member_epoch > 0 && !request_.subscribed_topic_names && !request_.subscribed_topic_regex
             ? check_group_request(*context_, request_.group_id, coordinator)
@@ -60,7 +60,7 @@ class ConsumerHeartbeat : public std::enable_shared_from_this<ConsumerHeartbeat>
     return check_subscription(*request_.subscribed_topic_names, context_->grant());
   }
 
-  void at_coordinator(Coordinator* coordinator, const state::Readers& group_store) {
+  void at_coordinator(Coordinator* coordinator, const state::ConsumerGroups& group_store) {
     if (auto refusal = check(coordinator, group_store); refusal.error_code != Code::none)
       return context_->respond(std::move(refusal));
     if (request_.is_join()) {
@@ -71,7 +71,7 @@ class ConsumerHeartbeat : public std::enable_shared_from_this<ConsumerHeartbeat>
       if (!why.empty()) return hold(why);
     }
     if (!request_.match && request_.member_epoch >= 0) {
-      const ConsumerGroup* group = coordinator->find_consumer_group(group_store, request_.group_id);
+      const ConsumerProtocolGroup* group = coordinator->find_consumer_group(group_store, request_.group_id);
       std::string regex(request_.subscribed_topic_regex.value_or(""));
       if (!request_.subscribed_topic_regex && group != nullptr)
         regex = group->outdated_regex(request_.member.member_id);
@@ -109,7 +109,7 @@ class ConsumerHeartbeat : public std::enable_shared_from_this<ConsumerHeartbeat>
   }
 
   // The errors about instance ids are fatal for a consumer, so a leader that was deposed must not give them (KA11).
-  void respond(const service::LogService::Leadership& leadership, ConsumerHeartbeatResponse response) {
+  void respond(const service::TopicService::Leadership& leadership, ConsumerHeartbeatResponse response) {
     if (response.error_code != Code::fenced_instance_id &&
         response.error_code != Code::unreleased_instance_id)
       return context_->respond(std::move(response));
@@ -121,7 +121,7 @@ class ConsumerHeartbeat : public std::enable_shared_from_this<ConsumerHeartbeat>
 
   const RuntimePtr runtime_;
   const ContextPtr context_;
-  service::LogService& logs_ = *context_->service().logs();
+  service::TopicService& logs_ = *context_->service().logs();
   ConsumerHeartbeatRequest request_;
 };
 

@@ -9,10 +9,10 @@ namespace {
 // The bytes begin with the version 1, as an i16. Classic groups have the version 0.
 constexpr std::string_view group_record_version{"\0\1", 2};
 
-void partition_fields(Wire& io, PartId& id) {
+void partition_fields(Wire& io, PartitionId& id) {
   auto value = static_cast<std::int32_t>(number(id));
   io.field(value);
-  if (io.reads()) id = PartId{static_cast<std::uint32_t>(value)};
+  if (io.reads()) id = PartitionId{static_cast<std::uint32_t>(value)};
 }
 
 void partition_fields(Wire& io, OwnedPartition& partition) {
@@ -48,7 +48,7 @@ void member_fields(Wire& io, MemberRecord& member, std::int32_t& subscription) {
 
 }  // namespace
 
-const OwnedPartition* MemberRecord::find_owned(PartId id) const {
+const OwnedPartition* MemberRecord::find_owned(PartitionId id) const {
   for (const auto* list : {&assigned, &revoking}) {
     const auto found = std::ranges::lower_bound(*list, id, {}, &OwnedPartition::id);
     if (found != list->end() && found->id == id) return &*found;
@@ -56,8 +56,8 @@ const OwnedPartition* MemberRecord::find_owned(PartId id) const {
   return nullptr;
 }
 
-std::vector<PartId> MemberRecord::assigned_ids() const {
-  std::vector<PartId> ids(assigned.size());
+std::vector<PartitionId> MemberRecord::assigned_ids() const {
+  std::vector<PartitionId> ids(assigned.size());
   std::ranges::transform(assigned, ids.begin(), &OwnedPartition::id);
   return ids;
 }
@@ -67,7 +67,7 @@ const MemberRecord* GroupRecord::find(std::string_view member_id) const {
   return found != members.end() && (*found)->member_id == member_id ? found->get() : nullptr;
 }
 
-bool uses_consumer_protocol(const state::Reader* stored) {
+bool uses_consumer_protocol(const state::ConsumerGroup* stored) {
   return stored != nullptr && stored->agreement() &&
          stored->agreement()->terms.starts_with(group_record_version);
 }

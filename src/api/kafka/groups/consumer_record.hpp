@@ -1,5 +1,5 @@
 // api/kafka/groups/consumer_record.hpp: what the store keeps of a group of the consumer protocol, in
-// state::Agreement::terms. docs/internals/consumer-groups.md has the format and the terms.
+// state::GroupAssignment::terms. docs/internals/consumer-groups.md has the format and the terms.
 // Threads: values. Records of members are immutable once they are shared, so a copy of a group is cheap.
 #pragma once
 
@@ -17,7 +17,7 @@ namespace bellwether::kafka {
 using SubscribedNames = std::shared_ptr<const std::vector<std::string>>;
 
 struct OwnedPartition {
-  PartId id{};
+  PartitionId id{};
   // The member got the partition in this epoch.
   std::int32_t epoch = 0;
 
@@ -40,13 +40,13 @@ struct MemberRecord {
   std::string regex;
   SubscribedNames names;
   // These three lists are sorted.
-  std::vector<PartId> target;
+  std::vector<PartitionId> target;
   std::vector<OwnedPartition> assigned;
   std::vector<OwnedPartition> revoking;
 
   // Returns null unless the partition is assigned or revoking.
-  const OwnedPartition* find_owned(PartId id) const;
-  std::vector<PartId> assigned_ids() const;
+  const OwnedPartition* find_owned(PartitionId id) const;
+  std::vector<PartitionId> assigned_ids() const;
   bool is_reconciled(std::int32_t group_epoch) const {
     return epoch == group_epoch && assigned.size() == target.size();
   }
@@ -67,7 +67,7 @@ struct GroupRecord {
 };
 
 // Returns false for a classic group, for one that only has offsets, and for null.
-bool uses_consumer_protocol(const state::Reader* stored);
+bool uses_consumer_protocol(const state::ConsumerGroup* stored);
 std::string encode_group_record(const GroupRecord& group);
 // Returns a group without members if the bytes have another format.
 GroupRecord decode_group_record(std::string_view bytes);

@@ -55,7 +55,7 @@ class CoordinatedGroup {
   // Replaces the stored metadata of the generation `replaces`.
   struct Write {
     std::uint32_t replaces = 0;
-    state::Agreement agreement;
+    state::GroupAssignment agreement;
   };
 
   virtual ~CoordinatedGroup() = default;

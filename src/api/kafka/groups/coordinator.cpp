@@ -13,16 +13,16 @@ constexpr std::uint64_t waiting_listed_ms = 15'000;
 
 }  // namespace
 
-command::SetAgreement Coordinator::Write::command() const {
+command::StoreAssignment Coordinator::Write::command() const {
   return {group_id, terms, agreement.generation, agreement.members, agreement.kind, agreement.terms};
 }
 
 // ---- loaded groups
 
 // Returns end() if the group is not loaded and has no members in the store.
-Coordinator::Groups::iterator Coordinator::find(const state::Readers& group_store,
+Coordinator::Groups::iterator Coordinator::find(const state::ConsumerGroups& group_store,
                                                 std::string_view group_id) {
-  const state::Reader* stored = group_store.find(group_id);
+  const state::ConsumerGroup* stored = group_store.find(group_id);
   if (const auto loaded = groups_.find(group_id); loaded != groups_.end()) {
     const CoordinatedGroup& group = *loaded->second.group;
     if (group.is_writing() || group.stored_generation() == (stored ? stored->generation() : 0)) return loaded;
@@ -37,13 +37,13 @@ Coordinator::Groups::iterator Coordinator::find(const state::Readers& group_stor
   return loaded;
 }
 
-Coordinator::Groups::iterator Coordinator::load(const state::Readers& group_store, std::string_view group_id,
+Coordinator::Groups::iterator Coordinator::load(const state::ConsumerGroups& group_store, std::string_view group_id,
                                                 GroupProtocol protocol) {
-  const state::Reader* stored = group_store.find(group_id);
-  const state::Agreement* metadata = stored != nullptr ? stored->agreement().get() : nullptr;
+  const state::ConsumerGroup* stored = group_store.find(group_id);
+  const state::GroupAssignment* metadata = stored != nullptr ? stored->agreement().get() : nullptr;
   const auto loaded = groups_.try_emplace(std::string(group_id)).first;
   if (protocol == GroupProtocol::consumer) {
-    loaded->second.group = std::make_unique<ConsumerGroup>(environment_, loaded->first, metadata);
+    loaded->second.group = std::make_unique<ConsumerProtocolGroup>(environment_, loaded->first, metadata);
   } else {
     loaded->second.group = std::make_unique<ClassicGroup>(environment_, metadata);
   }
@@ -51,12 +51,12 @@ Coordinator::Groups::iterator Coordinator::load(const state::Readers& group_stor
 }
 
 bool Coordinator::is_of_other_protocol(Groups::iterator loaded, GroupProtocol protocol) {
-  return protocol == GroupProtocol::classic ? as<ConsumerGroup>(loaded) != nullptr
+  return protocol == GroupProtocol::classic ? as<ConsumerProtocolGroup>(loaded) != nullptr
                                             : as<ClassicGroup>(loaded) != nullptr;
 }
 
 // Returns end() if there are too many groups, or if the group is in use with the other protocol.
-Coordinator::Groups::iterator Coordinator::find_or_create(const state::Readers& group_store,
+Coordinator::Groups::iterator Coordinator::find_or_create(const state::ConsumerGroups& group_store,
                                                           std::string_view group_id, GroupProtocol protocol) {
   if (const auto loaded = find(group_store, group_id); loaded != groups_.end()) {
     if (!is_of_other_protocol(loaded, protocol)) return loaded;
@@ -73,7 +73,7 @@ void Coordinator::refresh(Groups::iterator loaded) {
   if (std::erase_if(waiting, [this](const auto& client) { return client.second <= environment_.now; }) > 0)
     group->rewrite();
   if (group->is_writing()) writers_.push_back(loaded->first);
-  if (const auto* assigned = as<ConsumerGroup>(loaded); assigned != nullptr && assigned->needs_assignment())
+  if (const auto* assigned = as<ConsumerProtocolGroup>(loaded); assigned != nullptr && assigned->needs_assignment())
     unassigned_.push_back(loaded->first);
   timers_.erase({due, loaded->first});
   due = group->due();
@@ -99,7 +99,7 @@ void Coordinator::drop(Groups::iterator loaded) {
 
 // ---- requests
 
-bool Coordinator::must_wait(const state::Readers& group_store, std::string_view group_id,
+bool Coordinator::must_wait(const state::ConsumerGroups& group_store, std::string_view group_id,
                             GroupProtocol protocol, const std::string& client) {
   const auto loaded = find(group_store, group_id);
   if (!is_of_other_protocol(loaded, protocol) || !loaded->second.group->has_members()) return false;
@@ -112,7 +112,7 @@ bool Coordinator::must_wait(const state::Readers& group_store, std::string_view 
 }
 
 // Existing members may exceed the limit for new ones, or a full coordinator could complete no rebalance.
-void Coordinator::join(const state::Readers& group_store, const JoinGroupRequest& request,
+void Coordinator::join(const state::ConsumerGroups& group_store, const JoinGroupRequest& request,
                        PendingJoin pending) {
   const bool is_full = bytes_ >= limits::active_group_bytes_max * (request.member.member_id.empty() ? 1 : 2);
   const auto loaded =
@@ -123,7 +123,7 @@ void Coordinator::join(const state::Readers& group_store, const JoinGroupRequest
   refresh(loaded);
 }
 
-void Coordinator::sync(const state::Readers& group_store, const SyncGroupRequest& request,
+void Coordinator::sync(const state::ConsumerGroups& group_store, const SyncGroupRequest& request,
                        PendingSync pending) {
   const auto loaded = find(group_store, request.group_id);
   if (as<ClassicGroup>(loaded) == nullptr)
@@ -134,7 +134,7 @@ void Coordinator::sync(const state::Readers& group_store, const SyncGroupRequest
   refresh(loaded);
 }
 
-Code Coordinator::heartbeat(const state::Readers& group_store, const HeartbeatRequest& request) {
+Code Coordinator::heartbeat(const state::ConsumerGroups& group_store, const HeartbeatRequest& request) {
   const auto loaded = find(group_store, request.group_id);
   if (as<ClassicGroup>(loaded) == nullptr) return Code::unknown_member_id;
   const Code code = as<ClassicGroup>(loaded)->heartbeat(request.generation_id, request.member);
@@ -142,8 +142,8 @@ Code Coordinator::heartbeat(const state::Readers& group_store, const HeartbeatRe
   return code;
 }
 
-void Coordinator::heartbeat(const state::Readers& group_store, const ConsumerHeartbeatRequest& request,
-                            ConsumerGroup::Respond respond) {
+void Coordinator::heartbeat(const state::ConsumerGroups& group_store, const ConsumerHeartbeatRequest& request,
+                            ConsumerProtocolGroup::Respond respond) {
   const bool may_grow =
       request.member_epoch >= 0 && (request.subscribed_topic_names || request.subscribed_topic_regex);
   if (may_grow && bytes_ >= limits::active_group_bytes_max * (request.is_join() ? 1 : 2))
@@ -153,7 +153,7 @@ void Coordinator::heartbeat(const state::Readers& group_store, const ConsumerHea
   const auto loaded = request.is_join()
                           ? find_or_create(group_store, request.group_id, GroupProtocol::consumer)
                           : find(group_store, request.group_id);
-  auto* group = as<ConsumerGroup>(loaded);
+  auto* group = as<ConsumerProtocolGroup>(loaded);
   if (group == nullptr) {
     const Code code = request.is_join() ? Code::coordinator_not_available : Code::unknown_member_id;
     return environment_.defer(std::move(respond), ConsumerHeartbeatResponse{code});
@@ -162,7 +162,7 @@ void Coordinator::heartbeat(const state::Readers& group_store, const ConsumerHea
   refresh(loaded);
 }
 
-void Coordinator::leave(const state::Readers& group_store, const LeaveGroupRequest& request,
+void Coordinator::leave(const state::ConsumerGroups& group_store, const LeaveGroupRequest& request,
                         std::function<void(LeaveGroupResponse)> respond) {
   auto loaded = find(group_store, request.group_id);
   if (loaded == groups_.end()) loaded = load(group_store, request.group_id, GroupProtocol::classic);
@@ -170,30 +170,30 @@ void Coordinator::leave(const state::Readers& group_store, const LeaveGroupReque
   refresh(loaded);
 }
 
-tl::expected<command::ReaderTerms, Code> Coordinator::admit_commit(const state::Readers& group_store,
+tl::expected<command::GroupFence, Code> Coordinator::admit_commit(const state::ConsumerGroups& group_store,
                                                                    std::string_view group_id,
                                                                    std::int32_t generation_id,
                                                                    const MemberIdentity& member) {
   const auto loaded = find(group_store, group_id);
   if (loaded == groups_.end() || !loaded->second.group->has_members()) {
     if (generation_id >= 0) return tl::unexpected(Code::unknown_member_id);
-    return command::ReaderTerms{.epoch = epoch_};
+    return command::GroupFence{.epoch = epoch_};
   }
   auto* group = as<ClassicGroup>(loaded);
   if (group == nullptr) return tl::unexpected(Code::unknown_member_id);
   const Code code = group->admit_commit(generation_id, member);
   refresh_if_heard_again(loaded);
   if (code != Code::none) return tl::unexpected(code);
-  return command::ReaderTerms{group->stored_generation(), epoch_};
+  return command::GroupFence{group->stored_generation(), epoch_};
 }
 
-ConsumerGroup* Coordinator::find_consumer_group(const state::Readers& group_store,
+ConsumerProtocolGroup* Coordinator::find_consumer_group(const state::ConsumerGroups& group_store,
                                                 std::string_view group_id) {
-  auto* group = as<ConsumerGroup>(find(group_store, group_id));
+  auto* group = as<ConsumerProtocolGroup>(find(group_store, group_id));
   return group != nullptr && group->has_members() ? group : nullptr;
 }
 
-const CoordinatedGroup* Coordinator::find_with_members(const state::Readers& group_store,
+const CoordinatedGroup* Coordinator::find_with_members(const state::ConsumerGroups& group_store,
                                                        std::string_view group_id) {
   const auto loaded = find(group_store, group_id);
   return loaded != groups_.end() && loaded->second.group->has_members() ? loaded->second.group.get()
@@ -206,12 +206,12 @@ void Coordinator::advance(std::uint64_t elapsed_ms) {
   environment_.now += std::min(elapsed_ms, GroupEnvironment::step_ms_max);
 }
 
-bool Coordinator::load_groups(const state::Readers& group_store) {
+bool Coordinator::load_groups(const state::ConsumerGroups& group_store) {
   // Loading one member costs about as much as looking up a group or copying 1 KiB.
   constexpr std::size_t work_max = 1'000;
   std::size_t work = 0;
   const std::string first = std::exchange(next_to_load_, {});
-  return group_store.visit_with_members(first, [&](const state::Reader& stored) {
+  return group_store.visit_with_members(first, [&](const state::ConsumerGroup& stored) {
     if (work >= work_max) {
       next_to_load_ = stored.name();
       return false;
@@ -267,7 +267,7 @@ std::optional<Coordinator::AssignorJob> Coordinator::take_assignor_job() {
   while (!unassigned_.empty() && !has_resigned_) {
     const auto loaded = groups_.find(unassigned_.front());
     unassigned_.pop_front();
-    auto* group = as<ConsumerGroup>(loaded);
+    auto* group = as<ConsumerProtocolGroup>(loaded);
     if (auto input = group == nullptr ? nullptr : group->take_assignor_input())
       return AssignorJob{loaded->first, std::move(input)};
   }
@@ -276,7 +276,7 @@ std::optional<Coordinator::AssignorJob> Coordinator::take_assignor_job() {
 
 void Coordinator::on_assigned(const AssignorJob& job, Targets targets) {
   const auto loaded = groups_.find(job.group_id);
-  auto* group = as<ConsumerGroup>(loaded);
+  auto* group = as<ConsumerProtocolGroup>(loaded);
   if (group == nullptr || has_resigned_) return;
   group->on_assigned(job.input, std::move(targets));
   refresh(loaded);

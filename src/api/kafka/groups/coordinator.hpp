@@ -33,15 +33,15 @@ class Coordinator {
   // The result of command() has views into its Write.
   struct Write {
     std::string group_id;
-    command::ReaderTerms terms;
-    state::Agreement agreement;
+    command::GroupFence terms;
+    state::GroupAssignment agreement;
 
-    command::SetAgreement command() const;
+    command::StoreAssignment command() const;
   };
 
   struct AssignorJob {
     std::string group_id;
-    ConsumerGroup::InputPtr input;
+    ConsumerProtocolGroup::InputPtr input;
   };
 
   Coordinator(std::uint32_t epoch, GroupEnvironment environment)
@@ -50,23 +50,23 @@ class Coordinator {
   Coordinator& operator=(const Coordinator&) = delete;
 
   // Returns true, and lists the client as waiting, if the group's members use the other protocol (GC8).
-  bool must_wait(const state::Readers& group_store, std::string_view group_id, GroupProtocol protocol,
+  bool must_wait(const state::ConsumerGroups& group_store, std::string_view group_id, GroupProtocol protocol,
                  const std::string& client);
-  void join(const state::Readers& group_store, const JoinGroupRequest& request, PendingJoin pending);
-  void sync(const state::Readers& group_store, const SyncGroupRequest& request, PendingSync pending);
-  Code heartbeat(const state::Readers& group_store, const HeartbeatRequest& request);
-  void heartbeat(const state::Readers& group_store, const ConsumerHeartbeatRequest& request,
-                 ConsumerGroup::Respond respond);
-  void leave(const state::Readers& group_store, const LeaveGroupRequest& request,
+  void join(const state::ConsumerGroups& group_store, const JoinGroupRequest& request, PendingJoin pending);
+  void sync(const state::ConsumerGroups& group_store, const SyncGroupRequest& request, PendingSync pending);
+  Code heartbeat(const state::ConsumerGroups& group_store, const HeartbeatRequest& request);
+  void heartbeat(const state::ConsumerGroups& group_store, const ConsumerHeartbeatRequest& request,
+                 ConsumerProtocolGroup::Respond respond);
+  void leave(const state::ConsumerGroups& group_store, const LeaveGroupRequest& request,
              std::function<void(LeaveGroupResponse)> respond);
   // Returns the conditions under which the sender may commit offsets. Admin tools send a negative generation.
-  tl::expected<command::ReaderTerms, Code> admit_commit(const state::Readers& group_store,
+  tl::expected<command::GroupFence, Code> admit_commit(const state::ConsumerGroups& group_store,
                                                         std::string_view group_id, std::int32_t generation_id,
                                                         const MemberIdentity& member);
-  // Returns null unless the group has members of the consumer protocol. Their commits go to ConsumerGroup::admit().
-  ConsumerGroup* find_consumer_group(const state::Readers& group_store, std::string_view group_id);
+  // Returns null unless the group has members of the consumer protocol. Their commits go to ConsumerProtocolGroup::admit().
+  ConsumerProtocolGroup* find_consumer_group(const state::ConsumerGroups& group_store, std::string_view group_id);
   // Returns null if the group has no members. The pointer is valid until the next call.
-  const CoordinatedGroup* find_with_members(const state::Readers& group_store, std::string_view group_id);
+  const CoordinatedGroup* find_with_members(const state::ConsumerGroups& group_store, std::string_view group_id);
   // Returns null unless the group is in memory.
   const CoordinatedGroup* find_loaded(std::string_view group_id) const {
     const auto loaded = groups_.find(group_id);
@@ -86,7 +86,7 @@ class Coordinator {
   void advance(std::uint64_t elapsed_ms);
   // Loads some stored groups with members, so that members expire even if none sends a request. The scan
   // repeats forever, because a deposed coordinator's write may arrive at any time. Returns true after a pass.
-  bool load_groups(const state::Readers& group_store);
+  bool load_groups(const state::ConsumerGroups& group_store);
   // Makes work() fail all pending requests with NOT_COORDINATOR. Only the functions below stay usable.
   void resign() { has_resigned_ = true; }
 
@@ -109,9 +109,9 @@ class Coordinator {
   };
   using Groups = std::map<std::string, LoadedGroup, std::less<>>;
 
-  Groups::iterator find(const state::Readers& group_store, std::string_view group_id);
-  Groups::iterator load(const state::Readers& group_store, std::string_view group_id, GroupProtocol protocol);
-  Groups::iterator find_or_create(const state::Readers& group_store, std::string_view group_id,
+  Groups::iterator find(const state::ConsumerGroups& group_store, std::string_view group_id);
+  Groups::iterator load(const state::ConsumerGroups& group_store, std::string_view group_id, GroupProtocol protocol);
+  Groups::iterator find_or_create(const state::ConsumerGroups& group_store, std::string_view group_id,
                                   GroupProtocol protocol);
   // Returns null for end(), and for a group of the other protocol.
   template <typename Kind>

@@ -39,7 +39,7 @@ std::vector<service::GroupMember::Topic> topics_assigned_by(const Bytes& assignm
   return topics;
 }
 
-std::vector<service::GroupMember> classic_members(const state::Agreement& stored) {
+std::vector<service::GroupMember> classic_members(const state::GroupAssignment& stored) {
   std::vector<service::GroupMember> members;
   const GroupMetadata metadata = decode_group_metadata(stored.terms).value_or(GroupMetadata());
   for (const MemberMetadata& member : metadata.members) {
@@ -51,14 +51,14 @@ std::vector<service::GroupMember> classic_members(const state::Agreement& stored
   return members;
 }
 
-std::vector<service::GroupMember> consumer_members(const state::Agreement& stored, const TopicTable& topics,
+std::vector<service::GroupMember> consumer_members(const state::GroupAssignment& stored, const TopicTable& topics,
                                                    std::chrono::milliseconds session) {
   std::vector<service::GroupMember> members;
   const GroupRecord group = decode_group_record(stored.terms);
   for (const MemberRecordPtr& member : group.members) {
     members.push_back({member->member_id, member->instance_id, member->client_id, member->client_host,
                        static_cast<std::uint64_t>(session.count())});
-    std::vector<PartId> owned = member->assigned_ids();
+    std::vector<PartitionId> owned = member->assigned_ids();
     for (const OwnedPartition& partition : member->revoking) owned.push_back(partition.id);
     for (auto& [topic, indexes] : topics.by_topic(owned))
       members.back().assigned.push_back({topic->name, std::move(indexes)});
@@ -76,7 +76,7 @@ CoordinatorRuntime::CoordinatorRuntime(service::Service& service, const asio::an
       consumer_session_timeout_(consumer_session_timeout),
       timer_(executor) {}
 
-CoordinatorRuntime::Decode CoordinatorRuntime::members_of(const state::Reader& group) const {
+CoordinatorRuntime::Decode CoordinatorRuntime::members_of(const state::ConsumerGroup& group) const {
   const CoordinatedGroup* loaded = coordinator_ ? coordinator_->find_loaded(group.name()) : nullptr;
   auto left_ms = loaded != nullptr ? loaded->sessions_left_ms() : std::map<std::string, std::uint64_t>();
   const TopicTablePtr table = uses_consumer_protocol(&group) ? topics() : nullptr;
@@ -93,7 +93,7 @@ CoordinatorRuntime::Decode CoordinatorRuntime::members_of(const state::Reader& g
 }
 
 TopicTablePtr CoordinatorRuntime::topics() const {
-  const state::Logs& logs = service_.logs()->logs();
+  const state::Topics& logs = service_.logs()->logs();
   if (topics_ && topics_->version() == logs.partition_changes()) return topics_;
   std::vector<TopicTable::Topic> all;
   for (const auto& [name, topic] : logs.all()) all.push_back({name, uuid_of(topic), topic.parts});
@@ -120,16 +120,16 @@ void CoordinatorRuntime::stop() {
 
 // Returns -1 unless this node leads a cluster that supports groups.
 std::int32_t CoordinatorRuntime::own_epoch() const {
-  const service::LogService* logs = is_stopped_ || service_.store() == nullptr ? nullptr : service_.logs();
+  const service::TopicService* logs = is_stopped_ || service_.store() == nullptr ? nullptr : service_.logs();
   return logs != nullptr && logs->leadership().is_here() ? logs->leadership().epoch : -1;
 }
 
 // A glance at the local store completes synchronously.
-state::Readers CoordinatorRuntime::group_store() const {
-  state::Readers present;
+state::ConsumerGroups CoordinatorRuntime::group_store() const {
+  state::ConsumerGroups present;
   read_group_store(
       *service_.store(), service::StoreService::Freshness::present,
-      [&present](tl::expected<state::Readers, ErrorAnswer> seen) { present = *std::move(seen); });
+      [&present](tl::expected<state::ConsumerGroups, ErrorAnswer> seen) { present = *std::move(seen); });
   return present;
 }
 
@@ -159,7 +159,7 @@ void CoordinatorRuntime::load() {
 void CoordinatorRuntime::start_coordinator(std::uint32_t epoch) {
   auto make_id = [this, epoch] { return member_id_ending(epoch, ++member_id_serial_, random_name()); };
   auto count_partitions = [this](std::string_view topic) {
-    const state::NamedLog* stored_topic = service_.logs()->logs().find(topic);
+    const state::Topic* stored_topic = service_.logs()->logs().find(topic);
     return stored_topic == nullptr ? 0 : stored_topic->parts.size();
   };
   auto on_commits_done = [weak = weak_from_this()](const std::string& group_id) {
@@ -185,7 +185,7 @@ void CoordinatorRuntime::start_coordinator(std::uint32_t epoch) {
 
 // The first pass over the stored groups does not wait for ticks, or a short leadership would never finish it.
 void CoordinatorRuntime::load_groups() {
-  post([this](Coordinator* coordinator, const state::Readers& stored) {
+  post([this](Coordinator* coordinator, const state::ConsumerGroups& stored) {
     if (coordinator != nullptr && !coordinator->load_groups(stored)) load_groups();
   });
 }
@@ -240,7 +240,7 @@ void CoordinatorRuntime::run(Task task) {
   follow_leadership();
   if (is_loading_ && own_epoch() >= 0) return tasks_.push_back(std::move(task));
   const auto start_time = Clock::now();
-  task(coordinator_.get(), coordinator_ ? group_store() : state::Readers());
+  task(coordinator_.get(), coordinator_ ? group_store() : state::ConsumerGroups());
   if (!is_turn_scheduled_) run_turn(start_time);
 }
 
@@ -283,7 +283,7 @@ bool CoordinatorRuntime::work() {
   if (tasks_.empty() || (is_loading_ && own_epoch() >= 0)) return false;
   const Task task = std::move(tasks_.front());
   tasks_.pop_front();
-  task(coordinator_.get(), coordinator_ ? group_store() : state::Readers());
+  task(coordinator_.get(), coordinator_ ? group_store() : state::ConsumerGroups());
   return true;
 }
 

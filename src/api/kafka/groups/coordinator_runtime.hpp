@@ -24,7 +24,7 @@ class CoordinatorRuntime : public service::GroupMembers,
                            public std::enable_shared_from_this<CoordinatorRuntime> {
  public:
   // The coordinator is null if this node is not the coordinator. A task must not keep either argument.
-  using Task = std::function<void(Coordinator*, const state::Readers&)>;
+  using Task = std::function<void(Coordinator*, const state::ConsumerGroups&)>;
 
   CoordinatorRuntime(service::Service& service, const asio::any_io_executor& executor,
                      std::chrono::milliseconds initial_rebalance_delay,
@@ -40,14 +40,14 @@ class CoordinatorRuntime : public service::GroupMembers,
   // Runs the task in a later turn. This is for requests that do their work in small steps.
   void post(Task task);
 
-  Decode members_of(const state::Reader& group) const override;
+  Decode members_of(const state::ConsumerGroup& group) const override;
   TopicTablePtr topics() const;
 
  private:
   using Clock = std::chrono::steady_clock;
 
   std::int32_t own_epoch() const;
-  state::Readers group_store() const;
+  state::ConsumerGroups group_store() const;
   void follow_leadership();
   void load();
   void start_coordinator(std::uint32_t epoch);

@@ -19,7 +19,7 @@
 namespace bellwether::kafka {
 namespace {
 
-std::string_view protocol_type_of(const state::Reader& stored) {
+std::string_view protocol_type_of(const state::ConsumerGroup& stored) {
   return stored.agreement() ? std::string_view(stored.agreement()->kind) : std::string_view();
 }
 
@@ -73,7 +73,7 @@ struct ListGroupsResponse {
 // `rebalancing` lists, sorted by id, the groups whose state the store does not reflect.
 ListGroupsResponse listed_groups(const ListGroupsRequest& request,
                                  const std::vector<ListedGroup>& rebalancing,
-                                 const state::Readers& group_store, const state::Logs& logs,
+                                 const state::ConsumerGroups& group_store, const state::Topics& logs,
                                  const service::GrantPtr& grant) {
   // The filters may be long, so each state and type is compared only once.
   std::map<std::string_view, bool> verdicts;
@@ -82,7 +82,7 @@ ListGroupsResponse listed_groups(const ListGroupsRequest& request,
     return verdicts[value];
   };
   ListGroupsResponse response{.groups = rebalancing};
-  group_store.visit([&](const state::Reader& stored) {
+  group_store.visit([&](const state::ConsumerGroup& stored) {
     if (std::ranges::binary_search(rebalancing, stored.name(), {}, &ListedGroup::group_id)) return;
     response.groups.push_back({stored.name(), std::string(protocol_type_of(stored)),
                                stored.members() > 0 ? "Stable" : "Empty",
@@ -100,7 +100,7 @@ ListGroupsResponse listed_groups(const ListGroupsRequest& request,
 void list_groups(const RuntimePtr& runtime, const ContextPtr& context, ListGroupsRequest request) {
   runtime->run([context, request = std::move(request)](Coordinator* coordinator,
                                                        const auto& group_store) mutable {
-    service::LogService& logs = *context->service().logs();
+    service::TopicService& logs = *context->service().logs();
     if (coordinator == nullptr) {
       const auto leadership = logs.leadership();
       const bool is_healthy = leadership.leader != nobody && (!leadership.is_here() || !logs.is_prepared());
@@ -118,7 +118,7 @@ void list_groups(const RuntimePtr& runtime, const ContextPtr& context, ListGroup
                                request.types_filter.size() +
                                (context->grant() ? group_store.place_count() : 0)};
     auto list = [request = std::move(request), rebalancing = std::move(rebalancing), group_store,
-                 grant = context->grant(), version = context->version()](const state::Logs& table) {
+                 grant = context->grant(), version = context->version()](const state::Topics& table) {
       ListGroupsResponse response = listed_groups(request, rebalancing, group_store, table, grant);
       return encode(response, version);
     };
@@ -179,10 +179,10 @@ struct DescribeGroupsResponse {
 
 // Only a stable group has a valid protocol, subscriptions and assignments.
 DescribeGroupsResponse::Group described_group(std::string_view group_id, Coordinator& coordinator,
-                                              const state::Readers& group_store) {
+                                              const state::ConsumerGroups& group_store) {
   const auto* group = dynamic_cast<const ClassicGroup*>(coordinator.find_with_members(group_store, group_id));
   if (group == nullptr) {
-    const state::Reader* stored = group_store.find(group_id);
+    const state::ConsumerGroup* stored = group_store.find(group_id);
     if (stored == nullptr || uses_consumer_protocol(stored))
       return {.group_id = group_id, .group_state = "Dead"};
     return {.group_id = group_id,
@@ -211,7 +211,7 @@ struct DescribeGroupsJob {
 };
 
 void describe_next(const RuntimePtr& runtime, const std::shared_ptr<DescribeGroupsJob>& job,
-                   Coordinator* coordinator, const state::Readers& group_store) {
+                   Coordinator* coordinator, const state::ConsumerGroups& group_store) {
   auto& [context, group_ids, authorized_operations, response, cost] = *job;
   if (context->is_gone()) return;
   if (response.groups.size() < group_ids.size()) {
@@ -277,7 +277,7 @@ Code code_of_deletion(const tl::expected<Outcome, ErrorAnswer>& outcome) {
 }
 
 void delete_next(const RuntimePtr& runtime, const std::shared_ptr<DeleteGroupsJob>& job,
-                 Coordinator* coordinator, const state::Readers& group_store) {
+                 Coordinator* coordinator, const state::ConsumerGroups& group_store) {
   if (job->started == job->response.results.size() || job->context->is_gone()) return;
   const std::size_t at = job->started++;
   const auto finish = [runtime, job, at](Code code) {
@@ -292,7 +292,7 @@ void delete_next(const RuntimePtr& runtime, const std::shared_ptr<DeleteGroupsJo
   if (const Code code = check_group_access(context, group_id, coordinator, group_store); code != Code::none)
     return finish(code);
   if (coordinator->find_with_members(group_store, group_id) != nullptr) return finish(Code::non_empty_group);
-  const command::RemoveReader removal{group_id};
+  const command::DeleteGroup removal{group_id};
   context.service().store()->run(removal, context.grant(), [finish, job, removal](const auto& outcome) {
     job->context->audit(service::audit_of(service::describe(removal), outcome));
     finish(code_of_deletion(outcome));

@@ -106,7 +106,7 @@ void find_coordinator(const ContextPtr& context, FindCoordinatorRequest decoded)
   }
   with_leader(context, [context, request, respond = std::move(respond)](bool is_confirmed) {
     if (!is_confirmed) return respond({Code::coordinator_not_available, std::string(no_leader_text)});
-    service::LogService& logs = *context->service().logs();
+    service::TopicService& logs = *context->service().logs();
     if (request->is_for_transactions()) {
       const auto error = logs.refuse_transactions();
       if (error) context->warn("cannot use transactions yet: " + error->message);
@@ -177,16 +177,16 @@ Code check_group_request(const RequestContext& context, std::string_view group_i
 }
 
 Code check_group_access(const RequestContext& context, std::string_view group_id,
-                        const Coordinator* coordinator, const state::Readers& group_store) {
+                        const Coordinator* coordinator, const state::ConsumerGroups& group_store) {
   if (const Code code = check_group_request(context, group_id, coordinator); code != Code::none) return code;
   const bool may_use =
       may_use_group(context.grant(), group_store.find(group_id), context.service().logs()->logs());
   return may_use ? Code::none : Code::group_authorization_failed;
 }
 
-bool may_use_group(const service::GrantPtr& grant, const state::Reader* stored, const state::Logs& logs) {
-  const auto topic_of = [&logs](PartId id) -> std::optional<std::string_view> {
-    const state::Part* partition = logs.find(id);
+bool may_use_group(const service::GrantPtr& grant, const state::ConsumerGroup* stored, const state::Topics& logs) {
+  const auto topic_of = [&logs](PartitionId id) -> std::optional<std::string_view> {
+    const state::Partition* partition = logs.find(id);
     if (partition == nullptr) return std::nullopt;
     return logs.find(partition->log)->name;
   };
@@ -203,7 +203,7 @@ bool may_read_topic(const service::GrantPtr& grant, std::string_view name) {
 }
 
 std::string why_join_waits(const RequestContext& context, std::string_view group_id, GroupProtocol protocol,
-                           Coordinator& coordinator, const state::Readers& group_store) {
+                           Coordinator& coordinator, const state::ConsumerGroups& group_store) {
   constexpr std::size_t shown_bytes_max = 100;
   const std::string client =
       printable(context.client_id().substr(0, shown_bytes_max)) + " at " + context.client().host;

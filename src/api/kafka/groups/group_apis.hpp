@@ -39,14 +39,14 @@ Code check_group_request(const RequestContext& context, std::string_view group_i
                          const Coordinator* coordinator);
 // Checks any other request, which also needs may_use_group().
 Code check_group_access(const RequestContext& context, std::string_view group_id,
-                        const Coordinator* coordinator, const state::Readers& group_store);
+                        const Coordinator* coordinator, const state::ConsumerGroups& group_store);
 // Returns true if the grant may read every topic with an offset of the group, which may be null (LG8). Any
 // thread may call this.
-bool may_use_group(const service::GrantPtr& grant, const state::Reader* stored, const state::Logs& logs);
+bool may_use_group(const service::GrantPtr& grant, const state::ConsumerGroup* stored, const state::Topics& logs);
 bool may_read_topic(const service::GrantPtr& grant, std::string_view name);
 // Returns why the client cannot join the group with this protocol yet (GC8), or an empty text.
 std::string why_join_waits(const RequestContext& context, std::string_view group_id, GroupProtocol protocol,
-                           Coordinator& coordinator, const state::Readers& group_store);
+                           Coordinator& coordinator, const state::ConsumerGroups& group_store);
 // Logs the reason, and calls `respond` after a second, since clients would retry without a pause.
 void hold_join(const ContextPtr& context, std::string_view group_id, const std::string& why,
                std::function<void()> respond);
@@ -60,9 +60,9 @@ Code group_code_of(const ErrorAnswer& error);
 template <typename Partition>
 void confirm_partitions(const ContextPtr& context, const std::vector<TopicPartitions<Partition>>& topics,
                         std::function<void(Code)> done) {
-  service::LogService& service = *context->service().logs();
+  service::TopicService& service = *context->service().logs();
   const auto is_known = [&](const TopicPartitions<Partition>& requested) {
-    const state::NamedLog* topic = service.logs().find(requested.name);
+    const state::Topic* topic = service.logs().find(requested.name);
     return std::ranges::all_of(requested.partitions, [&](const Partition& partition) {
       return find_partition(topic, partition.partition_index).has_value();
     });
@@ -76,13 +76,13 @@ void confirm_partitions(const ContextPtr& context, const std::vector<TopicPartit
 
 // Sends the result of `encode_response(logs)`. If a worker runs it, it gets a copy of the topic table (CA1).
 template <typename Encode>
-void respond_from_topics(const ContextPtr& context, const state::Logs& logs, const Cost& cost,
+void respond_from_topics(const ContextPtr& context, const state::Topics& logs, const Cost& cost,
                          Encode encode_response) {
   service::WorkService& workers = context->service().workers();
   if (workers.takes_at_once(cost)) return context->send(encode_response(logs));
   // The worker also frees the table and the request. With 10,000 partitions that is as slow as copying them.
   auto work = [encode_response = std::move(encode_response), copy = logs]() mutable {
-    const state::Logs own = std::move(copy);
+    const state::Topics own = std::move(copy);
     return Encode(std::move(encode_response))(own);
   };
   workers.put_aside(

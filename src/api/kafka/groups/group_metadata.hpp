@@ -1,5 +1,5 @@
 // api/kafka/groups/group_metadata.hpp: the members of a consumer group and their assignments, as stored in
-// state::Agreement::terms. The names follow Kafka's GroupMetadataValue.
+// state::GroupAssignment::terms. The names follow Kafka's GroupMetadataValue.
 //
 // The format uses the primitive types of Kafka's protocol and is not flexible: i16 version (0), string
 // protocol_name, string leader, and an array of MemberMetadata. If any member is silent or removed, an array

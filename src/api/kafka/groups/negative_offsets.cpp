@@ -9,14 +9,14 @@ constexpr std::string_view offset_prefix_mark = "\xff\xfe";
 
 }  // namespace
 
-std::optional<std::string> encode_negative_offset(const CommittedOffset& committed) {
+std::optional<std::string> encode_negative_offset(const SignedOffset& committed) {
   if (committed.offset >= 0 && !committed.metadata.starts_with(offset_prefix_mark)) return std::nullopt;
   return std::string(offset_prefix_mark) + std::to_string(committed.offset) + " " +
          std::string(committed.metadata);
 }
 
-CommittedOffset committed_offset_in(const state::Place& stored) {
-  const CommittedOffset plain{static_cast<std::int64_t>(stored.next), stored.text()};
+SignedOffset committed_offset_in(const state::CommittedOffset& stored) {
+  const SignedOffset plain{static_cast<std::int64_t>(stored.next), stored.text()};
   if (!plain.metadata.starts_with(offset_prefix_mark)) return plain;
   const std::string_view rest = plain.metadata.substr(offset_prefix_mark.size());
   const std::size_t space = rest.find(' ');

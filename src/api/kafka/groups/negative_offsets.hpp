@@ -17,14 +17,14 @@
 
 namespace bellwether::kafka {
 
-struct CommittedOffset {
+struct SignedOffset {
   std::int64_t offset = 0;
   std::string_view metadata;
 };
 
 // Returns the metadata to store, or nullopt if the offset and the metadata can be stored as they are.
-std::optional<std::string> encode_negative_offset(const CommittedOffset& committed);
+std::optional<std::string> encode_negative_offset(const SignedOffset& committed);
 // The returned metadata points into `stored`.
-CommittedOffset committed_offset_in(const state::Place& stored);
+SignedOffset committed_offset_in(const state::CommittedOffset& stored);
 
 }  // namespace bellwether::kafka

@@ -1,4 +1,4 @@
-// Handles OffsetCommit, TxnOffsetCommit, OffsetDelete and OffsetFetch. A committed offset is a state::Place (LG9).
+// Handles OffsetCommit, TxnOffsetCommit, OffsetDelete and OffsetFetch. A committed offset is a state::CommittedOffset (LG9).
 #include <algorithm>
 #include <deque>
 #include <functional>
@@ -35,7 +35,7 @@ TopicErrors check_partitions(const RequestContext& context,
   TopicErrors codes;
   for (const auto& [name, partitions] : topics) {
     const bool may_read = may_read_topic(context.grant(), name);
-    const state::NamedLog* topic = context.service().logs()->logs().find(name);
+    const state::Topic* topic = context.service().logs()->logs().find(name);
     auto& checked = codes.emplace_back(TopicPartitions<PartitionError>{name}).partitions;
     for (const Partition& partition : partitions) {
       const auto id = find_partition(topic, partition.partition_index);
@@ -51,7 +51,7 @@ using OnRemoved = std::function<void(const tl::expected<Outcome, ErrorAnswer>&)>
 
 // The store deletes a group without metadata along with its last offset, but Kafka keeps a group until
 // DeleteGroups. So such a group first gets empty metadata. If that fails, the removal reports the error.
-void remove_offsets(const ContextPtr& context, command::RemovePlaces removal, bool needs_metadata,
+void remove_offsets(const ContextPtr& context, command::DeleteOffsets removal, bool needs_metadata,
                     OnRemoved done) {
   service::StoreService& store = *context->service().store();
   done = [context, what = service::describe(removal, context->service().logs()->logs()),
@@ -60,14 +60,14 @@ void remove_offsets(const ContextPtr& context, command::RemovePlaces removal, bo
     done(outcome);
   };
   if (!needs_metadata) return store.run(removal, context->grant(), std::move(done));
-  const command::SetAgreement keep_group{.reader = removal.reader, .terms = {0, removal.terms.epoch}};
+  const command::StoreAssignment keep_group{.reader = removal.reader, .terms = {0, removal.terms.epoch}};
   store.run(keep_group, service::own_work,
             [context, removal = std::move(removal), done = std::move(done)](const auto&) {
               context->service().store()->run(removal, context->grant(), done);
             });
 }
 
-bool lacks_metadata(const state::Reader* stored) { return stored != nullptr && !stored->agreement(); }
+bool lacks_metadata(const state::ConsumerGroup* stored) { return stored != nullptr && !stored->agreement(); }
 
 // ---- OffsetCommit and TxnOffsetCommit
 
@@ -110,15 +110,15 @@ Code code_of_commit(const tl::expected<Outcome, ErrorAnswer>& outcome) {
 }
 
 // HTTP consumers do not know negative offsets. They resume at the oldest record, as if nothing was committed.
-Offset oldest_offset_in(const RequestContext& context, PartId partition) {
-  const service::LogService* logs = context.service().logs();
-  return logs == nullptr ? 0 : logs->span(partition, context.grant()).value_or(service::PartSpan()).first;
+Offset oldest_offset_in(const RequestContext& context, PartitionId partition) {
+  const service::TopicService* logs = context.service().logs();
+  return logs == nullptr ? 0 : logs->span(partition, context.grant()).value_or(service::PartitionBounds()).first;
 }
 
 // An admin tool resets offsets by the same request with which a consumer that assigns its own partitions commits
 // all day. So only a rewind is logged, and a connection's first commit for a group after a pause.
-std::string describe_reset(const RequestContext& context, const command::SetPlaces& commit,
-                           const state::Reader* stored) {
+std::string describe_reset(const RequestContext& context, const command::CommitOffsets& commit,
+                           const state::ConsumerGroup* stored) {
   constexpr std::chrono::seconds pause{30};
   constexpr std::size_t groups_max = 16;
   if (commit.terms.generation) return {};
@@ -134,12 +134,12 @@ std::string describe_reset(const RequestContext& context, const command::SetPlac
 // Collects the offsets of a request. The command has views into this object and into the request.
 struct CommitBuilder {
   // Kafka lets a commit move backward.
-  CommitBuilder(std::string_view group_id, const command::ReaderTerms& terms)
+  CommitBuilder(std::string_view group_id, const command::GroupFence& terms)
       : commit{.reader = group_id, .places = {}, .back = true, .terms = terms} {}
 
-  Code add(const RequestContext& context, PartId id, std::int64_t offset, std::string_view metadata) {
+  Code add(const RequestContext& context, PartitionId id, std::int64_t offset, std::string_view metadata) {
     if (metadata.size() > command::place_text_bytes_max) return Code::offset_metadata_too_large;
-    command::Place committed{id, offset < 0 ? oldest_offset_in(context, id) : static_cast<Offset>(offset),
+    command::CommittedOffset committed{id, offset < 0 ? oldest_offset_in(context, id) : static_cast<Offset>(offset),
                              metadata};
     if (auto text = encode_negative_offset({offset, metadata}))
       committed.text = encoded_metadata.emplace_back(*std::move(text));
@@ -150,25 +150,25 @@ struct CommitBuilder {
   }
   bool is_too_large() const { return metadata_bytes > limits::commit_metadata_bytes_max; }
 
-  command::SetPlaces commit;
+  command::CommitOffsets commit;
   std::deque<std::string> encoded_metadata;
   std::size_t metadata_bytes = 0;
 };
 
 // Kafka returns -1 for "no committed offset", so a plain -1 is a deletion.
 void store_commit(const ContextPtr& context, const OffsetCommitRequest& request,
-                  const command::ReaderTerms& terms, const state::Reader* stored, PauseHandle pause = {}) {
+                  const command::GroupFence& terms, const state::ConsumerGroup* stored, PauseHandle pause = {}) {
   CommitBuilder builder(request.group_id, terms);
-  command::RemovePlaces removal{.reader = request.group_id, .parts = {}, .terms = terms};
+  command::DeleteOffsets removal{.reader = request.group_id, .parts = {}, .terms = terms};
   auto codes =
-      check_partitions(*context, request.topics, [&](std::string_view, const auto& partition, PartId id) {
+      check_partitions(*context, request.topics, [&](std::string_view, const auto& partition, PartitionId id) {
         const auto& [index, offset, metadata] = partition;
         if (offset == -1 && metadata.empty()) return removal.parts.push_back(id), Code::none;
         return builder.add(*context, id, offset, metadata);
       });
   if (builder.is_too_large())
     return respond_to_commit(context, std::move(codes), Code::invalid_commit_offset_size);
-  const command::SetPlaces& commit = builder.commit;
+  const command::CommitOffsets& commit = builder.commit;
   const bool needs_metadata =
       commit.places.empty() && !terms.generation && (stored == nullptr || lacks_metadata(stored));
   auto finish = [context, codes = std::move(codes), removal = std::move(removal), needs_metadata,
@@ -191,10 +191,10 @@ void store_commit(const ContextPtr& context, const OffsetCommitRequest& request,
 
 // The offsets are staged, and count once the transaction commits (TX7).
 void store_commit(const ContextPtr& context, const TxnOffsetCommitRequest& request,
-                  const command::ReaderTerms& terms, const state::Reader*, PauseHandle pause = {}) {
+                  const command::GroupFence& terms, const state::ConsumerGroup*, PauseHandle pause = {}) {
   CommitBuilder builder(request.group_id, terms);
   auto codes =
-      check_partitions(*context, request.topics, [&](std::string_view, const auto& partition, PartId id) {
+      check_partitions(*context, request.topics, [&](std::string_view, const auto& partition, PartitionId id) {
         return builder.add(*context, id, partition.committed_offset, partition.committed_metadata);
       });
   if (builder.is_too_large())
@@ -211,18 +211,18 @@ void store_commit(const ContextPtr& context, const TxnOffsetCommitRequest& reque
   context->service().logs()->stage(std::move(staging), builder.commit, context->grant(), std::move(respond));
 }
 
-using Admitted = tl::expected<command::ReaderTerms, Code>;
+using Admitted = tl::expected<command::GroupFence, Code>;
 
 Admitted admit(const OffsetCommitRequest& request, Coordinator& coordinator,
-               const state::Readers& group_store) {
+               const state::ConsumerGroups& group_store) {
   return coordinator.admit_commit(group_store, request.group_id, request.generation_id, request.member);
 }
 
 // A producer from before KIP-447 names no member, even if the group has members.
 Admitted admit(const TxnOffsetCommitRequest& request, Coordinator& coordinator,
-               const state::Readers& group_store) {
+               const state::ConsumerGroups& group_store) {
   if (request.generation_id < 0 && request.member.member_id.empty() && !request.member.group_instance_id)
-    return command::ReaderTerms{.epoch = coordinator.epoch()};
+    return command::GroupFence{.epoch = coordinator.epoch()};
   auto terms = coordinator.admit_commit(group_store, request.group_id, request.generation_id, request.member);
   if (!terms && terms.error() == Code::rebalance_in_progress) return tl::unexpected(Code::not_coordinator);
   return terms;
@@ -231,8 +231,8 @@ Admitted admit(const TxnOffsetCommitRequest& request, Coordinator& coordinator,
 // The commit of a member of the consumer protocol takes turns with the group's writes (GC4, GC5).
 template <typename Request>
 void commit_in_turn(const ContextPtr& context, const std::shared_ptr<const Request>& request,
-                    ConsumerGroup& group, std::uint32_t epoch) {
-  auto then = [context, request, epoch](ConsumerGroup::Admission admission) {
+                    ConsumerProtocolGroup& group, std::uint32_t epoch) {
+  auto then = [context, request, epoch](ConsumerProtocolGroup::Admission admission) {
     Code code = admission.code;
     if constexpr (std::is_same_v<Request, TxnOffsetCommitRequest>) {
       if (code == Code::stale_member_epoch) code = Code::illegal_generation;
@@ -242,8 +242,8 @@ void commit_in_turn(const ContextPtr& context, const std::shared_ptr<const Reque
     if (code != Code::none) return refuse_commit(context, request, code);
     store_commit(context, *request, {admission.generation, epoch}, nullptr, std::move(admission.pause));
   };
-  std::vector<PartId> partitions;
-  check_partitions(*context, request->topics, [&](std::string_view, const auto&, PartId id) {
+  std::vector<PartitionId> partitions;
+  check_partitions(*context, request->topics, [&](std::string_view, const auto&, PartitionId id) {
     return partitions.push_back(id), Code::none;
   });
   group.admit({std::string(request->member.member_id), request->generation_id, std::move(partitions),
@@ -261,7 +261,7 @@ void commit_offsets(const RuntimePtr& runtime, const ContextPtr& context, Reques
     return refuse_commit(context, request, Code::invalid_commit_offset_size);
   confirm_partitions(context, request->topics, [runtime, context, request](Code known) {
     if (known != Code::none) return refuse_commit(context, request, known);
-    runtime->run([context, request](Coordinator* coordinator, const state::Readers& group_store) {
+    runtime->run([context, request](Coordinator* coordinator, const state::ConsumerGroups& group_store) {
       // A transaction needs no membership, so its offset of a foreign topic could lock a group's consumers out.
       const bool is_from_outside =
           std::is_same_v<Request, TxnOffsetCommitRequest> && request->generation_id < 0;
@@ -269,7 +269,7 @@ void commit_offsets(const RuntimePtr& runtime, const ContextPtr& context, Reques
                             ? check_group_access(*context, request->group_id, coordinator, group_store)
                             : check_group_request(*context, request->group_id, coordinator);
       if (code != Code::none) return refuse_commit(context, request, code);
-      ConsumerGroup* group = coordinator->find_consumer_group(group_store, request->group_id);
+      ConsumerProtocolGroup* group = coordinator->find_consumer_group(group_store, request->group_id);
       if (group != nullptr && request->generation_id >= 0)
         return commit_in_turn(context, request, *group, coordinator->epoch());
       const auto terms = admit(*request, *coordinator, group_store);
@@ -310,11 +310,11 @@ TopicNames subscribed_among(const OffsetDeleteRequest& request, const GroupRecor
 }
 
 void delete_unsubscribed(const ContextPtr& context, const OffsetDeleteRequest& request,
-                         const command::ReaderTerms& terms, const TopicNames& subscribed,
+                         const command::GroupFence& terms, const TopicNames& subscribed,
                          bool needs_metadata) {
-  command::RemovePlaces removal{.reader = request.group_id, .parts = {}, .terms = terms};
+  command::DeleteOffsets removal{.reader = request.group_id, .parts = {}, .terms = terms};
   auto codes =
-      check_partitions(*context, request.topics, [&](std::string_view topic, const auto&, PartId id) {
+      check_partitions(*context, request.topics, [&](std::string_view topic, const auto&, PartitionId id) {
         if (subscribed.contains(topic)) return Code::group_subscribed_to_topic;
         removal.parts.push_back(id);
         return Code::none;
@@ -335,7 +335,7 @@ void delete_unsubscribed(const ContextPtr& context, const OffsetDeleteRequest& r
 }
 
 void delete_at_coordinator(const RuntimePtr& runtime, const ContextPtr& context, const DeletionPtr& request,
-                           Coordinator* coordinator, const state::Readers& group_store) {
+                           Coordinator* coordinator, const state::ConsumerGroups& group_store) {
   const Code code = check_group_request(*context, request->group_id, coordinator);
   if (code != Code::none) return context->respond(OffsetDeleteResponse{code});
   const CoordinatedGroup* group = coordinator->find_with_members(group_store, request->group_id);
@@ -344,7 +344,7 @@ void delete_at_coordinator(const RuntimePtr& runtime, const ContextPtr& context,
                                lacks_metadata(group_store.find(request->group_id)));
   if (group->protocol_type() != "consumer")
     return context->respond(OffsetDeleteResponse{Code::non_empty_group});
-  const command::ReaderTerms terms{group->stored_generation(), coordinator->epoch()};
+  const command::GroupFence terms{group->stored_generation(), coordinator->epoch()};
   auto then = [context, request, terms](const TopicNames& subscribed) {
     delete_unsubscribed(context, *request, terms, subscribed, false);
   };
@@ -355,7 +355,7 @@ void delete_at_coordinator(const RuntimePtr& runtime, const ContextPtr& context,
                        std::move(find), std::move(then), context->requester());
   }
   auto find = [request, group_store, topics = runtime->topics()] {
-    const state::Reader* stored = group_store.find(request->group_id);
+    const state::ConsumerGroup* stored = group_store.find(request->group_id);
     if (!uses_consumer_protocol(stored)) return TopicNames();
     return subscribed_among(*request, decode_group_record(stored->agreement()->terms), *topics);
   };
@@ -376,19 +376,19 @@ void delete_offsets(const RuntimePtr& runtime, const ContextPtr& context, Offset
 
 using FetchedOffsets = std::vector<TopicPartitions<OffsetFetchResponse::Partition>>;
 
-OffsetFetchResponse::Partition fetched_offset(std::int32_t partition_index, const state::Place& stored,
-                                              const state::Logs& logs) {
-  const CommittedOffset committed = committed_offset_in(stored);
+OffsetFetchResponse::Partition fetched_offset(std::int32_t partition_index, const state::CommittedOffset& stored,
+                                              const state::Topics& logs) {
+  const SignedOffset committed = committed_offset_in(stored);
   const std::int64_t offset =
       committed.offset < 0 ? committed.offset : shown_offset(logs, stored.part, stored.next);
   return {partition_index, offset, committed.metadata};
 }
 
-FetchedOffsets all_offsets_of(const state::Reader& stored, const state::Logs& logs,
+FetchedOffsets all_offsets_of(const state::ConsumerGroup& stored, const state::Topics& logs,
                               const service::GrantPtr& grant) {
   std::map<std::string_view, std::vector<OffsetFetchResponse::Partition>> by_topic;
-  stored.visit_places([&](const state::Place& committed) {
-    if (const state::Part* partition = logs.find(committed.part))
+  stored.visit_places([&](const state::CommittedOffset& committed) {
+    if (const state::Partition* partition = logs.find(committed.part))
       by_topic[logs.find(partition->log)->name].push_back(
           fetched_offset(static_cast<std::int32_t>(partition->number), committed, logs));
   });
@@ -402,18 +402,18 @@ FetchedOffsets all_offsets_of(const state::Reader& stored, const state::Logs& lo
 // As in Kafka, an unknown partition has no offset. Version 1 has no error_code for the group, so partitions
 // get it too. A repeated partition is returned once, or a short request could ask for gigabytes of metadata.
 FetchedOffsets requested_offsets_of(const OffsetFetchRequest::Group& group, Code code,
-                                    const state::Reader* stored, const state::Logs& logs,
+                                    const state::ConsumerGroup* stored, const state::Topics& logs,
                                     const service::GrantPtr& grant) {
   FetchedOffsets offsets;
-  std::set<PartId> seen;
+  std::set<PartitionId> seen;
   for (const auto& [name, partition_indexes] : *group.topics) {
     const Code topic_error =
         code != Code::none || may_read_topic(grant, name) ? code : Code::topic_authorization_failed;
-    const state::NamedLog* topic = topic_error == Code::none && stored != nullptr ? logs.find(name) : nullptr;
+    const state::Topic* topic = topic_error == Code::none && stored != nullptr ? logs.find(name) : nullptr;
     auto& partitions = offsets.emplace_back(FetchedOffsets::value_type{name}).partitions;
     for (const std::int32_t index : partition_indexes) {
       const auto id = find_partition(topic, index);
-      const state::Place* committed = id ? stored->find(*id) : nullptr;
+      const state::CommittedOffset* committed = id ? stored->find(*id) : nullptr;
       if (committed == nullptr) partitions.push_back({.partition_index = index, .error_code = topic_error});
       if (committed != nullptr && seen.insert(*id).second)
         partitions.push_back(fetched_offset(index, *committed, logs));
@@ -423,10 +423,10 @@ FetchedOffsets requested_offsets_of(const OffsetFetchRequest::Group& group, Code
 }
 
 // A partition's new owner has to wait for a staged offset, or it would repeat the transaction's input (TX7).
-void withhold_unstable(FetchedOffsets& offsets, const state::Reader& stored, const state::Logs& logs) {
-  const std::vector<PartId> staged = stored.staged_partitions();
+void withhold_unstable(FetchedOffsets& offsets, const state::ConsumerGroup& stored, const state::Topics& logs) {
+  const std::vector<PartitionId> staged = stored.staged_partitions();
   for (auto& [name, partitions] : offsets) {
-    const state::NamedLog* topic = logs.find(name);
+    const state::Topic* topic = logs.find(name);
     for (OffsetFetchResponse::Partition& partition : partitions) {
       const auto id = find_partition(topic, partition.partition_index);
       if (partition.error_code == Code::none && id && std::ranges::binary_search(staged, *id))
@@ -436,13 +436,13 @@ void withhold_unstable(FetchedOffsets& offsets, const state::Reader& stored, con
   }
 }
 
-Cost cost_to_fetch(const OffsetFetchRequest& request, const state::Readers& group_store) {
+Cost cost_to_fetch(const OffsetFetchRequest& request, const state::ConsumerGroups& group_store) {
   constexpr std::size_t looked_up_max = 100;
   if (request.groups.size() > looked_up_max)
     return {.records = limits::request_elements_max, .bytes = group_store.bytes()};
   Cost cost;
   for (const auto& [name, topics] : request.groups) {
-    const state::Reader* stored = group_store.find(name);
+    const state::ConsumerGroup* stored = group_store.find(name);
     const std::size_t offsets = stored == nullptr ? 0 : stored->place_count();
     cost += {.records = 1 + (topics ? topics->size() + count_partitions(*topics) : offsets),
              .bytes = stored == nullptr ? 0 : stored->bytes()};
@@ -453,16 +453,16 @@ Cost cost_to_fetch(const OffsetFetchRequest& request, const state::Readers& grou
 
 // `group_store` was confirmed by a majority (KA11). It is empty if `code` reports that this has failed.
 void respond_with_offsets(const ContextPtr& context, OffsetFetchRequest request, Code code,
-                          state::Readers group_store) {
+                          state::ConsumerGroups group_store) {
   const Cost cost = cost_to_fetch(request, group_store) + Cost{.bytes = context->request_bytes()};
   auto encode_response = [request = std::move(request), code, group_store = std::move(group_store),
-                          grant = context->grant(), version = context->version()](const state::Logs& logs) {
+                          grant = context->grant(), version = context->version()](const state::Topics& logs) {
     OffsetFetchResponse response;
     std::set<std::string_view> seen;
     for (const auto& group : request.groups) {
       if (!seen.insert(group.group_id).second) continue;
       const Code group_error = command::is_reader_name(group.group_id) ? code : Code::invalid_group_id;
-      const state::Reader* stored = group_store.find(group.group_id);
+      const state::ConsumerGroup* stored = group_store.find(group.group_id);
       FetchedOffsets offsets = group.topics ? requested_offsets_of(group, group_error, stored, logs, grant)
                                : stored     ? all_offsets_of(*stored, logs, grant)
                                             : FetchedOffsets();
@@ -480,10 +480,10 @@ void fetch_offsets(const ContextPtr& context, OffsetFetchRequest request) {
       service::StoreService::Freshness::latest, context->grant(), access::Right::read,
       &service::StoreService::glance, [](const state::Store& store) { return store.readers(); },
       [context,
-       request = std::move(request)](const tl::expected<state::Readers, ErrorAnswer>& group_store) mutable {
+       request = std::move(request)](const tl::expected<state::ConsumerGroups, ErrorAnswer>& group_store) mutable {
         respond_with_offsets(context, std::move(request),
                              group_store ? Code::none : group_code_of(group_store.error()),
-                             group_store.value_or(state::Readers()));
+                             group_store.value_or(state::ConsumerGroups()));
       },
       context->requester());
 }

@@ -13,7 +13,7 @@ struct RegexMatch {
   std::string regex;
   std::uint64_t table_version = 0;
   // Each topic is represented by its first partition, whose id is small and is never used again.
-  std::vector<PartId> topics = {};
+  std::vector<PartitionId> topics = {};
 };
 using RegexMatchPtr = std::shared_ptr<const RegexMatch>;
 

@@ -10,7 +10,7 @@ TopicTable::TopicTable(std::vector<Topic> topics, std::uint64_t version)
   for (const Topic& topic : topics_) {
     by_id_.push_back(&topic);
     std::int32_t index = 0;
-    for (const PartId id : topic.partitions) partitions_.push_back({id, index++, &topic});
+    for (const PartitionId id : topic.partitions) partitions_.push_back({id, index++, &topic});
   }
   std::ranges::sort(by_id_, {}, &Topic::id);
   std::ranges::sort(partitions_, {}, &Partition::id);
@@ -26,14 +26,14 @@ const TopicTable::Topic* TopicTable::find(const Uuid& id) const {
   return found != by_id_.end() && (*found)->id == id ? *found : nullptr;
 }
 
-const TopicTable::Partition* TopicTable::find(PartId id) const {
+const TopicTable::Partition* TopicTable::find(PartitionId id) const {
   const auto found = std::ranges::lower_bound(partitions_, id, {}, &Partition::id);
   return found != partitions_.end() && found->id == id ? &*found : nullptr;
 }
 
-std::vector<TopicTable::Indexes> TopicTable::by_topic(std::span<const PartId> partitions) const {
+std::vector<TopicTable::Indexes> TopicTable::by_topic(std::span<const PartitionId> partitions) const {
   std::map<const Topic*, std::vector<std::int32_t>> grouped;
-  for (const PartId id : partitions) {
+  for (const PartitionId id : partitions) {
     if (const Partition* partition = find(id)) grouped[partition->topic].push_back(partition->index);
   }
   std::vector<Indexes> listed;

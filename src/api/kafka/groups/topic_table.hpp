@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "api/kafka/wire.hpp"
-#include "protocol/ids.hpp"
+#include "protocol/topic_ids.hpp"
 
 namespace bellwether::kafka {
 
@@ -17,10 +17,10 @@ class TopicTable {
   struct Topic {
     std::string name;
     Uuid id{};
-    std::vector<PartId> partitions;
+    std::vector<PartitionId> partitions;
   };
   struct Partition {
-    PartId id{};
+    PartitionId id{};
     std::int32_t index = 0;
     const Topic* topic = nullptr;
   };
@@ -40,9 +40,9 @@ class TopicTable {
   // These three return null for what does not exist.
   const Topic* find(std::string_view name) const;
   const Topic* find(const Uuid& id) const;
-  const Partition* find(PartId id) const;
+  const Partition* find(PartitionId id) const;
   // Leaves out the partitions that do not exist.
-  std::vector<Indexes> by_topic(std::span<const PartId> partitions) const;
+  std::vector<Indexes> by_topic(std::span<const PartitionId> partitions) const;
 
  private:
   const std::vector<Topic> topics_;

@@ -79,25 +79,25 @@ TEST(LogQuery, NamesOnePlaceAtMost) {
 
 TEST(LogEvents, HaveIdsFromWhichAnyMemberGoesOn) {
   StreamText text(true, {});
-  EXPECT_EQ(text.of(ReadPlace{LogId{7}, {18, 0, 0}}), ":\nid: 17,-1,-1@7\n\n");
+  EXPECT_EQ(text.of(ReadPlace{TopicId{7}, {18, 0, 0}}), ":\nid: 17,-1,-1@7\n\n");
   EXPECT_THAT(text.of(LogMessages{{{1, 0, 1, 0}}, {with_length("a")}}),
               StartsWith("id: 17,0,-1@7\ndata: {\"part\":1,\"offset\":0,"));
   const ReadRequest read = read_of("reader=billing", "17,0,-1@7").value();
   EXPECT_THAT(read.offsets, ElementsAre(18, 1, 0));
-  EXPECT_EQ(read.log_id, LogId{7});
+  EXPECT_EQ(read.log_id, TopicId{7});
   EXPECT_TRUE(read.reader.empty() && read.follow);
   for (const char* id : {"@7", "17@", "17,x@7", "18446744073709551615@7"})
     EXPECT_FALSE(read_of("", id)) << id;
 
   StreamText of_one_part(true, {});
-  of_one_part.of(ReadPlace{LogId{7}, {4}});
+  of_one_part.of(ReadPlace{TopicId{7}, {4}});
   EXPECT_THAT(of_one_part.of(LogMessages{{{200, 4, 1, 0}}, {with_length("a")}}), StartsWith("id: 4@7\n"));
 }
 
 TEST(LogLines, ShowThatTheyLiveByBlanksButDoNotBeginWithOne) {
   StreamText text(false, {});
-  EXPECT_EQ(text.of(ReadPlace{LogId{7}, {0}}), "");
-  EXPECT_EQ(text.of(ReadPlace{LogId{7}, {0}}), " ");
+  EXPECT_EQ(text.of(ReadPlace{TopicId{7}, {0}}), "");
+  EXPECT_EQ(text.of(ReadPlace{TopicId{7}, {0}}), " ");
 }
 
 TEST(LogAppend, GivesEachLineTheKeyAndLeavesAMessageWithoutOnePlain) {
@@ -138,7 +138,7 @@ TEST(LogSettings, LeaveOutWhatTheBodyLeavesOut) {
 TEST(MoveOfAReader, NamesExactlyOnePlace) {
   EXPECT_THAT(read_reader_move(R"({"next":18})", 0).value().offsets, ElementsAre(18));
   EXPECT_THAT(read_reader_move(R"({"next":[18,0]})", 0).value().offsets, ElementsAre(18, 0));
-  EXPECT_EQ(read_reader_move(R"({"next":"start"})", 0).value().to, ReaderMove::To::start);
+  EXPECT_EQ(read_reader_move(R"({"next":"start"})", 0).value().to, OffsetReset::To::start);
   EXPECT_EQ(read_reader_move(R"({"since":"2s","back":true})", 5'000).value().time_ms, 3'000u);
   for (const char* body :
        {"", R"({"next":null})", R"({"next":[]})", R"({"next":-1})", R"({"next":1.5})", R"({"next":"18"})",

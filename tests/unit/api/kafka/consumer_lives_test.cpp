@@ -15,7 +15,7 @@ namespace {
 
 constexpr std::int32_t session_ms = 30'000;
 constexpr std::uint64_t tick_ms = 200;
-using Partitions = std::vector<PartId>;
+using Partitions = std::vector<PartitionId>;
 
 struct Client {
   std::string id;
@@ -70,7 +70,7 @@ class Life {
   std::size_t pick(std::size_t count) { return random_() % count; }
   const TopicTable::Topic& topic() const { return topics_->topics().front(); }
   GroupRecord stored() const {
-    const state::Reader* group = store_.find("g");
+    const state::ConsumerGroup* group = store_.find("g");
     return group != nullptr && group->agreement() ? decode_group_record(group->agreement()->terms)
                                                   : GroupRecord();
   }
@@ -131,9 +131,9 @@ class Life {
 
   void follow_owners() {
     const GroupRecord group = stored();
-    std::map<PartId, std::string> owners;
+    std::map<PartitionId, std::string> owners;
     for (const MemberRecordPtr& member : group.members) {
-      for (const PartId id : topic().partitions) {
+      for (const PartitionId id : topic().partitions) {
         if (member->find_owned(id) == nullptr) continue;
         EXPECT_TRUE(owners.emplace(id, member->member_id).second) << "GC1";
         if (std::exchange(last_owners_[id], member->member_id) != member->member_id) ++handovers_[id];
@@ -177,7 +177,7 @@ class Life {
   void recreate_topic() {
     TopicTable::Topic made{"orders", {}, Partitions(3 + pick(6))};
     made.id[0] = static_cast<Uuid::value_type>(++topics_made_);
-    for (PartId& id : made.partitions) id = PartId{++partitions_made_};
+    for (PartitionId& id : made.partitions) id = PartitionId{++partitions_made_};
     topics_ = std::make_shared<const TopicTable>(std::vector{made}, topics_made_);
   }
 
@@ -239,7 +239,7 @@ class Life {
     client.assignment.clear();
     for (const PartitionsByTopicId& listed : response.assignment.value()) {
       for (const std::int32_t index : listed.partitions) {
-        const PartId id =
+        const PartitionId id =
             client.assignment.emplace_back(topic().partitions.at(static_cast<std::size_t>(index)));
         EXPECT_TRUE(member->find_owned(id)) << "GC2";
         turns_[{client.id, id}] = handovers_[id];
@@ -249,9 +249,9 @@ class Life {
 
   void commit(const Client& client) {
     if (client.assignment.empty()) return;
-    const PartId id = client.assignment[pick(client.assignment.size())];
+    const PartitionId id = client.assignment[pick(client.assignment.size())];
     const auto land = [this, id,
-                       turn = turns_.at({client.id, id})](const ConsumerGroup::Admission& admission) {
+                       turn = turns_.at({client.id, id})](const ConsumerProtocolGroup::Admission& admission) {
       if (admission.code != Code::none) return;
       inside_.emplace_back([this, id, turn, admission] {
         EXPECT_EQ(store_.find("g")->generation(), admission.generation) << "GC5";
@@ -259,8 +259,8 @@ class Life {
         ++landed_commits;
       });
     };
-    send([this, sent = ConsumerGroup::Commit{client.id, client.epoch, {id}, land}] {
-      if (ConsumerGroup* group = coordinator_->find_consumer_group(store_, "g")) group->admit(sent);
+    send([this, sent = ConsumerProtocolGroup::Commit{client.id, client.epoch, {id}, land}] {
+      if (ConsumerProtocolGroup* group = coordinator_->find_consumer_group(store_, "g")) group->admit(sent);
     });
   }
 
@@ -271,18 +271,18 @@ class Life {
   std::uint32_t topics_made_ = 0;
   std::uint32_t partitions_made_ = 0;
   TopicTablePtr topics_;
-  state::Readers store_;
-  state::Readers backup_;
+  state::ConsumerGroups store_;
+  state::ConsumerGroups backup_;
   std::unique_ptr<Coordinator> coordinator_;
   std::array<ClientPtr, 4> clients_;
   Queue network_;
   Queue slow_network_;
   // The leader has these writes, commits and runs of the assignor in flight.
   Queue inside_;
-  std::map<PartId, std::string> last_owners_;
-  std::map<PartId, int> handovers_;
+  std::map<PartitionId, std::string> last_owners_;
+  std::map<PartitionId, int> handovers_;
   // A client was last told of a partition after so many of its handovers.
-  std::map<std::pair<std::string, PartId>, int> turns_;
+  std::map<std::pair<std::string, PartitionId>, int> turns_;
 };
 
 TEST(ConsumerLives, APartitionHasOneOwnerAndTheGroupConverges) {
@@ -309,7 +309,7 @@ TEST(ConsumerEpochs, ThePreviousEpochIsGoodOnlyUntilTheNewOneIsUsed) {
   environment.topics = [table = std::make_shared<const TopicTable>(std::vector<TopicTable::Topic>(), 1)] {
     return table;
   };
-  ConsumerGroup group(environment, "g", nullptr);
+  ConsumerProtocolGroup group(environment, "g", nullptr);
   const auto heartbeat = [&](std::string_view id, std::int32_t epoch) {
     ConsumerHeartbeatRequest request{"g", {id, std::nullopt}, epoch};
     request.topic_partitions.emplace();
@@ -331,7 +331,7 @@ TEST(Assignors, UniformIsBalancedAndMovesNothingWithoutAReason) {
   std::vector<TopicTable::Topic> topics;
   for (std::uint32_t id = 0; topics.size() < 4;) {
     topics.push_back({std::to_string(topics.size()), {}, Partitions(1 + 5 * topics.size())});
-    for (PartId& partition : topics.back().partitions) partition = PartId{++id};
+    for (PartitionId& partition : topics.back().partitions) partition = PartitionId{++id};
   }
   AssignorInput input{std::make_shared<const TopicTable>(topics, 1), uniform_assignor};
   std::vector<std::shared_ptr<MemberRecord>> members(6);
@@ -344,17 +344,17 @@ TEST(Assignors, UniformIsBalancedAndMovesNothingWithoutAReason) {
     std::erase_if(names, [&](const std::string&) { return random() % 2 == 0; });
     members[random() % members.size()]->names = std::make_shared<const std::vector<std::string>>(names);
     const Targets targets = assign_partitions(input);
-    std::map<PartId, const MemberRecord*> owners;
+    std::map<PartitionId, const MemberRecord*> owners;
     for (std::size_t at = 0; at < members.size(); ++at) {
       members[at]->target = targets[at];
-      for (const PartId id : targets[at]) {
+      for (const PartitionId id : targets[at]) {
         ASSERT_TRUE(owners.emplace(id, members[at].get()).second);
         ASSERT_TRUE(std::ranges::binary_search(*members[at]->names, input.topics->find(id)->topic->name));
       }
     }
     for (const auto& member : members) {
       for (const std::string& name : *member->names) {
-        for (const PartId id : input.topics->find(name)->partitions)
+        for (const PartitionId id : input.topics->find(name)->partitions)
           ASSERT_LE(owners.at(id)->target.size(), member->target.size() + 1);
       }
     }

@@ -128,9 +128,9 @@ class Life {
     EXPECT_EQ(owned, all);
   }
 
-  state::Agreement stored() const {
-    const state::Reader* group = group_store_.find("g");
-    return group != nullptr && group->agreement() ? *group->agreement() : state::Agreement();
+  state::GroupAssignment stored() const {
+    const state::ConsumerGroup* group = group_store_.find("g");
+    return group != nullptr && group->agreement() ? *group->agreement() : state::GroupAssignment();
   }
   int commits() const { return commits_; }
 
@@ -265,7 +265,7 @@ class Life {
     // librdkafka also commits between the loss of its id and its next join.
     const auto without_id = coordinator_->admit_commit(group_store_, "g", -1, {"", process.instance});
     EXPECT_TRUE(without_id || without_id.error() == Code::unknown_member_id);
-    if (!terms || group_store_.run(command::SetPlaces{"g", {{PartId{1}, 5}}, true, *terms})) return;
+    if (!terms || group_store_.run(command::CommitOffsets{"g", {{PartitionId{1}, 5}}, true, *terms})) return;
     ++commits_;
     const std::vector<MemberMetadata> members = decode_group_metadata(stored().terms).value().members;
     const auto own = std::ranges::find_if(members, [&](const MemberMetadata& member) {
@@ -280,8 +280,8 @@ class Life {
   const std::uint64_t delay_ms_;
   std::uint64_t now_ = 0;
   std::size_t partitions_ = 3;
-  state::Readers group_store_;
-  state::Readers backup_;
+  state::ConsumerGroups group_store_;
+  state::ConsumerGroups backup_;
   std::uint32_t epoch_ = 0;
   std::uint64_t ids_ = 0;
   std::unique_ptr<Coordinator> coordinator_;

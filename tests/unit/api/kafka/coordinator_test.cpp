@@ -136,7 +136,7 @@ class Coordinating : public testing::Test {
     const auto terms =
         coordinator->admit_commit(group_store, consumer.group, consumer.generation, consumer.name());
     if (!terms) return terms.error();
-    return group_store.run(command::SetPlaces{consumer.group, {{PartId{1}, 5}}, true, *terms})
+    return group_store.run(command::CommitOffsets{consumer.group, {{PartitionId{1}, 5}}, true, *terms})
                ? Code::unknown_server_error
                : Code::none;
   }
@@ -150,7 +150,7 @@ class Coordinating : public testing::Test {
     ASSERT_EQ(b.synced.value().assignment.text(), b.id);
   }
 
-  state::Readers group_store;
+  state::ConsumerGroups group_store;
   std::uint32_t epoch = 0;
   std::uint64_t ids = 0;
   std::uint64_t initial_delay_ms = 0;
@@ -426,7 +426,7 @@ TEST_F(Coordinating, ARestartedStaticMemberKeepsItsPartitionsAndFencesItsFormerI
 TEST_F(Coordinating, AStaticMemberWithoutASuccessorIsNeverFenced) {
   a.instance = "first";
   form_group();
-  const state::Readers backup = group_store;
+  const state::ConsumerGroups backup = group_store;
   EXPECT_EQ(commit({.instance = "first"}), Code::unknown_member_id) << "it has given up its id";
 
   a = Consumer{.instance = "first", .subscription = subscription_to({"returns"})};
@@ -517,7 +517,7 @@ TEST_F(Coordinating, AGroupGoesOnFromTheStoreIfThatHasRefusedOrSaysSomethingElse
   a.generation = 2;
   EXPECT_EQ(heartbeat(a), Code::none);
   ASSERT_FALSE(
-      group_store.run(command::SetAgreement{"g", {.generation = 2}, 3, 1, "consumer", "of a later release"}));
+      group_store.run(command::StoreAssignment{"g", {.generation = 2}, 3, 1, "consumer", "of a later release"}));
   EXPECT_EQ(heartbeat(a), Code::unknown_member_id);
   settle();
   EXPECT_EQ(group_store.find("g")->members(), 0u);

@@ -16,20 +16,20 @@ class KafkaFetchFairness : public testing::Test {
  protected:
   void store(std::uint32_t partition, std::size_t batches, std::size_t bytes = 100) {
     for (std::size_t batch = 0; batch < batches; ++batch) {
-      log_.push_back({.part = PartId{partition},
-                      .offset = ends_[PartId{partition}]++,
+      log_.push_back({.part = PartitionId{partition},
+                      .offset = ends_[PartitionId{partition}]++,
                       .count = 1,
                       .bytes = Bytes::of(std::string(bytes, 'x'))});
     }
   }
 
   // Reads as a member does: in the order of the log, until a batch does not fit.
-  service::PartsRead read(PlannedRead planned) {
-    service::PartsRead read;
-    for (const service::PartFrom& from : planned.partitions)
+  service::ReadResult read(PlannedRead planned) {
+    service::ReadResult read;
+    for (const service::ReadPosition& from : planned.partitions)
       read.parts.push_back({{}, {0, ends_[from.part]}, from.offset});
-    for (const StoredGroup& group : log_) {
-      const auto from = std::ranges::find(planned.partitions, group.part, &service::PartFrom::part);
+    for (const StoredBatch& group : log_) {
+      const auto from = std::ranges::find(planned.partitions, group.part, &service::ReadPosition::part);
       if (from == planned.partitions.end()) continue;
       Offset& next = read.parts[static_cast<std::size_t>(from - planned.partitions.begin())].next;
       if (group.offset != next || (next > from->offset && group.bytes.size() > from->bytes_max)) continue;
@@ -45,16 +45,16 @@ class KafkaFetchFairness : public testing::Test {
   std::map<std::uint32_t, int> fetch(const std::vector<std::uint32_t>& partitions, std::size_t bytes_max) {
     std::vector<PlannedPartition> all;
     for (const std::uint32_t partition : partitions) {
-      const PartId id{partition};
+      const PartitionId id{partition};
       all.push_back({{id, offsets_[id]}, offsets_[id] < ends_[id]});
     }
     const auto first = fairness_.first_read(all, bytes_max);
-    service::PartsRead response = read(first.value_or(PlannedRead{{all.begin(), all.end()}, bytes_max}));
+    service::ReadResult response = read(first.value_or(PlannedRead{{all.begin(), all.end()}, bytes_max}));
     if (first) response = join_reads(all, response, read(second_read(all, response, bytes_max)), bytes_max);
     fairness_.on_response(all, response);
     EXPECT_TRUE(response.groups.size() == 1 || bytes_read(response) <= bytes_max);
     std::map<std::uint32_t, int> batches;
-    for (const StoredGroup& group : response.groups) {
+    for (const StoredBatch& group : response.groups) {
       EXPECT_EQ(group.offset, offsets_[group.part]++);
       ++batches[number(group.part)];
     }
@@ -63,9 +63,9 @@ class KafkaFetchFairness : public testing::Test {
     return batches;
   }
 
-  std::vector<StoredGroup> log_;
-  std::map<PartId, Offset> ends_;
-  std::map<PartId, Offset> offsets_;
+  std::vector<StoredBatch> log_;
+  std::map<PartitionId, Offset> ends_;
+  std::map<PartitionId, Offset> offsets_;
   FetchFairness fairness_;
 };
 
@@ -96,7 +96,7 @@ TEST_F(KafkaFetchFairness, NoPartitionWaitsForMoreThanTwoRoundsWhateverTheSizes)
     ASSERT_FALSE(batches.empty());
     for (const std::uint32_t partition : partitions) {
       const bool is_served =
-          batches.contains(partition) || offsets_[PartId{partition}] == ends_[PartId{partition}];
+          batches.contains(partition) || offsets_[PartitionId{partition}] == ends_[PartitionId{partition}];
       waited[partition] = is_served ? 0 : waited[partition] + 1;
       ASSERT_LT(waited[partition], 2 * partitions.size());
     }

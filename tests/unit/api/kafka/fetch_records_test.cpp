@@ -10,14 +10,14 @@ namespace {
 constexpr std::int16_t version = 12;
 constexpr std::int32_t plenty = 1 << 20;
 
-StoredGroup plain(Offset offset, std::uint32_t count, char bytes_each) {
+StoredBatch plain(Offset offset, std::uint32_t count, char bytes_each) {
   std::string bytes;
   for (std::uint32_t at = 0; at < count; ++at)
     bytes += bytes_each + std::string(3, '\0') + std::string(static_cast<std::size_t>(bytes_each), 'x');
   return {.offset = offset, .count = count, .bytes = Bytes::of(bytes)};
 }
 
-StoredGroup batch(Offset offset, std::size_t value_bytes) {
+StoredBatch batch(Offset offset, std::size_t value_bytes) {
   return {.offset = offset,
           .count = 1,
           .is_record_batch = true,
@@ -39,7 +39,7 @@ Runs runs_in(const FetchPartition& partition) {
   return runs;
 }
 
-void build(std::size_t bytes_max, const std::vector<std::pair<StoredGroup, FetchPartition*>>& groups,
+void build(std::size_t bytes_max, const std::vector<std::pair<StoredBatch, FetchPartition*>>& groups,
            PlainBatches& shared) {
   RecordsBuilder builder(version, bytes_max);
   for (const auto& [group, partition] : groups) builder.add(group, *partition, shared);
@@ -94,7 +94,7 @@ TEST(KafkaFetchRecords, AnAnswerInAnOldFormatUnpacksFourOfTheLargestBatchesAtMos
 
 TEST(KafkaFetchRecords, ConsumersShareTheBytesOfOneGroup) {
   PlainBatches shared;
-  for (const StoredGroup& group : {plain(10, 100, 100), batch(10, 5000)}) {
+  for (const StoredBatch& group : {plain(10, 100, 100), batch(10, 5000)}) {
     FetchPartition one{.fetch_offset = 10, .partition_max_bytes = plenty};
     FetchPartition other = one;
     build(plenty, {{group, &one}}, shared);

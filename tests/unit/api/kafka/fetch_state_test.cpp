@@ -13,10 +13,10 @@ namespace {
 
 using namespace std::chrono_literals;
 
-struct Logs : FakeLogs {
+struct Topics : FakeLogs {
   MemberState state_of(NodeId) const override { return {.is_in_sync = is_in_sync, .rack = "a"}; }
   std::vector<NodeId> voters() const override { return {NodeId{1}, NodeId{2}, NodeId{3}}; }
-  Subscription wait(const std::vector<service::PartFrom>&, std::function<void()> woken) override {
+  Subscription wait(const std::vector<service::ReadPosition>&, std::function<void()> woken) override {
     waiting.push_back(std::move(woken));
     return nullptr;
   }
@@ -35,16 +35,16 @@ class KafkaFetchState : public testing::Test {
   }
 
   void read_ahead() {
-    logs_.groups = {{.part = PartId{1}, .bytes = Bytes::of("1")},
-                    {.part = PartId{2}, .bytes = Bytes::of("2")}};
+    logs_.groups = {{.part = PartitionId{1}, .bytes = Bytes::of("1")},
+                    {.part = PartitionId{2}, .bytes = Bytes::of("2")}};
     ahead_.start({logs_, io_.get_executor(), nullptr, guess_, std::nullopt, {}}, memory_.try_acquire(2000));
   }
 
   asio::io_context io_;
-  Logs logs_;
+  Topics logs_;
   transport::Semaphore memory_{2000};
   ReadAhead ahead_;
-  std::vector<PlannedPartition> guess_{{{PartId{1}, 0}}, {{PartId{2}, 0}}};
+  std::vector<PlannedPartition> guess_{{{PartitionId{1}, 0}}, {{PartitionId{2}, 0}}};
   const std::chrono::steady_clock::time_point now_{1h};
 };
 
@@ -92,19 +92,19 @@ TEST_F(KafkaFetchState, AQuietPartitionThatChangesBeforeTheWaitBeginsStillWakesI
   QuietPartitions quiet;
   FetchPartition partition{.fetch_offset = 7};
   quiet.begin(now_);
-  ASSERT_TRUE(quiet.add(PartId{1}, partition, memory_));
-  EXPECT_FALSE(quiet.add(PartId{100}, partition, memory_));
+  ASSERT_TRUE(quiet.add(PartitionId{1}, partition, memory_));
+  EXPECT_FALSE(quiet.add(PartitionId{100}, partition, memory_));
   quiet.watch(logs_, nullptr);
   quiet.begin(now_);
-  EXPECT_TRUE(quiet.fill(PartId{1}, partition));
+  EXPECT_TRUE(quiet.fill(PartitionId{1}, partition));
   EXPECT_EQ(partition.high_watermark, 7);
 
   logs_.waiting.front()();
   bool is_woken = false;
   quiet.wait([&] { is_woken = true; });
   EXPECT_TRUE(is_woken);
-  EXPECT_EQ(quiet.begin(now_), std::vector{PartId{1}});
-  EXPECT_FALSE(quiet.fill(PartId{1}, partition));
+  EXPECT_EQ(quiet.begin(now_), std::vector{PartitionId{1}});
+  EXPECT_FALSE(quiet.fill(PartitionId{1}, partition));
   EXPECT_EQ(quiet.begin(now_ + 1s), std::nullopt);
 }
 
@@ -114,12 +114,12 @@ TEST_F(KafkaFetchState, ManyQuietPartitionsAreWatchedInStepsAndAChangeInBetweenW
   QuietPartitions quiet;
   const FetchPartition partition{.fetch_offset = 7};
   quiet.begin(now_);
-  ASSERT_TRUE(quiet.add(PartId{1}, partition, memory));
+  ASSERT_TRUE(quiet.add(PartitionId{1}, partition, memory));
   quiet.watch(logs_, nullptr);
 
   quiet.begin(now_);
   for (std::uint32_t block = 0; block < blocks; ++block)
-    ASSERT_TRUE(quiet.add(PartId{block * QuietPartitions::block_partitions + 2}, partition, memory));
+    ASSERT_TRUE(quiet.add(PartitionId{block * QuietPartitions::block_partitions + 2}, partition, memory));
   quiet.watch(logs_, nullptr);
   EXPECT_LT(logs_.waiting.size(), blocks / 2);
   logs_.waiting.front()();
@@ -135,7 +135,7 @@ TEST_F(KafkaFetchState, WhatWasReadAheadServesOnlyTheOffsetsThatWereGuessed) {
   guess_[0].offset = 5;
   const auto read = ahead_.take(guess_).value();
   ASSERT_EQ(read.groups.size(), 1U);
-  EXPECT_EQ(read.groups[0].part, PartId{2});
+  EXPECT_EQ(read.groups[0].part, PartitionId{2});
   EXPECT_EQ(read.parts[0].next, 5U);
   EXPECT_FALSE(ahead_.is_worthwhile());
 }
@@ -163,12 +163,12 @@ TEST_F(KafkaFetchState, ConsumersAreSpreadOverTheNodesOfTheirRackThatAreInSync) 
 TEST_F(KafkaFetchState, APartitionIsRedirectedOnceAMinute) {
   FetchRedirects redirects(1);
   redirects.choose("a", logs_, now_);
-  redirects.on_redirected(PartId{4});
+  redirects.on_redirected(PartitionId{4});
   redirects.choose("a", logs_, now_ + 59s);
-  EXPECT_TRUE(redirects.was_redirected(PartId{4}));
-  EXPECT_FALSE(redirects.was_redirected(PartId{5}));
+  EXPECT_TRUE(redirects.was_redirected(PartitionId{4}));
+  EXPECT_FALSE(redirects.was_redirected(PartitionId{5}));
   redirects.choose("a", logs_, now_ + 60s);
-  EXPECT_FALSE(redirects.was_redirected(PartId{4}));
+  EXPECT_FALSE(redirects.was_redirected(PartitionId{4}));
 }
 
 TEST(KafkaFetchPacing, LimitsAConsumerThatGainsAndMoreSoBesideProducers) {

@@ -72,15 +72,15 @@ struct FakeLogs : service::IdleLogs {
     appends.emplace_back(service::from_packet<Appended>(
         [done = std::move(done)](const auto& reply) { done(reply, txn::Status::ok); }));
   }
-  std::optional<service::PartSpan> span(PartId) const override { return service::PartSpan{0, next}; }
-  void read(std::vector<service::PartFrom> parts, const service::ReadLimits& limits, OnRead done) override {
+  std::optional<service::PartitionBounds> span(PartitionId) const override { return service::PartitionBounds{0, next}; }
+  void read(std::vector<service::ReadPosition> parts, const service::ReadLimits& limits, OnRead done) override {
     last_limits = limits;
-    service::PartsRead read;
+    service::ReadResult read;
     read.groups = groups;
-    for (const service::PartFrom& part : parts) read.parts.push_back({fault, {0, next}, part.offset});
+    for (const service::ReadPosition& part : parts) read.parts.push_back({fault, {0, next}, part.offset});
     done(std::move(read));
   }
-  Subscription wait(const std::vector<service::PartFrom>&, std::function<void()>) override {
+  Subscription wait(const std::vector<service::ReadPosition>&, std::function<void()>) override {
     ++waits;
     return nullptr;
   }
@@ -96,8 +96,8 @@ struct FakeLogs : service::IdleLogs {
   std::vector<RecordBatch> batches;
   std::deque<service::Service::OnAnswered> appends;
   Offset next = 0;
-  service::PartFault fault = service::PartFault::none;
-  std::vector<StoredGroup> groups;
+  service::ReadError fault = service::ReadError::none;
+  std::vector<StoredBatch> groups;
   service::ReadLimits last_limits;
   int waits = 0;
 };
@@ -120,7 +120,7 @@ struct FakeNode : service::IdleService {
   void on_kafka_call(std::string_view, std::string_view) override { ++calls_answered; }
   void warn(const std::string& text) override { warnings.push_back(text); }
   service::WorkService& workers() override { return work; }
-  service::LogService* logs() override { return is_member ? &log : nullptr; }
+  service::TopicService* logs() override { return is_member ? &log : nullptr; }
 
   bool is_member = true;
   int calls_answered = 0;

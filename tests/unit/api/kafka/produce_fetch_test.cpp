@@ -109,10 +109,10 @@ TEST_F(KafkaProduceFetch, AnOffsetIsJudgedAgainBehindTheConfirmation) {
 
 TEST_F(KafkaProduceFetch, WhatCannotBeReadAtTheMomentIsError56UntilItCanBe) {
   node_.log.next = 5;
-  node_.log.fault = service::PartFault::unreadable;
+  node_.log.fault = service::ReadError::unreadable;
   fetch(2, 10);
   EXPECT_EQ(error_of_fetch(), Code::kafka_storage_error);
-  node_.log.fault = service::PartFault::none;
+  node_.log.fault = service::ReadError::none;
   node_.log.groups = {{.offset = 2, .count = 1, .is_record_batch = true, .bytes = batch_of("repaired")}};
   fetch(2, 10);
   Wire io = receive();

@@ -14,26 +14,26 @@ constexpr std::int64_t greatest = -3;
 
 // One partition, of which each read returns one group.
 struct OnePartition : FakeLogs {
-  void read(std::vector<service::PartFrom> parts, const service::ReadLimits&, OnRead done) override {
+  void read(std::vector<service::ReadPosition> parts, const service::ReadLimits&, OnRead done) override {
     ++reads;
-    service::PartsRead read{.groups = {}, .parts = {{fault, {0, next}, next}}, .damage = {}};
-    const auto group = std::ranges::upper_bound(groups, parts.at(0).offset, {}, &StoredGroup::next);
-    if (group != groups.end() && fault == service::PartFault::none) {
+    service::ReadResult read{.groups = {}, .parts = {{fault, {0, next}, next}}, .damage = {}};
+    const auto group = std::ranges::upper_bound(groups, parts.at(0).offset, {}, &StoredBatch::next);
+    if (group != groups.end() && fault == service::ReadError::none) {
       read.groups = {*group};
       read.parts[0].next = group->next();
     }
     done(std::move(read));
   }
-  void find_times(std::vector<service::PartSince> parts, OnTimes done) override {
-    const auto group = std::ranges::lower_bound(groups, parts.at(0).time_ms, {}, &StoredGroup::time_ms);
-    done(std::vector<service::PartTime>{{{}, group == groups.end() ? next : group->offset, std::nullopt}});
+  void find_times(std::vector<service::TimeLookup> parts, OnTimes done) override {
+    const auto group = std::ranges::lower_bound(groups, parts.at(0).time_ms, {}, &StoredBatch::time_ms);
+    done(std::vector<service::OffsetAndTime>{{{}, group == groups.end() ? next : group->offset, std::nullopt}});
   }
 
   std::size_t reads = 0;
 };
 
 struct SearchedNode : FakeNode {
-  service::LogService* logs() override { return &partition; }
+  service::TopicService* logs() override { return &partition; }
   OnePartition partition;
 };
 
@@ -118,7 +118,7 @@ TEST_F(KafkaTimeSearch, PassesOverGapsAndReportsDamage) {
   EXPECT_EQ(search(10), Found(-1, -1));
   store({7, 11});
   EXPECT_EQ(search(10), Found(1'000'003, 11));
-  partition_.fault = service::PartFault::unreadable;
+  partition_.fault = service::ReadError::unreadable;
   search(1, Code::kafka_storage_error);
 }
 

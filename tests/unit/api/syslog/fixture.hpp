@@ -19,7 +19,7 @@ class FakeService : public service::IdleService {
     if (speaker == Speaker::syslog) refused.push_back(reason);
   }
   void warn(const std::string& text) override { warnings.push_back(text); }
-  service::LogService* logs() override { return &fake_logs; }
+  service::TopicService* logs() override { return &fake_logs; }
 
   void answer_next(const Packet& packet) {
     const auto done = std::move(answers.front());

@@ -6,9 +6,9 @@ namespace {
 
 using member_parts_test::one;
 using member_parts_test::two;
-using service::PartFault;
+using service::ReadError;
 
-constexpr service::PartFrom uncommitted{.part = one, .isolation = service::Isolation::uncommitted};
+constexpr service::ReadPosition uncommitted{.part = one, .isolation = service::Isolation::uncommitted};
 
 class CommittedReads : public member_parts_test::PartitionReadsTest {
  protected:
@@ -34,7 +34,7 @@ class CommittedReads : public member_parts_test::PartitionReadsTest {
     ASSERT_EQ(log_.reads.size(), 1u);
   }
   // Finishes that read on a disk that has lost the list.
-  void expect_only_the_other_partition(PartFault fault) {
+  void expect_only_the_other_partition(ReadError fault) {
     log_.the_base.index = model_.last();
     settle();
     EXPECT_EQ(read_.value().parts[0].fault, fault);
@@ -42,7 +42,7 @@ class CommittedReads : public member_parts_test::PartitionReadsTest {
     ASSERT_EQ(read_->groups.size(), 1u);
     EXPECT_EQ(read_->groups[0].part, two);
   }
-  auto visible(const service::PartFrom& from) {
+  auto visible(const service::ReadPosition& from) {
     return std::ranges::count_if(read({from}).groups, records::has_messages);
   }
 };
@@ -87,13 +87,13 @@ TEST_F(CommittedReads, FollowALongListFromTheDiskIntoTheCache) {
 
 TEST_F(CommittedReads, FailIfTheListIsMissing) {
   pause_between_searches();
-  expect_only_the_other_partition(PartFault::unreadable);
+  expect_only_the_other_partition(ReadError::unreadable);
 }
 
 TEST_F(CommittedReads, FailIfTheListIsDamaged) {
   pause_between_searches();
   log_.is_damaged = true;
-  expect_only_the_other_partition(PartFault::unreadable);
+  expect_only_the_other_partition(ReadError::unreadable);
   EXPECT_EQ(read_->damage, "it is damaged");
 }
 
@@ -101,13 +101,13 @@ TEST_F(CommittedReads, NoticeATrimThatTakesTheList) {
   pause_between_searches();
   model_.add(TrimLog{orders(), {2, 0}});
   decide();
-  expect_only_the_other_partition(PartFault::dropped);
+  expect_only_the_other_partition(ReadError::dropped);
 }
 
 TEST_F(CommittedReads, NoticeADropThatTakesTheList) {
   pause_between_searches();
   log_.the_archive = std::make_shared<storage::Manifest>(storage::Manifest{.cut = {1, {{one, 2}}}});
-  expect_only_the_other_partition(PartFault::dropped);
+  expect_only_the_other_partition(ReadError::dropped);
 }
 
 TEST_F(CommittedReads, NoticeAPassThatTakesTheList) {
@@ -115,7 +115,7 @@ TEST_F(CommittedReads, NoticeAPassThatTakesTheList) {
   model_.add(Batch{{}, PassStep{.partition = one, .to = 2}});
   model_.add(Batch{{}, PassStep{one, model_.logs().find(one)->new_copy.id, 0, 2}});
   decide();
-  expect_only_the_other_partition(PartFault::none);
+  expect_only_the_other_partition(ReadError::none);
 }
 
 TEST_F(CommittedReads, NeedEachItemExactlyAsLongAsItsMarker) {

@@ -17,28 +17,28 @@ using storage::test::texts_of;
 
 constexpr NodeId leader{1};
 constexpr NodeId learner{2};
-constexpr PartId one{1};
-constexpr PartId two{2};
+constexpr PartitionId one{1};
+constexpr PartitionId two{2};
 
 // Reads from the member. It notes the trims that are asked for, and carries none out.
-struct LogsOfMember : service::IdleLogs {
-  LogsOfMember(const LogOfParts& its_model, std::optional<PartitionReads>& its_member)
+struct TopicsOfMember : service::IdleLogs {
+  TopicsOfMember(const LogOfParts& its_model, std::optional<PartitionReads>& its_member)
       : model(its_model), member(its_member) {}
 
-  const state::Logs& logs() const override { return model.logs(); }
+  const state::Topics& logs() const override { return model.logs(); }
   Leadership leadership() const override { return {learner, leads ? learner : leader, 1}; }
-  void change(ChangeLogRequest request, OnDone done) override {
+  void change(ChangeTopicRequest request, OnDone done) override {
     trims.push_back(std::move(request));
     done(Done{});
   }
-  std::optional<service::PartSpan> span(PartId part) const override { return member->span(part); }
-  void read(std::vector<service::PartFrom> parts, const service::ReadLimits& limits, OnRead done) override {
+  std::optional<service::PartitionBounds> span(PartitionId part) const override { return member->span(part); }
+  void read(std::vector<service::ReadPosition> parts, const service::ReadLimits& limits, OnRead done) override {
     member->read(std::move(parts), limits, std::move(done));
   }
-  void find_times(std::vector<service::PartSince> parts, OnTimes done) override {
+  void find_times(std::vector<service::TimeLookup> parts, OnTimes done) override {
     member->find_times(std::move(parts), std::move(done));
   }
-  std::shared_ptr<void> wait(const std::vector<service::PartFrom>& parts,
+  std::shared_ptr<void> wait(const std::vector<service::ReadPosition>& parts,
                              std::function<void()> woken) override {
     return member->wait(parts, std::move(woken));
   }
@@ -46,7 +46,7 @@ struct LogsOfMember : service::IdleLogs {
   const LogOfParts& model;
   std::optional<PartitionReads>& member;
   bool leads = true;
-  std::vector<ChangeLogRequest> trims;
+  std::vector<ChangeTopicRequest> trims;
 };
 
 // A learner, which gets the model's entries from its leader. What the model has at start() is on its disk alone.
@@ -76,7 +76,7 @@ class PartitionReadsTest : public testing::Test {
     engine_.emplace(io_, options, stable, log_, events);
     member_.emplace(io_, *engine_, limits_);
   }
-  service::LogService& parts() { return logs_; }
+  service::TopicService& parts() { return logs_; }
 
   void accept(Index decided) {
     const Index last = engine_->replica().last();
@@ -102,27 +102,27 @@ class PartitionReadsTest : public testing::Test {
     } while (io_.poll() > 0 || !log_.reads.empty());
   }
 
-  void begin_read(std::vector<service::PartFrom> from, const service::ReadLimits& limits = {}) {
+  void begin_read(std::vector<service::ReadPosition> from, const service::ReadLimits& limits = {}) {
     read_.reset();
     parts().read(std::move(from), limits, service::own_work,
                  [this](auto read) { read_ = std::move(read).value(); });
   }
-  service::PartsRead read(std::vector<service::PartFrom> from, const service::ReadLimits& limits = {}) {
+  service::ReadResult read(std::vector<service::ReadPosition> from, const service::ReadLimits& limits = {}) {
     begin_read(std::move(from), limits);
     settle();
     return read_.value();
   }
-  service::PartTime find_time(PartId part, std::uint64_t time_ms) {
-    std::optional<service::PartTime> found;
+  service::OffsetAndTime find_time(PartitionId part, std::uint64_t time_ms) {
+    std::optional<service::OffsetAndTime> found;
     parts().find_times({{part, time_ms}}, service::own_work,
                        [&](const auto& times) { found = times.value().at(0); });
     settle();
     return found.value();
   }
-  std::shared_ptr<void> wait(const std::vector<service::PartFrom>& from, int& woken) {
+  std::shared_ptr<void> wait(const std::vector<service::ReadPosition>& from, int& woken) {
     return parts().wait(from, service::own_work, [&woken] { ++woken; });
   }
-  LogId orders() const { return model_.logs().find("orders")->id; }
+  TopicId orders() const { return model_.logs().find("orders")->id; }
 
   asio::io_context io_;
   LogOfParts model_{2};
@@ -130,8 +130,8 @@ class PartitionReadsTest : public testing::Test {
   transport::ConnectionLimits limits_;
   std::optional<Engine> engine_;
   std::optional<PartitionReads> member_;
-  LogsOfMember logs_{model_, member_};
-  std::optional<service::PartsRead> read_;
+  TopicsOfMember logs_{model_, member_};
+  std::optional<service::ReadResult> read_;
 };
 
 }  // namespace bellwether::node::member_parts_test

@@ -18,12 +18,12 @@ TEST_F(PartitionReadsTest, ReadsTheDiskAndThenMemoryInTheOrderOfTheLog) {
   start();
   decide({{.part = 2}, {.part = 0, .is_record_batch = true}, {.part = 1}});
   decide({{.part = 1}});
-  const service::PartsRead all = read({{two, 1}, {messages_part, 2}, {one, 1}});
+  const service::ReadResult all = read({{two, 1}, {messages_part, 2}, {one, 1}});
   EXPECT_EQ(texts_of(all.groups), texts_of(model_.groups_from({{two, 1}, {messages_part, 2}, {one, 1}})));
   EXPECT_EQ(all.parts[0].next, 2u);
   EXPECT_EQ(all.parts[1].next, 4u);
-  EXPECT_EQ(all.parts[2].span, (service::PartSpan{0, 6}));
-  const service::PartsRead first = read({{two, 1}, {one, 1}}, {.bytes_max = 1});
+  EXPECT_EQ(all.parts[2].span, (service::PartitionBounds{0, 6}));
+  const service::ReadResult first = read({{two, 1}, {one, 1}}, {.bytes_max = 1});
   EXPECT_EQ(texts_of(first.groups), texts_of({model_.groups().front()}));
   EXPECT_EQ(first.parts[0].next, 1u);
 }
@@ -31,8 +31,8 @@ TEST_F(PartitionReadsTest, ReadsTheDiskAndThenMemoryInTheOrderOfTheLog) {
 TEST_F(PartitionReadsTest, ConsumersAtTheEndShareOneReadWhileItIsStillTheRightOne) {
   start();
   decide({{.part = 1}, {.part = 1}, {.part = 2}});
-  const auto count_and_lease = [&](service::PartFrom from, const service::ReadLimits& limits = {}) {
-    const service::PartsRead result = read({from}, limits);
+  const auto count_and_lease = [&](service::ReadPosition from, const service::ReadLimits& limits = {}) {
+    const service::ReadResult result = read({from}, limits);
     return std::pair(static_cast<int>(result.groups.size()), result.lease != nullptr);
   };
   EXPECT_EQ(count_and_lease({one, 0}), std::pair(2, true));
@@ -61,12 +61,12 @@ class CompactedPartsTest : public PartitionReadsTest {
   }
   // Only the batch at offset 1 survives, and the disk loses the originals at once.
   void finish_pass() {
-    const PartId generation = model_.logs().find(one)->new_copy.id;
+    const PartitionId generation = model_.logs().find(one)->new_copy.id;
     model_.add(Batch{{copy_of(survivor(), generation)}, PassStep{one, generation, 0, 3}}, {survivor().bytes});
     decide();
     log_.the_base.index = model_.groups()[2].index;
   }
-  const StoredGroup& survivor() const { return model_.groups()[1]; }
+  const StoredBatch& survivor() const { return model_.groups()[1]; }
 };
 
 TEST_F(CompactedPartsTest, AReadThatAPassOvertakesIsRepeated) {
@@ -74,7 +74,7 @@ TEST_F(CompactedPartsTest, AReadThatAPassOvertakesIsRepeated) {
   finish_pass();
   settle();
   ASSERT_EQ(read_.value().groups.size(), 1u);
-  const StoredGroup copy = read_->groups[0];
+  const StoredBatch copy = read_->groups[0];
   EXPECT_EQ(std::tuple(copy.part, copy.offset, copy.time_ms), std::tuple(one, 1u, survivor().time_ms));
   EXPECT_EQ(read({{one, read_->parts[0].next}}).groups.at(0).offset, 3u);
 }
@@ -117,7 +117,7 @@ TEST_F(PartitionReadsTest, AReadWaitsWhileOthersHoldTheMemoryUnlessItNeedsLittle
   start();
   decide({{.part = 2, .bytes = 50'000}});
   decide({{.part = 2}});
-  for (const PartId part : {one, two}) {
+  for (const PartitionId part : {one, two}) {
     auto lease = read({{part, 0}}).lease;
     EXPECT_TRUE(read({{part, 0}}, {.is_follow_up = true}).groups.empty());
     EXPECT_TRUE(read({{part, 0}}, {.wait_until = ReadBudget::Clock::now()}).groups.empty());
@@ -179,7 +179,7 @@ TEST_F(PartitionReadsTest, GoesOverTheGapOfARecoveryAlsoIfNothingFollowsIt) {
   model_.add(AddMember{NodeId{3}, "third", "127.0.0.1:3", 0, true});
   start();
   decide({{.part = 1}});
-  const service::PartsRead found = read({{one, 1}, {two, 1}});
+  const service::ReadResult found = read({{one, 1}, {two, 1}});
   EXPECT_EQ(texts_of(found.groups), texts_of({model_.groups().back()}));
   EXPECT_EQ(found.parts[1].next, state::offsets_passed_over + 1);
 }
@@ -187,20 +187,20 @@ TEST_F(PartitionReadsTest, GoesOverTheGapOfARecoveryAlsoIfNothingFollowsIt) {
 TEST_F(PartitionReadsTest, APartBeginsBehindTheBaseAndBehindItsTrim) {
   model_.add_groups({{.part = 1, .count = 3}, {.part = 0}});
   start(model_.last());
-  EXPECT_EQ(parts().span(one, service::own_work), (service::PartSpan{3, 3}));
-  EXPECT_EQ(parts().span(messages_part, service::own_work), (service::PartSpan{1, 1}));
+  EXPECT_EQ(parts().span(one, service::own_work), (service::PartitionBounds{3, 3}));
+  EXPECT_EQ(parts().span(messages_part, service::own_work), (service::PartitionBounds{1, 1}));
   decide({{.part = 1, .count = 2}, {.part = 2, .count = 2}});
   const Index base = model_.last();
   decide({{.part = 2, .count = 5}});
   model_.add(TrimLog{orders(), {4, 4}});
   decide();
-  EXPECT_EQ(parts().span(one, service::own_work), (service::PartSpan{4, 5}));
+  EXPECT_EQ(parts().span(one, service::own_work), (service::PartitionBounds{4, 5}));
   compact(base);
-  EXPECT_EQ(parts().span(one, service::own_work), (service::PartSpan{5, 5}));
-  EXPECT_EQ(parts().span(two, service::own_work), (service::PartSpan{4, 7}));
-  const service::PartsRead found = read({{one, 4}, {two, 4}, {PartId{9}, 0}});
-  EXPECT_EQ(found.parts[0].fault, service::PartFault::dropped);
-  EXPECT_EQ(found.parts[2].fault, service::PartFault::unknown);
+  EXPECT_EQ(parts().span(one, service::own_work), (service::PartitionBounds{5, 5}));
+  EXPECT_EQ(parts().span(two, service::own_work), (service::PartitionBounds{4, 7}));
+  const service::ReadResult found = read({{one, 4}, {two, 4}, {PartitionId{9}, 0}});
+  EXPECT_EQ(found.parts[0].fault, service::ReadError::dropped);
+  EXPECT_EQ(found.parts[2].fault, service::ReadError::unknown);
   EXPECT_EQ(texts_of(found.groups), texts_of({model_.groups().back()}));
   EXPECT_EQ(find_time(two, 0).offset, 4u);
 }
@@ -212,7 +212,7 @@ TEST_F(PartitionReadsTest, WhatIsDroppedWhileTheDiskIsReadIsNoGap) {
   begin_read({{one, 0}, {two, 0}});
   compact(model_.last() - 1);
   settle();
-  EXPECT_EQ(read_.value().parts[0].fault, service::PartFault::dropped);
+  EXPECT_EQ(read_.value().parts[0].fault, service::ReadError::dropped);
   EXPECT_EQ(texts_of(read_->groups), texts_of({model_.groups().back()}));
 }
 
@@ -221,11 +221,11 @@ TEST_F(PartitionReadsTest, APartThatCannotBeReadGetsNothingFromBehindTheDamage) 
   start();
   decide({{.part = 1}, {.part = 2}});
   log_.is_damaged = true;
-  const service::PartsRead found = read({{one, 0}, {two, 0}});
-  EXPECT_EQ(found.parts[0].fault, service::PartFault::unreadable);
+  const service::ReadResult found = read({{one, 0}, {two, 0}});
+  EXPECT_EQ(found.parts[0].fault, service::ReadError::unreadable);
   EXPECT_EQ(found.parts[0].next, 0u);
   EXPECT_EQ(texts_of(found.groups), texts_of({model_.groups().back()}));
-  EXPECT_EQ(find_time(one, 0).fault, service::PartFault::unreadable);
+  EXPECT_EQ(find_time(one, 0).fault, service::ReadError::unreadable);
 }
 
 TEST_F(PartitionReadsTest, FindsTheFirstMessageOfATimeAlsoWhereClocksStepBack) {
@@ -237,7 +237,7 @@ TEST_F(PartitionReadsTest, FindsTheFirstMessageOfATimeAlsoWhereClocksStepBack) {
   start();
   for (const std::uint64_t time_ms : {2'015u, 2'050u, 2'030u, 2'060u}) add_at(time_ms);
   decide();
-  for (const PartId part : {one, messages_part}) {
+  for (const PartitionId part : {one, messages_part}) {
     EXPECT_EQ(find_time(part, 2'011).offset, 1u);
     EXPECT_EQ(find_time(part, 2'030).time_ms, 2'050u);
     EXPECT_EQ(find_time(part, 2'051).offset, 5u);
@@ -252,27 +252,27 @@ TEST_F(PartitionReadsTest, FindsTheFirstMessageOfATimeAlsoWhereClocksStepBack) {
 TEST_F(PartitionReadsTest, AllPartsOfAClusterAreReadAndSearchedInOneRequest) {
   for (int log = 0; log < 39; ++log) model_.add(SetLog{"log" + std::to_string(log), 256});
   start();
-  std::vector<service::PartFrom> from;
-  std::vector<service::PartSince> since;
+  std::vector<service::ReadPosition> from;
+  std::vector<service::TimeLookup> since;
   std::vector<LogOfParts::NewGroup> groups;
   for (auto part = static_cast<std::uint32_t>(model_.logs().named_parts()); part > 0; --part) {
-    from.push_back({PartId{part}, 0});
-    since.push_back({PartId{part}, 1});
+    from.push_back({PartitionId{part}, 0});
+    since.push_back({PartitionId{part}, 1});
     groups.push_back({.part = part});
     if (part % 4 == 1) model_.add_groups(std::exchange(groups, {}));
   }
   decide();
-  std::vector<StoredGroup> all;
-  for (service::PartsRead found = read(from); !found.groups.empty(); found = read(from)) {
+  std::vector<StoredBatch> all;
+  for (service::ReadResult found = read(from); !found.groups.empty(); found = read(from)) {
     EXPECT_LE(found.groups.size(), service::ReadLimits{}.groups_max);
     all.insert(all.end(), found.groups.begin(), found.groups.end());
     for (std::size_t at = 0; at < from.size(); ++at) from[at].offset = found.parts[at].next;
   }
   EXPECT_EQ(texts_of(all), texts_of(model_.groups()));
-  std::vector<service::PartTime> times;
+  std::vector<service::OffsetAndTime> times;
   parts().find_times(since, service::own_work, [&](auto found) { times = std::move(found).value(); });
   settle();
-  EXPECT_TRUE(std::ranges::equal(times, all, {}, &service::PartTime::time_ms, &StoredGroup::time_ms));
+  EXPECT_TRUE(std::ranges::equal(times, all, {}, &service::OffsetAndTime::time_ms, &StoredBatch::time_ms));
 }
 
 TEST_F(PartitionReadsTest, TheDiskIsUnreadableUntilTheStateByWhichItWasCleanedIsDecided) {
@@ -284,7 +284,7 @@ TEST_F(PartitionReadsTest, TheDiskIsUnreadableUntilTheStateByWhichItWasCleanedIs
   settle();
   EXPECT_TRUE(read_.value().groups.empty());
   EXPECT_EQ(std::tuple(read_->parts[0].fault, read_->parts[0].next),
-            std::tuple(service::PartFault::unreadable, 0u));
+            std::tuple(service::ReadError::unreadable, 0u));
   decide({{.part = 2}});
   EXPECT_EQ(read({{one, 0}}).groups.size(), 1u);
 }
@@ -356,7 +356,7 @@ TEST_F(PartitionReadsTest, AGrantReadsOnlyThePartsOfItsLogs) {
   EXPECT_FALSE(parts().wait({{messages_part, 0}}, grant, [] {}));
 }
 
-class LogRetentionTest : public PartitionReadsTest {
+class RetentionRunnerTest : public PartitionReadsTest {
  protected:
   void look(std::uint64_t now_ms) {
     if (!retention_) retention_.emplace(never_run_, logs_, *engine_);
@@ -365,10 +365,10 @@ class LogRetentionTest : public PartitionReadsTest {
   }
 
   asio::io_context never_run_;
-  std::optional<LogRetention> retention_;
+  std::optional<RetentionRunner> retention_;
 };
 
-TEST_F(LogRetentionTest, TheLeaderTrimsWhatIsOlderThanTheRetentionAndNothingElse) {
+TEST_F(RetentionRunnerTest, TheLeaderTrimsWhatIsOlderThanTheRetentionAndNothingElse) {
   model_.add(SetLog{"orders", 3, 5'000});
   model_.add(SetLog{"forever", 1});
   model_.time_ms = 10'000;
@@ -388,7 +388,7 @@ TEST_F(LogRetentionTest, TheLeaderTrimsWhatIsOlderThanTheRetentionAndNothingElse
   EXPECT_EQ(logs_.trims[0].firsts, (std::vector<Offset>{2, 1, 0}));
 }
 
-TEST_F(LogRetentionTest, WhatOnlyThisMemberHasDroppedIsNotTrimmedForAll) {
+TEST_F(RetentionRunnerTest, WhatOnlyThisMemberHasDroppedIsNotTrimmedForAll) {
   model_.add(SetLog{"orders", 2, 5'000});
   model_.add_groups({{.part = 1}, {.part = 2}});
   model_.add_groups({{.part = 1}});
@@ -397,7 +397,7 @@ TEST_F(LogRetentionTest, WhatOnlyThisMemberHasDroppedIsNotTrimmedForAll) {
   EXPECT_TRUE(logs_.trims.empty());
 }
 
-TEST_F(LogRetentionTest, AThousandLogsTakeTurns) {
+TEST_F(RetentionRunnerTest, AThousandLogsTakeTurns) {
   for (std::uint32_t log = 0; log < 999; ++log) {
     model_.add(SetLog{"log" + std::to_string(log), 1, 1'000});
     model_.add_groups({{.part = 3 + log}});
@@ -405,10 +405,10 @@ TEST_F(LogRetentionTest, AThousandLogsTakeTurns) {
   start();
   for (std::uint64_t looks = 1; logs_.trims.size() < 999; ++looks) {
     look(100'000 + 250 * looks);
-    ASSERT_EQ(logs_.trims.size(), looks * LogRetention::logs_per_look);
+    ASSERT_EQ(logs_.trims.size(), looks * RetentionRunner::logs_per_look);
   }
-  std::set<LogId> trimmed;
-  for (const ChangeLogRequest& trim : logs_.trims) trimmed.insert(trim.id);
+  std::set<TopicId> trimmed;
+  for (const ChangeTopicRequest& trim : logs_.trims) trimmed.insert(trim.id);
   EXPECT_EQ(trimmed.size(), 999u);
 }
 

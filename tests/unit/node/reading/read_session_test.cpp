@@ -22,7 +22,7 @@ using testing::ElementsAre;
 using testing::HasSubstr;
 using testing::IsEmpty;
 
-constexpr LogId orders{7};
+constexpr TopicId orders{7};
 
 Bytes plain(const std::vector<std::string>& messages) {
   FieldWriter out;
@@ -34,41 +34,41 @@ Bytes plain(const std::vector<std::string>& messages) {
 class FakeLogs : public service::IdleLogs {
  public:
   void confirm(OnDone done) override { has_leader ? done(Done{}) : void(unconfirmed = std::move(done)); }
-  std::optional<service::PartSpan> span(PartId part) const override {
-    return spans.contains(part) ? spans.at(part) : service::PartSpan{};
+  std::optional<service::PartitionBounds> span(PartitionId part) const override {
+    return spans.contains(part) ? spans.at(part) : service::PartitionBounds{};
   }
-  void read(std::vector<service::PartFrom> parts, const service::ReadLimits&, OnRead done) override {
-    service::PartsRead answer;
+  void read(std::vector<service::ReadPosition> parts, const service::ReadLimits&, OnRead done) override {
+    service::ReadResult answer;
     answer.lease = lease;
-    for (const service::PartFrom& from : parts) {
-      const service::PartSpan kept = *span(from.part);
-      const service::PartFault fault = from.offset < kept.first ? service::PartFault::dropped
-                                       : from.part == damaged   ? service::PartFault::unreadable
-                                                                : service::PartFault::none;
+    for (const service::ReadPosition& from : parts) {
+      const service::PartitionBounds kept = *span(from.part);
+      const service::ReadError fault = from.offset < kept.first ? service::ReadError::dropped
+                                       : from.part == damaged   ? service::ReadError::unreadable
+                                                                : service::ReadError::none;
       answer.parts.push_back({fault, kept, std::max(from.offset, kept.next)});
     }
-    for (const StoredGroup& group : groups) {
-      const auto from = std::ranges::find(parts, group.part, &service::PartFrom::part);
+    for (const StoredBatch& group : groups) {
+      const auto from = std::ranges::find(parts, group.part, &service::ReadPosition::part);
       if (from == parts.end() || group.next() <= from->offset || answer.groups.size() == 2) continue;
-      service::PartRead& part = answer.parts[static_cast<std::size_t>(from - parts.begin())];
-      if (part.fault != service::PartFault::none) continue;
+      service::PartitionResult& part = answer.parts[static_cast<std::size_t>(from - parts.begin())];
+      if (part.fault != service::ReadError::none) continue;
       answer.groups.push_back(group);
       part.next = group.next();
     }
     done(std::move(answer));
   }
-  void find_times(std::vector<service::PartSince> parts, OnTimes done) override {
-    std::vector<service::PartTime> times;
-    for (const service::PartSince& since : parts) {
-      const auto group = std::ranges::find_if(groups, [&](const StoredGroup& one) {
+  void find_times(std::vector<service::TimeLookup> parts, OnTimes done) override {
+    std::vector<service::OffsetAndTime> times;
+    for (const service::TimeLookup& since : parts) {
+      const auto group = std::ranges::find_if(groups, [&](const StoredBatch& one) {
         return one.part == since.part && one.time_ms >= since.time_ms;
       });
-      times.push_back({service::PartFault::none,
+      times.push_back({service::ReadError::none,
                        group == groups.end() ? span(since.part)->next : group->offset, std::nullopt});
     }
     done(std::move(times));
   }
-  Subscription wait(const std::vector<service::PartFrom>&, std::function<void()> woken) override {
+  Subscription wait(const std::vector<service::ReadPosition>&, std::function<void()> woken) override {
     const auto kept = std::make_shared<std::function<void()>>(std::move(woken));
     waiter = kept;
     return kept;
@@ -79,9 +79,9 @@ class FakeLogs : public service::IdleLogs {
 
   bool has_leader = true;
   OnDone unconfirmed;
-  std::vector<StoredGroup> groups;
-  std::map<PartId, service::PartSpan> spans;
-  std::optional<PartId> damaged;
+  std::vector<StoredBatch> groups;
+  std::map<PartitionId, service::PartitionBounds> spans;
+  std::optional<PartitionId> damaged;
   const std::shared_ptr<int> lease = std::make_shared<int>();
   std::weak_ptr<std::function<void()>> waiter;
 };
@@ -107,7 +107,7 @@ class HeldWork : public service::WorkService {
 };
 
 struct Member : service::FakeNode {
-  service::LogService* logs() override { return &stored; }
+  service::TopicService* logs() override { return &stored; }
   service::WorkService& workers() override { return held; }
 
   FakeLogs stored;
@@ -121,7 +121,7 @@ struct Listener : TailReader {
   void add(Packet&& packet) override {
     if (const auto* place = std::get_if<ReadPlace>(&packet)) return places.push_back(place->next);
     pieces.push_back(std::get<LogMessages>(packet));
-    for_each_log_message(pieces.back(), [this](const Stamp& stamp, const LogMessage& message) {
+    for_each_log_message(pieces.back(), [this](const Stamp& stamp, const TopicMessage& message) {
       const std::string key = message.key ? std::string(*message.key) + "=" : "";
       messages.push_back(std::to_string(stamp.part) + "/" + std::to_string(stamp.offset) + " " + key +
                          std::string(message.value.value_or("null")));
@@ -148,8 +148,8 @@ class ReadSessionTest : public testing::Test {
     store(0, {"e", "f"});
   }
 
-  PartId part(std::size_t number) const { return member.stored.table.find(orders)->parts.at(number); }
-  service::PartSpan& span(std::size_t number) { return member.stored.spans[part(number)]; }
+  PartitionId part(std::size_t number) const { return member.stored.table.find(orders)->parts.at(number); }
+  service::PartitionBounds& span(std::size_t number) { return member.stored.spans[part(number)]; }
   // The time of a group is its number.
   void store(std::size_t number, std::uint32_t count, Bytes bytes, bool is_record_batch) {
     auto& groups = member.stored.groups;
@@ -266,7 +266,7 @@ TEST_F(ReadSessionTest, BeginsAtATimeInOnePartOrAtThePlacesOfAReader) {
   EXPECT_THAT(read({.log = "orders", .part = 1, .from = ReadFrom{.value = 1}}),
               ElementsAre("1/1 b", "1/2 d"));
   EXPECT_THAT(last_place().next, ElementsAre(3));
-  member.keys.run(command::SetPlaces{"billing", {{part(1), 3}}}, [](const auto&) {});
+  member.keys.run(command::CommitOffsets{"billing", {{part(1), 3}}}, [](const auto&) {});
   EXPECT_THAT(read({.log = "orders", .reader = "billing"}), ElementsAre("0/0 c", "0/1 e", "0/2 f"));
   EXPECT_EQ(member.keys.asked, service::StoreService::Freshness::latest);
 }
@@ -286,7 +286,7 @@ TEST_F(ReadSessionTest, AFollowerThatKnowsTheIdNeedsNoLeaderUnlessItsLogSeemsGon
   member.stored.has_leader = false;
   EXPECT_THAT(read({.log = "orders", .log_id = orders, .offsets = {2, 3}, .follow = true}),
               ElementsAre("0/2 f"));
-  EXPECT_THAT(read({.log = "orders", .log_id = LogId{8}, .follow = true}), IsEmpty());
+  EXPECT_THAT(read({.log = "orders", .log_id = TopicId{8}, .follow = true}), IsEmpty());
   EXPECT_FALSE(heard->last);
   member.stored.unconfirmed(Done{});
   EXPECT_EQ(error().code, ErrorCode::no_log);

@@ -14,21 +14,21 @@ using testing::Not;
 class LogMetrics : public testing::Test {
  protected:
   // Makes a log whose parts have so many messages, of ten bytes each.
-  std::vector<PartId> make(const std::string& name, const std::vector<std::uint32_t>& counts) {
-    EXPECT_TRUE(logs.set({name, static_cast<std::uint32_t>(counts.size())}, LogId{logs.all().size() + 100}));
-    const std::vector<PartId> parts = logs.find(name)->parts;
+  std::vector<PartitionId> make(const std::string& name, const std::vector<std::uint32_t>& counts) {
+    EXPECT_TRUE(logs.set({name, static_cast<std::uint32_t>(counts.size())}, TopicId{logs.all().size() + 100}));
+    const std::vector<PartitionId> parts = logs.find(name)->parts;
     for (std::size_t i = 0; i < counts.size(); ++i)
       EXPECT_NE(logs.place({.count = counts[i], .bytes = 10 * counts[i], .part = parts[i]}, true), nullptr);
     return parts;
   }
-  void put(const std::string& reader, PartId part, Offset next) {
-    EXPECT_FALSE(readers.run(command::SetPlaces{reader, {{part, next}}}).has_value());
+  void put(const std::string& reader, PartitionId part, Offset next) {
+    EXPECT_FALSE(readers.run(command::CommitOffsets{reader, {{part, next}}}).has_value());
   }
-  LogCensus census() const { return {logs, readers, view}; }
+  TopicCensus census() const { return {logs, readers, view}; }
 
-  state::Logs logs;
-  state::Readers readers;
-  LogCensus::View view{[](std::string_view) { return true; }, [](PartId) { return Offset{0}; }};
+  state::Topics logs;
+  state::ConsumerGroups readers;
+  TopicCensus::View view{[](std::string_view) { return true; }, [](PartitionId) { return Offset{0}; }};
 };
 
 std::size_t series_in(const std::string& text, const std::string& name) {
@@ -41,7 +41,7 @@ std::size_t series_in(const std::string& text, const std::string& name) {
 
 TEST_F(LogMetrics, AddThePartsOfALogUp) {
   make("orders", {10, 20});
-  view.first_kept = [](PartId) { return Offset{4}; };
+  view.first_kept = [](PartitionId) { return Offset{4}; };
   const std::string text = census().text();
   EXPECT_THAT(text, HasSubstr("\nbellwether_logs 2\n"));
   EXPECT_THAT(text, HasSubstr("\nbellwether_log_parts{log=\"orders\"} 2\n"));
@@ -53,11 +53,11 @@ TEST_F(LogMetrics, AddThePartsOfALogUp) {
 
 TEST_F(LogMetrics, AReaderIsBehindByWhatItCanStillRead) {
   const auto parts = make("orders", {10, 20, 30, 40});
-  view.first_kept = [](PartId) { return Offset{4}; };
+  view.first_kept = [](PartitionId) { return Offset{4}; };
   put("billing", parts[0], 7);
   put("billing", parts[1], 1);    // before what is kept
   put("billing", parts[2], 99);   // behind the end
-  put("billing", PartId{77}, 5);  // in a log that is gone
+  put("billing", PartitionId{77}, 5);  // in a log that is gone
   const std::string text = census().text();
   EXPECT_THAT(text, HasSubstr("\nbellwether_reader_behind_messages{reader=\"billing\",log=\"orders\"} " +
                               std::to_string(3 + 16 + 0 + 36) + "\n"));
@@ -66,7 +66,7 @@ TEST_F(LogMetrics, AReaderIsBehindByWhatItCanStillRead) {
 
 TEST_F(LogMetrics, NameTheBusiestLogsAndTheReadersThatAreFurthestBehind) {
   for (std::uint32_t i = 1; i <= series_by_name_max; ++i) {
-    const PartId part = make("log" + std::to_string(i), {i + 1})[0];
+    const PartitionId part = make("log" + std::to_string(i), {i + 1})[0];
     put("slow", part, 0);
     put("quick", part, i + 1);
   }
@@ -91,7 +91,7 @@ TEST_F(LogMetrics, ATokenSeesNoNamesOfOtherLogsButTheirGreatestLag) {
 }
 
 TEST_F(LogMetrics, EachNameOfAReaderBecomesALabelOfItsOwn) {
-  const PartId part = make("orders", {1})[0];
+  const PartitionId part = make("orders", {1})[0];
   put("a\"\xFF\n", part, 0);
   put("a\"\\xFF\\n", part, 1);
   const std::string text = census().text();
