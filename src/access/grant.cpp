@@ -142,7 +142,7 @@ Result<void> Grant::add(std::string_view word) {
   const auto verb = word.substr(0, equals);
   for (const Right right : topic_rights) {
     if (verb == to_string(right) || verb == std::string(to_string(right)).append(exact_ending))
-      return add_logs(right, verb, word);
+      return add_topics(right, verb, word);
   }
   if (verb != get && verb != put) {
     return bad_grant("unknown permission '" + printable(word) + "'" +
@@ -161,11 +161,11 @@ Result<void> Grant::add(std::string_view word) {
   return {};
 }
 
-Result<void> Grant::add_logs(Right right, std::string_view verb, std::string_view word) {
+Result<void> Grant::add_topics(Right right, std::string_view verb, std::string_view word) {
   const std::string plain(to_string(right));
   const std::string name(word.substr(std::min(verb.size() + 1, word.size())));
-  const auto is_letter_of_log = [](char c) { return is_letter_of_name(c) && c != '@'; };
-  if (word != plain && (name.empty() || !std::ranges::all_of(name, is_letter_of_log))) {
+  const auto is_letter_of_topic = [](char c) { return is_letter_of_name(c) && c != '@'; };
+  if (word != plain && (name.empty() || !std::ranges::all_of(name, is_letter_of_topic))) {
     return bad_grant("'" + printable(word) + "' names no topics: write " + plain +
                      "=PREFIX, with the letters, digits and . _ - that their names begin with; " + plain +
                      "-topic=NAME for one topic; or " + plain + " alone for all topics");
@@ -183,7 +183,7 @@ bool Grant::has(Right right) const {
 bool Grant::may_get(std::string_view keys) const { return covers(readable_, keys) || may_put(keys); }
 bool Grant::may_put(std::string_view keys) const { return covers(writable_, keys); }
 
-bool Grant::may_use_log(Right right, std::string_view name) const {
+bool Grant::may_use_topic(Right right, std::string_view name) const {
   return std::ranges::any_of(topics(right), [name](std::string_view pattern) {
     return pattern.ends_with('*') ? name.starts_with(pattern.substr(0, pattern.size() - 1)) : name == pattern;
   });

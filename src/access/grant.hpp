@@ -57,7 +57,7 @@ class Grant {
   bool may_put(std::string_view keys) const;
   bool may_put_some() const { return !writable_.empty(); }
   // `right` is `read`, `append` or `manage`. The empty name stands for all logs (LG8).
-  bool may_use_log(Right right, std::string_view name) const;
+  bool may_use_topic(Right right, std::string_view name) const;
   // Returns the topics of such a permission: exact names, and prefixes with a * after them.
   const std::vector<std::string>& topics(Right right) const;
   const std::vector<std::string>& readable_keys() const { return readable_; }
@@ -65,7 +65,7 @@ class Grant {
 
  private:
   Result<void> add(std::string_view word);
-  Result<void> add_logs(Right right, std::string_view verb, std::string_view word);
+  Result<void> add_topics(Right right, std::string_view verb, std::string_view word);
 
   std::string name_;
   std::string text_of_rights_;

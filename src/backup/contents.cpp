@@ -14,7 +14,7 @@ namespace bellwether::backup {
 namespace {
 
 constexpr std::uint64_t contents_version = 1;
-constexpr std::uint64_t contents_version_with_logs = 2;
+constexpr std::uint64_t contents_version_with_topics = 2;
 constexpr std::uint64_t contents_version_with_configs = 3;
 constexpr std::uint64_t contents_version_with_archives = 4;
 constexpr std::uint64_t contents_version_with_transaction_details = 5;
@@ -80,7 +80,7 @@ std::uint64_t version_for_level(std::uint32_t level) {
   if (level >= state::transaction_details_level) return contents_version_with_transaction_details;
   if (level >= state::retention_level) return contents_version_with_archives;
   if (level >= state::configs_level) return contents_version_with_configs;
-  return level == state::logs_level ? contents_version_with_logs : contents_version;
+  return level == state::logs_level ? contents_version_with_topics : contents_version;
 }
 
 std::string encode_contents(const Contents& contents) {

@@ -148,15 +148,15 @@ Result<state::State> state_of(const replication::SnapshotPtr& base) {
   return replication::decoded_state_of(*base);
 }
 
-Offset first_kept(const state::Partition& part, const storage::Cut& cut) {
-  return part.first_kept([&cut](PartitionId id) { return storage::offset_in(cut.dropped, id); });
+Offset first_kept(const state::Partition& partition, const storage::Cut& cut) {
+  return partition.first_kept([&cut](PartitionId id) { return storage::offset_in(cut.dropped, id); });
 }
 
-std::uint64_t count_kept(const state::Topics& logs, const state::Topic& topic, const storage::Cut& cut) {
+std::uint64_t count_kept(const state::Topics& topics, const state::Topic& topic, const storage::Cut& cut) {
   std::uint64_t count = 0;
-  for (const PartitionId id : topic.parts) {
-    const state::Partition& part = *logs.find(id);
-    count += part.gaps.count(first_kept(part, cut), part.next);
+  for (const PartitionId id : topic.partitions) {
+    const state::Partition& partition = *topics.find(id);
+    count += partition.gaps.count(first_kept(partition, cut), partition.next);
   }
   return count;
 }

@@ -63,9 +63,9 @@ std::uint64_t stored_bytes(const std::filesystem::path& path, const Contents& co
 Result<state::State> check(Reader& reader, const Progress& progress, storage::Cut* cut = nullptr);
 
 // Returns the first offset of the partition that a backup with this cut holds.
-Offset first_kept(const state::Partition& part, const storage::Cut& cut);
+Offset first_kept(const state::Partition& partition, const storage::Cut& cut);
 // Returns the number of the topic's messages from there on. Those that compaction has removed count, too.
-std::uint64_t count_kept(const state::Topics& logs, const state::Topic& topic, const storage::Cut& cut);
+std::uint64_t count_kept(const state::Topics& topics, const state::Topic& topic, const storage::Cut& cut);
 
 // The state that a base stands for.
 Result<state::State> state_of(const replication::SnapshotPtr& base);

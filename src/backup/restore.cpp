@@ -57,11 +57,12 @@ class Restoration {
   Result<std::vector<std::string>> remove_retentions() {
     std::vector<std::string> names;
     const state::Topics::ByName before = state_.logs().all();
-    for (const auto& [name, log] : before) {
-      if (log.retain_ms == 0 && !log.policy.retain_bytes) continue;
-      const SetLog change{.name = name,
-                          .parts = static_cast<std::uint32_t>(log.parts.size()),
-                          .configs = edit_configs(log.configs, config_edit("retention.bytes", std::nullopt))};
+    for (const auto& [name, topic] : before) {
+      if (topic.retain_ms == 0 && !topic.policy.retain_bytes) continue;
+      const SetLog change{
+          .name = name,
+          .parts = static_cast<std::uint32_t>(topic.partitions.size()),
+          .configs = edit_configs(topic.configs, config_edit("retention.bytes", std::nullopt))};
       if (auto added = add(make_entry(state_.applied() + 1, promised(), wall_clock_ms(), change)); !added)
         return tl::unexpected(std::move(added.error()));
       names.push_back(name);
@@ -152,11 +153,12 @@ Result<LaterRevocations> replay(Reader& from, const RestorePoint& point, const L
   bool is_over = false;
   bool is_limit_reached = false;
   // The end is noted after every entry, because the topic may be deleted later.
-  Offset part_end = 0;
-  const auto note_part_end = [&] {
-    if (const state::Partition* part = restoration.state().logs().find(point.part)) part_end = part->next;
+  Offset partition_end = 0;
+  const auto note_partition_end = [&] {
+    if (const state::Partition* partition = restoration.state().logs().find(point.partition))
+      partition_end = partition->next;
   };
-  note_part_end();
+  note_partition_end();
   Reader::Visitor visitor;
   visitor.on_snapshot = [&](const replication::SnapshotPtr& snapshot) -> Result<void> {
     if (snapshot->index <= point.stretch.base) return {};
@@ -168,25 +170,25 @@ Result<LaterRevocations> replay(Reader& from, const RestorePoint& point, const L
   visitor.on_entry = [&](Index index, const EntryPtr& entry) -> Result<void> {
     if (index <= point.stretch.base) return {};
     const EntryPtr kept =
-        is_over ? nullptr : within(limit, point.part, index, entry, restoration.state().next_offset());
+        is_over ? nullptr : within(limit, point.partition, index, entry, restoration.state().next_offset());
     if (!is_over && kept != entry) is_limit_reached = index <= limit.last_entry.value_or(index);
     is_over = is_over || kept != entry;
     if (is_over) revocations.collect(*entry);
     if (!kept) return {};
     restored.last_time_ms = kept->time_ms;
-    return restoration.add(kept).map(note_part_end);
+    return restoration.add(kept).map(note_partition_end);
   };
   auto read = from.read(from.contents().last, visitor, progress);
   if (!read) return tl::unexpected(std::move(read.error()));
   if (restoration.state().applied() == 0)
     return failure(std::errc::invalid_argument, "nothing was stored as early as that");
   revocations.collect(limit.revoked_later, restoration.state().store().revoked());
-  if (!is_limit_reached && limit.offset > part_end) restored.end_before_limit = part_end;
+  if (!is_limit_reached && limit.offset > partition_end) restored.end_before_limit = partition_end;
   return revocations;
 }
 
 // A restore reads the backup up to three times. Returns the progress of one pass.
-Progress part_of(const Progress& progress, double from, double to) {
+Progress partition_of(const Progress& progress, double from, double to) {
   if (!progress) return {};
   return [=](double share) { progress(from + share * (to - from)); };
 }
@@ -248,19 +250,20 @@ Result<Restored> restore(Reader& from, const fs::path& data_directory, const Log
   if (auto begun = restoration.begin(*base, from.contents().last_ballot.round); !begun)
     return tl::unexpected(std::move(begun.error()));
   const double replayed = has_archive ? 0.3 : 0.8;
-  const auto revocations = replay(from, *point, limit, restoration, restored, part_of(progress, 0, replayed));
+  const auto revocations =
+      replay(from, *point, limit, restoration, restored, partition_of(progress, 0, replayed));
   if (!revocations) return tl::unexpected(revocations.error());
   const bool keeps = retention == TopicRetention::keep;
   auto topics = keeps ? find_expired_topics(from, restoration.state(), wall_clock_ms(),
-                                            part_of(progress, replayed, replayed + 0.2))
+                                            partition_of(progress, replayed, replayed + 0.2))
                       : restoration.remove_retentions();
   if (!topics) return tl::unexpected(std::move(topics.error()));
   (keeps ? restored.expired_topics : restored.removed_retentions) = *std::move(topics);
   const auto identity = restoration.found_cluster(*revocations, from.contents().is_closed, has_archive);
   if (!identity) return tl::unexpected(identity.error());
-  const auto cut = has_archive
-                       ? restore_archive(from, directory->log_path(), live_at_base, part_of(progress, 0.5, 1))
-                       : storage::manifest_after(*base).cut;
+  const auto cut =
+      has_archive ? restore_archive(from, directory->log_path(), live_at_base, partition_of(progress, 0.5, 1))
+                  : storage::manifest_after(*base).cut;
   if (!cut) return tl::unexpected(cut.error());
   if (auto ended = end_restore(*directory, *identity); !ended)
     return tl::unexpected(std::move(ended.error()));
@@ -268,7 +271,7 @@ Result<Restored> restore(Reader& from, const fs::path& data_directory, const Log
   restored.cut = *cut;
   restored.first_offset = first_kept(restoration.state().logs().messages(), *cut);
   restored.next_offset = restoration.state().next_offset();
-  restored.named_logs = restoration.state().logs().all().size() - 1;
+  restored.named_topics = restoration.state().logs().all().size() - 1;
   restored.later_revocations = revocations->count();
   return restored;
 }

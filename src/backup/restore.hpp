@@ -25,7 +25,7 @@ struct Restored {
   std::string cluster;  // the new one
   Offset first_offset = 0;
   Offset next_offset = 0;
-  std::size_t named_logs = 0;         // beside `messages`
+  std::size_t named_topics = 0;       // beside `messages`
   std::uint64_t last_time_ms = 0;     // of the last entry that was kept; 0: none was
   std::size_t later_revocations = 0;  // kept although the log ends before them
   // These topics have messages that expire as soon as the node runs.

@@ -78,10 +78,10 @@ class WindowSearch {
   }
 
   Result<RestorePoint> choose() const {
-    if (parts_.empty()) return refused("the backup has no topic " + topic_);
-    if (limit_.part >= parts_.size()) {
-      return refused("the topic " + topic_ + " has no partition " + std::to_string(limit_.part) +
-                     ": its last one is " + std::to_string(parts_.size() - 1));
+    if (partitions_.empty()) return refused("the backup has no topic " + topic_);
+    if (limit_.partition >= partitions_.size()) {
+      return refused("the topic " + topic_ + " has no partition " + std::to_string(limit_.partition) +
+                     ": its last one is " + std::to_string(partitions_.size() - 1));
     }
     const auto is_reached = [this](const Window& window) { return reaches(limit_, window); };
     const auto after = std::find_if(windows_.rbegin(), windows_.rend(), is_reached).base();
@@ -98,7 +98,7 @@ class WindowSearch {
           "point before the gap is " +
           flags_for(window.last) + "; the first one after it is " + flags_for(after->first));
     }
-    return RestorePoint{window.stretch, parts_[limit_.part]};
+    return RestorePoint{window.stretch, partitions_[limit_.partition]};
   }
 
  private:
@@ -108,18 +108,19 @@ class WindowSearch {
 
   // Returns the partition's next offset. A name may have belonged to several topics, of which the last one is meant.
   std::optional<Offset> follow_topic(const state::Tables& tables) {
-    const state::Topic* log = tables.logs().find(topic_);
-    if (log == nullptr) return parts_.empty() ? std::optional<Offset>(0) : std::nullopt;
-    if (!parts_.empty() && parts_.front() != log->parts.front()) {
+    const state::Topic* topic = tables.logs().find(topic_);
+    if (topic == nullptr) return partitions_.empty() ? std::optional<Offset>(0) : std::nullopt;
+    if (!partitions_.empty() && partitions_.front() != topic->partitions.front()) {
       for (Window& window : windows_) window.first.offset = window.last.offset = 0;
     }
-    parts_ = log->parts;
-    return limit_.part < parts_.size() ? tables.logs().find(parts_[limit_.part])->next : 0;
+    partitions_ = topic->partitions;
+    return limit_.partition < partitions_.size() ? tables.logs().find(partitions_[limit_.partition])->next
+                                                 : 0;
   }
 
   const LogLimit& limit_;
   const std::string topic_;
-  std::vector<PartitionId> parts_;
+  std::vector<PartitionId> partitions_;
   std::vector<Window> windows_;
 };
 
@@ -129,7 +130,7 @@ Result<RestorePoint> find_restore_point(Reader& from, const LogLimit& limit) {
   auto usable = usable_stretches(from.contents());
   if (!usable) return tl::unexpected(usable.error());
   while (limit.last_entry && usable->back().base > *limit.last_entry) usable->pop_back();
-  const bool needs_no_search = usable->back().base == 0 && limit.log.empty() && limit.part == 0;
+  const bool needs_no_search = usable->back().base == 0 && limit.log.empty() && limit.partition == 0;
   if (needs_no_search || (!limit.offset && !limit.time_ms)) return RestorePoint{usable->back()};
   WindowSearch search(limit);
   for (const Stretch& stretch : *usable) {
@@ -152,7 +153,8 @@ Result<LastSeen> find_last_seen(Reader& from, const std::string& name, std::uint
       if (topic == nullptr && index == seen.index + 1) seen.until_ms = std::min(seen.until_ms, time_ms);
       if (topic == nullptr || index < stretch.usable_at) return;
       seen = {topic->id, index, time_ms + 1, topic->id == seen.id ? seen.namesake_ms : seen.until_ms};
-      if (partition < topic->parts.size()) seen.end = tables.logs().find(topic->parts[partition])->next;
+      if (partition < topic->partitions.size())
+        seen.end = tables.logs().find(topic->partitions[partition])->next;
     };
     look(stretch.base, seen.until_ms);
     const auto read = from.for_each_entry(stretch, [&](Index index, const EntryPtr& entry) {

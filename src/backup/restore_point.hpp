@@ -12,7 +12,7 @@ namespace bellwether::backup {
 struct RestorePoint {
   Stretch stretch;
   // The limit's offset counts in this partition.
-  PartitionId part = messages_part;
+  PartitionId partition = messages_part;
 };
 
 Result<RestorePoint> find_restore_point(Reader& from, const LogLimit& limit);

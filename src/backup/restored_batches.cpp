@@ -65,11 +65,11 @@ Result<storage::Cut> restore_archive(Reader& from, const std::filesystem::path& 
 
 Result<std::vector<std::string>> find_expired_topics(Reader& from, const state::Tables& restored,
                                                      std::uint64_t now_ms, const Progress& progress) {
-  const state::Topics& logs = restored.logs();
-  const auto expires = [now_ms](const state::Topic& log) {
-    return log.policy.deletes && log.retain_ms > 0 && log.retain_ms < now_ms;
+  const state::Topics& topics = restored.logs();
+  const auto expires = [now_ms](const state::Topic& topic) {
+    return topic.policy.deletes && topic.retain_ms > 0 && topic.retain_ms < now_ms;
   };
-  if (std::ranges::none_of(logs.all(), expires, &state::Topics::ByName::value_type::second)) return {};
+  if (std::ranges::none_of(topics.all(), expires, &state::Topics::ByName::value_type::second)) return {};
 
   const state::LiveTable table = state::live_table_of(restored);
   std::set<std::string> names;
@@ -77,8 +77,8 @@ Result<std::vector<std::string>> find_expired_topics(Reader& from, const state::
     for (const StoredBatch& batch : chunk.batches) {
       const state::LiveRange* range = table.find(batch.part);
       if (range == nullptr || batch.next() <= range->first) continue;
-      const state::Topic& log = *logs.find(logs.find(range->partition)->log);
-      if (expires(log) && batch.time_ms < now_ms - log.retain_ms) names.insert(log.name);
+      const state::Topic& topic = *topics.find(topics.find(range->partition)->topic_id);
+      if (expires(topic) && batch.time_ms < now_ms - topic.retain_ms) names.insert(topic.name);
     }
     return Result<void>();
   };

@@ -9,15 +9,16 @@
 
 namespace bellwether::backup {
 
-EntryPtr within(const LogLimit& limit, PartitionId part, Index index, const EntryPtr& entry, Offset next) {
+EntryPtr within(const LogLimit& limit, PartitionId partition, Index index, const EntryPtr& entry,
+                Offset next) {
   if (limit.last_entry && index > *limit.last_entry) return nullptr;
   if (limit.time_ms && entry->time_ms >= *limit.time_ms) return nullptr;
   const auto* batch = std::get_if<Batch>(&entry->content);
   if (!limit.offset || batch == nullptr) return entry;
   Batch kept;
   for (const Group& group : batch->groups) {
-    if (group.part == part) {
-      next = (part == messages_part ? next : group.offset) + group.count;
+    if (group.part == partition) {
+      next = (partition == messages_part ? next : group.offset) + group.count;
       if (next > *limit.offset) break;
     }
     kept.groups.push_back(group);

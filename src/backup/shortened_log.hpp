@@ -21,7 +21,7 @@ struct LogLimit {
       time_ms;  // before the first entry that a leader has made at that time or later
   // The offset counts in this part of this log. No name means `messages`.
   std::string log = {};
-  std::uint32_t part = 0;
+  std::uint32_t partition = 0;
   // The log ends with this entry at the latest. The entry must be restorable (RT20).
   std::optional<Index> last_entry = {};
   // A newer backup has these revoked names, which stay revoked (OS11).
@@ -31,7 +31,8 @@ struct LogLimit {
 // Returns what of this entry stays: all of it, its first groups, or nothing (null). The limit's offset counts in `part`, and `next` is the
 // next offset of `messages`. A group, and so a record batch, is stored whole or not at all: the one that brings the message at the limit
 // goes with it, and so does all that came behind it, in whichever log.
-EntryPtr within(const LogLimit& limit, PartitionId part, Index index, const EntryPtr& entry, Offset next);
+EntryPtr within(const LogLimit& limit, PartitionId partition, Index index, const EntryPtr& entry,
+                Offset next);
 
 // The revocations among the commands that a shorter log leaves out: they are for good, whatever the log forgets.
 class LaterRevocations {

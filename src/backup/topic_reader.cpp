@@ -12,7 +12,7 @@
 namespace bellwether::backup {
 namespace {
 
-constexpr storage::BatchPicker::Limits read_limits{.bytes_max = 8 * limits::mib, .groups_max = 65'536};
+constexpr storage::BatchPicker::Limits read_limits{.bytes_max = 8 * limits::mib, .batches_max = 65'536};
 
 }  // namespace
 
@@ -39,7 +39,7 @@ Result<TopicReader> TopicReader::open(Reader& from, const std::filesystem::path&
 
 Result<std::vector<StoredBatch>> TopicReader::read_some(state::StoredRange& range) const {
   const storage::WantedPartition want{
-      .part = range.id, .offset = range.first, .until = range.end, .bytes_left = read_limits.bytes_max};
+      .partition = range.id, .offset = range.first, .until = range.end, .bytes_left = read_limits.bytes_max};
   const auto picker = std::make_shared<storage::BatchPicker>(std::vector{want}, read_limits);
   const auto done = std::make_shared<std::promise<void>>();
   const std::future<void> finished = done->get_future();
@@ -47,15 +47,16 @@ Result<std::vector<StoredBatch>> TopicReader::read_some(state::StoredRange& rang
   finished.wait();
   if (!picker->damage().empty()) return failure(std::errc::io_error, picker->damage());
   range.first = picker->wants().front().offset;
-  return std::move(picker->groups());
+  return std::move(picker->batches());
 }
 
 // A restore aborts the open transactions (TX16), so their batches go, too.
-Result<void> TopicReader::keep_committed(const state::Partition& part, std::vector<StoredBatch>& batches) const {
-  records::AbortFilter filter(part.aborts_end);
+Result<void> TopicReader::keep_committed(const state::Partition& partition,
+                                         std::vector<StoredBatch>& batches) const {
+  records::AbortFilter filter(partition.aborts_end);
   for (const StoredBatch& batch : batches) filter.add(batch);
   while (const auto from = filter.wants()) {
-    state::StoredRange list{txn::abort_list_of(part.id), *from, part.aborts_end};
+    state::StoredRange list{txn::abort_list_of(partition.id), *from, partition.aborts_end};
     const auto items = read_some(list);
     if (!items) return tl::unexpected(items.error());
     const auto takes = [&filter](const StoredBatch& item) { return !filter.wants() || filter.take(item); };
@@ -69,19 +70,19 @@ Result<void> TopicReader::keep_committed(const state::Partition& part, std::vect
     const auto header = records::read_header(batch.bytes.span());
     if (!header || !header->is_transactional) return false;
     const state::AddedPartition* open =
-        state().transactions().find_added(static_cast<std::uint64_t>(header->producer_id), part.id);
+        state().transactions().find_added(static_cast<std::uint64_t>(header->producer_id), partition.id);
     return open != nullptr && open->has_records() && batch.offset >= open->first;
   });
   return {};
 }
 
-Result<void> TopicReader::read(const state::Partition& part, const Visit& visit) const {
-  for (Offset offset = first_kept(part, restored_.cut); offset < part.next;) {
-    state::StoredRange range = part.range_at(offset);
+Result<void> TopicReader::read(const state::Partition& partition, const Visit& visit) const {
+  for (Offset offset = first_kept(partition, restored_.cut); offset < partition.next;) {
+    state::StoredRange range = partition.range_at(offset);
     const Offset first = range.first;
     auto batches = read_some(range);
     if (!batches) return tl::unexpected(std::move(batches.error()));
-    if (auto kept = keep_committed(part, *batches); !kept) return kept;
+    if (auto kept = keep_committed(partition, *batches); !kept) return kept;
     if (auto visited = visit(*batches, first); !visited) return visited;
     offset = range.first;
   }

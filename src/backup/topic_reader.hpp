@@ -31,14 +31,14 @@ class TopicReader {
 
   // Visits the partition's batches in order, some megabytes at a time. Messages before `first` are deleted.
   using Visit = std::function<Result<void>(const std::vector<StoredBatch>& batches, Offset first)>;
-  Result<void> read(const state::Partition& part, const Visit& visit) const;
+  Result<void> read(const state::Partition& partition, const Visit& visit) const;
 
  private:
   TopicReader() = default;
 
   // Returns the first batches of the range, and moves its start past them.
   Result<std::vector<StoredBatch>> read_some(state::StoredRange& range) const;
-  Result<void> keep_committed(const state::Partition& part, std::vector<StoredBatch>& batches) const;
+  Result<void> keep_committed(const state::Partition& partition, std::vector<StoredBatch>& batches) const;
 
   std::string name_;
   std::uint64_t namesake_ms_ = 0;

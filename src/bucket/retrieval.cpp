@@ -150,7 +150,7 @@ class Retrieval {
     bool reaches = limit.time_ms && *limit.time_ms <= end_ms;
     if (limit.offset || (!limit.log.empty() && !limit.time_ms)) {
       const auto seen = backup::find_last_seen(
-          reader, limit.log.empty() ? std::string(messages_log_name) : limit.log, limit.part);
+          reader, limit.log.empty() ? std::string(messages_log_name) : limit.log, limit.partition);
       if (!seen) return tl::unexpected(seen.error());
       if (!limit.time_ms && !topic_) {
         topic_ = seen->id;

@@ -5,16 +5,16 @@
 namespace bellwether::client {
 
 // A slash may be part of a group's name.
-std::string path_of_reader(std::string_view reader) {
+std::string path_of_group(std::string_view group) {
   std::string path = "/v1/readers/";
-  for (const char letter : percent_encoded(reader)) path += letter == '/' ? "%2F" : std::string(1, letter);
+  for (const char letter : percent_encoded(group)) path += letter == '/' ? "%2F" : std::string(1, letter);
   return path;
 }
 
-asio::awaitable<HttpClient::Outcome> OffsetCommits::commit(HttpClient& http, HttpTerms terms, TopicId log_id,
-                                                           Offsets next) {
+asio::awaitable<HttpClient::Outcome> OffsetCommits::commit(HttpClient& http, HttpTerms terms,
+                                                           TopicId topic_id, Offsets next) {
   const auto put = [&](const std::string& fields) {
-    return http.call({"PUT", path_, "{" + fields + ",\"log_id\":" + std::to_string(number(log_id)) + "}"},
+    return http.call({"PUT", path_, "{" + fields + ",\"log_id\":" + std::to_string(number(topic_id)) + "}"},
                      terms);
   };
   committed_.resize(next.size());
@@ -28,16 +28,17 @@ asio::awaitable<HttpClient::Outcome> OffsetCommits::commit(HttpClient& http, Htt
     if (!outcome) co_return outcome;
     if (outcome->status == 200) committed_ = next;
   }
-  for (std::size_t part = 0; part < next.size(); ++part) {
-    if (next[part] == committed_[part] || !next[part]) continue;
-    auto request = put("\"part\":" + std::to_string(part) + ",\"next\":" + std::to_string(*next[part]));
+  for (std::size_t partition = 0; partition < next.size(); ++partition) {
+    if (next[partition] == committed_[partition] || !next[partition]) continue;
+    auto request =
+        put("\"part\":" + std::to_string(partition) + ",\"next\":" + std::to_string(*next[partition]));
     HttpClient::Outcome outcome = co_await std::move(request);
     if (!outcome) co_return outcome;
     // If the group is further, the refusal says how to move it back.
     const bool is_passed =
         outcome->status == 409 && outcome->body.find(R"(\"back\":true)") != std::string::npos;
     if (outcome->status != 200 && !(is_passed && if_passed_ == IfPassed::succeeds)) co_return outcome;
-    committed_[part] = next[part];
+    committed_[partition] = next[partition];
   }
   MemberResponse done;
   done.status = 200;

@@ -13,7 +13,7 @@
 
 namespace bellwether::client {
 
-std::string path_of_reader(std::string_view reader);
+std::string path_of_group(std::string_view group);
 
 class OffsetCommits {
  public:
@@ -23,12 +23,13 @@ class OffsetCommits {
   enum class IfPassed { succeeds, fails };
 
   OffsetCommits(std::string_view group, const std::string& topic, IfPassed if_passed)
-      : path_(path_of_reader(group) + "/" + topic), if_passed_(if_passed) {}
+      : path_(path_of_group(group) + "/" + topic), if_passed_(if_passed) {}
 
   // Returns the outcome of the first request that has failed, or else a response with the status 200. A
   // commit never moves an offset back, so retries are safe. `log_id` keeps the offsets of a removed topic
   // away from a later one of the same name.
-  asio::awaitable<HttpClient::Outcome> commit(HttpClient& http, HttpTerms terms, TopicId log_id, Offsets next);
+  asio::awaitable<HttpClient::Outcome> commit(HttpClient& http, HttpTerms terms, TopicId topic_id,
+                                              Offsets next);
 
  private:
   std::string path_;

@@ -13,25 +13,27 @@ Job::Job(const state::Tables& decided, std::span<const PartitionId> partitions, 
       may_have_holes_(decided.epoch() > 0),
       keys_(partitions.size(), options.keys_max, options.seed) {
   for (const PartitionId id : partitions) {
-    const state::Partition* part = decided.logs().find(id);
-    if (part == nullptr || !part->new_copy.exists()) continue;
+    const state::Partition* partition = decided.logs().find(id);
+    if (partition == nullptr || !partition->new_copy.exists()) continue;
     const auto number = static_cast<std::uint16_t>(passes_.size());
-    const Offset cursor = part->new_copy.end;
-    passes_.emplace(id, Pass{.part = *part, .number = number, .cursor = cursor, .position = cursor});
+    const Offset cursor = partition->new_copy.end;
+    passes_.emplace(id,
+                    Pass{.partition = *partition, .number = number, .cursor = cursor, .position = cursor});
   }
 }
 
 std::vector<Job::Position> Job::wants(const state::Topics& decided) {
   std::erase_if(passes_, [&decided](const auto& each) {
-    const state::Partition* part = decided.find(each.first);
-    return part == nullptr || !decided.find(part->log)->policy.compacts ||
-           part->new_copy.id != each.second.part.new_copy.id || part->new_copy.end != each.second.cursor;
+    const state::Partition* partition = decided.find(each.first);
+    return partition == nullptr || !decided.find(partition->topic_id)->policy.compacts ||
+           partition->new_copy.id != each.second.partition.new_copy.id ||
+           partition->new_copy.end != each.second.cursor;
   });
   std::vector<Position> wanted;
   for (auto& [id, pass] : passes_) {
-    const state::Partition& part = *decided.find(id);
-    pass.keep_tombstones_ms = decided.find(part.log)->policy.keep_tombstones_ms;
-    pass.position = std::max(pass.position, part.first);
+    const state::Partition& partition = *decided.find(id);
+    pass.keep_tombstones_ms = decided.find(partition.topic_id)->policy.keep_tombstones_ms;
+    pass.position = std::max(pass.position, partition.first);
     if (!pass.is_read()) wanted.push_back({id, pass.position});
   }
   return wanted;
@@ -58,7 +60,7 @@ std::vector<PassEntry> Job::take(std::span<const StoredBatch> batches, std::span
   if (is_copying_) {
     for (auto& [id, pass] : passes_) {
       if (pass.is_read() || !pass.groups.empty() || pass.replaced_bytes >= options_.entry_bytes)
-        close_entry(pass, std::min(pass.position, pass.part.pass_end));
+        close_entry(pass, std::min(pass.position, pass.partition.pass_end));
     }
     std::erase_if(passes_, is_read);
   } else if (std::ranges::all_of(passes_, is_read)) {
@@ -74,7 +76,7 @@ Job::Pass* Job::advance(PartitionId partition, Offset offset) {
   const auto found = passes_.find(partition);
   if (found == passes_.end() || found->second.is_read()) return nullptr;
   Pass& pass = found->second;
-  const state::StoredRange range = pass.part.range_at(pass.position);
+  const state::StoredRange range = pass.partition.range_at(pass.position);
   const Offset certain = range.id == partition ? range.first : range.end - 1;
   if (offset > certain && !may_have_holes_) {
     give_up(partition, "the leader does not find offset " + std::to_string(certain) + " on its disk");
@@ -143,15 +145,15 @@ void Job::copy(Pass& pass, const StoredBatch& stored) {
     if (spans_too_much || pass.bytes.size() + stored.bytes.size() > options_.entry_bytes)
       close_entry(pass, pass.groups.back().offset + pass.groups.back().count);
   }
-  pass.groups.push_back(copy_of(stored, pass.part.new_copy.id));
+  pass.groups.push_back(copy_of(stored, pass.partition.new_copy.id));
   // The tombstones of a misdated copy would stay for as long as the clock was ahead, so this copy counts as the first.
   if (is_misdated(stored.copied_ms, now_ms_)) pass.groups.back().sequence = 0;
   pass.bytes += stored.bytes.text();
 }
 
 void Job::close_entry(Pass& pass, Offset to) {
-  const PassStep step{.partition = pass.part.id,
-                      .generation = pass.part.new_copy.id,
+  const PassStep step{.partition = pass.partition.id,
+                      .generation = pass.partition.new_copy.id,
                       .from = std::exchange(pass.cursor, to),
                       .to = to,
                       .agreed_ms = now_ms_,

@@ -60,7 +60,7 @@ class Job {
  private:
   struct Pass {
     // The partition was in this state when the job began.
-    state::Partition part;
+    state::Partition partition;
     std::uint16_t number = 0;
     std::uint64_t keep_tombstones_ms = 0;
     // The entries that were returned reach up to the cursor, and the reads up to the position.
@@ -73,7 +73,7 @@ class Job {
     std::string bytes = {};
     std::size_t replaced_bytes = 0;
 
-    bool is_read() const { return position >= part.pass_end; }
+    bool is_read() const { return position >= partition.pass_end; }
   };
 
   // Returns null unless the partition has a pass that goes on at `offset`.

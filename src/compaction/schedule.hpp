@@ -22,8 +22,8 @@ constexpr std::uint64_t segment_ms_min = 5'000;
 enum class Urgency { usual, full_disk, purge };
 
 // Returns true for an unfinished pass, too.
-bool is_due(const state::Partition& part, const TopicPolicy& policy, Offset end, std::uint64_t now_ms,
+bool is_due(const state::Partition& partition, const TopicPolicy& policy, Offset end, std::uint64_t now_ms,
             Urgency urgency = Urgency::usual);
-PassEntry begin_pass(const state::Partition& part, Offset end, std::uint64_t now_ms);
+PassEntry begin_pass(const state::Partition& partition, Offset end, std::uint64_t now_ms);
 
 }  // namespace bellwether::compaction

@@ -103,7 +103,7 @@ settings::Command define_restore(Options& options) {
        {.names = "--partition",
         .value = "N",
         .help = "the partition that --to-offset refers to (default: 0)",
-        .reader = settings::into_whole_number(options.log_limit.part),
+        .reader = settings::into_whole_number(options.log_limit.partition),
         .needs = "--to-offset",
         .older_name = "--part"},
        {.names = "--to-time",

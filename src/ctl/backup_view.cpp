@@ -72,7 +72,7 @@ Result<std::string> check_and_list_topics(backup::Reader& reader, const std::str
   if (reader.contents().version == 1) return "";
   std::vector<TableRow> rows = {{"topic", "partitions", "messages"}};
   for (const auto& [name, topic] : state->logs().all()) {
-    rows.push_back({name, std::to_string(topic.parts.size()),
+    rows.push_back({name, std::to_string(topic.partitions.size()),
                     (topic.policy.compacts ? "up to " : "") +
                         std::to_string(backup::count_kept(state->logs(), topic, cut))});
   }
@@ -82,7 +82,7 @@ Result<std::string> check_and_list_topics(backup::Reader& reader, const std::str
 void warn_of_unreached_limit(const backup::LogLimit& limit, const backup::Restored& restored) {
   if (!restored.end_before_limit) return;
   warn("--to-offset " + std::to_string(*limit.offset) + " leaves nothing out: in this backup, partition " +
-       std::to_string(limit.part) + " of " +
+       std::to_string(limit.partition) + " of " +
        (limit.log.empty() ? std::string(messages_log_name) : limit.log) + " ends at offset " +
        std::to_string(*restored.end_before_limit));
 }

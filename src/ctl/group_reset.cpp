@@ -45,7 +45,7 @@ Result<std::string> send_reset(const Options& options, Json body) {
   const auto ask = [&options](const client::HttpCall& call) {
     return ask_http(options.members, options.timeout, call, terms_about_logs()).and_then(json_about_logs);
   };
-  const std::string group = client::path_of_reader(options.log.reader);
+  const std::string group = client::path_of_group(options.log.reader);
   const std::string path =
       path_in(options.json ? options.words() : older_words, group + "/" + log_name_in(options));
   auto response = ask({"PUT", path, body.dump()});
@@ -64,13 +64,13 @@ std::string show_reset(const Json& response, const Options& options) {
   const bool is_older = is_older_reset(options);
   const char* verb = is_older ? " goes on with" : options.log.dry_run ? " would resume at" : " resumes at";
   std::string text;
-  for (const Json& place : response.at("places")) {
-    text += printable(options.log.reader) + verb + " offset " + place.at("next").dump() + " in " +
-            options.words().partition + " " + place.at("part").dump() + " of " + log_name_in(options);
-    if (!is_older && place.contains("previous")) {
-      const Json& previous = place.at("previous");
+  for (const Json& committed : response.at("places")) {
+    text += printable(options.log.reader) + verb + " offset " + committed.at("next").dump() + " in " +
+            options.words().partition + " " + committed.at("part").dump() + " of " + log_name_in(options);
+    if (!is_older && committed.contains("previous")) {
+      const Json& previous = committed.at("previous");
       text += " (was " + (previous.is_null() ? "unset" : previous.dump()) + ", end " +
-              place.at("end").dump() + ")";
+              committed.at("end").dump() + ")";
     }
     text += "\n";
   }
@@ -87,9 +87,9 @@ bool is_skip_meant(const Options& options, Json body) {
   for_people.json = false;
   const Json preview = Json::parse(send_reset(for_people, body).value_or("{}"));
   GroupOffsets skipped;
-  for (const Json& place : preview.value("places", Json::array())) {
-    if (place.at("next") > 0 && place.value("previous", Json()) < place.at("next"))
-      skipped[{log_name_in(options), place.value("part", 0U)}] = place.at("next").get<Offset>() - 1;
+  for (const Json& committed : preview.value("places", Json::array())) {
+    if (committed.at("next") > 0 && committed.value("previous", Json()) < committed.at("next"))
+      skipped[{log_name_in(options), committed.value("part", 0U)}] = committed.at("next").get<Offset>() - 1;
   }
   const std::string held = transactions_holding(skipped, options);
   if (held.empty()) return true;

@@ -67,138 +67,140 @@ std::optional<std::uint64_t> number_at(const Json& object, const char* name) {
   return value.is_null() ? std::nullopt : std::optional(value.get<std::uint64_t>());
 }
 
-std::string size_cell(const Json& log, const char* name) {
-  const auto bytes = number_at(log, name);
+std::string size_cell(const Json& topic, const char* name) {
+  const auto bytes = number_at(topic, name);
   return bytes ? size_in_words(*bytes) : "-";
 }
 
-std::string duration_cell(const Json& log, const char* name) {
-  const auto ms = number_at(log, name);
+std::string duration_cell(const Json& topic, const char* name) {
+  const auto ms = number_at(topic, name);
   return ms ? duration_in_words(*ms) : "-";
 }
 
 // Scripts that use the older names get the columns that they know.
-TableRow log_heading(const Options& options) {
+TableRow topic_heading(const Options& options) {
   const FieldNames& words = options.words();
   TableRow row = {words.topic, words.partitions, "messages", "bytes", "oldest", words.retention};
   if (!options.has_older_name) row.insert(row.end(), {"max size", "cleanup", "size", "on disk"});
   return row;
 }
 
-TableRow row_of_log(const Json& log, const Options& options) {
-  TableRow row = {cell(log, "name"),       cell(log, "parts"),  cell(log, "messages"),
-                  size_cell(log, "bytes"), cell(log, "oldest"), duration_cell(log, "retain_ms")};
+TableRow row_of_topic(const Json& topic, const Options& options) {
+  TableRow row = {cell(topic, "name"),       cell(topic, "parts"),  cell(topic, "messages"),
+                  size_cell(topic, "bytes"), cell(topic, "oldest"), duration_cell(topic, "retain_ms")};
   if (!options.has_older_name)
-    row.insert(row.end(), {size_cell(log, "retention_bytes"), printable(log.value("cleanup", "delete")),
-                           size_cell(log, "live_bytes"), size_cell(log, "disk_bytes")});
+    row.insert(row.end(), {size_cell(topic, "retention_bytes"), printable(topic.value("cleanup", "delete")),
+                           size_cell(topic, "live_bytes"), size_cell(topic, "disk_bytes")});
   return row;
 }
 
-std::string compaction_table(const Json& log) {
-  if (log.value("cleanup", "delete") == "delete") return {};
+std::string compaction_table(const Json& topic) {
+  if (topic.value("cleanup", "delete") == "delete") return {};
   return as_table({{"keep tombstones", "compact after", "compact within"},
-                   {duration_cell(log, "keep_tombstones_ms"), duration_cell(log, "compact_after_ms"),
-                    duration_cell(log, "compact_within_ms")}}) +
+                   {duration_cell(topic, "keep_tombstones_ms"), duration_cell(topic, "compact_after_ms"),
+                    duration_cell(topic, "compact_within_ms")}}) +
          "\n";
 }
 
 // Returns the offset of the partition's first message that is younger. If that cannot be read, all count as older.
-Offset first_younger(const Options& options, const std::string& path, const Json& part,
+Offset first_younger(const Options& options, const std::string& path, const Json& partition,
                      std::uint64_t age_ms) {
   const auto now_ms = static_cast<std::uint64_t>(std::chrono::system_clock::now().time_since_epoch() /
                                                  std::chrono::milliseconds(1));
   if (age_ms >= now_ms) return 0;
   const auto found = ask_http(options.members, options.timeout,
-                              {.target = path + "/messages?limit=1&part=" + cell(part, "part") +
+                              {.target = path + "/messages?limit=1&part=" + cell(partition, "part") +
                                          "&since=" + rfc3339(now_ms - age_ms)})
                          .and_then(json_about_logs);
   const Json message = Json::parse(found.value_or(""), nullptr, false);
-  return (message.contains("offset") ? message.at("offset") : part.at("next")).get<Offset>();
+  return (message.contains("offset") ? message.at("offset") : partition.at("next")).get<Offset>();
 }
 
 // Estimates how many messages the change deletes. For a size it assumes that all messages are equally large.
-std::uint64_t messages_lost_by(const Options& options, const std::string& path, const Json& log,
+std::uint64_t messages_lost_by(const Options& options, const std::string& path, const Json& subscribed,
                                const Json& change) {
-  Json changed = log;
+  Json changed = subscribed;
   changed.update(change);
   const auto limit = [](const Json& topic, const char* name) {
     return topic.value("cleanup", "delete") == "compact" ? UINT64_MAX
                                                          : number_at(topic, name).value_or(UINT64_MAX);
   };
-  const auto messages = log.at("messages").get<std::uint64_t>();
+  const auto messages = subscribed.at("messages").get<std::uint64_t>();
   if (messages == 0) return 0;
-  const auto message_bytes = std::max<std::uint64_t>(1, log.at("bytes").get<std::uint64_t>() / messages);
+  const auto message_bytes =
+      std::max<std::uint64_t>(1, subscribed.at("bytes").get<std::uint64_t>() / messages);
   std::uint64_t lost = 0;
-  for (const Json& part : log.at("offsets")) {
-    const auto first = part.at("first").get<Offset>();
-    const auto next = part.at("next").get<Offset>();
+  for (const Json& partition : subscribed.at("offsets")) {
+    const auto first = partition.at("first").get<Offset>();
+    const auto next = partition.at("next").get<Offset>();
     Offset kept = first;
-    if (const auto age_ms = limit(changed, "retain_ms"); age_ms < limit(log, "retain_ms") && first < next)
-      kept = std::max(kept, first_younger(options, path, part, age_ms));
-    if (const auto bytes = limit(changed, "retention_bytes"); bytes < limit(log, "retention_bytes"))
+    if (const auto age_ms = limit(changed, "retain_ms");
+        age_ms < limit(subscribed, "retain_ms") && first < next)
+      kept = std::max(kept, first_younger(options, path, partition, age_ms));
+    if (const auto bytes = limit(changed, "retention_bytes"); bytes < limit(subscribed, "retention_bytes"))
       kept = std::max(kept, next - std::min(next, bytes / message_bytes));
     lost += kept - first;
   }
   return std::min(lost, messages);
 }
 
-bool is_change_meant(const Options& options, const std::string& path, const Result<Json>& log,
+bool is_change_meant(const Options& options, const std::string& path, const Result<Json>& topic,
                      const Json& change) {
   if (!asks_first(options)) return true;
-  if (!log) {
+  if (!topic) {
     // A refusal means that the topic is new, or that the change will be refused, too.
-    return log.error().code == std::errc::operation_not_permitted ||
-           is_meant(options, "The topic's messages cannot be counted: " + log.error().what + ". Go on?");
+    return topic.error().code == std::errc::operation_not_permitted ||
+           is_meant(options, "The topic's messages cannot be counted: " + topic.error().what + ". Go on?");
   }
   const bool begins_compaction =
-      log->value("cleanup", "delete") == "delete" && change.value("cleanup", "delete") != "delete";
-  if (begins_compaction && log->at("messages") != 0 &&
-      !is_meant(options, "Of the " + cell(*log, "messages") + " messages of " + cell(*log, "name") +
+      topic->value("cleanup", "delete") == "delete" && change.value("cleanup", "delete") != "delete";
+  if (begins_compaction && topic->at("messages") != 0 &&
+      !is_meant(options, "Of the " + cell(*topic, "messages") + " messages of " + cell(*topic, "name") +
                              ", compaction keeps only the last of each key. Go on?"))
     return false;
-  const std::uint64_t lost = messages_lost_by(options, path, *log, change);
-  return lost == 0 ||
-         is_meant(options, "This retention deletes about " + std::to_string(lost) + " of the " +
-                               cell(*log, "messages") + " messages of " + cell(*log, "name") + ". Go on?");
+  const std::uint64_t lost = messages_lost_by(options, path, *topic, change);
+  return lost == 0 || is_meant(options, "This retention deletes about " + std::to_string(lost) + " of the " +
+                                            cell(*topic, "messages") + " messages of " +
+                                            cell(*topic, "name") + ". Go on?");
 }
 
 // Returns "billing 3, audit 0" for the first few readers of the log.
-std::string readers_of(const Json& log, const Json& readers) {
+std::string groups_of(const Json& topic, const Json& groups) {
   constexpr std::size_t named_max = 5;
   std::string text;
   std::size_t count = 0;
-  for (const Json& reader : readers) {
-    for (const Json& read : reader.at("logs")) {
-      if (read.at("log") != log.at("name") || ++count > named_max) continue;
-      text += (text.empty() ? "" : ", ") + cell(reader, "name") + " " + cell(read, "behind");
+  for (const Json& group : groups) {
+    for (const Json& read : group.at("logs")) {
+      if (read.at("log") != topic.at("name") || ++count > named_max) continue;
+      text += (text.empty() ? "" : ", ") + cell(group, "name") + " " + cell(read, "behind");
     }
   }
   if (count > named_max) text += " and " + std::to_string(count - named_max) + " more";
   return count == 0 ? "-" : text;
 }
 
-std::string show_logs(const Json& answer, const Options& options) {
+std::string show_topics(const Json& answer, const Options& options) {
   // A token that may only append sees the topics, and no groups.
   const auto found = ask_for_json(options, {.target = "/v1/readers"});
   if (!found)
     std::fprintf(stderr, "bellwetherctl: %s are not shown: %s\n", options.words().groups,
                  found.error().what.c_str());
-  const Json readers = found ? found->at("readers") : Json::array();
-  std::vector<TableRow> rows = {log_heading(options)};
+  const Json groups = found ? found->at("readers") : Json::array();
+  std::vector<TableRow> rows = {topic_heading(options)};
   rows.back().emplace_back(options.has_older_name ? "readers behind" : "group lag");
-  for (const Json& log : answer.at("logs")) {
-    rows.push_back(row_of_log(log, options));
-    rows.back().push_back(readers_of(log, readers));
+  for (const Json& topic : answer.at("logs")) {
+    rows.push_back(row_of_topic(topic, options));
+    rows.back().push_back(groups_of(topic, groups));
   }
   return as_table(rows);
 }
 
-std::string show_log(const Json& log, const Options& options) {
-  std::vector<TableRow> parts = {{options.words().partition, "first", "next"}};
-  for (const Json& part : log.at("offsets"))
-    parts.push_back({cell(part, "part"), cell(part, "first"), cell(part, "next")});
-  return as_table({log_heading(options), row_of_log(log, options)}) + "\n" + compaction_table(log) +
-         as_table(parts) + problems_of("topic", log_name_in(options), options);
+std::string show_topic(const Json& topic, const Options& options) {
+  std::vector<TableRow> partitions = {{options.words().partition, "first", "next"}};
+  for (const Json& partition : topic.at("offsets"))
+    partitions.push_back({cell(partition, "part"), cell(partition, "first"), cell(partition, "next")});
+  return as_table({topic_heading(options), row_of_topic(topic, options)}) + "\n" + compaction_table(topic) +
+         as_table(partitions) + problems_of("topic", log_name_in(options), options);
 }
 
 int empty_topic(const Options& options) {
@@ -228,25 +230,26 @@ void tell_disk_use(const Options& options) {
 
 // ---- readers
 
-std::string losses_of(const Json& reader, const FieldNames& fields = older_words) {
+std::string losses_of(const Json& group, const FieldNames& fields = older_words) {
   std::string text;
-  for (const Json& log : reader.at(fields.topics)) {
-    if (log.contains("lost"))
-      text += cell(reader, "name") + " has lost " + cell(log, "lost") + " of the messages of " +
-              cell(log, fields.topic) + ", which were deleted unread\n";
+  for (const Json& topic : group.at(fields.topics)) {
+    if (topic.contains("lost"))
+      text += cell(group, "name") + " has lost " + cell(topic, "lost") + " of the messages of " +
+              cell(topic, fields.topic) + ", which were deleted unread\n";
   }
   return text;
 }
 
-std::string show_readers(const Json& answer, const Options& options) {
+std::string show_groups(const Json& answer, const Options& options) {
   const FieldNames& words = options.words();
   std::vector<TableRow> rows = {{words.group, "members", words.topic, words.lag}};
   std::string losses;
-  for (const Json& reader : answer.at("readers")) {
-    losses += losses_of(reader);
-    if (reader.at("logs").empty()) rows.push_back({cell(reader, "name"), cell(reader, "members"), "-", "-"});
-    for (const Json& log : reader.at("logs"))
-      rows.push_back({cell(reader, "name"), cell(reader, "members"), cell(log, "log"), cell(log, "behind")});
+  for (const Json& group : answer.at("readers")) {
+    losses += losses_of(group);
+    if (group.at("logs").empty()) rows.push_back({cell(group, "name"), cell(group, "members"), "-", "-"});
+    for (const Json& topic : group.at("logs"))
+      rows.push_back(
+          {cell(group, "name"), cell(group, "members"), cell(topic, "log"), cell(topic, "behind")});
   }
   return rows.size() == 1 ? std::string("there are no ") + words.groups + "\n" : as_table(rows) + losses;
 }
@@ -267,43 +270,44 @@ std::string consumers_table(const Json& group) {
   return rows.size() == 1 ? "" : "\n" + as_table(rows);
 }
 
-std::string show_reader(const Json& reader, const Options& options) {
+std::string show_group(const Json& group, const Options& options) {
   const FieldNames& words = options.words();
   std::vector<TableRow> rows = {{words.topic, words.partition, words.offset, "end", words.lag}};
   if (!options.has_older_name) rows.back().insert(rows.back().end(), {"last commit", "client", "host"});
-  const FieldNames& fields = reader.contains(older_words.topics) ? older_words : standard_words;
+  const FieldNames& fields = group.contains(older_words.topics) ? older_words : standard_words;
   std::uint64_t lag = 0;
-  const auto add_row = [&](const std::string& topic, const Json& place) {
-    lag += number_at(place, fields.lag).value_or(0);
-    rows.push_back({topic, cell(place, fields.partition), cell(place, fields.offset), cell(place, "end"),
-                    cell(place, fields.lag)});
-    const Json owner = place.value("owner", Json());
+  const auto add_row = [&](const std::string& topic, const Json& committed) {
+    lag += number_at(committed, fields.lag).value_or(0);
+    rows.push_back({topic, cell(committed, fields.partition), cell(committed, fields.offset),
+                    cell(committed, "end"), cell(committed, fields.lag)});
+    const Json owner = committed.value("owner", Json());
     if (!options.has_older_name)
       rows.back().insert(rows.back().end(),
-                         {cell(place, "committed"), cell(owner, "client_id"), cell(owner, "host")});
+                         {cell(committed, "committed"), cell(owner, "client_id"), cell(owner, "host")});
   };
   GroupOffsets lagging;
-  for (const Json& log : reader.at(fields.topics)) {
-    for (const Json& place : log.at(fields.offsets)) {
-      add_row(cell(log, fields.topic), place);
+  for (const Json& subscribed : group.at(fields.topics)) {
+    for (const Json& committed : subscribed.at(fields.offsets)) {
+      add_row(cell(subscribed, fields.topic), committed);
       // The offset may be that of the previous transaction's marker.
-      if (place.at(fields.lag) != 0 && !options.has_older_name)
-        lagging[{cell(log, fields.topic), place.value(fields.partition, 0U)}] =
-            place.at(fields.offset).get<Offset>() + 1;
+      if (committed.at(fields.lag) != 0 && !options.has_older_name)
+        lagging[{cell(subscribed, fields.topic), committed.value(fields.partition, 0U)}] =
+            committed.at(fields.offset).get<Offset>() + 1;
     }
   }
-  for (const Json& place : reader.value("uncommitted", Json::array())) add_row(cell(place, "topic"), place);
-  lag = std::max(lag, number_at(reader, fields.lag).value_or(0));
+  for (const Json& committed : group.value("uncommitted", Json::array()))
+    add_row(cell(committed, "topic"), committed);
+  lag = std::max(lag, number_at(group, fields.lag).value_or(0));
   return as_table({{words.group, "members", words.lag},
-                   {cell(reader, "name"), cell(reader, "members"), std::to_string(lag)}}) +
-         "\n" + as_table(rows) + losses_of(reader, fields) + transactions_holding(lagging, options) +
-         consumers_table(reader) + problems_of("group", options.log.reader, options);
+                   {cell(group, "name"), cell(group, "members"), std::to_string(lag)}}) +
+         "\n" + as_table(rows) + losses_of(group, fields) + transactions_holding(lagging, options) +
+         consumers_table(group) + problems_of("group", options.log.reader, options);
 }
 
 }  // namespace
 
 int run_logs(const Options& options) {
-  const int status = print_answer(options, {.target = "/v1/logs"}, show_logs);
+  const int status = print_answer(options, {.target = "/v1/logs"}, show_topics);
   if (status == 0 && !options.json && !options.has_older_name) tell_disk_use(options);
   return status;
 }
@@ -325,7 +329,7 @@ int run_log(const Options& options) {
   if (log.keep_tombstones) change["keep_tombstones_ms"] = log.keep_tombstones->count();
   if (log.compact_after) change["compact_after_ms"] = log.compact_after->count();
   if (log.compact_within) change["compact_within_ms"] = log.compact_within->count();
-  if (change.empty()) return print_answer(options, {.target = path}, show_log);
+  if (change.empty()) return print_answer(options, {.target = path}, show_topic);
   const auto before = ask_for_json(options, {.target = path + "?brief"});
   if (!is_change_meant(options, path, before, change)) return 1;
   const bool is_new = !before && before.error().what.starts_with("there is no topic");
@@ -333,32 +337,32 @@ int run_log(const Options& options) {
   return print_answer(options, {"PUT", path, change.dump()}, [&](const Json& topic, const Options&) {
     if (!options.has_older_name)
       warn((is_new ? "created the topic " : "changed the topic ") + log_name_in(options));
-    return show_log(topic, options);
+    return show_topic(topic, options);
   });
 }
 
 int run_readers(const Options& options) {
-  return print_answer(options, {.target = "/v1/readers"}, show_readers);
+  return print_answer(options, {.target = "/v1/readers"}, show_groups);
 }
 
 int run_reader(const Options& options) {
-  const LogOptions& log = options.log;
-  const std::string path = client::path_of_reader(log.reader);
-  if (log.removes) {
+  const LogOptions& topic = options.log;
+  const std::string path = client::path_of_group(topic.reader);
+  if (topic.removes) {
     return remove_if_meant(
-        options, path, std::string("the ") + options.words().group + " " + printable(log.reader),
+        options, path, std::string("the ") + options.words().group + " " + printable(topic.reader),
         [](const Json& found) {
           return "its offsets in " + std::to_string(found.at("logs").size()) + " of the topics";
         });
   }
-  if (log.to || log.shift) return run_group_reset(options);
+  if (topic.to || topic.shift) return run_group_reset(options);
   if (!options.has_older_name && !options.json) {
     // Only the newer path tells the consumers.
     const auto group = ask_for_json(options, {.target = path_in(standard_words, path)});
-    if (group) return print(show_reader(*group, options));
+    if (group) return print(show_group(*group, options));
     if (group.error().code != std::errc::not_supported) return not_done(group.error().what);
   }
-  return print_answer(options, {.target = path}, show_reader);
+  return print_answer(options, {.target = path}, show_group);
 }
 
 }  // namespace bellwether::ctl

@@ -58,7 +58,7 @@ void add_policy_flags(settings::Command& command, LogOptions& log) {
   add_duration("--compact-within", "compact messages by this age; 7d in a new topic", log.compact_within);
 }
 
-settings::Reader into_new_place(std::optional<NewPlace>& to) {
+settings::Reader into_new_offset(std::optional<NewPlace>& to) {
   return {[&to](std::string_view text) -> Result<void> {
     using Kind = NewPlace::Kind;
     if (text.starts_with('+') || text.starts_with('-'))
@@ -116,10 +116,10 @@ settings::Flag part_flag(Options& options, std::string help) {
 
 settings::Reader into_reader(Options& options) {
   return {[&options](std::string_view text) -> Result<void> {
-    if (!command::is_reader_name(text)) {
+    if (!command::is_group_name(text)) {
       return failure(
           std::errc::invalid_argument,
-          "the name of a group has 1 to " + std::to_string(command::reader_name_bytes_max) + " bytes");
+          "the name of a group has 1 to " + std::to_string(command::group_name_bytes_max) + " bytes");
     }
     options.log.reader = text;
     return {};
@@ -163,46 +163,46 @@ settings::Command define_log(Options& options) {
 }
 
 settings::Command define_reader(Options& options) {
-  auto reader =
+  auto group =
       talking(Command::reader, "show or reset a consumer group's offsets, or remove the group", options);
-  reader.flags.push_back(
+  group.flags.push_back(
       {.names = "NAME", .help = "the consumer group", .reader = into_reader(options), .is_required = true});
-  reader.flags.push_back(
+  group.flags.push_back(
       {.names = "--to",
        .value = "POSITION",
        .help =
            "reset the group to an offset, earliest, latest, or a time such as 2h (ago) or 2026-12-18T10:00Z",
-       .reader = into_new_place(options.log.to),
+       .reader = into_new_offset(options.log.to),
        .needs = "--topic"});
-  reader.flags.push_back(
+  group.flags.push_back(
       {.names = "--shift",
        .value = "N",
        .help = "move the offsets by N: +1 skips a message or a transaction's marker, and -100 goes back",
        .reader = into_shift(options.log.shift),
        .excludes = {"--to"},
        .needs = "--topic"});
-  reader.flags.push_back(log_flag(options, "the topic whose offsets are reset"));
-  reader.flags.back().usual.clear();
-  reader.flags.push_back(part_flag(options, "reset only this partition"));
-  reader.flags.back().needs = "--topic";
-  reader.flags.push_back({.names = "--dry-run",
-                          .help = "print the old and new offsets, but change nothing",
-                          .reader = settings::into_switch(options.log.dry_run),
-                          .needs = "--topic"});
-  reader.flags.push_back({.names = "--create",
-                          .help = "create the group if it does not exist",
-                          .reader = settings::into_switch(options.log.creates),
-                          .needs = "--to"});
-  reader.flags.push_back({.names = "--remove",
-                          .help = "remove the group and all its committed offsets",
-                          .reader = settings::into_switch(options.log.removes),
-                          .excludes = {"--to", "--shift"}});
-  reader.flags.push_back(yes_flag(options, "do not ask"));
-  reader.footer =
+  group.flags.push_back(log_flag(options, "the topic whose offsets are reset"));
+  group.flags.back().usual.clear();
+  group.flags.push_back(part_flag(options, "reset only this partition"));
+  group.flags.back().needs = "--topic";
+  group.flags.push_back({.names = "--dry-run",
+                         .help = "print the old and new offsets, but change nothing",
+                         .reader = settings::into_switch(options.log.dry_run),
+                         .needs = "--topic"});
+  group.flags.push_back({.names = "--create",
+                         .help = "create the group if it does not exist",
+                         .reader = settings::into_switch(options.log.creates),
+                         .needs = "--to"});
+  group.flags.push_back({.names = "--remove",
+                         .help = "remove the group and all its committed offsets",
+                         .reader = settings::into_switch(options.log.removes),
+                         .excludes = {"--to", "--shift"}});
+  group.flags.push_back(yes_flag(options, "do not ask"));
+  group.footer =
       "Stop a group's Kafka consumers before you reset or remove it.\n"
       "  bellwetherctl group billing --topic orders --to earliest\n"
       "  bellwetherctl group billing --topic orders --partition 1 --shift +1 --dry-run";
-  return reader;
+  return group;
 }
 
 settings::Command define_transactions(Options& options) {

@@ -28,9 +28,9 @@ std::string what_was_restored(const Options& options, const backup::Contents& co
   std::string text = options.directory + " is the directory of the only member of the new cluster " +
                      restored.cluster + ", with " +
                      messages_in_words(restored.first_offset, restored.next_offset) +
-                     (restored.named_logs > 0 ? " in the topic `messages`\n" : "\n");
-  if (restored.named_logs > 0) {
-    text += "other topics: " + std::to_string(restored.named_logs) + "; each of their partitions skips " +
+                     (restored.named_topics > 0 ? " in the topic `messages`\n" : "\n");
+  if (restored.named_topics > 0) {
+    text += "other topics: " + std::to_string(restored.named_topics) + "; each of their partitions skips " +
             std::to_string(state::offsets_passed_over) + " offsets\n";
   }
   if (contents.complete_to_ms == 0)

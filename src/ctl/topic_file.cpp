@@ -103,8 +103,8 @@ std::string settings_line(const std::string& topic) {
   return line.dump() + "\n";
 }
 
-void add_exported_line(std::string& text, MessageLines& lines, const Stamp& stamp, const TopicMessage& message,
-                       bool in_batch) {
+void add_exported_line(std::string& text, MessageLines& lines, const Stamp& stamp,
+                       const TopicMessage& message, bool in_batch) {
   if (!in_batch || message.own_time_ms.value_or(year_2200_ms) < year_2200_ms)
     return lines.add_of_part(text, stamp, message, standard_words);
   lines.add_of_part(text, stamp, {message.value, message.key, message.headers}, standard_words);

@@ -19,8 +19,8 @@ namespace bellwether::ctl {
 // `topic` is a response to GET /v1/logs/NAME.
 std::string settings_line(const std::string& topic);
 // A message that is not `in_batch` has no timestamp of its own, and consumers see the time of its append.
-void add_exported_line(std::string& text, MessageLines& lines, const Stamp& stamp, const TopicMessage& message,
-                       bool in_batch);
+void add_exported_line(std::string& text, MessageLines& lines, const Stamp& stamp,
+                       const TopicMessage& message, bool in_batch);
 
 struct TopicFile {
   // This body of a PUT creates the topic. Its number of partitions is at least `partitions_used`.

@@ -40,7 +40,7 @@ class TopicRestore {
       : options_(options),
         source_(source),
         name_(std::move(name)),
-        writer_(options, name_, source.topic().parts.size()) {}
+        writer_(options, name_, source.topic().partitions.size()) {}
 
   int run() {
     const auto topic = check_never_written(options_, name_).and_then([this] { return create_topic(); });
@@ -60,7 +60,7 @@ class TopicRestore {
 
   Result<TopicFacts> create_topic() {
     const state::Topic& topic = source_.topic();
-    nlohmann::json settings = {{"parts", topic.parts.size()},
+    nlohmann::json settings = {{"parts", topic.partitions.size()},
                                {"retain_ms", options_.no_retention ? 0 : topic.retain_ms}};
     std::string others = topic.configs;
     const auto copy = [&](const char* config, const char* field, const nlohmann::json& value) {
@@ -87,32 +87,33 @@ class TopicRestore {
 
   Result<void> copy_partitions() {
     ProgressLine progress("restoring " + name_);
-    const state::Topics& logs = source_.state().logs();
-    const std::uint64_t expected = backup::count_kept(logs, source_.topic(), source_.restored().cut);
-    for (const PartitionId id : source_.topic().parts) {
-      const state::Partition& part = *logs.find(id);
-      begin_partition(part);
-      auto copied = source_.read(part, [&](const std::vector<StoredBatch>& batches, Offset first) {
+    const state::Topics& topics = source_.state().logs();
+    const std::uint64_t expected = backup::count_kept(topics, source_.topic(), source_.restored().cut);
+    for (const PartitionId id : source_.topic().partitions) {
+      const state::Partition& partition = *topics.find(id);
+      begin_partition(partition);
+      auto copied = source_.read(partition, [&](const std::vector<StoredBatch>& batches, Offset first) {
         progress.show_messages(writer_.stored(), expected);
         for (const StoredBatch& batch : batches) {
-          if (auto added = copy_batch(part.number, batch, first); !added) return added;
+          if (auto added = copy_batch(partition.number, batch, first); !added) return added;
         }
         return writer_.flush();
       });
       if (!copied) return copied;
-      translate_offsets_up_to(UINT64_MAX, part.number);
-      if (writer_.end_of(part.number) != next_)
+      translate_offsets_up_to(UINT64_MAX, partition.number);
+      if (writer_.end_of(partition.number) != next_)
         return failure(std::errc::file_exists,
                        "another producer writes to the topic, so the groups' offsets would be wrong");
     }
     return {};
   }
 
-  void begin_partition(const state::Partition& part) {
+  void begin_partition(const state::Partition& partition) {
     next_ = 0;
     if (options_.no_groups) return;
     source_.state().store().readers().visit([&](const state::ConsumerGroup& group) {
-      if (const state::CommittedOffset* place = group.find(part.id)) untranslated_.emplace(place->next, group.name());
+      if (const state::CommittedOffset* committed = group.find(partition.id))
+        untranslated_.emplace(committed->next, group.name());
     });
   }
 
@@ -142,7 +143,7 @@ class TopicRestore {
   void translate_offsets_up_to(Offset offset, std::uint32_t partition) {
     for (auto group = untranslated_.begin(); group != untranslated_.end() && group->first <= offset;
          group = untranslated_.erase(group))
-      groups_.try_emplace(group->second, source_.topic().parts.size()).first->second[partition] = next_;
+      groups_.try_emplace(group->second, source_.topic().partitions.size()).first->second[partition] = next_;
   }
 
   // Returns false after it has printed the commands that set the offsets later.

@@ -43,10 +43,10 @@ std::optional<ClientError> refuse_name(std::string_view once, bool is_sent) {
 }
 
 // `failed` messages of send() are unacknowledged, and the first `in_doubt` of them may be stored.
-ClientError error_of_sending(ClientError::Kind kind, const std::string& why, const std::string& log,
+ClientError error_of_sending(ClientError::Kind kind, const std::string& why, const std::string& topic,
                              std::uint64_t failed, std::uint64_t in_doubt) {
   const std::string head =
-      why + ". Of the last " + std::to_string(failed) + " messages that were sent to " + log;
+      why + ". Of the last " + std::to_string(failed) + " messages that were sent to " + topic;
   if (in_doubt == 0) return {kind, head + " none is stored"};
   return {ClientError::Kind::unknown,
           head + " the first " + std::to_string(in_doubt) + " may be stored or not, and no other one is"};
@@ -61,14 +61,14 @@ ClientError both_failures(const ClientError& first, const ClientError& second) {
 }  // namespace
 
 // This runs for every message, so it avoids building and comparing a Destination.
-bool Appends::Queue::is_for(std::string_view log, const AppendOptions& wanted) const {
-  return wanted.while_leading == nullptr && !options.lock && options.log == log &&
+bool Appends::Queue::is_for(std::string_view topic, const AppendOptions& wanted) const {
+  return wanted.while_leading == nullptr && !options.lock && options.log == topic &&
          options.part == wanted.part && options.has_named_groups != wanted.once.empty();
 }
 
 // ---- the program's threads
 
-Expected<void> Appends::add(std::string_view log, std::string_view message, const AppendOptions& options,
+Expected<void> Appends::add(std::string_view topic, std::string_view message, const AppendOptions& options,
                             Client::OnStored* on_stored) {
   if (runtime_.is_inherited()) return inherited_error();
   if (auto error = refuse_sizes(message, options)) return *std::move(error);
@@ -77,8 +77,8 @@ Expected<void> Appends::add(std::string_view log, std::string_view message, cons
   for (;;) {
     if (is_closed_) return closed_error();
     if (on_stored == nullptr && send_failure_) return report_send_failure();
-    if (!chosen_ || !chosen_->is_for(log, options)) {
-      if (auto chosen = choose_queue(log, options); !chosen) return chosen;
+    if (!chosen_ || !chosen_->is_for(topic, options)) {
+      if (auto chosen = choose_queue(topic, options); !chosen) return chosen;
     }
     // The client's thread frees the space, so it must not wait for any.
     if (chosen_->batches.has_room() || runtime_.is_own_thread()) break;
@@ -97,18 +97,18 @@ Expected<void> Appends::add(std::string_view log, std::string_view message, cons
   return {};
 }
 
-Expected<void> Appends::choose_queue(std::string_view log, const AppendOptions& options) {
+Expected<void> Appends::choose_queue(std::string_view topic, const AppendOptions& options) {
   const Fence* fence = options.while_leading == nullptr ? nullptr : &options.while_leading->fence();
   const Destination<std::string_view> destination(
-      log, options.part, fence == nullptr ? std::string_view() : std::string_view(fence->session),
+      topic, options.part, fence == nullptr ? std::string_view() : std::string_view(fence->session),
       !options.once.empty());
   if (const auto found = queues_.find(destination); found != queues_.end()) {
     chosen_ = found->second;
     return {};
   }
-  if (auto error = refuse_log_name(log, options.part)) return *std::move(error);
+  if (auto error = refuse_topic_name(topic, options.part)) return *std::move(error);
   client::AppenderOptions appending;
-  appending.log = log;
+  appending.log = topic;
   appending.part = options.part;
   appending.has_named_groups = !options.once.empty();
   appending.give_up_after = runtime_.patience();

@@ -31,7 +31,7 @@ class Appends : public std::enable_shared_from_this<Appends> {
   explicit Appends(Runtime& runtime) : runtime_(runtime) {}
 
   // Takes the message and `on_stored`, which is null for send(). After an error it has taken neither.
-  Expected<void> add(std::string_view log, std::string_view message, const AppendOptions& options,
+  Expected<void> add(std::string_view topic, std::string_view message, const AppendOptions& options,
                      Client::OnStored* on_stored);
   Expected<void> flush();
   void resume();
@@ -60,7 +60,7 @@ class Appends : public std::enable_shared_from_this<Appends> {
 
   struct Queue {
     // Returns false whenever the queue or the message is fenced by a lead.
-    bool is_for(std::string_view log, const AppendOptions& wanted) const;
+    bool is_for(std::string_view topic, const AppendOptions& wanted) const;
 
     const Destination<std::string> destination;
     const client::AppenderOptions options;
@@ -75,7 +75,7 @@ class Appends : public std::enable_shared_from_this<Appends> {
   };
   using QueuePtr = std::shared_ptr<Queue>;
 
-  Expected<void> choose_queue(std::string_view log, const AppendOptions& options);
+  Expected<void> choose_queue(std::string_view topic, const AppendOptions& options);
   ClientError report_send_failure();
   void wait_for_all(std::unique_lock<std::mutex>& lock);
 

@@ -17,18 +17,18 @@ namespace {
 // If the cluster is unavailable, a Following that is destroyed waits this long to commit its offsets.
 constexpr std::chrono::milliseconds last_commit_timeout{5'000};
 
-std::optional<ClientError> refuse_following(std::string_view log, const FollowOptions& options) {
+std::optional<ClientError> refuse_following(std::string_view topic, const FollowOptions& options) {
   const int beginnings = int{!options.reader.empty()} + int{options.offset.has_value()} +
                          int{options.last.has_value()} + int{options.since.has_value()};
   if (beginnings > 1)
     return ClientError(
         ClientError::Kind::invalid,
         "more than one of reader, offset, last and since says where to begin: leave all but one out");
-  if (options.reader.size() > command::reader_name_bytes_max)
+  if (options.reader.size() > command::group_name_bytes_max)
     return ClientError(
         ClientError::Kind::invalid,
-        "the name of a consumer group may have " + std::to_string(command::reader_name_bytes_max) + " bytes");
-  return library::refuse_log_name(log, options.part);
+        "the name of a consumer group may have " + std::to_string(command::group_name_bytes_max) + " bytes");
+  return library::refuse_topic_name(topic, options.part);
 }
 
 std::optional<ReadFrom> beginning_of(const FollowOptions& options) {
@@ -56,15 +56,15 @@ StoredMessage as_stored(const Stamp& stamp, const TopicMessage& message) {
 
 class Following::State {
  public:
-  State(std::shared_ptr<library::Runtime> runtime, std::string_view log, const FollowOptions& options,
+  State(std::shared_ptr<library::Runtime> runtime, std::string_view topic, const FollowOptions& options,
         bool uncommitted)
-      : runtime_(std::move(runtime)), invalid_(refuse_following(log, options)) {
+      : runtime_(std::move(runtime)), invalid_(refuse_following(topic, options)) {
     client::TailOptions reading;
-    reading.log = {std::string(log), options.part, beginning_of(options), options.reader, uncommitted};
+    reading.log = {std::string(topic), options.part, beginning_of(options), options.reader, uncommitted};
     reading.follow = !options.stops_at_end;
     prefetcher_ = std::make_shared<library::Prefetcher>(*runtime_, std::move(reading));
     if (!options.reader.empty())
-      committer_ = std::make_shared<library::OffsetCommitter>(*runtime_, options.reader, std::string(log));
+      committer_ = std::make_shared<library::OffsetCommitter>(*runtime_, options.reader, std::string(topic));
     // The end is determined now, so that the consumer gets whatever the program appends next.
     if (options.last && !invalid_ && !is_inherited() && !runtime_->is_own_thread())
       prefetcher_->resolve_position();
@@ -121,7 +121,7 @@ class Following::State {
   Expected<void> mark_processed() {
     if (current_ == nullptr) return {};
     Expected<void> marked = committer_
-                                ? committer_->mark(delivery_.log_id, current_->part, current_->offset + 1)
+                                ? committer_->mark(delivery_.topic_id, current_->part, current_->offset + 1)
                                 : Expected<void>();
     if (marked) current_ = nullptr;
     return marked;
@@ -130,8 +130,9 @@ class Following::State {
   // A group that stayed before a transaction's marker would seem to have lost a message when the marker expires.
   Expected<void> mark_passed() {
     if (!committer_) return {};
-    for (const auto& [part, next] : delivery_.passed) {
-      if (Expected<void> marked = committer_->mark(delivery_.log_id, part, next); !marked) return marked;
+    for (const auto& [partition, next] : delivery_.passed) {
+      if (Expected<void> marked = committer_->mark(delivery_.topic_id, partition, next); !marked)
+        return marked;
     }
     return {};
   }

@@ -15,14 +15,15 @@
 namespace bellwether::library {
 
 // Returns nullopt if both are valid.
-inline std::optional<ClientError> refuse_log_name(std::string_view log, std::optional<std::uint32_t> part) {
-  if (!is_log_name(log)) {
+inline std::optional<ClientError> refuse_topic_name(std::string_view topic,
+                                                    std::optional<std::uint32_t> partition) {
+  if (!is_log_name(topic)) {
     return ClientError(ClientError::Kind::invalid,
-                       "\"" + printable(log.substr(0, limits::log_name_bytes_max)) +
+                       "\"" + printable(topic.substr(0, limits::log_name_bytes_max)) +
                            "\" is not a valid topic name: " + std::string(log_name_rule));
   }
-  if (part.value_or(0) < limits::log_parts_max) return std::nullopt;
-  return ClientError(ClientError::Kind::invalid, "no topic has a partition " + std::to_string(*part) +
+  if (partition.value_or(0) < limits::log_parts_max) return std::nullopt;
+  return ClientError(ClientError::Kind::invalid, "no topic has a partition " + std::to_string(*partition) +
                                                      ": the last possible one is " +
                                                      std::to_string(limits::log_parts_max - 1));
 }

@@ -6,19 +6,19 @@
 
 namespace bellwether::library {
 
-OffsetCommitter::OffsetCommitter(Runtime& runtime, const std::string& reader, std::string log)
+OffsetCommitter::OffsetCommitter(Runtime& runtime, const std::string& group, std::string topic)
     : runtime_(runtime),
-      log_(std::move(log)),
-      commits_(reader, log_, client::OffsetCommits::IfPassed::succeeds) {}
+      topic_(std::move(topic)),
+      commits_(group, topic_, client::OffsetCommits::IfPassed::succeeds) {}
 
 // ---- the program's threads
 
-Expected<void> OffsetCommitter::mark(TopicId log_id, std::uint32_t part, Offset next) {
+Expected<void> OffsetCommitter::mark(TopicId topic_id, std::uint32_t partition, Offset next) {
   const std::lock_guard lock(mutex_);
   if (refusal_) return *refusal_;
-  log_id_ = log_id;
-  if (part >= marked_.size()) marked_.resize(part + 1);
-  marked_[part] = next;
+  topic_id_ = topic_id;
+  if (partition >= marked_.size()) marked_.resize(partition + 1);
+  marked_[partition] = next;
   marks_ += 1;
   if (!std::exchange(is_running_, true)) runtime_.spawn([self = shared_from_this()] { return self->run(); });
   return {};
@@ -34,7 +34,7 @@ Expected<void> OffsetCommitter::wait_until_committed(std::chrono::milliseconds w
   if (refusal_) return *refusal_;
   if (committed_marks_ >= goal) return {};
   return ClientError(ClientError::Kind::unknown,
-                     "the cluster has not yet confirmed this group's offsets in " + log_ +
+                     "the cluster has not yet confirmed this group's offsets in " + topic_ +
                          (waiting_for_.empty() ? "" : ": " + waiting_for_));
 }
 
@@ -58,7 +58,7 @@ asio::awaitable<void> OffsetCommitter::run() {
   std::unique_lock lock(mutex_);
   while (committed_marks_ < marks_ && !refusal_ && !abandoned_.is_cancelled()) {
     const std::uint64_t marks = marks_;
-    auto committing = commit(log_id_, marked_);
+    auto committing = commit(topic_id_, marked_);
     lock.unlock();
     const Expected<void> committed = co_await std::move(committing);
     lock.lock();
@@ -74,16 +74,17 @@ asio::awaitable<void> OffsetCommitter::run() {
   is_running_ = false;
 }
 
-asio::awaitable<Expected<void>> OffsetCommitter::commit(TopicId log_id, client::OffsetCommits::Offsets next) {
+asio::awaitable<Expected<void>> OffsetCommitter::commit(TopicId topic_id,
+                                                        client::OffsetCommits::Offsets next) {
   client::HttpTerms terms = terms_of(runtime_, abandoned_);
-  const auto outcome = co_await commits_.commit(*http_, std::move(terms), log_id, std::move(next));
+  const auto outcome = co_await commits_.commit(*http_, std::move(terms), topic_id, std::move(next));
   if (outcome && outcome->status == 200) co_return Expected<void>();
   if (!outcome && outcome.error().error.code != std::errc::operation_not_permitted)
     co_return ClientError(ClientError::Kind::unknown, outcome.error().error.what);
   const std::string why =
       outcome ? client::words_of_refusal(outcome->member, *outcome) : outcome.error().error.what;
   co_return ClientError(ClientError::Kind::refused,
-                        "the cluster does not commit this group's offsets in " + log_ + ": " + why);
+                        "the cluster does not commit this group's offsets in " + topic_ + ": " + why);
 }
 
 void OffsetCommitter::on_waiting(const std::string& why) {

@@ -26,10 +26,10 @@ class OffsetCommitter : public std::enable_shared_from_this<OffsetCommitter> {
   // Says whether closing the client ends a wait. A loop that close() ends still has to commit its offsets.
   enum class OnClose { give_up, go_on };
 
-  OffsetCommitter(Runtime& runtime, const std::string& reader, std::string log);
+  OffsetCommitter(Runtime& runtime, const std::string& group, std::string topic);
 
   // Marks the partition's messages before `next` as processed. Fails if the cluster has refused a commit.
-  Expected<void> mark(TopicId log_id, std::uint32_t part, Offset next);
+  Expected<void> mark(TopicId topic_id, std::uint32_t partition, Offset next);
   // Waits until all marked offsets are committed. The client's thread must not call this.
   Expected<void> wait_until_committed(std::chrono::milliseconds within, OnClose on_close);
   // Drops the uncommitted offsets. Only the client's thread may call this.
@@ -37,11 +37,11 @@ class OffsetCommitter : public std::enable_shared_from_this<OffsetCommitter> {
 
  private:
   asio::awaitable<void> run();
-  asio::awaitable<Expected<void>> commit(TopicId log_id, client::OffsetCommits::Offsets next);
+  asio::awaitable<Expected<void>> commit(TopicId topic_id, client::OffsetCommits::Offsets next);
   void on_waiting(const std::string& why);
 
   Runtime& runtime_;
-  const std::string log_;
+  const std::string topic_;
 
   // These belong to the client's thread.
   std::shared_ptr<client::HttpClient> http_;
@@ -51,7 +51,7 @@ class OffsetCommitter : public std::enable_shared_from_this<OffsetCommitter> {
 
   std::mutex mutex_;
   std::condition_variable changed_;
-  TopicId log_id_ = no_log_id;
+  TopicId topic_id_ = no_log_id;
   client::OffsetCommits::Offsets marked_;
   // The numbers of messages that are marked, that are committed, and that a thread waits for.
   std::uint64_t marks_ = 0;

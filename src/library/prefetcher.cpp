@@ -7,7 +7,7 @@
 namespace bellwether::library {
 namespace {
 
-constexpr std::chrono::milliseconds missing_log_asked_every{100};
+constexpr std::chrono::milliseconds missing_topic_asked_every{100};
 
 // A packet needs some memory in addition to its messages, however small they are.
 std::size_t weight_of(const LogMessages& messages) {
@@ -65,12 +65,12 @@ asio::awaitable<void> Prefetcher::read() {
   const client::Cancellation::Hook on_close(runtime_.closing(), [this] { stop(); });
   const client::Cancellation::Hook hook(stopping_, [this] { tail_->stop(); });
   is_paused_ = false;
-  const Result<Offset> end = co_await read_once_there_is_a_log();
+  const Result<Offset> end = co_await read_once_there_is_a_topic();
   on_reading_ended(end);
 }
 
 // A consumer may start before the first message has created its topic.
-asio::awaitable<Result<Offset>> Prefetcher::read_once_there_is_a_log() {
+asio::awaitable<Result<Offset>> Prefetcher::read_once_there_is_a_topic() {
   for (bool is_first = true; !is_stopped(); is_first = false) {
     Result<Offset> end = co_await tail_->run(runtime_.patience());
     const bool is_missing = !end && end.error().code == std::errc::no_such_file_or_directory;
@@ -81,7 +81,7 @@ asio::awaitable<Result<Offset>> Prefetcher::read_once_there_is_a_log() {
     if (from && (from->kind == ReadFrom::Kind::last || from->kind == ReadFrom::Kind::end)) from.reset();
     make_tail();
     on_position();
-    co_await client::pause_for(missing_log_asked_every, stopping_);
+    co_await client::pause_for(missing_topic_asked_every, stopping_);
   }
   co_return Offset{0};
 }

@@ -24,7 +24,7 @@ class Prefetcher : public std::enable_shared_from_this<Prefetcher> {
 
   struct Delivery {
     LogMessages messages;
-    TopicId log_id = no_log_id;
+    TopicId topic_id = no_log_id;
     client::ReadCursor::Passed passed = {};
   };
 
@@ -42,7 +42,7 @@ class Prefetcher : public std::enable_shared_from_this<Prefetcher> {
  private:
   void read_if_there_is_room();
   asio::awaitable<void> read();
-  asio::awaitable<Result<Offset>> read_once_there_is_a_log();
+  asio::awaitable<Result<Offset>> read_once_there_is_a_topic();
   void make_tail();
   bool put(const LogMessages& messages);
   void put(const client::ReadCursor::Passed& passed);

@@ -25,13 +25,13 @@ void repeat_until_stopped(BucketMember& member, const std::function<bool()>& ste
 }  // namespace
 
 BucketBackup::BucketBackup(asio::io_context& io, const Options& options, const std::string& cluster,
-                           Engine& engine, Tails& tails, service::TopicService& logs,
+                           Engine& engine, Tails& tails, service::TopicService& topics,
                            const MemberStates& members)
     : engine_(engine),
-      logs_(logs),
+      topics_(topics),
       members_(members),
       periods_{static_cast<std::uint64_t>(options.bucket_history.count())},
-      member_(io, engine, tails, logs, options.keyring != nullptr),
+      member_(io, engine, tails, topics, options.keyring != nullptr),
       uploaders_store_(bucket::open_s3(*options.bucket, bucket_attempts)),
       checkers_store_(bucket::open_s3(*options.bucket, bucket_attempts)),
       ticker_(io, backup_polls_every, [this] { refresh(); }) {
@@ -56,7 +56,7 @@ BucketBackup::~BucketBackup() {
 void BucketBackup::finish(std::function<void()> done) {
   if (hurries_.exchange(true)) return;
   on_finished_ = std::move(done);
-  stops_as_leader_ = logs_.leadership().is_here();
+  stops_as_leader_ = topics_.leadership().is_here();
   awaited_ = engine_.replica().decided();
   awaited_since_ = Clock::now();
   refresh();
@@ -64,7 +64,7 @@ void BucketBackup::finish(std::function<void()> done) {
 
 void BucketBackup::refresh() {
   const BucketStatus before = std::exchange(status_, {});
-  const auto leadership = logs_.leadership();
+  const auto leadership = topics_.leadership();
   bucket::RestorePoint shown;
   findings_.with([&](const bucket::Findings& findings) {
     if (leadership.is_here()) point_ = findings.uploaded_point;
@@ -122,12 +122,12 @@ void BucketBackup::log_changes(const BucketStatus& before) const {
 
 BucketStatus BucketBackup::status() const {
   BucketStatus current = status_;
-  current.is_current = logs_.leadership().leader != nobody && point_.last >= engine_.replica().decided();
+  current.is_current = topics_.leadership().leader != nobody && point_.last >= engine_.replica().decided();
   return current;
 }
 
 void BucketBackup::add_to(MemberReport& report) const {
-  if (!logs_.leadership().is_here()) return;
+  if (!topics_.leadership().is_here()) return;
   report.restore_point_index = point_.last;
   report.restore_point_ms = point_.time_ms;
   report.restore_point_bytes = point_.chain_bytes;

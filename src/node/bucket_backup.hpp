@@ -16,7 +16,7 @@ namespace bellwether::node {
 class BucketBackup {
  public:
   BucketBackup(asio::io_context& io, const Options& options, const std::string& cluster, Engine& engine,
-               Tails& tails, service::TopicService& logs, const MemberStates& members);
+               Tails& tails, service::TopicService& topics, const MemberStates& members);
   ~BucketBackup();
   BucketBackup(const BucketBackup&) = delete;
   BucketBackup& operator=(const BucketBackup&) = delete;
@@ -36,7 +36,7 @@ class BucketBackup {
   void log_changes(const BucketStatus& before) const;
 
   Engine& engine_;
-  service::TopicService& logs_;
+  service::TopicService& topics_;
   const MemberStates& members_;
   const bucket::Periods periods_;
   BucketMember member_;

@@ -31,7 +31,7 @@ bucket::LogState BucketMember::state() {
   return ask<bucket::LogState>({}, [this](const auto& reply) {
     const replication::Replica& replica = engine_.replica();
     const auto steady = std::chrono::steady_clock::now().time_since_epoch() / std::chrono::milliseconds(1);
-    reply({.term = logs_.leadership().is_here() ? replica.leader_ballot().round : 0,
+    reply({.term = topics_.leadership().is_here() ? replica.leader_ballot().round : 0,
            .decided = replica.decided(),
            .base = replica.base(),
            .now_ms = credible_now_ms(replica),

@@ -12,8 +12,9 @@ namespace bellwether::node {
 
 class BucketMember final : public bucket::Member {
  public:
-  BucketMember(asio::io_context& io, Engine& engine, Tails& tails, service::TopicService& logs, bool is_secured)
-      : io_(io), engine_(engine), tails_(tails), logs_(logs), is_secured_(is_secured) {}
+  BucketMember(asio::io_context& io, Engine& engine, Tails& tails, service::TopicService& topics,
+               bool is_secured)
+      : io_(io), engine_(engine), tails_(tails), topics_(topics), is_secured_(is_secured) {}
 
   bucket::LogState state() override;
   std::optional<std::uint64_t> sum_of(Index index) override;
@@ -48,7 +49,7 @@ class BucketMember final : public bucket::Member {
   asio::io_context& io_;
   Engine& engine_;
   Tails& tails_;
-  service::TopicService& logs_;
+  service::TopicService& topics_;
   const bool is_secured_;
   const std::shared_ptr<Signal> signal_ = std::make_shared<Signal>();
   // Only the uploader's thread counts the sessions, and only the I/O thread uses them.

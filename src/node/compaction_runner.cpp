@@ -25,8 +25,8 @@ namespace bellwether::node {
 // append(), read() and work(), until end_job() leads to the next look().
 class CompactionRunner::Impl : public std::enable_shared_from_this<Impl> {
  public:
-  Impl(asio::io_context& io, service::TopicService& logs, Engine& engine)
-      : io_(io), logs_(logs), engine_(engine), timer_(io), thread_(io, 1) {}
+  Impl(asio::io_context& io, service::TopicService& topics, Engine& engine)
+      : io_(io), topics_(topics), engine_(engine), timer_(io), thread_(io, 1) {}
 
   void look_later() { after(looks_every, &Impl::look); }
   void note_compacted_topics();
@@ -64,8 +64,10 @@ class CompactionRunner::Impl : public std::enable_shared_from_this<Impl> {
 
   const replication::Replica& replica() const { return engine_.replica(); }
   bool still_leads() const { return replica().is_established() && replica().promised() == ballot_; }
-  Offset first_kept(PartitionId id) const { return logs_.span(id, service::own_work).value().first; }
-  bool has_dropped(const state::Partition& part) const { return first_kept(part.id) > part.first; }
+  Offset first_kept(PartitionId id) const { return topics_.span(id, service::own_work).value().first; }
+  bool has_dropped(const state::Partition& partition) const {
+    return first_kept(partition.id) > partition.first;
+  }
 
   void trim_to_dropped(TopicId id);
   compaction::Urgency urgency_of(PartitionId id) const;
@@ -81,7 +83,7 @@ class CompactionRunner::Impl : public std::enable_shared_from_this<Impl> {
   void fail(PartitionId id, const std::string& reason);
 
   asio::io_context& io_;
-  service::TopicService& logs_;
+  service::TopicService& topics_;
   Engine& engine_;
   const StepName name_{"compaction"};
   asio::steady_timer timer_;
@@ -110,7 +112,7 @@ class CompactionRunner::Impl : public std::enable_shared_from_this<Impl> {
 
 void CompactionRunner::Impl::note_compacted_topics() {
   compacted_.clear();
-  for (const auto& [name, topic] : logs_.logs().all()) {
+  for (const auto& [name, topic] : topics_.logs().all()) {
     if (topic.policy.compacts) compacted_.insert(topic.id);
   }
 }
@@ -121,9 +123,9 @@ void CompactionRunner::Impl::on_decided(const Entry& entry) {
   } else if (const auto* removal = std::get_if<RemoveLog>(&entry.content)) {
     compacted_.erase(removal->id);
   } else if (const auto* change = std::get_if<SetLog>(&entry.content)) {
-    const state::Topic* topic = logs_.logs().find(change->name);
+    const state::Topic* topic = topics_.logs().find(change->name);
     if (topic == nullptr) return;
-    for (const PartitionId id : topic->parts) resting_until_.erase(id);
+    for (const PartitionId id : topic->partitions) resting_until_.erase(id);
     if (!topic->policy.compacts) return void(compacted_.erase(topic->id));
     const bool is_own = replica().is_established() && entry.ballot == replica().promised();
     if (compacted_.insert(topic->id).second && is_own)
@@ -134,12 +136,14 @@ void CompactionRunner::Impl::on_decided(const Entry& entry) {
 // A pass needs all offsets of its partition, so a topic that begins to compact gives up those that the leader's
 // retention flags have dropped (RT14).
 void CompactionRunner::Impl::trim_to_dropped(TopicId id) {
-  const state::Topic* topic = logs_.logs().find(id);
-  const auto lacks_some = [this](PartitionId part) { return has_dropped(*logs_.logs().find(part)); };
-  if (topic == nullptr || std::ranges::none_of(topic->parts, lacks_some)) return;
+  const state::Topic* topic = topics_.logs().find(id);
+  const auto lacks_some = [this](PartitionId partition) {
+    return has_dropped(*topics_.logs().find(partition));
+  };
+  if (topic == nullptr || std::ranges::none_of(topic->partitions, lacks_some)) return;
   ChangeTopicRequest trim{.action = ChangeTopicRequest::Action::trim, .log = topic->name, .id = id};
-  for (const PartitionId part : topic->parts) trim.firsts.push_back(first_kept(part));
-  logs_.change(std::move(trim), service::own_work, [](const auto&) {});
+  for (const PartitionId partition : topic->partitions) trim.firsts.push_back(first_kept(partition));
+  topics_.change(std::move(trim), service::own_work, [](const auto&) {});
 }
 
 PurgeAnswer CompactionRunner::Impl::purge(Index index) {
@@ -147,9 +151,9 @@ PurgeAnswer CompactionRunner::Impl::purge(Index index) {
     unpurged_.clear();
     purging_.clear();
     resting_until_.clear();
-    for (const auto& [name, topic] : logs_.logs().all()) {
+    for (const auto& [name, topic] : topics_.logs().all()) {
       if (!topic.policy.compacts) continue;
-      for (const PartitionId id : topic.parts) purge_ends_[id] = logs_.logs().find(id)->next;
+      for (const PartitionId id : topic.partitions) purge_ends_[id] = topics_.logs().find(id)->next;
     }
   }
   PurgeAnswer answer{purge_ends_.empty(), replica().decided(), purge_ends_.size()};
@@ -160,25 +164,25 @@ PurgeAnswer CompactionRunner::Impl::purge(Index index) {
 
 compaction::Urgency CompactionRunner::Impl::urgency_of(PartitionId id) const {
   if (purge_ends_.contains(id)) return compaction::Urgency::purge;
-  return logs_.is_out_of_space() ? compaction::Urgency::full_disk : compaction::Urgency::usual;
+  return topics_.is_out_of_space() ? compaction::Urgency::full_disk : compaction::Urgency::usual;
 }
 
 void CompactionRunner::Impl::end_purge_of(PartitionId id) {
   const auto wanted = purge_ends_.extract(id);
-  const state::Partition* part = logs_.logs().find(id);
-  if (!wanted || part == nullptr) return;
-  const Offset compacted = std::max(part->first, part->old_copy.end);
-  if (compacted < wanted.mapped() && part->gaps.count(compacted, wanted.mapped()) > 0)
-    unpurged_.insert(logs_.logs().find(part->log)->name);
+  const state::Partition* partition = topics_.logs().find(id);
+  if (!wanted || partition == nullptr) return;
+  const Offset compacted = std::max(partition->first, partition->old_copy.end);
+  if (compacted < wanted.mapped() && partition->gaps.count(compacted, wanted.mapped()) > 0)
+    unpurged_.insert(topics_.logs().find(partition->topic_id)->name);
 }
 
 void CompactionRunner::Impl::look() {
   const std::uint64_t now_ms = replica().agreed_ms();
   std::erase_if(purge_ends_, [this](const auto& wanted) {
-    const state::Partition* part = logs_.logs().find(wanted.first);
-    return part == nullptr || !compacted_.contains(part->log);
+    const state::Partition* partition = topics_.logs().find(wanted.first);
+    return partition == nullptr || !compacted_.contains(partition->topic_id);
   });
-  if (compacted_.empty() || !logs_.leadership().is_here() || now_ms == 0) {
+  if (compacted_.empty() || !topics_.leadership().is_here() || now_ms == 0) {
     failed_.clear();
     resting_until_.clear();
     return look_later();
@@ -186,59 +190,61 @@ void CompactionRunner::Impl::look() {
   ballot_ = replica().promised();
   std::vector<compaction::Job::Position> ends;
   std::vector<service::TimeLookup> young;
-  for (const state::Partition* part : choose_partitions()) {
-    const std::uint64_t lag_ms = logs_.logs().find(part->log)->policy.compact_after_ms;
-    if (lag_ms == 0 || part->new_copy.exists()) {
-      ends.push_back({part->id, part->next});
+  for (const state::Partition* partition : choose_partitions()) {
+    const std::uint64_t lag_ms = topics_.logs().find(partition->topic_id)->policy.compact_after_ms;
+    if (lag_ms == 0 || partition->new_copy.exists()) {
+      ends.push_back({partition->id, partition->next});
       continue;
     }
-    young.push_back({part->id, now_ms - std::min(now_ms, lag_ms)});
+    young.push_back({partition->id, now_ms - std::min(now_ms, lag_ms)});
     // The search may need the disk, so it is repeated only twenty times within the lag.
     const std::chrono::milliseconds pause(lag_ms / 20);
-    resting_until_[part->id] = Clock::now() + std::min<std::chrono::milliseconds>(pause, retries_after);
+    resting_until_[partition->id] = Clock::now() + std::min<std::chrono::milliseconds>(pause, retries_after);
   }
-  logs_.find_times(young, service::own_work, while_alive([this, ends, young](const auto& times) {
-                     auto all = ends;
-                     for (std::size_t at = 0; times && at < young.size(); ++at) {
-                       const service::OffsetAndTime& time = (*times)[at];
-                       if (time.fault == service::ReadError::none)
-                         all.push_back({young[at].part, time.offset});
-                       if (time.fault == service::ReadError::unreadable)
-                         fail(young[at].part, "the leader cannot read it");
-                     }
-                     begin_passes(all);
-                   }));
+  topics_.find_times(young, service::own_work, while_alive([this, ends, young](const auto& times) {
+                       auto all = ends;
+                       for (std::size_t at = 0; times && at < young.size(); ++at) {
+                         const service::OffsetAndTime& time = (*times)[at];
+                         if (time.error == service::ReadError::none)
+                           all.push_back({young[at].partition, time.offset});
+                         if (time.error == service::ReadError::unreadable)
+                           fail(young[at].partition, "the leader cannot read it");
+                       }
+                       begin_passes(all);
+                     }));
 }
 
 // Returns partitions that are due if no message is too young. Those that have waited longest go first.
 std::vector<const state::Partition*> CompactionRunner::Impl::choose_partitions() {
   const Clock::time_point now = Clock::now();
   const std::uint64_t now_ms = replica().agreed_ms();
-  const state::Topics& logs = logs_.logs();
-  const auto due_part = [&](PartitionId id, const TopicPolicy& policy) {
-    const state::Partition* part = logs.find(id);
-    return compaction::is_due(*part, policy, part->next, now_ms, urgency_of(id)) ? part : nullptr;
+  const state::Topics& topics = topics_.logs();
+  const auto due_partition = [&](PartitionId id, const TopicPolicy& policy) {
+    const state::Partition* partition = topics.find(id);
+    return compaction::is_due(*partition, policy, partition->next, now_ms, urgency_of(id)) ? partition
+                                                                                           : nullptr;
   };
   std::erase_if(resting_until_, [now](const auto& resting) { return resting.second <= now; });
   std::erase_if(failed_, [&](PartitionId id) {
-    const state::Partition* part = logs.find(id);
-    return part == nullptr || due_part(id, logs.find(part->log)->policy) == nullptr;
+    const state::Partition* partition = topics.find(id);
+    return partition == nullptr || due_partition(id, topics.find(partition->topic_id)->policy) == nullptr;
   });
   std::vector<const state::Partition*> due;
-  for (const auto& [name, topic] : logs.all()) {
+  for (const auto& [name, topic] : topics.all()) {
     if (!topic.policy.compacts) continue;
-    for (const PartitionId id : topic.parts) {
-      const state::Partition* part = due_part(id, topic.policy);
-      if (part == nullptr) end_purge_of(id);
-      if (part != nullptr && !resting_until_.contains(id)) due.push_back(part);
+    for (const PartitionId id : topic.partitions) {
+      const state::Partition* partition = due_partition(id, topic.policy);
+      if (partition == nullptr) end_purge_of(id);
+      if (partition != nullptr && !resting_until_.contains(id)) due.push_back(partition);
     }
   }
   passes_paid_until_ = std::max(passes_paid_until_, now - saved_passes_max * time_per_pass);
   const auto affordable = static_cast<std::size_t>((now - passes_paid_until_) / time_per_pass);
   const auto end =
       due.begin() + static_cast<std::ptrdiff_t>(std::min({due.size(), affordable, job_partitions_max}));
-  std::ranges::nth_element(due, end, {},
-                           [](const state::Partition* part) { return std::pair(part->passed_ms, part->id); });
+  std::ranges::nth_element(due, end, {}, [](const state::Partition* partition) {
+    return std::pair(partition->passed_ms, partition->id);
+  });
   due.erase(end, due.end());
   return due;
 }
@@ -246,26 +252,27 @@ std::vector<const state::Partition*> CompactionRunner::Impl::choose_partitions()
 void CompactionRunner::Impl::begin_passes(const std::vector<compaction::Job::Position>& ends) {
   const std::uint64_t now_ms = replica().agreed_ms();
   for (const auto& [id, end] : ends) {
-    const state::Partition* part = logs_.logs().find(id);
+    const state::Partition* partition = topics_.logs().find(id);
     failed_.erase(id);
-    if (part == nullptr ||
-        !compaction::is_due(*part, logs_.logs().find(part->log)->policy, end, now_ms, urgency_of(id))) {
+    if (partition == nullptr ||
+        !compaction::is_due(*partition, topics_.logs().find(partition->topic_id)->policy, end, now_ms,
+                            urgency_of(id))) {
       end_purge_of(id);
       continue;
     }
     if (replica().lacks_kept_space()) {
       fail(id, "the disk is full; trim a topic or add space");
-    } else if (has_dropped(*part)) {
+    } else if (has_dropped(*partition)) {
       fail(id, "the leader's retention flags have dropped the offsets before " +
                    std::to_string(first_kept(id)) +
                    "; trim the partition to that offset (DeleteRecords needs the cleanup compact,delete), or "
                    "let a member lead that has them");
     } else {
       partitions_.push_back(id);
-      if (part->new_copy.exists()) continue;
-      entries_.push_back(compaction::begin_pass(*part, end, now_ms));
+      if (partition->new_copy.exists()) continue;
+      entries_.push_back(compaction::begin_pass(*partition, end, now_ms));
       passes_paid_until_ += time_per_pass;
-      if (purge_ends_.contains(id)) purging_.emplace_back(id, part->old_copy.id);
+      if (purge_ends_.contains(id)) purging_.emplace_back(id, partition->old_copy.id);
     }
   }
   partitions_.empty() ? look_later() : after({}, &Impl::append);
@@ -283,9 +290,9 @@ void CompactionRunner::Impl::append() {
     bytes += messages_position(end->batch);
     for (const Bytes& chunk : end->messages) bytes += chunk.size();
   }
-  if (!logs_.has_capacity_for(bytes))
-    return logs_.wait_for_capacity(bytes, while_alive([this] { append(); }),
-                                   [weak = weak_from_this()] { return weak.expired(); });
+  if (!topics_.has_capacity_for(bytes))
+    return topics_.wait_for_capacity(bytes, while_alive([this] { append(); }),
+                                     [weak = weak_from_this()] { return weak.expired(); });
   const std::size_t earned = std::min(bytes, copied_per_produced * std::exchange(produced_bytes_, 0));
   copies_at_ = now + static_cast<Clock::rep>(bytes - earned) * time_per_byte;
   std::vector<PassEntry> some(std::make_move_iterator(entries_.begin()), std::make_move_iterator(end));
@@ -303,28 +310,28 @@ void CompactionRunner::Impl::read() {
                                              compaction::JobOptions{.seed = storage::random_bits()});
   for (const auto& [id, reason] : job_->take_failures()) fail(id, reason);
   std::vector<service::ReadPosition> from;
-  for (const auto& [id, offset] : job_->wants(logs_.logs())) from.push_back({id, offset});
+  for (const auto& [id, offset] : job_->wants(topics_.logs())) from.push_back({id, offset});
   if (job_->is_done()) {
     log_finished_passes();
     return end_job();
   }
-  logs_.read(from, {}, service::own_work,
-             while_alive([this, from](auto read) { read ? work(from, *std::move(read)) : end_job(); }));
+  topics_.read(from, {}, service::own_work,
+               while_alive([this, from](auto read) { read ? work(from, *std::move(read)) : end_job(); }));
 }
 
 void CompactionRunner::Impl::work(const std::vector<service::ReadPosition>& from, service::ReadResult read) {
   std::vector<compaction::Job::Position> nexts;
   for (std::size_t at = 0; at < from.size(); ++at) {
-    const PartitionId id = from[at].part;
-    const service::ReadError fault = read.parts[at].fault;
-    if (fault == service::ReadError::none) nexts.push_back({id, read.parts[at].next});
+    const PartitionId id = from[at].partition;
+    const service::ReadError fault = read.partitions[at].error;
+    if (fault == service::ReadError::none) nexts.push_back({id, read.partitions[at].next});
     if (fault == service::ReadError::unreadable) job_->give_up(id, read.damage);
     // After a trim the job goes on at the new first offset.
-    if (fault == service::ReadError::dropped && has_dropped(*logs_.logs().find(id)))
+    if (fault == service::ReadError::dropped && has_dropped(*topics_.logs().find(id)))
       job_->give_up(id, "the leader's retention flags have dropped some of it");
   }
   auto take = [job = job_, read = std::move(read), nexts = std::move(nexts), now_ms = replica().agreed_ms()] {
-    return job->take(read.groups, nexts, now_ms);
+    return job->take(read.batches, nexts, now_ms);
   };
   thread_.put_aside(std::move(take), while_alive([this](std::vector<PassEntry> entries) {
                       std::ranges::move(entries, std::back_inserter(entries_));
@@ -334,21 +341,23 @@ void CompactionRunner::Impl::work(const std::vector<service::ReadPosition>& from
 
 // A busy topic is compacted every few seconds, so at most one job a minute is logged.
 void CompactionRunner::Impl::log_finished_passes() {
-  std::erase_if(partitions_,
-                [this](PartitionId id) { return failed_.contains(id) || logs_.logs().find(id) == nullptr; });
+  std::erase_if(partitions_, [this](PartitionId id) {
+    return failed_.contains(id) || topics_.logs().find(id) == nullptr;
+  });
   if (partitions_.empty() || Clock::now() < logs_passes_at_) return;
   logs_passes_at_ = Clock::now() + std::chrono::minutes(1);
-  const state::Partition& part = *logs_.logs().find(partitions_.front());
+  const state::Partition& partition = *topics_.logs().find(partitions_.front());
   const std::size_t more = partitions_.size() - 1;
-  log::info("compacted partition " + std::to_string(part.number) + " of " +
-            logs_.logs().find(part.log)->name + (more > 0 ? ", and " + std::to_string(more) + " more" : ""));
+  log::info("compacted partition " + std::to_string(partition.number) + " of " +
+            topics_.logs().find(partition.topic_id)->name +
+            (more > 0 ? ", and " + std::to_string(more) + " more" : ""));
 }
 
 // Freeing the key map would hold up the I/O thread.
 void CompactionRunner::Impl::end_job() {
   for (const auto& [id, former_copy] : std::exchange(purging_, {})) {
-    const state::Partition* part = logs_.logs().find(id);
-    if (part != nullptr && part->old_copy.id != former_copy) end_purge_of(id);
+    const state::Partition* partition = topics_.logs().find(id);
+    if (partition != nullptr && partition->old_copy.id != former_copy) end_purge_of(id);
   }
   partitions_.clear();
   entries_.clear();
@@ -357,20 +366,20 @@ void CompactionRunner::Impl::end_job() {
 }
 
 void CompactionRunner::Impl::fail(PartitionId id, const std::string& reason) {
-  const state::Partition* part = logs_.logs().find(id);
-  if (part == nullptr) return;
+  const state::Partition* partition = topics_.logs().find(id);
+  if (partition == nullptr) return;
   const Clock::time_point now = Clock::now();
   failed_.insert(id);
   end_purge_of(id);
   resting_until_[id] = now + retries_after;
   if (now < warns_at_) return;
   warns_at_ = now + 10 * retries_after;
-  log::warn("partition " + std::to_string(part->number) + " of " + logs_.logs().find(part->log)->name +
-            " cannot be compacted: " + reason);
+  log::warn("partition " + std::to_string(partition->number) + " of " +
+            topics_.logs().find(partition->topic_id)->name + " cannot be compacted: " + reason);
 }
 
-CompactionRunner::CompactionRunner(asio::io_context& io, service::TopicService& logs, Engine& engine)
-    : impl_(std::make_shared<Impl>(io, logs, engine)) {
+CompactionRunner::CompactionRunner(asio::io_context& io, service::TopicService& topics, Engine& engine)
+    : impl_(std::make_shared<Impl>(io, topics, engine)) {
   impl_->note_compacted_topics();
   impl_->look_later();
 }

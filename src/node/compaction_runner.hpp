@@ -14,7 +14,7 @@ namespace bellwether::node {
 
 class CompactionRunner {
  public:
-  CompactionRunner(asio::io_context& io, service::TopicService& logs, Engine& engine);
+  CompactionRunner(asio::io_context& io, service::TopicService& topics, Engine& engine);
 
   void on_decided(const Entry& entry);
   void on_installed();

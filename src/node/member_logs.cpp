@@ -18,12 +18,13 @@ namespace {
 
 // The leader's response was lost, and now the topic exists. If it has the requested settings, it counts as
 // the result of this request. Otherwise another client was first (LG5).
-service::Reply<Done> outcome_of_making(const ChangeTopicRequest& request, const state::Topic& log,
+service::Reply<Done> outcome_of_making(const ChangeTopicRequest& request, const state::Topic& topic,
                                        const TopicDefaults& defaults) {
   const SetLog wanted = replication::settings_after(nullptr, request, defaults);
-  if (log.parts.size() == wanted.parts && log.retain_ms == wanted.retain_ms && log.configs == wanted.configs)
+  if (topic.partitions.size() == wanted.parts && topic.retain_ms == wanted.retain_ms &&
+      topic.configs == wanted.configs)
     return Done{};
-  return tl::unexpected(refusal(ErrorCode::log_exists, "there is a topic " + log.name + " already"));
+  return tl::unexpected(refusal(ErrorCode::log_exists, "there is a topic " + topic.name + " already"));
 }
 
 std::optional<ErrorAnswer> refuse_batch(const service::TopicService::RecordBatch& batch) {
@@ -31,17 +32,17 @@ std::optional<ErrorAnswer> refuse_batch(const service::TopicService::RecordBatch
     return refusal(ErrorCode::too_large, "the batch is too large", "send smaller batches");
   if (batch.count == 0 || batch.number.first >= state::batch_numbers_end)
     return refusal(ErrorCode::bad_packet, "the batch has no messages, or a negative number");
-  if (!is_log_name(batch.log)) return refusal(ErrorCode::no_log, std::string(log_name_rule));
+  if (!is_log_name(batch.topic)) return refusal(ErrorCode::no_log, std::string(log_name_rule));
   return std::nullopt;
 }
 
 }  // namespace
 
-service::TopicUsage MemberTopics::usage_of(const state::Topic& log) const {
+service::TopicUsage MemberTopics::usage_of(const state::Topic& topic) const {
   const auto& reported = engine_.disk_report().partitions;
   service::TopicUsage usage;
-  for (const PartitionId part : log.parts) {
-    const auto found = reported.find(part);
+  for (const PartitionId partition : topic.partitions) {
+    const auto found = reported.find(partition);
     if (found == reported.end()) continue;
     usage.live_bytes += found->second.live_bytes;
     usage.disk_bytes += found->second.disk_bytes;
@@ -118,8 +119,8 @@ bool MemberTopics::can_store_configs() const {
 
 void MemberTopics::change(ChangeTopicRequest request, OnDone done) {
   const state::Topic* topic = logs().find(request.id);
-  if (request.action != ChangeTopicRequest::Action::trim || topic == nullptr || !request.empty_ranges.empty() ||
-      !transactions().was_ever_used() || !leadership().is_here())
+  if (request.action != ChangeTopicRequest::Action::trim || topic == nullptr ||
+      !request.empty_ranges.empty() || !transactions().was_ever_used() || !leadership().is_here())
     return submit(request, std::move(done));
   auto on_found = [this, retain_ms = topic->retain_ms, policy = topic->policy, epoch = leadership().epoch,
                    done = std::move(done)](const ChangeTopicRequest& trim) {
@@ -146,8 +147,9 @@ void MemberTopics::submit(const ChangeTopicRequest& request, OnDone done) {
     if (!answer && answer.error().code == ErrorCode::unknown &&
         request.action == ChangeTopicRequest::Action::make) {
       return confirm([this, request, done, answer](const auto& seen) {
-        const state::Topic* log = seen ? logs().find(request.log) : nullptr;
-        done(log == nullptr ? answer : outcome_of_making(request, *log, engine_.replica().topic_defaults()));
+        const state::Topic* topic = seen ? logs().find(request.log) : nullptr;
+        done(topic == nullptr ? answer
+                              : outcome_of_making(request, *topic, engine_.replica().topic_defaults()));
       });
     }
     if (!answer) return done(answer);
@@ -198,10 +200,10 @@ void MemberTopics::append(RecordBatch batch, OnBatchAppended done) {
                     .bytes = static_cast<std::uint32_t>(batch.bytes.size()),
                     .is_record_batch = true,
                     .number = batch.number};
-  const Destination to{.log = std::move(batch.log), .part = batch.part};
+  const Destination to{.log = std::move(batch.topic), .part = batch.partition};
   engine_.append(std::move(asker), group, std::move(batch.bytes),
                  {.to = &to,
-                  .may_make_log = false,
+                  .may_make_topic = false,
                   .adds_partition = batch.adds_partition,
                   .transactional_id = batch.transactional_id,
                   .bearer = batch.bearer,
@@ -224,8 +226,8 @@ void MemberTopics::transact(const txn::Request& request, OnTransacted done) {
 }
 
 std::unique_ptr<service::MessageStream> MemberTopics::begin_stream(const service::StreamRequest& request,
-                                                                 const service::GrantPtr& grant,
-                                                                 std::function<void()> on_more) {
+                                                                   const service::GrantPtr& grant,
+                                                                   std::function<void()> on_more) {
   return std::make_unique<TailReading>(tails_, request, grant, std::move(on_more));
 }
 

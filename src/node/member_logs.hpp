@@ -31,12 +31,12 @@ class MemberTopics : public service::TopicService {
         members_(members),
         tails_(tails),
         relay_(io, self, engine),
-        parts_(io, engine) {}
+        partitions_(io, engine) {}
 
   void on_step();
-  void on_decided(const Entry& entry) { parts_.on_decided(entry); }
-  void on_installed() { parts_.on_installed(); }
-  void end() { parts_.end(); }
+  void on_decided(const Entry& entry) { partitions_.on_decided(entry); }
+  void on_installed() { partitions_.on_installed(); }
+  void end() { partitions_.end(); }
 
   const state::Topics& logs() const override { return engine_.replica().decided_state().logs(); }
   bool is_prepared() const override { return engine_.replica().decided_state().has_logs(); }
@@ -46,8 +46,8 @@ class MemberTopics : public service::TopicService {
   }
   MemberState state_of(NodeId member) const override { return members_.of(member); }
   std::vector<NodeId> voters() const override { return engine_.replica().decided_state().members().voters(); }
-  std::uint32_t default_parts() const override { return engine_.replica().topic_defaults().parts; }
-  service::TopicUsage usage_of(const state::Topic& log) const override;
+  std::uint32_t default_partitions() const override { return engine_.replica().topic_defaults().partitions; }
+  service::TopicUsage usage_of(const state::Topic& topic) const override;
   service::NodeRetention node_retention() const override;
   bool can_store_configs() const override;
   std::uint64_t now_ms() const override { return credible_now_ms(engine_.replica()); }
@@ -85,15 +85,19 @@ class MemberTopics : public service::TopicService {
   void abort_transaction(AbortTransactionRequest request, OnDone done) override {
     relay_.abort_transaction(request, service::from_packet(std::move(done)));
   }
-  std::optional<service::PartitionBounds> span(PartitionId part) const override { return parts_.span(part); }
-  void read(std::vector<service::ReadPosition> parts, const service::ReadLimits& limits, OnRead done) override {
-    parts_.read(std::move(parts), limits, std::move(done));
+  std::optional<service::PartitionBounds> span(PartitionId partition) const override {
+    return partitions_.span(partition);
   }
-  void find_times(std::vector<service::TimeLookup> parts, OnTimes done) override {
-    misdated_.find_times(std::move(parts), std::move(done));
+  void read(std::vector<service::ReadPosition> partitions, const service::ReadLimits& limits,
+            OnRead done) override {
+    partitions_.read(std::move(partitions), limits, std::move(done));
   }
-  Subscription wait(const std::vector<service::ReadPosition>& parts, std::function<void()> woken) override {
-    return parts_.wait(parts, std::move(woken));
+  void find_times(std::vector<service::TimeLookup> partitions, OnTimes done) override {
+    misdated_.find_times(std::move(partitions), std::move(done));
+  }
+  Subscription wait(const std::vector<service::ReadPosition>& partitions,
+                    std::function<void()> woken) override {
+    return partitions_.wait(partitions, std::move(woken));
   }
   std::unique_ptr<service::MessageStream> begin_stream(const service::StreamRequest& request,
                                                        const service::GrantPtr& grant,
@@ -109,8 +113,8 @@ class MemberTopics : public service::TopicService {
   const MemberStates& members_;
   Tails& tails_;
   Relay relay_;
-  PartitionReads parts_;
-  MisdatedBatches misdated_{io_, engine_, parts_};
+  PartitionReads partitions_;
+  MisdatedBatches misdated_{io_, engine_, partitions_};
   Leadership told_;
   std::vector<std::weak_ptr<std::function<void()>>> watchers_;
   std::list<std::shared_ptr<ReadIndex>> confirmations_;

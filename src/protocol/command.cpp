@@ -143,51 +143,52 @@ void fields(auto& io, Is<GroupFence> auto& terms) {
 }
 
 void fields(auto& io, Is<CommittedOffset> auto& place) {
-  io.numbers(place.part, place.next);
-  io.text(place.text);
-  io.require(place.text.size() <= place_text_bytes_max);
+  io.numbers(place.partition, place.offset);
+  io.text(place.metadata);
+  io.require(place.metadata.size() <= offset_metadata_bytes_max);
 }
 
 void fields(auto& io, Is<CommitOffsets> auto& setting) {
   io.text(setting.reader);
   fields(io, setting.terms);
-  io.flag(setting.back);
+  io.flag(setting.may_rewind);
   io.list(setting.places);
-  io.require(is_reader_name(setting.reader));
+  io.require(is_group_name(setting.reader));
 }
 
 void fields(auto& io, Is<DeleteOffsets> auto& removal) {
-  io.text(removal.reader);
+  io.text(removal.group);
   fields(io, removal.terms);
-  io.list(removal.parts);
+  io.list(removal.partitions);
 }
 
-void fields(auto& io, Is<DeleteGroup> auto& removal) { io.text(removal.reader); }
+void fields(auto& io, Is<DeleteGroup> auto& removal) { io.text(removal.group); }
 
 void fields(auto& io, Is<StoreAssignment> auto& setting) {
   io.text(setting.reader);
   fields(io, setting.terms);
   io.numbers(setting.generation, setting.members);
-  io.text(setting.kind);
+  io.text(setting.protocol_type);
   io.long_text(setting.bytes);
-  io.require(is_reader_name(setting.reader));
+  io.require(is_group_name(setting.reader));
 }
 
-void fields(auto& io, Is<ForgetPartitions> auto& forgetting) { io.list(forgetting.parts); }
+void fields(auto& io, Is<ForgetPartitions> auto& forgetting) { io.list(forgetting.partitions); }
 
 namespace {
 
-constexpr std::uint8_t first_kind_for_readers = 7;
-static_assert(std::is_same_v<std::variant_alternative_t<first_kind_for_readers - 1, Command>, CommitOffsets>);
+constexpr std::uint8_t first_kind_for_consumer_groups = 7;
+static_assert(
+    std::is_same_v<std::variant_alternative_t<first_kind_for_consumer_groups - 1, Command>, CommitOffsets>);
 constexpr std::uint8_t command_version = 1;
 constexpr std::size_t usual_bytes = 200;  // of a command
 
 // Without room for a long value, the fields behind it would have the value copied once more.
 std::size_t bytes_of_values(const Command& command) {
-  constexpr std::size_t place_bytes = 16;
+  constexpr std::size_t offset_bytes = 16;
   std::size_t bytes = 0;
   if (const auto* commit = std::get_if<CommitOffsets>(&command)) {
-    for (const CommittedOffset& place : commit->places) bytes += place_bytes + place.text.size();
+    for (const CommittedOffset& committed : commit->places) bytes += offset_bytes + committed.metadata.size();
   }
   const auto* transaction = std::get_if<Transaction>(&command);
   if (transaction == nullptr) return bytes;
@@ -232,7 +233,7 @@ std::optional<std::vector<Command>> read(std::span<const std::byte> bytes, std::
 
 bool has_one_for_readers(std::span<const std::byte> bytes) {
   for (FieldReader in(bytes); in.left() > 0; in.take_long_view()) {
-    if (in.take<std::uint8_t>() >= first_kind_for_readers) return true;
+    if (in.take<std::uint8_t>() >= first_kind_for_consumer_groups) return true;
     in.take<std::uint8_t>();   // version
     in.take<std::uint16_t>();  // flags
   }

@@ -43,9 +43,9 @@
 #include <variant>
 #include <vector>
 
-#include "protocol/topic_ids.hpp"
 #include "protocol/key_range.hpp"
 #include "protocol/session.hpp"
+#include "protocol/topic_ids.hpp"
 
 namespace bellwether::command {
 
@@ -205,10 +205,10 @@ struct Revoke {
 // These commands need state::logs_level. A command beyond one of the following limits is no command, and the leader would refuse
 // all others that travel with it, so a front end has to check them.
 
-constexpr std::size_t reader_name_bytes_max = 255;
-constexpr std::size_t place_text_bytes_max = 4 * 1024;
-constexpr bool is_reader_name(std::string_view name) {
-  return !name.empty() && name.size() <= reader_name_bytes_max;
+constexpr std::size_t group_name_bytes_max = 255;
+constexpr std::size_t offset_metadata_bytes_max = 4 * 1024;
+constexpr bool is_group_name(std::string_view name) {
+  return !name.empty() && name.size() <= group_name_bytes_max;
 }
 
 // Says when a reader may be changed. The default is right for everybody but the coordinator of Kafka's groups.
@@ -222,45 +222,45 @@ struct GroupFence {
   friend bool operator==(const GroupFence&, const GroupFence&) = default;
 };
 struct CommittedOffset {
-  PartitionId part{};
-  Offset next = 0;
-  std::string_view text = {};
+  PartitionId partition{};
+  Offset offset = 0;
+  std::string_view metadata = {};
 
   friend bool operator==(const CommittedOffset&, const CommittedOffset&) = default;
 };
 // Sets all of the places or none, and makes the reader if there is none. Without `back` it fails if a place would go back
 // (`behind`): the failure has the number of that place as its `operation`, and the offset that stays as `modified`. It also
-// fails if readers with members leave no room (`readers_full`).
+// fails if readers with members leave no room (`groups_full`).
 struct CommitOffsets {
   std::string_view reader;
   std::vector<CommittedOffset> places;
-  bool back = false;
+  bool may_rewind = false;
   GroupFence terms = {};
 
   friend bool operator==(const CommitOffsets&, const CommitOffsets&) = default;
 };
 using SetPlaces = CommitOffsets;
-// Fails if there is no such reader (`reader_absent`). A reader that never was a group goes with its last place.
+// Fails if there is no such reader (`group_absent`). A reader that never was a group goes with its last place.
 struct DeleteOffsets {
-  std::string_view reader;
-  std::vector<PartitionId> parts;
+  std::string_view group;
+  std::vector<PartitionId> partitions;
   GroupFence terms = {};
 
   friend bool operator==(const DeleteOffsets&, const DeleteOffsets&) = default;
 };
-// Removes a reader with all its places. Fails with `reader_absent` or `has_members`.
+// Removes a reader with all its places. Fails with `group_absent` or `has_members`.
 struct DeleteGroup {
-  std::string_view reader;
+  std::string_view group;
 
   friend bool operator==(const DeleteGroup&, const DeleteGroup&) = default;
 };
-// Stores what a rebalance has led to (state::GroupAssignment). Only the coordinator makes this command. It may fail with `readers_full`.
+// Stores what a rebalance has led to (state::GroupAssignment). Only the coordinator makes this command. It may fail with `groups_full`.
 struct StoreAssignment {
   std::string_view reader;
   GroupFence terms = {};
   std::uint32_t generation = 0;
   std::uint32_t members = 0;
-  std::string_view kind = {};
+  std::string_view protocol_type = {};
   std::string_view bytes = {};
 
   friend bool operator==(const StoreAssignment&, const StoreAssignment&) = default;
@@ -268,7 +268,7 @@ struct StoreAssignment {
 using SetAgreement = StoreAssignment;
 // Removes the places of all readers in these parts. Only the leader makes this command, behind the entry that removes their log.
 struct ForgetPartitions {
-  std::vector<PartitionId> parts;
+  std::vector<PartitionId> partitions;
 
   friend bool operator==(const ForgetPartitions&, const ForgetPartitions&) = default;
 };

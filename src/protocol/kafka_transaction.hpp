@@ -22,9 +22,13 @@ constexpr std::size_t marker_bytes_max = 200;
 
 // The aborted transactions of a partition are stored like a partition of their own, under an id with this bit (TX11).
 constexpr std::uint32_t abort_list_bit = 0x8000'0000;
-constexpr PartitionId abort_list_of(PartitionId partition) { return PartitionId{number(partition) | abort_list_bit}; }
+constexpr PartitionId abort_list_of(PartitionId partition) {
+  return PartitionId{number(partition) | abort_list_bit};
+}
 constexpr bool is_abort_list(PartitionId id) { return (number(id) & abort_list_bit) != 0; }
-constexpr PartitionId partition_of(PartitionId abort_list) { return PartitionId{number(abort_list) & ~abort_list_bit}; }
+constexpr PartitionId partition_of(PartitionId abort_list) {
+  return PartitionId{number(abort_list) & ~abort_list_bit};
+}
 
 // These are Kafka's producer id and epoch. The id 0 stands for no producer.
 struct Producer {

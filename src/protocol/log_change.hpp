@@ -9,9 +9,9 @@
 #include <string_view>
 #include <vector>
 
-#include "protocol/topic_ids.hpp"
 #include "protocol/limits.hpp"
 #include "protocol/offset_range.hpp"
+#include "protocol/topic_ids.hpp"
 
 namespace bellwether {
 
@@ -31,7 +31,7 @@ constexpr std::string_view log_name_rule =
 
 // A new topic gets these settings unless the request that creates it has its own. A retention of 0 is none.
 struct TopicDefaults {
-  std::uint32_t parts = 1;
+  std::uint32_t partitions = 1;
   std::uint64_t retain_ms = 0;
   std::uint64_t retain_bytes = 0;
 };

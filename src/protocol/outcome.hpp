@@ -41,8 +41,8 @@ struct FailedOperation {
     has_members,
     other_generation,
     deposed,
-    reader_absent,
-    readers_full,
+    group_absent,
+    groups_full,
   };
   std::uint32_t operation = 0;  // its number in the transaction (protocol/command.hpp)
   Why why = Why::key;

@@ -21,14 +21,14 @@ void Leader::append_to(RequestId request, Group group, Bytes messages, AppendTer
   if (producers.knows(group.producer) && group.sequence <= producers.last_sequence(group.producer))
     return append(request, group, std::move(messages), terms);
 
-  const state::Topic* log = log_for(request, to, terms.may_make_log);
-  if (log == nullptr) return;
-  const auto part = parts_.choose(*log, to);
-  if (!part) return answer_once_confirmed(request, no_such_log(to, log));
-  group.part = *part;
-  group.key = key_in_log(group.key, log->id);
-  terms.former_key = key_in_log(terms.former_key, log->id);
-  if (*part != messages_part) group.offset = core_.log.tail_state().logs().find(*part)->next;
+  const state::Topic* topic = log_for(request, to, terms.may_make_topic);
+  if (topic == nullptr) return;
+  const auto partition = parts_.choose(*topic, to);
+  if (!partition) return answer_once_confirmed(request, no_such_topic(to, topic));
+  group.part = *partition;
+  group.key = key_in_log(group.key, topic->id);
+  terms.former_key = key_in_log(terms.former_key, topic->id);
+  if (*partition != messages_part) group.offset = core_.log.tail_state().logs().find(*partition)->next;
   if (group.number.is_transactional) {
     if (!admit_to_transaction(request, group, terms)) return;
   } else if (group.number.producer != 0) {
@@ -43,17 +43,17 @@ void Leader::append_to(RequestId request, Group group, Bytes messages, AppendTer
 // Returns null if the request has got its answer, or will get it.
 const state::Topic* Leader::log_for(RequestId request, const Destination& to, bool may_make) {
   if (!core_.log.tail_state().has_logs() && !raise_level(request, state::logs_level)) return nullptr;
-  const state::Topics& logs = core_.log.tail_state().logs();
-  if (const state::Topic* log = logs.find(to.name())) return log;
+  const state::Topics& topics = core_.log.tail_state().logs();
+  if (const state::Topic* topic = topics.find(to.name())) return topic;
   // A new topic would be of no use to an append that names a partition beyond the default number.
-  if (!may_make || to.part.value_or(0) >= core_.options.new_topics.parts)
-    return answer_once_confirmed(request, no_such_log(to, nullptr)), nullptr;
+  if (!may_make || to.part.value_or(0) >= core_.options.new_topics.partitions)
+    return answer_once_confirmed(request, no_such_topic(to, nullptr)), nullptr;
   auto decision = decide({.action = ChangeTopicRequest::Action::ensure, .log = to.log});
   if (auto* answer = std::get_if<Answer>(&decision))
     return answer_once_confirmed(request, std::move(*answer)), nullptr;
   if (!has_room_for_messages()) return core_.refuse(request, ErrorCode::disk_full), nullptr;
   append_entry(std::get<EntryContent>(std::move(decision)));
-  return logs.find(to.name());
+  return topics.find(to.name());
 }
 
 // The default size waits for its level, so that topics can still be created during an upgrade.
@@ -70,8 +70,8 @@ bool Leader::answer_out_of_turn(RequestId request, const Group& group) {
   const state::Tables& tail = core_.log.tail_state();
   const auto [verdict, placed] = tail.batch_numbers().judge(group.number, group.part, group.count);
   if (verdict == remembered) {
-    const std::uint32_t part = tail.logs().find(group.part)->number;
-    answer_placed(request, {placed.index, placed.offset, placed.count, part}, {}, core_.now);
+    const std::uint32_t partition = tail.logs().find(group.part)->number;
+    answer_placed(request, {placed.index, placed.offset, placed.count, partition}, {}, core_.now);
   } else if (verdict == stored) {
     // The place is forgotten, but it is not behind the end of the log. The answer waits until all of that is decided.
     seal();
@@ -100,8 +100,8 @@ bool Leader::take_room_for(const EntryContent& change) {
   if (std::holds_alternative<RemoveLog>(change)) return true;
   const auto* set = std::get_if<SetLog>(&change);
   if (set != nullptr) {
-    const state::Topic* log = core_.log.tail_state().logs().find(set->name);
-    if (log == nullptr || log->parts.size() != set->parts) return false;
+    const state::Topic* topic = core_.log.tail_state().logs().find(set->name);
+    if (topic == nullptr || topic->partitions.size() != set->parts) return false;
   }
   const std::size_t bytes = set != nullptr
                                 ? set->name.size() + set->configs.size()
@@ -135,7 +135,8 @@ void Leader::change_log(RequestId request, const ChangeTopicRequest& change) {
     return append_entry(std::get<EntryContent>(std::move(decision)));
   // Readers stand in the store, which only commands change. If a crash loses this command, the places stay unseen (LG11).
   std::string forgetting;
-  command::write(forgetting, command::ForgetPartitions{core_.log.tail_state().logs().find(change.id)->parts});
+  command::write(forgetting,
+                 command::ForgetPartitions{core_.log.tail_state().logs().find(change.id)->partitions});
   parts_.forget(change.id);
   append_entry(std::get<EntryContent>(std::move(decision)));
   commands_.add(forgetting);

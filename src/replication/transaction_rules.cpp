@@ -93,8 +93,9 @@ Ruling TransactionRules::add(const Id& id, std::vector<PartitionId> partitions, 
   partitions.erase(std::ranges::unique(partitions).begin(), partitions.end());
   if (partitions.size() > txn::partitions_max || std::ranges::binary_search(partitions, messages_part))
     return {txn::Status::not_allowed};
-  std::erase_if(partitions,
-                [&](PartitionId partition) { return table_.find_added(id.current.id, partition) != nullptr; });
+  std::erase_if(partitions, [&](PartitionId partition) {
+    return table_.find_added(id.current.id, partition) != nullptr;
+  });
   Ruling ruling{.producer = id.current};
   if (id.is_open && partitions.empty()) return ruling;
   if (table_.partition_count_of(id.current.id) + partitions.size() > txn::partitions_max)

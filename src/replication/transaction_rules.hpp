@@ -45,7 +45,8 @@ class TransactionRules {
   txn::Status check(const Id* id, const txn::Producer& producer) const;
   txn::Producer next_producer(const Id* id) const;
   Ruling init(const txn::Request& request, const Id* id) const;
-  Ruling add(const Id& id, std::vector<PartitionId> partitions, bool is_version_2, std::string_view bearer) const;
+  Ruling add(const Id& id, std::vector<PartitionId> partitions, bool is_version_2,
+             std::string_view bearer) const;
   Ruling stage(const txn::Request& request, const Id& id) const;
   Ruling end(const txn::Request& request, const Id& id) const;
   Ruling close(const Id& id, txn::EndCause cause, bool raises_epoch) const;

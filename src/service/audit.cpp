@@ -21,10 +21,11 @@ std::string list_partitions(const std::vector<Item>& items, const Describe& desc
   return shown == items.size() ? text : text + " and " + std::to_string(items.size() - shown) + " more";
 }
 
-std::string partition_name(PartitionId id, const state::Topics& logs) {
-  const state::Partition* part = logs.find(id);
-  return part == nullptr ? "a deleted partition"
-                         : logs.find(part->log)->name + "/" + std::to_string(part->number);
+std::string partition_name(PartitionId id, const state::Topics& topics) {
+  const state::Partition* partition = topics.find(id);
+  return partition == nullptr
+             ? "a deleted partition"
+             : topics.find(partition->topic_id)->name + "/" + std::to_string(partition->number);
 }
 
 std::string settings_in(const ChangeTopicRequest& change) {
@@ -77,30 +78,34 @@ std::string audit_of(std::string what, const tl::expected<Outcome, ErrorAnswer>&
 }
 
 bool rewinds(const command::CommitOffsets& commit, const state::ConsumerGroup* before) {
-  return before != nullptr && std::ranges::any_of(commit.places, [before](const command::CommittedOffset& place) {
-           const state::CommittedOffset* old = before->find(place.part);
-           return old != nullptr && place.next < old->next;
+  return before != nullptr &&
+         std::ranges::any_of(commit.places, [before](const command::CommittedOffset& committed) {
+           const state::CommittedOffset* old = before->find(committed.partition);
+           return old != nullptr && committed.offset < old->next;
          });
 }
 
-std::string describe(const command::CommitOffsets& commit, const state::ConsumerGroup* before, const state::Topics& logs) {
+std::string describe(const command::CommitOffsets& commit, const state::ConsumerGroup* before,
+                     const state::Topics& topics) {
   return "set offsets of the group " + printable(commit.reader) +
-         list_partitions(commit.places, [&](const command::CommittedOffset& place) {
-           const state::CommittedOffset* old = before == nullptr ? nullptr : before->find(place.part);
-           return partition_name(place.part, logs) +
+         list_partitions(commit.places, [&](const command::CommittedOffset& committed) {
+           const state::CommittedOffset* old =
+               before == nullptr ? nullptr : before->find(committed.partition);
+           return partition_name(committed.partition, topics) +
                   (old == nullptr ? "" : " from " + std::to_string(old->next)) + " to " +
-                  std::to_string(place.next);
+                  std::to_string(committed.offset);
          });
 }
 
-std::string describe(const command::DeleteOffsets& removal, const state::Topics& logs) {
-  if (removal.parts.empty()) return {};
-  return "deleted offsets of the group " + printable(removal.reader) +
-         list_partitions(removal.parts, [&](PartitionId part) { return partition_name(part, logs); });
+std::string describe(const command::DeleteOffsets& removal, const state::Topics& topics) {
+  if (removal.partitions.empty()) return {};
+  return "deleted offsets of the group " + printable(removal.group) +
+         list_partitions(removal.partitions,
+                         [&](PartitionId partition) { return partition_name(partition, topics); });
 }
 
 std::string describe(const command::DeleteGroup& removal) {
-  return "deleted the group " + printable(removal.reader);
+  return "deleted the group " + printable(removal.group);
 }
 
 }  // namespace bellwether::service

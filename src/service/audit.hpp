@@ -26,8 +26,9 @@ std::string audit_of(std::string what, const tl::expected<Outcome, ErrorAnswer>&
 
 // `before` is null for a new group.
 bool rewinds(const command::CommitOffsets& commit, const state::ConsumerGroup* before);
-std::string describe(const command::CommitOffsets& commit, const state::ConsumerGroup* before, const state::Topics& logs);
-std::string describe(const command::DeleteOffsets& removal, const state::Topics& logs);
+std::string describe(const command::CommitOffsets& commit, const state::ConsumerGroup* before,
+                     const state::Topics& topics);
+std::string describe(const command::DeleteOffsets& removal, const state::Topics& topics);
 std::string describe(const command::DeleteGroup& removal);
 
 }  // namespace bellwether::service

@@ -66,7 +66,7 @@ void TopicService::new_producer(const GrantPtr& grant, OnRegistered done) {
 }
 
 void TopicService::append(RecordBatch batch, const GrantPtr& grant, OnBatchAppended done) {
-  auto refusal = refuse(grant, OfTopic{access::Right::append, batch.log});
+  auto refusal = refuse(grant, OfTopic{access::Right::append, batch.topic});
   if (!refusal && batch.number.is_transactional)
     refusal = refuse_transactional_id(grant, batch.transactional_id);
   if (refusal) return done(tl::unexpected(*std::move(refusal)), txn::Status::ok);
@@ -86,7 +86,7 @@ void TopicService::transact(txn::Request request, const GrantPtr& grant, OnTrans
 }
 
 void TopicService::stage(txn::Request request, const command::CommitOffsets& offsets, const GrantPtr& grant,
-                       OnTransacted done) {
+                         OnTransacted done) {
   auto refusal = refuse_transactional_id(grant, request.id);
   if (!refusal) refusal = refuse_read(grant, offsets.places);
   if (refusal) return done(tl::unexpected(*std::move(refusal)));
@@ -101,11 +101,11 @@ void TopicService::abort_transaction(const state::OpenTransaction& open, const G
   abort_transaction({open.producer.id, open.opened_at}, std::move(done));
 }
 
-ErrorAnswer TopicService::no_such_log(std::string_view name, const GrantPtr& grant) const {
+ErrorAnswer TopicService::no_such_topic(std::string_view name, const GrantPtr& grant) const {
   name = name.substr(0, limits::log_name_bytes_max);
   std::vector<std::string> names;
   std::size_t letters = 0;
-  for (const auto& [known, log] : logs().all()) {
+  for (const auto& [known, topic] : logs().all()) {
     if (letters > letters_compared_max) break;
     if (!may_use_log(grant, known)) continue;
     names.push_back(known);
@@ -118,54 +118,54 @@ ErrorAnswer TopicService::no_such_log(std::string_view name, const GrantPtr& gra
                      : "did you mean " + meant + "?");
 }
 
-const state::Topic* TopicService::log_of(PartitionId part) const {
-  const state::Partition* const found = logs().find(part);
-  return found == nullptr ? nullptr : logs().find(found->log);
+const state::Topic* TopicService::topic_of(PartitionId partition) const {
+  const state::Partition* const found = logs().find(partition);
+  return found == nullptr ? nullptr : logs().find(found->topic_id);
 }
 
 // The partitions of one topic usually follow one another, and then the topic is checked only once.
 template <typename Parts>
-std::optional<ErrorAnswer> TopicService::refuse_read(const GrantPtr& grant, const Parts& parts) const {
+std::optional<ErrorAnswer> TopicService::refuse_read(const GrantPtr& grant, const Parts& partitions) const {
   if (!grant) return std::nullopt;
   const state::Topic* allowed = nullptr;
-  for (const auto& named : parts) {
-    const state::Topic* const log = log_of(named.part);
-    if (log == nullptr || log == allowed) continue;
-    if (auto refusal = refuse(grant, OfTopic{access::Right::read, log->name})) return refusal;
-    allowed = log;
+  for (const auto& named : partitions) {
+    const state::Topic* const topic = topic_of(named.partition);
+    if (topic == nullptr || topic == allowed) continue;
+    if (auto refusal = refuse(grant, OfTopic{access::Right::read, topic->name})) return refusal;
+    allowed = topic;
   }
   return std::nullopt;
 }
 
-std::optional<PartitionBounds> TopicService::span(PartitionId part, const GrantPtr& grant) const {
+std::optional<PartitionBounds> TopicService::span(PartitionId partition, const GrantPtr& grant) const {
   if (grant) {
-    const state::Topic* const log = log_of(part);
-    if (log == nullptr || !may_use_log(grant, log->name)) return std::nullopt;
+    const state::Topic* const topic = topic_of(partition);
+    if (topic == nullptr || !may_use_log(grant, topic->name)) return std::nullopt;
   }
-  return span(part);
+  return span(partition);
 }
 
-void TopicService::read(std::vector<ReadPosition> parts, const ReadLimits& limits, const GrantPtr& grant,
-                      OnRead done) {
-  if (auto refusal = refuse_read(grant, parts)) return done(tl::unexpected(*std::move(refusal)));
-  read(std::move(parts), limits, std::move(done));
+void TopicService::read(std::vector<ReadPosition> partitions, const ReadLimits& limits, const GrantPtr& grant,
+                        OnRead done) {
+  if (auto refusal = refuse_read(grant, partitions)) return done(tl::unexpected(*std::move(refusal)));
+  read(std::move(partitions), limits, std::move(done));
 }
 
-void TopicService::find_times(std::vector<TimeLookup> parts, const GrantPtr& grant, OnTimes done) {
-  if (auto refusal = refuse_read(grant, parts)) return done(tl::unexpected(*std::move(refusal)));
-  find_times(std::move(parts), std::move(done));
+void TopicService::find_times(std::vector<TimeLookup> partitions, const GrantPtr& grant, OnTimes done) {
+  if (auto refusal = refuse_read(grant, partitions)) return done(tl::unexpected(*std::move(refusal)));
+  find_times(std::move(partitions), std::move(done));
 }
 
-Subscription TopicService::wait(const std::vector<ReadPosition>& parts, const GrantPtr& grant,
-                              std::function<void()> woken) {
-  return refuse_read(grant, parts) ? nullptr : wait(parts, std::move(woken));
+Subscription TopicService::wait(const std::vector<ReadPosition>& partitions, const GrantPtr& grant,
+                                std::function<void()> woken) {
+  return refuse_read(grant, partitions) ? nullptr : wait(partitions, std::move(woken));
 }
 
 std::unique_ptr<MessageStream> TopicService::open_stream(const StreamRequest& request, const GrantPtr& grant,
-                                                       std::function<void()> on_more) {
+                                                         std::function<void()> on_more) {
   const auto* named = std::get_if<ReadRequest>(&request);
-  const std::string_view log = named != nullptr ? std::string_view(named->log) : messages_log_name;
-  if (auto refusal = refuse(grant, OfTopic{access::Right::read, log}))
+  const std::string_view topic = named != nullptr ? std::string_view(named->log) : messages_log_name;
+  if (auto refusal = refuse(grant, OfTopic{access::Right::read, topic}))
     return std::make_unique<RefusedStream>(*std::move(refusal));
   return begin_stream(request, grant, std::move(on_more));
 }

@@ -105,8 +105,8 @@ class TopicService {
 
   // One Kafka record batch, which the caller has validated (KA4).
   struct RecordBatch {
-    std::string log;
-    std::uint32_t part = 0;
+    std::string topic;
+    std::uint32_t partition = 0;
     std::uint32_t count = 0;
     Bytes bytes;
     // Here `producer` is the client's producer id plus one, or 0 for none. The node binds it to the name in
@@ -151,8 +151,8 @@ class TopicService {
 
   // Returns all topics. The caller shows only those that may_use_log() allows.
   virtual const state::Topics& logs() const = 0;
-  virtual std::uint32_t default_parts() const { return 1; }
-  virtual TopicUsage usage_of(const state::Topic& log) const = 0;
+  virtual std::uint32_t default_partitions() const { return 1; }
+  virtual TopicUsage usage_of(const state::Topic& topic) const = 0;
   virtual NodeRetention node_retention() const = 0;
   // Has the leader change a topic, and responds with Done once logs() shows the change. `remove` and `trim`
   // need the id from logs(). Beside the errors of an append there are `no_log`, `log_exists`, `log_limit`
@@ -160,7 +160,7 @@ class TopicService {
   // change of `messages`) and `version`.
   void change(ChangeTopicRequest request, const GrantPtr& grant, OnDone done);
   // Returns the error for a topic that is not in logs(), with the nearest name that the grant may use (LG5).
-  ErrorAnswer no_such_log(std::string_view name, const GrantPtr& grant) const;
+  ErrorAnswer no_such_topic(std::string_view name, const GrantPtr& grant) const;
 
   // ---- appending
 
@@ -202,17 +202,18 @@ class TopicService {
   // ---- reading
 
   // Returns nullopt if there is no such partition, or if the grant may not use its topic.
-  std::optional<PartitionBounds> span(PartitionId part, const GrantPtr& grant) const;
+  std::optional<PartitionBounds> span(PartitionId partition, const GrantPtr& grant) const;
   // Reads stored batches, and never waits for new ones: a partition whose offset is at its end, or beyond,
   // has no batches and no fault. A partition that is named twice is read at only one of its offsets.
-  void read(std::vector<ReadPosition> parts, const ReadLimits& limits, const GrantPtr& grant, OnRead done);
+  void read(std::vector<ReadPosition> partitions, const ReadLimits& limits, const GrantPtr& grant,
+            OnRead done);
   // Searches the messages that are kept. Each partition may be named once, and the results are in the order
   // of the request.
-  void find_times(std::vector<TimeLookup> parts, const GrantPtr& grant, OnTimes done);
+  void find_times(std::vector<TimeLookup> partitions, const GrantPtr& grant, OnTimes done);
   // Calls `woken` once, never from within this call: when a partition has grown beyond the given offset or is
   // unknown, when its topic changes, after a snapshot, or when this member stops (KA9). The caller passes
   // PartitionResult::next, and cancels by destroying the handle. Returns null if the grant may not read.
-  [[nodiscard]] Subscription wait(const std::vector<ReadPosition>& parts, const GrantPtr& grant,
+  [[nodiscard]] Subscription wait(const std::vector<ReadPosition>& partitions, const GrantPtr& grant,
                                   std::function<void()> woken);
   // Streams single messages, by the three functions above. `on_more` is called whenever take() has a packet.
   std::unique_ptr<MessageStream> open_stream(const StreamRequest& request, const GrantPtr& grant,
@@ -226,19 +227,19 @@ class TopicService {
   virtual void append(RecordBatch batch, OnBatchAppended done) = 0;
   virtual void transact(const txn::Request& request, OnTransacted done) = 0;
   virtual void abort_transaction(AbortTransactionRequest request, OnDone done) = 0;
-  virtual std::optional<PartitionBounds> span(PartitionId part) const = 0;
-  virtual void read(std::vector<ReadPosition> parts, const ReadLimits& limits, OnRead done) = 0;
-  virtual void find_times(std::vector<TimeLookup> parts, OnTimes done) = 0;
-  virtual Subscription wait(const std::vector<ReadPosition>& parts, std::function<void()> woken) = 0;
+  virtual std::optional<PartitionBounds> span(PartitionId partition) const = 0;
+  virtual void read(std::vector<ReadPosition> partitions, const ReadLimits& limits, OnRead done) = 0;
+  virtual void find_times(std::vector<TimeLookup> partitions, OnTimes done) = 0;
+  virtual Subscription wait(const std::vector<ReadPosition>& partitions, std::function<void()> woken) = 0;
   // The grant decides which other topic an error may suggest.
   virtual std::unique_ptr<MessageStream> begin_stream(const StreamRequest& request, const GrantPtr& grant,
                                                       std::function<void()> on_more) = 0;
 
  private:
   // Returns null if there is no such partition.
-  const state::Topic* log_of(PartitionId part) const;
+  const state::Topic* topic_of(PartitionId partition) const;
   template <typename Parts>
-  std::optional<ErrorAnswer> refuse_read(const GrantPtr& grant, const Parts& parts) const;
+  std::optional<ErrorAnswer> refuse_read(const GrantPtr& grant, const Parts& partitions) const;
 };
 using LogService = TopicService;
 

@@ -13,8 +13,8 @@
 #include <vector>
 
 #include "base/lifetime.hpp"
-#include "protocol/topic_ids.hpp"
 #include "protocol/stored_group.hpp"
+#include "protocol/topic_ids.hpp"
 
 namespace bellwether::service {
 
@@ -24,12 +24,14 @@ enum class Isolation : std::uint8_t { committed, uncommitted };
 // This member can read the offsets [first, next) of a partition. Offsets within a gap (LG13) have no message.
 struct PartitionBounds {
   Offset first = 0;
-  Offset next = 0;
+  Offset end_offset = 0;
   // An open transaction holds committed reads back from this offset on.
   Offset held_from = std::numeric_limits<Offset>::max();
 
-  Offset stable() const { return std::min(held_from, next); }
-  Offset end(Isolation isolation) const { return isolation == Isolation::committed ? stable() : next; }
+  Offset last_stable_offset() const { return std::min(held_from, end_offset); }
+  Offset end(Isolation isolation) const {
+    return isolation == Isolation::committed ? last_stable_offset() : end_offset;
+  }
   friend bool operator==(const PartitionBounds&, const PartitionBounds&) = default;
 };
 using PartSpan = PartitionBounds;
@@ -46,7 +48,7 @@ enum class ReadError {
 };
 
 struct ReadPosition {
-  PartitionId part{};
+  PartitionId partition{};
   Offset offset = 0;
   // The partition's first batch is returned even if it is larger.
   std::size_t bytes_max = std::numeric_limits<std::size_t>::max();
@@ -56,7 +58,7 @@ struct ReadPosition {
 // A read returns its first batch whatever the limits say, and it may return less than they allow.
 struct ReadLimits {
   std::size_t bytes_max = 1024 * 1024;
-  std::size_t groups_max = 2048;
+  std::size_t batches_max = 2048;
   // The caller does not care where plain batches begin, so neighbours within an entry may be joined.
   bool wants_runs = false;
   // A read waits while other reads hold all the memory (LG14). At this time it gives up and returns no
@@ -74,9 +76,9 @@ struct ReadLimits {
 
 struct PartitionResult {
   // The fault `unreadable` may come with the batches that precede the damage.
-  ReadError fault = ReadError::none;
+  ReadError error = ReadError::none;
   // The partition had this span when the read ended.
-  PartitionBounds span;
+  PartitionBounds bounds;
   // The next read begins here: after the returned batches, and after a gap that follows them.
   Offset next = 0;
 };
@@ -86,9 +88,9 @@ struct ReadResult {
   // or with the first batch after the gap that contains it. There is at least one batch if a partition
   // without a fault has anything to read. Markers are among the batches, and a committed read returns aborted
   // batches without their bytes. records::has_messages() is false for both.
-  std::vector<StoredBatch> groups;
+  std::vector<StoredBatch> batches;
   // The partitions are in the order of the request.
-  std::vector<PartitionResult> parts;
+  std::vector<PartitionResult> partitions;
   // This text tells an operator why a partition is unreadable.
   std::string damage;
   // The batches count in the read budget until the lease is destroyed. The caller keeps it until the client
@@ -97,7 +99,7 @@ struct ReadResult {
 };
 
 struct TimeLookup {
-  PartitionId part{};
+  PartitionId partition{};
   // The time 0 finds the oldest message that is kept. That result is cached, so it is cheap.
   std::uint64_t time_ms = 0;
   // The search leaves out the offsets before `from`, and the batches that are dated after `until_ms`.
@@ -106,7 +108,7 @@ struct TimeLookup {
 };
 
 struct OffsetAndTime {
-  ReadError fault = ReadError::none;
+  ReadError error = ReadError::none;
   // These fields describe the first message that was appended at the requested time or later. If there is
   // no such message, they are the partition's next offset and nullopt.
   Offset offset = 0;

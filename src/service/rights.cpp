@@ -39,14 +39,14 @@ struct Missing {
     if (right == Right::manage) return unless(grant.has(right), "the permission operate or manage=PREFIX");
     return grant.has(right) ? Text() : "the permission " + std::string(to_string(right));
   }
-  Text operator()(const OfTopic& log) const {
+  Text operator()(const OfTopic& topic) const {
     constexpr std::size_t shown_bytes_max = 256;
-    if (!grant.has(log.right) && (log.name == messages_log_name || log.right == Right::manage))
-      return (*this)(log.right);
-    if (grant.may_use_log(log.right, log.name)) return std::nullopt;
-    const std::string verb(to_string(log.right));
-    return log.name.empty() ? verb + " for all topics"
-                            : verb + "=" + printable(log.name.substr(0, shown_bytes_max));
+    if (!grant.has(topic.right) && (topic.name == messages_log_name || topic.right == Right::manage))
+      return (*this)(topic.right);
+    if (grant.may_use_topic(topic.right, topic.name)) return std::nullopt;
+    const std::string verb(to_string(topic.right));
+    return topic.name.empty() ? verb + " for all topics"
+                              : verb + "=" + printable(topic.name.substr(0, shown_bytes_max));
   }
   Text operator()(Deed deed) const {
     switch (deed) {
@@ -94,7 +94,7 @@ struct Missing {
   Text operator()(const command::Lift&) const { return (*this)(Right::member); }
   Text operator()(const command::Compact&) const { return (*this)(Right::operate); }
   Text operator()(const command::Revoke&) const { return (*this)(Right::operate); }
-  // refuse_parts() checks the topics that these three commands touch.
+  // refuse_partitions() checks the topics that these three commands touch.
   Text operator()(const command::CommitOffsets&) const { return (*this)(Right::read); }
   Text operator()(const command::DeleteOffsets&) const { return (*this)(Right::read); }
   Text operator()(const command::DeleteGroup&) const { return (*this)(Right::read); }
@@ -130,7 +130,7 @@ std::optional<ErrorAnswer> refuse_append_for(const Grant* grant, const AppendReq
 // that.
 std::optional<ErrorAnswer> refuse_change_for(const Grant* grant, const ChangeTopicRequest& change) {
   using enum ChangeTopicRequest::Action;
-  if (grant == nullptr || grant->may_use_log(Right::manage, change.log)) return std::nullopt;
+  if (grant == nullptr || grant->may_use_topic(Right::manage, change.log)) return std::nullopt;
   if (change.action == prepare)
     return grant->has(Right::read) || grant->has(Right::manage) ? std::nullopt
                                                                 : refuse_for(grant, Need(Right::append));
@@ -293,12 +293,13 @@ Cost cost_of_use(const Grant& grant, const state::Sessions& sessions, const std:
   return {.records = used.size() + (is_by_keys ? sessions.held() : 0)};
 }
 
-std::optional<ErrorAnswer> refuse_parts(const GrantPtr& grant, const std::vector<PartitionId>& parts,
-                                        const TopicOfPartition& log_of) {
-  if (!grant || grant->may_use_log(Right::read, {})) return std::nullopt;
-  for (const PartitionId part : parts) {
-    const auto name = log_of(part);
-    if (name && !grant->may_use_log(Right::read, *name)) {
+std::optional<ErrorAnswer> refuse_partitions(const GrantPtr& grant,
+                                             const std::vector<PartitionId>& partitions,
+                                             const TopicOfPartition& topic_of) {
+  if (!grant || grant->may_use_topic(Right::read, {})) return std::nullopt;
+  for (const PartitionId partition : partitions) {
+    const auto name = topic_of(partition);
+    if (name && !grant->may_use_topic(Right::read, *name)) {
       return denial("the token of " + grant->name() + " may not read every topic that this group is in",
                     "make a token with read=PREFIX for these topics, under another name");
     }
@@ -306,20 +307,22 @@ std::optional<ErrorAnswer> refuse_parts(const GrantPtr& grant, const std::vector
   return std::nullopt;
 }
 
-std::vector<PartitionId> parts_named_by(const command::Command& command) {
-  if (const auto* removal = std::get_if<command::DeleteOffsets>(&command)) return removal->parts;
-  std::vector<PartitionId> parts;
+std::vector<PartitionId> partitions_named_by(const command::Command& command) {
+  if (const auto* removal = std::get_if<command::DeleteOffsets>(&command)) return removal->partitions;
+  std::vector<PartitionId> partitions;
   if (const auto* setting = std::get_if<command::CommitOffsets>(&command)) {
-    for (const command::CommittedOffset& place : setting->places) parts.push_back(place.part);
+    for (const command::CommittedOffset& committed : setting->places)
+      partitions.push_back(committed.partition);
   }
-  return parts;
+  return partitions;
 }
 
-std::vector<PartitionId> parts_read_by(const state::ConsumerGroup* reader) {
-  std::vector<PartitionId> parts;
-  if (reader != nullptr)
-    reader->visit_places([&](const state::CommittedOffset& place) { parts.push_back(place.part); });
-  return parts;
+std::vector<PartitionId> partitions_read_by(const state::ConsumerGroup* group) {
+  std::vector<PartitionId> partitions;
+  if (group != nullptr)
+    group->visit_places(
+        [&](const state::CommittedOffset& committed) { partitions.push_back(committed.part); });
+  return partitions;
 }
 
 bool may_see_key(const GrantPtr& grant, std::string_view key) { return !grant || grant->may_get(key); }
@@ -328,8 +331,8 @@ bool may_see_key(const GrantPtr& grant, std::string_view key) { return !grant ||
 bool may_see_outputs(const GrantPtr& grant) { return !grant || grant->has(Right::services); }
 
 bool may_use_log(const GrantPtr& grant, std::string_view name) {
-  return !grant || grant->may_use_log(Right::read, name) || grant->may_use_log(Right::append, name) ||
-         grant->may_use_log(Right::manage, name);
+  return !grant || grant->may_use_topic(Right::read, name) || grant->may_use_topic(Right::append, name) ||
+         grant->may_use_topic(Right::manage, name);
 }
 
 // The keys share the common prefix of both limits. They share more if the range ends with a prefix: [app/b,

@@ -64,11 +64,12 @@ using TopicOfPartition = std::function<std::optional<std::string_view>(Partition
 // A token that may read a topic may commit offsets in it (LG8). To delete or join a consumer group, a token
 // must be able to read every topic in which the group has a committed offset. The refusal names no topic,
 // because the token may not know of it.
-std::optional<ErrorAnswer> refuse_parts(const GrantPtr& grant, const std::vector<PartitionId>& parts,
-                                        const TopicOfPartition& log_of);
-std::vector<PartitionId> parts_named_by(const command::Command& command);
+std::optional<ErrorAnswer> refuse_partitions(const GrantPtr& grant,
+                                             const std::vector<PartitionId>& partitions,
+                                             const TopicOfPartition& topic_of);
+std::vector<PartitionId> partitions_named_by(const command::Command& command);
 // The consumer group may be null.
-std::vector<PartitionId> parts_read_by(const state::ConsumerGroup* reader);
+std::vector<PartitionId> partitions_read_by(const state::ConsumerGroup* group);
 
 // These two filter responses that contain keys which the client did not name, or the output of health checks.
 bool may_see_key(const GrantPtr& grant, std::string_view key);

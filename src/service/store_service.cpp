@@ -37,13 +37,13 @@ void StoreService::check_ownership(Freshness freshness, const GrantPtr& grant,
       requester);
 }
 
-void StoreService::remove_reader(std::string name, const GrantPtr& grant, OnOutcome done,
-                                 const TraceParent& trace) {
+void StoreService::remove_group(std::string name, const GrantPtr& grant, OnOutcome done,
+                                const TraceParent& trace) {
   read(Freshness::latest,
        [this, name = std::move(name), grant, trace, done = std::move(done)](const auto& store) {
          if (!store) return done(tl::unexpected(store.error()));
-         const auto refusal = refuse_parts(grant, parts_read_by(store->readers().find(name)),
-                                           std::bind_front(&StoreService::log_of, this));
+         const auto refusal = refuse_partitions(grant, partitions_read_by(store->readers().find(name)),
+                                                std::bind_front(&StoreService::topic_of, this));
          refusal ? done(tl::unexpected(*refusal)) : run(command::DeleteGroup{name}, done, trace);
        });
 }
@@ -58,9 +58,9 @@ void StoreService::run(const command::Command& command, const GrantPtr& grant, O
     return run(owned, std::move(done), requester.trace);
   }
   if (const auto* removal = std::get_if<command::DeleteGroup>(&command))
-    return remove_reader(std::string(removal->reader), grant, std::move(done), requester.trace);
-  if (auto refusal =
-          refuse_parts(grant, parts_named_by(command), std::bind_front(&StoreService::log_of, this)))
+    return remove_group(std::string(removal->group), grant, std::move(done), requester.trace);
+  if (auto refusal = refuse_partitions(grant, partitions_named_by(command),
+                                       std::bind_front(&StoreService::topic_of, this)))
     return done(tl::unexpected(*std::move(refusal)));
   const std::vector<SessionId> used = sessions_used(*grant, command);
   if (used.empty()) return run(command, std::move(done), requester.trace);

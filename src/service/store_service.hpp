@@ -104,11 +104,11 @@ class StoreService {
   virtual void ask_time_left(const SessionId& session, OnTimeLeft done) = 0;
   virtual Subscription watch(KeyRange range, std::function<void()> changed) = 0;
   // This function serves as a TopicOfPartition. The empty name stands for all topics.
-  virtual std::optional<std::string_view> log_of(PartitionId) const { return std::string_view(); }
+  virtual std::optional<std::string_view> topic_of(PartitionId) const { return std::string_view(); }
 
  private:
   using OnChecked = std::function<void(const std::optional<ErrorAnswer>&)>;
-  void remove_reader(std::string name, const GrantPtr& grant, OnOutcome done, const TraceParent& trace);
+  void remove_group(std::string name, const GrantPtr& grant, OnOutcome done, const TraceParent& trace);
   void read_for(const GrantPtr& grant, const Need& need, Freshness freshness, OnStore done);
   void check_ownership(Freshness freshness, const GrantPtr& grant, const std::vector<SessionId>& used,
                        const Requester& requester, OnChecked done);

@@ -20,8 +20,8 @@ void append_waiting_clients(std::string& metadata, const std::vector<std::string
 
 std::vector<std::string> waiting_clients_of(const state::ConsumerGroup& group) {
   std::vector<std::string> names;
-  if (group.members() == 0 || !group.agreement()->terms.ends_with(waiting_list_end)) return names;
-  std::string_view rest = group.agreement()->terms;
+  if (group.members() == 0 || !group.assignment()->encoded_members.ends_with(waiting_list_end)) return names;
+  std::string_view rest = group.assignment()->encoded_members;
   rest.remove_prefix(rest.size() - std::min(rest.size(), waiting_list_bytes_max));
   rest.remove_prefix(rest.rfind('\0') + 1);
   while (names.size() < waiting_clients_max && rest.find('\n') != std::string_view::npos)

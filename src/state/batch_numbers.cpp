@@ -19,9 +19,10 @@ std::uint64_t table_name_of(const BatchNumber& number) {
 
 }  // namespace
 
-BatchNumbers::Judged BatchNumbers::judge(const BatchNumber& number, PartitionId part, std::uint32_t count) const {
+BatchNumbers::Judged BatchNumbers::judge(const BatchNumber& number, PartitionId partition,
+                                         std::uint32_t count) const {
   using enum Judged::Verdict;
-  const Pair* pair = pairs_.find({table_name_of(number), part});
+  const Pair* pair = pairs_.find({table_name_of(number), partition});
   if (pair == nullptr) return {next};
   const PlacedBatch& last = pair->batches[pair->size - 1];
   if (number.epoch < pair->epoch) return {stale_epoch, last};

@@ -52,7 +52,7 @@ class BatchNumbers {
 
   explicit BatchNumbers(std::size_t pairs_max) : pairs_max_(pairs_max) {}
 
-  Judged judge(const BatchNumber& number, PartitionId part, std::uint32_t count) const;
+  Judged judge(const BatchNumber& number, PartitionId partition, std::uint32_t count) const;
   // Returns false, and changes nothing, unless the group's verdict is `next`.
   bool place(const Group& group, Index index, Offset offset);
   // Ends the pinning of a transactional producer's pairs, and forgets them if they are of no further use.

@@ -24,7 +24,7 @@ void CommandCost::add_recall(const command::Command& command, Revision earlier) 
 
 // Unlike a committed offset, a staged one is always new.
 void CommandCost::add_staging(const command::CommitOffsets& offsets) {
-  new_places_.records += offsets.places.size();
+  new_offsets_.records += offsets.places.size();
   count(offsets);
 }
 
@@ -64,38 +64,38 @@ void CommandCost::count(const command::Revoke&) {
 }
 
 void CommandCost::count(const command::CommitOffsets& setting) {
-  const ConsumerGroup* reader = store_.readers().find(setting.reader);
-  if (reader == nullptr) ++new_readers_;
+  const ConsumerGroup* group = store_.readers().find(setting.reader);
+  if (group == nullptr) ++new_groups_;
   sum_.records += records_per_change * setting.places.size();
   if (!is_within_limit()) return;
   Cost added{.bytes = setting.reader.size()};
-  for (const command::CommittedOffset& place : setting.places)
-    added +=
-        {.records = reader == nullptr || reader->find(place.part) == nullptr, .bytes = place.text.size()};
-  count_for_reader(added.records, added.bytes);
+  for (const command::CommittedOffset& committed : setting.places)
+    added += {.records = group == nullptr || group->find(committed.partition) == nullptr,
+              .bytes = committed.metadata.size()};
+  count_for_group(added.records, added.bytes);
 }
 
 void CommandCost::count(const command::DeleteOffsets& removal) {
-  sum_.records += records_per_change * (1 + removal.parts.size());
+  sum_.records += records_per_change * (1 + removal.partitions.size());
 }
 
 void CommandCost::count(const command::StoreAssignment& setting) {
-  if (store_.readers().find(setting.reader) == nullptr) ++new_readers_;
-  count_for_reader(0, setting.reader.size() + setting.kind.size() + setting.bytes.size());
+  if (store_.readers().find(setting.reader) == nullptr) ++new_groups_;
+  count_for_group(0, setting.reader.size() + setting.protocol_type.size() + setting.bytes.size());
 }
 
 // Nobody knows beforehand how many readers have to go to make room (LG11).
-void CommandCost::count_for_reader(std::uint64_t places, std::uint64_t bytes) {
+void CommandCost::count_for_group(std::uint64_t offsets, std::uint64_t bytes) {
   sum_ += {.records = records_per_change, .bytes = bytes};
-  new_places_ += {.records = places, .bytes = bytes};
-  if (!store_.readers().has_room_for(new_readers_, new_places_.records, new_places_.bytes))
-    count_all_readers();
+  new_offsets_ += {.records = offsets, .bytes = bytes};
+  if (!store_.readers().has_room_for(new_groups_, new_offsets_.records, new_offsets_.bytes))
+    count_all_groups();
 }
 
-void CommandCost::count_all_readers() {
-  const ConsumerGroups& readers = store_.readers();
+void CommandCost::count_all_groups() {
+  const ConsumerGroups& groups = store_.readers();
   sum_.records +=
-      records_per_change * (1 + readers.size() + new_readers_ + readers.place_count() + new_places_.records);
+      records_per_change * (1 + groups.size() + new_groups_ + groups.offset_count() + new_offsets_.records);
 }
 
 void CommandCost::count(const command::Put& put) {

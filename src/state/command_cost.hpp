@@ -40,7 +40,7 @@ class CommandCost {
   void count(const command::DeleteOffsets& removal);
   void count(const command::DeleteGroup&) { sum_.records += records_per_change; }
   void count(const command::StoreAssignment& setting);
-  void count(const command::ForgetPartitions&) { count_all_readers(); }
+  void count(const command::ForgetPartitions&) { count_all_groups(); }
 
   void count(const command::Put& put);
   void count(const command::Delete& removal);
@@ -53,8 +53,8 @@ class CommandCost {
 
   void count_write(std::string_view value);
   void count_locking(std::string_view value);
-  void count_for_reader(std::uint64_t places, std::uint64_t bytes);
-  void count_all_readers();
+  void count_for_group(std::uint64_t offsets, std::uint64_t bytes);
+  void count_all_groups();
   Cost content_of(const KeyRange& range) const;
   Cost content_of_key(std::string_view key) const;
 
@@ -65,8 +65,8 @@ class CommandCost {
   Cost written_;
   std::uint64_t longest_value_ = 0;
   // The commands so far may add so many readers, and so many places and bytes to them.
-  std::uint64_t new_readers_ = 0;
-  Cost new_places_;
+  std::uint64_t new_groups_ = 0;
+  Cost new_offsets_;
 };
 
 }  // namespace bellwether::state

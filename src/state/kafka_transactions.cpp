@@ -123,7 +123,7 @@ bool Transactions::run(const txn::End& end, const Scope& scope) {
   for (const AddedPartition& added : partitions_of(end.producer)) {
     if (!added.has_records()) continue;
     // Only the partition of a deleted topic has got no marker (TX15).
-    Partition* partition = scope.logs.find_for_transactions(added.partition);
+    Partition* partition = scope.topics.find_for_transactions(added.partition);
     if (release(added, partition) && partition != nullptr) return false;
     if (partition != nullptr && end.commits())
       partition->uncommitted_tail = std::min(partition->uncommitted_tail, partition->next - added.end);
@@ -148,13 +148,13 @@ bool Transactions::run(const txn::Clock& clock, const Scope& /*scope*/) {
 // Tables::place() inlines all that it calls, which would make megabytes of code out of the trees.
 [[gnu::noinline]] bool Transactions::place(const Group& group, const Scope& scope) {
   const AddedPartition* found = find_added(group.number.producer, txn::partition_of(group.part));
-  Partition* partition = scope.logs.find_for_transactions(txn::partition_of(group.part));
+  Partition* partition = scope.topics.find_for_transactions(txn::partition_of(group.part));
   if (found == nullptr || partition == nullptr || (group.is_marker && group.count != 1)) return false;
   if (txn::is_abort_list(group.part)) {
     partition->aborts_end = partition->next;
     return group.is_marker && group.offset + 1 == partition->next;
   }
-  if (scope.logs.place(group, true) == nullptr) return false;
+  if (scope.topics.place(group, true) == nullptr) return false;
   if (group.is_marker) return found->has_records() && release(*found, partition);
   AddedPartition added = *found;
   if (!added.has_records()) {

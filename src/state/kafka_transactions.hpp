@@ -74,7 +74,7 @@ class Transactions {
   // An operation changes these other tables, too. `index` is that of its entry.
   struct Scope {
     Index index;
-    Topics& logs;
+    Topics& topics;
     BatchNumbers& numbers;
     bool evicts_fairly = false;
   };
@@ -117,7 +117,7 @@ class Transactions {
 
   // kafka_transactions_encoding.cpp has the format. decode() fills an empty table, and Partition::held_from.
   void encode(FieldWriter& out) const;
-  bool decode(FieldReader& in, Topics& logs);
+  bool decode(FieldReader& in, Topics& topics);
 
  private:
   static constexpr std::uint64_t never = std::numeric_limits<std::uint64_t>::max();

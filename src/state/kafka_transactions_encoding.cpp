@@ -41,7 +41,7 @@ void Transactions::encode(FieldWriter& out) const {
   });
 }
 
-bool Transactions::decode(FieldReader& in, Topics& logs) {
+bool Transactions::decode(FieldReader& in, Topics& topics) {
   ByteReader io(in);
   const auto decode_open = [&](const TransactionalId& id) {
     OpenTransaction open{id.name, id.current};
@@ -54,7 +54,7 @@ bool Transactions::decode(FieldReader& in, Topics& logs) {
       io.numbers(added.partition, added.first, added.end);
       io.require(added.partition > before && added.first <= added.end);
       store_added(added);
-      Partition* partition = logs.find_for_transactions(added.partition);
+      Partition* partition = topics.find_for_transactions(added.partition);
       if (partition == nullptr || !added.has_records()) continue;
       io.require(added.end <= partition->next);
       hold(added, *partition);

@@ -15,26 +15,26 @@ const LiveRange* LiveTable::find(PartitionId id) const {
 }
 
 LiveTable live_table_of(const Tables& decided) {
-  const Topics& logs = decided.logs();
+  const Topics& topics = decided.logs();
   LiveTable table{.index = decided.applied(), .ranges = {}};
-  table.ranges.reserve(logs.named_parts() + 1);
+  table.ranges.reserve(topics.named_partitions() + 1);
   std::vector<LiveRange> copies;
   const auto add = [&](std::span<const Partition> of_one_topic) {
-    const Topic& log = *logs.find(of_one_topic.front().log);
-    const auto retain_bytes = log.policy.deletes ? log.policy.retain_bytes : std::nullopt;
-    const std::uint64_t retain_ms = log.policy.deletes ? log.retain_ms : 0;
-    for (const Partition& part : of_one_topic) {
-      const PartitionId id = part.id;
-      Offset first = part.first;
-      for (const Generation* copy : {&part.new_copy, &part.old_copy}) {
-        if (copy->exists()) copies.push_back({copy->id, id, first, log.policy.compacts, retain_bytes});
+    const Topic& topic = *topics.find(of_one_topic.front().topic_id);
+    const auto retain_bytes = topic.policy.deletes ? topic.policy.retain_bytes : std::nullopt;
+    const std::uint64_t retain_ms = topic.policy.deletes ? topic.retain_ms : 0;
+    for (const Partition& partition : of_one_topic) {
+      const PartitionId id = partition.id;
+      Offset first = partition.first;
+      for (const Generation* copy : {&partition.new_copy, &partition.old_copy}) {
+        if (copy->exists()) copies.push_back({copy->id, id, first, topic.policy.compacts, retain_bytes});
         first = std::max(first, copy->end);
       }
-      table.ranges.push_back({id, id, first, log.policy.compacts, retain_bytes, retain_ms});
+      table.ranges.push_back({id, id, first, topic.policy.compacts, retain_bytes, retain_ms});
     }
   };
-  add({&logs.messages(), 1});
-  for (const PartitionTable::Run& run : logs.partitions().runs()) add(run.partitions);
+  add({&topics.messages(), 1});
+  for (const PartitionTable::Run& run : topics.partitions().runs()) add(run.partitions);
   std::ranges::sort(copies, {}, &LiveRange::id);
   const auto middle = table.ranges.insert(table.ranges.end(), copies.begin(), copies.end());
   std::ranges::inplace_merge(table.ranges, middle, {}, &LiveRange::id);

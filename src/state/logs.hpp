@@ -14,8 +14,8 @@
 #include <vector>
 
 #include "protocol/entry.hpp"
-#include "protocol/topic_ids.hpp"
 #include "protocol/topic_configs.hpp"
+#include "protocol/topic_ids.hpp"
 #include "state/part.hpp"
 #include "state/partition_table.hpp"
 
@@ -34,7 +34,7 @@ struct Topic {
   std::string name;
   // 0: the log keeps what the nodes keep.
   std::uint64_t retain_ms = 0;
-  std::vector<PartitionId> parts;
+  std::vector<PartitionId> partitions;
   // protocol/topic_configs.hpp has the format.
   std::string configs = {};
   // This hash of the cluster's name makes the topic's id unique among clusters. It is 0 if the topic was
@@ -60,13 +60,13 @@ class Topics {
   const Partition* find(PartitionId id) const;
   const ByName& all() const { return by_name_; }
   const Partition& messages() const { return messages_; }
-  const PartitionTable& partitions() const { return parts_; }
+  const PartitionTable& partitions() const { return partitions_; }
   // Returns how many parts the logs beside `messages` have.
-  std::size_t named_parts() const { return parts_.size(); }
+  std::size_t named_partitions() const { return partitions_.size(); }
   // Returns a number that grows whenever partitions are created or deleted.
-  std::uint64_t partition_changes() const { return 2 * std::uint64_t{next_part_} - parts_.size(); }
+  std::uint64_t partition_changes() const { return 2 * std::uint64_t{next_partition_} - partitions_.size(); }
   NextOffsets next_offsets() const;
-  bool has_room_for(std::size_t more_logs, std::size_t more_parts) const;
+  bool has_room_for(std::size_t more_topics, std::size_t more_partitions) const;
   // Returns how many offsets all parts have used together, the removed ones included. It gives groups one order.
   std::uint64_t total() const { return total_; }
 
@@ -74,7 +74,8 @@ class Topics {
   bool may_copy(const Batch& batch) const;
 
   // These functions return false, and change nothing, for what no leader would have appended here.
-  bool set(const SetLog& change, TopicId id_if_new, std::uint64_t origin_if_new = 0, std::uint64_t time_ms = 0);
+  bool set(const SetLog& change, TopicId id_if_new, std::uint64_t origin_if_new = 0,
+           std::uint64_t time_ms = 0);
   bool remove(const RemoveLog& removal);
   bool trim(const TrimLog& trimming);
   bool copy(const Batch& batch);
@@ -82,7 +83,7 @@ class Topics {
   const Partition* place(const Group& group, bool counts_bytes);
   void pass_over_lost_offsets(bool records_gaps);
   // Lets Transactions keep its three fields of a partition. Returns null if the topic was deleted.
-  Partition* find_for_transactions(PartitionId id) { return parts_.find(id); }
+  Partition* find_for_transactions(PartitionId id) { return partitions_.find(id); }
 
   // state_encoding.hpp has the format. Both decode functions are for a table that has only an empty `messages`.
   void encode(FieldWriter& out) const;
@@ -102,14 +103,14 @@ class Topics {
   bool decode_empty_ranges(FieldReader& in);
 
  private:
-  bool decode_log(FieldReader& in, const std::string& name);
+  bool decode_topic(FieldReader& in, const std::string& name);
 
   ByName by_name_;
   std::unordered_map<TopicId, std::string> names_;
   // This part stands apart, so that a cluster with one log looks nothing up.
   Partition messages_;
-  PartitionTable parts_;
-  std::uint32_t next_part_ = 1;
+  PartitionTable partitions_;
+  std::uint32_t next_partition_ = 1;
   std::uint64_t total_ = 0;
 };
 using Logs = Topics;

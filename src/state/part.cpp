@@ -13,14 +13,14 @@ std::uint64_t share_of(std::uint64_t bytes, std::uint64_t some, std::uint64_t al
   return all == 0 ? 0 : static_cast<std::uint64_t>(__uint128_t{bytes} * some / all);
 }
 
-void fields_of_copies(auto& io, auto& part) {
-  io.numbers(part.passed_ms);
-  bool has_copies = part.pass_end != 0;
+void fields_of_copies(auto& io, auto& partition) {
+  io.numbers(partition.passed_ms);
+  bool has_copies = partition.pass_end != 0;
   io.flag(has_copies);
   if (!has_copies) return;
-  io.numbers(part.pass_end, part.passed_bytes);
-  io.require(part.pass_end != 0);
-  for (auto* copy : {&part.new_copy, &part.old_copy}) {
+  io.numbers(partition.pass_end, partition.passed_bytes);
+  io.require(partition.pass_end != 0);
+  for (auto* copy : {&partition.new_copy, &partition.old_copy}) {
     io.numbers(copy->id, copy->end, copy->first, copy->next, copy->bytes, copy->latest_ms);
     io.flag(copy->has_tombstones);
   }

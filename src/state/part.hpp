@@ -42,7 +42,7 @@ struct StoredRange {
 };
 
 struct Partition {
-  TopicId log = messages_log;
+  TopicId topic_id = messages_log;
   // Clients know a part by this number within its log.
   std::uint32_t number = 0;
   PartitionId id = messages_part;
@@ -72,7 +72,7 @@ struct Partition {
   OffsetRange empty_range = {};
 
   // Returns the last stable offset, at which committed reads end (TX9).
-  Offset stable() const { return std::max(first, held_from.value_or(next)); }
+  Offset last_stable_offset() const { return std::max(first, held_from.value_or(next)); }
   // Returns the end of the last record that is committed or in no transaction. Lag counts up to here (TX12).
   Offset committed_end() const { return next - uncommitted_tail; }
   void note_empty(OffsetRange range);

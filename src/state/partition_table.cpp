@@ -8,8 +8,8 @@ bool PartitionTable::add(Partition partition) {
   if (find(partition.id) != nullptr) return false;
   const auto after = std::ranges::upper_bound(runs_, partition.id, {}, &Run::first);
   const Partition* before = after == runs_.begin() ? nullptr : &std::prev(after)->partitions.back();
-  const bool continues_run =
-      before != nullptr && before->log == partition.log && number(before->id) + 1 == number(partition.id);
+  const bool continues_run = before != nullptr && before->topic_id == partition.topic_id &&
+                             number(before->id) + 1 == number(partition.id);
   const auto run = continues_run ? std::prev(after) : runs_.insert(after, {partition.id, {}});
   run->partitions.push_back(std::move(partition));
   ++size_;

@@ -9,53 +9,55 @@ namespace {
 
 ConsumerGroups::Failure refused_for(FailedOperation::Why why) { return FailedOperation{.why = why}; }
 
-CommittedOffset stored_place_of(const command::CommittedOffset& place, std::uint64_t order) {
-  return {place.part, place.next,
-          place.text.empty() ? nullptr : std::make_shared<const std::string>(place.text), 0, order};
+CommittedOffset stored_offset_of(const command::CommittedOffset& committed, std::uint64_t order) {
+  return {committed.partition, committed.offset,
+          committed.metadata.empty() ? nullptr : std::make_shared<const std::string>(committed.metadata), 0,
+          order};
 }
 
 }  // namespace
 
 std::uint64_t ConsumerGroup::bytes() const {
-  const std::uint64_t agreed = agreement_ ? agreement_->kind.size() + agreement_->terms.size() : 0;
-  return name_.size() + places_.summary().text_bytes + staged_.summary().text_bytes + agreed;
+  const std::uint64_t agreed =
+      assignment_ ? assignment_->protocol_type.size() + assignment_->encoded_members.size() : 0;
+  return name_.size() + offsets_.summary().metadata_bytes + staged_.summary().metadata_bytes + agreed;
 }
 
 std::vector<PartitionId> ConsumerGroup::staged_partitions() const {
   std::vector<PartitionId> partitions;
   staged_.visit({}, [&](const StagedOrder::Item& staged) {
-    partitions.push_back(staged.place.part);
+    partitions.push_back(staged.committed.part);
     return true;
   });
   std::ranges::sort(partitions);
   return partitions;
 }
 
-ConsumerGroups::Order::Summary ConsumerGroups::Order::summary_of(const Item& reader) {
-  const bool has_members = reader->members() > 0;
-  return {.readers = 1,
-          .places = reader->place_count() + reader->staged_count(),
-          .bytes = reader->bytes(),
-          .last_change = reader->changed_,
+ConsumerGroups::Order::Summary ConsumerGroups::Order::summary_of(const Item& group) {
+  const bool has_members = group->members() > 0;
+  return {.groups = 1,
+          .offsets = group->offset_count() + group->staged_count(),
+          .bytes = group->bytes(),
+          .last_change = group->changed_,
           .has_members = has_members,
-          .first_to_go = has_members || reader->staged_count() > 0 ? nullptr : reader.get()};
+          .first_to_evict = has_members || group->staged_count() > 0 ? nullptr : group.get()};
 }
 
 // Tools make a group with a random name for each look at a log. Readers without places go first, so that these groups do not
 // push out a job that runs once a month (LG11).
 ConsumerGroups::Order::Summary ConsumerGroups::Order::join(const Summary& left, const Summary& right) {
-  const auto rank = [](const ConsumerGroup* reader) {
-    return std::pair(reader->place_count() > 0, reader->changed_);
+  const auto rank = [](const ConsumerGroup* group) {
+    return std::pair(group->offset_count() > 0, group->changed_);
   };
   const bool is_left_first =
-      right.first_to_go == nullptr ||
-      (left.first_to_go != nullptr && rank(left.first_to_go) <= rank(right.first_to_go));
-  return {.readers = left.readers + right.readers,
-          .places = left.places + right.places,
+      right.first_to_evict == nullptr ||
+      (left.first_to_evict != nullptr && rank(left.first_to_evict) <= rank(right.first_to_evict));
+  return {.groups = left.groups + right.groups,
+          .offsets = left.offsets + right.offsets,
           .bytes = left.bytes + right.bytes,
           .last_change = std::max(left.last_change, right.last_change),
           .has_members = left.has_members || right.has_members,
-          .first_to_go = is_left_first ? left.first_to_go : right.first_to_go};
+          .first_to_evict = is_left_first ? left.first_to_evict : right.first_to_evict};
 }
 
 const ConsumerGroup* ConsumerGroups::find(std::string_view name) const {
@@ -63,9 +65,9 @@ const ConsumerGroup* ConsumerGroups::find(std::string_view name) const {
   return found == nullptr ? nullptr : found->get();
 }
 
-bool ConsumerGroups::has_room_for(std::uint64_t readers, std::uint64_t places, std::uint64_t bytes) const {
+bool ConsumerGroups::has_room_for(std::uint64_t groups, std::uint64_t offsets, std::uint64_t bytes) const {
   const Order::Summary all = tree_.summary();
-  return size() + readers <= limits_.readers_max && all.places + places <= limits_.places_max &&
+  return size() + groups <= limits_.readers_max && all.offsets + offsets <= limits_.places_max &&
          all.bytes + bytes <= limits_.bytes_max;
 }
 
@@ -76,39 +78,38 @@ ConsumerGroup ConsumerGroups::copy_of(std::string_view name) const {
 
 // A member passes commands on to whoever leads, so those of a deposed coordinator arrive, and may arrive late. They must not undo
 // what its successor has stored.
-ConsumerGroups::Failure ConsumerGroups::admit(ConsumerGroup& reader, const command::GroupFence& terms) {
-  if (terms.epoch && *terms.epoch < reader.epoch_) return refused_for(FailedOperation::Why::deposed);
-  if (terms.generation && *terms.generation != reader.generation())
+ConsumerGroups::Failure ConsumerGroups::admit(ConsumerGroup& group, const command::GroupFence& fence) {
+  if (fence.epoch && *fence.epoch < group.epoch_) return refused_for(FailedOperation::Why::deposed);
+  if (fence.generation && *fence.generation != group.generation())
     return refused_for(FailedOperation::Why::other_generation);
-  if (!terms.generation && reader.members() > 0) return refused_for(FailedOperation::Why::has_members);
+  if (!fence.generation && group.members() > 0) return refused_for(FailedOperation::Why::has_members);
   // The commit of an open transaction would undo an operator's reset.
-  if (!terms.generation && !terms.epoch && reader.staged_count() > 0)
+  if (!fence.generation && !fence.epoch && group.staged_count() > 0)
     return refused_for(FailedOperation::Why::has_members);
-  reader.epoch_ = terms.epoch.value_or(reader.epoch_);
+  group.epoch_ = fence.epoch.value_or(group.epoch_);
   return std::nullopt;
 }
 
 // Returns null if no group can make space for the newcomer, which is in the table already.
-const ConsumerGroup* ConsumerGroups::next_to_go(const ConsumerGroup& newcomer) const {
+const ConsumerGroup* ConsumerGroups::next_to_evict(const ConsumerGroup& newcomer) const {
   const Order::Summary all = tree_.summary();
-  const ConsumerGroup* oldest = all.first_to_go;
-  if (!evicts_fairly_ || oldest == nullptr || oldest->place_count() == 0) return oldest;
-  auto scarce = &Order::Summary::readers;
-  if (all.places > limits_.places_max) scarce = &Order::Summary::places;
+  const ConsumerGroup* oldest = all.first_to_evict;
+  if (!evicts_fairly_ || oldest == nullptr || oldest->offset_count() == 0) return oldest;
+  auto scarce = &Order::Summary::groups;
+  if (all.offsets > limits_.places_max) scarce = &Order::Summary::offsets;
   if (all.bytes > limits_.bytes_max) scarce = &Order::Summary::bytes;
   const auto sample_at = [&](std::uint64_t position) {
-    const GroupPtr& reader =
-        tree_.at(position, [scarce](const Order::Summary& some) { return some.*scarce; });
-    return EvictionSample{reader->name(), reader->changed_, Order::summary_of(reader).first_to_go != nullptr};
+    const GroupPtr& group = tree_.at(position, [scarce](const Order::Summary& some) { return some.*scarce; });
+    return EvictionSample{group->name(), group->changed_, Order::summary_of(group).first_to_evict != nullptr};
   };
   const auto victim = choose_victim(take_samples(all.*scarce, sample_at), oldest->name(), newcomer.name());
   return victim ? find(*victim) : nullptr;
 }
 
-ConsumerGroups::Failure ConsumerGroups::store(ConsumerGroup reader) {
-  reader.changed_ = tree_.summary().last_change + 1;
-  const auto stored = std::make_shared<const ConsumerGroup>(std::move(reader));
-  if (has_room_for(1, stored->place_count() + stored->staged_count(), stored->bytes())) {
+ConsumerGroups::Failure ConsumerGroups::store(ConsumerGroup group) {
+  group.changed_ = tree_.summary().last_change + 1;
+  const auto stored = std::make_shared<const ConsumerGroup>(std::move(group));
+  if (has_room_for(1, stored->offset_count() + stored->staged_count(), stored->bytes())) {
     tree_.put(stored);
     return std::nullopt;
   }
@@ -116,12 +117,12 @@ ConsumerGroups::Failure ConsumerGroups::store(ConsumerGroup reader) {
   Evictions evictions = evictions_;
   tree_.put(stored);
   while (!has_room_for(0, 0, 0)) {
-    const ConsumerGroup* going = next_to_go(*stored);
+    const ConsumerGroup* going = next_to_evict(*stored);
     if (going == nullptr || going == stored.get()) {
       tree_ = std::move(before);
-      return refused_for(FailedOperation::Why::readers_full);
+      return refused_for(FailedOperation::Why::groups_full);
     }
-    if (going->place_count() > 0) evictions = {evictions.count + 1, going->name()};
+    if (going->offset_count() > 0) evictions = {evictions.count + 1, going->name()};
     tree_.erase(std::string(going->name()));
   }
   evictions_ = std::move(evictions);
@@ -129,40 +130,40 @@ ConsumerGroups::Failure ConsumerGroups::store(ConsumerGroup reader) {
 }
 
 // A group stays without places, because its clients go on from its generation.
-void ConsumerGroups::store_shrunk(ConsumerGroup reader) {
-  if (reader.place_count() + reader.staged_count() == 0 && !reader.agreement_)
-    return tree_.erase(reader.name());
-  tree_.put(std::make_shared<const ConsumerGroup>(std::move(reader)));
+void ConsumerGroups::store_shrunk(ConsumerGroup group) {
+  if (group.offset_count() + group.staged_count() == 0 && !group.assignment_)
+    return tree_.erase(group.name());
+  tree_.put(std::make_shared<const ConsumerGroup>(std::move(group)));
 }
 
 ConsumerGroups::Failure ConsumerGroups::run(const command::CommitOffsets& command) {
-  ConsumerGroup reader = copy_of(command.reader);
-  if (auto failure = admit(reader, command.terms)) return failure;
+  ConsumerGroup group = copy_of(command.reader);
+  if (auto failure = admit(group, command.terms)) return failure;
   if (command.places.empty()) return std::nullopt;
   for (std::uint32_t i = 0; i < command.places.size(); ++i) {
-    const command::CommittedOffset& place = command.places[i];
-    const CommittedOffset* old = reader.find(place.part);
-    if (old != nullptr && place.next < old->next && !command.back)
+    const command::CommittedOffset& stored = command.places[i];
+    const CommittedOffset* old = group.find(stored.partition);
+    if (old != nullptr && stored.offset < old->next && !command.may_rewind)
       return FailedOperation{.operation = i, .why = FailedOperation::Why::behind, .modified = old->next};
-    CommittedOffset committed = stored_place_of(place, reader.next_order());
+    CommittedOffset committed = stored_offset_of(stored, group.next_order());
     committed.committed_ms = time_ms_;
-    reader.places_.put(std::move(committed));
+    group.offsets_.put(std::move(committed));
   }
-  return store(std::move(reader));
+  return store(std::move(group));
 }
 
-ConsumerGroups::Failure ConsumerGroups::stage(std::uint64_t producer, const command::CommitOffsets& command, bool is_ordered) {
-  ConsumerGroup reader = copy_of(command.reader);
-  const command::GroupFence terms{command.terms.generation.value_or(reader.generation()),
-                                   command.terms.epoch};
-  if (auto failure = admit(reader, terms)) return failure;
+ConsumerGroups::Failure ConsumerGroups::stage(std::uint64_t producer, const command::CommitOffsets& command,
+                                              bool is_ordered) {
+  ConsumerGroup group = copy_of(command.reader);
+  const command::GroupFence fence{command.terms.generation.value_or(group.generation()), command.terms.epoch};
+  if (auto failure = admit(group, fence)) return failure;
   if (command.places.empty()) return std::nullopt;
-  reader.is_ordered_ = reader.is_ordered_ || is_ordered;
-  const std::size_t staged_before = reader.staged_count();
-  for (const command::CommittedOffset& place : command.places)
-    reader.staged_.put({producer, stored_place_of(place, reader.next_order())});
-  const std::size_t more = reader.staged_count() - staged_before;
-  if (auto failure = store(std::move(reader))) return failure;
+  group.is_ordered_ = group.is_ordered_ || is_ordered;
+  const std::size_t staged_before = group.staged_count();
+  for (const command::CommittedOffset& committed : command.places)
+    group.staged_.put({producer, stored_offset_of(committed, group.next_order())});
+  const std::size_t more = group.staged_count() - staged_before;
+  if (auto failure = store(std::move(group))) return failure;
   count_staged(producer, command.reader, more);
   return std::nullopt;
 }
@@ -184,61 +185,61 @@ void ConsumerGroups::settle(std::uint64_t producer, bool commits) {
   const ConsumerGroup::StagedOrder::Key first_offset{producer, {}};
   Tree(stagings_).visit({.first = &first_group}, [&](const StagingOrder::Item& staging) {
     if (staging.producer != producer) return false;
-    ConsumerGroup reader = copy_of(staging.group);
-    Tree(reader.staged_).visit({.first = &first_offset}, [&](const ConsumerGroup::StagedOrder::Item& staged) {
+    ConsumerGroup group = copy_of(staging.group);
+    Tree(group.staged_).visit({.first = &first_offset}, [&](const ConsumerGroup::StagedOrder::Item& staged) {
       if (staged.producer != producer) return false;
-      CommittedOffset place = staged.place;
-      place.committed_ms = time_ms_;
-      const CommittedOffset* committed = reader.find(place.part);
-      if (commits && (committed == nullptr || committed->order <= place.order))
-        reader.places_.put(std::move(place));
-      reader.staged_.erase({producer, staged.place.part});
+      CommittedOffset stored = staged.committed;
+      stored.committed_ms = time_ms_;
+      const CommittedOffset* committed = group.find(stored.part);
+      if (commits && (committed == nullptr || committed->order <= stored.order))
+        group.offsets_.put(std::move(stored));
+      group.staged_.erase({producer, staged.committed.part});
       return true;
     });
-    store_shrunk(std::move(reader));
+    store_shrunk(std::move(group));
     stagings_.erase({producer, staging.group});
     return true;
   });
 }
 
 ConsumerGroups::Failure ConsumerGroups::run(const command::DeleteOffsets& command) {
-  if (find(command.reader) == nullptr) return refused_for(FailedOperation::Why::reader_absent);
-  ConsumerGroup reader = copy_of(command.reader);
-  if (auto failure = admit(reader, command.terms)) return failure;
-  for (const PartitionId part : command.parts) reader.places_.erase(part);
-  store_shrunk(std::move(reader));
+  if (find(command.group) == nullptr) return refused_for(FailedOperation::Why::group_absent);
+  ConsumerGroup group = copy_of(command.group);
+  if (auto failure = admit(group, command.terms)) return failure;
+  for (const PartitionId partition : command.partitions) group.offsets_.erase(partition);
+  store_shrunk(std::move(group));
   return std::nullopt;
 }
 
 ConsumerGroups::Failure ConsumerGroups::run(const command::DeleteGroup& command) {
-  const ConsumerGroup* reader = find(command.reader);
-  if (reader == nullptr) return refused_for(FailedOperation::Why::reader_absent);
-  if (reader->members() > 0 || reader->staged_count() > 0)
+  const ConsumerGroup* group = find(command.group);
+  if (group == nullptr) return refused_for(FailedOperation::Why::group_absent);
+  if (group->members() > 0 || group->staged_count() > 0)
     return refused_for(FailedOperation::Why::has_members);
-  tree_.erase(command.reader);
+  tree_.erase(command.group);
   return std::nullopt;
 }
 
 ConsumerGroups::Failure ConsumerGroups::run(const command::StoreAssignment& command) {
-  ConsumerGroup reader = copy_of(command.reader);
-  if (auto failure = admit(reader, command.terms)) return failure;
-  reader.agreement_ = std::make_shared<const GroupAssignment>(
-      GroupAssignment{command.generation, command.members, std::string(command.kind), std::string(command.bytes)});
-  return store(std::move(reader));
+  ConsumerGroup group = copy_of(command.reader);
+  if (auto failure = admit(group, command.terms)) return failure;
+  group.assignment_ = std::make_shared<const GroupAssignment>(GroupAssignment{
+      command.generation, command.members, std::string(command.protocol_type), std::string(command.bytes)});
+  return store(std::move(group));
 }
 
 ConsumerGroups::Failure ConsumerGroups::run(const command::ForgetPartitions& command) {
-  std::vector<PartitionId> parts = command.parts;
-  std::ranges::sort(parts);
+  std::vector<PartitionId> partitions = command.partitions;
+  std::ranges::sort(partitions);
   std::vector<ConsumerGroup> shrunk;
-  visit([&](const ConsumerGroup& reader) {
-    ConsumerGroup rest = reader;
-    reader.visit_places([&](const CommittedOffset& place) {
-      if (std::ranges::binary_search(parts, place.part)) rest.places_.erase(place.part);
+  visit([&](const ConsumerGroup& group) {
+    ConsumerGroup rest = group;
+    group.visit_places([&](const CommittedOffset& committed) {
+      if (std::ranges::binary_search(partitions, committed.part)) rest.offsets_.erase(committed.part);
     });
-    if (rest.place_count() < reader.place_count()) shrunk.push_back(std::move(rest));
+    if (rest.offset_count() < group.offset_count()) shrunk.push_back(std::move(rest));
   });
-  for (ConsumerGroup& reader : shrunk) store_shrunk(std::move(reader));
+  for (ConsumerGroup& group : shrunk) store_shrunk(std::move(group));
   return std::nullopt;
 }
 

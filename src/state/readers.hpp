@@ -15,8 +15,8 @@
 #include <vector>
 
 #include "protocol/command.hpp"
-#include "protocol/topic_ids.hpp"
 #include "protocol/outcome.hpp"
+#include "protocol/topic_ids.hpp"
 #include "state/eviction.hpp"
 #include "state/tree.hpp"
 
@@ -33,13 +33,15 @@ struct CommittedOffset {
   PartitionId part{};
   Offset next = 0;
   // The text that the reader has stored beside the offset, or null for an empty one.
-  std::shared_ptr<const std::string> shared_text;
+  std::shared_ptr<const std::string> shared_metadata;
   // The time of the last commit is only for display. It is not encoded, so it is 0 after a checkpoint was loaded.
   std::uint64_t committed_ms = 0;
   // An offset that was sent later has a greater number. The number is 0 unless the group is ordered.
   std::uint64_t order = 0;
 
-  std::string_view text() const { return shared_text ? std::string_view(*shared_text) : std::string_view(); }
+  std::string_view text() const {
+    return shared_metadata ? std::string_view(*shared_metadata) : std::string_view();
+  }
 };
 using Place = CommittedOffset;
 
@@ -48,9 +50,9 @@ struct GroupAssignment {
   std::uint32_t generation = 0;
   std::uint32_t members = 0;
   // Kafka's protocol type, such as "consumer".
-  std::string kind;
+  std::string protocol_type;
   // Who the members are and what each of them reads. Only the coordinator understands these bytes.
-  std::string terms;
+  std::string encoded_members;
 };
 
 class ConsumerGroup {
@@ -59,13 +61,13 @@ class ConsumerGroup {
 
   const std::string& name() const { return name_; }
   // Returns null if the reader never was a group of Kafka's.
-  const std::shared_ptr<const GroupAssignment>& agreement() const { return agreement_; }
-  std::uint32_t generation() const { return agreement_ ? agreement_->generation : 0; }
-  std::uint32_t members() const { return agreement_ ? agreement_->members : 0; }
+  const std::shared_ptr<const GroupAssignment>& assignment() const { return assignment_; }
+  std::uint32_t generation() const { return assignment_ ? assignment_->generation : 0; }
+  std::uint32_t members() const { return assignment_ ? assignment_->members : 0; }
 
   // Returns null if the reader has no place in the part.
-  const CommittedOffset* find(PartitionId part) const { return places_.find(part); }
-  std::size_t place_count() const { return places_.size(); }
+  const CommittedOffset* find(PartitionId partition) const { return offsets_.find(partition); }
+  std::size_t offset_count() const { return offsets_.size(); }
   // Returns how many offsets open transactions have staged, and for which partitions, ascending (TX7).
   std::size_t staged_count() const { return staged_.size(); }
   std::vector<PartitionId> staged_partitions() const;
@@ -74,10 +76,10 @@ class ConsumerGroup {
   // Calls `visit` with each place, in the order of the parts' ids.
   template <typename Visit>
   void visit_places(const Visit& visit) const {
-    places_.visit(
+    offsets_.visit(
         {}, [](const auto&) { return true; },
-        [&](const CommittedOffset& place) {
-          visit(place);
+        [&](const CommittedOffset& committed) {
+          visit(committed);
           return true;
         });
   }
@@ -89,23 +91,23 @@ class ConsumerGroup {
     using Item = CommittedOffset;
     using Key = PartitionId;
     struct Summary {
-      std::uint64_t text_bytes = 0;
+      std::uint64_t metadata_bytes = 0;
     };
-    static Key key_of(const Item& place) { return place.part; }
-    static Summary summary_of(const Item& place) { return {place.text().size()}; }
+    static Key key_of(const Item& committed) { return committed.part; }
+    static Summary summary_of(const Item& committed) { return {committed.text().size()}; }
     static Summary join(const Summary& left, const Summary& right) {
-      return {left.text_bytes + right.text_bytes};
+      return {left.metadata_bytes + right.metadata_bytes};
     }
   };
 
   struct StagedOrder : Order {
     struct Item {
       std::uint64_t producer = 0;
-      CommittedOffset place;
+      CommittedOffset committed;
     };
     using Key = std::pair<std::uint64_t, PartitionId>;
-    static Key key_of(const Item& staged) { return {staged.producer, staged.place.part}; }
-    static Summary summary_of(const Item& staged) { return Order::summary_of(staged.place); }
+    static Key key_of(const Item& staged) { return {staged.producer, staged.committed.part}; }
+    static Summary summary_of(const Item& staged) { return Order::summary_of(staged.committed); }
   };
 
   std::uint64_t next_order() const { return is_ordered_ ? changed_ + 1 : 0; }
@@ -117,8 +119,8 @@ class ConsumerGroup {
   std::uint64_t changed_ = 0;
   // The epoch of the latest coordinator that has changed this reader.
   std::uint32_t epoch_ = 0;
-  std::shared_ptr<const GroupAssignment> agreement_;
-  Tree<Order> places_;
+  std::shared_ptr<const GroupAssignment> assignment_;
+  Tree<Order> offsets_;
   Tree<StagedOrder> staged_;
 };
 using Reader = ConsumerGroup;
@@ -159,18 +161,18 @@ class ConsumerGroups {
   // Returns null if there is no such reader. The pointer is good for as long as this copy does not change.
   const ConsumerGroup* find(std::string_view name) const;
   std::size_t size() const { return tree_.size(); }
-  std::uint64_t place_count() const { return tree_.summary().places; }
+  std::uint64_t offset_count() const { return tree_.summary().offsets; }
   std::uint64_t bytes() const { return tree_.summary().bytes; }
   // Returns true if so much more would make no reader go.
-  bool has_room_for(std::uint64_t readers, std::uint64_t places, std::uint64_t bytes) const;
+  bool has_room_for(std::uint64_t groups, std::uint64_t offsets, std::uint64_t bytes) const;
 
   // Calls `visit` with each reader, in the order of their names.
   template <typename Visit>
   void visit(const Visit& visit) const {
     tree_.visit(
         {}, [](const auto&) { return true; },
-        [&](const GroupPtr& reader) {
-          visit(*reader);
+        [&](const GroupPtr& group) {
+          visit(*group);
           return true;
         });
   }
@@ -180,7 +182,7 @@ class ConsumerGroups {
   bool visit_with_members(std::string_view first, const Visit& visit) const {
     return tree_.visit(
         {.first = &first, .end = nullptr}, [](const Order::Summary& summary) { return summary.has_members; },
-        [&](const GroupPtr& reader) { return reader->members() == 0 || visit(*reader); });
+        [&](const GroupPtr& group) { return group->members() == 0 || visit(*group); });
   }
 
   // The readers stand at the very end of the encoded store, and take no byte if there are none (readers_encoding.cpp).
@@ -194,16 +196,16 @@ class ConsumerGroups {
     using Item = GroupPtr;
     using Key = std::string_view;
     struct Summary {
-      std::uint64_t readers = 0;
-      std::uint64_t places = 0;
+      std::uint64_t groups = 0;
+      std::uint64_t offsets = 0;
       std::uint64_t bytes = 0;
       std::uint64_t last_change = 0;
       bool has_members = false;
       // The reader without members and staged offsets that is forgotten first, or null.
-      const ConsumerGroup* first_to_go = nullptr;
+      const ConsumerGroup* first_to_evict = nullptr;
     };
-    static Key key_of(const Item& reader) { return reader->name(); }
-    static Summary summary_of(const Item& reader);
+    static Key key_of(const Item& group) { return group->name(); }
+    static Summary summary_of(const Item& group);
     static Summary join(const Summary& left, const Summary& right);
   };
 
@@ -222,12 +224,12 @@ class ConsumerGroups {
   };
 
   void count_staged(std::uint64_t producer, std::string_view group, std::uint64_t more);
-  bool decode_staged(FieldReader& in, ConsumerGroup& reader);
+  bool decode_staged(FieldReader& in, ConsumerGroup& group);
   ConsumerGroup copy_of(std::string_view name) const;
-  static Failure admit(ConsumerGroup& reader, const command::GroupFence& terms);
-  Failure store(ConsumerGroup reader);
-  const ConsumerGroup* next_to_go(const ConsumerGroup& newcomer) const;
-  void store_shrunk(ConsumerGroup reader);
+  static Failure admit(ConsumerGroup& group, const command::GroupFence& fence);
+  Failure store(ConsumerGroup group);
+  const ConsumerGroup* next_to_evict(const ConsumerGroup& newcomer) const;
+  void store_shrunk(ConsumerGroup group);
 
   std::uint64_t time_ms_ = 0;
   bool evicts_fairly_ = false;

@@ -16,44 +16,44 @@
 namespace bellwether::state {
 namespace {
 
-constexpr unsigned agreement_flag = 1;
+constexpr unsigned assignment_flag = 1;
 constexpr unsigned staged_flag = 2;
 constexpr unsigned ordered_flag = 4;
 
-std::shared_ptr<const GroupAssignment> read_agreement(FieldReader& in) {
-  GroupAssignment agreement;
-  agreement.generation = in.take<std::uint32_t>();
-  agreement.members = in.take<std::uint32_t>();
-  agreement.kind = in.take_text();
-  agreement.terms = in.take_long_view();
-  return std::make_shared<const GroupAssignment>(std::move(agreement));
+std::shared_ptr<const GroupAssignment> read_assignment(FieldReader& in) {
+  GroupAssignment assignment;
+  assignment.generation = in.take<std::uint32_t>();
+  assignment.members = in.take<std::uint32_t>();
+  assignment.protocol_type = in.take_text();
+  assignment.encoded_members = in.take_long_view();
+  return std::make_shared<const GroupAssignment>(std::move(assignment));
 }
 
-void write_place(FieldWriter& out, const CommittedOffset& place, bool is_ordered) {
-  out.put_all(number(place.part), place.next);
-  out.put(place.text());
-  if (is_ordered) out.put(place.order);
+void write_offset(FieldWriter& out, const CommittedOffset& committed, bool is_ordered) {
+  out.put_all(number(committed.part), committed.next);
+  out.put(committed.text());
+  if (is_ordered) out.put(committed.order);
 }
 
-std::optional<CommittedOffset> read_place(FieldReader& in, bool is_ordered) {
-  CommittedOffset place;
-  place.part = PartitionId{in.take<std::uint32_t>()};
-  place.next = in.take<std::uint64_t>();
+std::optional<CommittedOffset> read_offset(FieldReader& in, bool is_ordered) {
+  CommittedOffset committed;
+  committed.part = PartitionId{in.take<std::uint32_t>()};
+  committed.next = in.take<std::uint64_t>();
   if (std::string text = in.take_text(); !text.empty())
-    place.shared_text = std::make_shared<const std::string>(std::move(text));
-  if (is_ordered) place.order = in.take<std::uint64_t>();
-  if (place.text().size() > command::place_text_bytes_max || in.has_run_over()) return std::nullopt;
-  return place;
+    committed.shared_metadata = std::make_shared<const std::string>(std::move(text));
+  if (is_ordered) committed.order = in.take<std::uint64_t>();
+  if (committed.text().size() > command::offset_metadata_bytes_max || in.has_run_over()) return std::nullopt;
+  return committed;
 }
 
-std::optional<std::vector<CommittedOffset>> read_places(FieldReader& in, bool is_ordered) {
-  std::vector<CommittedOffset> places;
+std::optional<std::vector<CommittedOffset>> read_offsets(FieldReader& in, bool is_ordered) {
+  std::vector<CommittedOffset> offsets;
   for (auto left = in.take<std::uint32_t>(); left > 0; --left) {
-    auto place = read_place(in, is_ordered);
-    if (!place || (!places.empty() && places.back().part >= place->part)) return std::nullopt;
-    places.push_back(*std::move(place));
+    auto committed = read_offset(in, is_ordered);
+    if (!committed || (!offsets.empty() && offsets.back().part >= committed->part)) return std::nullopt;
+    offsets.push_back(*std::move(committed));
   }
-  return places;
+  return offsets;
 }
 
 }  // namespace
@@ -61,63 +61,64 @@ std::optional<std::vector<CommittedOffset>> read_places(FieldReader& in, bool is
 void ConsumerGroups::encode(FieldWriter& out) const {
   if (size() == 0) return;
   out.put(static_cast<std::uint32_t>(size()));
-  visit([&](const ConsumerGroup& reader) {
-    out.put(std::string_view(reader.name_));
-    const unsigned flags = (reader.agreement_ ? agreement_flag : 0) |
-                           (reader.staged_count() > 0 ? staged_flag : 0) |
-                           (reader.is_ordered_ ? ordered_flag : 0);
-    out.put_all(reader.changed_, reader.epoch_, static_cast<std::uint8_t>(flags));
-    if (const auto& agreement = reader.agreement_) {
-      out.put_all(agreement->generation, agreement->members);
-      out.put(std::string_view(agreement->kind));
-      out.put_long(agreement->terms);
+  visit([&](const ConsumerGroup& group) {
+    out.put(std::string_view(group.name_));
+    const unsigned flags = (group.assignment_ ? assignment_flag : 0) |
+                           (group.staged_count() > 0 ? staged_flag : 0) |
+                           (group.is_ordered_ ? ordered_flag : 0);
+    out.put_all(group.changed_, group.epoch_, static_cast<std::uint8_t>(flags));
+    if (const auto& assignment = group.assignment_) {
+      out.put_all(assignment->generation, assignment->members);
+      out.put(std::string_view(assignment->protocol_type));
+      out.put_long(assignment->encoded_members);
     }
-    out.put(static_cast<std::uint32_t>(reader.place_count()));
-    reader.visit_places([&](const CommittedOffset& place) { write_place(out, place, reader.is_ordered_); });
-    if (reader.staged_count() > 0) out.put(static_cast<std::uint32_t>(reader.staged_count()));
-    reader.staged_.visit({}, [&](const ConsumerGroup::StagedOrder::Item& staged) {
+    out.put(static_cast<std::uint32_t>(group.offset_count()));
+    group.visit_places(
+        [&](const CommittedOffset& committed) { write_offset(out, committed, group.is_ordered_); });
+    if (group.staged_count() > 0) out.put(static_cast<std::uint32_t>(group.staged_count()));
+    group.staged_.visit({}, [&](const ConsumerGroup::StagedOrder::Item& staged) {
       out.put(staged.producer);
-      write_place(out, staged.place, reader.is_ordered_);
+      write_offset(out, staged.committed, group.is_ordered_);
       return true;
     });
   });
 }
 
-bool ConsumerGroups::decode_staged(FieldReader& in, ConsumerGroup& reader) {
+bool ConsumerGroups::decode_staged(FieldReader& in, ConsumerGroup& group) {
   ConsumerGroup::StagedOrder::Key before{};
   for (auto left = in.take<std::uint32_t>(); left > 0; --left) {
     const auto producer = in.take<std::uint64_t>();
-    auto place = read_place(in, reader.is_ordered_);
-    if (!place || std::pair(producer, place->part) <= before) return false;
-    before = {producer, place->part};
-    reader.staged_.put({producer, *std::move(place)});
-    count_staged(producer, reader.name_, 1);
+    auto committed = read_offset(in, group.is_ordered_);
+    if (!committed || std::pair(producer, committed->part) <= before) return false;
+    before = {producer, committed->part};
+    group.staged_.put({producer, *std::move(committed)});
+    count_staged(producer, group.name_, 1);
   }
-  return reader.staged_count() > 0;
+  return group.staged_count() > 0;
 }
 
 bool ConsumerGroups::decode(FieldReader& in) {
   if (in.left() == 0) return true;
   const auto count = in.take<std::uint32_t>();
   if (count == 0 || count > limits_.readers_max) return false;
-  std::vector<GroupPtr> readers;
+  std::vector<GroupPtr> groups;
   for (std::uint32_t i = 0; i < count; ++i) {
-    ConsumerGroup reader(in.take_text());
-    reader.changed_ = in.take<std::uint64_t>();
-    reader.epoch_ = in.take<std::uint32_t>();
+    ConsumerGroup group(in.take_text());
+    group.changed_ = in.take<std::uint64_t>();
+    group.epoch_ = in.take<std::uint32_t>();
     const auto flags = in.take<std::uint8_t>();
-    if ((flags & agreement_flag) != 0) reader.agreement_ = read_agreement(in);
-    reader.is_ordered_ = (flags & ordered_flag) != 0;
-    const auto places = read_places(in, reader.is_ordered_);
-    const bool follows = readers.empty() || readers.back()->name_ < reader.name_;
-    if (!places || !follows || flags > (agreement_flag | staged_flag | ordered_flag) ||
-        !command::is_reader_name(reader.name_))
+    if ((flags & assignment_flag) != 0) group.assignment_ = read_assignment(in);
+    group.is_ordered_ = (flags & ordered_flag) != 0;
+    const auto offsets = read_offsets(in, group.is_ordered_);
+    const bool follows = groups.empty() || groups.back()->name_ < group.name_;
+    if (!offsets || !follows || flags > (assignment_flag | staged_flag | ordered_flag) ||
+        !command::is_group_name(group.name_))
       return false;
-    if ((flags & staged_flag) != 0 && !decode_staged(in, reader)) return false;
-    reader.places_ = Tree<ConsumerGroup::Order>::of(*places);
-    readers.push_back(std::make_shared<const ConsumerGroup>(std::move(reader)));
+    if ((flags & staged_flag) != 0 && !decode_staged(in, group)) return false;
+    group.offsets_ = Tree<ConsumerGroup::Order>::of(*offsets);
+    groups.push_back(std::make_shared<const ConsumerGroup>(std::move(group)));
   }
-  tree_ = Tree<Order>::of(readers);
+  tree_ = Tree<Order>::of(groups);
   return has_room_for(0, 0, 0);
 }
 

@@ -135,7 +135,7 @@ std::vector<Outcome> Store::run_group(Index index, const CommandGroup& group,
 template <typename ForReaders>
 Outcome Store::run(const ForReaders& command, std::vector<Event>&) {
   Outcome outcome;
-  if (const auto failure = readers_.run(command)) {
+  if (const auto failure = consumer_groups_.run(command)) {
     outcome.verdict = Outcome::Verdict::failed;
     outcome.failures.push_back(*failure);
   }

@@ -62,9 +62,9 @@ class Store {
   const History& history() const { return history_; }
   const Sessions& sessions() const { return sessions_; }
   const Revoked& revoked() const { return revoked_; }
-  const ConsumerGroups& readers() const { return readers_; }
-  void set_commit_time(std::uint64_t time_ms) { readers_.set_time(time_ms); }
-  void evict_fairly() { readers_.evict_fairly(); }
+  const ConsumerGroups& readers() const { return consumer_groups_; }
+  void set_commit_time(std::uint64_t time_ms) { consumer_groups_.set_time(time_ms); }
+  void evict_fairly() { consumer_groups_.evict_fairly(); }
   Revision sessions_index() const { return sessions_index_; }  // the last time that one was opened or ended
   // Returns how many keys clients have.
   std::uint64_t key_count() const { return keys_.summary_of_range(keys_with_prefix({})).keys; }
@@ -115,7 +115,7 @@ class Store {
   Revision sessions_index_ = 1;
   Callers callers_;
   Revoked revoked_;
-  ConsumerGroups readers_;
+  ConsumerGroups consumer_groups_;
 };
 
 }  // namespace bellwether::state

@@ -99,7 +99,7 @@ void Store::encode_rest(FieldWriter& out) const {
   sessions_.encode(out);
   callers_.encode(out);
   revoked_.encode(out);
-  readers_.encode(out);
+  consumer_groups_.encode(out);
 }
 
 bool Store::decode(FieldReader& in, Index applied) {
@@ -125,7 +125,7 @@ bool Store::decode(FieldReader& in, Index applied) {
   sessions_index_ = in.take<std::uint64_t>();
   if (sessions_index_ < 1 || sessions_index_ > revision_ || !sessions_.decode(in, revision_)) return false;
   return has_sound_locks() && callers_.decode(in, applied, revision_) && revoked_.decode(in) &&
-         readers_.decode(in);
+         consumer_groups_.decode(in);
 }
 
 // Finds out which keys each session holds, and which are attached to each lease. Returns false if one of them is not there.

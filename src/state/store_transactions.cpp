@@ -32,11 +32,11 @@ void Store::run(const Batch& batch, Outcomes* outcomes) {
   for (const auto& [position, operation] : batch.operations) {
     std::vector<Outcome> results;
     if (const auto* end = std::get_if<txn::End>(&operation)) {
-      readers_.settle(end->producer, end->commits());
+      consumer_groups_.settle(end->producer, end->commits());
     } else if (const auto* stage = std::get_if<txn::Stage>(&operation)) {
       Outcome& outcome = results.emplace_back();
       outcome.revision = revision_;
-      if (const auto failure = readers_.stage(
+      if (const auto failure = consumer_groups_.stage(
               stage->producer, std::get<command::CommitOffsets>(command_of(*stage)), stage->is_ordered)) {
         outcome.verdict = Outcome::Verdict::failed;
         outcome.failures.push_back(*failure);

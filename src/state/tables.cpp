@@ -38,7 +38,7 @@ bool Tables::follow(Index index, const Entry& entry) {
   } else if (const auto* raise = std::get_if<RaiseLevel>(&entry.content)) {
     level_ = std::max(level_, raise->level);
   } else if (!std::holds_alternative<Commands>(entry.content)) {
-    if (!follow_logs(index, entry)) return false;
+    if (!follow_topics(index, entry)) return false;
     if (const auto* init = std::get_if<InitCluster>(&entry.content)) cluster_ = init->cluster;
     members_.apply(index, entry.content);
     if (const auto* recovery = std::get_if<ResetCluster>(&entry.content)) reset(*recovery);
@@ -47,7 +47,7 @@ bool Tables::follow(Index index, const Entry& entry) {
   return true;
 }
 
-bool Tables::follow_logs(Index index, const Entry& entry) {
+bool Tables::follow_topics(Index index, const Entry& entry) {
   const EntryContent& content = entry.content;
   if (const auto* set = std::get_if<SetLog>(&content)) {
     const bool needs_configs = !set->configs.empty() || set->name == messages_log_name;
@@ -110,16 +110,16 @@ bool Tables::place(const txn::Operation& operation) {
 [[gnu::flatten]] bool Tables::place(const Group& group) {
   if (group.is_copy || (group.is_record_batch && !has_logs())) return false;
   if (group.number.is_transactional) return transactions_.place(group, {applied_ + 1, logs_, batch_numbers_});
-  const Partition* part = logs_.place(group, has_logs());
-  if (part == nullptr) return false;
+  const Partition* partition = logs_.place(group, has_logs());
+  if (partition == nullptr) return false;
   const Index index = applied_ + 1;
-  const Offset offset = part->next - group.count;
-  const std::uint64_t elsewhere = logs_.total() - part->next;
+  const Offset offset = partition->next - group.count;
+  const std::uint64_t elsewhere = logs_.total() - partition->next;
   if (group.producer != no_producer)
     return producers_.place(group.producer,
-                            {group.sequence, index, offset, group.count, part->number, elsewhere});
+                            {group.sequence, index, offset, group.count, partition->number, elsewhere});
   if (group.key != no_key)
-    return keys_.place({group.key, index, offset, group.count, part->number, elsewhere});
+    return keys_.place({group.key, index, offset, group.count, partition->number, elsewhere});
   return group.number.producer == 0 || batch_numbers_.place(group, index, offset);
 }
 

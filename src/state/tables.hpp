@@ -99,7 +99,7 @@ class Tables {
   bool place(const Group& group);
   bool place(const txn::Operation& operation);
   bool place_with_operations(const Batch& batch);
-  bool follow_logs(Index index, const Entry& entry);
+  bool follow_topics(Index index, const Entry& entry);
   void reset(const ResetCluster& reset);
   bool decode_former(FieldReader& in);
 

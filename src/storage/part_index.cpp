@@ -84,7 +84,7 @@ void PartIndex::truncate(Index from) {
   while (!unread_.empty() && unread_.back().first >= from) unread_.pop_back();
   if (!unread_.empty()) unread_.back().end = std::min(unread_.back().end, from);
   if (last_ < from) return;
-  for (auto& [part, list] : lists_) {
+  for (auto& [partition, list] : lists_) {
     while (!list.empty() && list.back().index >= from) list.pop_back();
   }
   std::erase_if(lists_, [](const auto& listed) { return listed.second.empty(); });
@@ -110,9 +110,9 @@ PartFinding PartIndex::find(const PartQuery& query) const {
   return finding;
 }
 
-void PartIndex::put_list(PartitionId part, std::vector<PartPoint> list) {
+void PartIndex::put_list(PartitionId partition, std::vector<PartPoint> list) {
   last_ = std::max(last_, list.back().index);
-  lists_[part] = std::move(list);
+  lists_[partition] = std::move(list);
 }
 
 }  // namespace bellwether::storage

@@ -76,7 +76,7 @@ class PartIndex {
   const Lists& lists() const { return lists_; }  // none is empty
   const std::vector<EntryRun>& unread() const { return unread_; }
   // For an index that is read from its file, list by list. The list is not empty.
-  void put_list(PartitionId part, std::vector<PartPoint> list);
+  void put_list(PartitionId partition, std::vector<PartPoint> list);
 
  private:
   void append_batches(Index index, const Entry& entry, std::uint64_t position);

@@ -57,10 +57,10 @@ Result<void> check_answer(const FieldReader& fields, const std::string& call, st
 
 }  // namespace
 
-std::string metadata_request(std::string_view log) {
+std::string metadata_request(std::string_view topic) {
   std::string request = head_of(KafkaCall::metadata, 4);
   append_big_endian<std::int32_t>(request, 1);  // topics
-  append_text(request, log);
+  append_text(request, topic);
   append_big_endian<std::int8_t>(request, 1);  // may make it
   return with_length(std::move(request));
 }
@@ -105,7 +105,8 @@ Result<KafkaProducer> producer_in(std::string_view answer) {
   return check_answer(fields, "InitProducerId", error).map([&] { return producer; });
 }
 
-ProduceRequests::ProduceRequests(std::string_view log, const KafkaProducer& producer, const LoadOptions& load)
+ProduceRequests::ProduceRequests(std::string_view topic, const KafkaProducer& producer,
+                                 const LoadOptions& load)
     : count_(load.batch) {
   const std::string value(load.message_bytes, 'x');
   const records::Message message{.value = value, .time_ms = static_cast<std::int64_t>(wall_clock_ms())};
@@ -118,7 +119,7 @@ ProduceRequests::ProduceRequests(std::string_view log, const KafkaProducer& prod
   append_big_endian<std::int16_t>(request, -1);         // acks
   append_big_endian<std::int32_t>(request, kafka_timeout_ms);
   append_big_endian<std::int32_t>(request, 1);  // topics
-  append_text(request, log);
+  append_text(request, topic);
   append_big_endian<std::int32_t>(request, 1);  // parts
   append_big_endian<std::int32_t>(request, 0);  // part
   append_big_endian<std::uint32_t>(request, static_cast<std::uint32_t>(batch.size()));

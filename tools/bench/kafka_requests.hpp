@@ -15,7 +15,7 @@
 namespace bellwether::bench {
 
 // Asks for the parts of the log, and lets the cluster make the log.
-std::string metadata_request(std::string_view log);
+std::string metadata_request(std::string_view topic);
 // Returns HOST:PORT of the member that leads part 0.
 Result<std::string> leader_in_metadata(std::string_view answer);
 
@@ -29,7 +29,7 @@ Result<KafkaProducer> producer_in(std::string_view answer);
 // Makes the requests of one producer to part 0, with `acks=all`. They differ only in their numbers.
 class ProduceRequests {
  public:
-  ProduceRequests(std::string_view log, const KafkaProducer& producer, const LoadOptions& load);
+  ProduceRequests(std::string_view topic, const KafkaProducer& producer, const LoadOptions& load);
   // The bytes are good until the next call.
   std::string_view next();
 

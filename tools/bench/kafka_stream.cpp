@@ -79,10 +79,10 @@ asio::awaitable<Result<void>> KafkaStream::reach_leader() {
     fail(FailureKind::unreachable,
          "no leader has answered in Kafka's protocol within " + std::to_string(reach_within.count()) + " s");
   });
-  const std::string log = load_.log.empty() ? std::string(messages_log_name) : load_.log;
+  const std::string topic = load_.log.empty() ? std::string(messages_log_name) : load_.log;
   Result<std::string> leader = failure(std::errc::invalid_argument, "no member is named");
   for (const std::string& member : members_) {
-    std::string request = metadata_request(log);
+    std::string request = metadata_request(topic);
     const Result<std::string> answer = co_await ask(member, std::move(request));
     leader = answer.and_then(leader_in_metadata);
     if (leader || is_stopped_) break;
@@ -91,7 +91,7 @@ asio::awaitable<Result<void>> KafkaStream::reach_leader() {
   std::string request = producer_id_request();
   const Result<std::string> answer = co_await ask(*leader, std::move(request));
   co_return answer.and_then(producer_in).map([&](const KafkaProducer& producer) {
-    requests_.emplace(log, producer, load_);
+    requests_.emplace(topic, producer, load_);
   });
 }
 

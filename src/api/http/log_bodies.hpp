@@ -21,7 +21,7 @@ const FieldNames& vocabulary_of(const Request& request);
 
 // The path is that of a route with a {topic}, or with a {group}.
 tl::expected<std::string, Refusal> log_in_path(const Request& request);
-tl::expected<std::string, Refusal> reader_in_path(const Request& request);
+tl::expected<std::string, Refusal> group_in_path(const Request& request);
 tl::expected<std::string, Refusal> reader_name_in(std::string_view encoded);
 
 struct PolicyDuration {
@@ -41,7 +41,7 @@ struct TopicChange : ChangeTopicRequest {
   bool names_configs = false;
 };
 // Fills in `parts`, `retain_ms` and `config_edits`. An empty body asks for nothing.
-tl::expected<TopicChange, Refusal> read_log_settings(std::string_view body);
+tl::expected<TopicChange, Refusal> read_topic_settings(std::string_view body);
 
 struct OffsetReset {
   enum class To { offsets, start, end, time, shift };
@@ -50,9 +50,9 @@ struct OffsetReset {
   std::vector<Offset> offsets = {};
   std::uint64_t time_ms = 0;
   // The reader is moved in all parts unless this names one.
-  std::optional<std::uint32_t> part = {};
-  std::optional<TopicId> log_id = {};
-  bool back = false;
+  std::optional<std::uint32_t> partition = {};
+  std::optional<TopicId> topic_id = {};
+  bool may_rewind = false;
   std::int64_t shift = 0;
   bool is_dry_run = false;
   bool may_create = true;
@@ -60,6 +60,6 @@ struct OffsetReset {
   bool is_reset = false;
 };
 // `now_ms` is what a time such as 2h counts from.
-tl::expected<OffsetReset, Refusal> read_reader_move(std::string_view body, std::uint64_t now_ms);
+tl::expected<OffsetReset, Refusal> read_offset_reset(std::string_view body, std::uint64_t now_ms);
 
 }  // namespace bellwether::http

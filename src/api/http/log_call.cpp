@@ -67,9 +67,9 @@ void TopicCall::refuse(const ErrorAnswer& error) {
 }
 
 const state::Topic* TopicCall::find_or_refuse(const std::string& name) {
-  const state::Topic* log = logs().find(name);
-  if (log == nullptr) refuse(service_.logs()->no_such_log(name, grant()));
-  return log;
+  const state::Topic* topic = topics().find(name);
+  if (topic == nullptr) refuse(service_.logs()->no_such_topic(name, grant()));
+  return topic;
 }
 
 void TopicCall::finish(Response response) {

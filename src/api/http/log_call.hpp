@@ -32,7 +32,7 @@ class TopicCall : public std::enable_shared_from_this<TopicCall> {
   const Request& request() const { return request_; }
   const service::GrantPtr& grant() const { return request_.grant; }
   service::Service& service() const { return service_; }
-  const state::Topics& logs() const { return service_.logs()->logs(); }
+  const state::Topics& topics() const { return service_.logs()->logs(); }
   // Returns true for a GET with `local`, which wants what this member has at once.
   bool is_local() const;
 

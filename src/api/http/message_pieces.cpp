@@ -94,8 +94,8 @@ class MessagePieces final : public Pieces, public std::enable_shared_from_this<M
       Packet packet = *std::exchange(next_, std::nullopt);
       if (auto* messages = std::get_if<Messages>(&packet)) {
         make(std::move(*messages));
-      } else if (auto* of_log = std::get_if<LogMessages>(&packet)) {
-        make(std::move(*of_log));
+      } else if (auto* of_topic = std::get_if<LogMessages>(&packet)) {
+        make(std::move(*of_topic));
       } else if (const auto* place = std::get_if<ReadPlace>(&packet);
                  place != nullptr && place->end.empty()) {
         made_ = maker_.make(*place);
@@ -136,13 +136,13 @@ class MessagePieces final : public Pieces, public std::enable_shared_from_this<M
   bool fetch() {
     if (next_) return true;
     if (!stream_) {
-      service::TopicService* logs = exchange_.service().logs();
-      if (logs == nullptr) {
+      service::TopicService* topics = exchange_.service().logs();
+      if (topics == nullptr) {
         next_ = service::not_joined_yet();
         return true;
       }
       const auto request = query_.of_log ? service::StreamRequest(*query_.of_log) : query_.tail;
-      stream_ = logs->open_stream(request, exchange_.grant(), [this] { exchange_.wake(); });
+      stream_ = topics->open_stream(request, exchange_.grant(), [this] { exchange_.wake(); });
     }
     stream_->limit_pieces(exchange_.output_share());
     next_ = stream_->take();
@@ -215,12 +215,12 @@ class MessagePieces final : public Pieces, public std::enable_shared_from_this<M
 using AskedMessages = std::variant<MessageQuery, Refusal>;
 
 // The session has only seen that the token may read some log.
-AskedMessages read_query_of(const Request& request, std::string_view log, bool is_named,
+AskedMessages read_query_of(const Request& request, std::string_view topic, bool is_named,
                             std::uint64_t now_ms) {
-  if (const auto why = service::refuse(request.grant, service::OfTopic{access::Right::read, log}))
+  if (const auto why = service::refuse(request.grant, service::OfTopic{access::Right::read, topic}))
     return Refusal{403, *why};
   const std::string_view query = target_of(request).query;
-  return is_named ? read_log_query(request, std::string(log), query, now_ms)
+  return is_named ? read_log_query(request, std::string(topic), query, now_ms)
                   : read_message_query(request, query, now_ms);
 }
 
@@ -253,10 +253,10 @@ asio::awaitable<Response> read_messages(Request request, Manner& manner, Exchang
 }
 
 asio::awaitable<Response> read_log_messages(Request request, Manner& manner, Exchange& exchange) {
-  const auto log = log_in_path(request);
-  return stream_messages(
-      log ? read_query_of(request, *log, true, now_ms_at(exchange.service())) : AskedMessages(log.error()),
-      manner, exchange);
+  const auto topic = log_in_path(request);
+  return stream_messages(topic ? read_query_of(request, *topic, true, now_ms_at(exchange.service()))
+                               : AskedMessages(topic.error()),
+                         manner, exchange);
 }
 
 }  // namespace bellwether::http

@@ -15,25 +15,25 @@ class GroupsJson::Writer {
   explicit Writer(const GroupsJson& text) : text_(text), words_(*text.words_), lags_(text.view_) {}
 
   // Returns false, and writes nothing, if the reader is not shown. A listing passes no members, and gets no offsets.
-  bool add(const state::ConsumerGroup& reader, const std::vector<service::GroupMember>* members) {
-    const auto& logs = text_.view_.logs();
-    auto behind_by_log = lags_.of(reader);
-    std::erase_if(behind_by_log, [&logs](const auto& behind) { return !logs[behind.first].may_be_named; });
-    if (behind_by_log.empty() && !text_.sees_all_) return false;
+  bool add(const state::ConsumerGroup& group, const std::vector<service::GroupMember>* members) {
+    const auto& topics = text_.view_.topics();
+    auto lag_by_topic = lags_.of(group);
+    std::erase_if(lag_by_topic, [&topics](const auto& behind) { return !topics[behind.first].may_be_named; });
+    if (lag_by_topic.empty() && !text_.sees_all_) return false;
     std::uint64_t behind_in_all = 0;
-    for (const auto& [log, behind] : behind_by_log) behind_in_all += behind;
-    out.open_object().text("name", reader.name()).number("members", reader.members());
+    for (const auto& [topic, behind] : lag_by_topic) behind_in_all += behind;
+    out.open_object().text("name", group.name()).number("members", group.members());
     if (members != nullptr && shows_consumers()) add_members(*members);
     out.number(words_.lag, behind_in_all).open_list(words_.topics);
-    const auto lost_by_log = lags_.lost_by(reader);
-    for (const auto& [log, behind] : behind_by_log) {
-      out.open_object().word(words_.topic, logs[log].name).number(words_.lag, behind);
-      if (lost_by_log.contains(log)) out.number("lost", lost_by_log.at(log));
-      if (members != nullptr) add_places(reader, logs[log]);
+    const auto lost_by_topic = lags_.lost_by(group);
+    for (const auto& [topic, behind] : lag_by_topic) {
+      out.open_object().word(words_.topic, topics[topic].name).number(words_.lag, behind);
+      if (lost_by_topic.contains(topic)) out.number("lost", lost_by_topic.at(topic));
+      if (members != nullptr) add_offsets(group, topics[topic]);
       out.close_object();
     }
     out.close_list();
-    if (members != nullptr && shows_consumers()) add_uncommitted(reader, behind_by_log);
+    if (members != nullptr && shows_consumers()) add_uncommitted(group, lag_by_topic);
     out.close_object();
     return true;
   }
@@ -65,21 +65,21 @@ class GroupsJson::Writer {
 
   // Clients write the assignments, which may therefore name any topic and partition.
   void add_assigned(const service::GroupMember& member, const service::GroupMember::Topic& topic) {
-    const auto& logs = text_.view_.logs();
-    const auto log = std::ranges::lower_bound(logs, topic.name, {}, &state::TopicsView::Topic::name);
-    if (log == logs.end() || log->name != topic.name || !log->may_be_named) return;
+    const auto& topics = text_.view_.topics();
+    const auto log = std::ranges::lower_bound(topics, topic.name, {}, &state::TopicsView::Topic::name);
+    if (log == topics.end() || log->name != topic.name || !log->may_be_named) return;
     out.open_object().word(words_.topic, topic.name).open_list(words_.partitions);
     for (const std::int32_t partition : topic.partitions) {
       const auto number = static_cast<std::size_t>(partition);
-      if (number >= log->parts) continue;
+      if (number >= log->partitions) continue;
       out.item(number);
-      owners_[text_.view_.parts_of(*log)[number].id] = &member;
+      owners_[text_.view_.partitions_of(*log)[number].id] = &member;
     }
     out.close_list().close_object();
   }
 
-  void add_owner(PartitionId part) {
-    const auto owner = owners_.find(part);
+  void add_owner(PartitionId partition) {
+    const auto owner = owners_.find(partition);
     if (owner == owners_.end()) return void(out.raw("owner", "null"));
     out.open_object("owner");
     add_identity(*owner->second);
@@ -87,13 +87,14 @@ class GroupsJson::Writer {
   }
 
   // Lists the partitions without a committed offset that have an owner, or that count for the group's lag.
-  void add_uncommitted(const state::ConsumerGroup& group, const std::map<std::size_t, std::uint64_t>& lag_by_topic) {
+  void add_uncommitted(const state::ConsumerGroup& group,
+                       const std::map<std::size_t, std::uint64_t>& lag_by_topic) {
     bool is_open = false;
-    for (const state::TopicsView::Topic& topic : text_.view_.logs()) {
-      const auto partitions = text_.view_.parts_of(topic);
+    for (const state::TopicsView::Topic& topic : text_.view_.topics()) {
+      const auto partitions = text_.view_.partitions_of(topic);
       for (std::size_t number = 0; number < partitions.size(); ++number) {
         const state::TopicsView::Partition& partition = partitions[number];
-        const bool has_lag = lag_by_topic.contains(partition.log) && partition.kept_from(0) > 0;
+        const bool has_lag = lag_by_topic.contains(partition.topic) && partition.kept_from(0) > 0;
         if ((!has_lag && !owners_.contains(partition.id)) || group.find(partition.id) != nullptr) continue;
         if (!std::exchange(is_open, true)) out.open_list("uncommitted");
         out.open_object()
@@ -108,20 +109,21 @@ class GroupsJson::Writer {
     if (is_open) out.close_list();
   }
 
-  void add_places(const state::ConsumerGroup& reader, const state::TopicsView::Topic& log) {
+  void add_offsets(const state::ConsumerGroup& group, const state::TopicsView::Topic& topic) {
     out.open_list(words_.offsets);
-    const auto parts = text_.view_.parts_of(log);
-    for (std::size_t number = 0; number < parts.size(); ++number) {
-      const state::CommittedOffset* place = reader.find(parts[number].id);
-      if (place == nullptr) continue;
+    const auto partitions = text_.view_.partitions_of(topic);
+    for (std::size_t number = 0; number < partitions.size(); ++number) {
+      const state::CommittedOffset* committed = group.find(partitions[number].id);
+      if (committed == nullptr) continue;
       out.open_object()
           .number(words_.partition, number)
-          .number(words_.offset, place->next)
-          .number("end", parts[number].next);
-      out.number(words_.lag, parts[number].kept_from(place->next));
+          .number(words_.offset, committed->next)
+          .number("end", partitions[number].next);
+      out.number(words_.lag, partitions[number].kept_from(committed->next));
       if (shows_consumers()) {
-        out.raw("committed", place->committed_ms > 0 ? '"' + rfc3339(place->committed_ms) + '"' : "null");
-        add_owner(place->part);
+        out.raw("committed",
+                committed->committed_ms > 0 ? '"' + rfc3339(committed->committed_ms) + '"' : "null");
+        add_owner(committed->part);
       }
       out.close_object();
     }
@@ -134,27 +136,30 @@ class GroupsJson::Writer {
   std::map<PartitionId, const service::GroupMember*> owners_;
 };
 
-GroupsJson::GroupsJson(const state::Topics& logs, const service::TopicService& parts,
-                         const service::GrantPtr& grant, const FieldNames& words)
-    : view_(logs, {.may_name = [&grant](std::string_view log) { return service::may_use_log(grant, log); },
-                   .first_kept =
-                       [&parts](PartitionId part) {
-                         return parts.span(part, service::own_work).value_or(service::PartitionBounds()).first;
-                       }}),
+GroupsJson::GroupsJson(const state::Topics& topics, const service::TopicService& partitions,
+                       const service::GrantPtr& grant, const FieldNames& words)
+    : view_(topics,
+            {.may_name = [&grant](std::string_view topic) { return service::may_use_log(grant, topic); },
+             .first_kept =
+                 [&partitions](PartitionId partition) {
+                   return partitions.span(partition, service::own_work)
+                       .value_or(service::PartitionBounds())
+                       .first;
+                 }}),
       sees_all_(service::may_use_log(grant, {})),
       words_(&words) {}
 
-std::string GroupsJson::of_all(const state::ConsumerGroups& readers) const {
+std::string GroupsJson::of_all(const state::ConsumerGroups& groups) const {
   Writer writer(*this);
   writer.out.open_object().open_list(words_->groups);
-  readers.visit([&writer](const state::ConsumerGroup& reader) { writer.add(reader, nullptr); });
+  groups.visit([&writer](const state::ConsumerGroup& group) { writer.add(group, nullptr); });
   return writer.out.close_list().close_object().take_line();
 }
 
-std::optional<std::string> GroupsJson::of_one(const state::ConsumerGroup& reader,
-                                               const std::vector<service::GroupMember>& members) const {
+std::optional<std::string> GroupsJson::of_one(const state::ConsumerGroup& group,
+                                              const std::vector<service::GroupMember>& members) const {
   Writer writer(*this);
-  if (!writer.add(reader, &members)) return std::nullopt;
+  if (!writer.add(group, &members)) return std::nullopt;
   return writer.out.take_line();
 }
 

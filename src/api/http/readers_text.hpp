@@ -20,13 +20,13 @@ class GroupsJson {
  public:
   // A reader is shown with its places in the logs that the grant may use, and not at all if it has none there. Only a grant for all
   // logs sees readers without a place (LG8).
-  GroupsJson(const state::Topics& logs, const service::TopicService& parts, const service::GrantPtr& grant,
-              const FieldNames& words);
+  GroupsJson(const state::Topics& topics, const service::TopicService& partitions,
+             const service::GrantPtr& grant, const FieldNames& words);
 
-  std::size_t parts() const { return view_.part_count(); }
-  std::string of_all(const state::ConsumerGroups& readers) const;
+  std::size_t partitions() const { return view_.partition_count(); }
+  std::string of_all(const state::ConsumerGroups& groups) const;
   // Returns nullopt if the reader is not shown.
-  std::optional<std::string> of_one(const state::ConsumerGroup& reader,
+  std::optional<std::string> of_one(const state::ConsumerGroup& group,
                                     const std::vector<service::GroupMember>& members = {}) const;
 
  private:

@@ -92,10 +92,10 @@ void respond_with_transactions(const TopicCall::Ptr& call, OpenTransactions sour
   source.table = call->service().logs()->transactions();
   const std::uint64_t lines = source.table.open_count() + source.table.open_partition_count();
   Cost cost{.records = lines, .bytes = lines * line_bytes};
-  for (const auto& [name, topic] : call->logs().all()) {
+  for (const auto& [name, topic] : call->topics().all()) {
     if (lines == 0 || !service::may_use_log(source.grant, name)) continue;
-    source.topics.emplace_back(name, topic.parts);
-    cost.records += topic.parts.size();
+    source.topics.emplace_back(name, topic.partitions);
+    cost.records += topic.partitions.size();
   }
   call->answer(cost, [source = std::move(source)] { return TransactionsWriter(source).write(); });
 }
@@ -123,12 +123,12 @@ Refusal no_open_transaction(std::string_view id) {
 }
 
 void abort_open_transaction(const TopicCall::Ptr& call, const std::string& name) {
-  service::TopicService& logs = *call->service().logs();
-  const state::TransactionalId* id = logs.transactions().find(name);
+  service::TopicService& topics = *call->service().logs();
+  const state::TransactionalId* id = topics.transactions().find(name);
   const state::OpenTransaction* open =
-      id == nullptr ? nullptr : logs.transactions().find_open(id->current.id);
+      id == nullptr ? nullptr : topics.transactions().find_open(id->current.id);
   if (open == nullptr) return call->refuse(no_open_transaction(name));
-  logs.abort_transaction(*open, call->grant(), [call, name](const auto& response) {
+  topics.abort_transaction(*open, call->grant(), [call, name](const auto& response) {
     if (response || response.error().code == ErrorCode::unknown)
       call->audit((response ? "" : "may have ") + ("rolled back the transaction " + printable(name)));
     if (response) return call->answer("{}\n");

@@ -20,24 +20,25 @@ constexpr std::uint64_t uuid_prefix = 0x6265'6c6c'7765'7468;
 // The timer's handler owns the wait.
 class LeaderWait : public std::enable_shared_from_this<LeaderWait> {
  public:
-  LeaderWait(service::TopicService& logs, const asio::any_io_executor& executor, std::function<void(bool)> then)
-      : logs_(logs), timer_(executor, limits::leader_timeout), then_(std::move(then)) {}
+  LeaderWait(service::TopicService& topics, const asio::any_io_executor& executor,
+             std::function<void(bool)> then)
+      : topics_(topics), timer_(executor, limits::leader_timeout), then_(std::move(then)) {}
 
   void start() {
     timer_.async_wait([self = shared_from_this()](std::error_code) { self->finish(false); });
-    watch_ = logs_.watch_leadership([weak = weak_from_this()] {
+    watch_ = topics_.watch_leadership([weak = weak_from_this()] {
       if (const auto self = weak.lock()) self->confirm();
     });
     confirm();
   }
 
  private:
-  bool knows_leader() const { return logs_.leadership().leader != nobody; }
+  bool knows_leader() const { return topics_.leadership().leader != nobody; }
 
   void confirm() {
-    if (logs_.leadership().cut_off_since) return finish(false);
+    if (topics_.leadership().cut_off_since) return finish(false);
     if (!then_ || !knows_leader() || std::exchange(is_confirming_, true)) return;
-    logs_.confirm([weak = weak_from_this()](const auto& response) {
+    topics_.confirm([weak = weak_from_this()](const auto& response) {
       const auto self = weak.lock();
       if (!self) return;
       self->is_confirming_ = false;
@@ -50,7 +51,7 @@ class LeaderWait : public std::enable_shared_from_this<LeaderWait> {
     if (const auto then = std::exchange(then_, nullptr)) then(is_confirmed);
   }
 
-  service::TopicService& logs_;
+  service::TopicService& topics_;
   asio::steady_timer timer_;
   std::function<void(bool)> then_;
   Subscription watch_;
@@ -102,18 +103,18 @@ void write_brokers(Wire& io, const ClusterView& view, bool with_racks) {
 }
 
 ClusterView view_of(const RequestContext& context) {
-  const service::TopicService& logs = *context.service().logs();
-  const auto leadership = logs.leadership();
+  const service::TopicService& topics = *context.service().logs();
+  const auto leadership = topics.leadership();
   const StatusAnswer status = std::get<StatusAnswer>(context.service().status());
   ClusterView view;
   auto& [replica_nodes, isr_nodes, offline_replicas] = view.replicas;
   view.cluster_id = status.cluster;
   view.leader_epoch = leadership.epoch;
   for (const MemberStatus& member : status.members) {
-    const auto state = logs.state_of(member.id);
+    const auto state = topics.state_of(member.id);
     const bool is_outside = !context.client().is_inside && !state.outside_address.empty();
     const auto address = transport::parse_address(is_outside ? state.outside_address : member.address);
-    if (!address || logs.is_of_older_release(member.id)) continue;
+    if (!address || topics.is_of_older_release(member.id)) continue;
     Broker broker{static_cast<std::int32_t>(number(member.id)), address->host, address->port};
     if (!state.rack.empty()) broker.rack = state.rack;
     const bool leads = member.id == leadership.leader;
@@ -147,17 +148,18 @@ Uuid uuid_of(const state::Topic& topic) {
   return uuid;
 }
 
-const state::Topic* find_topic(const state::Topics& logs, const Uuid& uuid) {
+const state::Topic* find_topic(const state::Topics& topics, const Uuid& uuid) {
   const state::Topic* topic =
-      logs.find(TopicId{records::load_big_endian<std::uint64_t>(uuid.data() + sizeof uuid_prefix)});
+      topics.find(TopicId{records::load_big_endian<std::uint64_t>(uuid.data() + sizeof uuid_prefix)});
   return topic != nullptr && uuid_of(*topic) == uuid ? topic : nullptr;
 }
 
-std::int64_t shown_offset(const state::Topics& logs, PartitionId partition, Offset position,
+std::int64_t shown_offset(const state::Topics& topics, PartitionId partition, Offset position,
                           service::Isolation isolation) {
-  if (const state::Partition* stored = logs.find(partition)) {
+  if (const state::Partition* stored = topics.find(partition)) {
     position = stored->gaps.highest(position);
-    const Offset end = isolation == service::Isolation::committed ? stored->stable() : stored->next;
+    const Offset end =
+        isolation == service::Isolation::committed ? stored->last_stable_offset() : stored->next;
     if (position == end) position = stored->gaps.lowest(position);
   }
   return static_cast<std::int64_t>(position);
@@ -165,8 +167,8 @@ std::int64_t shown_offset(const state::Topics& logs, PartitionId partition, Offs
 
 std::optional<PartitionId> find_partition(const state::Topic* topic, std::int32_t partition_index) {
   const auto index = static_cast<std::size_t>(partition_index);
-  if (topic == nullptr || partition_index < 0 || index >= topic->parts.size()) return std::nullopt;
-  return topic->parts[index];
+  if (topic == nullptr || partition_index < 0 || index >= topic->partitions.size()) return std::nullopt;
+  return topic->partitions[index];
 }
 
 }  // namespace bellwether::kafka

@@ -62,11 +62,11 @@ void with_leader(const ContextPtr& context, std::function<void(bool is_confirmed
 
 Uuid uuid_of(const state::Topic& topic);
 // Returns null if no topic has this id.
-const state::Topic* find_topic(const state::Topics& logs, const Uuid& uuid);
+const state::Topic* find_topic(const state::Topics& topics, const Uuid& uuid);
 
 // Returns the offset that clients are told for a position in a partition. They count messages by subtracting
 // offsets, so a position in a gap (LG13) is shown next to a message: the one after the gap if the client can read one.
-std::int64_t shown_offset(const state::Topics& logs, PartitionId partition, Offset position,
+std::int64_t shown_offset(const state::Topics& topics, PartitionId partition, Offset position,
                           service::Isolation isolation = service::Isolation::uncommitted);
 
 // Returns nullopt if the topic is null or has no such partition.

@@ -112,7 +112,7 @@ struct MetadataResponse {
 class Metadata : public std::enable_shared_from_this<Metadata> {
  public:
   Metadata(ContextPtr context, MetadataRequest request)
-      : context_(std::move(context)), request_(std::move(request)), logs_(*context_->service().logs()) {}
+      : context_(std::move(context)), request_(std::move(request)), topics_(*context_->service().logs()) {}
 
   void on_leader(bool is_confirmed) {
     step_.begin();
@@ -128,7 +128,7 @@ class Metadata : public std::enable_shared_from_this<Metadata> {
   // rebalance, so the node responds only to a client that may know no other address. Running clients keep
   // dialing an isolated node while the others list it. A request for all topics cannot carry an error.
   bool needs_broker_list() const {
-    const auto since = logs_.leadership().cut_off_since;
+    const auto since = topics_.leadership().cut_off_since;
     const bool is_still_listed = since && std::chrono::steady_clock::now() - *since <
                                               std::chrono::milliseconds(limits::silent_broker_ms);
     return request_.topics &&
@@ -138,13 +138,13 @@ class Metadata : public std::enable_shared_from_this<Metadata> {
   void create_missing_topics() {
     for (const MetadataRequest::Topic& topic : *request_.topics) {
       const std::string_view name = topic.name.value_or("");
-      if (!is_log_name(name) || logs_.logs().find(name) != nullptr) continue;
+      if (!is_log_name(name) || topics_.logs().find(name) != nullptr) continue;
       if (service::refuse(context_->grant(), service::OfTopic{access::Right::append, name})) continue;
       outcomes_.emplace(name, Code::leader_not_available);
       if (outcomes_.size() > auto_created_topics_max) continue;
       ++awaited_;
       ChangeTopicRequest change{.action = ChangeTopicRequest::Action::ensure, .log = std::string(name)};
-      logs_.change(
+      topics_.change(
           std::move(change), context_->grant(),
           [self = shared_from_this(), name](const auto& response) { self->on_created(name, response); });
     }
@@ -172,7 +172,7 @@ class Metadata : public std::enable_shared_from_this<Metadata> {
       for (const MetadataRequest::Topic& requested : *request_.topics)
         response.topics.push_back(describe(requested));
     } else {
-      for (const auto& [name, topic] : logs_.logs().all())
+      for (const auto& [name, topic] : topics_.logs().all())
         if (service::may_use_log(context_->grant(), name)) response.topics.push_back(describe(topic));
     }
     Cost cost;
@@ -184,7 +184,7 @@ class Metadata : public std::enable_shared_from_this<Metadata> {
     return {Code::none,
             topic.name,
             uuid_of(topic),
-            topic.parts.size(),
+            topic.partitions.size(),
             request_.include_topic_authorized_operations ? operations::on_topic(context_->grant(), topic.name)
                                                          : operations::omitted,
             topic.policy.replication_factor};
@@ -193,14 +193,14 @@ class Metadata : public std::enable_shared_from_this<Metadata> {
   MetadataResponse::Topic describe(const MetadataRequest::Topic& requested) const {
     if (requested.is_by_id()) {
       if (!is_confirmed_) return {Code::leader_not_available, std::nullopt, requested.topic_id};
-      const state::Topic* topic = find_topic(logs_.logs(), requested.topic_id);
+      const state::Topic* topic = find_topic(topics_.logs(), requested.topic_id);
       if (topic != nullptr && service::may_use_log(context_->grant(), topic->name)) return describe(*topic);
       return {topic == nullptr ? Code::unknown_topic_id : Code::topic_authorization_failed, std::nullopt,
               requested.topic_id};
     }
     const std::string name(requested.name.value_or(""));
     if (!service::may_use_log(context_->grant(), name)) return {Code::topic_authorization_failed, name};
-    if (const state::Topic* topic = logs_.logs().find(name); topic != nullptr && is_confirmed_)
+    if (const state::Topic* topic = topics_.logs().find(name); topic != nullptr && is_confirmed_)
       return describe(*topic);
     if (!is_log_name(name)) return {Code::invalid_topic_exception, name};
     if (!is_confirmed_) return {Code::leader_not_available, name};
@@ -211,7 +211,7 @@ class Metadata : public std::enable_shared_from_this<Metadata> {
 
   const ContextPtr context_;
   const MetadataRequest request_;
-  service::TopicService& logs_;
+  service::TopicService& topics_;
   const StepName step_ = StepName::current();
   bool is_confirmed_ = false;
   // The leader runs with `--no-new-logs`.

@@ -84,10 +84,10 @@ std::pair<Code, std::string_view> error_of_transaction(txn::Status status) {
 class Produce : public std::enable_shared_from_this<Produce> {
  public:
   Produce(ContextPtr context, ProduceRequest request)
-      : context_(std::move(context)), request_(std::move(request)), logs_(*context_->service().logs()) {}
+      : context_(std::move(context)), request_(std::move(request)), topics_(*context_->service().logs()) {}
 
   void start() {
-    is_unchecked_ = request_.decompression_cost && !logs_.leadership().is_here();
+    is_unchecked_ = request_.decompression_cost && !topics_.leadership().is_here();
     const bool needs_check = request_.decompression_cost && !is_unchecked_;
     if (const auto previous = std::exchange(context_->client().last_produce, weak_from_this()).lock()) {
       previous->next_ = shared_from_this();
@@ -99,7 +99,7 @@ class Produce : public std::enable_shared_from_this<Produce> {
     if (!needs_check) return append_if_ready();
     const Cost cost = *request_.decompression_cost;
     auto decompress = [request = std::move(request_), grant = context_->grant(),
-                       now_ms = logs_.now_ms()]() mutable {
+                       now_ms = topics_.now_ms()]() mutable {
       request.refuse_unauthorized(grant);
       request.check_compressed();
       request.convert(static_cast<std::int64_t>(now_ms));
@@ -138,10 +138,10 @@ class Produce : public std::enable_shared_from_this<Produce> {
         ProducePartition& partition = topic.partitions[next_partition_];
         if (!done.is_within(appended_per_step)) return append_rest_later();
         if (rules && partition.error_code == Code::none && !partition.is_copy)
-          partition.apply(*rules, static_cast<std::int64_t>(logs_.now_ms()));
+          partition.apply(*rules, static_cast<std::int64_t>(topics_.now_ms()));
         if (needs_copy(partition) && partition.records.size() > appended_per_step.bytes)
           return copy_on_worker(partition);
-        if (!logs_.has_capacity_for(partition.records.size()))
+        if (!topics_.has_capacity_for(partition.records.size()))
           return wait_for_capacity(partition.records.size());
         done += {1, partition.records.size()};
         append({topic.name, &partition});
@@ -149,14 +149,14 @@ class Produce : public std::enable_shared_from_this<Produce> {
     }
     let_next_append();
     if (missing_.empty()) return count_down();
-    logs_.confirm([self = shared_from_this()](const auto& response) { self->on_confirmed(response); });
+    topics_.confirm([self = shared_from_this()](const auto& response) { self->on_confirmed(response); });
   }
 
   // Returns nullopt if there is nothing to apply. A follower's configs may be stale.
   std::optional<TopicRules> rules_of(std::string_view name) const {
-    const state::Topic* topic = logs_.logs().find(name);
+    const state::Topic* topic = topics_.logs().find(name);
     if (topic == nullptr || topic->policy.rules == TopicRules() || is_unchecked_ ||
-        !logs_.leadership().is_here())
+        !topics_.leadership().is_here())
       return std::nullopt;
     return topic->policy.rules;
   }
@@ -172,7 +172,7 @@ class Produce : public std::enable_shared_from_this<Produce> {
   void append_rest_later() { asio::post(context_->executor(), pause()); }
 
   void wait_for_capacity(std::size_t bytes) {
-    logs_.wait_for_capacity(bytes, pause(), context_->requester().is_gone);
+    topics_.wait_for_capacity(bytes, pause(), context_->requester().is_gone);
   }
 
   // A slice in the log would keep the whole request in memory, while only the slice would be counted.
@@ -197,7 +197,7 @@ class Produce : public std::enable_shared_from_this<Produce> {
     ProducePartition& partition = *target.partition;
     const Client& client = context_->client();
     const auto earlier = context_->client().refused_batches.earlier_error(batch_of(target));
-    const auto leadership = logs_.leadership();
+    const auto leadership = topics_.leadership();
     // A batch from an earlier leader epoch may have been lost, and the client does not know that yet.
     const bool may_overtake = client.batches_in_flight > 0 && client.epoch_in_flight >= 0 &&
                               client.epoch_in_flight != leadership.epoch;
@@ -211,7 +211,7 @@ class Produce : public std::enable_shared_from_this<Produce> {
       refuse(target, Code::not_leader_or_follower, "this member is not the leader");
     } else if (const bool exists = find_target(target).has_value(); !exists || earlier) {
       // The earlier refusal's cause is over, but only a new connection shows where the retries begin (KA14).
-      if (exists && !batch_of(target).is_idempotent() && !logs_.is_out_of_space())
+      if (exists && !batch_of(target).is_idempotent() && !topics_.is_out_of_space())
         context_->close_after_responses();
       if (exists && earlier != Code::unknown_topic_or_partition) {
         refuse(target, *earlier, "an earlier batch of this producer was refused");
@@ -244,14 +244,14 @@ class Produce : public std::enable_shared_from_this<Produce> {
     ++awaited_;
     ++context_->client().batches_in_flight;
     service::TopicService::RecordBatch batch{std::string(target.topic),
-                                           static_cast<std::uint32_t>(partition.index),
-                                           partition.header.count,
-                                           std::move(partition.records),
-                                           partition.batch_number(),
-                                           request_.transactional_id,
-                                           context_->version().number >= adds_partitions_from,
-                                           partition.header.crc};
-    logs_.append(
+                                             static_cast<std::uint32_t>(partition.index),
+                                             partition.header.count,
+                                             std::move(partition.records),
+                                             partition.batch_number(),
+                                             request_.transactional_id,
+                                             context_->version().number >= adds_partitions_from,
+                                             partition.header.crc};
+    topics_.append(
         std::move(batch), context_->grant(),
         [self = shared_from_this(), target](const service::Reply<Appended>& response, txn::Status status) {
           self->on_appended(target, response, status);
@@ -275,8 +275,8 @@ class Produce : public std::enable_shared_from_this<Produce> {
     } else if (const auto offset = response->offset) {
       partition.base_offset = static_cast<std::int64_t>(*offset);
       const auto id = find_target(target);
-      const auto span = id ? logs_.span(*id, context_->grant()) : std::nullopt;
-      if (span) partition.log_start_offset = static_cast<std::int64_t>(span->first);
+      const auto bounds = id ? topics_.span(*id, context_->grant()) : std::nullopt;
+      if (bounds) partition.log_start_offset = static_cast<std::int64_t>(bounds->first);
     } else {
       partition.error_code = Code::duplicate_sequence_number;
     }
@@ -297,7 +297,7 @@ class Produce : public std::enable_shared_from_this<Produce> {
   }
 
   std::optional<PartitionId> find_target(const Target& target) const {
-    return find_partition(logs_.logs().find(target.topic), target.partition->index);
+    return find_partition(topics_.logs().find(target.topic), target.partition->index);
   }
 
   static RefusedBatches::Batch batch_of(const Target& target) {
@@ -334,7 +334,7 @@ class Produce : public std::enable_shared_from_this<Produce> {
 
   const ContextPtr context_;
   ProduceRequest request_;
-  service::TopicService& logs_;
+  service::TopicService& topics_;
   const StepName step_ = StepName::current();
   PauseHandle pause_;
   // The connection's next request, if that has started before this one has appended all its batches.

@@ -65,8 +65,8 @@ void SharedState::warn(const std::string& line) {
 }
 
 Index SharedState::decided() const {
-  const service::TopicService* logs = service.logs();
-  return logs == nullptr ? 0 : logs->decided();
+  const service::TopicService* topics = service.logs();
+  return topics == nullptr ? 0 : topics->decided();
 }
 
 void SharedState::stop() {

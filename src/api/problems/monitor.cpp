@@ -15,10 +15,10 @@ struct Monitor::Facts {
   Cost cost() const {
     // Each offset and each transaction may need a few sentences.
     constexpr std::uint64_t text_bytes = 512;
-    const std::uint64_t items = topics.groups.size() + topics.groups.place_count() +
+    const std::uint64_t items = topics.groups.size() + topics.groups.offset_count() +
                                 topics.transactions.open_count() + topics.transactions.open_partition_count();
     return catalog::size_of(store, catalog::range_of_all()) +
-           Cost{.records = items + 2 * topics.topics.part_count(), .bytes = items * text_bytes};
+           Cost{.records = items + 2 * topics.topics.partition_count(), .bytes = items * text_bytes};
   }
 
   Report report(service::ProblemQuery query) const {
@@ -43,19 +43,20 @@ void Monitor::start() {
 }
 
 Monitor::Facts Monitor::gather() const {
-  const service::TopicService& logs = *service_.logs();
+  const service::TopicService& topics = *service_.logs();
   const state::TopicsView::Viewer everything{
       [](std::string_view) { return true; },
-      [&logs](PartitionId partition) {
-        return logs.span(partition, service::own_work).value_or(service::PartitionBounds()).first;
+      [&topics](PartitionId partition) {
+        return topics.span(partition, service::own_work).value_or(service::PartitionBounds()).first;
       }};
   const state::Store store = service_.store()->snapshot();
-  return {{std::get<StatusAnswer>(service_.status()), service_.vitals()},
-          {state::TopicsView(logs.logs(), everything), store.readers(), logs.transactions(), logs.now_ms()},
-          store,
-          consul::Nodes(service_),
-          history_,
-          Time::clock::now()};
+  return {
+      {std::get<StatusAnswer>(service_.status()), service_.vitals()},
+      {state::TopicsView(topics.logs(), everything), store.readers(), topics.transactions(), topics.now_ms()},
+      store,
+      consul::Nodes(service_),
+      history_,
+      Time::clock::now()};
 }
 
 void Monitor::list(service::ProblemQuery query, std::function<void(std::string)> done) {

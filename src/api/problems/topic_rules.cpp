@@ -15,8 +15,9 @@ class TopicRules {
  public:
   TopicRules(const TopicFacts& facts, const History& history, Time now)
       : facts_(facts), history_(history), now_(now) {
-    for (const state::TopicsView::Topic& topic : facts.topics.logs()) {
-      for (const Partition& partition : facts.topics.parts_of(topic)) partitions_[partition.id] = &partition;
+    for (const state::TopicsView::Topic& topic : facts.topics.topics()) {
+      for (const Partition& partition : facts.topics.partitions_of(topic))
+        partitions_[partition.id] = &partition;
     }
     facts.transactions.visit_open(
         [this](const state::OpenTransaction& open) { return note_holds(open), true; });
@@ -33,12 +34,15 @@ class TopicRules {
     Offset from = 0;
   };
 
-  const Partition* find(PartitionId id) const { return partitions_.contains(id) ? partitions_.at(id) : nullptr; }
+  const Partition* find(PartitionId id) const {
+    return partitions_.contains(id) ? partitions_.at(id) : nullptr;
+  }
   const std::string& topic_of(const Partition& partition) const {
-    return facts_.topics.logs()[partition.log].name;
+    return facts_.topics.topics()[partition.topic].name;
   }
   std::string number_of(const Partition& partition) const {
-    return std::to_string(&partition - facts_.topics.parts_of(facts_.topics.logs()[partition.log]).data());
+    return std::to_string(&partition -
+                          facts_.topics.partitions_of(facts_.topics.topics()[partition.topic]).data());
   }
   milliseconds age_of(const state::OpenTransaction& open) const {
     return milliseconds(facts_.wall_clock_ms - std::min(facts_.wall_clock_ms, open.opened_wall_ms));
@@ -76,7 +80,8 @@ const state::OpenTransaction* TopicRules::holder_of(const state::CommittedOffset
 }
 
 // The time of the last commit would not do, because a stuck consumer may commit the same offset again and again.
-Time TopicRules::unchanged_since(const state::ConsumerGroup& group, const state::CommittedOffset& offset) const {
+Time TopicRules::unchanged_since(const state::ConsumerGroup& group,
+                                 const state::CommittedOffset& offset) const {
   const auto known = history_.standstills.find(group.name());
   if (known == history_.standstills.end()) return now_;
   const auto standstill = known->second.find(offset.part);
@@ -115,13 +120,14 @@ void TopicRules::check(const state::OpenTransaction& open, Report& report) const
     if (partition == nullptr || !added.has_records()) continue;
     const bool holds_others = partition->kept_from(added.first) > 0;
     if (report.has_lasted(age_of(open), holds_others ? stalled_after : abandoned_after))
-      first_of_topic.try_emplace(partition->log, partition);
+      first_of_topic.try_emplace(partition->topic, partition);
   }
   for (const auto& [topic, partition] : first_of_topic) report.add(about(open, *partition, report));
 }
 
-std::optional<Problem> TopicRules::stall_of(const state::ConsumerGroup& group, const state::CommittedOffset& offset,
-                                            const Partition& partition, const Report& report) const {
+std::optional<Problem> TopicRules::stall_of(const state::ConsumerGroup& group,
+                                            const state::CommittedOffset& offset, const Partition& partition,
+                                            const Report& report) const {
   const std::uint64_t lag = partition.kept_from(offset.next);
   if (lag == 0) return std::nullopt;
   if (const state::OpenTransaction* holder = holder_of(offset)) {
@@ -162,7 +168,7 @@ void TopicRules::check_waiting(const state::ConsumerGroup& group, Report& report
   };
   if (service::refuse(grant, access::Right::operate) &&
       (service::refuse(grant, access::Right::read) ||
-       service::refuse_parts(grant, service::parts_read_by(&group), name_topic)))
+       service::refuse_partitions(grant, service::partitions_read_by(&group), name_topic)))
     return;
   report.add({.kind = Kind::waiting_consumers,
               .summary = "these consumers wait to join the group " + group.name() +
@@ -182,10 +188,10 @@ void TopicRules::check(const state::ConsumerGroup& group, Report& report) const 
     const Partition* partition = find(offset.part);
     if (partition == nullptr) return;
     if (const std::uint64_t lost = partition->gaps.count(offset.next, partition->deleted_end)) {
-      losses.try_emplace(partition->log, partition, 0).first->second.second += lost;
-    } else if (auto stall =
-                   is_stalled[partition->log] ? std::nullopt : stall_of(group, offset, *partition, report)) {
-      is_stalled[partition->log] = true;
+      losses.try_emplace(partition->topic, partition, 0).first->second.second += lost;
+    } else if (auto stall = is_stalled[partition->topic] ? std::nullopt
+                                                         : stall_of(group, offset, *partition, report)) {
+      is_stalled[partition->topic] = true;
       stall->group = group.name();
       report.add(*std::move(stall));
     }

@@ -18,7 +18,7 @@ class AbortSearch {
   // Only these partitions of the read are filtered.
   using Filters = std::map<PartitionId, records::AbortFilter>;
 
-  static constexpr storage::BatchPicker::Limits round_limits{.bytes_max = 32 * 1024, .groups_max = 1024};
+  static constexpr storage::BatchPicker::Limits round_limits{.bytes_max = 32 * 1024, .batches_max = 1024};
 
   AbortSearch(storage::BatchPicker batches, Filters filters);
 

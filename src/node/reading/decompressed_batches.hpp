@@ -33,26 +33,26 @@ class DecompressedBatches {
   bool has_waiters() const { return memory_.has_waiters(); }
 
   // Returns null unless another reader holds the batch.
-  BatchPtr find(const StoredBatch& group) const {
-    const auto found = batches_.find(key_of(group));
+  BatchPtr find(const StoredBatch& batch) const {
+    const auto found = batches_.find(key_of(batch));
     return found == batches_.end() ? nullptr : found->second.lock();
   }
   // Counts the messages until their last reader releases them. Returns another reader's copy if there is one.
-  BatchPtr share(const StoredBatch& group, const std::shared_ptr<const records::Unpacked>& messages) {
-    if (BatchPtr known = find(group)) return known;
+  BatchPtr share(const StoredBatch& stored, const std::shared_ptr<const records::Unpacked>& messages) {
+    if (BatchPtr known = find(stored)) return known;
     if (batches_.size() >= sweeps_at_) {
       std::erase_if(batches_, [](const auto& item) { return item.second.expired(); });
       sweeps_at_ = 2 * batches_.size() + 1;
     }
     auto batch = std::make_shared<const Batch>(Batch{messages, memory_.force(messages->bytes())});
-    batches_[key_of(group)] = batch;
+    batches_[key_of(stored)] = batch;
     return batch;
   }
 
  private:
   // The entry tells a batch from its compacted copy.
   using Key = std::tuple<Index, PartitionId, Offset>;
-  static Key key_of(const StoredBatch& group) { return {group.index, group.part, group.offset}; }
+  static Key key_of(const StoredBatch& batch) { return {batch.index, batch.part, batch.offset}; }
 
   const std::size_t bytes_max_;
   transport::Semaphore memory_;

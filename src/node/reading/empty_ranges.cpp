@@ -12,20 +12,21 @@ namespace {
 // Partitions can only be read forwards, so the search goes back in windows of growing size.
 class EmptyRangeSearch : public std::enable_shared_from_this<EmptyRangeSearch> {
  public:
-  EmptyRangeSearch(asio::io_context& io, service::TopicService& logs, std::weak_ptr<void> alive,
+  EmptyRangeSearch(asio::io_context& io, service::TopicService& topics, std::weak_ptr<void> alive,
                    ChangeTopicRequest trim, std::function<void(ChangeTopicRequest)> done)
-      : io_(io), logs_(logs), alive_(std::move(alive)), trim_(std::move(trim)), done_(std::move(done)) {}
+      : io_(io), topics_(topics), alive_(std::move(alive)), trim_(std::move(trim)), done_(std::move(done)) {}
 
   void next_partition() {
-    const state::Topic* topic = logs_.logs().find(trim_.id);
-    const std::size_t count = topic == nullptr ? 0 : std::min(topic->parts.size(), trim_.firsts.size());
+    const state::Topic* topic = topics_.logs().find(trim_.id);
+    const std::size_t count = topic == nullptr ? 0 : std::min(topic->partitions.size(), trim_.firsts.size());
     std::vector<OffsetRange>& ranges = trim_.empty_ranges;
     while (ranges.size() < count) {
-      const state::Partition& part = *logs_.logs().find(topic->parts[ranges.size()]);
-      const Offset first = std::min(trim_.firsts[ranges.size()], part.stable());
-      ranges.push_back(first >= part.committed_end() ? empty_tail_of(part) : OffsetRange{first, first});
-      if (first <= part.first || first >= part.committed_end()) continue;
-      partition_ = part.id;
+      const state::Partition& partition = *topics_.logs().find(topic->partitions[ranges.size()]);
+      const Offset first = std::min(trim_.firsts[ranges.size()], partition.last_stable_offset());
+      ranges.push_back(first >= partition.committed_end() ? empty_tail_of(partition)
+                                                          : OffsetRange{first, first});
+      if (first <= partition.first || first >= partition.committed_end()) continue;
+      partition_ = partition.id;
       return next_window();
     }
     ranges.resize(std::ranges::any_of(ranges, &OffsetRange::has_offsets) ? trim_.firsts.size() : 0);
@@ -42,41 +43,41 @@ class EmptyRangeSearch : public std::enable_shared_from_this<EmptyRangeSearch> {
   }
 
   void next_window() {
-    const auto span = logs_.span(partition_, service::own_work);
-    if (!span || range().first <= span->first) return later(&EmptyRangeSearch::next_partition);
-    const state::OffsetGaps& gaps = logs_.logs().find(partition_)->gaps;
+    const auto bounds = topics_.span(partition_, service::own_work);
+    if (!bounds || range().first <= bounds->first) return later(&EmptyRangeSearch::next_partition);
+    const state::OffsetGaps& gaps = topics_.logs().find(partition_)->gaps;
     // The first window has a marker and the message before it.
     const std::uint64_t reach = 2 + gaps.count(range().first, range().end);
-    window_first_ = std::max(span->first, gaps.go_back(range().first, reach));
+    window_first_ = std::max(bounds->first, gaps.go_back(range().first, reach));
     next_ = messages_end_ = window_first_;
     read();
   }
 
   void read() {
     service::ReadLimits bounds;
-    bounds.groups_max = std::min<std::uint64_t>(bounds.groups_max, range().first - next_);
-    logs_.read({{.part = partition_, .offset = next_}}, bounds, service::own_work,
-               [self = shared_from_this()](const auto& found) {
-                 found ? self->on_read(*found) : self->later(&EmptyRangeSearch::next_partition);
-               });
+    bounds.batches_max = std::min<std::uint64_t>(bounds.batches_max, range().first - next_);
+    topics_.read({{.partition = partition_, .offset = next_}}, bounds, service::own_work,
+                 [self = shared_from_this()](const auto& found) {
+                   found ? self->on_read(*found) : self->later(&EmptyRangeSearch::next_partition);
+                 });
   }
 
   void on_read(const service::ReadResult& found) {
-    const service::PartitionResult& part = found.parts.front();
-    if (part.fault != service::ReadError::none || part.next <= next_)
+    const service::PartitionResult& partition = found.partitions.front();
+    if (partition.error != service::ReadError::none || partition.next <= next_)
       return later(&EmptyRangeSearch::next_partition);
-    for (const StoredBatch& batch : found.groups) {
+    for (const StoredBatch& batch : found.batches) {
       if (batch.offset < range().first && records::has_messages(batch))
         messages_end_ = std::min(batch.next(), range().first);
     }
-    next_ = part.next;
+    next_ = partition.next;
     if (next_ < range().first) return later(&EmptyRangeSearch::read);
     range().first = messages_end_;
     later(messages_end_ > window_first_ ? &EmptyRangeSearch::next_partition : &EmptyRangeSearch::next_window);
   }
 
   asio::io_context& io_;
-  service::TopicService& logs_;
+  service::TopicService& topics_;
   const std::weak_ptr<void> alive_;
   ChangeTopicRequest trim_;
   const std::function<void(ChangeTopicRequest)> done_;
@@ -89,13 +90,14 @@ class EmptyRangeSearch : public std::enable_shared_from_this<EmptyRangeSearch> {
 
 }  // namespace
 
-OffsetRange empty_tail_of(const state::Partition& part) {
-  return {part.committed_end(), std::max(part.committed_end(), part.held_from.value_or(part.next))};
+OffsetRange empty_tail_of(const state::Partition& partition) {
+  return {partition.committed_end(),
+          std::max(partition.committed_end(), partition.held_from.value_or(partition.next))};
 }
 
-void find_empty_ranges(asio::io_context& io, service::TopicService& logs, std::weak_ptr<void> alive,
+void find_empty_ranges(asio::io_context& io, service::TopicService& topics, std::weak_ptr<void> alive,
                        ChangeTopicRequest trim, std::function<void(ChangeTopicRequest)> done) {
-  std::make_shared<EmptyRangeSearch>(io, logs, std::move(alive), std::move(trim), std::move(done))
+  std::make_shared<EmptyRangeSearch>(io, topics, std::move(alive), std::move(trim), std::move(done))
       ->next_partition();
 }
 

@@ -16,8 +16,8 @@ constexpr std::size_t gathered_slice_bytes_max = 16 * limits::kib;
 constexpr std::uint32_t skipped_per_record = 128;
 
 // The lengths in a plain batch were validated when it was appended.
-std::size_t end_of_message(const Bytes& group, std::size_t position) {
-  return position + sizeof(std::uint32_t) + load_little_endian<std::uint32_t>(group.data() + position);
+std::size_t end_of_message(const Bytes& batch, std::size_t position) {
+  return position + sizeof(std::uint32_t) + load_little_endian<std::uint32_t>(batch.data() + position);
 }
 
 }  // namespace
@@ -26,7 +26,7 @@ class BatchQueue::Piece {
  public:
   explicit Piece(const Room& room) : room_(room) {}
 
-  bool is_full() const { return count_ == room_.count || messages_.runs.size() == groups_max(room_.forms); }
+  bool is_full() const { return count_ == room_.count || messages_.runs.size() == batches_max(room_.forms); }
   bool takes_form(bool is_detailed) const {
     return room_.forms == MessageForms::mixed || messages_.runs.empty() ||
            messages_.runs.back().is_detailed == is_detailed;
@@ -67,25 +67,26 @@ class BatchQueue::Piece {
   std::size_t bytes_ = 0;
 };
 
-void BatchQueue::add(StoredBatch group, std::uint32_t part, Offset first) {
-  bytes_ += group.bytes.size();
-  const auto next = static_cast<std::uint32_t>(first - group.offset);
-  items_.push_back({std::move(group), part, next});
+void BatchQueue::add(StoredBatch batch, std::uint32_t partition, Offset first) {
+  bytes_ += batch.bytes.size();
+  const auto next = static_cast<std::uint32_t>(first - batch.offset);
+  items_.push_back({std::move(batch), partition, next});
 }
 
 Cost BatchQueue::cost(const Room& room) const {
   Cost cost;
   std::uint64_t count = 0;
-  for (std::size_t at = 0; at < std::min(items_.size(), groups_max(room.forms)) && count < room.count; ++at) {
-    const auto& [group, part, next] = items_[at];
+  for (std::size_t at = 0; at < std::min(items_.size(), batches_max(room.forms)) && count < room.count;
+       ++at) {
+    const auto& [batch, partition, next] = items_[at];
     // A compacted batch may have a single message left.
-    count += group.copied_ms != 0 ? 1 : group.count - next;
-    if (!group.is_record_batch) {
+    count += batch.copied_ms != 0 ? 1 : batch.count - next;
+    if (!batch.is_record_batch) {
       cost.records += (next - (at == 0 ? walked_ : 0)) / skipped_per_record;
     } else if (at == 0 && unpacked_) {
-      cost += {.records = std::min(group.count - next, room.count), .bytes = unpacked_->bytes()};
+      cost += {.records = std::min(batch.count - next, room.count), .bytes = unpacked_->bytes()};
     } else {
-      cost += records::cost_to_unpack(group.bytes.span());
+      cost += records::cost_to_unpack(batch.bytes.span());
     }
   }
   return cost;
@@ -95,17 +96,17 @@ LogMessages BatchQueue::take(const Room& room) {
   Piece piece(room);
   while (!items_.empty() && !piece.is_full()) {
     Item& item = items_.front();
-    const StoredBatch& group = item.group;
-    const bool is_detailed = group.is_record_batch && room.forms != MessageForms::values;
+    const StoredBatch& batch = item.batch;
+    const bool is_detailed = batch.is_record_batch && room.forms != MessageForms::values;
     if (!piece.takes_form(is_detailed)) break;
-    const std::uint32_t count = group.is_record_batch ? add_unpacked(piece, room.forms) : add_plain(piece);
-    if (count > 0) piece.add({item.part, group.offset + item.next, count, group.time_ms, is_detailed});
+    const std::uint32_t count = batch.is_record_batch ? add_unpacked(piece, room.forms) : add_plain(piece);
+    if (count > 0) piece.add({item.partition, batch.offset + item.next, count, batch.time_ms, is_detailed});
     item.next += count;
     // A gap that compaction has left ends the run, but not the packet.
-    const bool is_at_gap = unpacked_ && item.next < group.count &&
+    const bool is_at_gap = unpacked_ && item.next < batch.count &&
                            unpacked_->offset_delta(unpacked_->position_of(item.next)) > item.next;
     if (is_at_gap) continue;
-    if (item.next < group.count) break;
+    if (item.next < batch.count) break;
     // Finding that a batch is unreadable may take as long as decompressing 64 MiB, yet it fills no packet.
     const bool was_in_vain = unpacked_ && !unpacked_->is_readable();
     const bool was_shared = is_shared_;
@@ -117,14 +118,14 @@ LogMessages BatchQueue::take(const Room& room) {
 
 std::uint32_t BatchQueue::add_plain(Piece& piece) {
   const Item& item = items_.front();
-  const Bytes& bytes = item.group.bytes;
+  const Bytes& bytes = item.batch.bytes;
   for (; walked_ < item.next; ++walked_) position_ = end_of_message(bytes, position_);
   const std::size_t begin = position_;
-  if (piece.admit(item.group.count - walked_, bytes.size() - position_)) {
-    walked_ = item.group.count;
+  if (piece.admit(item.batch.count - walked_, bytes.size() - position_)) {
+    walked_ = item.batch.count;
     position_ = bytes.size();
   }
-  for (; walked_ < item.group.count; ++walked_) {
+  for (; walked_ < item.batch.count; ++walked_) {
     const std::size_t end = end_of_message(bytes, position_);
     if (!piece.admit(1, end - position_)) break;
     position_ = end;
@@ -142,7 +143,7 @@ std::uint32_t BatchQueue::add_plain(Piece& piece) {
 std::uint32_t BatchQueue::add_unpacked(Piece& piece, MessageForms forms) {
   const auto append = forms == MessageForms::values ? append_message_value : append_detailed_message;
   Item& item = items_.front();
-  if (!unpacked_) unpacked_ = std::make_shared<const records::Unpacked>(item.group.bytes, item.group.count);
+  if (!unpacked_) unpacked_ = std::make_shared<const records::Unpacked>(item.batch.bytes, item.batch.count);
   const std::uint32_t first = unpacked_->position_of(item.next);
   item.next = unpacked_->offset_delta(first);
   std::uint32_t number = first;
@@ -159,7 +160,7 @@ std::uint32_t BatchQueue::add_unpacked(Piece& piece, MessageForms forms) {
 }
 
 void BatchQueue::pop() {
-  bytes_ -= items_.front().group.bytes.size();
+  bytes_ -= items_.front().batch.bytes.size();
   items_.pop_front();
   walked_ = 0;
   position_ = 0;

@@ -28,15 +28,15 @@ class BatchQueue {
   };
 
   // Returns how many batches one packet can take. The header of a `log-messages` lists each batch as a run.
-  static std::size_t groups_max(MessageForms forms) {
+  static std::size_t batches_max(MessageForms forms) {
     return forms == MessageForms::mixed ? limits::message_runs_max : limits::messages_answer_count_max;
   }
 
   // Queues the messages of the batch from the offset `first` on. `part` is the partition's number in its topic.
-  void add(StoredBatch group, std::uint32_t part, Offset first);
+  void add(StoredBatch batch, std::uint32_t partition, Offset first);
   bool empty() const { return items_.empty(); }
   bool has_unpacked() const { return unpacked_ != nullptr; }
-  const StoredBatch& front() const { return items_.front().group; }
+  const StoredBatch& front() const { return items_.front().batch; }
   const std::shared_ptr<const records::Unpacked>& unpacked() const { return unpacked_; }
   // Sets the messages of the first batch to a copy that is counted elsewhere, or to null. No packet goes beyond such
   // a batch, since the next one needs memory of its own.
@@ -56,8 +56,8 @@ class BatchQueue {
  private:
   class Piece;
   struct Item {
-    StoredBatch group;
-    std::uint32_t part = 0;
+    StoredBatch batch;
+    std::uint32_t partition = 0;
     // The messages before this offset within the batch have been taken.
     std::uint32_t next = 0;
   };

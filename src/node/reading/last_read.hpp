@@ -16,25 +16,25 @@ class LastRead {
   // `read` began at `from` and has `bytes` in its batches.
   void remember(const service::ReadPosition& from, bool has_runs, const service::ReadResult& read,
                 std::size_t bytes) {
-    const service::PartitionResult& part = read.parts.front();
-    if (read.groups.empty() || part.fault != service::ReadError::none ||
-        part.next != part.span.end(from.isolation))
+    const service::PartitionResult& partition = read.partitions.front();
+    if (read.batches.empty() || partition.error != service::ReadError::none ||
+        partition.next != partition.bounds.end(from.isolation))
       return;
     from_ = from;
     has_runs_ = has_runs;
     bytes_ = bytes;
-    read_.groups = read.groups;
-    read_.parts = read.parts;
+    read_.batches = read.batches;
+    read_.partitions = read.partitions;
   }
 
   // Returns null unless the remembered result is the one that this read would have.
   const service::ReadResult* find(const service::ReadPosition& from, const service::ReadLimits& limits,
-                                 const service::PartitionBounds& span) const {
-    const bool is_same = !read_.groups.empty() && from.part == read_.groups.front().part &&
+                                  const service::PartitionBounds& bounds) const {
+    const bool is_same = !read_.batches.empty() && from.partition == read_.batches.front().part &&
                          from.offset == from_.offset && from.isolation == from_.isolation &&
-                         span == read_.parts.front().span && limits.wants_runs == has_runs_;
+                         bounds == read_.partitions.front().bounds && limits.wants_runs == has_runs_;
     const bool fits =
-        bytes_ <= std::min(from.bytes_max, limits.bytes_max) && read_.groups.size() <= limits.groups_max;
+        bytes_ <= std::min(from.bytes_max, limits.bytes_max) && read_.batches.size() <= limits.batches_max;
     return is_same && fits ? &read_ : nullptr;
   }
 

@@ -1,6 +1,6 @@
 // node/reading/log_retention.hpp: enforces the retention of single topics. The leader moves their first
 // offsets past the messages that have expired or exceed `retention.bytes` (docs/internals/logs.md, LG6).
-// Bounds:  at most logs_per_look topics are searched at a time, and twice as many trimmed, so a thousand topics
+// Bounds:  at most topics_per_look topics are searched at a time, and twice as many trimmed, so a thousand topics
 //          add at most 128 entries a second.
 // Threads: the I/O thread.
 #pragma once
@@ -22,9 +22,9 @@ namespace bellwether::node {
 class RetentionRunner {
  public:
   static constexpr std::chrono::milliseconds looks_every{250};
-  static constexpr std::size_t logs_per_look = 16;
+  static constexpr std::size_t topics_per_look = 16;
 
-  RetentionRunner(asio::io_context& io, service::TopicService& logs, const Engine& engine);
+  RetentionRunner(asio::io_context& io, service::TopicService& topics, const Engine& engine);
 
   // The timer calls this function with the agreed time (RT22).
   void look(std::uint64_t now_ms);
@@ -34,11 +34,11 @@ class RetentionRunner {
   void trim_by_size();
   void note_dropped_tails();
   void submit(ChangeTopicRequest request);
-  bool is_due(const state::Topic& log, std::uint64_t now_ms) const;
-  void search(const state::Topic& log, std::uint64_t now_ms);
+  bool is_due(const state::Topic& topic, std::uint64_t now_ms) const;
+  void search(const state::Topic& topic, std::uint64_t now_ms);
   void trim(TopicId id, std::uint64_t retain_ms, const std::vector<service::OffsetAndTime>& young);
 
-  service::TopicService& logs_;
+  service::TopicService& topics_;
   const Engine& engine_;
   asio::steady_timer timer_;
   // Each topic was last searched at this time.

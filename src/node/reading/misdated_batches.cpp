@@ -11,11 +11,11 @@ void MisdatedBatches::find_times(std::vector<service::TimeLookup> wanted, Partit
   auto on_times = [this, wanted, done = std::move(done)](auto times) mutable {
     times ? on_found(std::move(wanted), *std::move(times), std::move(done)) : done(std::move(times));
   };
-  parts_.find_times(std::move(wanted), std::move(on_times));
+  partitions_.find_times(std::move(wanted), std::move(on_times));
 }
 
-void MisdatedBatches::on_found(std::vector<service::TimeLookup> wanted, std::vector<service::OffsetAndTime> times,
-                               PartitionReads::OnTimes done) {
+void MisdatedBatches::on_found(std::vector<service::TimeLookup> wanted,
+                               std::vector<service::OffsetAndTime> times, PartitionReads::OnTimes done) {
   const std::uint64_t now_ms = credible_now_ms(engine_.replica());
   std::vector<service::TimeLookup> unknown;
   bool has_moved = false;
@@ -23,10 +23,10 @@ void MisdatedBatches::on_found(std::vector<service::TimeLookup> wanted, std::vec
     service::OffsetAndTime& time = times[at];
     // If the client asks for the future, too, then this member's clock may be the wrong one.
     if (!is_misdated(time.time_ms.value_or(0), now_ms) || is_misdated(wanted[at].time_ms, now_ms)) continue;
-    const auto run = runs_.upper_bound({wanted[at].part, time.offset});
-    if (run == runs_.end() || run->first.first != wanted[at].part || run->second.first > time.offset) {
+    const auto run = runs_.upper_bound({wanted[at].partition, time.offset});
+    if (run == runs_.end() || run->first.first != wanted[at].partition || run->second.first > time.offset) {
       unknown.push_back(
-          {.part = wanted[at].part, .from = time.offset, .until_ms = now_ms + misdated_after_ms});
+          {.partition = wanted[at].partition, .from = time.offset, .until_ms = now_ms + misdated_after_ms});
       continue;
     }
     const auto known_ms = static_cast<std::uint64_t>(
@@ -37,8 +37,8 @@ void MisdatedBatches::on_found(std::vector<service::TimeLookup> wanted, std::vec
     has_moved = true;
   }
   if (unknown.empty() && !has_moved) return done(std::move(times));
-  parts_.find_times(unknown, [this, unknown, wanted = std::move(wanted), times = std::move(times),
-                              done = std::move(done)](const auto& ends) {
+  partitions_.find_times(unknown, [this, unknown, wanted = std::move(wanted), times = std::move(times),
+                                   done = std::move(done)](const auto& ends) {
     // A result that is too early deletes and hides nothing.
     if (!ends || !remember(unknown, *ends)) return done(times);
     auto again = StepName::current().bind([this, wanted, done] { find_times(wanted, done); });
@@ -50,15 +50,17 @@ bool MisdatedBatches::remember(const std::vector<service::TimeLookup>& starts,
                                const std::vector<service::OffsetAndTime>& ends) {
   if (starts.empty()) return true;
   std::erase_if(runs_, [this](const auto& run) {
-    const auto span = parts_.span(run.first.first);
-    return !span || run.first.second <= span->first;
+    const auto bounds = partitions_.span(run.first.first);
+    return !bounds || run.first.second <= bounds->first;
   });
   for (std::size_t at = 0; at < starts.size(); ++at) {
-    const PartitionId part = starts[at].part;
-    if (ends[at].fault != service::ReadError::none || ends[at].offset <= starts[at].from) return false;
+    const PartitionId partition = starts[at].partition;
+    if (ends[at].error != service::ReadError::none || ends[at].offset <= starts[at].from) return false;
     // The new run replaces the known ones that end within it, or a search would never get to it.
-    runs_.erase(runs_.upper_bound({part, starts[at].from}), runs_.upper_bound({part, ends[at].offset}));
-    runs_[{part, ends[at].offset}] = {starts[at].from, ends[at].time_ms, std::chrono::steady_clock::now()};
+    runs_.erase(runs_.upper_bound({partition, starts[at].from}),
+                runs_.upper_bound({partition, ends[at].offset}));
+    runs_[{partition, ends[at].offset}] = {starts[at].from, ends[at].time_ms,
+                                           std::chrono::steady_clock::now()};
   }
   return true;
 }

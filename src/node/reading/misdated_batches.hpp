@@ -17,8 +17,8 @@ namespace bellwether::node {
 
 class MisdatedBatches {
  public:
-  MisdatedBatches(asio::io_context& io, const Engine& engine, PartitionReads& parts)
-      : io_(io), engine_(engine), parts_(parts) {}
+  MisdatedBatches(asio::io_context& io, const Engine& engine, PartitionReads& partitions)
+      : io_(io), engine_(engine), partitions_(partitions) {}
 
   // Works like TopicService::find_times().
   void find_times(std::vector<service::TimeLookup> wanted, PartitionReads::OnTimes done);
@@ -34,11 +34,12 @@ class MisdatedBatches {
   void on_found(std::vector<service::TimeLookup> wanted, std::vector<service::OffsetAndTime> times,
                 PartitionReads::OnTimes done);
   // Returns false if the end of a run could not be found.
-  bool remember(const std::vector<service::TimeLookup>& starts, const std::vector<service::OffsetAndTime>& ends);
+  bool remember(const std::vector<service::TimeLookup>& starts,
+                const std::vector<service::OffsetAndTime>& ends);
 
   asio::io_context& io_;
   const Engine& engine_;
-  PartitionReads& parts_;
+  PartitionReads& partitions_;
   // The key has the partition and the run's end.
   std::map<std::pair<PartitionId, Offset>, Run> runs_;
   Lifetime lifetime_;

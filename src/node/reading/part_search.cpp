@@ -12,12 +12,13 @@ namespace {
 constexpr std::uint64_t picking_work_per_turn = 100'000;
 constexpr std::uint64_t work_of_aiming = 16;
 // A caller that names more partitions than this has used up its own turn.
-constexpr std::size_t parts_searched_at_once_max = 2'000;
+constexpr std::size_t partitions_searched_at_once_max = 2'000;
 
 }  // namespace
 
-PartitionSearch::PartitionSearch(asio::io_context& io, Engine& engine, std::vector<storage::WantedPartition> wants,
-                       const storage::BatchPicker::Limits& limits)
+PartitionSearch::PartitionSearch(asio::io_context& io, Engine& engine,
+                                 std::vector<storage::WantedPartition> wants,
+                                 const storage::BatchPicker::Limits& limits)
     : io_(io), engine_(engine), picker_(std::make_shared<storage::BatchPicker>(std::move(wants), limits)) {
   ends_.reserve(picker_->wants().size());
   starts_.reserve(picker_->wants().size());
@@ -29,7 +30,7 @@ PartitionSearch::PartitionSearch(asio::io_context& io, Engine& engine, std::vect
 
 void PartitionSearch::start(std::function<void(storage::BatchPicker&)> done) {
   done_ = std::move(done);
-  if (ends_.size() > parts_searched_at_once_max) return continuation()();
+  if (ends_.size() > partitions_searched_at_once_max) return continuation()();
   go_on();
 }
 
@@ -64,7 +65,7 @@ void PartitionSearch::go_on() {
 void PartitionSearch::check_disk_read() {
   engine_.follow_archive();
   if (engine_.may_read_disk()) return;
-  picker_->groups().clear();
+  picker_->batches().clear();
   auto start = starts_.begin();
   for (storage::WantedPartition& want : picker_->wants()) {
     want.offset = *start++;
@@ -79,7 +80,7 @@ bool PartitionSearch::aim_at_disk() {
   for (storage::WantedPartition& want : picker_->wants()) {
     want.until = *end++;
     if (!want.wants_more()) continue;
-    want.until = std::min(want.until, engine_.cache().first_offset(want.part).value_or(want.until));
+    want.until = std::min(want.until, engine_.cache().first_offset(want.partition).value_or(want.until));
     needs_disk = needs_disk || want.wants_more();
   }
   return needs_disk;
@@ -92,7 +93,8 @@ bool PartitionSearch::read_memory() {
   std::priority_queue<Aim, std::vector<Aim>, std::greater<>> aimed;
   const auto aim = [&](storage::WantedPartition& want, Index from) {
     if (!want.wants_more()) return;
-    if (const auto next = cache.next_entry(want.part, want.offset, from)) return aimed.emplace(*next, &want);
+    if (const auto next = cache.next_entry(want.partition, want.offset, from))
+      return aimed.emplace(*next, &want);
     want.offset = want.until;
   };
   auto end = ends_.begin();

@@ -20,7 +20,7 @@ class PartitionSearch : public std::enable_shared_from_this<PartitionSearch> {
   // Each want ends at its `until`, which the engine's cache must have reached. Destroying the search cancels
   // it.
   PartitionSearch(asio::io_context& io, Engine& engine, std::vector<storage::WantedPartition> wants,
-             const storage::BatchPicker::Limits& limits);
+                  const storage::BatchPicker::Limits& limits);
 
   // Calls `done` once, possibly at once. Messages that were dropped in the meantime may have been skipped.
   void start(std::function<void(storage::BatchPicker&)> done);

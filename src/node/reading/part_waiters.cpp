@@ -12,8 +12,8 @@ namespace {
 
 constexpr std::chrono::milliseconds waking_turn{1};
 
-Offset readable_end(const state::Partition& part, service::Isolation isolation) {
-  return isolation == service::Isolation::committed ? part.stable() : part.next;
+Offset readable_end(const state::Partition& partition, service::Isolation isolation) {
+  return isolation == service::Isolation::committed ? partition.last_stable_offset() : partition.next;
 }
 
 }  // namespace
@@ -48,19 +48,20 @@ struct PartitionWaiters::Waiter : std::enable_shared_from_this<Waiter> {
   bool is_due = false;
 };
 
-Subscription PartitionWaiters::add(const std::vector<service::ReadPosition>& parts, std::function<void()> woken) {
+Subscription PartitionWaiters::add(const std::vector<service::ReadPosition>& partitions,
+                                   std::function<void()> woken) {
   const auto waiter = std::make_shared<Waiter>();
   waiter->owner = weak_from_this();
   waiter->woken = std::move(woken);
-  waiter->links.reserve(parts.size());
-  const state::Topics& logs = logs_();
-  for (const service::ReadPosition& from : parts) {
-    const state::Partition* const part = logs.find(from.part);
-    if (part == nullptr || readable_end(*part, from.isolation) > from.offset) {
+  waiter->links.reserve(partitions.size());
+  const state::Topics& topics = topics_();
+  for (const service::ReadPosition& from : partitions) {
+    const state::Partition* const partition = topics.find(from.partition);
+    if (partition == nullptr || readable_end(*partition, from.isolation) > from.offset) {
       queue(*waiter);
       break;
     }
-    WaitList& list = lists_[from.part];
+    WaitList& list = lists_[from.partition];
     waiter->links.push_back(
         {waiter.get(), &list, static_cast<std::uint32_t>(list.links.size()), from.isolation, from.offset});
     list.links.push_back(&waiter->links.back());
@@ -73,9 +74,9 @@ void PartitionWaiters::on_decided(const Entry& entry) {
   if (const auto* batch = std::get_if<Batch>(&entry.content)) {
     for (const Group& group : batch->groups) note(group.part, false);
   } else if (const auto* change = std::get_if<SetLog>(&entry.content)) {
-    const state::Topic* const log = logs_().find(change->name);
-    if (log == nullptr) return;
-    for (const PartitionId part : log->parts) note(part, true);
+    const state::Topic* const topic = topics_().find(change->name);
+    if (topic == nullptr) return;
+    for (const PartitionId partition : topic->partitions) note(partition, true);
   } else if (std::holds_alternative<RemoveLog>(entry.content)) {
     has_removal_ = true;
     take_turn_soon();
@@ -83,17 +84,17 @@ void PartitionWaiters::on_decided(const Entry& entry) {
 }
 
 void PartitionWaiters::wake_all() {
-  for (const auto& [part, list] : lists_) note(part, true);
+  for (const auto& [partition, list] : lists_) note(partition, true);
   has_removal_ = true;
   take_turn_soon();
 }
 
-void PartitionWaiters::note(PartitionId part, bool wakes_all) {
-  const auto found = lists_.find(part);
+void PartitionWaiters::note(PartitionId partition, bool wakes_all) {
+  const auto found = lists_.find(partition);
   if (found == lists_.end() || found->second.links.empty()) return;
   WaitList& list = found->second;
   list.wakes_all = list.wakes_all || wakes_all;
-  if (!std::exchange(list.is_noted, true)) noted_.push_back(part);
+  if (!std::exchange(list.is_noted, true)) noted_.push_back(partition);
   take_turn_soon();
 }
 
@@ -133,19 +134,19 @@ void PartitionWaiters::take_turn() {
 
 // The list of a removed partition is erased once it is empty, at the next removal at the latest.
 void PartitionWaiters::note_removed() {
-  const state::Topics& logs = logs_();
+  const state::Topics& topics = topics_();
   for (auto list = lists_.begin(); list != lists_.end();) {
-    const bool is_removed = logs.find(list->first) == nullptr;
+    const bool is_removed = topics.find(list->first) == nullptr;
     if (is_removed) note(list->first, true);
     list = is_removed && list->second.links.empty() && !list->second.is_noted ? lists_.erase(list)
                                                                               : std::next(list);
   }
 }
 
-void PartitionWaiters::look_at(PartitionId part) {
-  WaitList& list = lists_.at(part);
+void PartitionWaiters::look_at(PartitionId partition) {
+  WaitList& list = lists_.at(partition);
   list.is_noted = false;
-  const state::Partition* const decided = logs_().find(part);
+  const state::Partition* const decided = topics_().find(partition);
   const bool wakes_all = std::exchange(list.wakes_all, false) || decided == nullptr;
   for (const Link* link : list.links) {
     if (wakes_all || readable_end(*decided, link->isolation) > link->offset) queue(*link->waiter);

@@ -22,10 +22,10 @@ class PartitionWaiters : public std::enable_shared_from_this<PartitionWaiters> {
  public:
   using DecidedTopics = std::function<const state::Topics&()>;
 
-  PartitionWaiters(asio::io_context& io, DecidedTopics logs) : io_(io), logs_(std::move(logs)) {}
+  PartitionWaiters(asio::io_context& io, DecidedTopics topics) : io_(io), topics_(std::move(topics)) {}
 
   // TopicService::wait() has the contract.
-  Subscription add(const std::vector<service::ReadPosition>& parts, std::function<void()> woken);
+  Subscription add(const std::vector<service::ReadPosition>& partitions, std::function<void()> woken);
   void on_decided(const Entry& entry);
   void wake_all();
 
@@ -39,15 +39,15 @@ class PartitionWaiters : public std::enable_shared_from_this<PartitionWaiters> {
     bool wakes_all = false;
   };
 
-  void note(PartitionId part, bool wakes_all);
+  void note(PartitionId partition, bool wakes_all);
   void queue(Waiter& waiter);
   void take_turn_soon();
   void take_turn();
   void note_removed();
-  void look_at(PartitionId part);
+  void look_at(PartitionId partition);
 
   asio::io_context& io_;
-  const DecidedTopics logs_;
+  const DecidedTopics topics_;
   // A list lives as long as its partition, because a consumer comes back at once.
   std::unordered_map<PartitionId, WaitList> lists_;
   std::deque<PartitionId> noted_;

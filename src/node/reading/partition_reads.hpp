@@ -29,10 +29,10 @@ class PartitionReads {
 
   PartitionReads(asio::io_context& io, Engine& engine, const transport::ConnectionLimits& limits = {});
 
-  std::optional<service::PartitionBounds> span(PartitionId part) const;
-  void read(std::vector<service::ReadPosition> parts, const service::ReadLimits& limits, OnRead done);
-  void find_times(std::vector<service::TimeLookup> parts, OnTimes done);
-  Subscription wait(const std::vector<service::ReadPosition>& parts, std::function<void()> woken);
+  std::optional<service::PartitionBounds> span(PartitionId partition) const;
+  void read(std::vector<service::ReadPosition> partitions, const service::ReadLimits& limits, OnRead done);
+  void find_times(std::vector<service::TimeLookup> partitions, OnTimes done);
+  Subscription wait(const std::vector<service::ReadPosition>& partitions, std::function<void()> woken);
 
   void on_decided(const Entry& entry);
   void on_installed();
@@ -51,14 +51,14 @@ class PartitionReads {
 
   // This is a call of read() that has not begun yet.
   struct Request {
-    std::vector<service::ReadPosition> parts;
+    std::vector<service::ReadPosition> partitions;
     service::ReadLimits limits;
     OnRead done;
     bool has_waited = false;
   };
   // A plan says which of a request's partitions have batches to read, and whether that needs the disk.
   struct Plan {
-    std::vector<service::PartitionResult> parts;
+    std::vector<service::PartitionResult> partitions;
     std::vector<storage::WantedPartition> wants;
     // Each partition is read from one range (RT13).
     std::vector<state::StoredRange> ranges;
@@ -67,8 +67,8 @@ class PartitionReads {
     bool needs_disk = false;
   };
 
-  const state::Topics& logs() const { return engine_.replica().decided_state().logs(); }
-  service::PartitionBounds span_of(const state::Partition& part) const;
+  const state::Topics& topics() const { return engine_.replica().decided_state().logs(); }
+  service::PartitionBounds span_of(const state::Partition& partition) const;
   void after_step(std::function<void()> again);
   void search(std::vector<storage::WantedPartition> wants, const storage::BatchPicker::Limits& limits,
               OnPicked done);
@@ -76,16 +76,16 @@ class PartitionReads {
                          const storage::BatchPicker::Limits& limits, OnPicked done);
   void search_aborts(const std::shared_ptr<AbortSearch>& aborts, OnPicked done);
   void admit(Request request);
-  Plan plan_of(const std::vector<service::ReadPosition>& parts) const;
+  Plan plan_of(const std::vector<service::ReadPosition>& partitions) const;
   void read_within(ReadBudget& budget, Request request, Plan plan);
   void read_little_or_wait(Request request, Plan plan);
   void wait_for(ReadBudget& budget, Request request);
   // These two return nullopt if compaction has overtaken the search, which then has to be repeated (RT10).
   std::optional<service::ReadResult> finish_read(const Request& request, Plan plan,
-                                                storage::BatchPicker& picker) const;
-  std::optional<std::vector<service::OffsetAndTime>> finish_times(const std::vector<service::TimeLookup>& parts,
-                                                             std::vector<service::OffsetAndTime> times,
-                                                             storage::BatchPicker& picker);
+                                                 storage::BatchPicker& picker) const;
+  std::optional<std::vector<service::OffsetAndTime>> finish_times(
+      const std::vector<service::TimeLookup>& partitions, std::vector<service::OffsetAndTime> times,
+      storage::BatchPicker& picker);
 
   asio::io_context& io_;
   Engine& engine_;

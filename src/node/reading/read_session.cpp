@@ -17,18 +17,18 @@ const StepName read_step("read");
 
 // The id of a server-sent event has an offset for each partition. So a packet for text has fewer messages if
 // there are more partitions than this.
-constexpr std::size_t parts_in_short_id_max = 8;
+constexpr std::size_t partitions_in_short_id_max = 8;
 
 // Tails measures a turn in bytes. Batches and messages take time even if they are empty, so each counts as
 // this many additional bytes.
-constexpr std::size_t bytes_for_a_group = 256;
+constexpr std::size_t bytes_for_a_batch = 256;
 constexpr std::size_t bytes_for_a_message = 16;
 constexpr std::size_t cheap_steps_bytes_max = 32 * limits::kib;
 
-std::uint32_t count_messages_in(const StoredBatch& group) {
-  if (!group.is_record_batch) return group.count;
-  const auto header = records::read_header(group.bytes.span());
-  return header ? header->count : group.count;
+std::uint32_t count_messages_in(const StoredBatch& batch) {
+  if (!batch.is_record_batch) return batch.count;
+  const auto header = records::read_header(batch.bytes.span());
+  return header ? header->count : batch.count;
 }
 
 }  // namespace
@@ -66,7 +66,7 @@ bool ReadSession::needs_leader() const {
   if (request_.local) return false;
   const bool names_offsets = !request_.from || request_.from->kind == ReadFrom::Kind::offset;
   if (!request_.follow || !request_.log_id || !names_offsets) return true;
-  return refuse_log(service_.logs()->logs().find(request_.log)).has_value();
+  return refuse_topic(service_.logs()->logs().find(request_.log)).has_value();
 }
 
 // A read of the latest store waits until this member has all committed entries, so it confirms the topics,
@@ -74,8 +74,8 @@ bool ReadSession::needs_leader() const {
 void ReadSession::fetch_committed_offsets() {
   using Found = std::optional<state::ConsumerGroup>;
   auto look = [name = request_.reader](const state::Store& store) {
-    const state::ConsumerGroup* reader = store.readers().find(name);
-    return reader != nullptr ? Found(*reader) : Found();
+    const state::ConsumerGroup* group = store.readers().find(name);
+    return group != nullptr ? Found(*group) : Found();
   };
   auto done = while_running([this](const tl::expected<Found, ErrorAnswer>& found) {
     if (!found) return fail(found.error());
@@ -88,10 +88,10 @@ void ReadSession::fetch_committed_offsets() {
 }
 
 void ReadSession::begin(const state::ConsumerGroup* committed) {
-  const state::Topic* log = service_.logs()->logs().find(request_.log);
-  if (const auto error = refuse_log(log)) return fail(*error);
-  log_ = log->id;
-  add_cursors(*log);
+  const state::Topic* topic = service_.logs()->logs().find(request_.log);
+  if (const auto error = refuse_topic(topic)) return fail(*error);
+  topic_ = topic->id;
+  add_cursors(*topic);
   const auto& from = request_.from;
   if (from && from->kind == ReadFrom::Kind::last) return begin_with_last(from->value);
   if (from && from->kind == ReadFrom::Kind::time) {
@@ -103,8 +103,8 @@ void ReadSession::begin(const state::ConsumerGroup* committed) {
     std::optional<Offset> named;
     if (from) named = from->kind == ReadFrom::Kind::end ? cursor.end : from->value;
     if (at < request_.offsets.size()) named = request_.offsets[at];
-    if (const auto* place = committed != nullptr ? committed->find(cursor.part) : nullptr)
-      named = place->next;
+    if (const auto* stored = committed != nullptr ? committed->find(cursor.partition) : nullptr)
+      named = stored->next;
     if (!named) continue;
     const Offset oldest = std::exchange(cursor.next, *named);
     cursor.is_named = true;
@@ -113,32 +113,32 @@ void ReadSession::begin(const state::ConsumerGroup* committed) {
   begin_sending();
 }
 
-std::optional<ErrorAnswer> ReadSession::refuse_log(const state::Topic* log) const {
-  if (log == nullptr) return service_.logs()->no_such_log(request_.log, grant_);
-  if (request_.log_id.value_or(log->id) != log->id) {
+std::optional<ErrorAnswer> ReadSession::refuse_topic(const state::Topic* topic) const {
+  if (topic == nullptr) return service_.logs()->no_such_topic(request_.log, grant_);
+  if (request_.log_id.value_or(topic->id) != topic->id) {
     return refusal(ErrorCode::no_log,
-                   "the topic " + log->name + " was removed, and another one has its name now",
+                   "the topic " + topic->name + " was removed, and another one has its name now",
                    "read the new one from its beginning: the offsets of the old one mean nothing there");
   }
-  const std::size_t parts = log->parts.size();
-  if (request_.part && *request_.part >= parts) {
+  const std::size_t partitions = topic->partitions.size();
+  if (request_.part && *request_.part >= partitions) {
     return refusal(ErrorCode::no_log,
-                   "the topic " + log->name + " has no partition " + std::to_string(*request_.part),
-                   "its partitions are 0 to " + std::to_string(parts - 1));
+                   "the topic " + topic->name + " has no partition " + std::to_string(*request_.part),
+                   "its partitions are 0 to " + std::to_string(partitions - 1));
   }
   const bool is_offset =
       request_.from && request_.from->kind == ReadFrom::Kind::offset && request_.from->value > 0;
-  if (is_offset && !request_.part && parts > 1) {
+  if (is_offset && !request_.part && partitions > 1) {
     return refusal(ErrorCode::bad_packet,
-                   "the topic " + log->name + " has " + std::to_string(parts) +
+                   "the topic " + topic->name + " has " + std::to_string(partitions) +
                        " partitions, and each has offsets of its own",
                    "name the partition that the offset is of, or give an offset for each partition");
   }
-  if (!request_.before.empty() && request_.before.size() != (request_.part ? 1 : parts)) {
+  if (!request_.before.empty() && request_.before.size() != (request_.part ? 1 : partitions)) {
     return refusal(ErrorCode::bad_packet, "before has the wrong number of offsets",
                    "send one offset for each partition that is read");
   }
-  if (request_.offsets.size() > (request_.part ? 1 : parts)) {
+  if (request_.offsets.size() > (request_.part ? 1 : partitions)) {
     return refusal(ErrorCode::bad_packet, "there are more offsets than partitions to read",
                    "send one offset for each partition that is read");
   }
@@ -147,20 +147,20 @@ std::optional<ErrorAnswer> ReadSession::refuse_log(const state::Topic* log) cons
 
 // Returns true if only markers and aborted records were dropped after the cursor (TX22).
 bool ReadSession::has_missed_nothing(const Cursor& cursor, Offset first_kept) const {
-  const state::Partition* part = service_.logs()->logs().find(cursor.part);
-  return !request_.uncommitted && part != nullptr && cursor.next >= part->deleted_end(first_kept);
+  const state::Partition* partition = service_.logs()->logs().find(cursor.partition);
+  return !request_.uncommitted && partition != nullptr && cursor.next >= partition->deleted_end(first_kept);
 }
 
 // Adds a cursor at the oldest message of each requested partition that has none yet.
-void ReadSession::add_cursors(const state::Topic& log) {
-  const std::size_t end = request_.part ? *request_.part + 1 : log.parts.size();
+void ReadSession::add_cursors(const state::Topic& topic) {
+  const std::size_t end = request_.part ? *request_.part + 1 : topic.partitions.size();
   for (std::size_t number = request_.part.value_or(0) + cursors_.size(); number < end; ++number) {
-    const service::PartitionBounds span =
-        service_.logs()->span(log.parts[number], grant_).value_or(service::PartitionBounds{});
-    Offset upto = span.end(isolation());
+    const service::PartitionBounds bounds =
+        service_.logs()->span(topic.partitions[number], grant_).value_or(service::PartitionBounds{});
+    Offset upto = bounds.end(isolation());
     if (cursors_.size() < request_.before.size())
-      upto = std::min(upto, std::max(span.first, request_.before[cursors_.size()]));
-    cursors_.push_back({log.parts[number], static_cast<std::uint32_t>(number), span.first, upto});
+      upto = std::min(upto, std::max(bounds.first, request_.before[cursors_.size()]));
+    cursors_.push_back({topic.partitions[number], static_cast<std::uint32_t>(number), bounds.first, upto});
   }
 }
 
@@ -168,9 +168,9 @@ void ReadSession::begin_with_last(std::uint64_t count) {
   bool has_holes = service_.logs()->transactions().was_ever_used();
   for (Cursor& cursor : cursors_) {
     cursor.reach = count;
-    const state::Partition& part = *service_.logs()->logs().find(cursor.part);
-    cursor.last_end = request_.uncommitted ? cursor.end : std::min(cursor.end, part.committed_end());
-    has_holes = has_holes || part.first < part.copied_end();
+    const state::Partition& partition = *service_.logs()->logs().find(cursor.partition);
+    cursor.last_end = request_.uncommitted ? cursor.end : std::min(cursor.end, partition.committed_end());
+    has_holes = has_holes || partition.first < partition.copied_end();
   }
   go_to_last();
   std::uint64_t offsets = 0;
@@ -183,11 +183,13 @@ void ReadSession::begin_with_last(std::uint64_t count) {
 
 void ReadSession::go_to_last() {
   for (Cursor& cursor : cursors_) {
-    const Offset oldest = service_.logs()->span(cursor.part, grant_).value_or(service::PartitionBounds{}).first;
+    const Offset oldest =
+        service_.logs()->span(cursor.partition, grant_).value_or(service::PartitionBounds{}).first;
     // The next read reports a topic that has been removed.
-    const state::Partition* part = service_.logs()->logs().find(cursor.part);
-    if (part != nullptr) cursor.next = std::max(oldest, part->gaps.go_back(cursor.last_end, cursor.reach));
-    cursor.has_older = part != nullptr && cursor.next > oldest;
+    const state::Partition* partition = service_.logs()->logs().find(cursor.partition);
+    if (partition != nullptr)
+      cursor.next = std::max(oldest, partition->gaps.go_back(cursor.last_end, cursor.reach));
+    cursor.has_older = partition != nullptr && cursor.next > oldest;
     cursor.counted = 0;
   }
 }
@@ -213,8 +215,9 @@ void ReadSession::on_counted() {
 std::uint64_t ReadSession::removals() const {
   std::uint64_t sum = 0;
   for (const Cursor& cursor : cursors_) {
-    if (const state::Partition* part = service_.logs()->logs().find(cursor.part))
-      sum += part->first + part->new_copy.end + part->old_copy.end + number(part->old_copy.id);
+    if (const state::Partition* partition = service_.logs()->logs().find(cursor.partition))
+      sum += partition->first + partition->new_copy.end + partition->old_copy.end +
+             number(partition->old_copy.id);
   }
   return sum;
 }
@@ -222,10 +225,10 @@ std::uint64_t ReadSession::removals() const {
 // If counted messages were removed meanwhile, too many others have been skipped.
 void ReadSession::on_skipped() {
   constexpr int recounts_max = 3;
-  groups_ = {};
+  batches_ = {};
   release_batch();
   if (removals() == removals_at_count_ || ++recounts_ > recounts_max) return begin_sending();
-  if (service_.logs()->logs().find(log_) == nullptr) return fail_removed();
+  if (service_.logs()->logs().find(topic_) == nullptr) return fail_removed();
   cursors_.clear();
   begin(nullptr);
 }
@@ -244,15 +247,15 @@ void ReadSession::pass(Cursor& cursor, Offset first, std::uint64_t count) {
 }
 
 // A compacted batch has fewer messages than offsets. It is decompressed only if just some of its messages count.
-void ReadSession::pass(Cursor& cursor, StoredBatch group) {
-  sent_bytes_ += group.bytes.size();
-  const Offset first = std::max(group.offset, cursor.next);
-  const std::uint64_t offsets = std::min(group.next(), cursor.end) - first;
-  const std::uint32_t messages = count_messages_in(group);
-  if (messages == group.count) return pass(cursor, first, offsets);
-  if (offsets == group.count && (phase_ == Phase::counting || messages <= to_skip_))
-    return pass(cursor, group.next() - messages, messages);
-  groups_.add(std::move(group), cursor.number, first);
+void ReadSession::pass(Cursor& cursor, StoredBatch batch) {
+  sent_bytes_ += batch.bytes.size();
+  const Offset first = std::max(batch.offset, cursor.next);
+  const std::uint64_t offsets = std::min(batch.next(), cursor.end) - first;
+  const std::uint32_t messages = count_messages_in(batch);
+  if (messages == batch.count) return pass(cursor, first, offsets);
+  if (offsets == batch.count && (phase_ == Phase::counting || messages <= to_skip_))
+    return pass(cursor, batch.next() - messages, messages);
+  batches_.add(std::move(batch), cursor.number, first);
 }
 
 // The client learns its position at once. If this member dies before the first message, the client can resume
@@ -266,17 +269,17 @@ void ReadSession::begin_sending() {
 }
 
 void ReadSession::find_time() {
-  std::vector<service::TimeLookup> parts;
-  for (const Cursor& cursor : cursors_) parts.push_back({cursor.part, request_.from->value});
+  std::vector<service::TimeLookup> partitions;
+  for (const Cursor& cursor : cursors_) partitions.push_back({cursor.partition, request_.from->value});
   pause_ = Pause::for_callback;
   auto done = while_running([this](const auto& times) { times ? on_times(*times) : fail(times.error()); });
-  service_.logs()->find_times(std::move(parts), grant_, std::move(done));
+  service_.logs()->find_times(std::move(partitions), grant_, std::move(done));
 }
 
 void ReadSession::on_times(const std::vector<service::OffsetAndTime>& times) {
   for (std::size_t at = 0; at < times.size(); ++at) {
-    if (times[at].fault == service::ReadError::unknown) return fail_removed();
-    if (times[at].fault == service::ReadError::unreadable) return wait_for_repair("an entry is damaged");
+    if (times[at].error == service::ReadError::unknown) return fail_removed();
+    if (times[at].error == service::ReadError::unreadable) return wait_for_repair("an entry is damaged");
     cursors_[at].next = times[at].offset;
   }
   repaired_by_.reset();
@@ -299,14 +302,14 @@ bool ReadSession::send_piece() {
 }
 
 void ReadSession::step() {
-  if (groups_.empty()) lease_.reset();
+  if (batches_.empty()) lease_.reset();
   if (phase_ == Phase::finding_time) {
     find_time();
   } else if (phase_ == Phase::skipping && to_skip_ == 0) {
     on_skipped();
   } else if (phase_ == Phase::sending && request_.limit && sent_count_ >= *request_.limit) {
     end("limit");
-  } else if (!groups_.empty()) {
+  } else if (!batches_.empty()) {
     make_piece();
   } else if (!notice_changes()) {
     std::exchange(was_woken_, false) || has_unread() ? read() : on_all_read();
@@ -326,7 +329,7 @@ void ReadSession::on_all_read() {
 
 void ReadSession::wait_for_messages() {
   pause_ = Pause::for_messages;
-  list_parts_to_read();
+  list_partitions_to_read();
   // The session owns the handle, so the callback cannot outlive it.
   waiting_ = service_.logs()->wait(to_read_, grant_, [this] {
     was_woken_ = true;
@@ -338,10 +341,10 @@ void ReadSession::wait_for_messages() {
 bool ReadSession::notice_changes() {
   // A session that follows one partition learns of the removal from its next read.
   if (is_following() && request_.part) return false;
-  const state::Topic* log = service_.logs()->logs().find(log_);
-  if (log == nullptr) return fail_removed(), true;
-  if (!is_following() || log->parts.size() == cursors_.size()) return false;
-  add_cursors(*log);
+  const state::Topic* topic = service_.logs()->logs().find(topic_);
+  if (topic == nullptr) return fail_removed(), true;
+  if (!is_following() || topic->partitions.size() == cursors_.size()) return false;
+  add_cursors(*topic);
   send_place();
   go_on();
   return true;
@@ -349,24 +352,24 @@ bool ReadSession::notice_changes() {
 
 // A following session reads all partitions, because one that was at its end a moment ago may now have a
 // message that precedes those of the others.
-void ReadSession::list_parts_to_read() {
+void ReadSession::list_partitions_to_read() {
   to_read_.clear();
   for (const Cursor& cursor : cursors_) {
     if (is_following() || cursor.next < cursor.end)
-      to_read_.push_back({.part = cursor.part, .offset = cursor.next, .isolation = isolation()});
+      to_read_.push_back({.partition = cursor.partition, .offset = cursor.next, .isolation = isolation()});
   }
 }
 
-ReadSession::Cursor& ReadSession::cursor_of(PartitionId part) {
-  return *std::ranges::find(cursors_, part, &Cursor::part);
+ReadSession::Cursor& ReadSession::cursor_of(PartitionId partition) {
+  return *std::ranges::find(cursors_, partition, &Cursor::partition);
 }
 
 void ReadSession::read() {
   pause_ = Pause::for_callback;
-  list_parts_to_read();
+  list_partitions_to_read();
   const service::ReadLimits bounds{
       .bytes_max = std::min(limits::messages_answer_bytes_max, reader_->share()),
-      .groups_max = BatchQueue::groups_max(reader_->forms()),
+      .batches_max = BatchQueue::batches_max(reader_->forms()),
       .wants_runs = true,
       .is_gone = [this, weak = weak_from_this()] { return weak.expired() || is_done(); }};
   auto done = while_running([this](tl::expected<service::ReadResult, ErrorAnswer> answer) {
@@ -381,35 +384,35 @@ void ReadSession::on_read(service::ReadResult read) {
   if (notice_changes()) return;
   bool is_damaged = false;
   for (std::size_t at = 0; at < to_read_.size(); ++at) {
-    const service::PartitionResult& part = read.parts[at];
-    Cursor& cursor = cursor_of(to_read_[at].part);
-    if (part.fault == service::ReadError::unknown) return fail_removed();
-    if (is_following()) cursor.end = part.span.end(isolation());
+    const service::PartitionResult& partition = read.partitions[at];
+    Cursor& cursor = cursor_of(to_read_[at].partition);
+    if (partition.error == service::ReadError::unknown) return fail_removed();
+    if (is_following()) cursor.end = partition.bounds.end(isolation());
     if (!is_following() && reads_to_end()) keep_up_with_compaction(cursor);
-    if (part.fault == service::ReadError::dropped) {
-      if ((cursor.is_named || sent_count_ > 0) && !has_missed_nothing(cursor, part.span.first))
-        return fail_dropped(cursor, part.span.first);
-      cursor.next = part.span.first;
+    if (partition.error == service::ReadError::dropped) {
+      if ((cursor.is_named || sent_count_ > 0) && !has_missed_nothing(cursor, partition.bounds.first))
+        return fail_dropped(cursor, partition.bounds.first);
+      cursor.next = partition.bounds.first;
       has_passed_ = has_passed_ || cursor.is_named;
       return go_on();
     }
-    is_damaged = is_damaged || part.fault == service::ReadError::unreadable;
+    is_damaged = is_damaged || partition.error == service::ReadError::unreadable;
     // Only a gap follows the cursor (LG13).
-    if (read.groups.empty() && part.fault == service::ReadError::none)
-      cursor.next = std::max(cursor.next, std::min(part.next, cursor.end));
+    if (read.batches.empty() && partition.error == service::ReadError::none)
+      cursor.next = std::max(cursor.next, std::min(partition.next, cursor.end));
   }
   // Batches of other partitions may follow the damaged entry, and would overtake its messages.
-  if (is_damaged && (read.groups.empty() || to_read_.size() > 1)) return wait_for_repair(read.damage);
+  if (is_damaged && (read.batches.empty() || to_read_.size() > 1)) return wait_for_repair(read.damage);
   repaired_by_.reset();
-  sent_bytes_ += (to_read_.size() + read.groups.size()) * bytes_for_a_group;
-  for (StoredBatch& group : read.groups) {
-    take(std::move(group));
+  sent_bytes_ += (to_read_.size() + read.batches.size()) * bytes_for_a_batch;
+  for (StoredBatch& batch : read.batches) {
+    take(std::move(batch));
     if (phase_ == Phase::skipping && to_skip_ == 0) return on_skipped();
     // The later batches must not overtake one that has to be decompressed, so they are read again.
-    if (phase_ != Phase::sending && !groups_.empty()) break;
+    if (phase_ != Phase::sending && !batches_.empty()) break;
   }
   lease_ = std::move(read.lease);
-  reader_->hold(groups_.held_bytes());
+  reader_->hold(batches_.held_bytes());
   go_on();
 }
 
@@ -420,28 +423,29 @@ bool ReadSession::reads_to_end() const {
 // A pass that has overtaken the read may have removed a value whose successor lies after the read's end. The read then goes
 // on to the end of that pass, so that it misses no key (RT23).
 void ReadSession::keep_up_with_compaction(Cursor& cursor) const {
-  const state::Partition* part = service_.logs()->logs().find(cursor.part);
-  if (part != nullptr && cursor.next < part->copied_end()) cursor.end = std::max(cursor.end, part->pass_end);
+  const state::Partition* partition = service_.logs()->logs().find(cursor.partition);
+  if (partition != nullptr && cursor.next < partition->copied_end())
+    cursor.end = std::max(cursor.end, partition->pass_end);
 }
 
-void ReadSession::take(StoredBatch group) {
-  Cursor& cursor = cursor_of(group.part);
-  const Offset first = std::max(group.offset, cursor.next);
+void ReadSession::take(StoredBatch batch) {
+  Cursor& cursor = cursor_of(batch.part);
+  const Offset first = std::max(batch.offset, cursor.next);
   if (first >= cursor.end) {
     // The batch was appended after the session began. Every earlier offset of the partition is in the queue,
     // or in a gap.
-    if (groups_.empty()) cursor.next = std::max(cursor.next, cursor.end);
+    if (batches_.empty()) cursor.next = std::max(cursor.next, cursor.end);
     return;
   }
-  if (!records::has_messages(group)) {
+  if (!records::has_messages(batch)) {
     // The cursor must not overtake queued messages. If no later message moves it, the next read does.
-    if (!groups_.empty()) return;
-    cursor.next = group.next();
+    if (!batches_.empty()) return;
+    cursor.next = batch.next();
     has_passed_ = true;
     return;
   }
-  if (phase_ != Phase::sending) return pass(cursor, std::move(group));
-  groups_.add(std::move(group), cursor.number, first);
+  if (phase_ != Phase::sending) return pass(cursor, std::move(batch));
+  batches_.add(std::move(batch), cursor.number, first);
 }
 
 // The timeout starts again after each successful read, because a damaged range is repaired in chunks (S6). A
@@ -466,7 +470,7 @@ void ReadSession::go_on() {
 
 BatchQueue::Room ReadSession::room() const {
   std::uint64_t count = limits::messages_answer_count_max;
-  if (reader_->writes_text()) count /= 1 + (cursors_.size() - 1) / parts_in_short_id_max;
+  if (reader_->writes_text()) count /= 1 + (cursors_.size() - 1) / partitions_in_short_id_max;
   if (request_.limit && phase_ == Phase::sending) count = std::min(count, *request_.limit - sent_count_);
   const std::size_t bytes = reader_->writes_text() ? text_piece_bytes_max : limits::messages_answer_bytes_max;
   return {static_cast<std::uint32_t>(count), std::min(bytes, reader_->share()), reader_->forms()};
@@ -474,16 +478,16 @@ BatchQueue::Room ReadSession::room() const {
 
 void ReadSession::make_piece() {
   const BatchQueue::Room room = this->room();
-  const Cost cost = groups_.cost(room);
-  if (service_.workers().takes_at_once(cost)) return send(groups_.take(room));
+  const Cost cost = batches_.cost(room);
+  if (service_.workers().takes_at_once(cost)) return send(batches_.take(room));
   pause_ = Pause::for_callback;
   if (!reserve_memory(cost)) return;
-  auto work = [groups = std::exchange(groups_, {}), room]() mutable {
-    LogMessages messages = groups.take(room);
-    return std::pair(std::move(groups), std::move(messages));
+  auto work = [batches = std::exchange(batches_, {}), room]() mutable {
+    LogMessages messages = batches.take(room);
+    return std::pair(std::move(batches), std::move(messages));
   };
   auto done = while_running([this](std::pair<BatchQueue, LogMessages> made) {
-    groups_ = std::move(made.first);
+    batches_ = std::move(made.first);
     send(std::move(made.second));
   });
   auto is_gone = [this, weak = weak_from_this()] { return weak.expired() || is_done(); };
@@ -494,7 +498,7 @@ void ReadSession::send(LogMessages messages) {
   share_batch();
   for (const MessageRun& run : messages.runs) {
     Cursor& cursor = cursors_[run.part - cursors_.front().number];
-    sent_bytes_ += bytes_for_a_group + run.count * bytes_for_a_message;
+    sent_bytes_ += bytes_for_a_batch + run.count * bytes_for_a_message;
     if (phase_ == Phase::sending) {
       cursor.next = run.offset + run.count;
       sent_count_ += run.count;
@@ -505,7 +509,7 @@ void ReadSession::send(LogMessages messages) {
   for (const Bytes& piece : messages.body) sent_bytes_ += piece.size();
   if (phase_ != Phase::sending) return go_on();
   last_sent_ = Clock::now();
-  reader_->hold(groups_.held_bytes());
+  reader_->hold(batches_.held_bytes());
   reader_->add(Packet(std::move(messages)));
   go_on();
 }
@@ -521,7 +525,7 @@ void ReadSession::keep_alive() {
 }
 
 ReadPlace ReadSession::place() const {
-  ReadPlace place{log_, {}};
+  ReadPlace place{topic_, {}};
   for (const Cursor& cursor : cursors_) place.next.push_back(cursor.next);
   const Packet leader = service_.leader();
   if (const auto* known = std::get_if<LeaderAnswer>(&leader)) place.leader = known->leader;
@@ -566,7 +570,7 @@ void ReadSession::fail_removed() {
 
 void ReadSession::abandon() {
   phase_ = Phase::done;
-  groups_ = {};
+  batches_ = {};
   release_batch();
   lease_.reset();
   waiting_.reset();

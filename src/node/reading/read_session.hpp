@@ -50,7 +50,7 @@ class ReadSession : public LogSession, public std::enable_shared_from_this<ReadS
   enum class Phase { asking, finding_time, counting, skipping, sending, done };
   enum class Pause { none, for_callback, for_messages, for_repair };
   struct Cursor {
-    PartitionId part{};
+    PartitionId partition{};
     std::uint32_t number = 0;
     Offset next = 0;
     // The partition ended here when the session began. A following session updates it with each read.
@@ -76,16 +76,16 @@ class ReadSession : public LogSession, public std::enable_shared_from_this<ReadS
   void fetch_committed_offsets();
   // `committed` is null unless the request names a consumer group that exists.
   void begin(const state::ConsumerGroup* committed);
-  std::optional<ErrorAnswer> refuse_log(const state::Topic* log) const;
+  std::optional<ErrorAnswer> refuse_topic(const state::Topic* topic) const;
   bool has_missed_nothing(const Cursor& cursor, Offset first_kept) const;
-  void add_cursors(const state::Topic& log);
+  void add_cursors(const state::Topic& topic);
   void begin_with_last(std::uint64_t count);
   void go_to_last();
   void on_counted();
   std::uint64_t removals() const;
   void on_skipped();
   void pass(Cursor& cursor, Offset first, std::uint64_t count);
-  void pass(Cursor& cursor, StoredBatch group);
+  void pass(Cursor& cursor, StoredBatch batch);
   void begin_sending();
   void find_time();
   void on_times(const std::vector<service::OffsetAndTime>& times);
@@ -99,13 +99,13 @@ class ReadSession : public LogSession, public std::enable_shared_from_this<ReadS
   void on_all_read();
   void wait_for_messages();
   bool notice_changes();
-  void list_parts_to_read();
-  Cursor& cursor_of(PartitionId part);
+  void list_partitions_to_read();
+  Cursor& cursor_of(PartitionId partition);
   void read();
   void on_read(service::ReadResult read);
   bool reads_to_end() const;
   void keep_up_with_compaction(Cursor& cursor) const;
-  void take(StoredBatch group);
+  void take(StoredBatch batch);
   void wait_for_repair(const std::string& damage);
   void go_on();
   BatchQueue::Room room() const;
@@ -126,12 +126,12 @@ class ReadSession : public LogSession, public std::enable_shared_from_this<ReadS
   const std::shared_ptr<DecompressedBatches> decompressed_;
   Phase phase_ = Phase::asking;
   Pause pause_ = Pause::for_callback;
-  TopicId log_ = no_log_id;
+  TopicId topic_ = no_log_id;
   // The cursors are ordered by partition number.
   std::vector<Cursor> cursors_;
   // The last read or wait has named these partitions.
   std::vector<service::ReadPosition> to_read_;
-  BatchQueue groups_;
+  BatchQueue batches_;
   // The session has reserved memory to decompress the queue's batches, or holds the first of them since that time.
   transport::Semaphore::Permit reserved_;
   DecompressedBatches::BatchPtr batch_;

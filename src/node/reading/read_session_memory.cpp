@@ -8,18 +8,18 @@ namespace bellwether::node {
 // batches, too, and those that far exceed its share are read again later. A half-sent record batch stays, and
 // so does its lease, because it would have to be decompressed again for each packet.
 void ReadSession::release_memory() {
-  if (groups_.has_unpacked()) return;
+  if (batches_.has_unpacked()) return;
   lease_.reset();
-  if (groups_.held_bytes() / 3 <= reader_->share()) return;
-  groups_ = {};
+  if (batches_.held_bytes() / 3 <= reader_->share()) return;
+  batches_ = {};
   reader_->hold(0);
 }
 
 // Returns false if the session has to wait. Uncompressed batches need no memory beyond their read's.
 bool ReadSession::reserve_memory(const Cost& cost) {
-  if (batch_ || cost.bytes <= groups_.held_bytes()) return true;
-  if (const auto known = decompressed_->find(groups_.front())) {
-    groups_.use_shared(known->messages);
+  if (batch_ || cost.bytes <= batches_.held_bytes()) return true;
+  if (const auto known = decompressed_->find(batches_.front())) {
+    batches_.use_shared(known->messages);
     share_batch();
     return true;
   }
@@ -29,12 +29,12 @@ bool ReadSession::reserve_memory(const Cost& cost) {
 
 // Exchanges the reservation for what the queue really holds.
 void ReadSession::share_batch() {
-  if (!groups_.has_unpacked()) {
+  if (!batches_.has_unpacked()) {
     release_batch();
-  } else if (!batch_ && (reserved_ || decompressed_->find(groups_.front()))) {
-    batch_ = decompressed_->share(groups_.front(), groups_.unpacked());
+  } else if (!batch_ && (reserved_ || decompressed_->find(batches_.front()))) {
+    batch_ = decompressed_->share(batches_.front(), batches_.unpacked());
     batch_since_ = Clock::now();
-    groups_.use_shared(batch_->messages);
+    batches_.use_shared(batch_->messages);
   }
   reserved_.reset();
 }
@@ -44,7 +44,7 @@ void ReadSession::release_batch() {
   constexpr std::size_t freed_at_once_bytes_max = 4 * limits::mib;
   reserved_.reset();
   if (!batch_) return;
-  groups_.use_shared(nullptr);
+  batches_.use_shared(nullptr);
   auto messages = std::exchange(batch_, nullptr)->messages;
   if (messages->bytes() <= freed_at_once_bytes_max) return;
   service_.workers().put_aside([last = std::move(messages)]() mutable { return last.reset(), true; },

@@ -61,11 +61,11 @@ void DiskWatch::log_cleaning(std::uint64_t used_bytes, Clock::time_point now) {
 }
 
 DiskWatch::Sizes DiskWatch::take_sizes() const {
-  const state::Topics& logs = replica_.decided_state().logs();
-  Sizes sizes{Clock::now(), {{messages_log, logs.messages().bytes}}};
-  for (const state::PartitionTable::Run& run : logs.partitions().runs()) {
-    std::uint64_t& bytes = sizes.appended_bytes[run.partitions.front().log];
-    for (const state::Partition& part : run.partitions) bytes += part.bytes;
+  const state::Topics& topics = replica_.decided_state().logs();
+  Sizes sizes{Clock::now(), {{messages_log, topics.messages().bytes}}};
+  for (const state::PartitionTable::Run& run : topics.partitions().runs()) {
+    std::uint64_t& bytes = sizes.appended_bytes[run.partitions.front().topic_id];
+    for (const state::Partition& partition : run.partitions) bytes += partition.bytes;
   }
   return sizes;
 }

@@ -33,8 +33,8 @@ class TopicCensus {
   };
 
   // Looks once at each part, and at no reader. `stored` is in the order of the topics' names.
-  TopicCensus(const state::Topics& logs, state::ConsumerGroups readers, const View& view,
-            std::vector<Stored> stored = {});
+  TopicCensus(const state::Topics& topics, state::ConsumerGroups groups, const View& view,
+              std::vector<Stored> stored = {});
 
   Cost cost() const;
   std::string text() const;
@@ -42,19 +42,19 @@ class TopicCensus {
  private:
   using Topic = state::TopicsView::Topic;
   struct Lag {
-    std::string_view reader;
-    std::string_view log;
+    std::string_view group;
+    std::string_view topic;
     std::uint64_t messages = 0;
     std::uint32_t members = 0;
   };
 
-  std::vector<const Topic*> busiest_logs() const;
+  std::vector<const Topic*> busiest_topics() const;
   using Measure = decltype(&state::TopicsView::Lags::of);
   std::vector<Lag> greatest_lags(Measure measure) const;
   void add_stored(metrics::Exposition& exposition, const std::vector<const Topic*>& busiest) const;
 
   state::TopicsView view_;
-  state::ConsumerGroups readers_;
+  state::ConsumerGroups groups_;
   std::vector<Stored> stored_;
 };
 using LogCensus = TopicCensus;

@@ -24,16 +24,17 @@ void RetentionWatch::add_to(StatusAnswer& status) const {
 
 void RetentionWatch::look() {
   constexpr std::size_t named_max = 5;
-  const state::Topics& topics = logs_.logs();
-  const auto is_cut = [&](PartitionId part) {
-    return logs_.span(part, service::own_work).value_or(service::PartitionBounds()).first > topics.find(part)->first;
+  const state::Topics& topics = topics_.logs();
+  const auto is_cut = [&](PartitionId partition) {
+    return topics_.span(partition, service::own_work).value_or(service::PartitionBounds()).first >
+           topics.find(partition)->first;
   };
   cut_.clear();
   names_.clear();
   std::erase_if(warned_, [&](TopicId id) { return topics.find(id) == nullptr; });
   for (const auto& [name, topic] : topics.all()) {
     const bool has_retention = topic.retain_ms > 0 || topic.policy.retain_bytes;
-    if (!has_retention || topic.policy.compacts || std::ranges::none_of(topic.parts, is_cut)) continue;
+    if (!has_retention || topic.policy.compacts || std::ranges::none_of(topic.partitions, is_cut)) continue;
     if (cut_.size() < named_max) names_ += (cut_.empty() ? "the topic " : ", ") + name;
     cut_.insert(topic.id);
     if (warned_.insert(topic.id).second) log::warn(warning_about_cut("the topic " + name));

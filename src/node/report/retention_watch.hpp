@@ -15,8 +15,8 @@ namespace bellwether::node {
 
 class RetentionWatch {
  public:
-  RetentionWatch(asio::io_context& io, const service::TopicService& logs)
-      : logs_(logs), ticker_(io, std::chrono::seconds(1), [this] { look(); }) {}
+  RetentionWatch(asio::io_context& io, const service::TopicService& topics)
+      : topics_(topics), ticker_(io, std::chrono::seconds(1), [this] { look(); }) {}
 
   bool is_cut_short(TopicId topic) const { return cut_.contains(topic); }
   void add_to(StatusAnswer& status) const;
@@ -24,7 +24,7 @@ class RetentionWatch {
  private:
   void look();
 
-  const service::TopicService& logs_;
+  const service::TopicService& topics_;
   std::set<TopicId> cut_;
   std::set<TopicId> warned_;
   // This text lists the first few topics of cut_.

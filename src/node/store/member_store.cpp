@@ -46,11 +46,11 @@ bool MemberStore::is_too_old(const state::Store& copy) const {
   return more - less > engine_.replica().store_bytes_max();
 }
 
-std::optional<std::string_view> MemberStore::log_of(PartitionId part) const {
-  const state::Topics& logs = engine_.replica().decided_state().logs();
-  const state::Partition* found = logs.find(part);
+std::optional<std::string_view> MemberStore::topic_of(PartitionId partition) const {
+  const state::Topics& topics = engine_.replica().decided_state().logs();
+  const state::Partition* found = topics.find(partition);
   if (found == nullptr) return std::nullopt;
-  return logs.find(found->log)->name;
+  return topics.find(found->topic_id)->name;
 }
 
 void MemberStore::renew(const SessionId& session, OnRenewed done) {

@@ -51,7 +51,7 @@ class MemberStore : public service::StoreService {
   Subscription watch(KeyRange range, std::function<void()> changed) override {
     return watches_.add(std::move(range), std::move(changed));
   }
-  std::optional<std::string_view> log_of(PartitionId part) const override;
+  std::optional<std::string_view> topic_of(PartitionId partition) const override;
   Revision told_upto() const override { return watches_.told_upto(); }
   const state::Store* store_before_compaction() const override { return watches_.store_before_compaction(); }
 

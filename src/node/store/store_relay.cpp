@@ -60,13 +60,15 @@ void StoreRelay::on_answer(Group group, const Packet& answer) {
   const auto* ran = std::get_if<Ran>(&answer);
   if (ran == nullptr) {
     ErrorAnswer error = std::get<ErrorAnswer>(answer);
-    const bool is_for_readers = group.front().goes_alone;
-    if (error.code == ErrorCode::unknown_type || (is_for_readers && error.code == ErrorCode::bad_packet)) {
+    const bool is_for_consumer_groups = group.front().goes_alone;
+    if (error.code == ErrorCode::unknown_type ||
+        (is_for_consumer_groups && error.code == ErrorCode::bad_packet)) {
       const auto leader = leader_info(engine_.replica());
       const std::string name = leader ? names_of({*leader}) + ", which leads," : "the member that leads";
-      error = refusal(ErrorCode::version,
-                      name + " runs an older release, which has no " + (is_for_readers ? "readers" : "store"),
-                      "install the same release on all members");
+      error = refusal(
+          ErrorCode::version,
+          name + " runs an older release, which has no " + (is_for_consumer_groups ? "readers" : "store"),
+          "install the same release on all members");
     }
     for (const Call& call : group) call.done(tl::unexpected(error));
     return;

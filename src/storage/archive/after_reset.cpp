@@ -46,8 +46,8 @@ void lower_cut(Cut& cut, const state::Tables& after) {
   std::map<PartitionId, Offset> ends{{messages_part, after.next_offset()}};
   for (const auto& [id, next] : after.logs().next_offsets()) {
     ends[id] = next - state::offsets_passed_over;
-    const state::Partition& part = *after.logs().find(id);
-    for (const state::Generation& copy : {part.new_copy, part.old_copy}) {
+    const state::Partition& partition = *after.logs().find(id);
+    for (const state::Generation& copy : {partition.new_copy, partition.old_copy}) {
       if (copy.exists()) ends[copy.id] = copy.end;
     }
   }

@@ -44,9 +44,9 @@ void Cut::raise_to(const Cut& other) {
   raise_offsets(dropped, other.dropped);
 }
 
-Offset offset_in(const state::NextOffsets& offsets, PartitionId part) {
-  const auto found = std::ranges::lower_bound(offsets, std::pair(part, Offset{0}));
-  return found != offsets.end() && found->first == part ? found->second : 0;
+Offset offset_in(const state::NextOffsets& offsets, PartitionId partition) {
+  const auto found = std::ranges::lower_bound(offsets, std::pair(partition, Offset{0}));
+  return found != offsets.end() && found->first == partition ? found->second : 0;
 }
 
 void raise_offsets(state::NextOffsets& offsets, const state::NextOffsets& others) {
@@ -60,9 +60,9 @@ void raise_offsets(state::NextOffsets& offsets, const state::NextOffsets& others
   }
 }
 
-Offset first_live(const state::LiveTable& table, const Cut& cut, PartitionId part, Index index) {
-  const Offset dropped = offset_in(cut.dropped, txn::partition_of(part));
-  if (const state::LiveRange* range = table.find(part)) return std::max(range->first, dropped);
+Offset first_live(const state::LiveTable& table, const Cut& cut, PartitionId partition, Index index) {
+  const Offset dropped = offset_in(cut.dropped, txn::partition_of(partition));
+  if (const state::LiveRange* range = table.find(partition)) return std::max(range->first, dropped);
   // The partition may have been created after the table was made.
   if (index > table.index) return dropped;
   return std::numeric_limits<Offset>::max();

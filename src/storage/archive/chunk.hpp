@@ -23,12 +23,12 @@ struct Cut {
 };
 
 // Returns 0 if the partition is not listed.
-Offset offset_in(const state::NextOffsets& offsets, PartitionId part);
+Offset offset_in(const state::NextOffsets& offsets, PartitionId partition);
 void raise_offsets(state::NextOffsets& offsets, const state::NextOffsets& others);
 
 // Returns the first live offset of the partition in entries up to `index`. It is beyond all offsets if nothing
 // of the partition is live (RT1, RT2).
-Offset first_live(const state::LiveTable& table, const Cut& cut, PartitionId part, Index index);
+Offset first_live(const state::LiveTable& table, const Cut& cut, PartitionId partition, Index index);
 
 // Returns nullopt if the runs begin later.
 std::optional<Ballot> ballot_in(const Ballots& ballots, Index index);

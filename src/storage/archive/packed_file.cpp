@@ -24,8 +24,8 @@ Result<void> PackedWriter::add(const StoredBatch& batch) {
     if (auto written = write_section(std::exchange(block_, {}).bytes()); !written) return written;
   }
   put_batch(block_, batch);
-  Listed& listed = parts_[batch.part];
-  listed.line.part = batch.part;
+  Listed& listed = partitions_[batch.part];
+  listed.line.partition = batch.part;
   listed.line.add(batch.offset, batch.count, batch.bytes.size(), packed_header_bytes);
   note_in_list(listed.blocks, {file_.bytes, batch.next(), batch.time_ms});
   note_in_list(blocks_, {file_.bytes, batch.index, batch.time_ms});
@@ -36,7 +36,7 @@ Result<void> PackedWriter::add(const StoredBatch& batch) {
 
 state::NextOffsets PackedWriter::next_offsets() const {
   state::NextOffsets offsets;
-  for (const auto& [part, listed] : parts_) offsets.emplace_back(part, listed.line.next);
+  for (const auto& [partition, listed] : partitions_) offsets.emplace_back(partition, listed.line.next);
   return offsets;
 }
 
@@ -46,7 +46,7 @@ Result<PackedFile> PackedWriter::finish(Index to) {
   file_.blocks_end = file_.bytes;
   if (written) written = write_list(blocks_);
   Usage usage{.from = file_.from, .to = to, .lines = {}};
-  for (const auto& [part, listed] : parts_) {
+  for (const auto& [partition, listed] : partitions_) {
     usage.lines.emplace_back(listed.line).list_at = file_.bytes;
     if (written) written = write_list(listed.blocks);
   }

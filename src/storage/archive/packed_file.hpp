@@ -77,7 +77,7 @@ class PackedWriter {
   std::uint64_t written_back_bytes_ = 0;
   FieldWriter block_;
   std::vector<BlockRef> blocks_;
-  std::map<PartitionId, Listed> parts_;
+  std::map<PartitionId, Listed> partitions_;
 };
 
 class PackedReader {

@@ -52,7 +52,7 @@ std::size_t take_count(FieldReader& in, std::size_t item_bytes_min) {
 
 void put_offsets(FieldWriter& out, const state::NextOffsets& offsets) {
   out.put(static_cast<std::uint32_t>(offsets.size()));
-  for (const auto& [part, offset] : offsets) out.put_all(number(part), offset);
+  for (const auto& [partition, offset] : offsets) out.put_all(number(partition), offset);
 }
 
 state::NextOffsets take_offsets(FieldReader& in) {

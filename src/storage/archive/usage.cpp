@@ -9,16 +9,16 @@
 
 namespace bellwether::storage {
 
-const UsageLine* Usage::find(PartitionId part) const {
-  const auto found = std::ranges::lower_bound(lines, part, {}, &UsageLine::part);
-  return found != lines.end() && found->part == part ? &*found : nullptr;
+const UsageLine* Usage::find(PartitionId partition) const {
+  const auto found = std::ranges::lower_bound(lines, partition, {}, &UsageLine::partition);
+  return found != lines.end() && found->partition == partition ? &*found : nullptr;
 }
 
 std::string encode_usage(const Usage& usage) {
   FieldWriter out;
   out.put_all(usage.from, usage.to, static_cast<std::uint32_t>(usage.lines.size()));
   for (const UsageLine& line : usage.lines)
-    out.put_all(number(line.part), line.first, line.next, line.bytes, line.stored_bytes, line.list_at);
+    out.put_all(number(line.partition), line.first, line.next, line.bytes, line.stored_bytes, line.list_at);
   return out.take();
 }
 
@@ -27,8 +27,12 @@ Result<Usage> decode_usage(const Bytes& bytes) {
   Usage usage{.from = in.take<Index>(), .to = in.take<Index>(), .lines = {}};
   usage.lines.resize(take_count(in, 44));
   for (UsageLine& line : usage.lines) {
-    line = {PartitionId{in.take<std::uint32_t>()}, in.take<Offset>(),        in.take<Offset>(),
-            in.take<std::uint64_t>(),         in.take<std::uint64_t>(), in.take<std::uint64_t>()};
+    line = {PartitionId{in.take<std::uint32_t>()},
+            in.take<Offset>(),
+            in.take<Offset>(),
+            in.take<std::uint64_t>(),
+            in.take<std::uint64_t>(),
+            in.take<std::uint64_t>()};
   }
   if (!in.complete()) return failure(std::errc::bad_message, "a list of partitions is malformed");
   return usage;
@@ -46,8 +50,8 @@ void UsageTally::add(Index index, const Entry& entry, Offset offset) {
   const std::size_t share = entry_overhead / batch->groups.size();
   UsageLine* line = nullptr;
   for (const Group& group : batch->groups) {
-    if (line == nullptr || line->part != group.part)
-      line = &lines_.try_emplace(group.part, UsageLine{.part = group.part}).first->second;
+    if (line == nullptr || line->partition != group.part)
+      line = &lines_.try_emplace(group.part, UsageLine{.partition = group.part}).first->second;
     const Offset first =
         group.part == messages_part ? std::exchange(offset, offset + group.count) : group.offset;
     line->add(first, group.count, group.bytes, header_bytes_of(group) + share);
@@ -63,8 +67,8 @@ void UsageTally::truncate(Index from) {
 
 Usage UsageTally::usage() const {
   Usage usage{.from = from_, .to = to_, .lines = {}, .is_exact = is_exact_};
-  for (const auto& [part, line] : lines_) usage.lines.push_back(line);
-  std::ranges::sort(usage.lines, {}, &UsageLine::part);
+  for (const auto& [partition, line] : lines_) usage.lines.push_back(line);
+  std::ranges::sort(usage.lines, {}, &UsageLine::partition);
   return usage;
 }
 

@@ -16,7 +16,7 @@
 namespace bellwether::storage {
 
 struct UsageLine {
-  PartitionId part{};
+  PartitionId partition{};
   Offset first = 0;
   Offset next = 0;
   std::uint64_t bytes = 0;
@@ -41,7 +41,7 @@ struct Usage {
   // A usage that is not exact may include truncated entries or lack damaged ones. It is never stored.
   bool is_exact = true;
 
-  const UsageLine* find(PartitionId part) const;
+  const UsageLine* find(PartitionId partition) const;
 };
 
 std::string encode_usage(const Usage& usage);

@@ -75,7 +75,7 @@ Result<ArchiveChunk> BatchSource::read_log(const Cut& cut, const state::LiveTabl
   // Only the newest segment comes with a run, and its index is not complete yet.
   if (auto live = found->run ? std::nullopt : usage_of(found->place, from)) {
     const std::size_t dead_lines = std::erase_if(live->lines, [&, last = live->to](const UsageLine& line) {
-      return line.next <= first_live(table, cut, line.part, last);
+      return line.next <= first_live(table, cut, line.partition, last);
     });
     if (auto sparse =
             read_sparsely(entries(), found->place, *live, *ballots, {from + 1, chunk.to + 1}, bytes_max)) {

@@ -23,8 +23,8 @@ constexpr unsigned urgent_doublings_max = 2;
 // The log may grow by several segments while the cleaner is gentle.
 constexpr std::uint64_t spare_segments = 16;
 
-bool is_exempt(const state::LiveTable& table, PartitionId part) {
-  const state::LiveRange* range = table.find(part);
+bool is_exempt(const state::LiveTable& table, PartitionId partition) {
+  const state::LiveRange* range = table.find(partition);
   return range == nullptr || range->is_exempt;
 }
 
@@ -272,8 +272,8 @@ bool Cleaner::apply_cut(const DiskLayout& layout, const CleaningRules& rules) {
     const Usage usage = PackedReader(files_.folder(), file).usage().value_or(Usage());
     for (const UsageLine& line : usage.lines) {
       // The cut of a partition also applies to its abort list.
-      if (!txn::is_abort_list(line.part) && !is_exempt(view_.table, line.part))
-        cut.dropped.emplace_back(line.part, line.next);
+      if (!txn::is_abort_list(line.partition) && !is_exempt(view_.table, line.partition))
+        cut.dropped.emplace_back(line.partition, line.next);
     }
     next.cut.raise_to(cut);
   }

@@ -15,7 +15,7 @@ namespace {
 constexpr std::size_t seeks_per_segment = 2048;
 
 struct LivePoint {
-  PartitionId part{};
+  PartitionId partition{};
   PartPoint point;
 };
 // The key is the position in the log, so an entry that several partitions share is read once.
@@ -30,15 +30,15 @@ std::optional<LivePoints> find_live_points(SegmentIndexes& indexes, const Segmen
   LivePoints found;
   std::uint64_t cost_bytes = 0;
   for (const UsageLine& line : live.lines) {
-    const auto listed = indexes.find(
-        segment,
-        {.part = line.part, .entries = {live.from + 1, live.to + 1}, .points_max = seeks_per_segment / 2});
+    const auto listed = indexes.find(segment, {.part = line.partition,
+                                               .entries = {live.from + 1, live.to + 1},
+                                               .points_max = seeks_per_segment / 2});
     // The topic `messages` has no list, and an index that was rebuilt around damage may lack points.
     if (!listed || listed->points.empty() || !listed->unread.empty()) return std::nullopt;
     if (listed->points.front().offset != line.first || listed->points.back().next() != line.next)
       return std::nullopt;
     for (const PartPoint& point : listed->points) {
-      found.emplace(point.position, LivePoint{line.part, point});
+      found.emplace(point.position, LivePoint{line.partition, point});
       cost_bytes += cost_of(point, segment);
     }
     if (cost_bytes > segment.header.bytes / 2) return std::nullopt;
@@ -54,7 +54,7 @@ bool append_batches_at(const LivePoint& live, SegmentFiles& files, const Segment
   if (!bytes) return false;
   if (point.kind != PartPoint::Kind::entry) {
     if (sum_of_batch(*bytes, ballots.at(point.index)) != point.sum) return false;
-    batches.emplace_back(batch_at(point, live.part)).bytes = *std::move(bytes);
+    batches.emplace_back(batch_at(point, live.partition)).bytes = *std::move(bytes);
     return true;
   }
   const EntryPtr entry = entry_at(point, segment, *bytes, point.position, ballots);

@@ -112,12 +112,12 @@ void Survey::measure(Extent& extent, std::uint64_t used_bytes, const Usage& usag
   std::uint64_t expiring = 0;
   for (const UsageLine& line : usage.lines) {
     stored += line.stored_bytes;
-    const Offset first = first_live(terms.table, terms.manifest.cut, line.part, usage.to);
+    const Offset first = first_live(terms.table, terms.manifest.cut, line.partition, usage.to);
     extent.has_dead_batch = extent.has_dead_batch || first > line.first;
     std::uint64_t bytes = stored_between(line, first, line.next);
     if (bytes > 0 && !terms.counts_partly_dead) bytes = line.stored_bytes;
     live += bytes;
-    const state::LiveRange* range = terms.table.find(line.part);
+    const state::LiveRange* range = terms.table.find(line.partition);
     if (range == nullptr) continue;
     if (range->is_exempt) exempt += bytes;
     if (expires_about_now(extent, range->retain_ms, terms.agreed_ms)) expiring += bytes;
@@ -134,16 +134,16 @@ void Survey::measure(Extent& extent, std::uint64_t used_bytes, const Usage& usag
 void Survey::add_to_report(const Usage& usage, const Terms& terms) {
   lines_ += usage.lines.size();
   for (const UsageLine& line : usage.lines) {
-    const state::LiveRange* range = terms.table.find(line.part);
+    const state::LiveRange* range = terms.table.find(line.partition);
     if (range == nullptr) continue;
     DiskReport::Partition& partition = report_->partitions[range->partition];
-    Met& met = met_.try_emplace(line.part, Met{.first = line.next}).first->second;
+    Met& met = met_.try_emplace(line.partition, Met{.first = line.next}).first->second;
     // The segment in which the archive ends has batches that are in the archive, too.
     const Offset next = std::exchange(met.first, std::min(met.first, line.first));
     partition.disk_bytes += line.stored_bytes;
     partition.live_bytes +=
-        stored_between(line, first_live(terms.table, terms.manifest.cut, line.part, usage.to), next);
-    if (!range->retain_bytes || !usage.is_exact || txn::is_abort_list(line.part)) continue;
+        stored_between(line, first_live(terms.table, terms.manifest.cut, line.partition, usage.to), next);
+    if (!range->retain_bytes || !usage.is_exact || txn::is_abort_list(line.partition)) continue;
     met.bytes = line.next <= next ? met.bytes + line.bytes : std::max(met.bytes, line.bytes);
     if (met.bytes < *range->retain_bytes) continue;
     partition.trim_to = std::max(partition.trim_to, met.first);

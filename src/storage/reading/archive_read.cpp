@@ -15,19 +15,21 @@ constexpr std::size_t listed_blocks_max = 4096;
 
 }  // namespace
 
-Result<std::optional<UsageLine>> PackedUsages::find(Folder& folder, const PackedFile& file, PartitionId part) {
+Result<std::optional<UsageLine>> PackedUsages::find(Folder& folder, const PackedFile& file,
+                                                    PartitionId partition) {
   // The rotation gives each partition a second bit, for its abort list.
-  const auto bit_of_part = [](PartitionId id) { return std::rotl(number(id), 1) % (2 * bits_max); };
+  const auto bit_of_partition = [](PartitionId id) { return std::rotl(number(id), 1) % (2 * bits_max); };
   if (const auto known = bits_.find(file.id); known != bits_.end()) {
-    if (bit_of_part(part) >= known->second.size() || !known->second[bit_of_part(part)]) return std::nullopt;
+    if (bit_of_partition(partition) >= known->second.size() || !known->second[bit_of_partition(partition)])
+      return std::nullopt;
   }
   if (!usages_.contains(file.id)) {
     auto usage = PackedReader(folder, file).usage();
     if (!usage) return tl::unexpected(std::move(usage.error()));
     std::vector<bool>& bits = bits_[file.id];
     for (const UsageLine& line : usage->lines) {
-      bits.resize(std::max(bits.size(), bit_of_part(line.part) + 1));
-      bits[bit_of_part(line.part)] = true;
+      bits.resize(std::max(bits.size(), bit_of_partition(line.partition) + 1));
+      bits[bit_of_partition(line.partition)] = true;
     }
     if (lines_ > lines_max) {
       usages_.clear();
@@ -36,7 +38,7 @@ Result<std::optional<UsageLine>> PackedUsages::find(Folder& folder, const Packed
     lines_ += usage->lines.size();
     usages_.emplace(file.id, *std::move(usage));
   }
-  const UsageLine* line = usages_.at(file.id).find(part);
+  const UsageLine* line = usages_.at(file.id).find(partition);
   return line == nullptr ? std::nullopt : std::optional(*line);
 }
 
@@ -50,7 +52,7 @@ ArchiveRead::ArchiveRead(Archive& archive, ManifestPtr manifest, PackedUsages& u
     : archive_(archive), manifest_(std::move(manifest)), usages_(usages), picker_(picker), end_(end) {
   usages.forget_unlisted(*manifest_);
   for (WantedPartition& want : picker.wants()) {
-    if (want.wants_more() && want.offset < offset_in(manifest_->next_offsets, want.part))
+    if (want.wants_more() && want.offset < offset_in(manifest_->next_offsets, want.partition))
       cursors_.push_back({&want});
   }
   for (Cursor& cursor : cursors_) unaimed_.push_back(&cursor);
@@ -77,7 +79,7 @@ bool ArchiveRead::aim(Cursor& cursor) {
   WantedPartition& want = *cursor.want;
   while (want.wants_more() && !is_outdated_) {
     if (!cursor.blocks.empty()) {
-      aimed_[{cursor.file, cursor.blocks.back().position}].emplace(want.part, &cursor);
+      aimed_[{cursor.file, cursor.blocks.back().position}].emplace(want.partition, &cursor);
       break;
     }
     std::optional<Found> found;
@@ -92,7 +94,7 @@ bool ArchiveRead::aim(Cursor& cursor) {
 bool ArchiveRead::find_file(Cursor& cursor, std::optional<Found>& found) {
   WantedPartition& want = *cursor.want;
   const std::vector<PackedFile>& files = manifest_->files;
-  if (want.offset >= offset_in(manifest_->next_offsets, want.part)) return true;
+  if (want.offset >= offset_in(manifest_->next_offsets, want.partition)) return true;
   while (cursor.file < files.size() && files[cursor.file].latest_ms < want.since_ms) ++cursor.file;
 
   std::map<std::size_t, Error> unreadable;
@@ -102,7 +104,7 @@ bool ArchiveRead::find_file(Cursor& cursor, std::optional<Found>& found) {
     for (std::size_t at = middle; at < high && !probed; ++at) {
       const bool is_new = !usages_.knows(files[at]);
       if (is_new && new_files_left_ == 0) return false;
-      const auto line = usages_.find(archive_.folder(), files[at], want.part);
+      const auto line = usages_.find(archive_.folder(), files[at], want.partition);
       if (!line) unreadable.emplace(at, line.error());
       if (line && is_new) --new_files_left_;
       if (line && *line) probed = Found{at, **line};
@@ -142,7 +144,7 @@ void ArchiveRead::read_next_block() {
   const auto next = aimed_.extract(aimed_.begin());
   const auto [file, position] = next.key();
   auto block = reader_of(file).block(position);
-  for (const auto& [part, cursor] : next.mapped()) {
+  for (const auto& [partition, cursor] : next.mapped()) {
     if (!block) give_up(*cursor->want, file, block.error());
     cursor->blocks.pop_back();
     unaimed_.push_back(cursor);

@@ -22,7 +22,7 @@ class PackedUsages {
  public:
   bool knows(const PackedFile& file) const { return bits_.contains(file.id); }
   // Returns nullopt if the file has nothing of the partition.
-  Result<std::optional<UsageLine>> find(Folder& folder, const PackedFile& file, PartitionId part);
+  Result<std::optional<UsageLine>> find(Folder& folder, const PackedFile& file, PartitionId partition);
   void forget_unlisted(const Manifest& manifest);
 
  private:

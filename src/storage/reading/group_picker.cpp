@@ -11,7 +11,7 @@ namespace bellwether::storage {
 namespace {
 
 constexpr std::size_t kept_alive_ratio_max = 4;
-constexpr std::size_t copied_group_bytes_max = 256 * limits::kib;
+constexpr std::size_t copied_batch_bytes_max = 256 * limits::kib;
 // At the leader each group has a buffer of its own, so joining groups may copy them.
 constexpr std::size_t run_bytes_max = 64 * limits::kib;
 constexpr std::uint64_t work_of_an_entry = 16;
@@ -22,14 +22,14 @@ constexpr std::uint64_t copied_bytes_per_work = 64;
 
 BatchPicker::BatchPicker(std::vector<WantedPartition> wants, const Limits& limits)
     : wants_(std::move(wants)), limits_(limits) {
-  if (!std::ranges::is_sorted(wants_, {}, &WantedPartition::part))
-    std::ranges::stable_sort(wants_, {}, &WantedPartition::part);
-  wants_.erase(std::ranges::unique(wants_, {}, &WantedPartition::part).begin(), wants_.end());
+  if (!std::ranges::is_sorted(wants_, {}, &WantedPartition::partition))
+    std::ranges::stable_sort(wants_, {}, &WantedPartition::partition);
+  wants_.erase(std::ranges::unique(wants_, {}, &WantedPartition::partition).begin(), wants_.end());
 }
 
-WantedPartition* BatchPicker::find(PartitionId part) {
-  const auto found = std::ranges::lower_bound(wants_, part, {}, &WantedPartition::part);
-  return found == wants_.end() || found->part != part ? nullptr : &*found;
+WantedPartition* BatchPicker::find(PartitionId partition) {
+  const auto found = std::ranges::lower_bound(wants_, partition, {}, &WantedPartition::partition);
+  return found == wants_.end() || found->partition != partition ? nullptr : &*found;
 }
 
 void BatchPicker::take(Index index, const Entry& entry, std::optional<Offset> offset,
@@ -40,14 +40,14 @@ void BatchPicker::take(Index index, const Entry& entry, std::optional<Offset> of
   work_ += batch->groups.size();
   std::size_t end = messages_position(*batch);
   PieceCutter cutter(entry.encoded);
-  const std::size_t groups_before = groups_.size();
+  const std::size_t batches_before = batches_.size();
   const std::size_t bytes_before = bytes_;
   // The last group that was picked has these bytes of the entry. They are cut out once it cannot grow any more.
   std::size_t run_begin = 0;
   std::size_t run_end = 0;
   const auto cut_run = [&] {
-    if (limits_.wants_bytes && groups_.size() > groups_before)
-      groups_.back().bytes = cutter.cut(run_begin, run_end - run_begin);
+    if (limits_.wants_bytes && batches_.size() > batches_before)
+      batches_.back().bytes = cutter.cut(run_begin, run_end - run_begin);
   };
   for (auto group = batch->groups.begin(); group != batch->groups.end() && !is_full_; ++group) {
     const std::size_t position = std::exchange(end, end + group->bytes);
@@ -60,77 +60,77 @@ void BatchPicker::take(Index index, const Entry& entry, std::optional<Offset> of
     if (!admits(*want, stored, group->bytes)) continue;
     count(*want, stored, group->bytes);
     if (position == run_end && continues_run(stored, end - run_begin)) {
-      groups_.back().count += stored.count;
+      batches_.back().count += stored.count;
       run_end = end;
       continue;
     }
     cut_run();
     run_begin = position;
     run_end = end;
-    groups_.push_back(std::move(stored));
-    is_full_ = groups_.size() >= limits_.groups_max;
+    batches_.push_back(std::move(stored));
+    is_full_ = batches_.size() >= limits_.batches_max;
     work_ += work_of_a_pick;
   }
   cut_run();
-  if (limits_.wants_bytes) copy_if_small(groups_before, bytes_ - bytes_before, kept_alive_bytes, source);
+  if (limits_.wants_bytes) copy_if_small(batches_before, bytes_ - bytes_before, kept_alive_bytes, source);
 }
 
-bool BatchPicker::continues_run(const StoredBatch& group, std::size_t run_bytes) const {
-  if (!limits_.wants_runs || groups_.empty() || run_bytes > run_bytes_max) return false;
-  const StoredBatch& run = groups_.back();
-  return run.index == group.index && run.part == group.part && run.next() == group.offset &&
-         run.time_ms == group.time_ms && !run.is_record_batch && !group.is_record_batch;
+bool BatchPicker::continues_run(const StoredBatch& batch, std::size_t run_bytes) const {
+  if (!limits_.wants_runs || batches_.empty() || run_bytes > run_bytes_max) return false;
+  const StoredBatch& run = batches_.back();
+  return run.index == batch.index && run.part == batch.part && run.next() == batch.offset &&
+         run.time_ms == batch.time_ms && !run.is_record_batch && !batch.is_record_batch;
 }
 
-bool BatchPicker::admits(WantedPartition& want, const StoredBatch& group, std::size_t bytes) {
-  if (!want.wants_more() || group.next() <= want.offset || group.count == 0) return false;
+bool BatchPicker::admits(WantedPartition& want, const StoredBatch& batch, std::size_t bytes) {
+  if (!want.wants_more() || batch.next() <= want.offset || batch.count == 0) return false;
   // A gap may end at the last stable offset, and the batch after it must not be read (TX9).
-  if (group.offset >= want.until) {
+  if (batch.offset >= want.until) {
     want.offset = want.until;
     return false;
   }
-  if (group.time_ms < want.since_ms || group.time_ms > want.until_ms) {
-    want.offset = group.next();
+  if (batch.time_ms < want.since_ms || batch.time_ms > want.until_ms) {
+    want.offset = batch.next();
     return false;
   }
   return fits(want, bytes);
 }
 
 bool BatchPicker::fits(WantedPartition& want, std::size_t bytes) {
-  if (want.has_group && bytes > want.bytes_left) {
+  if (want.has_batch && bytes > want.bytes_left) {
     want.state = WantedPartition::State::full;
     return false;
   }
-  if (!groups_.empty() && bytes_ + bytes > limits_.bytes_max) {
+  if (!batches_.empty() && bytes_ + bytes > limits_.bytes_max) {
     is_full_ = true;
     return false;
   }
   return true;
 }
 
-void BatchPicker::add(WantedPartition& want, StoredBatch group, std::size_t bytes) {
-  count(want, group, bytes);
-  groups_.push_back(std::move(group));
-  is_full_ = groups_.size() >= limits_.groups_max;
+void BatchPicker::add(WantedPartition& want, StoredBatch batch, std::size_t bytes) {
+  count(want, batch, bytes);
+  batches_.push_back(std::move(batch));
+  is_full_ = batches_.size() >= limits_.batches_max;
 }
 
-void BatchPicker::count(WantedPartition& want, const StoredBatch& group, std::size_t bytes) {
+void BatchPicker::count(WantedPartition& want, const StoredBatch& batch, std::size_t bytes) {
   bytes_ += bytes;
   want.bytes_left -= std::min(want.bytes_left, bytes);
-  want.offset = group.next();
-  want.has_group = true;
+  want.offset = batch.next();
+  want.has_batch = true;
   if (want.bytes_left == 0) want.state = WantedPartition::State::full;
 }
 
 // The budget for reads counts only the groups (LG14), so groups from the disk may keep little else alive. The reader thread copies
 // them, and has just read and hashed the whole entry, which took longer.
-void BatchPicker::copy_if_small(std::size_t first_group, std::size_t bytes, std::size_t kept_alive_bytes,
+void BatchPicker::copy_if_small(std::size_t first_batch, std::size_t bytes, std::size_t kept_alive_bytes,
                                 Source source) {
   const std::size_t fraction = kept_alive_bytes / kept_alive_ratio_max;
   if (bytes >= (source == Source::disk ? kept_alive_bytes - fraction : fraction)) return;
-  for (std::size_t at = first_group; at < groups_.size(); ++at) {
-    Bytes& shared = groups_[at].bytes;
-    if (source == Source::cache && shared.size() > copied_group_bytes_max) continue;
+  for (std::size_t at = first_batch; at < batches_.size(); ++at) {
+    Bytes& shared = batches_[at].bytes;
+    if (source == Source::cache && shared.size() > copied_batch_bytes_max) continue;
     shared = Bytes::copy_of(shared.text());
     work_ += shared.size() / copied_bytes_per_work;
   }

@@ -18,13 +18,13 @@ namespace bellwether::storage {
 struct WantedPartition {
   enum class State { open, full, unreadable };
 
-  PartitionId part{};
+  PartitionId partition{};
   Offset offset = 0;           // of the first message that is still wanted
   Offset until = 0;            // no group that begins here or later is wanted
   std::uint64_t since_ms = 0;  // groups of older entries are passed over
   std::size_t bytes_left = 0;  // the part's first group may be larger
   std::size_t request = 0;     // the reader's own number for it
-  bool has_group = false;
+  bool has_batch = false;
   State state = State::open;
   // The groups of later entries are passed over, too.
   std::uint64_t until_ms = UINT64_MAX;
@@ -37,7 +37,7 @@ class BatchPicker {
  public:
   struct Limits {
     std::size_t bytes_max = 0;  // the first group may be larger
-    std::size_t groups_max = 0;
+    std::size_t batches_max = 0;
     bool wants_bytes = true;  // a search by time needs only the places of groups
     // The reader takes plain messages in runs, so neighbouring plain groups of an entry may become one.
     bool wants_runs = false;
@@ -55,13 +55,13 @@ class BatchPicker {
             Source source = Source::cache);
   // These two take a batch of `bytes` bytes without its entry. The caller reads and adds the batch only if it is
   // admitted. Otherwise the want has moved past the batch, or has reached a limit.
-  bool admits(WantedPartition& want, const StoredBatch& group, std::size_t bytes);
-  void add(WantedPartition& want, StoredBatch group, std::size_t bytes);
+  bool admits(WantedPartition& want, const StoredBatch& batch, std::size_t bytes);
+  void add(WantedPartition& want, StoredBatch batch, std::size_t bytes);
   // Returns false, and ends the want or the whole read, if so many bytes would exceed a limit.
   bool fits(WantedPartition& want, std::size_t bytes);
   void give_up(WantedPartition& want, const std::string& why);
   // The read has cost enough, so it ends if it has a group. A search by time goes on until each part has its answer.
-  void end_early() { is_full_ = is_full_ || (limits_.wants_bytes && !groups_.empty()); }
+  void end_early() { is_full_ = is_full_ || (limits_.wants_bytes && !batches_.empty()); }
 
   const Limits& limits() const { return limits_; }
   bool is_full() const { return is_full_; }
@@ -70,18 +70,18 @@ class BatchPicker {
   // Counts what take() has done so far. A unit takes some nanoseconds.
   std::uint64_t work() const { return work_; }
   std::vector<WantedPartition>& wants() { return wants_; }  // ascending by part
-  std::vector<StoredBatch>& groups() { return groups_; }
+  std::vector<StoredBatch>& batches() { return batches_; }
   const std::string& damage() const { return damage_; }  // why the first part was given up
 
  private:
-  WantedPartition* find(PartitionId part);
-  bool continues_run(const StoredBatch& group, std::size_t run_bytes) const;
-  void count(WantedPartition& want, const StoredBatch& group, std::size_t bytes);
-  void copy_if_small(std::size_t first_group, std::size_t bytes, std::size_t kept_alive_bytes, Source source);
+  WantedPartition* find(PartitionId partition);
+  bool continues_run(const StoredBatch& batch, std::size_t run_bytes) const;
+  void count(WantedPartition& want, const StoredBatch& batch, std::size_t bytes);
+  void copy_if_small(std::size_t first_batch, std::size_t bytes, std::size_t kept_alive_bytes, Source source);
 
   std::vector<WantedPartition> wants_;
   Limits limits_;
-  std::vector<StoredBatch> groups_;
+  std::vector<StoredBatch> batches_;
   std::size_t bytes_ = 0;
   std::uint64_t work_ = 0;
   bool is_full_ = false;

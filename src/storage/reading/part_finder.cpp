@@ -7,11 +7,11 @@
 namespace bellwether::storage {
 namespace {
 
-constexpr std::size_t part_bits_max = 32'768;
+constexpr std::size_t partition_bits_max = 32'768;
 constexpr std::size_t new_segments_per_turn = 8;
 
 // The rotation gives an abort list a bit of its own, so that a search passes over the segments without aborts.
-std::size_t bit_of(PartitionId part) { return std::rotl(number(part), 1) % part_bits_max; }
+std::size_t bit_of(PartitionId partition) { return std::rotl(number(partition), 1) % partition_bits_max; }
 
 EntryRun live_among(const SegmentPlace& place, const EntryRun& entries) {
   return {std::max(entries.first, place.first.index), std::min(entries.end, place.live_end)};
@@ -22,13 +22,13 @@ EntryRun live_among(const SegmentPlace& place, const EntryRun& entries) {
 void PartitionFinder::begin_turn(Segments segments) {
   new_segments_left_ = new_segments_per_turn;
   const std::uint64_t oldest = segments.front().header.number;
-  parts_.erase(parts_.begin(), parts_.lower_bound(oldest));
+  partitions_.erase(partitions_.begin(), partitions_.lower_bound(oldest));
   unread_.erase(unread_.begin(), unread_.lower_bound(oldest));
 }
 
 // The segments before `low` have nothing that is wanted. Of those from `high` on, `best` is the first one that has.
 Result<std::optional<PartitionFinder::Found>> PartitionFinder::find(Segments segments, const PartQuery& query,
-                                                          bool is_near) {
+                                                                    bool is_near) {
   const auto ends_before = [&](const SegmentPlace& place) { return place.live_end <= query.entries.first; };
   auto low = static_cast<std::size_t>(std::ranges::partition_point(segments, ends_before) - segments.begin());
   std::size_t high = segments.size();
@@ -61,21 +61,21 @@ Result<std::optional<PartitionFinder::Found>> PartitionFinder::find(Segments seg
 
 // Returns the first of the segments [first, end) that has the part, or an empty finding. Returns nullopt if the turn is over.
 Result<std::optional<PartitionFinder::Probe>> PartitionFinder::probe(Segments segments, std::size_t first,
-                                                           std::size_t end, PartQuery query) {
+                                                                     std::size_t end, PartQuery query) {
   query.points_max = 0;
   const std::size_t bit = bit_of(query.part);
-  auto known = parts_.lower_bound(segments[first].header.number);
+  auto known = partitions_.lower_bound(segments[first].header.number);
   for (std::size_t at = first; at < end; ++at) {
     const SegmentPlace& place = segments[at];
-    const bool is_known = known != parts_.end() && known->first == place.header.number;
-    const std::vector<bool>* const parts = is_known ? &(known++)->second : nullptr;
-    if (is_known && (bit >= parts->size() || !(*parts)[bit])) continue;
+    const bool is_known = known != partitions_.end() && known->first == place.header.number;
+    const std::vector<bool>* const partitions = is_known ? &(known++)->second : nullptr;
+    if (is_known && (bit >= partitions->size() || !(*partitions)[bit])) continue;
     const EntryRun live = live_among(place, query.entries);
     if (live.first >= live.end) continue;
     if (!is_known && at + 1 < segments.size()) {
       if (new_segments_left_ == 0) return std::nullopt;
       --new_segments_left_;
-      if (auto noted = note_parts(place); !noted) return tl::unexpected(std::move(noted.error()));
+      if (auto noted = note_partitions(place); !noted) return tl::unexpected(std::move(noted.error()));
     }
     auto finding = ask(place, query);
     if (!finding) return tl::unexpected(std::move(finding.error()));
@@ -92,7 +92,7 @@ Result<PartFinding> PartitionFinder::ask(const SegmentPlace& place, PartQuery qu
   return finding;
 }
 
-Result<void> PartitionFinder::note_parts(const SegmentPlace& place) {
+Result<void> PartitionFinder::note_partitions(const SegmentPlace& place) {
   const auto lines = indexes_.lines(place);
   if (!lines) return tl::unexpected(lines.error());
   std::size_t size = 0;
@@ -102,8 +102,8 @@ Result<void> PartitionFinder::note_parts(const SegmentPlace& place) {
   const auto index = indexes_.of(place);
   if (!index) return tl::unexpected(index.error());
   // A segment with unread entries may have any part.
-  if (!(*index)->parts().unread().empty()) bits.assign(part_bits_max, true);
-  parts_.emplace(place.header.number, std::move(bits));
+  if (!(*index)->parts().unread().empty()) bits.assign(partition_bits_max, true);
+  partitions_.emplace(place.header.number, std::move(bits));
   return {};
 }
 

@@ -49,12 +49,12 @@ class PartitionFinder {
 
   Result<std::optional<Probe>> probe(Segments segments, std::size_t first, std::size_t end, PartQuery query);
   Result<PartFinding> ask(const SegmentPlace& place, PartQuery query);
-  Result<void> note_parts(const SegmentPlace& place);
+  Result<void> note_partitions(const SegmentPlace& place);
 
   const LogMap& map_;
   SegmentIndexes& indexes_;
   // By the number of the segment. Parts whose numbers differ by a multiple of 16,384 share a bit.
-  std::map<std::uint64_t, std::vector<bool>> parts_;
+  std::map<std::uint64_t, std::vector<bool>> partitions_;
   std::map<std::uint64_t, std::vector<EntryRun>> unread_;  // of the segments that have any
   std::size_t new_segments_left_ = 0;
 };

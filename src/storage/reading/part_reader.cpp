@@ -29,7 +29,7 @@ constexpr std::size_t large_entry_bytes = 64 * limits::kib;
 constexpr std::size_t messages_at_once_bytes = 256 * limits::kib;
 // All parts of a read hold about so many points.
 constexpr std::size_t points_at_once = 1024;
-constexpr std::size_t points_of_a_part_min = 8;
+constexpr std::size_t points_of_a_partition_min = 8;
 
 }  // namespace
 
@@ -100,7 +100,7 @@ class PartitionReader::Read {
   Result<void> pass_older_entries(Cursor& cursor);
   Result<void> aim_at_messages(Cursor& cursor);
   bool is_worth_sharing(const EntriesFrom& chunk) const;
-  Result<bool> aim_at_part(Cursor& cursor);
+  Result<bool> aim_at_partition(Cursor& cursor);
   std::vector<Extent> upcoming(std::size_t reads) const;
   void plan();
   Bytes load_batch(const SegmentHeader& segment, const PartPoint& point);
@@ -224,7 +224,7 @@ Result<bool> PartitionReader::Read::aim(Cursor& cursor) {
     want.offset = want.until;
     return true;
   }
-  if (want.part != messages_part) return aim_at_part(cursor);
+  if (want.partition != messages_part) return aim_at_partition(cursor);
   return aim_at_messages(cursor).map([] { return true; });
 }
 
@@ -234,7 +234,7 @@ Result<void> PartitionReader::Read::pass_older_entries(Cursor& cursor) {
   const auto young = entries_.before_time(want.since_ms);
   if (!young) return tl::unexpected(young.error());
   cursor.from = std::max(cursor.from, *young);
-  if (want.part != messages_part || cursor.from >= end_) return {};
+  if (want.partition != messages_part || cursor.from >= end_) return {};
   return entries_.offset_before(cursor.from).map([&want](Offset offset) {
     want.offset = std::clamp(offset, want.offset, want.until);
   });
@@ -280,17 +280,18 @@ bool PartitionReader::Read::is_worth_sharing(const EntriesFrom& chunk) const {
 
 // Where the next listed entry does not go on at the offset, there is a gap of LG13, or the messages are in an entry that could not be
 // read when its segment was indexed. So those entries are tried first, and no message is left out in silence.
-Result<bool> PartitionReader::Read::aim_at_part(Cursor& cursor) {
+Result<bool> PartitionReader::Read::aim_at_partition(Cursor& cursor) {
   WantedPartition& want = *cursor.want;
   std::vector<PartPoint>& points = cursor.points;
   while (!points.empty() && (points.back().index < cursor.from || points.back().next() <= want.offset))
     points.pop_back();
   if (points.empty()) {
     ++searches_;
-    const PartQuery query{.part = want.part,
-                          .offset = want.offset,
-                          .entries = {cursor.from, end_},
-                          .points_max = std::max(points_at_once / cursors_.size(), points_of_a_part_min)};
+    const PartQuery query{
+        .part = want.partition,
+        .offset = want.offset,
+        .entries = {cursor.from, end_},
+        .points_max = std::max(points_at_once / cursors_.size(), points_of_a_partition_min)};
     const auto found = finder_.find(segments_, query, cursor.is_near);
     if (!found) return tl::unexpected(found.error());
     if (!*found) return false;
@@ -379,7 +380,7 @@ bool PartitionReader::Read::take_next_batch() {
   if (position == 0 || index <= ballots_.base().index) return false;
   const PartPoint& point = cursor->points.back();
   WantedPartition& want = *cursor->want;
-  StoredBatch batch = batch_at(point, want.part);
+  StoredBatch batch = batch_at(point, want.partition);
   if (picker_->admits(want, batch, point.bytes)) {
     Bytes bytes = load_batch(segments_[cursor->segment].header, point);
     if (sum_of_batch(bytes, ballots_.at(index)) != point.sum) return false;

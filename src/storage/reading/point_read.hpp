@@ -23,9 +23,9 @@ inline EntryPtr entry_at(const PartPoint& point, const SegmentHeader& segment, c
 }
 
 // Returns the batch without its bytes, which the caller reads and checks against the point's sum.
-inline StoredBatch batch_at(const PartPoint& point, PartitionId part) {
+inline StoredBatch batch_at(const PartPoint& point, PartitionId partition) {
   const bool is_record_batch = point.kind == PartPoint::Kind::record_batch;
-  return {part, point.offset, point.count, is_record_batch, point.index, point.time_ms, {}};
+  return {partition, point.offset, point.count, is_record_batch, point.index, point.time_ms, {}};
 }
 
 }  // namespace bellwether::storage

@@ -18,7 +18,7 @@ void ReaderPool::read_parts(std::shared_ptr<BatchPicker> picker, Index end, std:
   Reader& reader =
       *std::ranges::min_element(readers_, {}, [](const Reader& one) { return one.reads_in_flight.load(); });
   ++reader.reads_in_flight;
-  reader.parts.read(std::move(picker), end, [&reader, done = std::move(done)] {
+  reader.partitions.read(std::move(picker), end, [&reader, done = std::move(done)] {
     --reader.reads_in_flight;
     done();
   });

@@ -35,10 +35,10 @@ class ReaderPool {
   struct Reader {
     Reader(Archive& archive, const LogMap& map, const SegmentIndexes::OnRebuilt& on_rebuilt,
            const EntryReader::OnDamage& on_damage)
-        : entries(archive.folder(), map, on_rebuilt, on_damage), parts(map, entries, archive) {}
+        : entries(archive.folder(), map, on_rebuilt, on_damage), partitions(map, entries, archive) {}
 
     EntryReader entries;
-    PartitionReader parts;
+    PartitionReader partitions;
     std::atomic<int> reads_in_flight = 0;
   };
 

@@ -46,9 +46,9 @@ TEST(Grant, OfOneTopicCoversNoOtherName) {
   for (const Right right : {Right::read, Right::append, Right::manage}) {
     const std::string front = "team " + std::string(to_string(right));
     const Grant grant = grant_of(front + "-topic=orders");
-    EXPECT_TRUE(grant.may_use_log(right, "orders"));
-    for (const char* other : {"orders-payroll", "order", ""}) EXPECT_FALSE(grant.may_use_log(right, other));
-    EXPECT_TRUE(grant_of(front + "=orders").may_use_log(right, "orders-payroll"));
+    EXPECT_TRUE(grant.may_use_topic(right, "orders"));
+    for (const char* other : {"orders-payroll", "order", ""}) EXPECT_FALSE(grant.may_use_topic(right, other));
+    EXPECT_TRUE(grant_of(front + "=orders").may_use_topic(right, "orders-payroll"));
     for (const char* wrong : {"-topic", "-topic=", "-topic=orders*", "=*"})
       EXPECT_FALSE(Grant::read(front + wrong));
   }
@@ -68,22 +68,22 @@ TEST(Grant, OfAPrefixIsForItsKeysAlone) {
 TEST(Grant, OfAPrefixOfLogsIsForTheseLogsAlone) {
   const Grant grant = grant_of("billing append=orders read=audit. read=Mail");
   EXPECT_TRUE(grant.has(Right::append));
-  EXPECT_TRUE(grant.may_use_log(Right::append, "orders"));
-  EXPECT_TRUE(grant.may_use_log(Right::append, "orders-eu"));
-  EXPECT_TRUE(grant.may_use_log(Right::read, "audit.2027"));
-  EXPECT_TRUE(grant.may_use_log(Right::read, "Mail"));
+  EXPECT_TRUE(grant.may_use_topic(Right::append, "orders"));
+  EXPECT_TRUE(grant.may_use_topic(Right::append, "orders-eu"));
+  EXPECT_TRUE(grant.may_use_topic(Right::read, "audit.2027"));
+  EXPECT_TRUE(grant.may_use_topic(Right::read, "Mail"));
   for (const char* name : {"", "order", "messages", "audit.2027"})
-    EXPECT_FALSE(grant.may_use_log(Right::append, name)) << name;
+    EXPECT_FALSE(grant.may_use_topic(Right::append, name)) << name;
   for (const char* name : {"", "orders", "messages", "audit", "mail"})
-    EXPECT_FALSE(grant.may_use_log(Right::read, name)) << name;
+    EXPECT_FALSE(grant.may_use_topic(Right::read, name)) << name;
   EXPECT_FALSE(grant.has(Right::keys));
 }
 
 TEST(Grant, WithoutAPrefixIsForAllLogs) {
   for (const char* text : {"billing read append", "billing all"}) {
     for (const char* name : {"", "messages", "orders"}) {
-      EXPECT_TRUE(grant_of(text).may_use_log(Right::read, name)) << text << name;
-      EXPECT_TRUE(grant_of(text).may_use_log(Right::append, name)) << text << name;
+      EXPECT_TRUE(grant_of(text).may_use_topic(Right::read, name)) << text << name;
+      EXPECT_TRUE(grant_of(text).may_use_topic(Right::append, name)) << text << name;
     }
   }
 }

@@ -92,13 +92,13 @@ class Gaps : public test::OwlsTest {
     return check(reader, {}).has_value();
   }
 
-  std::vector<Offset> archived(PartitionId part) {
+  std::vector<Offset> archived(PartitionId partition) {
     std::vector<Offset> offsets;
     const auto manifest = storage::inspect_log(log_).archive;
     for (const storage::PackedFile& file : manifest->files) {
       const auto read = storage::PackedReader(log_, file).read(file.from, file.to, limits::mib);
       for (const StoredBatch& batch : read.value().batches) {
-        if (batch.part == part) offsets.push_back(batch.offset);
+        if (batch.part == partition) offsets.push_back(batch.offset);
       }
     }
     return offsets;

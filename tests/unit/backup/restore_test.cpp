@@ -112,12 +112,12 @@ class RestoreWithLogs : public Restore {
   std::vector<Offset> ends_for(const LogLimit& limit) {
     fs::remove_all(data());
     const auto restored = restore_to(limit);
-    EXPECT_TRUE(restored && restored->named_logs == 1);
+    EXPECT_TRUE(restored && restored->named_topics == 1);
     const auto found = log();
-    const state::Topics& logs = found.decided_state().logs();
-    std::vector<Offset> ends{logs.messages().next};
-    for (const PartitionId part : logs.find("orders")->parts)
-      ends.push_back(logs.find(part)->next - state::offsets_passed_over);
+    const state::Topics& topics = found.decided_state().logs();
+    std::vector<Offset> ends{topics.messages().next};
+    for (const PartitionId partition : topics.find("orders")->partitions)
+      ends.push_back(topics.find(partition)->next - state::offsets_passed_over);
     return ends;
   }
 };
@@ -126,14 +126,14 @@ TEST_F(RestoreWithLogs, AllLogsEndAtTheSameMomentAndNoBatchIsCut) {
   EXPECT_EQ(ends_for({}), (std::vector<Offset>{9, 3, 1}));
   EXPECT_EQ(ends_for({.offset = 8, .time_ms = {}}), (std::vector<Offset>{7, 2, 1}));
   EXPECT_EQ(ends_for({.offset = 2, .time_ms = {}, .log = "orders"}), (std::vector<Offset>{9, 2, 1}));
-  EXPECT_EQ(ends_for({.offset = 0, .time_ms = {}, .log = "orders", .part = 1}),
+  EXPECT_EQ(ends_for({.offset = 0, .time_ms = {}, .log = "orders", .partition = 1}),
             (std::vector<Offset>{7, 2, 0}));
 }
 
 TEST_F(RestoreWithLogs, ALimitInALogOrPartThatIsNotThereIsRefused) {
   EXPECT_EQ(restore_to({.offset = 1, .time_ms = {}, .log = "ordres"}).error().what,
             "the backup has no topic ordres");
-  EXPECT_EQ(restore_to({.offset = 1, .time_ms = {}, .log = "orders", .part = 2}).error().what,
+  EXPECT_EQ(restore_to({.offset = 1, .time_ms = {}, .log = "orders", .partition = 2}).error().what,
             "the topic orders has no partition 2: its last one is 1");
   EXPECT_FALSE(fs::exists(data()));
 }

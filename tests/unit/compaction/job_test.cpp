@@ -36,7 +36,7 @@ struct Topic {
     set_policy("compact");
   }
 
-  const state::Partition& part(PartitionId id = one) const { return *state.logs().find(id); }
+  const state::Partition& partition(PartitionId id = one) const { return *state.logs().find(id); }
   const TopicPolicy& policy() const { return state.logs().find("users")->policy; }
   void set_policy(const std::string& name) {
     add(SetLog{"users", 2, 0,
@@ -68,7 +68,7 @@ struct Topic {
   // An empty list stands for a plain message.
   void produce(PartitionId id, const std::vector<Record>& sent, records::Compression compression = {}) {
     records::BatchBuilder builder;
-    const Offset offset = part(id).next;
+    const Offset offset = partition(id).next;
     model[id][offset] = {{}, "", now_ms + 1};
     for (const Record& record : sent) {
       model[id][offset + builder.count()] = {record.key, record.value, now_ms + 1};
@@ -94,7 +94,7 @@ struct Topic {
 
   void compact_model(const PassStep& step) {
     Records& all = model[step.partition];
-    const auto end = all.lower_bound(part(step.partition).pass_end);
+    const auto end = all.lower_bound(partition(step.partition).pass_end);
     for (auto at = all.lower_bound(step.from); at != end && at->first < step.to;) {
       Record& record = at->second;
       const bool is_superseded =
@@ -109,7 +109,7 @@ struct Topic {
 
   // Returns the offset at which the next read begins.
   Offset read(PartitionId id, Offset offset, std::size_t count, std::vector<StoredBatch>& batches) const {
-    const state::StoredRange range = part(id).range_at(offset);
+    const state::StoredRange range = partition(id).range_at(offset);
     for (const StoredBatch& stored : disk) {
       if (stored.part != range.id || stored.next() <= range.first) continue;
       batches.emplace_back(stored).part = id;
@@ -120,7 +120,7 @@ struct Topic {
 
   Records consume(PartitionId id) const {
     Records seen;
-    for (Offset next = part(id).first; next < part(id).next;) {
+    for (Offset next = partition(id).first; next < partition(id).next;) {
       std::vector<StoredBatch> batches;
       const Offset from = std::exchange(next, read(id, next, 1, batches));
       for (const StoredBatch& stored : batches) {
@@ -147,7 +147,7 @@ struct Topic {
 
   // Returns false if the pass has failed.
   bool run_pass() {
-    append(begin_pass(part(), part().next, now_ms));
+    append(begin_pass(partition(), partition().next, now_ms));
     Job job(state, both, {});
     while (!job.is_done()) {
       for (const PassEntry& entry : step(job, 100)) EXPECT_TRUE(append(entry));
@@ -169,9 +169,9 @@ class RandomLife : public Topic {
     const PartitionId id = both.at(below(2));
     const std::uint64_t dice = below(200);
     if (dice < 40) return produce_some(id);
-    if (dice < 50) return void(append(begin_pass(part(id), part(id).next, now_ms)));
+    if (dice < 50) return void(append(begin_pass(partition(id), partition(id).next, now_ms)));
     if (dice < 53) return change_leader();
-    if (dice < 56) return add(TrimLog{part().log, {below(part().next + 1)}});
+    if (dice < 56) return add(TrimLog{partition().topic_id, {below(partition().next + 1)}});
     if (dice < 58 || (dice < 90 && !policy().compacts))
       return set_policy(policy().compacts ? "delete" : "compact");
     if (dice == 58 && below(4) == 0)
@@ -204,7 +204,7 @@ class RandomLife : public Topic {
 
   void work() {
     if (!waiting_.empty()) {
-      if (append(waiting_.front()) && !part(waiting_.front().batch.step->partition).new_copy.exists())
+      if (append(waiting_.front()) && !partition(waiting_.front().batch.step->partition).new_copy.exists())
         ++finished_passes;
       return waiting_.pop_front();
     }
@@ -232,7 +232,7 @@ TEST(CompactionJob, AfterEveryEntryAConsumerSeesExactlyWhatTheModelKeeps) {
     for (int turn = 0; turn < 400; ++turn) {
       life.act();
       for (const PartitionId id : both) {
-        const Records kept(life.model[id].lower_bound(life.part(id).first), life.model[id].end());
+        const Records kept(life.model[id].lower_bound(life.partition(id).first), life.model[id].end());
         ASSERT_TRUE(life.consume(id) == kept) << "seed " << seed << ", turn " << turn;
       }
     }
@@ -251,7 +251,7 @@ TEST(CompactionJob, ABatchThatTheLeaderDoesNotFindIsNotTakenForAGap) {
     ASSERT_EQ(topic.disk.size(), 3U) << "the batch that was copied is dead";
     topic.disk.erase(topic.disk.begin() + lost);
     EXPECT_FALSE(topic.run_pass());
-    EXPECT_EQ(topic.part().new_copy.end, 0U);
+    EXPECT_EQ(topic.partition().new_copy.end, 0U);
   }
 }
 
@@ -260,7 +260,7 @@ TEST(CompactionJob, ABatchThatCannotBeUnpackedIsCopiedAsItIs) {
   topic.add(Batch{{{.count = 3, .bytes = 4, .part = one, .is_record_batch = true}}}, {Bytes::of("junk")});
   topic.produce(one, {{"a", "1"}});
   ASSERT_TRUE(topic.run_pass());
-  EXPECT_EQ(topic.disk.at(0).part, topic.part().old_copy.id);
+  EXPECT_EQ(topic.disk.at(0).part, topic.partition().old_copy.id);
   EXPECT_EQ(topic.disk.at(0).bytes.text(), "junk");
 }
 
@@ -271,19 +271,20 @@ TEST(CompactionJob, TheFlagsSpareAPartitionAndItsCopyOnlyWhileItCompacts) {
   topic.produce(one, {{"a", "1"}});
   EXPECT_TRUE(is_exempt());
   topic.run_pass();
-  const PartitionId copy = topic.part().old_copy.id;
+  const PartitionId copy = topic.partition().old_copy.id;
   EXPECT_TRUE(state::live_table_of(topic.state).find(copy)->is_exempt);
   topic.set_policy("delete");
   EXPECT_FALSE(is_exempt());
   EXPECT_FALSE(state::live_table_of(topic.state).find(copy)->is_exempt);
-  EXPECT_EQ(topic.part().first_kept([](PartitionId id) -> Offset { return id == one ? 1 : 0; }), 0U);
-  EXPECT_EQ(topic.part().first_kept([copy](PartitionId id) -> Offset { return id == copy ? 1 : 0; }), 1U);
+  EXPECT_EQ(topic.partition().first_kept([](PartitionId id) -> Offset { return id == one ? 1 : 0; }), 0U);
+  EXPECT_EQ(topic.partition().first_kept([copy](PartitionId id) -> Offset { return id == copy ? 1 : 0; }),
+            1U);
 }
 
 TEST(CompactionSchedule, APassIsDueWhenTheNewBytesReachThoseOfTheCopyOrTheLagIsOver) {
   Topic topic;
   const auto is_due_in = [&](std::uint64_t ms) {
-    return is_due(topic.part(), topic.policy(), topic.part().next, topic.now_ms + ms);
+    return is_due(topic.partition(), topic.policy(), topic.partition().next, topic.now_ms + ms);
   };
   const std::uint64_t lag_ms = topic.policy().compact_within_ms;
   const std::string large(new_bytes_min * 2 / 3, 'x');
@@ -293,7 +294,7 @@ TEST(CompactionSchedule, APassIsDueWhenTheNewBytesReachThoseOfTheCopyOrTheLagIsO
   EXPECT_TRUE(is_due_in(lag_ms));
   topic.produce(one, {{"b", large}, {"c", large}});
   EXPECT_TRUE(is_due_in(0));
-  EXPECT_FALSE(is_due(topic.part(), topic.policy(), 1, topic.now_ms)) << "most of it is too young";
+  EXPECT_FALSE(is_due(topic.partition(), topic.policy(), 1, topic.now_ms)) << "most of it is too young";
   topic.run_pass();
   EXPECT_FALSE(is_due_in(lag_ms));
   topic.produce(one, {{"a", large}, {"a", large}});
@@ -312,7 +313,7 @@ TEST(CompactionSchedule, APassIsDueWhenTheNewBytesReachThoseOfTheCopyOrTheLagIsO
 TEST(CompactionSchedule, AnExplicitSegmentTimeHastensThePassOfADirtyPartition) {
   Topic topic;
   const auto is_due_in = [&](std::uint64_t ms) {
-    return is_due(topic.part(), topic.policy(), topic.part().next, topic.now_ms + ms);
+    return is_due(topic.partition(), topic.policy(), topic.partition().next, topic.now_ms + ms);
   };
   topic.produce(one, {{"a", std::string(2000, 'x')}});
   topic.run_pass();

@@ -14,19 +14,19 @@ constexpr TopicId orders{7};
 
 class TopicChangesTest : public testing::Test {
  protected:
-  TopicChangesTest() { logs.set({"orders", 3, 5'000}, orders); }
+  TopicChangesTest() { topics.set({"orders", 3, 5'000}, orders); }
 
   EntryContent entry_for(const ChangeTopicRequest& change) const {
-    return std::get<EntryContent>(decide_change(logs, change, true));
+    return std::get<EntryContent>(decide_change(topics, change, true));
   }
   // Returns nullopt if the answer is that nothing is left to do.
-  std::optional<ErrorCode> refusal_of(const ChangeTopicRequest& change, bool makes_logs = true) const {
-    const Answer answer = std::get<Answer>(decide_change(logs, change, makes_logs));
+  std::optional<ErrorCode> refusal_of(const ChangeTopicRequest& change, bool makes_topics = true) const {
+    const Answer answer = std::get<Answer>(decide_change(topics, change, makes_topics));
     const auto* refused = std::get_if<Refused>(&answer);
     return refused == nullptr ? std::nullopt : std::optional(refused->code);
   }
 
-  state::Topics logs;
+  state::Topics topics;
 };
 
 TEST_F(TopicChangesTest, WhatAChangeLeavesOutStays) {
@@ -42,7 +42,7 @@ TEST_F(TopicChangesTest, ALeaderThatMakesNoLogsByItselfMakesThoseThatAreAskedFor
   EXPECT_EQ(refusal_of({.action = Action::ensure, .log = "bills"}, false), ErrorCode::no_log);
   EXPECT_EQ(refusal_of({.action = Action::ensure, .log = "orders"}, false), std::nullopt);
   EXPECT_TRUE(std::holds_alternative<EntryContent>(
-      decide_change(logs, {.action = Action::make, .log = "bills"}, false)));
+      decide_change(topics, {.action = Action::make, .log = "bills"}, false)));
   EXPECT_EQ(refusal_of({.action = Action::make, .log = "orders"}), ErrorCode::log_exists);
 }
 
@@ -71,7 +71,7 @@ TEST_F(TopicChangesTest, TheTopicMessagesTakesARetentionAndTrimsAtLevel5ButNever
 
 TEST_F(TopicChangesTest, NoLogIsMadeBeyondTheLimits) {
   for (std::uint64_t i = 1; i < limits::logs_max; ++i)
-    ASSERT_TRUE(logs.set({std::to_string(i), 10, 0}, TopicId{10 + i}));
+    ASSERT_TRUE(topics.set({std::to_string(i), 10, 0}, TopicId{10 + i}));
   EXPECT_EQ(refusal_of({.action = Action::make, .log = "bills"}), ErrorCode::log_limit);
   EXPECT_EQ(entry_for({.action = Action::set, .log = "orders", .parts = 10}),
             EntryContent(SetLog{"orders", 10, 5'000}));
@@ -79,12 +79,12 @@ TEST_F(TopicChangesTest, NoLogIsMadeBeyondTheLimits) {
 }
 
 TEST_F(TopicChangesTest, APartIsNamedOrHashedOrTakesItsTurn) {
-  const state::Topic& log = *logs.find(orders);
+  const state::Topic& topic = *topics.find(orders);
   PartChoice choice;
-  EXPECT_EQ(choice.choose(log, {.part = 2, .hash = 4}), log.parts[2]);
-  EXPECT_EQ(choice.choose(log, {.part = 3}), std::nullopt);
-  EXPECT_EQ(choice.choose(log, {.hash = 4}), log.parts[1]);
-  for (const std::size_t turn : {0u, 1u, 2u, 0u}) EXPECT_EQ(choice.choose(log, {}), log.parts[turn]);
+  EXPECT_EQ(choice.choose(topic, {.part = 2, .hash = 4}), topic.partitions[2]);
+  EXPECT_EQ(choice.choose(topic, {.part = 3}), std::nullopt);
+  EXPECT_EQ(choice.choose(topic, {.hash = 4}), topic.partitions[1]);
+  for (const std::size_t turn : {0u, 1u, 2u, 0u}) EXPECT_EQ(choice.choose(topic, {}), topic.partitions[turn]);
 }
 
 TEST(KeyInLog, DiffersFromLogToLogAndStaysInMessages) {
@@ -98,7 +98,7 @@ TEST_F(TopicChangesTest, OnlyANewTopicThatDeletesGetsTheDefaultRetention) {
   const TopicDefaults defaults{2, 60'000, 1'000};
   EXPECT_EQ(settings_after(nullptr, {.log = "new"}, defaults),
             (SetLog{"new", 2, 60'000, "retention.bytes=1000\n"}));
-  EXPECT_EQ(settings_after(logs.find("orders"), {.log = "orders"}, defaults), (SetLog{"orders", 3, 5'000}));
+  EXPECT_EQ(settings_after(topics.find("orders"), {.log = "orders"}, defaults), (SetLog{"orders", 3, 5'000}));
   const std::string unlimited = "retention.bytes=-1\n", compacted = "cleanup.policy=compact\n";
   EXPECT_EQ(settings_after(nullptr, {.log = "new", .retain_ms = 0, .config_edits = unlimited}, defaults),
             (SetLog{"new", 2, 0, unlimited}));

@@ -91,7 +91,7 @@ TEST_F(StoreRules, KV11ReadersWaitForTheLastMemberWithoutThemAndKeysDoNot) {
   run(setting);
   settle();
   EXPECT_EQ(table.replica->decided_state().level(), 3u);
-  EXPECT_EQ(table.replica->store().readers().place_count(), 1u);
+  EXPECT_EQ(table.replica->store().readers().offset_count(), 1u);
 }
 
 TEST_F(StoreRules, SE4ARenewalIsAnsweredWhenAMajorityHasConfirmedTheLeader) {

@@ -149,9 +149,9 @@ class Transactions : public testing::Test {
     return std::get<TransactionDone>(produce(client, partition)).status;
   }
 
-  txn::Request staging(const Client& client, Offset offset, command::GroupFence terms = {}) const {
+  txn::Request staging(const Client& client, Offset offset, command::GroupFence fence = {}) const {
     txn::Request request = request_of(client, stage);
-    command::write(request.offsets, command::CommitOffsets{"billing", {{p2, offset, "text"}}, true, terms});
+    command::write(request.offsets, command::CommitOffsets{"billing", {{p2, offset, "text"}}, true, fence});
     return request;
   }
 
@@ -180,14 +180,14 @@ TEST_F(Transactions, OneEntryEndsATransactionWithItsMarkersAndOffsets) {
   write(client, p0);
   write(client, p1);
   ASSERT_TRUE(stages(staging(client, 90)));
-  EXPECT_EQ(partition(p0).stable(), 0U);
+  EXPECT_EQ(partition(p0).last_stable_offset(), 0U);
   EXPECT_EQ(billing()->find(p2), nullptr);
   EXPECT_EQ(billing()->staged_partitions(), std::vector{p2});
 
   const Index before = follower.applied();
   EXPECT_EQ(call(client, commit), ok);
   EXPECT_EQ(follower.applied(), before + 1);
-  EXPECT_EQ(partition(p0).stable(), 2U);
+  EXPECT_EQ(partition(p0).last_stable_offset(), 2U);
   EXPECT_EQ(partition(p1).committed_end(), 1U);
   EXPECT_EQ(partition(p2).next, 0U);
   EXPECT_EQ(billing()->find(p2)->next, 90U);
@@ -210,7 +210,7 @@ TEST_F(Transactions, AnAbortListsItsRangeAndDropsItsOffsets) {
     return std::vector{range.producer, range.first, range.stable, range.previous_end};
   };
   EXPECT_EQ(aborted_range(first), (std::vector<std::uint64_t>{1, 0, 1, 0}));
-  EXPECT_EQ(partition(p0).stable(), 1U);
+  EXPECT_EQ(partition(p0).last_stable_offset(), 1U);
   EXPECT_EQ(aborted_range(second), (std::vector<std::uint64_t>{2, 1, 4, 3}));
   EXPECT_EQ(partition(p0).committed_end(), 0U);
   EXPECT_EQ(billing(), nullptr);
@@ -401,7 +401,7 @@ TEST_F(Transactions, OpenTransactionsAndPartitionsAreBounded) {
 TEST_F(Transactions, AnEndSkipsDeletedTopics) {
   Client client = start("a", 2);
   write(client, p0);
-  change({.action = ChangeTopicRequest::Action::remove, .log = "orders", .id = partition(p0).log});
+  change({.action = ChangeTopicRequest::Action::remove, .log = "orders", .id = partition(p0).topic_id});
   EXPECT_EQ(call(client, commit), ok);
   EXPECT_EQ(follower.transactions().open_partition_count(), 0U);
 }
@@ -462,7 +462,7 @@ TEST_F(Transactions, TheEmptyRangesOfTrimsJoinAndOutlastTheNextMessage) {
   for (const OffsetRange range : {OffsetRange{1, 3}, OffsetRange{3, 4}}) {
     change({.action = ChangeTopicRequest::Action::trim,
             .log = "orders",
-            .id = partition(p0).log,
+            .id = partition(p0).topic_id,
             .firsts = {range.end},
             .empty_ranges = {range}});
     EXPECT_EQ(partition(p0).deleted_end(range.end), 1U);

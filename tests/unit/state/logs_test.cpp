@@ -36,33 +36,35 @@ class TopicsTest : public testing::Test {
     return state.batch_numbers().judge(number, messages_part, count).verdict;
   }
   const Topic& orders() const { return *state.logs().find("orders"); }
-  const Partition& part(std::size_t number) const { return *state.logs().find(orders().parts.at(number)); }
+  const Partition& partition(std::size_t number) const {
+    return *state.logs().find(orders().partitions.at(number));
+  }
 
   State state{ProducerLimits{.pairs_max = 3}};
 };
 
 TEST_F(TopicsTest, EachPartCountsItsOwnOffsets) {
   ASSERT_TRUE(append({.count = 3}));
-  ASSERT_TRUE(append({.count = 2, .part = orders().parts[1]}));
-  ASSERT_TRUE(append({.count = 5, .part = orders().parts[1], .offset = 2}));
+  ASSERT_TRUE(append({.count = 2, .part = orders().partitions[1]}));
+  ASSERT_TRUE(append({.count = 5, .part = orders().partitions[1], .offset = 2}));
   EXPECT_EQ(state.next_offset(), 3u);
-  EXPECT_EQ(part(0).next, 0u);
-  EXPECT_EQ(part(1).next, 7u);
+  EXPECT_EQ(partition(0).next, 0u);
+  EXPECT_EQ(partition(1).next, 7u);
 }
 
 TEST_F(TopicsTest, AGroupThatIsNotAtTheEndOfAPartIsOfAnotherHistory) {
-  EXPECT_FALSE(append({.count = 1, .part = orders().parts[0], .offset = 1}));
+  EXPECT_FALSE(append({.count = 1, .part = orders().partitions[0], .offset = 1}));
   EXPECT_FALSE(append({.count = 1, .part = PartitionId{9}}));
 }
 
 TEST_F(TopicsTest, ALogThatIsMadeAnewHasOtherIdsAndBeginsAtZero) {
   const Topic former = orders();
-  ASSERT_TRUE(append({.count = 2, .part = former.parts[0]}));
+  ASSERT_TRUE(append({.count = 2, .part = former.partitions[0]}));
   ASSERT_TRUE(follow(RemoveLog{former.id}));
   ASSERT_TRUE(follow(SetLog{"orders", 1, 0}));
   EXPECT_NE(orders().id, former.id);
-  EXPECT_EQ(state.logs().find(former.parts[0]), nullptr);
-  EXPECT_EQ(part(0).next, 0u);
+  EXPECT_EQ(state.logs().find(former.partitions[0]), nullptr);
+  EXPECT_EQ(partition(0).next, 0u);
 }
 
 TEST_F(TopicsTest, NoEntryTakesPartsAwayOrChangesMessages) {
@@ -73,11 +75,11 @@ TEST_F(TopicsTest, NoEntryTakesPartsAwayOrChangesMessages) {
 }
 
 TEST_F(TopicsTest, AFirstOffsetNeverGoesBackNorBeyondTheEnd) {
-  ASSERT_TRUE(append({.count = 5, .part = orders().parts[0]}));
+  ASSERT_TRUE(append({.count = 5, .part = orders().partitions[0]}));
   ASSERT_TRUE(follow(TrimLog{orders().id, {3, 9}}));
   ASSERT_TRUE(follow(TrimLog{orders().id, {1}}));
-  EXPECT_EQ(part(0).first, 3u);
-  EXPECT_EQ(part(1).first, 0u);
+  EXPECT_EQ(partition(0).first, 3u);
+  EXPECT_EQ(partition(1).first, 0u);
 }
 
 TEST_F(TopicsTest, AForcedRecoveryMovesNamedPartsAndTheEpochOn) {
@@ -85,7 +87,7 @@ TEST_F(TopicsTest, AForcedRecoveryMovesNamedPartsAndTheEpochOn) {
   ASSERT_TRUE(append({.count = 3}));
   ASSERT_TRUE(follow(ResetCluster{"crows", "owls", 1, NodeId{1}, "first", "a:1", 0}));
   EXPECT_EQ(state.next_offset(), 3u);
-  EXPECT_EQ(part(1).next, 1'000'000u);
+  EXPECT_EQ(partition(1).next, 1'000'000u);
   EXPECT_EQ(state.leaderships(), 1'001u);
 }
 
@@ -101,7 +103,7 @@ TEST_F(TopicsTest, OnlyTopicsThatAreCreatedAtLevel4HaveTheOriginOfTheirCluster) 
 }
 
 TEST_F(TopicsTest, ARecoveryRaisesTheLevelAndTheStateKeepsWhatThatAdds) {
-  ASSERT_TRUE(append({.count = 3, .part = orders().parts[0]}));
+  ASSERT_TRUE(append({.count = 3, .part = orders().partitions[0]}));
   ASSERT_TRUE(follow(ResetCluster{"crows", "owls", 1, NodeId{1}, "first", "a:1", 0, configs_level}));
   ASSERT_TRUE(follow(SetLog{"bills", 1, 0, "a=b\n"}));
   const Bytes encoded = Bytes::of(encode(state));
@@ -110,7 +112,7 @@ TEST_F(TopicsTest, ARecoveryRaisesTheLevelAndTheStateKeepsWhatThatAdds) {
   EXPECT_EQ(decoded.recovered_at(), 5u);
   EXPECT_EQ(decoded.logs().find("bills")->configs, "a=b\n");
   EXPECT_EQ(decoded.logs().find("bills")->origin, state.logs().find("bills")->origin);
-  EXPECT_EQ(decoded.logs().find(orders().parts[0])->gaps.count(0, part(0).next), 3u);
+  EXPECT_EQ(decoded.logs().find(orders().partitions[0])->gaps.count(0, partition(0).next), 3u);
 }
 
 // Each bit of `skipped` says whether that offset is in a gap.
@@ -162,13 +164,16 @@ TEST_F(TopicsTest, ThePairThatWasQuietForLongestIsForgotten) {
 
 TEST(PartitionTableTest, FindsPartitionsThatCameInAnyOrderUntilTheirTopicIsRemoved) {
   PartitionTable table;
-  for (const std::uint32_t id : {3U, 4U, 9U}) ASSERT_TRUE(table.add({.log = TopicId{1}, .id = PartitionId{id}}));
-  for (const std::uint32_t id : {2U, 5U, 7U}) ASSERT_TRUE(table.add({.log = TopicId{2}, .id = PartitionId{id}}));
-  EXPECT_FALSE(table.add({.log = TopicId{3}, .id = PartitionId{4}}));
+  for (const std::uint32_t id : {3U, 4U, 9U})
+    ASSERT_TRUE(table.add({.topic_id = TopicId{1}, .id = PartitionId{id}}));
+  for (const std::uint32_t id : {2U, 5U, 7U})
+    ASSERT_TRUE(table.add({.topic_id = TopicId{2}, .id = PartitionId{id}}));
+  EXPECT_FALSE(table.add({.topic_id = TopicId{3}, .id = PartitionId{4}}));
   const auto ids = [&table] {
     std::string found;
     for (std::uint32_t id = 0; id < 12; ++id) {
-      if (const Partition* partition = table.find(PartitionId{id})) found += std::to_string(number(partition->id));
+      if (const Partition* partition = table.find(PartitionId{id}))
+        found += std::to_string(number(partition->id));
     }
     return found;
   };
@@ -182,8 +187,8 @@ TEST(BatchNumbersTest, AnEndLeavesTheForgettingToLaterBatchesAndTheTableStaysBou
   BatchNumbers numbers(1);
   for (std::uint64_t producer = 1; producer <= 5; ++producer) {
     const BatchNumber number{.producer = producer, .is_transactional = true};
-    for (const PartitionId part : {PartitionId{1}, PartitionId{2}, PartitionId{3}})
-      ASSERT_TRUE(numbers.place({.count = 1, .part = part, .number = number}, 1, 0));
+    for (const PartitionId partition : {PartitionId{1}, PartitionId{2}, PartitionId{3}})
+      ASSERT_TRUE(numbers.place({.count = 1, .part = partition, .number = number}, 1, 0));
     numbers.unpin(producer, false);
     EXPECT_EQ(numbers.size(), producer == 1 ? 3U : 4U);
   }
@@ -193,8 +198,8 @@ TEST_F(TopicsTest, AStateWithLogsComesBackAsItWasAndNoShorterOneDoes) {
   ASSERT_TRUE(follow(RegisterProducer{}));
   const ProducerId producer{state.applied()};
   ASSERT_TRUE(append({.producer = producer, .sequence = 1, .count = 9}));
-  ASSERT_TRUE(append({.producer = producer, .sequence = 2, .count = 2, .part = orders().parts[1]}));
-  ASSERT_TRUE(append({.count = 1, .key = {1, 2}, .part = orders().parts[0]}));
+  ASSERT_TRUE(append({.producer = producer, .sequence = 2, .count = 2, .part = orders().partitions[1]}));
+  ASSERT_TRUE(append({.count = 1, .key = {1, 2}, .part = orders().partitions[0]}));
   ASSERT_TRUE(append_batch({7, 0, 0}));
   const std::string bytes = encode(state);
   const auto decoded = decode_state(std::as_bytes(std::span(bytes)));

@@ -14,8 +14,8 @@ namespace bellwether::readers_test {
 namespace {
 
 using namespace store_samples;
-using command::StoreAssignment;
 using command::CommitOffsets;
+using command::StoreAssignment;
 using Why = FailedOperation::Why;
 
 constexpr PartitionId one{1}, two{2}, three{3};
@@ -27,20 +27,20 @@ std::optional<Why> why(const state::ConsumerGroups::Failure& failure) {
   return failure ? std::optional(failure->why) : std::nullopt;
 }
 
-std::optional<Offset> place_of(const state::Store& store, std::string_view name, PartitionId part) {
-  const state::ConsumerGroup* reader = store.readers().find(name);
-  const state::CommittedOffset* place = reader == nullptr ? nullptr : reader->find(part);
-  return place == nullptr ? std::nullopt : std::optional(place->next);
+std::optional<Offset> offset_of(const state::Store& store, std::string_view name, PartitionId partition) {
+  const state::ConsumerGroup* group = store.readers().find(name);
+  const state::CommittedOffset* committed = group == nullptr ? nullptr : group->find(partition);
+  return committed == nullptr ? std::nullopt : std::optional(committed->next);
 }
 
-StoreAssignment agreement(std::string_view name, std::uint32_t generation, std::uint32_t members,
-                       std::uint32_t epoch = 1) {
+StoreAssignment assignment(std::string_view name, std::uint32_t generation, std::uint32_t members,
+                           std::uint32_t epoch = 1) {
   return {name, {generation - 1, epoch}, generation, members, "consumer", "terms"};
 }
 
-std::string names_in(const state::ConsumerGroups& readers) {
+std::string names_in(const state::ConsumerGroups& groups) {
   std::string names;
-  readers.visit([&](const state::ConsumerGroup& reader) { names += reader.name(); });
+  groups.visit([&](const state::ConsumerGroup& group) { names += group.name(); });
   return names;
 }
 
@@ -50,8 +50,8 @@ TEST(Readers, APlaceHasNoRevisionAndLeavesCopiesAlone) {
   const state::Store copy = writer.store;
   writer.run(CommitOffsets{"billing", {{one, 6}}});
   EXPECT_EQ(copy.readers().find("billing")->find(one)->text(), "note");
-  EXPECT_EQ(place_of(copy, "billing", one), 5u);
-  EXPECT_EQ(place_of(writer.store, "billing", one), 6u);
+  EXPECT_EQ(offset_of(copy, "billing", one), 5u);
+  EXPECT_EQ(offset_of(writer.store, "billing", one), 6u);
   EXPECT_EQ(writer.store.revision(), 1u);
 }
 
@@ -61,34 +61,34 @@ TEST(Readers, APlaceGoesBackOnlyIfTheCommandSaysSo) {
   const Outcome refused = writer.run(CommitOffsets{"billing", {{one, 6}, {two, 8}}});
   ASSERT_EQ(refused.verdict, Outcome::Verdict::failed);
   EXPECT_EQ(refused.failures.front(), (FailedOperation{.operation = 1, .why = Why::behind, .modified = 9}));
-  EXPECT_EQ(place_of(writer.store, "billing", one), 5u) << "a command sets all places or none";
+  EXPECT_EQ(offset_of(writer.store, "billing", one), 5u) << "a command sets all places or none";
   EXPECT_EQ(why(writer.run(CommitOffsets{"billing", {{two, 9}}})), std::nullopt);
   writer.run(CommitOffsets{"billing", {{two, 0}}, true});
-  EXPECT_EQ(place_of(writer.store, "billing", two), 0u);
+  EXPECT_EQ(offset_of(writer.store, "billing", two), 0u);
 }
 
 TEST(Readers, OnlyTheAgreedGenerationChangesAGroupWithMembers) {
   Writer writer;
-  writer.run(agreement("g", 1, 2));
+  writer.run(assignment("g", 1, 2));
   EXPECT_EQ(why(writer.run(CommitOffsets{"g", {{one, 5}}})), Why::has_members);
   EXPECT_EQ(why(writer.run(command::DeleteOffsets{"g", {one}})), Why::has_members);
   EXPECT_EQ(why(writer.run(command::DeleteGroup{"g"})), Why::has_members);
   EXPECT_EQ(why(writer.run(CommitOffsets{"g", {{one, 5}}, true, {1, 1}})), std::nullopt);
-  EXPECT_EQ(why(writer.run(agreement("g", 1, 3))), Why::other_generation);
-  writer.run(agreement("g", 2, 0));
+  EXPECT_EQ(why(writer.run(assignment("g", 1, 3))), Why::other_generation);
+  writer.run(assignment("g", 2, 0));
   EXPECT_EQ(why(writer.run(CommitOffsets{"g", {{one, 6}}, true, {1, 1}})), Why::other_generation);
   EXPECT_EQ(why(writer.run(CommitOffsets{"g", {{one, 7}}})), std::nullopt);
   EXPECT_EQ(why(writer.run(command::DeleteGroup{"g"})), std::nullopt);
-  EXPECT_EQ(why(writer.run(command::DeleteGroup{"g"})), Why::reader_absent);
+  EXPECT_EQ(why(writer.run(command::DeleteGroup{"g"})), Why::group_absent);
 }
 
 TEST(Readers, ADeposedCoordinatorUndoesNothingOfItsSuccessor) {
   Writer writer;
-  writer.run(agreement("g", 1, 2, 4));
+  writer.run(assignment("g", 1, 2, 4));
   writer.run(CommitOffsets{"g", {{one, 20}}, true, {1, 5}});
   EXPECT_EQ(why(writer.run(CommitOffsets{"g", {{one, 10}}, true, {1, 4}})), Why::deposed);
-  EXPECT_EQ(why(writer.run(agreement("g", 2, 0, 4))), Why::deposed);
-  EXPECT_EQ(place_of(writer.store, "g", one), 20u);
+  EXPECT_EQ(why(writer.run(assignment("g", 2, 0, 4))), Why::deposed);
+  EXPECT_EQ(offset_of(writer.store, "g", one), 20u);
 }
 
 TEST(Readers, ARepeatedCommandRunsOnce) {
@@ -98,8 +98,8 @@ TEST(Readers, ARepeatedCommandRunsOnce) {
   writer.run(CommitOffsets{"r", {{one, 9}}});
   const auto again = writer.send(CallerId{7}, 1, rewind);
   EXPECT_EQ(why(again[0]), std::nullopt);
-  EXPECT_EQ(why(again[1]), Why::reader_absent);
-  EXPECT_EQ(place_of(writer.store, "r", one), 9u);
+  EXPECT_EQ(why(again[1]), Why::group_absent);
+  EXPECT_EQ(offset_of(writer.store, "r", one), 9u);
 }
 
 TEST(Readers, LoseTheirPlacesInPartsThatAreForgotten) {
@@ -107,41 +107,41 @@ TEST(Readers, LoseTheirPlacesInPartsThatAreForgotten) {
   writer.run(CommitOffsets{"a", {{one, 1}, {three, 1}}});
   writer.run(CommitOffsets{"b", {{one, 1}, {two, 1}}});
   writer.run(CommitOffsets{"c", {{one, 1}}});
-  writer.run(agreement("c", 1, 1));
+  writer.run(assignment("c", 1, 1));
   writer.run(command::ForgetPartitions{{three, one}});
   EXPECT_EQ(names_in(writer.store.readers()), "bc") << "a group stays without places";
-  EXPECT_EQ(writer.store.readers().place_count(), 1u);
+  EXPECT_EQ(writer.store.readers().offset_count(), 1u);
   writer.run(command::DeleteOffsets{"b", {two}});
   EXPECT_EQ(names_in(writer.store.readers()), "c");
 }
 
 TEST(Readers, TheLongestUnchangedWithoutMembersMakesRoom) {
-  state::ConsumerGroups readers({.readers_max = 4});
-  readers.run(agreement("a", 1, 1));
-  for (const char* name : {"b", "c", "b"}) readers.run(CommitOffsets{name, {{one, 1}}});
-  readers.run(agreement("d", 1, 0));
-  readers.run(CommitOffsets{"e", {{one, 1}}});
-  EXPECT_EQ(names_in(readers), "abce") << "a reader without places goes first";
-  readers.run(CommitOffsets{"f", {{one, 1}}});
-  EXPECT_EQ(names_in(readers), "abef");
+  state::ConsumerGroups groups({.readers_max = 4});
+  groups.run(assignment("a", 1, 1));
+  for (const char* name : {"b", "c", "b"}) groups.run(CommitOffsets{name, {{one, 1}}});
+  groups.run(assignment("d", 1, 0));
+  groups.run(CommitOffsets{"e", {{one, 1}}});
+  EXPECT_EQ(names_in(groups), "abce") << "a reader without places goes first";
+  groups.run(CommitOffsets{"f", {{one, 1}}});
+  EXPECT_EQ(names_in(groups), "abef");
 }
 
 TEST(Readers, PlacesAndBytesAreBoundedAndARefusalForgetsNobody) {
-  state::ConsumerGroups readers({.places_max = 2, .bytes_max = 20});
-  readers.run(CommitOffsets{"a", {{one, 1}}});
-  readers.run(CommitOffsets{"b", {{one, 1}, {two, 1}}});
-  EXPECT_EQ(names_in(readers), "b");
-  EXPECT_EQ(why(readers.run(CommitOffsets{"c", {{one, 1}, {two, 1}, {three, 1}}})), Why::readers_full);
-  EXPECT_EQ(why(readers.run(agreement("d", 1, 1))), std::nullopt);
-  EXPECT_EQ(why(readers.run(agreement("e", 1, 1))), Why::readers_full);
-  EXPECT_EQ(names_in(readers), "bd");
+  state::ConsumerGroups groups({.places_max = 2, .bytes_max = 20});
+  groups.run(CommitOffsets{"a", {{one, 1}}});
+  groups.run(CommitOffsets{"b", {{one, 1}, {two, 1}}});
+  EXPECT_EQ(names_in(groups), "b");
+  EXPECT_EQ(why(groups.run(CommitOffsets{"c", {{one, 1}, {two, 1}, {three, 1}}})), Why::groups_full);
+  EXPECT_EQ(why(groups.run(assignment("d", 1, 1))), std::nullopt);
+  EXPECT_EQ(why(groups.run(assignment("e", 1, 1))), Why::groups_full);
+  EXPECT_EQ(names_in(groups), "bd");
 }
 
 TEST(Readers, TakeNoByteUntilThereIsOneAndComeBackAsTheyWere) {
   Writer writer;
   const std::string without = encoded(writer.store);
   writer.run(CommitOffsets{"r", {{PartitionId{0}, 3, "note"}, {two, 4}}});
-  writer.run(agreement("g", 1, 2, 6));
+  writer.run(assignment("g", 1, 2, 6));
   const std::string bytes = encoded(writer.store);
   EXPECT_TRUE(bytes.starts_with(without));
   for (std::size_t size = without.size() + 1; size <= bytes.size(); ++size) {
@@ -150,7 +150,7 @@ TEST(Readers, TakeNoByteUntilThereIsOneAndComeBackAsTheyWere) {
     ASSERT_EQ(store.decode(in, writer.index) && in.complete(), size == bytes.size()) << size;
     if (size < bytes.size()) continue;
     EXPECT_EQ(encoded(store), bytes);
-    EXPECT_EQ(store.readers().find("g")->agreement()->terms, "terms");
+    EXPECT_EQ(store.readers().find("g")->assignment()->encoded_members, "terms");
   }
   writer.run(command::DeleteGroup{"r"});
   EXPECT_LT(encoded(writer.store).size(), bytes.size());
@@ -176,7 +176,7 @@ TEST(Readers, TheirCommandsAreToldFromOthersByTheirHeaders) {
                                          CommitOffsets{"r", {{one, 1, "note"}}, true, {1, 2}},
                                          command::DeleteOffsets{"r", {one, two}, {.epoch = 2}},
                                          command::DeleteGroup{"r"},
-                                         agreement("g", 3, 2),
+                                         assignment("g", 3, 2),
                                          command::ForgetPartitions{{one}}};
   std::string bytes;
   for (std::size_t i = 0; i < commands.size(); ++i) {
@@ -200,13 +200,13 @@ TEST(Readers, TheApplicationWithTheMostGroupsLosesItsOwn) {
       [&] { return "test_" + word("ghijklmnopqrstuvwxyz", 9); }};
   for (const auto& next_name : kinds) {
     for (const bool is_fair : {false, true}) {
-      state::ConsumerGroups readers({.readers_max = 50});
-      if (is_fair) readers.evict_fairly();
-      readers.run(CommitOffsets{"billing", {{one, 5}}});
+      state::ConsumerGroups groups({.readers_max = 50});
+      if (is_fair) groups.evict_fairly();
+      groups.run(CommitOffsets{"billing", {{one, 5}}});
       for (int i = 0; i < 200; ++i)
-        ASSERT_EQ(why(readers.run(CommitOffsets{next_name(), {{one, 1}}})), std::nullopt);
-      EXPECT_EQ(readers.find("billing") != nullptr, is_fair) << next_name();
-      EXPECT_EQ(readers.evictions().count, 151u);
+        ASSERT_EQ(why(groups.run(CommitOffsets{next_name(), {{one, 1}}})), std::nullopt);
+      EXPECT_EQ(groups.find("billing") != nullptr, is_fair) << next_name();
+      EXPECT_EQ(groups.evictions().count, 151u);
     }
   }
 }

@@ -16,16 +16,16 @@
 namespace bellwether::storage::test {
 
 // Everything that a group says, but its bytes only by their front and their size.
-inline std::string text_of(const StoredBatch& group) {
-  return std::to_string(number(group.part)) + ":" + std::to_string(group.offset) + "+" +
-         std::to_string(group.count) + (group.is_record_batch ? " batch" : "") + " in " +
-         std::to_string(group.index) + " at " + std::to_string(group.time_ms) + " " +
-         std::string(group.bytes.text().substr(0, 24)) + " " + std::to_string(group.bytes.size());
+inline std::string text_of(const StoredBatch& batch) {
+  return std::to_string(number(batch.part)) + ":" + std::to_string(batch.offset) + "+" +
+         std::to_string(batch.count) + (batch.is_record_batch ? " batch" : "") + " in " +
+         std::to_string(batch.index) + " at " + std::to_string(batch.time_ms) + " " +
+         std::string(batch.bytes.text().substr(0, 24)) + " " + std::to_string(batch.bytes.size());
 }
 
-inline std::vector<std::string> texts_of(const std::vector<StoredBatch>& groups) {
+inline std::vector<std::string> texts_of(const std::vector<StoredBatch>& batches) {
   std::vector<std::string> texts;
-  for (const StoredBatch& group : groups) texts.push_back(text_of(group));
+  for (const StoredBatch& batch : batches) texts.push_back(text_of(batch));
   return texts;
 }
 
@@ -57,19 +57,20 @@ class LogOfParts {
     std::vector<Bytes> bytes;
     std::map<PartitionId, Offset> added;
     for (const NewGroup& wanted : groups) {
-      const PartitionId part{wanted.part};
-      const Offset offset = next(part) + std::exchange(added[part], added[part] + wanted.count);
+      const PartitionId partition{wanted.part};
+      const Offset offset =
+          next(partition) + std::exchange(added[partition], added[partition] + wanted.count);
       std::string text =
           mark_of(last() + 1) + std::to_string(bytes.size()) + "/" + std::to_string(ballot.round);
       text.resize(wanted.bytes, '.');
       bytes.push_back(Bytes::of(std::move(text)));
       batch.groups.push_back({.count = wanted.count,
                               .bytes = static_cast<std::uint32_t>(wanted.bytes),
-                              .part = part,
+                              .part = partition,
                               .is_record_batch = wanted.is_record_batch,
-                              .offset = part == messages_part ? 0 : offset});
-      groups_.push_back(
-          {part, offset, wanted.count, wanted.is_record_batch, last() + 1, time_ms + 1, bytes.back()});
+                              .offset = partition == messages_part ? 0 : offset});
+      batches_.push_back(
+          {partition, offset, wanted.count, wanted.is_record_batch, last() + 1, time_ms + 1, bytes.back()});
     }
     return add(std::move(batch), std::move(bytes));
   }
@@ -83,7 +84,7 @@ class LogOfParts {
   // Another leader goes on from there.
   void truncate(Index from) {
     entries_.resize(from - 1);
-    std::erase_if(groups_, [from](const StoredBatch& group) { return group.index >= from; });
+    std::erase_if(batches_, [from](const StoredBatch& batch) { return batch.index >= from; });
     state_ = state_behind(last());
     ++ballot.round;
   }
@@ -91,15 +92,16 @@ class LogOfParts {
   static std::string mark_of(Index index) { return "<entry " + std::to_string(index) + ">"; }
   Index last() const { return entries_.size(); }
   const EntryPtr& at(Index index) const { return entries_.at(index - 1); }
-  const state::Topics& logs() const { return state_.logs(); }
-  Offset next(PartitionId part) const { return logs().find(part)->next; }
-  const std::vector<StoredBatch>& groups() const { return groups_; }
+  const state::Topics& topics() const { return state_.logs(); }
+  Offset next(PartitionId partition) const { return topics().find(partition)->next; }
+  const std::vector<StoredBatch>& batches() const { return batches_; }
   // Returns the groups of the entries before `end` that have messages from these offsets on.
-  std::vector<StoredBatch> groups_from(const std::map<PartitionId, Offset>& offsets, Index end = ~Index{0}) const {
+  std::vector<StoredBatch> batches_from(const std::map<PartitionId, Offset>& offsets,
+                                        Index end = ~Index{0}) const {
     std::vector<StoredBatch> found;
-    for (const StoredBatch& group : groups_) {
-      const auto from = offsets.find(group.part);
-      if (from != offsets.end() && group.next() > from->second && group.index < end) found.push_back(group);
+    for (const StoredBatch& batch : batches_) {
+      const auto from = offsets.find(batch.part);
+      if (from != offsets.end() && batch.next() > from->second && batch.index < end) found.push_back(batch);
     }
     return found;
   }
@@ -121,7 +123,7 @@ class LogOfParts {
 
  private:
   std::vector<EntryPtr> entries_;
-  std::vector<StoredBatch> groups_;
+  std::vector<StoredBatch> batches_;
   state::State state_;
 };
 

@@ -32,7 +32,7 @@ void remove_indexes(Image& image) {
 // A model, and a log on a disk in memory that is told the same.
 class PartsOnDisk : public testing::Test {
  protected:
-  static constexpr std::uint32_t parts = 6;
+  static constexpr std::uint32_t partitions = 6;
 
   PartsOnDisk() {
     start({});
@@ -66,31 +66,32 @@ class PartsOnDisk : public testing::Test {
     log_->write(std::move(numbered));
     ASSERT_TRUE(listener_->wait_for_durable(last));
   }
-  void add_decided(const std::vector<LogOfParts::NewGroup>& groups) {
-    model_.add_groups(groups);
+  void add_decided(const std::vector<LogOfParts::NewGroup>& batches) {
+    model_.add_groups(batches);
     decided_ = model_.last();
     write({model_.record_from(decided_), DecidedRecord{decided_}});
   }
 
   std::shared_ptr<BatchPicker> search(std::vector<WantedPartition> wants, const BatchPicker::Limits& limits) {
     const state::State decided = model_.state_behind(decided_);
-    for (WantedPartition& want : wants) want.until = decided.logs().find(want.part)->next;
+    for (WantedPartition& want : wants) want.until = decided.logs().find(want.partition)->next;
     auto picker = std::make_shared<BatchPicker>(std::move(wants), limits);
     std::promise<void> done;
     log_->read_parts(picker, decided_ + 1, [&] { done.set_value(); });
     done.get_future().get();
     return picker;
   }
-  std::shared_ptr<BatchPicker> read(const Offsets& offsets, std::size_t groups_max = any) {
+  std::shared_ptr<BatchPicker> read(const Offsets& offsets, std::size_t batches_max = any) {
     std::vector<WantedPartition> wants;
-    for (const auto& [part, offset] : offsets)
-      wants.push_back({.part = part, .offset = offset, .bytes_left = any});
-    return search(std::move(wants), {.bytes_max = any, .groups_max = groups_max});
+    for (const auto& [partition, offset] : offsets)
+      wants.push_back({.partition = partition, .offset = offset, .bytes_left = any});
+    return search(std::move(wants), {.bytes_max = any, .batches_max = batches_max});
   }
   void expect_all_from(const Offsets& offsets) {
     const auto picker = read(offsets);
-    EXPECT_EQ(texts_of(picker->groups()), texts_of(model_.groups_from(offsets, decided_ + 1)));
-    for (const WantedPartition& want : picker->wants()) EXPECT_GE(want.offset, want.until) << picker->damage();
+    EXPECT_EQ(texts_of(picker->batches()), texts_of(model_.batches_from(offsets, decided_ + 1)));
+    for (const WantedPartition& want : picker->wants())
+      EXPECT_GE(want.offset, want.until) << picker->damage();
   }
   // Returns the number of the segment.
   static std::uint64_t spoil(Image& image, Index index) {
@@ -111,7 +112,7 @@ class PartsOnDisk : public testing::Test {
     EXPECT_TRUE(written.get_future().get());
   }
 
-  LogOfParts model_{parts};
+  LogOfParts model_{partitions};
   Index decided_ = 0;
   std::uint64_t promises_ = 1'000;
   std::set<Index> damaged_;
@@ -125,7 +126,7 @@ TEST_F(PartsOnDisk, ReadsNoEntryOfOtherParts) {
   for (std::uint32_t i = 0; i < 120; ++i) add_decided({{.part = i % 40 == 7 ? 1u : 2u, .bytes = 300}});
   for (std::uint32_t i = 0; i < 12; ++i) add_decided({{.part = 3, .bytes = 300}});
   Image image = test::with_checkpoint(stop());
-  for (const StoredBatch& group : model_.groups_from({{PartitionId{2}, 0}})) spoil(image, group.index);
+  for (const StoredBatch& batch : model_.batches_from({{PartitionId{2}, 0}})) spoil(image, batch.index);
   start(image);
   expect_all_from({{PartitionId{1}, 0}});
   EXPECT_TRUE(damaged_.empty());
@@ -140,7 +141,7 @@ TEST_F(PartsOnDisk, ALargeBatchIsReadAndCheckedWithoutTheRestOfItsEntry) {
   for (Offset offset = 0; offset < 8; ++offset) expect_all_from({{PartitionId{2}, offset}});
   EXPECT_TRUE(damaged_.empty());
   const auto picker = read({{PartitionId{1}, 0}});
-  EXPECT_EQ(picker->groups().size(), 1u);
+  EXPECT_EQ(picker->batches().size(), 1u);
   EXPECT_EQ(picker->wants()[0].state, WantedPartition::State::unreadable);
   EXPECT_EQ(damaged_, std::set<Index>{5});
   repair(5);
@@ -154,7 +155,7 @@ TEST_F(PartsOnDisk, ASearchLooksIntoFewOfManySegments) {
   remove_indexes(image);
   for (const Offset offset : {0u, 77u, 200u, 255u}) {
     start(image);
-    EXPECT_EQ(read({{PartitionId{1}, offset}}, 1)->groups().at(0).offset, offset);
+    EXPECT_EQ(read({{PartitionId{1}, offset}}, 1)->batches().at(0).offset, offset);
     const auto made = std::ranges::count_if(
         stop(), [](const auto& file) { return segment_number_of_index(file.first).has_value(); });
     EXPECT_LE(made, offset == 255 ? 1 : 17) << "for offset " << offset;
@@ -167,8 +168,8 @@ TEST_F(PartsOnDisk, GoesOnBehindTheGapOfARecovery) {
   write({model_.record_from(model_.last())});
   add_decided({{.part = 1}});
   const auto picker = read({{PartitionId{1}, 500}, {PartitionId{2}, 1}});
-  ASSERT_EQ(picker->groups().size(), 1u);
-  EXPECT_EQ(picker->groups()[0].offset, state::offsets_passed_over + 3);
+  ASSERT_EQ(picker->batches().size(), 1u);
+  EXPECT_EQ(picker->batches()[0].offset, state::offsets_passed_over + 3);
   EXPECT_EQ(picker->wants()[1].offset, state::offsets_passed_over + 1);
 }
 
@@ -190,7 +191,7 @@ TEST_F(PartsOnDisk, DamageStopsItsOwnPartAloneUntilItIsRepaired) {
   add_decided({{.part = 3}, {.part = 0}, {.part = 1}, {.part = 2}});
   const Image good = test::with_checkpoint(stop());
   for (const bool has_indexes : {true, false}) {
-    for (const StoredBatch& lost : model_.groups_from({{PartitionId{1}, 0}}, decided_)) {
+    for (const StoredBatch& lost : model_.batches_from({{PartitionId{1}, 0}}, decided_)) {
       SCOPED_TRACE(test::text_of(lost) + (has_indexes ? "" : ", without indexes"));
       Image image = good;
       spoil(image, lost.index);
@@ -201,7 +202,7 @@ TEST_F(PartsOnDisk, DamageStopsItsOwnPartAloneUntilItIsRepaired) {
       const auto picker = read({{PartitionId{1}, 0}, {PartitionId{3}, 0}});
       EXPECT_EQ(picker->wants()[0].state, WantedPartition::State::unreadable);
       EXPECT_EQ(picker->wants()[0].offset, lost.offset);
-      EXPECT_EQ(picker->groups().size(), lost.offset + 1);
+      EXPECT_EQ(picker->batches().size(), lost.offset + 1);
       EXPECT_EQ(damaged_, std::set<Index>{lost.index});
       repair(lost.index);
       expect_all_from({{PartitionId{1}, 0}, {PartitionId{2}, 0}, {messages_part, 0}});
@@ -218,8 +219,9 @@ TEST_F(PartsOnDisk, AnotherThreadReadsWhileTheFirstIsBusyAndSeesRepairsToo) {
     // The first thread waits until this promise is destroyed.
     std::promise<void> over;
     log_->read(1, 2, 0, [until = over.get_future().share()](const auto&) { until.wait(); });
-    log_->read_parts(std::make_shared<BatchPicker>(std::vector<WantedPartition>(), BatchPicker::Limits()), 1, [] {});
-    return read({{PartitionId{1}, 0}})->groups().size();
+    log_->read_parts(std::make_shared<BatchPicker>(std::vector<WantedPartition>(), BatchPicker::Limits()), 1,
+                     [] {});
+    return read({{PartitionId{1}, 0}})->batches().size();
   };
   EXPECT_LT(read_on_another_thread(), 27U);
   repair(5);
@@ -256,14 +258,14 @@ class PartsByChance : public PartsOnDisk, public testing::WithParamInterface<uns
   void grow(std::size_t entries) {
     while (entries-- > 0) {
       if (below(20) == 0) model_.time_ms -= below(10);
-      std::vector<LogOfParts::NewGroup> groups(below(4));
-      for (auto& group : groups)
-        group = {below(1 + below(parts)), 1 + below(3), 30 + below(300), below(2) == 0};
+      std::vector<LogOfParts::NewGroup> batches(below(4));
+      for (auto& batch : batches)
+        batch = {below(1 + below(partitions)), 1 + below(3), 30 + below(300), below(2) == 0};
       // The index lists batches of this size one by one.
-      if (below(5) == 0) std::ranges::for_each(groups, [](auto& group) { group.bytes = 1'000; });
-      if (below(30) == 0) groups.push_back({.part = 1 + below(parts)});
-      if (!groups.empty()) {
-        model_.add_groups(groups);
+      if (below(5) == 0) std::ranges::for_each(batches, [](auto& batch) { batch.bytes = 1'000; });
+      if (below(30) == 0) batches.push_back({.part = 1 + below(partitions)});
+      if (!batches.empty()) {
+        model_.add_groups(batches);
       } else {
         below(20) == 0 ? model_.recover() : model_.add(Noop{});
       }
@@ -310,36 +312,39 @@ class PartsByChance : public PartsOnDisk, public testing::WithParamInterface<uns
     const state::State at_base = model_.state_behind(base_);
     Offsets offsets;
     for (std::uint32_t i = 0, count = 1 + below(4); i < count; ++i) {
-      const PartitionId part{below(parts + 1)};
-      const state::Partition* const first = at_base.logs().find(part);
-      offsets[part] = first == nullptr ? 0 : first->next;
-      const auto groups = model_.groups_from({{part, offsets[part]}});
-      if (!groups.empty() && below(4) > 0) offsets[part] = groups[below(groups.size())].offset + below(4);
+      const PartitionId partition{below(partitions + 1)};
+      const state::Partition* const first = at_base.logs().find(partition);
+      offsets[partition] = first == nullptr ? 0 : first->next;
+      const auto batches = model_.batches_from({{partition, offsets[partition]}});
+      if (!batches.empty() && below(4) > 0)
+        offsets[partition] = batches[below(batches.size())].offset + below(4);
     }
     return offsets;
   }
   void check_read() {
     const Offsets offsets = some_offsets();
     expect_all_from(offsets);
-    auto expected = model_.groups_from(offsets, decided_ + 1);
-    const std::size_t groups_max = 1 + below(5);
-    expected.resize(std::min(expected.size(), groups_max));
-    EXPECT_EQ(texts_of(read(offsets, groups_max)->groups()), texts_of(expected));
+    auto expected = model_.batches_from(offsets, decided_ + 1);
+    const std::size_t batches_max = 1 + below(5);
+    expected.resize(std::min(expected.size(), batches_max));
+    EXPECT_EQ(texts_of(read(offsets, batches_max)->batches()), texts_of(expected));
   }
   void check_times() {
     std::vector<WantedPartition> wants;
     std::map<PartitionId, Offset> expected;
-    for (const auto& [part, offset] : some_offsets()) {
-      wants.push_back(
-          {.part = part, .offset = offset, .since_ms = model_.at(1 + below(model_.last()))->time_ms});
-      for (const StoredBatch& group : model_.groups_from({{part, offset}}, decided_ + 1)) {
-        if (group.time_ms >= wants.back().since_ms) expected.emplace(part, group.offset);
+    for (const auto& [partition, offset] : some_offsets()) {
+      wants.push_back({.partition = partition,
+                       .offset = offset,
+                       .since_ms = model_.at(1 + below(model_.last()))->time_ms});
+      for (const StoredBatch& batch : model_.batches_from({{partition, offset}}, decided_ + 1)) {
+        if (batch.time_ms >= wants.back().since_ms) expected.emplace(partition, batch.offset);
       }
     }
-    const auto picker = search(std::move(wants), {.bytes_max = any, .groups_max = any, .wants_bytes = false});
+    const auto picker =
+        search(std::move(wants), {.bytes_max = any, .batches_max = any, .wants_bytes = false});
     std::map<PartitionId, Offset> found;
-    for (const StoredBatch& group : picker->groups())
-      EXPECT_TRUE(found.emplace(group.part, group.offset).second);
+    for (const StoredBatch& batch : picker->batches())
+      EXPECT_TRUE(found.emplace(batch.part, batch.offset).second);
     EXPECT_EQ(found, expected);
   }
 
@@ -363,12 +368,13 @@ class PartsByChance : public PartsOnDisk, public testing::WithParamInterface<uns
         for (const Index index : std::exchange(damaged_, {})) repair(index);
         ASSERT_FALSE(HasFailure());
         const auto picker = read(offsets);
-        auto expected = model_.groups_from(offsets);
-        std::erase_if(expected, [&](const StoredBatch& group) {
-          const WantedPartition& want = *std::ranges::find(picker->wants(), group.part, &WantedPartition::part);
-          return want.state == WantedPartition::State::unreadable && group.next() > want.offset;
+        auto expected = model_.batches_from(offsets);
+        std::erase_if(expected, [&](const StoredBatch& batch) {
+          const WantedPartition& want =
+              *std::ranges::find(picker->wants(), batch.part, &WantedPartition::partition);
+          return want.state == WantedPartition::State::unreadable && batch.next() > want.offset;
         });
-        ASSERT_EQ(texts_of(picker->groups()), texts_of(expected));
+        ASSERT_EQ(texts_of(picker->batches()), texts_of(expected));
         ASSERT_EQ(picker->damage().empty(), damaged_.empty()) << picker->damage();
       } while (!damaged_.empty());
     }

@@ -39,8 +39,9 @@ class SparseRead : public testing::Test {
     UsageTally tally;
     for (Index index = 1; index < segment_.live_end; ++index) tally.add(index, *model_.at(index), 0);
     Usage usage = tally.usage();
-    std::erase_if(usage.lines,
-                  [&](const UsageLine& line) { return std::ranges::count(parts, number(line.part)) == 0; });
+    std::erase_if(usage.lines, [&](const UsageLine& line) {
+      return std::ranges::count(parts, number(line.partition)) == 0;
+    });
     return usage;
   }
 
@@ -59,7 +60,7 @@ class SparseRead : public testing::Test {
   }
 
   std::vector<std::string> small_partitions() const {
-    return test::texts_of(model_.groups_from({{PartitionId{1}, 0}, {PartitionId{2}, 0}}, segment_.live_end));
+    return test::texts_of(model_.batches_from({{PartitionId{1}, 0}, {PartitionId{2}, 0}}, segment_.live_end));
   }
 
   void flip_a_bit_of(Index index) {

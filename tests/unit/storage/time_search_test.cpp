@@ -39,14 +39,14 @@ std::vector<std::vector<Record>> batches_at(const std::vector<std::uint64_t>& ti
 
 // The entries before `end` have so many messages.
 std::optional<Offset> find(LogStore& store, std::uint64_t time_ms, Index end, Offset messages) {
-  const WantedPartition want{.part = messages_part, .until = messages, .since_ms = time_ms};
+  const WantedPartition want{.partition = messages_part, .until = messages, .since_ms = time_ms};
   const auto picker = std::make_shared<BatchPicker>(
-      std::vector{want}, BatchPicker::Limits{.bytes_max = 1, .groups_max = 1, .wants_bytes = false});
+      std::vector{want}, BatchPicker::Limits{.bytes_max = 1, .batches_max = 1, .wants_bytes = false});
   std::promise<void> done;
   store.read_parts(picker, end, [&done] { done.set_value(); });
   done.get_future().wait();
   EXPECT_EQ(picker->damage(), "");
-  return picker->groups().empty() ? std::nullopt : std::optional(picker->groups().front().offset);
+  return picker->batches().empty() ? std::nullopt : std::optional(picker->batches().front().offset);
 }
 
 // In the log as a restart finds it. Entry N brings message N - 1.

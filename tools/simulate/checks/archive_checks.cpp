@@ -20,7 +20,7 @@ storage::Manifest archive_of(const Machine& machine) {
 }
 
 std::vector<WantedPartition> live_wants(const Cluster& cluster, const Machine& machine, Index settled,
-                                 Random* random) {
+                                        Random* random) {
   const History& history = cluster.history();
   const storage::Cut cut = archive_of(machine).cut;
   std::vector<WantedPartition> wants;
@@ -33,11 +33,12 @@ std::vector<WantedPartition> live_wants(const Cluster& cluster, const Machine& m
     const auto end = std::ranges::upper_bound(all, settled, {}, &StoredBatch::index);
     if (end == all.begin()) continue;
     const auto freed = cluster.freed_before_recovery.find(id);
-    WantedPartition want{.part = id,
-                  .offset = std::max(
-                      {first, dropped, freed == cluster.freed_before_recovery.end() ? 0 : freed->second}),
-                  .until = std::prev(end)->next(),
-                  .bytes_left = limits::mib};
+    WantedPartition want{
+        .partition = id,
+        .offset =
+            std::max({first, dropped, freed == cluster.freed_before_recovery.end() ? 0 : freed->second}),
+        .until = std::prev(end)->next(),
+        .bytes_left = limits::mib};
     if (!want.wants_more()) continue;
     if (random != nullptr && random->chance(0.2)) want.offset += random->below(want.until - want.offset);
     if (random != nullptr && random->chance(0.1)) want.bytes_left = 1 + random->below(500);
@@ -78,7 +79,8 @@ bool can_be_helped(Cluster& cluster, const Machine& machine) {
 
 }  // namespace
 
-std::span<const StoredBatch> batches_within(const History& history, PartitionId id, Offset first, Offset end) {
+std::span<const StoredBatch> batches_within(const History& history, PartitionId id, Offset first,
+                                            Offset end) {
   if (first >= end) return {};
   const auto all = history.batches_of(id);
   return {std::ranges::upper_bound(all, first, {}, &StoredBatch::next),
@@ -88,11 +90,11 @@ std::span<const StoredBatch> batches_within(const History& history, PartitionId 
 std::string check_read(Cluster& cluster, Machine& machine, Random* random) {
   const replication::Replica& replica = *machine.replica;
   const Index settled = std::min(replica.decided(), replica.durable());
-  const std::size_t groups_max =
+  const std::size_t batches_max =
       random != nullptr && random->chance(0.1) ? 1 + random->below(50) : limits::mib;
   const auto picker = std::make_shared<storage::BatchPicker>(
       live_wants(cluster, machine, settled, random),
-      storage::BatchPicker::Limits{.bytes_max = limits::mib, .groups_max = groups_max});
+      storage::BatchPicker::Limits{.bytes_max = limits::mib, .batches_max = batches_max});
   const std::vector<WantedPartition> starts = picker->wants();
   machine.bytes->read_parts(picker, settled + 1);
 
@@ -102,15 +104,16 @@ std::string check_read(Cluster& cluster, Machine& machine, Random* random) {
   auto start = starts.begin();
   for (const WantedPartition& want : picker->wants()) {
     const Offset first = (start++)->offset;
-    if (first < storage::offset_in(archive.cut.dropped, txn::partition_of(want.part))) continue;
+    if (first < storage::offset_in(archive.cut.dropped, txn::partition_of(want.partition))) continue;
     if (want.state == WantedPartition::State::unreadable && !cluster.is_harmed(machine.id))
       fail(machine, "RT4: cannot read from an undamaged disk: " + picker->damage());
     std::vector<StoredBatch> found;
-    std::ranges::copy_if(picker->groups(), std::back_inserter(found),
-                         [&](const StoredBatch& batch) { return batch.part == want.part; });
+    std::ranges::copy_if(picker->batches(), std::back_inserter(found),
+                         [&](const StoredBatch& batch) { return batch.part == want.partition; });
     const bool is_complete = want.state == WantedPartition::State::open && !picker->is_full();
     compare_batches(
-        machine, batches_within(cluster.history(), want.part, first, is_complete ? want.until : want.offset),
+        machine,
+        batches_within(cluster.history(), want.partition, first, is_complete ? want.until : want.offset),
         found);
     cluster.totals.archived_reads += static_cast<std::uint64_t>(
         std::ranges::upper_bound(found, archive.end, {}, &StoredBatch::index) - found.begin());

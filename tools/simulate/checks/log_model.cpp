@@ -7,9 +7,9 @@
 
 namespace bellwether::simulation {
 
-std::map<std::string, TopicModel::Topic>::iterator TopicModel::log_with(TopicId id) {
-  const auto found = std::ranges::find(logs_, id, [](const auto& log) { return log.second.id; });
-  if (found == logs_.end()) throw Violation("LG5: an entry changes a log that is not there");
+std::map<std::string, TopicModel::Topic>::iterator TopicModel::topic_with(TopicId id) {
+  const auto found = std::ranges::find(topics_, id, [](const auto& topic) { return topic.second.id; });
+  if (found == topics_.end()) throw Violation("LG5: an entry changes a log that is not there");
   return found;
 }
 
@@ -20,58 +20,59 @@ void TopicModel::follow(const EntryContent& content, TopicId new_id) {
     leaderships_ += has_level_ ? 1 : 0;
   } else if (const auto* set = std::get_if<SetLog>(&content)) {
     if (!has_level_) throw Violation("KV11: a log is made before the level is raised");
-    Topic& log = logs_.try_emplace(set->name, Topic{new_id, {}}).first->second;
-    if (set->parts < log.parts.size()) throw Violation("LG2: a log gets fewer parts");
-    log.configs = set->configs;
-    while (log.parts.size() < set->parts) {
-      parts_[PartitionId{++parts_made_}].number = static_cast<std::uint32_t>(log.parts.size());
-      log.parts.push_back(PartitionId{parts_made_});
+    Topic& topic = topics_.try_emplace(set->name, Topic{new_id, {}}).first->second;
+    if (set->parts < topic.partitions.size()) throw Violation("LG2: a log gets fewer parts");
+    topic.configs = set->configs;
+    while (topic.partitions.size() < set->parts) {
+      partitions_[PartitionId{++partitions_made_}].number =
+          static_cast<std::uint32_t>(topic.partitions.size());
+      topic.partitions.push_back(PartitionId{partitions_made_});
     }
   } else if (const auto* removal = std::get_if<RemoveLog>(&content)) {
     if (removal->id == messages_log) throw Violation("LG5: an entry removes the topic `messages`");
-    const auto log = log_with(removal->id);
-    for (const PartitionId part : log->second.parts) parts_.erase(part);
-    ++removals_[log->first];
-    logs_.erase(log);
+    const auto topic = topic_with(removal->id);
+    for (const PartitionId partition : topic->second.partitions) partitions_.erase(partition);
+    ++removals_[topic->first];
+    topics_.erase(topic);
   } else if (const auto* trim = std::get_if<TrimLog>(&content)) {
-    const Topic& log = log_with(trim->id)->second;
+    const Topic& topic = topic_with(trim->id)->second;
     for (std::size_t at = 0; at < trim->firsts.size(); ++at) {
-      Partition& part = parts_.at(log.parts.at(at));
-      part.first = std::max(part.first, std::min(trim->firsts[at], part.next));
+      Partition& partition = partitions_.at(topic.partitions.at(at));
+      partition.first = std::max(partition.first, std::min(trim->firsts[at], partition.next));
     }
   } else if (const auto* batch = std::get_if<Batch>(&content)) {
     if (batch->step) follow(*batch->step);
   } else if (std::holds_alternative<ResetCluster>(content)) {
     leaderships_ += has_level_ ? 1'000 : 0;
-    for (auto& [id, part] : parts_) {
+    for (auto& [id, partition] : partitions_) {
       const Offset passed = id == messages_part ? 0 : 1'000'000;
-      part.next += passed;
+      partition.next += passed;
       total_ += passed;
     }
   }
 }
 
 void TopicModel::follow(const PassStep& step) {
-  Partition& part = parts_.at(step.partition);
+  Partition& partition = partitions_.at(step.partition);
   if (step.begins()) {
-    if (part.pass_end) throw Violation("RT14: a pass begins during another one");
-    part.pass_end = step.to;
-    part.generations.emplace(part.generations.begin(), PartitionId{++parts_made_}, 0);
+    if (partition.pass_end) throw Violation("RT14: a pass begins during another one");
+    partition.pass_end = step.to;
+    partition.generations.emplace(partition.generations.begin(), PartitionId{++partitions_made_}, 0);
     return;
   }
-  if (!part.pass_end || part.generations.front() != std::pair(step.generation, step.from))
+  if (!partition.pass_end || partition.generations.front() != std::pair(step.generation, step.from))
     throw Violation("RT15: a copy does not go on at the cursor");
-  part.generations.front().second = step.to;
-  if (step.to < *part.pass_end) return;
-  part.pass_end.reset();
-  part.generations.resize(1);
+  partition.generations.front().second = step.to;
+  if (step.to < *partition.pass_end) return;
+  partition.pass_end.reset();
+  partition.generations.resize(1);
 }
 
 std::map<PartitionId, Offset> TopicModel::live_firsts() const {
   std::map<PartitionId, Offset> firsts;
-  for (const auto& [id, part] : parts_) {
-    Offset first = part.first;
-    for (const auto& [generation, end] : part.generations)
+  for (const auto& [id, partition] : partitions_) {
+    Offset first = partition.first;
+    for (const auto& [generation, end] : partition.generations)
       firsts[generation] = std::exchange(first, std::max(first, end));
     firsts[id] = firsts[txn::abort_list_of(id)] = first;
   }
@@ -81,15 +82,15 @@ std::map<PartitionId, Offset> TopicModel::live_firsts() const {
 TopicModel::Placed TopicModel::place(const Group& group) {
   if (!group.is_plain_in_messages() && !has_level_)
     throw Violation("KV11: a group that older releases cannot read stands before the level is raised");
-  const auto found = parts_.find(group.part);
-  if (found == parts_.end()) throw Violation("LG5: a group stands in a part that is not there");
-  Partition& part = found->second;
-  if (group.part != messages_part && group.offset != part.next)
+  const auto found = partitions_.find(group.part);
+  if (found == partitions_.end()) throw Violation("LG5: a group stands in a part that is not there");
+  Partition& partition = found->second;
+  if (group.part != messages_part && group.offset != partition.next)
     throw Violation("LG2: the offsets of a part have a gap, or are used twice");
   if (group.number.producer != 0 && !group.number.is_transactional) count_on(group);
-  const Placed placed{part.next, part.number, total_ - part.next};
-  part.next += group.count;
-  part.messages += group.count;
+  const Placed placed{partition.next, partition.number, total_ - partition.next};
+  partition.next += group.count;
+  partition.messages += group.count;
   total_ += group.count;
   return placed;
 }
@@ -104,41 +105,42 @@ void TopicModel::count_on(const Group& group) {
   next.first = (next.first + group.count) & 0x7fff'ffff;
 }
 
-TopicId TopicModel::id_of(const std::string& log) const {
-  const auto found = logs_.find(log);
-  return found == logs_.end() ? no_log_id : found->second.id;
+TopicId TopicModel::id_of(const std::string& topic) const {
+  const auto found = topics_.find(topic);
+  return found == topics_.end() ? no_log_id : found->second.id;
 }
 
-std::optional<PartitionId> TopicModel::part_of(const std::string& log, std::uint32_t number) const {
-  const auto found = logs_.find(log);
-  if (found == logs_.end() || number >= found->second.parts.size()) return std::nullopt;
-  return found->second.parts[number];
+std::optional<PartitionId> TopicModel::part_of(const std::string& topic, std::uint32_t number) const {
+  const auto found = topics_.find(topic);
+  if (found == topics_.end() || number >= found->second.partitions.size()) return std::nullopt;
+  return found->second.partitions[number];
 }
 
-std::uint64_t TopicModel::removals_of(const std::string& log) const {
-  const auto found = removals_.find(log);
+std::uint64_t TopicModel::removals_of(const std::string& topic) const {
+  const auto found = removals_.find(topic);
   return found == removals_.end() ? 0 : found->second;
 }
 
-bool TopicModel::is_next(const BatchNumber& number, PartitionId part) const {
-  const auto found = next_numbers_.find({number.producer, part});
+bool TopicModel::is_next(const BatchNumber& number, PartitionId partition) const {
+  const auto found = next_numbers_.find({number.producer, partition});
   return found != next_numbers_.end() && found->second == number;
 }
 
 std::string TopicModel::difference(const state::Tables& tables) const {
   const state::Topics& other = tables.logs();
   if (tables.leaderships() != leaderships_) return "KA2: another count of leaderships";
-  if (other.all().size() != logs_.size() || other.total() != total_) return "LG2: other logs";
-  for (const auto& [name, log] : logs_) {
+  if (other.all().size() != topics_.size() || other.total() != total_) return "LG2: other logs";
+  for (const auto& [name, topic] : topics_) {
     const state::Topic* its = other.find(name);
-    if (its == nullptr || its->id != log.id || its->parts != log.parts) return "LG2: another log " + name;
-    if (its->configs != log.configs) return "LG15: other configs of " + name;
+    if (its == nullptr || its->id != topic.id || its->partitions != topic.partitions)
+      return "LG2: another log " + name;
+    if (its->configs != topic.configs) return "LG15: other configs of " + name;
   }
-  for (const auto& [id, part] : parts_) {
+  for (const auto& [id, partition] : partitions_) {
     const state::Partition* its = other.find(id);
-    if (its->number != part.number || its->first != part.first || its->next != part.next)
+    if (its->number != partition.number || its->first != partition.first || its->next != partition.next)
       return "LG2: other offsets of a part";
-    if (its->gaps.count(0, its->next) != part.messages) return "LG13: another number of messages";
+    if (its->gaps.count(0, its->next) != partition.messages) return "LG13: another number of messages";
   }
   for (const auto& [pair, next] : next_numbers_) {
     using Verdict = state::BatchNumbers::Judged::Verdict;

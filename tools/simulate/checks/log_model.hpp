@@ -26,14 +26,14 @@ class TopicModel {
   void follow(const EntryContent& content, TopicId new_id);
   Placed place(const Group& group);
 
-  Offset next_of_messages() const { return parts_.at(messages_part).next; }
-  TopicId id_of(const std::string& log) const;  // no_log_id: it is not there
-  std::optional<PartitionId> part_of(const std::string& log, std::uint32_t number) const;
-  bool has(PartitionId part) const { return parts_.contains(part); }
+  Offset next_of_messages() const { return partitions_.at(messages_part).next; }
+  TopicId id_of(const std::string& topic) const;  // no_log_id: it is not there
+  std::optional<PartitionId> part_of(const std::string& topic, std::uint32_t number) const;
+  bool has(PartitionId partition) const { return partitions_.contains(partition); }
   // Returns how many logs of that name were removed.
-  std::uint64_t removals_of(const std::string& log) const;
+  std::uint64_t removals_of(const std::string& topic) const;
   // Returns true if the producer has stored batches in the part, and this number follows on the last one.
-  bool is_next(const BatchNumber& number, PartitionId part) const;
+  bool is_next(const BatchNumber& number, PartitionId partition) const;
   // Returns the first live offset of each partition, generation and abort list (RT1).
   std::map<PartitionId, Offset> live_firsts() const;
   // Returns what the tables have otherwise, or an empty text.
@@ -51,19 +51,19 @@ class TopicModel {
   };
   struct Topic {
     TopicId id = no_log_id;
-    std::vector<PartitionId> parts;
+    std::vector<PartitionId> partitions;
     std::string configs = {};
   };
 
   void follow(const PassStep& step);
   void count_on(const Group& group);
-  std::map<std::string, Topic>::iterator log_with(TopicId id);
+  std::map<std::string, Topic>::iterator topic_with(TopicId id);
 
-  std::map<std::string, Topic> logs_{{"messages", {messages_log, {messages_part}}}};
-  std::map<PartitionId, Partition> parts_{{messages_part, {}}};
+  std::map<std::string, Topic> topics_{{"messages", {messages_log, {messages_part}}}};
+  std::map<PartitionId, Partition> partitions_{{messages_part, {}}};
   std::map<std::string, std::uint64_t> removals_;
   std::map<std::pair<std::uint64_t, PartitionId>, BatchNumber> next_numbers_;
-  std::uint32_t parts_made_ = 0;
+  std::uint32_t partitions_made_ = 0;
   std::uint64_t total_ = 0;
   bool has_level_ = false;
   std::uint64_t leaderships_ = 0;

@@ -22,16 +22,16 @@ class GroupModel {
   // Stages or settles the offsets of a transaction (TX7), and ignores the other operations.
   void run(const txn::Operation& operation);
   // Returns in which way the product's readers differ, or an empty text.
-  std::string difference(const state::ConsumerGroups& readers) const;
+  std::string difference(const state::ConsumerGroups& groups) const;
 
  private:
   struct CommittedOffset {
-    Offset next = 0;
-    std::string text;
+    Offset offset = 0;
+    std::string metadata;
     std::uint64_t sent = 0;
   };
   struct ConsumerGroup {
-    std::map<PartitionId, CommittedOffset> places;
+    std::map<PartitionId, CommittedOffset> offsets;
     std::map<std::pair<std::uint64_t, PartitionId>, CommittedOffset> staged;
     bool is_group = false;
     std::uint32_t generation = 0;
@@ -46,10 +46,10 @@ class GroupModel {
   };
   using All = std::map<std::string, ConsumerGroup>;
 
-  static std::optional<FailedOperation> admit(ConsumerGroup& reader, const command::GroupFence& terms);
+  static std::optional<FailedOperation> admit(ConsumerGroup& group, const command::GroupFence& fence);
   static std::optional<FailedOperation> change(All& all, const command::Command& command);
 
-  All readers_;
+  All groups_;
 };
 
 }  // namespace bellwether::simulation

@@ -258,7 +258,7 @@ Outcome StoreModel::run_one(const command::Command& command) {
     if (delay != delays_.end() && delay->second == lift->since) delays_.erase(delay);
   } else if (const auto* revocation = std::get_if<command::Revoke>(&command)) {
     revoke(*revocation);
-  } else if (const auto failed = readers_.run(command)) {
+  } else if (const auto failed = consumer_groups_.run(command)) {
     outcome.verdict = Outcome::Verdict::failed;
     outcome.failures = {*failed};
   }
@@ -447,7 +447,7 @@ std::string StoreModel::difference(const state::Store& store) const {
            std::to_string(revision_);
   if (store.compacted() != compacted_) return "one history: another compacted revision";
   if (std::string keys = difference_of_keys(store); !keys.empty()) return keys;
-  if (std::string readers = readers_.difference(store.readers()); !readers.empty()) return readers;
+  if (std::string readers = consumer_groups_.difference(store.readers()); !readers.empty()) return readers;
   if (store.sessions().size() != sessions_.size()) return "one history: other sessions";
   for (const auto& [id, session] : sessions_) {
     const Session* known = store.sessions().find(id);

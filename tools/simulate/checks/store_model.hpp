@@ -29,7 +29,7 @@ class StoreModel {
 
   std::vector<Result> run(const Entry& entry);
   void run(const Batch& batch) {
-    for (const txn::PlacedOperation& placed : batch.operations) readers_.run(placed.operation);
+    for (const txn::PlacedOperation& placed : batch.operations) consumer_groups_.run(placed.operation);
   }
   void pass_over_lost_revisions();  // KV13
 
@@ -71,7 +71,7 @@ class StoreModel {
   std::map<std::string, Revision> delays_;  // since when nobody may acquire the key
   std::map<CallerId, Caller> callers_;
   std::set<std::string, std::less<>> revoked_;
-  GroupModel readers_;
+  GroupModel consumer_groups_;
 };
 
 // Ranges whose indexes are compared and watched.

@@ -28,8 +28,8 @@ std::string encoded_transactions(const state::Tables& tables) {
 
 Offset committed_input_of(const state::Store& store) {
   const state::ConsumerGroup* group = store.readers().find(group_of_workers);
-  const state::CommittedOffset* place = group == nullptr ? nullptr : group->find(messages_part);
-  return place == nullptr ? 0 : place->next;
+  const state::CommittedOffset* committed = group == nullptr ? nullptr : group->find(messages_part);
+  return committed == nullptr ? 0 : committed->next;
 }
 
 // ---- the log
@@ -139,7 +139,7 @@ void TransactionChecks::check_member(const Machine& machine, Random& random) {
   check_offsets(machine);
   for (const auto& [name, topic] : decided.logs().all()) {
     if (topic.id == messages_log) continue;
-    const state::Partition& partition = *decided.logs().find(topic.parts.front());
+    const state::Partition& partition = *decided.logs().find(topic.partitions.front());
     check_ends(machine, partition);
     check_committed_read(machine, partition, random);
   }
@@ -169,7 +169,7 @@ void TransactionChecks::check_ends(const Machine& machine, const state::Partitio
       committed_end = batch.next();
     }
   }
-  if (partition.stable() != std::max(stable, partition.first))
+  if (partition.last_stable_offset() != std::max(stable, partition.first))
     fail(machine, "TX9: has another last stable offset" + at(decided));
   // The offsets that a recovery passes over may lie between the two ends.
   if (partition.gaps.count(0, partition.committed_end()) != partition.gaps.count(0, committed_end))
@@ -183,7 +183,8 @@ void TransactionChecks::check_committed_read(const Machine& machine, const state
   const auto within = [this](PartitionId id, Offset first, Offset end) {
     return batches_within(cluster_.history(), id, first, end);
   };
-  auto batches = within(partition.id, std::max(partition.first, partition.copied_end()), partition.stable());
+  auto batches =
+      within(partition.id, std::max(partition.first, partition.copied_end()), partition.last_stable_offset());
   if (batches.empty()) return;
   batches = batches.subspan(random.below(batches.size()));
   batches = batches.first(std::min<std::size_t>(batches.size(), 1 + random.below(20)));

@@ -10,7 +10,7 @@ namespace {
 
 // Asks until an answer comes that is not `retry`. `question` makes the question for a function that hears its answer.
 template <typename MakeQuestion>
-Heard answer_of_logs(Stage& stage, NodeId at, const MakeQuestion& question) {
+Heard answer_of_topics(Stage& stage, NodeId at, const MakeQuestion& question) {
   const auto heard = std::make_shared<Heard>();
   for (int attempt = 0; attempt < 20 && (!*heard || refusal(*heard) == ErrorCode::retry); ++attempt) {
     heard->reset();
@@ -20,27 +20,27 @@ Heard answer_of_logs(Stage& stage, NodeId at, const MakeQuestion& question) {
   return *heard;
 }
 
-Heard make_log(Stage& stage, NodeId at, const std::string& name) {
+Heard make_topic(Stage& stage, NodeId at, const std::string& name) {
   const ChangeTopicRequest change{.action = ChangeTopicRequest::Action::ensure, .log = name};
-  return answer_of_logs(
-      stage, at, [&](Hear hear) { return change_log_question(stage.cluster, change, std::move(hear)); });
+  return answer_of_topics(
+      stage, at, [&](Hear hear) { return change_topic_question(stage.cluster, change, std::move(hear)); });
 }
 
-Question batch_question(Stage& stage, const std::string& log, std::uint32_t first, Tag tag, Hear hear) {
+Question batch_question(Stage& stage, const std::string& topic, std::uint32_t first, Tag tag, Hear hear) {
   const Group group{.count = 1, .is_record_batch = true, .number = {.producer = 7, .first = first}};
-  return append_to_question(stage.cluster, {.log = log, .part = 0}, group, tag, std::move(hear));
+  return append_to_question(stage.cluster, {.log = topic, .part = 0}, group, tag, std::move(hear));
 }
 
 Heard send_batch(Stage& stage, NodeId at, std::uint32_t first, Tag tag) {
-  return answer_of_logs(stage, at,
-                        [&](Hear hear) { return batch_question(stage, "a", first, tag, std::move(hear)); });
+  return answer_of_topics(stage, at,
+                          [&](Hear hear) { return batch_question(stage, "a", first, tag, std::move(hear)); });
 }
 
 // KA6.
 void a_batch_that_is_repeated_after_a_failover_is_stored_once(const Life& life) {
   Stage stage(shape_of(life, 3));
   const NodeId leader = stage.steady_leader();
-  make_log(stage, leader, "a");
+  make_topic(stage, leader, "a");
   std::vector<Tag> tags;
   for (std::uint32_t first = 10; first < 17; ++first)
     stage.expect(is_stored(send_batch(stage, leader, first, tags.emplace_back(stage.cluster.next_tag()))),
@@ -63,14 +63,14 @@ void a_batch_that_is_repeated_after_a_failover_is_stored_once(const Life& life) 
 void a_deposed_leader_denies_no_log_and_finds_no_gap(const Life& life) {
   Stage stage(shape_of(life, 3));
   const NodeId leader = stage.steady_leader();
-  make_log(stage, leader, "a");
+  make_topic(stage, leader, "a");
   send_batch(stage, leader, 0, stage.cluster.next_tag());
   const Ticks since = stage.cluster.now();
   stage.cluster.pause(leader);
   stage.cut_all_of(leader, false);
   stage.expect(stage.wait_for_new_leader(since, 20), "another member takes over");
   const NodeId next = stage.cluster.established().back().ballot.id;
-  make_log(stage, next, "b");
+  make_topic(stage, next, "b");
   stage.expect(is_stored(send_batch(stage, next, 1, stage.cluster.next_tag())), "the producer goes on");
   const auto answers = std::make_shared<int>(0);
   const auto count = [answers](const replication::Answer&) { ++*answers; };
@@ -90,20 +90,21 @@ void named_logs_wait_until_all_members_know_them(const Life& life) {
   stage.cluster.machine(older).level = state::store_level;
   const NodeId leader = stage.steady_leader(12);
   stage.expect_leader(NodeId{1});
-  stage.expect(refusal(make_log(stage, leader, "a")) == ErrorCode::version,
+  stage.expect(refusal(make_topic(stage, leader, "a")) == ErrorCode::version,
                "no log is made beside an older release");
   stage.cluster.crash(older);
   stage.cluster.machine(older).level = state::logs_level;
   stage.cluster.start(older);
   stage.cluster.run_for(rounds(2));
-  make_log(stage, leader, "a");
+  make_topic(stage, leader, "a");
   stage.expect(is_stored(send_batch(stage, leader, 0, stage.cluster.next_tag())),
                "the upgraded cluster stores a batch");
 
-  const ChangeTopicRequest change{.action = ChangeTopicRequest::Action::set, .log = "a", .config_edits = "b=c\n"};
+  const ChangeTopicRequest change{
+      .action = ChangeTopicRequest::Action::set, .log = "a", .config_edits = "b=c\n"};
   const auto configure = [&] {
-    return answer_of_logs(stage, leader, [&](Hear hear) {
-      return change_log_question(stage.cluster, change, std::move(hear));
+    return answer_of_topics(stage, leader, [&](Hear hear) {
+      return change_topic_question(stage.cluster, change, std::move(hear));
     });
   };
   stage.expect(refusal(configure()) == ErrorCode::version,

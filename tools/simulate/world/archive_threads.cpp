@@ -10,7 +10,7 @@ ArchiveThreads::ArchiveThreads(storage::LogFiles& files, const storage::LogOptio
                                const storage::CleanerEvents& events)
     : entries_(files.folder(), files.map(), {},
                [&files](const storage::Damage& damage) { files.archive().on_damaged_entry(damage.last); }),
-      parts_(files.map(), entries_, files.archive()),
+      partitions_(files.map(), entries_, files.archive()),
       cleaner_(files, options, events, [this, &files, retention = options.retention](Index index) {
         if (!backfill_) {
           backfill_entries_.emplace(files.folder(), files.map(), nullptr);
@@ -49,7 +49,7 @@ bool ArchiveThreads::backfill() {
 
 std::function<bool()> ArchiveThreads::begin_read(std::shared_ptr<storage::BatchPicker> picker, Index end) {
   entries_.forget_repairs();
-  return parts_.begin_read(std::move(picker), end);
+  return partitions_.begin_read(std::move(picker), end);
 }
 
 }  // namespace bellwether::simulation

@@ -28,7 +28,7 @@ class ArchiveThreads {
 
   JobQueue backfill_jobs_;
   storage::EntryReader entries_;
-  storage::PartitionReader parts_;
+  storage::PartitionReader partitions_;
   // The backfill has a reader of its own, because it may run in the middle of a read.
   std::optional<storage::EntryReader> backfill_entries_;
   std::optional<storage::CheckpointBackfill> backfill_;

@@ -25,13 +25,13 @@ Question append_to_question(Cluster& cluster, const Destination& to, Group group
                      .stored = cluster.history().last_sequence(group.producer)};
   question.is_plain = group.producer == no_producer && group.key == no_key && group.number.producer == 0;
   question.ask = [to, group, messages](Replica& replica, RequestId request) {
-    replica.append(request, group, messages, {.to = &to, .may_make_log = group.number.producer == 0});
+    replica.append(request, group, messages, {.to = &to, .may_make_topic = group.number.producer == 0});
   };
-  const auto part = cluster.history().logs().part_of(to.log, to.part.value_or(0));
-  const bool was_next = part && cluster.history().logs().is_next(group.number, *part);
-  question.check = [&cluster, part, was_next](const Machine& machine, const Answer& answer) {
+  const auto partition = cluster.history().logs().part_of(to.log, to.part.value_or(0));
+  const bool was_next = partition && cluster.history().logs().is_next(group.number, *partition);
+  question.check = [&cluster, partition, was_next](const Machine& machine, const Answer& answer) {
     const auto* refused = std::get_if<Refused>(&answer);
-    if (refused == nullptr || !part || !cluster.history().logs().has(*part)) return;
+    if (refused == nullptr || !partition || !cluster.history().logs().has(*partition)) return;
     if (refused->code == ErrorCode::no_log) fail(machine, "KA11: says that a log is not there, which is");
     if (refused->code == ErrorCode::sequence_gap && was_next)
       fail(machine, "KA6: finds a gap before the next batch of a producer");
@@ -40,20 +40,20 @@ Question append_to_question(Cluster& cluster, const Destination& to, Group group
   return question;
 }
 
-Question change_log_question(Cluster& cluster, const ChangeTopicRequest& change, Hear hear) {
+Question change_topic_question(Cluster& cluster, const ChangeTopicRequest& change, Hear hear) {
   Question question;
   question.what = "change a log";
   question.ask = [change](Replica& replica, RequestId request) { replica.change_log(request, change); };
   const std::uint64_t removals = cluster.history().logs().removals_of(change.log);
   question.check = [&cluster, change, removals](const Machine& machine, const Answer& answer) {
-    const TopicModel& logs = cluster.history().logs();
-    const TopicId id = logs.id_of(change.log);
+    const TopicModel& topics = cluster.history().logs();
+    const TopicId id = topics.id_of(change.log);
     const auto* refused = std::get_if<Refused>(&answer);
     if (change.action == ChangeTopicRequest::Action::remove) {
       if (refused == nullptr && id == change.id)
         fail(machine, "LG5: says that a log is removed, which is not");
     } else if (refused == nullptr || refused->code == ErrorCode::log_exists) {
-      if (id == no_log_id && logs.removals_of(change.log) == removals)
+      if (id == no_log_id && topics.removals_of(change.log) == removals)
         fail(machine, "LG5: says that a log is there, which is not");
     } else if (refused->code == ErrorCode::no_log && id == change.id && change.firsts.size() <= 1) {
       fail(machine, "KA11: says that a log is not there, which is");
@@ -67,11 +67,11 @@ void TopicClients::add_some() {
   if (!random_.chance(0.33)) return;
   const double period = random_.one_of({2.0, 6.0, 20.0});
   for (std::uint64_t i = 1 + random_.below(2); i > 0; --i) {
-    Writer& writer = writers_.emplace_back(Writer{.to = {.log = some_log()}});
+    Writer& writer = writers_.emplace_back(Writer{.to = {.log = some_topic()}});
     every(period, [this, &writer] { write_groups(writer); });
   }
   for (std::uint64_t i = 1 + random_.below(2); i > 0; --i) {
-    Writer& writer = writers_.emplace_back(Writer{.to = {.log = some_log()}});
+    Writer& writer = writers_.emplace_back(Writer{.to = {.log = some_topic()}});
     writer.to.part = writer.to.is_messages() ? 0 : static_cast<std::uint32_t>(random_.below(2));
     writer.next.producer = cluster_.next_tag();
     writer.next.first = random_.one_of<std::uint32_t>({0, state::batch_numbers_end - 9});
@@ -105,7 +105,7 @@ void TopicClients::every(double period, const std::function<void()>& action) {
   });
 }
 
-std::string TopicClients::some_log() { return random_.one_of<const char*>({"a", "a", "b", "messages"}); }
+std::string TopicClients::some_topic() { return random_.one_of<const char*>({"a", "a", "b", "messages"}); }
 
 // An older release knows none of these requests.
 void TopicClients::ask(Question question) {
@@ -193,7 +193,7 @@ void TopicClients::hear(Writer& writer, Tag tag, const Answer& answer) {
 void TopicClients::operate() {
   using enum ChangeTopicRequest::Action;
   ChangeTopicRequest change{.action = random_.one_of({ensure, make, set, set, set, trim, trim, remove})};
-  change.log = some_log();
+  change.log = some_topic();
   if (change.action == trim || change.action == remove)
     change.id = cluster_.history().logs().id_of(change.log);
   if (change.action == make || change.action == set)
@@ -201,7 +201,7 @@ void TopicClients::operate() {
   if (change.action == set) change.config_edits = *change.parts == 1 ? "segment.ms\n" : "segment.ms=5\n";
   for (std::uint64_t i = change.action == trim ? random_.below(3) : 0; i > 0; --i)
     change.firsts.push_back(random_.below(100));
-  ask(change_log_question(cluster_, change, [this](const Answer& answer) { follow(answer); }));
+  ask(change_topic_question(cluster_, change, [this](const Answer& answer) { follow(answer); }));
 }
 
 }  // namespace bellwether::simulation

@@ -17,7 +17,7 @@ using Hear = std::function<void(const replication::Answer&)>;
 
 // These questions check that a log is not said to be missing, nor a batch to leave a gap, unless that is so (KA11).
 Question append_to_question(Cluster& cluster, const Destination& to, Group group, Tag tag, Hear hear);
-Question change_log_question(Cluster& cluster, const ChangeTopicRequest& change, Hear hear);
+Question change_topic_question(Cluster& cluster, const ChangeTopicRequest& change, Hear hear);
 
 class TopicClients {
  public:
@@ -52,7 +52,7 @@ class TopicClients {
   void write_groups(Writer& writer);
   void hear(Writer& writer, Tag tag, const replication::Answer& answer);
   void operate();
-  std::string some_log();
+  std::string some_topic();
 
   Cluster& cluster_;
   Random random_;  // apart from the cluster's

@@ -9,6 +9,6 @@
 namespace bellwether::simulation {
 
 // Returns the bytes of a command, as made by a client that has seen these readers. They may be stale, so some commands fail.
-std::string some_reader_command(Random& random, const state::ConsumerGroups& seen);
+std::string some_group_command(Random& random, const state::ConsumerGroups& seen);
 
 }  // namespace bellwether::simulation

@@ -204,8 +204,8 @@ std::optional<Revision> StoreClients::expectation(NodeId seen_at, std::string_vi
 std::string StoreClients::next_command(NodeId seen_at) {
   if (subject_ == Subject::places) {
     const Machine& machine = cluster_.machine(seen_at);
-    return some_reader_command(random_,
-                               machine.is_running() ? machine.replica->store().readers() : state::ConsumerGroups());
+    return some_group_command(
+        random_, machine.is_running() ? machine.replica->store().readers() : state::ConsumerGroups());
   }
   values_.clear();
   command::Command command;

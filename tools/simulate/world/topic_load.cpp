@@ -19,13 +19,13 @@ void TopicLoad::append(const std::string& topic, std::uint32_t messages) {
 
 void TopicLoad::change(ChangeTopicRequest request) {
   request.id = cluster_.history().logs().id_of(request.log);
-  if (request.id != no_log_id) ask(change_log_question(cluster_, request, {}));
+  if (request.id != no_log_id) ask(change_topic_question(cluster_, request, {}));
 }
 
 void TopicLoad::trim(const std::string& topic, Offset kept) {
-  const auto part = cluster_.history().logs().part_of(topic, 0);
-  if (!part || cluster_.history().batches_of(*part).empty()) return;
-  const Offset next = cluster_.history().batches_of(*part).back().next();
+  const auto partition = cluster_.history().logs().part_of(topic, 0);
+  if (!partition || cluster_.history().batches_of(*partition).empty()) return;
+  const Offset next = cluster_.history().batches_of(*partition).back().next();
   change({.action = ChangeTopicRequest::Action::trim, .log = topic, .firsts = {next - std::min(next, kept)}});
 }
 
@@ -60,28 +60,29 @@ void TopicLoad::do_something(bool compacts) {
 void TopicLoad::copy(const std::string& topic) {
   const Machine* leader = cluster_.settled_leader();
   if (leader == nullptr) return;
-  const state::Topics& logs = leader->replica->decided_state().logs();
-  const state::Topic* log = logs.find(topic);
-  if (log == nullptr || !log->policy.compacts) return;
+  const state::Topics& topics = leader->replica->decided_state().logs();
+  const state::Topic* stored_topic = topics.find(topic);
+  if (stored_topic == nullptr || !stored_topic->policy.compacts) return;
   Question question;
   question.what = "copy";
-  question.ask = [step = next_step(*logs.find(log->parts.front()))](replication::Replica& replica,
-                                                                    replication::RequestId request) {
+  question.ask = [step = next_step(*topics.find(stored_topic->partitions.front()))](
+                     replication::Replica& replica, replication::RequestId request) {
     replica.copy(request, {step});
   };
   ask(std::move(question));
 }
 
-PassEntry TopicLoad::next_step(const state::Partition& part) {
+PassEntry TopicLoad::next_step(const state::Partition& partition) {
   PassEntry entry;
-  PassStep& step =
-      entry.batch.step.emplace(PassStep{part.id, part.new_copy.id, part.old_copy.end, part.stable()});
+  PassStep& step = entry.batch.step.emplace(
+      PassStep{partition.id, partition.new_copy.id, partition.old_copy.end, partition.last_stable_offset()});
   if (step.begins()) return entry;
-  step.from = part.new_copy.end;
-  const state::StoredRange range = part.range_at(step.from);
-  step.to = std::min(range.end, part.pass_end);
+  step.from = partition.new_copy.end;
+  const state::StoredRange range = partition.range_at(step.from);
+  step.to = std::min(range.end, partition.pass_end);
   for (const StoredBatch& batch : cluster_.history().batches_of(range.id)) {
-    if (batch.next() <= std::max(range.first, part.first) || batch.offset >= step.to || random_.chance(0.4))
+    if (batch.next() <= std::max(range.first, partition.first) || batch.offset >= step.to ||
+        random_.chance(0.4))
       continue;
     entry.batch.groups.push_back(copy_of(batch, step.generation));
     entry.messages.push_back(batch.bytes);

@@ -22,7 +22,7 @@ class TopicLoad {
 
  private:
   void change(ChangeTopicRequest request);
-  PassEntry next_step(const state::Partition& part);
+  PassEntry next_step(const state::Partition& partition);
   void ask(Question question);
 
   Cluster& cluster_;

@@ -92,8 +92,8 @@ void TransactionClients::check_ends() {
 
 // The first batch goes to a topic that is never deleted, so every commit shows. Returns false without that topic.
 bool TransactionClients::begin_transaction(Client& client) {
-  const TopicModel& logs = cluster_.history().logs();
-  auto partition = logs.part_of("long", 0);
+  const TopicModel& topics = cluster_.history().logs();
+  auto partition = topics.part_of("long", 0);
   if (!partition) return false;
   Intent intent{
       .producer = client.producer, .began = cluster_.now(), .has_own_id = client.kind == Kind::sink};
@@ -107,7 +107,7 @@ bool TransactionClients::begin_transaction(Client& client) {
     client.unacknowledged[tag] = {
         .count = count, .part = *partition, .is_record_batch = true, .number = number};
     intent.batches[tag] = *partition;
-    if (random_.chance(0.5)) partition = logs.part_of(random_.one_of({"short", "compacted", "deleted"}), 0);
+    if (random_.chance(0.5)) partition = topics.part_of(random_.one_of({"short", "compacted", "deleted"}), 0);
   }
   std::deque<Step>& steps = client.steps;
   if (!client.is_version_2) steps.push_back(Step::add);
@@ -230,8 +230,9 @@ txn::Request TransactionClients::request_of(const Client& client) {
   } else {
     request.action = Action::stage;
     const Offset next = client.position - (step == Step::stage_some ? 1 : 0);
-    command::write(request.offsets,
-                   command::CommitOffsets{group_of_workers, {{messages_part, next}}, true, {client.generation}});
+    command::write(
+        request.offsets,
+        command::CommitOffsets{group_of_workers, {{messages_part, next}}, true, {client.generation}});
   }
   return request;
 }
@@ -274,13 +275,13 @@ void TransactionClients::produce(Client& client, Tag tag, Group group, Ticks del
   question.tag = tag;
   // The batch is bound to its partition: a new topic of the same name would not know a duplicate (TX6).
   question.ask = [&client, group, batch](Replica& replica, RequestId request) {
-    const state::Topics& logs = replica.tail_state().logs();
-    const state::Partition* partition = logs.find(group.part);
-    const Destination to{.log = partition == nullptr ? "unknown" : logs.find(partition->log)->name,
+    const state::Topics& topics = replica.tail_state().logs();
+    const state::Partition* partition = topics.find(group.part);
+    const Destination to{.log = partition == nullptr ? "unknown" : topics.find(partition->topic_id)->name,
                          .part = 0};
     replica.append(request, group, batch,
                    {.to = &to,
-                    .may_make_log = false,
+                    .may_make_topic = false,
                     .adds_partition = client.is_version_2,
                     .transactional_id = client.id});
   };
@@ -302,9 +303,9 @@ void TransactionClients::join(Client& client) {
   const state::ConsumerGroup* group = machine.replica->store().readers().find(group_of_workers);
   client.generation = static_cast<std::uint32_t>(cluster_.next_tag());
   GroupOfCommands joining{{.caller = CallerId{client.generation}, .sequence = 1, .count = 1}, {}};
-  const command::GroupFence terms{group == nullptr ? 0 : group->generation()};
+  const command::GroupFence fence{group == nullptr ? 0 : group->generation()};
   command::write(joining.commands,
-                 command::StoreAssignment{group_of_workers, terms, client.generation, 1, "consumer"});
+                 command::StoreAssignment{group_of_workers, fence, client.generation, 1, "consumer"});
   joining.header.bytes = static_cast<std::uint32_t>(joining.commands.size());
   send(client, run_question(cluster_, joining, [this, &client](const Answer& answer) {
          return has_succeeded(std::get<RunDone>(answer)) ? advance(client) : retry(client);

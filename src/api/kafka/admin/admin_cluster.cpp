@@ -95,21 +95,21 @@ struct DescribeLogDirsResponse {
 
 // All partitions share the segment files, so a partition's size is an estimate.
 void describe_log_dirs(const ContextPtr& context, const DescribeLogDirsRequest& request) {
-  const state::Topics& logs = context->service().logs()->logs();
+  const state::Topics& topics = context->service().logs()->logs();
   DescribeLogDirsResponse response;
   Cost cost;
-  for (const auto& [name, stored_topic] : logs.all()) {
+  for (const auto& [name, stored_topic] : topics.all()) {
     const auto* requested = request.topics ? request.find(name) : nullptr;
     if ((request.topics && requested == nullptr) || !service::may_use_log(context->grant(), name)) continue;
     DescribeLogDirsResult::Topic topic{name};
-    for (const PartitionId id : stored_topic.parts) {
-      const state::Partition& partition = *logs.find(id);
+    for (const PartitionId id : stored_topic.partitions) {
+      const state::Partition& partition = *topics.find(id);
       const auto partition_index = static_cast<std::int32_t>(partition.number);
       if (requested != nullptr && !std::ranges::binary_search(requested->partitions, partition_index))
         continue;
-      if (const auto span = context->service().logs()->span(id, service::own_work))
+      if (const auto bounds = context->service().logs()->span(id, service::own_work))
         topic.partitions.push_back(
-            {partition_index, static_cast<std::int64_t>(partition.estimate_bytes_from(span->first))});
+            {partition_index, static_cast<std::int64_t>(partition.estimate_bytes_from(bounds->first))});
     }
     cost += {.records = topic.partitions.size(), .bytes = name.size()};
     response.results.front().topics.push_back(std::move(topic));

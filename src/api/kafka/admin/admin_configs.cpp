@@ -88,7 +88,8 @@ struct DescribeConfigsResource {
     if (resource.resource_type == broker_resource) {
       // An empty name requests the dynamic cluster-wide defaults, of which there are none.
       if (!resource.resource_name.empty())
-        found = broker_configs(size_of_cluster(context.service()), context.service().logs()->default_parts());
+        found = broker_configs(size_of_cluster(context.service()),
+                               context.service().logs()->default_partitions());
       return ApiError();
     }
     if (resource.resource_type != topic_resource) return unknown_resource();
@@ -96,11 +97,11 @@ struct DescribeConfigsResource {
     if (!service::may_use_log(context.grant(), resource.resource_name))
       return api_error_of(
           *service::refuse(context.grant(), service::OfTopic{access::Right::read, resource.resource_name}));
-    const service::TopicService& logs = *context.service().logs();
-    const state::Topic* topic = logs.logs().find(resource.resource_name);
-    if (topic == nullptr) return api_error_of(logs.no_such_log(resource.resource_name, context.grant()));
+    const service::TopicService& topics = *context.service().logs();
+    const state::Topic* topic = topics.logs().find(resource.resource_name);
+    if (topic == nullptr) return api_error_of(topics.no_such_topic(resource.resource_name, context.grant()));
     found = topic_configs(topic->retain_ms, topic->configs, size_of_cluster(context.service()),
-                          logs.node_retention());
+                          topics.node_retention());
     return ApiError();
   }
 
@@ -167,9 +168,9 @@ struct AlterConfigsResource {
     if (std::is_same_v<Config, IncrementalAlterableConfig>) after = {topic.retain_ms, topic.configs};
     if (auto refusal = after.apply_all(configs)) return *std::move(refusal);
     ChangeTopicRequest change{.action = ChangeTopicRequest::Action::set,
-                            .log = topic.name,
-                            .id = topic.id,
-                            .config_edits = after.edits_since(topic.configs)};
+                              .log = topic.name,
+                              .id = topic.id,
+                              .config_edits = after.edits_since(topic.configs)};
     if (after.retain_ms != topic.retain_ms) change.retain_ms = after.retain_ms;
     if (topic.id == messages_log && policy_of(after.configs).compacts) return default_topic_is_fixed();
     return change.retain_ms || !change.config_edits.empty() ? Plan(std::move(change)) : ApiError();

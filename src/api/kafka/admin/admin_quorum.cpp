@@ -67,19 +67,19 @@ struct DescribeQuorumResponse {
 
 // Only the leader knows each member's lag. A follower knows who is in sync, and shows those members without lag.
 QuorumPartition quorum_of(service::Service& service) {
-  const service::TopicService& logs = *service.logs();
+  const service::TopicService& topics = *service.logs();
   const StatusAnswer status = std::get<StatusAnswer>(service.status());
-  QuorumPartition quorum{static_cast<std::int32_t>(number(logs.leadership().leader)), logs.leadership().epoch,
-                         static_cast<std::int64_t>(status.decided)};
+  QuorumPartition quorum{static_cast<std::int32_t>(number(topics.leadership().leader)),
+                         topics.leadership().epoch, static_cast<std::int64_t>(status.decided)};
   for (const MemberStatus& member : status.members) {
-    const bool is_in_sync = member.leads || (member.reachable && logs.state_of(member.id).is_in_sync);
+    const bool is_in_sync = member.leads || (member.reachable && topics.state_of(member.id).is_in_sync);
     QuorumReplica& replica =
         (member.vote || member.leads ? quorum.current_voters : quorum.observers).emplace_back();
     replica.replica_id = static_cast<std::int32_t>(number(member.id));
     if (is_in_sync || member.lag)
       replica.log_end_offset =
           static_cast<std::int64_t>(status.decided - std::min(status.decided, member.lag.value_or(0)));
-    replica.last_fetch_timestamp = static_cast<std::int64_t>(logs.now_ms() - member.unreachable_ms);
+    replica.last_fetch_timestamp = static_cast<std::int64_t>(topics.now_ms() - member.unreachable_ms);
     if (is_in_sync) replica.last_caught_up_timestamp = replica.last_fetch_timestamp;
   }
   return quorum;

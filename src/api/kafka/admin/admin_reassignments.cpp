@@ -71,9 +71,9 @@ struct ReassignableTopic : TopicPartitions<ReassignablePartition> {
     }
     if (factor == 0 || factor == topic.policy.replication_factor) return ApiError();
     return ChangeTopicRequest{.action = ChangeTopicRequest::Action::set,
-                            .log = topic.name,
-                            .id = topic.id,
-                            .config_edits = config_edit(replication_factor_config, std::to_string(factor))};
+                              .log = topic.name,
+                              .id = topic.id,
+                              .config_edits = config_edit(replication_factor_config, std::to_string(factor))};
   }
 
   ReassignableTopicResponse result(const RequestContext& /*context*/, ApiError error) const {

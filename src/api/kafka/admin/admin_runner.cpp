@@ -56,8 +56,8 @@ class AdminRunner : public std::enable_shared_from_this<AdminRunner> {
   }
 
   void run_next() {
-    service::TopicService* logs = context_->service().logs();
-    if (context_->is_gone() || logs == nullptr) return;
+    service::TopicService* topics = context_->service().logs();
+    if (context_->is_gone() || topics == nullptr) return;
     step_.begin();
     if (at_ == job_.count) return job_.finish();
     if (failure_) return on_result(*failure_);
@@ -65,7 +65,7 @@ class AdminRunner : public std::enable_shared_from_this<AdminRunner> {
     if (auto* error = std::get_if<ApiError>(&plan)) return on_result(std::move(*error));
     if (job_.validate_only) return on_result({});
     const auto& change = std::get<ChangeTopicRequest>(plan);
-    logs->change(change, context_->grant(), [self = shared_from_this(), change](const auto& response) {
+    topics->change(change, context_->grant(), [self = shared_from_this(), change](const auto& response) {
       self->context_->audit(service::audit_of(change, response));
       self->on_changed(response);
     });
@@ -104,14 +104,14 @@ ApiError api_error_of(const ErrorAnswer& error) {
 ApiError invalid_topic_name() { return {Code::invalid_topic_exception, std::string(log_name_rule)}; }
 
 tl::expected<const state::Topic*, ApiError> topic_to_change(const RequestContext& context,
-                                                               std::string_view name,
-                                                               ChangeTopicRequest::Action action) {
+                                                            std::string_view name,
+                                                            ChangeTopicRequest::Action action) {
   if (const auto refusal = service::refuse_change(context.grant(), {action, std::string(name)}))
     return tl::unexpected(api_error_of(*refusal));
   if (!is_log_name(name)) return tl::unexpected(invalid_topic_name());
-  const service::TopicService& logs = *context.service().logs();
-  if (const state::Topic* topic = logs.logs().find(name)) return topic;
-  return tl::unexpected(api_error_of(logs.no_such_log(name, context.grant())));
+  const service::TopicService& topics = *context.service().logs();
+  if (const state::Topic* topic = topics.logs().find(name)) return topic;
+  return tl::unexpected(api_error_of(topics.no_such_topic(name, context.grant())));
 }
 
 ApiError default_topic_is_fixed() {

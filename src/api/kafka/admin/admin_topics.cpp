@@ -13,7 +13,7 @@ namespace {
 using TopicAction = ChangeTopicRequest::Action;
 
 // The leader enforces the same limits. This check provides Kafka's error codes and serves `validate_only`.
-std::optional<ApiError> check_partition_count(const state::Topics& logs, std::size_t before,
+std::optional<ApiError> check_partition_count(const state::Topics& topics, std::size_t before,
                                               std::int64_t count) {
   using bellwether::limits::log_parts_max, bellwether::limits::logs_max, bellwether::limits::parts_max;
   if (count < 1 || static_cast<std::size_t>(count) > log_parts_max)
@@ -23,7 +23,7 @@ std::optional<ApiError> check_partition_count(const state::Topics& logs, std::si
     return ApiError{Code::invalid_partitions,
                     "the topic has " + std::to_string(before) + " partitions already, and can only get more"};
   }
-  if (logs.has_room_for(before == 0 ? 1 : 0, static_cast<std::size_t>(count) - before)) return std::nullopt;
+  if (topics.has_room_for(before == 0 ? 1 : 0, static_cast<std::size_t>(count) - before)) return std::nullopt;
   return ApiError{Code::policy_violation, "a cluster has at most " + std::to_string(logs_max) +
                                               " topics and " + std::to_string(parts_max) +
                                               " partitions; remove some topics"};
@@ -102,13 +102,13 @@ struct CreatableTopic {
     if (!is_log_name(name)) return invalid_topic_name();
     ChangeTopicRequest change{.action = TopicAction::make, .log = std::string(name)};
     if (const auto refusal = service::refuse_change(context.grant(), change)) return api_error_of(*refusal);
-    const state::Topics& logs = context.service().logs()->logs();
-    if (logs.find(name) != nullptr)
+    const state::Topics& topics = context.service().logs()->logs();
+    if (topics.find(name) != nullptr)
       return ApiError{Code::topic_already_exists, "the topic " + change.log + " exists already"};
     if (num_partitions == -1)
       num_partitions = static_cast<std::int32_t>(
-          assignments.empty() ? context.service().logs()->default_parts() : assignments.size());
-    if (auto refusal = check_partition_count(logs, 0, num_partitions)) return *std::move(refusal);
+          assignments.empty() ? context.service().logs()->default_partitions() : assignments.size());
+    if (auto refusal = check_partition_count(topics, 0, num_partitions)) return *std::move(refusal);
     if (auto refusal = configured.apply_all(configs)) return *std::move(refusal);
     const auto factor = assignments.empty() ? replication_factor : std::ssize(assignments.front().broker_ids);
     if (factor > 0 && std::cmp_less_equal(factor, bellwether::limits::members_max) &&
@@ -254,12 +254,13 @@ struct CreatePartitionsTopic {
     if (!found) return found.error();
     const state::Topic& topic = **found;
     if (topic.id == messages_log) return default_topic_is_fixed();
-    if (auto refusal = check_partition_count(context.service().logs()->logs(), topic.parts.size(), count))
+    if (auto refusal =
+            check_partition_count(context.service().logs()->logs(), topic.partitions.size(), count))
       return *std::move(refusal);
     return ChangeTopicRequest{.action = TopicAction::set,
-                            .log = topic.name,
-                            .id = topic.id,
-                            .parts = static_cast<std::uint32_t>(count)};
+                              .log = topic.name,
+                              .id = topic.id,
+                              .parts = static_cast<std::uint32_t>(count)};
   }
 
   CreatePartitionsTopicResult result(const RequestContext&, ApiError error) const {
@@ -314,15 +315,15 @@ struct DeleteRecordsTopic : TopicPartitions<DeleteRecordsPartition> {
     // As in Kafka, a tool that purges topics must not delete the only value of a key.
     if (!topic.policy.deletes) return ApiError{Code::policy_violation};
     ChangeTopicRequest change{.action = TopicAction::trim, .log = topic.name, .id = topic.id};
-    change.firsts.resize(topic.parts.size());
+    change.firsts.resize(topic.partitions.size());
     bool moves_any = false;
     for (DeleteRecordsPartition& partition : partitions) {
       const auto index = static_cast<std::size_t>(partition.partition_index);
-      if (index >= topic.parts.size()) {
+      if (index >= topic.partitions.size()) {
         partition.error_code = Code::unknown_topic_or_partition;
         continue;
       }
-      partition.id = topic.parts[index];
+      partition.id = topic.partitions[index];
       const state::Partition& stored = *context.service().logs()->logs().find(partition.id);
       const Offset first = partition.offset == -1 ? stored.next : static_cast<Offset>(partition.offset);
       if (first > stored.next) {
@@ -346,10 +347,10 @@ struct DeleteRecordsTopic : TopicPartitions<DeleteRecordsPartition> {
       deleted.partition_index = partition.partition_index;
       deleted.error_code = partition.error_code == Code::none ? topic_error : partition.error_code;
       if (deleted.error_code != Code::none) continue;
-      const auto span = context.service().logs()->span(partition.id, context.grant());
-      if (span)
-        deleted.low_watermark = shown_offset(context.service().logs()->logs(), partition.id, span->first);
-      if (!span) deleted.error_code = Code::unknown_topic_or_partition;
+      const auto bounds = context.service().logs()->span(partition.id, context.grant());
+      if (bounds)
+        deleted.low_watermark = shown_offset(context.service().logs()->logs(), partition.id, bounds->first);
+      if (!bounds) deleted.error_code = Code::unknown_topic_or_partition;
     }
     return topic;
   }

@@ -83,14 +83,14 @@ using ProducersById = std::map<std::uint64_t, PartitionProducers::Producer>;
 // It knows a transactional one by 2^63 plus twice its id (state/batch_numbers.cpp).
 std::map<PartitionId, ProducersById> producers_by_partition(const TransactionsView& view) {
   std::map<PartitionId, ProducersById> all;
-  view.batches.visit(
-      [&](std::uint64_t producer, PartitionId partition, std::uint16_t epoch, const state::PlacedBatch& last) {
-        const bool is_transactional = producer > std::uint64_t{1} << 63U && producer % 2 == 0;
-        const std::uint64_t id = is_transactional ? (producer & INT64_MAX) / 2 : (producer - 1) & INT64_MAX;
-        all[partition][id] = {
-            static_cast<std::int64_t>(id), epoch,
-            static_cast<std::int32_t>((last.first + last.count - 1) % state::batch_numbers_end)};
-      });
+  view.batches.visit([&](std::uint64_t producer, PartitionId partition, std::uint16_t epoch,
+                         const state::PlacedBatch& last) {
+    const bool is_transactional = producer > std::uint64_t{1} << 63U && producer % 2 == 0;
+    const std::uint64_t id = is_transactional ? (producer & INT64_MAX) / 2 : (producer - 1) & INT64_MAX;
+    all[partition][id] = {
+        static_cast<std::int64_t>(id), epoch,
+        static_cast<std::int32_t>((last.first + last.count - 1) % state::batch_numbers_end)};
+  });
   return all;
 }
 
@@ -109,7 +109,7 @@ PartitionProducers with_open_transactions(std::int32_t index, PartitionId partit
 
 // A repeated partition is returned once, or a short request could ask for gigabytes.
 auto response_to(const DescribeProducersRequest& request, const TransactionsView& view,
-                 const state::Topics& logs) {
+                 const state::Topics& topics) {
   ResultsResponse<TopicPartitions<PartitionProducers>> response;
   std::set<PartitionId> seen;
   auto producers = producers_by_partition(view);
@@ -117,7 +117,7 @@ auto response_to(const DescribeProducersRequest& request, const TransactionsView
     const Code code = !service::may_use_log(view.grant, name) ? Code::topic_authorization_failed
                       : view.is_confirmed                     ? Code::none
                                                               : Code::not_leader_or_follower;
-    const state::Topic* topic = code == Code::none ? logs.find(name) : nullptr;
+    const state::Topic* topic = code == Code::none ? topics.find(name) : nullptr;
     response.results.push_back({name});
     auto& partitions = response.results.back().partitions;
     for (const std::int32_t index : indexes) {
@@ -164,7 +164,7 @@ struct DescribedTransaction {
 };
 
 DescribedTransaction describe_transaction(std::string_view name, const TransactionsView& view,
-                                          const state::Topics& logs) {
+                                          const state::Topics& topics) {
   if (service::refuse_transactional_id(view.grant, name))
     return {Code::transactional_id_authorization_failed, name};
   if (!view.is_confirmed) return {Code::not_coordinator, name};
@@ -180,8 +180,9 @@ DescribedTransaction describe_transaction(std::string_view name, const Transacti
     described.transaction_start_time_ms = static_cast<std::int64_t>(open->opened_wall_ms);
   std::map<std::string_view, std::vector<std::int32_t>> by_topic;
   for (const state::AddedPartition& added : view.table.partitions_of(id->current.id)) {
-    if (const state::Partition* partition = logs.find(added.partition))
-      by_topic[logs.find(partition->log)->name].push_back(static_cast<std::int32_t>(partition->number));
+    if (const state::Partition* partition = topics.find(added.partition))
+      by_topic[topics.find(partition->topic_id)->name].push_back(
+          static_cast<std::int32_t>(partition->number));
   }
   for (auto& [topic, partitions] : by_topic) {
     if (service::may_use_log(view.grant, topic)) described.topics.push_back({topic, std::move(partitions)});
@@ -190,11 +191,11 @@ DescribedTransaction describe_transaction(std::string_view name, const Transacti
 }
 
 auto response_to(const DescribeTransactionsRequest& request, const TransactionsView& view,
-                 const state::Topics& logs) {
+                 const state::Topics& topics) {
   ResultsResponse<DescribedTransaction> response;
   std::set<std::string_view> seen;
   for (const std::string_view name : request.transactional_ids) {
-    if (seen.insert(name).second) response.results.push_back(describe_transaction(name, view, logs));
+    if (seen.insert(name).second) response.results.push_back(describe_transaction(name, view, topics));
   }
   return response;
 }
@@ -277,8 +278,8 @@ void respond_from_transactions(const ContextPtr& context, Request decoded) {
                                 is_confirmed, service.leadership().is_here()};
     const Cost cost{.records = request->records_in(view), .bytes = context->request_bytes()};
     respond_from_topics(context, service.logs(), cost,
-                        [request, view, version = context->version()](const state::Topics& logs) {
-                          auto response = response_to(*request, view, logs);
+                        [request, view, version = context->version()](const state::Topics& topics) {
+                          auto response = response_to(*request, view, topics);
                           return encode(response, version);
                         });
   });

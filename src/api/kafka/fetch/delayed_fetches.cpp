@@ -8,9 +8,9 @@ namespace bellwether::kafka {
 
 DelayedFetches::Queue::iterator DelayedFetches::add(FetchClock::time_point deadline,
                                                     std::shared_ptr<DelayedFetch> fetch,
-                                                    service::TopicService& logs) {
+                                                    service::TopicService& topics) {
   if (!leadership_watch_) {
-    leadership_watch_ = logs.watch_leadership([weak = weak_from_this()] {
+    leadership_watch_ = topics.watch_leadership([weak = weak_from_this()] {
       if (const auto self = weak.lock()) self->arm_timer(FetchClock::now());
     });
   }

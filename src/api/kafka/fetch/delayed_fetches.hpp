@@ -33,7 +33,7 @@ class DelayedFetches : public std::enable_shared_from_this<DelayedFetches> {
   explicit DelayedFetches(const asio::any_io_executor& executor) : timer_(executor) {}
 
   Queue::iterator add(FetchClock::time_point deadline, std::shared_ptr<DelayedFetch> fetch,
-                      service::TopicService& logs);
+                      service::TopicService& topics);
   void remove(Queue::iterator position) { queue_.erase(position); }
 
  private:

@@ -57,8 +57,8 @@ void keep_until_sent(Chunks& response, Reservation lease) {
 
 std::uint64_t lag_after(const service::ReadResult& read) {
   std::uint64_t lag = 0;
-  for (const service::PartitionResult& partition : read.parts)
-    lag += partition.span.next - std::min(partition.next, partition.span.next);
+  for (const service::PartitionResult& partition : read.partitions)
+    lag += partition.bounds.end_offset - std::min(partition.next, partition.bounds.end_offset);
   return lag;
 }
 
@@ -98,7 +98,7 @@ class Fetch final : public DelayedFetch, public std::enable_shared_from_this<Fet
   }
 
   std::size_t cost() const override { return fetch_cost + terms_.partition_count; }
-  bool has_leader_changed() const override { return logs_.leadership().leader != leader_; }
+  bool has_leader_changed() const override { return topics_.leadership().leader != leader_; }
 
  private:
   std::function<void()> waker() {
@@ -121,18 +121,19 @@ class Fetch final : public DelayedFetch, public std::enable_shared_from_this<Fet
 
   void plan() {
     if (context_->is_gone()) return;
-    plan_ = plan_fetch(request_, terms_, consumer_, logs_);
+    plan_ = plan_fetch(request_, terms_, consumer_, topics_);
     carry_out_plan();
   }
 
   void carry_out_plan() {
     if (consumer_.quiet.has_unwatched()) return run_step(&Fetch::watch_quiet);
     if (!plan_.needs_confirmation || terms_.confirmation != Confirmation::none) return run_step(&Fetch::read);
-    logs_.confirm([self = shared_from_this()](const auto& reply) { self->on_confirmed(reply.has_value()); });
+    topics_.confirm(
+        [self = shared_from_this()](const auto& reply) { self->on_confirmed(reply.has_value()); });
   }
 
   void watch_quiet() {
-    consumer_.quiet.watch(logs_, context_->grant());
+    consumer_.quiet.watch(topics_, context_->grant());
     carry_out_plan();
   }
 
@@ -157,7 +158,7 @@ class Fetch final : public DelayedFetch, public std::enable_shared_from_this<Fet
         .waits_since = waits_since(),
         .is_gone = context_->requester().is_gone};
     auto first = consumer_.fairness.first_read(from, bounds.bytes_max);
-    return {logs_, context_->executor(), context_->grant(), std::move(from), std::move(first), bounds};
+    return {topics_, context_->executor(), context_->grant(), std::move(from), std::move(first), bounds};
   }
 
   FetchClock::time_point waits_since() const {
@@ -178,9 +179,9 @@ class Fetch final : public DelayedFetch, public std::enable_shared_from_this<Fet
   // Returns false if a partition was deleted or truncated since the validation.
   bool add_spans(service::ReadResult& read) const {
     for (std::size_t at = 0; at < plan_.partitions.size(); ++at) {
-      const auto span = logs_.span(plan_.partitions[at].part, context_->grant());
-      if (!span || plan_.partitions[at].offset < span->first) return false;
-      read.parts[at].span = *span;
+      const auto bounds = topics_.span(plan_.partitions[at].partition, context_->grant());
+      if (!bounds || plan_.partitions[at].offset < bounds->first) return false;
+      read.partitions[at].bounds = *bounds;
     }
     return true;
   }
@@ -190,8 +191,8 @@ class Fetch final : public DelayedFetch, public std::enable_shared_from_this<Fet
     std::vector<PlannedPartition> next;
     for (std::size_t at = 0; at < plan_.partitions.size(); ++at) {
       service::ReadPosition from = plan_.partitions[at];
-      from.offset = current.parts[at].next;
-      if (from.offset < current.parts[at].span.end(from.isolation)) next.push_back({from, true});
+      from.offset = current.partitions[at].next;
+      if (from.offset < current.partitions[at].bounds.end(from.isolation)) next.push_back({from, true});
     }
     if (next.empty() || !consumer_.ahead.is_worthwhile()) return;
     auto begin = [&ahead = consumer_.ahead, &quota = all_.reads_ahead,
@@ -207,7 +208,8 @@ class Fetch final : public DelayedFetch, public std::enable_shared_from_this<Fet
   bool reads_past_markers(service::ReadResult& read) {
     const std::vector<std::size_t> passed = remove_markers(plan_.partitions, read);
     if (passed.empty() || counted_bytes_ > 0) return false;
-    for (const std::size_t at : passed) terms_.markers_upto[plan_.partitions[at].part] = read.parts[at].next;
+    for (const std::size_t at : passed)
+      terms_.markers_upto[plan_.partitions[at].partition] = read.partitions[at].next;
     post_step(&Fetch::plan);
     return true;
   }
@@ -216,7 +218,7 @@ class Fetch final : public DelayedFetch, public std::enable_shared_from_this<Fet
     if (context_->is_gone()) return;
     std::vector<std::size_t> gaps;
     if (context_->version().number >= first_version_with_batches) {
-      gaps = bridge_omitted(plan_.partitions, logs_.logs(), read);
+      gaps = bridge_omitted(plan_.partitions, topics_.logs(), read);
     } else if (reads_past_markers(read)) {
       return;
     }
@@ -232,10 +234,10 @@ class Fetch final : public DelayedFetch, public std::enable_shared_from_this<Fet
 
   // If a partition was deleted or truncated meanwhile, the client's next request gets the error.
   bool has_more(const service::ReadResult& read) const {
-    return std::ranges::any_of(read.parts, [this](const service::PartitionResult& partition) {
-      if (partition.fault != service::ReadError::none)
-        return partition.fault != service::ReadError::unreadable;
-      return partition.next < partition.span.end(plan_.partitions.front().isolation);
+    return std::ranges::any_of(read.partitions, [this](const service::PartitionResult& partition) {
+      if (partition.error != service::ReadError::none)
+        return partition.error != service::ReadError::unreadable;
+      return partition.next < partition.bounds.end(plan_.partitions.front().isolation);
     });
   }
 
@@ -244,12 +246,12 @@ class Fetch final : public DelayedFetch, public std::enable_shared_from_this<Fet
     counted_bytes_ = bytes;
     std::vector<service::ReadPosition> awaited;
     for (std::size_t at = 0; at < plan_.partitions.size(); ++at) {
-      if (read.parts[at].fault != service::ReadError::none) continue;
-      awaited.emplace_back(plan_.partitions[at]).offset = read.parts[at].next;
-      if (bytes > 0) terms_.counted_upto[awaited.back().part] = awaited.back().offset;
+      if (read.partitions[at].error != service::ReadError::none) continue;
+      awaited.emplace_back(plan_.partitions[at]).offset = read.partitions[at].next;
+      if (bytes > 0) terms_.counted_upto[awaited.back().partition] = awaited.back().offset;
     }
-    position_ = all_.delayed->add(deadline(), shared_from_this(), logs_);
-    wait_ = logs_.wait(awaited, context_->grant(), waker());
+    position_ = all_.delayed->add(deadline(), shared_from_this(), topics_);
+    wait_ = topics_.wait(awaited, context_->grant(), waker());
     if (!plan_.has_quiet) return;
     consumer_.quiet.wait([weak = weak_from_this()] {
       if (const auto self = weak.lock()) self->wake_soon();
@@ -260,7 +262,7 @@ class Fetch final : public DelayedFetch, public std::enable_shared_from_this<Fet
   void wake_soon() {
     if (!position_) return;
     all_.delayed->remove(*position_);
-    position_ = all_.delayed->add(terms_.started_at, shared_from_this(), logs_);
+    position_ = all_.delayed->add(terms_.started_at, shared_from_this(), topics_);
   }
 
   // A partition may end in a gap that an older release has left unrecorded (LG13). Only an empty batch across
@@ -268,7 +270,7 @@ class Fetch final : public DelayedFetch, public std::enable_shared_from_this<Fet
   void skip_gaps(const service::ReadResult& read, std::span<const std::size_t> gaps) {
     for (const std::size_t at : gaps)
       plan_.partitions[at].entry->records.all = {
-          empty_batch(plan_.partitions[at].offset, read.parts[at].next)};
+          empty_batch(plan_.partitions[at].offset, read.partitions[at].next)};
   }
 
   // The hash table has only the partitions with batches, since an allocation for each of thousands of others would
@@ -277,7 +279,7 @@ class Fetch final : public DelayedFetch, public std::enable_shared_from_this<Fet
     std::unordered_map<PartitionId, FetchPartition*> partitions;
     for (const StoredBatch& batch : batches) partitions.try_emplace(batch.part);
     for (const PlannedPartition& planned : plan_.partitions) {
-      if (const auto found = partitions.find(planned.part); found != partitions.end())
+      if (const auto found = partitions.find(planned.partition); found != partitions.end())
         found->second = planned.entry;
     }
     for (StoredBatch& batch : batches) {
@@ -292,24 +294,24 @@ class Fetch final : public DelayedFetch, public std::enable_shared_from_this<Fet
     const Version version = context_->version();
     for (std::size_t at = 0; at < plan_.partitions.size(); ++at) {
       FetchPartition& partition = *plan_.partitions[at].entry;
-      if (read.parts[at].fault == service::ReadError::none)
-        set_offsets(partition, plan_.partitions[at].part, read.parts[at].span, logs_.logs());
+      if (read.partitions[at].error == service::ReadError::none)
+        set_offsets(partition, plan_.partitions[at].partition, read.partitions[at].bounds, topics_.logs());
       // The consumer retries until the damage is repaired (S6). Clients know error 56 from version 6 on.
-      if (read.parts[at].fault == service::ReadError::unreadable)
+      if (read.partitions[at].error == service::ReadError::unreadable)
         partition.error_code = version.number >= 6 ? Code::kafka_storage_error : Code::not_leader_or_follower;
     }
     for (const PartitionId id : plan_.redirected) consumer_.redirects.on_redirected(id);
     FetchFairness& fairness = consumer_.fairness;
     fairness.on_response(plan_.partitions, read);
     const bool lacked_memory =
-        read.groups.empty() && std::ranges::any_of(plan_.partitions, &PlannedPartition::has_unread);
+        read.batches.empty() && std::ranges::any_of(plan_.partitions, &PlannedPartition::has_unread);
     fairness.waits_since = lacked_memory ? std::optional(waits_since()) : std::nullopt;
     if (version.number >= first_version_with_empty_batches) skip_gaps(read, gaps);
-    consumer_.pacing.on_response(FetchClock::now(), logs_.decided(), lag_after(read));
+    consumer_.pacing.on_response(FetchClock::now(), topics_.decided(), lag_after(read));
     read_ahead(read);
     // What was read is sent even if the share has shrunk since. Plain messages grow when they become batches.
     RecordsBuilder builder(version.number, bytes_max(bytes_read(read)));
-    add_batches(std::move(read.groups), builder);
+    add_batches(std::move(read.batches), builder);
     consumer_.session.on_response(request_.topics);
     const Cost cost = builder.cost() + Cost{.records = request_.topics.size() +
                                                        request_.partition_count() / partitions_per_record};
@@ -329,9 +331,9 @@ class Fetch final : public DelayedFetch, public std::enable_shared_from_this<Fet
   const ContextPtr context_;
   FetchRequest request_;
   AllFetches& all_;
-  service::TopicService& logs_ = *context_->service().logs();
+  service::TopicService& topics_ = *context_->service().logs();
   Consumer& consumer_ = *context_->client().consumer;
-  const NodeId leader_ = logs_.leadership().leader;
+  const NodeId leader_ = topics_.leadership().leader;
   const StepName step_ = StepName::current();
   FetchTerms terms_{context_->grant(), all_.quiet_memory, context_->version().number >= 13};
   FetchPlan plan_;

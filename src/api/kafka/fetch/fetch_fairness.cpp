@@ -14,13 +14,13 @@ constexpr Offset beyond_any_end = std::numeric_limits<Offset>::max();
 // Returns for each partition whether the read has given it a batch or an error.
 std::vector<bool> served_by(std::span<const PlannedPartition> all, const service::ReadResult& read) {
   std::vector<PartitionId> with_batches;
-  for (const StoredBatch& batch : read.groups) with_batches.push_back(batch.part);
+  for (const StoredBatch& batch : read.batches) with_batches.push_back(batch.part);
   std::ranges::sort(with_batches);
   std::vector<bool> served(all.size());
   for (std::size_t at = 0; at < all.size(); ++at) {
-    const service::PartitionResult& partition = read.parts[at];
-    served[at] =
-        partition.fault != service::ReadError::none || std::ranges::binary_search(with_batches, all[at].part);
+    const service::PartitionResult& partition = read.partitions[at];
+    served[at] = partition.error != service::ReadError::none ||
+                 std::ranges::binary_search(with_batches, all[at].partition);
   }
   return served;
 }
@@ -29,7 +29,7 @@ std::vector<bool> served_by(std::span<const PlannedPartition> all, const service
 
 std::size_t bytes_read(const service::ReadResult& read) {
   std::size_t bytes = 0;
-  for (const StoredBatch& batch : read.groups) bytes += batch.bytes.size();
+  for (const StoredBatch& batch : read.batches) bytes += batch.bytes.size();
   return bytes;
 }
 
@@ -40,7 +40,7 @@ std::optional<PlannedRead> FetchFairness::first_read(std::span<const PlannedPart
   for (std::size_t at = 0; at < all.size(); ++at) {
     if (!all[at].has_unread) continue;
     // A client that opens a connection per fetch has no rounds, and relies on its request's order (KIP-74).
-    if (has_responded_ ? std::ranges::binary_search(round_, all[at].part) : chosen.empty())
+    if (has_responded_ ? std::ranges::binary_search(round_, all[at].partition) : chosen.empty())
       chosen.push_back(at);
   }
   if (has_responded_) bytes_max /= 2;
@@ -48,7 +48,7 @@ std::optional<PlannedRead> FetchFairness::first_read(std::span<const PlannedPart
   PlannedRead read{{all.begin(), all.end()}, bytes_max};
   for (service::ReadPosition& partition : read.partitions) partition.offset = beyond_any_end;
   for (const std::size_t at : chosen)
-    read.partitions[at] = {all[at].part, all[at].offset,
+    read.partitions[at] = {all[at].partition, all[at].offset,
                            std::min(all[at].bytes_max, bytes_max / chosen.size()), all[at].isolation};
   return read;
 }
@@ -56,13 +56,13 @@ std::optional<PlannedRead> FetchFairness::first_read(std::span<const PlannedPart
 void FetchFairness::on_response(std::span<const PlannedPartition> all, const service::ReadResult& read) {
   has_responded_ = true;
   const auto has_more = [all](const service::PartitionResult& partition) {
-    return partition.next < partition.span.end(all.front().isolation);
+    return partition.next < partition.bounds.end(all.front().isolation);
   };
-  if (std::ranges::none_of(read.parts, has_more)) return round_.clear();
+  if (std::ranges::none_of(read.partitions, has_more)) return round_.clear();
   const std::vector<bool> served = served_by(all, read);
   std::vector<PartitionId> left_out;
   for (std::size_t at = 0; at < all.size(); ++at) {
-    if (!served[at] && has_more(read.parts[at])) left_out.push_back(all[at].part);
+    if (!served[at] && has_more(read.partitions[at])) left_out.push_back(all[at].partition);
   }
   std::ranges::sort(left_out);
   // No partition joins a round that has begun, so every round ends.
@@ -82,18 +82,18 @@ PlannedRead second_read(std::span<const PlannedPartition> all, const service::Re
 }
 
 service::ReadResult join_reads(std::span<const PlannedPartition> all, service::ReadResult first,
-                              std::optional<service::ReadResult> second, std::size_t bytes_max) {
+                               std::optional<service::ReadResult> second, std::size_t bytes_max) {
   // A read always returns its first batch, but only the first batch of a response may exceed the limit.
-  if (second && !first.groups.empty() && bytes_read(first) + bytes_read(*second) > bytes_max) second.reset();
+  if (second && !first.batches.empty() && bytes_read(first) + bytes_read(*second) > bytes_max) second.reset();
   const std::vector<bool> served = served_by(all, first);
   for (std::size_t at = 0; at < all.size(); ++at) {
-    service::PartitionResult& partition = first.parts[at];
+    service::PartitionResult& partition = first.partitions[at];
     if (served[at]) continue;
-    if (second) partition = second->parts[at];
+    if (second) partition = second->partitions[at];
     if (partition.next == beyond_any_end) partition.next = all[at].offset;
   }
   if (!second) return first;
-  std::ranges::move(second->groups, std::back_inserter(first.groups));
+  std::ranges::move(second->batches, std::back_inserter(first.batches));
   using Leases = std::pair<Reservation, Reservation>;
   first.lease = std::make_shared<Leases>(std::move(first.lease), std::move(second->lease));
   return first;

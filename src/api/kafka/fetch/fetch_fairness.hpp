@@ -54,7 +54,7 @@ PlannedRead second_read(std::span<const PlannedPartition> all, const service::Re
 
 // Combines both results as if `all` had been read once. The second is dropped if it does not fit.
 service::ReadResult join_reads(std::span<const PlannedPartition> all, service::ReadResult first,
-                              std::optional<service::ReadResult> second, std::size_t bytes_max);
+                               std::optional<service::ReadResult> second, std::size_t bytes_max);
 
 std::size_t bytes_read(const service::ReadResult& read);
 

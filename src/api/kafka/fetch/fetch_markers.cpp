@@ -24,12 +24,12 @@ StoredBatch bridge_to(PartitionId partition, Offset next, std::uint64_t time_ms)
 std::vector<std::size_t> passed_without_batch(std::span<const PlannedPartition> from,
                                               const service::ReadResult& read) {
   std::unordered_set<PartitionId> with_batches;
-  for (const StoredBatch& batch : read.groups) with_batches.insert(batch.part);
+  for (const StoredBatch& batch : read.batches) with_batches.insert(batch.part);
   std::vector<std::size_t> passed;
   for (std::size_t at = 0; at < from.size(); ++at) {
-    const service::PartitionResult& partition = read.parts[at];
-    if (partition.fault == service::ReadError::none && partition.next > from[at].offset &&
-        !with_batches.contains(from[at].part))
+    const service::PartitionResult& partition = read.partitions[at];
+    if (partition.error == service::ReadError::none && partition.next > from[at].offset &&
+        !with_batches.contains(from[at].partition))
       passed.push_back(at);
   }
   return passed;
@@ -37,22 +37,23 @@ std::vector<std::size_t> passed_without_batch(std::span<const PlannedPartition> 
 
 }  // namespace
 
-std::vector<std::size_t> bridge_omitted(std::span<const PlannedPartition> from, const state::Topics& logs,
+std::vector<std::size_t> bridge_omitted(std::span<const PlannedPartition> from, const state::Topics& topics,
                                         service::ReadResult& read) {
-  if (std::ranges::any_of(read.groups, records::is_omitted)) {
+  if (std::ranges::any_of(read.batches, records::is_omitted)) {
     std::unordered_set<PartitionId> seen;
-    for (std::size_t at = read.groups.size(); at-- > 0;) {
-      StoredBatch& batch = read.groups[at];
+    for (std::size_t at = read.batches.size(); at-- > 0;) {
+      StoredBatch& batch = read.batches[at];
       if (seen.insert(batch.part).second && records::is_omitted(batch))
         batch = bridge_to(batch.part, batch.next(), batch.time_ms);
     }
-    std::erase_if(read.groups, records::is_omitted);
+    std::erase_if(read.batches, records::is_omitted);
   }
   std::vector<std::size_t> gaps;
   for (const std::size_t at : passed_without_batch(from, read)) {
-    const state::Partition* part = logs.find(from[at].part);
-    if (part != nullptr && from[at].offset < part->copied_end()) {
-      read.groups.push_back(bridge_to(part->id, part->gaps.lowest(read.parts[at].next), part->passed_ms));
+    const state::Partition* partition = topics.find(from[at].partition);
+    if (partition != nullptr && from[at].offset < partition->copied_end()) {
+      read.batches.push_back(
+          bridge_to(partition->id, partition->gaps.lowest(read.partitions[at].next), partition->passed_ms));
     } else {
       gaps.push_back(at);
     }
@@ -61,9 +62,11 @@ std::vector<std::size_t> bridge_omitted(std::span<const PlannedPartition> from, 
 }
 
 std::vector<std::size_t> remove_markers(std::span<const PlannedPartition> from, service::ReadResult& read) {
-  if (std::erase_if(read.groups, std::not_fn(records::has_messages)) == 0) return {};
+  if (std::erase_if(read.batches, std::not_fn(records::has_messages)) == 0) return {};
   std::vector<std::size_t> passed = passed_without_batch(from, read);
-  std::erase_if(passed, [&read](std::size_t at) { return read.parts[at].next >= read.parts[at].span.next; });
+  std::erase_if(passed, [&read](std::size_t at) {
+    return read.partitions[at].next >= read.partitions[at].bounds.end_offset;
+  });
   return passed;
 }
 

@@ -15,7 +15,7 @@ namespace bellwether::kafka {
 // Removes the omitted batches. A consumer moves on only by the batches that it gets, so a partition gets an abort
 // marker at its last offset if it ends in omitted batches, or has only offsets that compaction has emptied.
 // Returns the partitions that have only a gap of another kind.
-std::vector<std::size_t> bridge_omitted(std::span<const PlannedPartition> from, const state::Topics& logs,
+std::vector<std::size_t> bridge_omitted(std::span<const PlannedPartition> from, const state::Topics& topics,
                                         service::ReadResult& read);
 
 // Removes the markers, which the formats of Fetch 0 to 3 cannot carry. Returns the partitions that had nothing else,

@@ -8,8 +8,8 @@ namespace {
 class FetchPlanner {
  public:
   FetchPlanner(FetchRequest& request, const FetchTerms& terms, KnownPartitions& known,
-               const service::TopicService& logs)
-      : request_(request), terms_(terms), known_(known), logs_(logs) {}
+               const service::TopicService& topics)
+      : request_(request), terms_(terms), known_(known), topics_(topics) {}
 
   FetchPlan plan() && {
     const auto changed = known_.quiet.begin(terms_.started_at);
@@ -23,9 +23,9 @@ class FetchPlanner {
  private:
   void plan_topic(FetchTopic& topic) {
     const state::Topic* stored =
-        terms_.is_by_id ? find_topic(logs_.logs(), topic.topic_id) : logs_.logs().find(topic.topic);
+        terms_.is_by_id ? find_topic(topics_.logs(), topic.topic_id) : topics_.logs().find(topic.topic);
     const Code topic_error = validate_topic(stored, topic);
-    is_listed_.assign(stored == nullptr ? 0 : stored->parts.size(), false);
+    is_listed_.assign(stored == nullptr ? 0 : stored->partitions.size(), false);
     for (FetchPartition& partition : topic.partitions) {
       partition.preferred_read_replica = no_broker;
       partition.is_quiet = false;
@@ -55,8 +55,8 @@ class FetchPlanner {
       return session.active_topics();
     }
     for (const PartitionId id : *changed) {
-      const state::Partition* partition = logs_.logs().find(id);
-      const state::Topic* topic = partition == nullptr ? nullptr : logs_.logs().find(partition->log);
+      const state::Partition* partition = topics_.logs().find(id);
+      const state::Topic* topic = partition == nullptr ? nullptr : topics_.logs().find(partition->topic_id);
       if (topic != nullptr) {
         session.activate(topic->name, uuid_of(*topic), static_cast<std::int32_t>(partition->number));
       } else {
@@ -72,7 +72,7 @@ class FetchPlanner {
     if (terms_.is_by_id && stored == nullptr)
       return serves ? Code::unknown_topic_id : Code::not_leader_or_follower;
     const service::OfTopic need{access::Right::read,
-                              stored == nullptr ? topic.topic : std::string_view(stored->name)};
+                                stored == nullptr ? topic.topic : std::string_view(stored->name)};
     if (service::refuse(terms_.grant, need)) return Code::topic_authorization_failed;
     return serves ? Code::none : Code::not_leader_or_follower;
   }
@@ -84,7 +84,7 @@ class FetchPlanner {
   }
 
   Code validate_partition(const state::Topic* topic, FetchPartition& partition) {
-    if (role_ == FetchRole::other_follower) return redirect(partition, logs_.leadership().leader);
+    if (role_ == FetchRole::other_follower) return redirect(partition, topics_.leadership().leader);
     const auto id = find_partition(topic, partition.partition_index);
     if (!id) return Code::unknown_topic_or_partition;
     const bool redirects = preferred_follower_ != nobody && !known_.redirects.was_redirected(*id);
@@ -93,21 +93,22 @@ class FetchPlanner {
   }
 
   Code look_up(PartitionId id, FetchPartition& partition, bool redirects) {
-    const auto span = logs_.span(id, terms_.grant);
-    if (!span) return Code::unknown_topic_or_partition;
-    set_offsets(partition, id, *span, logs_.logs());
-    const Offset offset = logs_.logs().find(id)->gaps.highest(static_cast<Offset>(partition.fetch_offset));
-    if (offset < span->first || offset > span->next) {
+    const auto bounds = topics_.span(id, terms_.grant);
+    if (!bounds) return Code::unknown_topic_or_partition;
+    set_offsets(partition, id, *bounds, topics_.logs());
+    const Offset offset = topics_.logs().find(id)->gaps.highest(static_cast<Offset>(partition.fetch_offset));
+    if (offset < bounds->first || offset > bounds->end_offset) {
       // The leader may still have what this node's retention has dropped, so only the leader lets a consumer skip.
       const bool asks_leader = role_ == FetchRole::follower && terms_.confirmation == Confirmation::confirmed;
-      return asks_leader ? redirect(partition, logs_.leadership().leader) : Code::offset_out_of_range;
+      return asks_leader ? redirect(partition, topics_.leadership().leader) : Code::offset_out_of_range;
     }
     if (redirects) {
       plan_.redirected.push_back(id);
       return redirect(partition, preferred_follower_);
     }
-    partition.is_quiet = skips_quiet() && std::cmp_equal(partition.fetch_offset, span->next) &&
-                         span->stable() == span->next && known_.quiet.add(id, partition, terms_.quiet_memory);
+    partition.is_quiet = skips_quiet() && std::cmp_equal(partition.fetch_offset, bounds->end_offset) &&
+                         bounds->last_stable_offset() == bounds->end_offset &&
+                         known_.quiet.add(id, partition, terms_.quiet_memory);
     if (partition.is_quiet) return Code::none;
     // If a partition is listed twice, only its first entry gets records.
     const auto index = static_cast<std::size_t>(partition.partition_index);
@@ -116,9 +117,9 @@ class FetchPlanner {
     const auto isolation =
         request_.isolation_level == 0 ? service::Isolation::uncommitted : service::Isolation::committed;
     const service::ReadPosition from{id, resumed_at(id, offset),
-                                 static_cast<std::size_t>(std::max(partition.partition_max_bytes, 0)),
-                                 isolation};
-    plan_.partitions.push_back({from, from.offset < span->end(isolation), &partition});
+                                     static_cast<std::size_t>(std::max(partition.partition_max_bytes, 0)),
+                                     isolation};
+    plan_.partitions.push_back({from, from.offset < bounds->end(isolation), &partition});
     return Code::none;
   }
 
@@ -132,12 +133,12 @@ class FetchPlanner {
   FetchRequest& request_;
   const FetchTerms& terms_;
   KnownPartitions& known_;
-  const service::TopicService& logs_;
+  const service::TopicService& topics_;
   const FetchRole role_ =
-      terms_.confirmation == Confirmation::failed ? FetchRole::none : role_for(request_.rack_id, logs_);
-  const NodeId preferred_follower_ = role_ == FetchRole::leader
-                                         ? known_.redirects.choose(request_.rack_id, logs_, terms_.started_at)
-                                         : nobody;
+      terms_.confirmation == Confirmation::failed ? FetchRole::none : role_for(request_.rack_id, topics_);
+  const NodeId preferred_follower_ =
+      role_ == FetchRole::leader ? known_.redirects.choose(request_.rack_id, topics_, terms_.started_at)
+                                 : nobody;
   // These partitions of the current topic are in the plan. The request has each topic only once.
   std::vector<bool> is_listed_;
   FetchPlan plan_;
@@ -146,21 +147,22 @@ class FetchPlanner {
 }  // namespace
 
 FetchPlan plan_fetch(FetchRequest& request, const FetchTerms& terms, KnownPartitions& known,
-                     const service::TopicService& logs) {
-  return FetchPlanner(request, terms, known, logs).plan();
+                     const service::TopicService& topics) {
+  return FetchPlanner(request, terms, known, topics).plan();
 }
 
-void set_offsets(FetchPartition& partition, PartitionId id, const service::PartitionBounds& span,
+void set_offsets(FetchPartition& partition, PartitionId id, const service::PartitionBounds& bounds,
                  const state::Topics& topics) {
-  partition.log_start_offset = static_cast<std::int64_t>(span.first);
+  partition.log_start_offset = static_cast<std::int64_t>(bounds.first);
   // A consumer within a gap at the end has read everything, which it concludes from equal offsets.
   const auto shown_end = [&](service::Isolation of) {
-    return std::max(shown_offset(topics, id, span.end(of), of),
-                    std::min(partition.fetch_offset, static_cast<std::int64_t>(span.end(of))));
+    return std::max(shown_offset(topics, id, bounds.end(of), of),
+                    std::min(partition.fetch_offset, static_cast<std::int64_t>(bounds.end(of))));
   };
   partition.high_watermark = shown_end(service::Isolation::uncommitted);
-  partition.last_stable_offset =
-      span.stable() == span.next ? partition.high_watermark : shown_end(service::Isolation::committed);
+  partition.last_stable_offset = bounds.last_stable_offset() == bounds.end_offset
+                                     ? partition.high_watermark
+                                     : shown_end(service::Isolation::committed);
 }
 
 }  // namespace bellwether::kafka

@@ -48,9 +48,9 @@ struct FetchPlan {
 
 // Also sets the errors and offsets in `request` that are known without reading.
 FetchPlan plan_fetch(FetchRequest& request, const FetchTerms& terms, KnownPartitions& known,
-                     const service::TopicService& logs);
+                     const service::TopicService& topics);
 
-void set_offsets(FetchPartition& partition, PartitionId id, const service::PartitionBounds& span,
+void set_offsets(FetchPartition& partition, PartitionId id, const service::PartitionBounds& bounds,
                  const state::Topics& topics);
 
 }  // namespace bellwether::kafka

@@ -30,17 +30,17 @@ class RunningRead : public std::enable_shared_from_this<RunningRead> {
   void read(PlannedRead planned, void (RunningRead::*then)(service::ReadResult)) {
     service::ReadLimits bounds = read_.limits;
     bounds.bytes_max = planned.bytes_max;
-    bounds.is_follow_up = !first_.groups.empty();
-    read_.logs.read(std::move(planned.partitions), bounds, read_.grant,
-                    [self = shared_from_this(), then](auto read) {
-                      if (!read) return self->done_(std::nullopt);
-                      const bool is_large = read->parts.size() > partitions_per_step;
-                      auto go_on = [self, then, result = *std::move(read)]() mutable {
-                        self->step_.begin();
-                        (*self.*then)(std::move(result));
-                      };
-                      is_large ? asio::post(self->read_.executor, std::move(go_on)) : go_on();
-                    });
+    bounds.is_follow_up = !first_.batches.empty();
+    read_.topics.read(std::move(planned.partitions), bounds, read_.grant,
+                      [self = shared_from_this(), then](auto read) {
+                        if (!read) return self->done_(std::nullopt);
+                        const bool is_large = read->partitions.size() > partitions_per_step;
+                        auto go_on = [self, then, result = *std::move(read)]() mutable {
+                          self->step_.begin();
+                          (*self.*then)(std::move(result));
+                        };
+                        is_large ? asio::post(self->read_.executor, std::move(go_on)) : go_on();
+                      });
   }
 
   void on_first(service::ReadResult first) {
@@ -103,26 +103,28 @@ std::optional<service::ReadResult> ReadAhead::take(std::span<const PlannedPartit
   const auto pending = std::exchange(pending_, nullptr);
   if (!pending) return std::nullopt;
   responses_to_skip_ = responses_after_wrong_guess;
-  const auto has_fault = [](const service::PartitionResult& part) { return part.fault != service::ReadError::none; };
-  if (!pending->result || std::ranges::any_of(pending->result->parts, has_fault)) return std::nullopt;
+  const auto has_fault = [](const service::PartitionResult& partition) {
+    return partition.error != service::ReadError::none;
+  };
+  if (!pending->result || std::ranges::any_of(pending->result->partitions, has_fault)) return std::nullopt;
 
   service::ReadResult read = *std::move(pending->result);
-  const std::vector<service::PartitionResult> guessed = std::exchange(read.parts, {});
+  const std::vector<service::PartitionResult> guessed = std::exchange(read.partitions, {});
   std::unordered_map<PartitionId, std::size_t> unused;
-  for (std::size_t at = 0; at < guessed.size(); ++at) unused[pending->partitions[at].part] = at;
+  for (std::size_t at = 0; at < guessed.size(); ++at) unused[pending->partitions[at].partition] = at;
   for (const service::ReadPosition& from : partitions) {
-    read.parts.emplace_back().next = from.offset;
-    const auto found = unused.find(from.part);
+    read.partitions.emplace_back().next = from.offset;
+    const auto found = unused.find(from.partition);
     if (found == unused.end()) continue;
     const service::ReadPosition& guess = pending->partitions[found->second];
     if (guess.offset != from.offset || guess.bytes_max != from.bytes_max || guess.isolation != from.isolation)
       continue;
-    read.parts.back().next = guessed[found->second].next;
+    read.partitions.back().next = guessed[found->second].next;
     unused.erase(found);
   }
   const std::size_t guessed_bytes = bytes_read(read);
-  std::erase_if(read.groups, [&](const StoredBatch& batch) { return unused.contains(batch.part); });
-  if (read.groups.empty()) return std::nullopt;
+  std::erase_if(read.batches, [&](const StoredBatch& batch) { return unused.contains(batch.part); });
+  if (read.batches.empty()) return std::nullopt;
   if (2 * bytes_read(read) > guessed_bytes) responses_to_skip_ = 0;
   return read;
 }

@@ -20,7 +20,7 @@ namespace bellwether::kafka {
 constexpr std::size_t partitions_per_step = 1024;
 
 struct FetchRead {
-  service::TopicService& logs;
+  service::TopicService& topics;
   asio::any_io_executor executor;
   service::GrantPtr grant;
   std::vector<PlannedPartition> partitions;

@@ -20,7 +20,7 @@ enum class FetchRole {
   none,
 };
 
-FetchRole role_for(std::string_view rack, const service::TopicService& logs);
+FetchRole role_for(std::string_view rack, const service::TopicService& topics);
 
 // Each connection to the leader has one of these.
 class FetchRedirects {
@@ -29,7 +29,7 @@ class FetchRedirects {
   explicit FetchRedirects(std::uint64_t seed) : seed_(seed) {}
 
   // Returns the follower that the consumer should read from, or `nobody`.
-  NodeId choose(std::string_view rack, const service::TopicService& logs,
+  NodeId choose(std::string_view rack, const service::TopicService& topics,
                 std::chrono::steady_clock::time_point now);
   // A partition that comes back soon could not be read at the follower, so the leader serves it.
   bool was_redirected(PartitionId id) const { return !redirected_.empty() && redirected_[bit_of(id)]; }

@@ -81,19 +81,19 @@ class ListOffsets : public std::enable_shared_from_this<ListOffsets> {
       : context_(std::move(context)),
         index_(std::move(index)),
         request_(std::move(request)),
-        logs_(*context_->service().logs()) {}
+        topics_(*context_->service().logs()) {}
 
   void start() {
-    if (!logs_.leadership().is_here()) return resolve(false);
-    logs_.confirm(step_.bind([self = shared_from_this()](const auto& response) {
-      self->resolve(response.has_value() && self->logs_.leadership().is_here());
+    if (!topics_.leadership().is_here()) return resolve(false);
+    topics_.confirm(step_.bind([self = shared_from_this()](const auto& response) {
+      self->resolve(response.has_value() && self->topics_.leadership().is_here());
     }));
   }
 
  private:
   void resolve(bool is_confirmed) {
     for (ListOffsetsTopic& topic : request_.topics) {
-      const state::Topic* stored_topic = logs_.logs().find(topic.name);
+      const state::Topic* stored_topic = topics_.logs().find(topic.name);
       const bool may_use = service::may_use_log(context_->grant(), topic.name);
       const bool may_read =
           !service::refuse(context_->grant(), service::OfTopic{access::Right::read, topic.name});
@@ -115,7 +115,7 @@ class ListOffsets : public std::enable_shared_from_this<ListOffsets> {
     constexpr std::size_t searched_together_max = 2'000;
     if (first == queries_.size())
       return context_->respond(ListOffsetsResponse{std::move(request_.topics)}, cost_);
-    index_->set_epoch(logs_.leadership().epoch);
+    index_->set_epoch(topics_.leadership().epoch);
     const auto chunk =
         std::span(queries_).subspan(first, std::min(searched_together_max, queries_.size() - first));
     search_times(context_, index_, chunk,
@@ -126,28 +126,28 @@ class ListOffsets : public std::enable_shared_from_this<ListOffsets> {
 
   Code resolve_partition(const state::Topic* topic, ListOffsetsPartition& partition) {
     const auto id = find_partition(topic, partition.partition_index);
-    const auto span = id ? logs_.span(*id, context_->grant()) : std::nullopt;
-    if (!span) return Code::unknown_topic_or_partition;
+    const auto bounds = id ? topics_.span(*id, context_->grant()) : std::nullopt;
+    if (!bounds) return Code::unknown_topic_or_partition;
     const std::int64_t target = partition.target_timestamp;
     if (target < latest_tiered_timestamp) return Code::invalid_request;
     const auto isolation =
         request_.reads_committed() ? service::Isolation::committed : service::Isolation::uncommitted;
     if (partition.is_search()) {
       if (!searched_ids_.insert(*id).second) return Code::invalid_request;
-      queries_.push_back({*id, *span, target >= 0 ? std::optional(target) : std::nullopt});
+      queries_.push_back({*id, *bounds, target >= 0 ? std::optional(target) : std::nullopt});
       searched_.push_back(&partition);
     } else if (target == latest_timestamp) {
-      partition.offset = shown_offset(logs_.logs(), *id, span->end(isolation), isolation);
+      partition.offset = shown_offset(topics_.logs(), *id, bounds->end(isolation), isolation);
     } else if (target == earliest_timestamp || target == earliest_local_timestamp) {
-      partition.offset = shown_offset(logs_.logs(), *id, span->first, isolation);
+      partition.offset = shown_offset(topics_.logs(), *id, bounds->first, isolation);
     }
     return Code::none;
   }
 
   // As in Kafka, a search looks at all records, and a committed one has no result beyond the last stable offset.
   bool is_held_back(PartitionId id, std::int64_t offset) const {
-    const auto span = request_.reads_committed() ? logs_.span(id, context_->grant()) : std::nullopt;
-    return span && std::cmp_greater_equal(offset, span->stable());
+    const auto bounds = request_.reads_committed() ? topics_.span(id, context_->grant()) : std::nullopt;
+    return bounds && std::cmp_greater_equal(offset, bounds->last_stable_offset());
   }
 
   // If no record is recent enough, version 0 returns the high watermark, and later versions return no offset.
@@ -162,8 +162,8 @@ class ListOffsets : public std::enable_shared_from_this<ListOffsets> {
       partition.offset = results[at].offset;
       partition.timestamp = results[at].time_ms;
       if (partition.offset < 0 && partition.target_timestamp >= 0 && context_->version().number == 0)
-        partition.offset =
-            shown_offset(logs_.logs(), queries_[first + at].partition, queries_[first + at].span.next);
+        partition.offset = shown_offset(topics_.logs(), queries_[first + at].partition,
+                                        queries_[first + at].span.end_offset);
     }
     search_from(first + results.size());
   }
@@ -171,7 +171,7 @@ class ListOffsets : public std::enable_shared_from_this<ListOffsets> {
   const ContextPtr context_;
   const std::shared_ptr<TimeIndex> index_;
   ListOffsetsRequest request_;
-  service::TopicService& logs_;
+  service::TopicService& topics_;
   const StepName step_ = StepName::current();
   Cost cost_;
   std::unordered_set<PartitionId> searched_ids_;

@@ -37,7 +37,7 @@ bool QuietPartitions::add(PartitionId id, const FetchPartition& partition, trans
   return true;
 }
 
-void QuietPartitions::watch(service::TopicService& logs, const service::GrantPtr& grant) {
+void QuietPartitions::watch(service::TopicService& topics, const service::GrantPtr& grant) {
   constexpr int blocks_per_step = 128;
   std::vector<service::ReadPosition> ends;
   for (int left = blocks_per_step; left > 0 && has_unwatched(); --left) {
@@ -51,19 +51,20 @@ void QuietPartitions::watch(service::TopicService& logs, const service::GrantPtr
     for (std::uint32_t at = 0; at < block_partitions; ++at) {
       const std::int64_t end = block.partitions[at].end;
       if (end < 0) continue;
-      ends.push_back({.part = PartitionId{key * block_partitions + at},
+      ends.push_back({.partition = PartitionId{key * block_partitions + at},
                       .offset = static_cast<Offset>(end),
                       .isolation = service::Isolation::uncommitted});
     }
     block.is_watched = true;
-    block.wait = logs.wait(ends, grant, [this, key] { on_change(key); });
+    block.wait = topics.wait(ends, grant, [this, key] { on_change(key); });
   }
 }
 
 void QuietPartitions::on_change(std::uint32_t key) {
   const auto removed = blocks_.extract(key);
   for (std::uint32_t at = 0; at < block_partitions; ++at) {
-    if (removed.mapped().partitions[at].end >= 0) changed_.push_back(PartitionId{key * block_partitions + at});
+    if (removed.mapped().partitions[at].end >= 0)
+      changed_.push_back(PartitionId{key * block_partitions + at});
   }
   wake_if_changed();
 }

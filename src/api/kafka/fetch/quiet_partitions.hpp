@@ -47,7 +47,7 @@ class QuietPartitions {
   bool add(PartitionId id, const FetchPartition& partition, transport::Semaphore& memory);
   bool has_unwatched() const { return !unwatched_.empty(); }
   // Watches as many of the added partitions as fit into one step (CA1).
-  void watch(service::TopicService& logs, const service::GrantPtr& grant);
+  void watch(service::TopicService& topics, const service::GrantPtr& grant);
 
   // Calls `woken` once, possibly at once, when a partition has changed since begin().
   void wait(std::function<void()> woken);

@@ -96,7 +96,7 @@ void search_read(const service::ReadResult& read, std::vector<TimeCursor>& curso
     by_partition.emplace(cursor.partition, &cursor);
   }
   std::size_t decompressed_bytes = 0;
-  for (const StoredBatch& stored : read.groups) {
+  for (const StoredBatch& stored : read.batches) {
     // Small batches may expand enormously. The rest is read again later, so other connections get the worker.
     if (decompressed_bytes >= records::unpacked_bytes_max) return;
     TimeCursor& cursor = *by_partition.at(stored.part);
@@ -104,12 +104,12 @@ void search_read(const service::ReadResult& read, std::vector<TimeCursor>& curso
   }
   for (std::size_t at = 0; at < cursors.size(); ++at) {
     TimeCursor& cursor = cursors[at];
-    const service::PartitionResult& partition = read.parts[at];
+    const service::PartitionResult& partition = read.partitions[at];
     if (cursor.goal == TimeCursor::Goal::done) continue;
-    if (partition.fault == service::ReadError::dropped) {
-      cursor.offset = partition.span.first;
-    } else if (partition.fault != service::ReadError::none) {
-      cursor.finish(partition.fault);
+    if (partition.error == service::ReadError::dropped) {
+      cursor.offset = partition.bounds.first;
+    } else if (partition.error != service::ReadError::none) {
+      cursor.finish(partition.error);
     } else {
       cursor.offset = cursor.seen.next = std::max(cursor.offset, partition.next);
     }
@@ -126,14 +126,14 @@ class TimeSearch : public std::enable_shared_from_this<TimeSearch> {
   void start(std::span<const TimeQuery> queries) {
     results_.resize(queries.size());
     for (const TimeQuery& query : queries) {
-      const bool begins_at_end = !query.time_ms && query.span.first < query.span.next;
+      const bool begins_at_end = !query.time_ms && query.span.first < query.span.end_offset;
       index_->forget_before(query.partition, query.span.first);
       cursors_.push_back(
           {.partition = query.partition,
            .span = query.span,
            .query = cursors_.size(),
            .goal = begins_at_end ? TimeCursor::Goal::last_record : TimeCursor::Goal::first_match,
-           .offset = begins_at_end ? query.span.next - 1 : query.span.first,
+           .offset = begins_at_end ? query.span.end_offset - 1 : query.span.first,
            .wanted_ms = query.time_ms.value_or(0)});
     }
     in_next_step(&TimeSearch::advance);
@@ -164,14 +164,14 @@ class TimeSearch : public std::enable_shared_from_this<TimeSearch> {
     if (seen.first < seen.next) cursor.bytes_max = std::min(4 * cursor.bytes_max, searched_at_once_bytes);
     if (cursor.goal != TimeCursor::Goal::last_record) {
       index_->add(cursor.partition, seen);
-    } else if (cursor.offset >= cursor.span.next) {
+    } else if (cursor.offset >= cursor.span.end_offset) {
       cursor.goal = TimeCursor::Goal::greatest;
       cursor.offset = cursor.span.first;
       cursor.wanted_ms = std::max<std::int64_t>(cursor.result.time_ms, 0);
     }
     if (cursor.goal == TimeCursor::Goal::first_match || cursor.goal == TimeCursor::Goal::greatest) {
       cursor.offset = index_->skip_older(cursor.partition, cursor.offset, cursor.wanted_ms);
-      if (cursor.offset >= cursor.span.next) cursor.goal = TimeCursor::Goal::done;
+      if (cursor.offset >= cursor.span.end_offset) cursor.goal = TimeCursor::Goal::done;
     }
     results_[cursor.query] = cursor.result;
   }
@@ -190,8 +190,8 @@ class TimeSearch : public std::enable_shared_from_this<TimeSearch> {
   }
 
   void search(service::ReadResult read) {
-    Cost cost{.records = cursors_.size() + read.groups.size()};
-    for (const StoredBatch& stored : read.groups) {
+    Cost cost{.records = cursors_.size() + read.batches.size()};
+    for (const StoredBatch& stored : read.batches) {
       if (stored.is_record_batch) cost += records::cost_to_unpack(stored.bytes.span());
     }
     auto work = [read = std::move(read), cursors = std::exchange(cursors_, {})]() mutable {
@@ -224,7 +224,7 @@ class TimeSearch : public std::enable_shared_from_this<TimeSearch> {
   // A fault is ignored here, because the next read reports it again.
   void on_entry_times(const std::vector<service::OffsetAndTime>& times) {
     for (std::size_t at = 0; at < cursors_.size(); ++at) {
-      if (times[at].fault == service::ReadError::none)
+      if (times[at].error == service::ReadError::none)
         cursors_[at].offset = std::max(cursors_[at].offset, times[at].offset);
     }
     in_next_step(&TimeSearch::advance);

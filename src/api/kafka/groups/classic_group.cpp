@@ -68,11 +68,11 @@ ClassicGroup::ClassicGroup(GroupEnvironment& environment, const state::GroupAssi
   if (stored == nullptr) return;
   stored_generation_ = last_generation_ = stored->generation;
   generation_id_ = static_cast<std::int32_t>(stored->generation);
-  protocol_type_ = stored->kind;
+  protocol_type_ = stored->protocol_type;
   if (stored->members == 0) return;
-  GroupMetadata group = decode_group_metadata(stored->terms).value_or(GroupMetadata());
+  GroupMetadata group = decode_group_metadata(stored->encoded_members).value_or(GroupMetadata());
   last_metadata_ = group;
-  last_metadata_bytes_ = stored->terms.size();
+  last_metadata_bytes_ = stored->encoded_members.size();
   protocol_name_ = std::move(group.protocol_name);
   leader_ = std::move(group.leader);
   for (MemberMetadata& from : group.members) {
@@ -533,7 +533,8 @@ void ClassicGroup::write() {
 
 // Rewrites the last metadata under the same generation, so commits continue meanwhile.
 void ClassicGroup::rewrite() {
-  next_write_ = {.generation = last_generation_, .members = 0, .kind = protocol_type_, .terms = {}};
+  next_write_ = {
+      .generation = last_generation_, .members = 0, .protocol_type = protocol_type_, .encoded_members = {}};
 }
 
 // The metadata is encoded only here, because the step that produced it may have used up its time (CA1).
@@ -546,8 +547,8 @@ std::optional<ClassicGroup::Write> ClassicGroup::take_write() {
       member.silent_ms = liveness_.silence_of(member.member_id);
   }
   next_write_->members = static_cast<std::uint32_t>(group.members.size());
-  if (!group.members.empty()) next_write_->terms = encode_group_metadata(group);
-  last_metadata_bytes_ = next_write_->terms.size();
+  if (!group.members.empty()) next_write_->encoded_members = encode_group_metadata(group);
+  last_metadata_bytes_ = next_write_->encoded_members.size();
   generation_in_flight_ = next_write_->generation;
   return Write{stored_generation_, *std::exchange(next_write_, {})};
 }

@@ -86,23 +86,23 @@ struct GroupDescriber {
   Version version;
   std::size_t listed_bytes = 0;
 
-  Encoded operator()(const state::Topics& logs) {
+  Encoded operator()(const state::Topics& all_topics) {
     ResultsResponse<DescribedConsumerGroup> response;
     for (const std::string_view group_id : request.group_ids)
-      response.results.push_back(describe(group_id, logs));
+      response.results.push_back(describe(group_id, all_topics));
     return encode(response, version);
   }
 
-  DescribedConsumerGroup describe(std::string_view group_id, const state::Topics& logs) {
+  DescribedConsumerGroup describe(std::string_view group_id, const state::Topics& all_topics) {
     if (error != Code::none) return {group_id, error};
-    if (!command::is_reader_name(group_id)) return {group_id, Code::invalid_group_id};
+    if (!command::is_group_name(group_id)) return {group_id, Code::invalid_group_id};
     const state::ConsumerGroup* stored = group_store.find(group_id);
-    if (!may_use_group(grant, stored, logs)) return {group_id, Code::group_authorization_failed};
+    if (!may_use_group(grant, stored, all_topics)) return {group_id, Code::group_authorization_failed};
     // After this error, clients try DescribeGroups.
     if (!uses_consumer_protocol(stored))
       return {group_id, Code::group_id_not_found, "there is no such group of the consumer protocol"};
     if (listed_bytes > limits::described_bytes_max) return {group_id, Code::coordinator_not_available};
-    const GroupRecord group = decode_group_record(stored->agreement()->terms);
+    const GroupRecord group = decode_group_record(stored->assignment()->encoded_members);
     DescribedConsumerGroup described{.group_id = group_id,
                                      .group_state = group.members.empty() ? "Empty" : "Stable",
                                      .group_epoch = group.epoch,

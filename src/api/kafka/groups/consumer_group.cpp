@@ -14,7 +14,7 @@ constexpr std::int32_t report_awaited_ms = 10'000;
 constexpr std::size_t epochs_skipped_by_restore = 100'000;
 
 std::optional<std::vector<PartitionId>> report_of(const ConsumerHeartbeatRequest& request,
-                                             const TopicTable& topics) {
+                                                  const TopicTable& topics) {
   std::vector<PartitionId> report;
   // A member that joins or leaves reads nothing.
   if (request.member_epoch <= 0) return report;
@@ -66,12 +66,12 @@ bool has_same_subscription(const MemberRecord& one, const MemberRecord& other) {
 }  // namespace
 
 ConsumerProtocolGroup::ConsumerProtocolGroup(GroupEnvironment& environment, std::string group_id,
-                             const state::GroupAssignment* stored)
+                                             const state::GroupAssignment* stored)
     : environment_(environment),
       group_id_(std::move(group_id)),
       epoch_(static_cast<std::int32_t>(environment.restores * epochs_skipped_by_restore)) {
   if (stored == nullptr) return;
-  stored_ = {stored->generation, decode_group_record(stored->terms)};
+  stored_ = {stored->generation, decode_group_record(stored->encoded_members)};
   // After a restore the stored members are outdated, and a static consumer would take itself for replaced.
   if (stored_.group.cluster_id != environment_.cluster_id) stored_.group.members.clear();
   has_changed_ = stored_.group.members.size() != stored->members;
@@ -114,8 +114,8 @@ std::string ConsumerProtocolGroup::outdated_regex(std::string_view member_id) co
 }
 
 ConsumerHeartbeatResponse ConsumerProtocolGroup::check_sender(const ConsumerHeartbeatRequest& request,
-                                                      const MemberRecord* known,
-                                                      const Heartbeat& heartbeat) const {
+                                                              const MemberRecord* known,
+                                                              const Heartbeat& heartbeat) const {
   if (known == nullptr) {
     if (!request.is_join()) return {Code::unknown_member_id};
     if (members_.size() < limits::group_members_max) return {};
@@ -175,7 +175,7 @@ void ConsumerProtocolGroup::heartbeat(const ConsumerHeartbeatRequest& request, R
 }
 
 MemberRecord ConsumerProtocolGroup::updated(const MemberRecord* known,
-                                    const ConsumerHeartbeatRequest& request) const {
+                                            const ConsumerHeartbeatRequest& request) const {
   MemberRecord next = known == nullptr ? MemberRecord() : *known;
   if (known == nullptr) next.instance_id = request.member.group_instance_id;
   if (request.is_join()) {
@@ -218,7 +218,8 @@ bool ConsumerProtocolGroup::make_space_for(const MemberRecord& next, const Membe
 }
 
 // Returns the sender, which may be new, or the successor of a static member that has left.
-ConsumerProtocolGroup::Member& ConsumerProtocolGroup::enter(Members::iterator known, const MemberRecord& next) {
+ConsumerProtocolGroup::Member& ConsumerProtocolGroup::enter(Members::iterator known,
+                                                            const MemberRecord& next) {
   if (known == members_.end()) {
     // A member that was removed may rejoin with the same id, and its delayed commits must have an old epoch (GC4).
     ++epoch_;
@@ -235,7 +236,7 @@ ConsumerProtocolGroup::Member& ConsumerProtocolGroup::enter(Members::iterator kn
 }
 
 void ConsumerProtocolGroup::follow_subscription(Member& member, const MemberRecord& next,
-                                        const RegexMatchPtr& match) {
+                                                const RegexMatchPtr& match) {
   if (!has_same_subscription(*member.record, next)) needs_assignment_ = true;
   if (member.record->regex != next.regex) member.match = nullptr;
   if (!match || match->regex != next.regex) return;
@@ -325,7 +326,8 @@ ConsumerProtocolGroup::Members::iterator ConsumerProtocolGroup::remove(Members::
 }
 
 // Only admin tools send LeaveGroup to such a group. They identify a static member by its instance id alone.
-void ConsumerProtocolGroup::leave(const LeaveGroupRequest& request, std::function<void(LeaveGroupResponse)> respond) {
+void ConsumerProtocolGroup::leave(const LeaveGroupRequest& request,
+                                  std::function<void(LeaveGroupResponse)> respond) {
   const std::vector<MemberRecordPtr> before = records();
   std::map<std::string_view, std::string_view> static_members;
   for (const MemberRecordPtr& record : before) {

@@ -40,7 +40,8 @@ class ConsumerProtocolGroup final : public CoordinatedGroup {
   };
 
   // Resumes from the stored metadata, which may be null, or that of an empty classic group.
-  ConsumerProtocolGroup(GroupEnvironment& environment, std::string group_id, const state::GroupAssignment* stored);
+  ConsumerProtocolGroup(GroupEnvironment& environment, std::string group_id,
+                        const state::GroupAssignment* stored);
 
   // Returns the member's regex if it has to be matched again before the next heartbeat, or else an empty text.
   std::string outdated_regex(std::string_view member_id) const;

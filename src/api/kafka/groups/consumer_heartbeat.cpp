@@ -49,7 +49,8 @@ class ConsumerHeartbeat : public std::enable_shared_from_this<ConsumerHeartbeat>
   void start() { runtime_->run(std::bind_front(&ConsumerHeartbeat::at_coordinator, shared_from_this())); }
 
  private:
-  ConsumerHeartbeatResponse check(const Coordinator* coordinator, const state::ConsumerGroups& group_store) const {
+  ConsumerHeartbeatResponse check(const Coordinator* coordinator,
+                                  const state::ConsumerGroups& group_store) const {
     const Code code =
         request_.member_epoch > 0 && !request_.subscribed_topic_names && !request_.subscribed_topic_regex
             ? check_group_request(*context_, request_.group_id, coordinator)
@@ -65,7 +66,7 @@ class ConsumerHeartbeat : public std::enable_shared_from_this<ConsumerHeartbeat>
       return context_->respond(std::move(refusal));
     if (request_.is_join()) {
       // The level comes first, or an operator might stop the classic members for consumers that still cannot join.
-      if (!logs_.allows_consumer_protocol()) return raise_level();
+      if (!topics_.allows_consumer_protocol()) return raise_level();
       const std::string why =
           why_join_waits(*context_, request_.group_id, GroupProtocol::consumer, *coordinator, group_store);
       if (!why.empty()) return hold(why);
@@ -79,7 +80,7 @@ class ConsumerHeartbeat : public std::enable_shared_from_this<ConsumerHeartbeat>
     }
     coordinator->heartbeat(
         group_store, request_,
-        std::bind_front(&ConsumerHeartbeat::respond, shared_from_this(), logs_.leadership()));
+        std::bind_front(&ConsumerHeartbeat::respond, shared_from_this(), topics_.leadership()));
   }
 
   void hold(const std::string& why) {
@@ -89,7 +90,7 @@ class ConsumerHeartbeat : public std::enable_shared_from_this<ConsumerHeartbeat>
   }
 
   void raise_level() {
-    logs_.prepare_consumer_protocol([self = shared_from_this()](const auto& reply) {
+    topics_.prepare_consumer_protocol([self = shared_from_this()](const auto& reply) {
       reply ? self->start() : self->hold(reply.error().message);
     });
   }
@@ -113,15 +114,16 @@ class ConsumerHeartbeat : public std::enable_shared_from_this<ConsumerHeartbeat>
     if (response.error_code != Code::fenced_instance_id &&
         response.error_code != Code::unreleased_instance_id)
       return context_->respond(std::move(response));
-    logs_.confirm([self = shared_from_this(), leadership, response = std::move(response)](const auto& reply) {
-      const bool still_leads = reply && self->logs_.leadership() == leadership;
-      self->context_->respond(still_leads ? response : ConsumerHeartbeatResponse{Code::not_coordinator});
-    });
+    topics_.confirm(
+        [self = shared_from_this(), leadership, response = std::move(response)](const auto& reply) {
+          const bool still_leads = reply && self->topics_.leadership() == leadership;
+          self->context_->respond(still_leads ? response : ConsumerHeartbeatResponse{Code::not_coordinator});
+        });
   }
 
   const RuntimePtr runtime_;
   const ContextPtr context_;
-  service::TopicService& logs_ = *context_->service().logs();
+  service::TopicService& topics_ = *context_->service().logs();
   ConsumerHeartbeatRequest request_;
 };
 

@@ -68,8 +68,8 @@ const MemberRecord* GroupRecord::find(std::string_view member_id) const {
 }
 
 bool uses_consumer_protocol(const state::ConsumerGroup* stored) {
-  return stored != nullptr && stored->agreement() &&
-         stored->agreement()->terms.starts_with(group_record_version);
+  return stored != nullptr && stored->assignment() &&
+         stored->assignment()->encoded_members.starts_with(group_record_version);
 }
 
 std::string encode_group_record(const GroupRecord& group) {

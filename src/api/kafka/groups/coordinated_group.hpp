@@ -55,7 +55,7 @@ class CoordinatedGroup {
   // Replaces the stored metadata of the generation `replaces`.
   struct Write {
     std::uint32_t replaces = 0;
-    state::GroupAssignment agreement;
+    state::GroupAssignment assignment;
   };
 
   virtual ~CoordinatedGroup() = default;

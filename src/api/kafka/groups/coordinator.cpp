@@ -14,7 +14,12 @@ constexpr std::uint64_t waiting_listed_ms = 15'000;
 }  // namespace
 
 command::StoreAssignment Coordinator::Write::command() const {
-  return {group_id, terms, agreement.generation, agreement.members, agreement.kind, agreement.terms};
+  return {group_id,
+          terms,
+          assignment.generation,
+          assignment.members,
+          assignment.protocol_type,
+          assignment.encoded_members};
 }
 
 // ---- loaded groups
@@ -37,10 +42,10 @@ Coordinator::Groups::iterator Coordinator::find(const state::ConsumerGroups& gro
   return loaded;
 }
 
-Coordinator::Groups::iterator Coordinator::load(const state::ConsumerGroups& group_store, std::string_view group_id,
-                                                GroupProtocol protocol) {
+Coordinator::Groups::iterator Coordinator::load(const state::ConsumerGroups& group_store,
+                                                std::string_view group_id, GroupProtocol protocol) {
   const state::ConsumerGroup* stored = group_store.find(group_id);
-  const state::GroupAssignment* metadata = stored != nullptr ? stored->agreement().get() : nullptr;
+  const state::GroupAssignment* metadata = stored != nullptr ? stored->assignment().get() : nullptr;
   const auto loaded = groups_.try_emplace(std::string(group_id)).first;
   if (protocol == GroupProtocol::consumer) {
     loaded->second.group = std::make_unique<ConsumerProtocolGroup>(environment_, loaded->first, metadata);
@@ -73,7 +78,8 @@ void Coordinator::refresh(Groups::iterator loaded) {
   if (std::erase_if(waiting, [this](const auto& client) { return client.second <= environment_.now; }) > 0)
     group->rewrite();
   if (group->is_writing()) writers_.push_back(loaded->first);
-  if (const auto* assigned = as<ConsumerProtocolGroup>(loaded); assigned != nullptr && assigned->needs_assignment())
+  if (const auto* assigned = as<ConsumerProtocolGroup>(loaded);
+      assigned != nullptr && assigned->needs_assignment())
     unassigned_.push_back(loaded->first);
   timers_.erase({due, loaded->first});
   due = group->due();
@@ -171,9 +177,9 @@ void Coordinator::leave(const state::ConsumerGroups& group_store, const LeaveGro
 }
 
 tl::expected<command::GroupFence, Code> Coordinator::admit_commit(const state::ConsumerGroups& group_store,
-                                                                   std::string_view group_id,
-                                                                   std::int32_t generation_id,
-                                                                   const MemberIdentity& member) {
+                                                                  std::string_view group_id,
+                                                                  std::int32_t generation_id,
+                                                                  const MemberIdentity& member) {
   const auto loaded = find(group_store, group_id);
   if (loaded == groups_.end() || !loaded->second.group->has_members()) {
     if (generation_id >= 0) return tl::unexpected(Code::unknown_member_id);
@@ -188,7 +194,7 @@ tl::expected<command::GroupFence, Code> Coordinator::admit_commit(const state::C
 }
 
 ConsumerProtocolGroup* Coordinator::find_consumer_group(const state::ConsumerGroups& group_store,
-                                                std::string_view group_id) {
+                                                        std::string_view group_id) {
   auto* group = as<ConsumerProtocolGroup>(find(group_store, group_id));
   return group != nullptr && group->has_members() ? group : nullptr;
 }
@@ -216,8 +222,9 @@ bool Coordinator::load_groups(const state::ConsumerGroups& group_store) {
       next_to_load_ = stored.name();
       return false;
     }
-    work +=
-        groups_.contains(stored.name()) ? 1 : 2 + stored.members() + stored.agreement()->terms.size() / 1024;
+    work += groups_.contains(stored.name())
+                ? 1
+                : 2 + stored.members() + stored.assignment()->encoded_members.size() / 1024;
     find(group_store, stored.name());
     return true;
   });
@@ -248,8 +255,9 @@ std::optional<Coordinator::Write> Coordinator::take_write() {
     if (!write) continue;
     std::vector<std::string> clients;
     for (const auto& [client, until] : loaded->second.waiting) clients.push_back(client);
-    if (write->agreement.members > 0) service::append_waiting_clients(write->agreement.terms, clients);
-    return Write{loaded->first, {write->replaces, epoch_}, std::move(write->agreement)};
+    if (write->assignment.members > 0)
+      service::append_waiting_clients(write->assignment.encoded_members, clients);
+    return Write{loaded->first, {write->replaces, epoch_}, std::move(write->assignment)};
   }
   return std::nullopt;
 }

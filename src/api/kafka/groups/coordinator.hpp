@@ -34,7 +34,7 @@ class Coordinator {
   struct Write {
     std::string group_id;
     command::GroupFence terms;
-    state::GroupAssignment agreement;
+    state::GroupAssignment assignment;
 
     command::StoreAssignment command() const;
   };
@@ -61,12 +61,14 @@ class Coordinator {
              std::function<void(LeaveGroupResponse)> respond);
   // Returns the conditions under which the sender may commit offsets. Admin tools send a negative generation.
   tl::expected<command::GroupFence, Code> admit_commit(const state::ConsumerGroups& group_store,
-                                                        std::string_view group_id, std::int32_t generation_id,
-                                                        const MemberIdentity& member);
+                                                       std::string_view group_id, std::int32_t generation_id,
+                                                       const MemberIdentity& member);
   // Returns null unless the group has members of the consumer protocol. Their commits go to ConsumerProtocolGroup::admit().
-  ConsumerProtocolGroup* find_consumer_group(const state::ConsumerGroups& group_store, std::string_view group_id);
+  ConsumerProtocolGroup* find_consumer_group(const state::ConsumerGroups& group_store,
+                                             std::string_view group_id);
   // Returns null if the group has no members. The pointer is valid until the next call.
-  const CoordinatedGroup* find_with_members(const state::ConsumerGroups& group_store, std::string_view group_id);
+  const CoordinatedGroup* find_with_members(const state::ConsumerGroups& group_store,
+                                            std::string_view group_id);
   // Returns null unless the group is in memory.
   const CoordinatedGroup* find_loaded(std::string_view group_id) const {
     const auto loaded = groups_.find(group_id);
@@ -110,7 +112,8 @@ class Coordinator {
   using Groups = std::map<std::string, LoadedGroup, std::less<>>;
 
   Groups::iterator find(const state::ConsumerGroups& group_store, std::string_view group_id);
-  Groups::iterator load(const state::ConsumerGroups& group_store, std::string_view group_id, GroupProtocol protocol);
+  Groups::iterator load(const state::ConsumerGroups& group_store, std::string_view group_id,
+                        GroupProtocol protocol);
   Groups::iterator find_or_create(const state::ConsumerGroups& group_store, std::string_view group_id,
                                   GroupProtocol protocol);
   // Returns null for end(), and for a group of the other protocol.

@@ -41,20 +41,21 @@ std::vector<service::GroupMember::Topic> topics_assigned_by(const Bytes& assignm
 
 std::vector<service::GroupMember> classic_members(const state::GroupAssignment& stored) {
   std::vector<service::GroupMember> members;
-  const GroupMetadata metadata = decode_group_metadata(stored.terms).value_or(GroupMetadata());
+  const GroupMetadata metadata = decode_group_metadata(stored.encoded_members).value_or(GroupMetadata());
   for (const MemberMetadata& member : metadata.members) {
     if (member.silent_ms == MemberMetadata::removed) continue;
     members.push_back({member.member_id, member.group_instance_id, member.client_id, member.client_host,
                        static_cast<std::uint64_t>(member.session_timeout_ms)});
-    if (stored.kind == "consumer") members.back().assigned = topics_assigned_by(member.assignment);
+    if (stored.protocol_type == "consumer") members.back().assigned = topics_assigned_by(member.assignment);
   }
   return members;
 }
 
-std::vector<service::GroupMember> consumer_members(const state::GroupAssignment& stored, const TopicTable& topics,
+std::vector<service::GroupMember> consumer_members(const state::GroupAssignment& stored,
+                                                   const TopicTable& topics,
                                                    std::chrono::milliseconds session) {
   std::vector<service::GroupMember> members;
-  const GroupRecord group = decode_group_record(stored.terms);
+  const GroupRecord group = decode_group_record(stored.encoded_members);
   for (const MemberRecordPtr& member : group.members) {
     members.push_back({member->member_id, member->instance_id, member->client_id, member->client_host,
                        static_cast<std::uint64_t>(session.count())});
@@ -80,10 +81,10 @@ CoordinatorRuntime::Decode CoordinatorRuntime::members_of(const state::ConsumerG
   const CoordinatedGroup* loaded = coordinator_ ? coordinator_->find_loaded(group.name()) : nullptr;
   auto left_ms = loaded != nullptr ? loaded->sessions_left_ms() : std::map<std::string, std::uint64_t>();
   const TopicTablePtr table = uses_consumer_protocol(&group) ? topics() : nullptr;
-  return [agreement = group.agreement(), left_ms = std::move(left_ms), table,
+  return [assignment = group.assignment(), left_ms = std::move(left_ms), table,
           session = consumer_session_timeout_] {
-    if (!agreement) return std::vector<service::GroupMember>();
-    auto members = table ? consumer_members(*agreement, *table, session) : classic_members(*agreement);
+    if (!assignment) return std::vector<service::GroupMember>();
+    auto members = table ? consumer_members(*assignment, *table, session) : classic_members(*assignment);
     for (service::GroupMember& member : members) {
       if (const auto left = left_ms.find(member.id); left != left_ms.end())
         member.expires_in_ms = std::min(left->second, member.session_timeout_ms);
@@ -93,11 +94,11 @@ CoordinatorRuntime::Decode CoordinatorRuntime::members_of(const state::ConsumerG
 }
 
 TopicTablePtr CoordinatorRuntime::topics() const {
-  const state::Topics& logs = service_.logs()->logs();
-  if (topics_ && topics_->version() == logs.partition_changes()) return topics_;
+  const state::Topics& topics = service_.logs()->logs();
+  if (topics_ && topics_->version() == topics.partition_changes()) return topics_;
   std::vector<TopicTable::Topic> all;
-  for (const auto& [name, topic] : logs.all()) all.push_back({name, uuid_of(topic), topic.parts});
-  topics_ = std::make_shared<const TopicTable>(std::move(all), logs.partition_changes());
+  for (const auto& [name, topic] : topics.all()) all.push_back({name, uuid_of(topic), topic.partitions});
+  topics_ = std::make_shared<const TopicTable>(std::move(all), topics.partition_changes());
   return topics_;
 }
 
@@ -120,8 +121,9 @@ void CoordinatorRuntime::stop() {
 
 // Returns -1 unless this node leads a cluster that supports groups.
 std::int32_t CoordinatorRuntime::own_epoch() const {
-  const service::TopicService* logs = is_stopped_ || service_.store() == nullptr ? nullptr : service_.logs();
-  return logs != nullptr && logs->leadership().is_here() ? logs->leadership().epoch : -1;
+  const service::TopicService* topics =
+      is_stopped_ || service_.store() == nullptr ? nullptr : service_.logs();
+  return topics != nullptr && topics->leadership().is_here() ? topics->leadership().epoch : -1;
 }
 
 // A glance at the local store completes synchronously.
@@ -160,7 +162,7 @@ void CoordinatorRuntime::start_coordinator(std::uint32_t epoch) {
   auto make_id = [this, epoch] { return member_id_ending(epoch, ++member_id_serial_, random_name()); };
   auto count_partitions = [this](std::string_view topic) {
     const state::Topic* stored_topic = service_.logs()->logs().find(topic);
-    return stored_topic == nullptr ? 0 : stored_topic->parts.size();
+    return stored_topic == nullptr ? 0 : stored_topic->partitions.size();
   };
   auto on_commits_done = [weak = weak_from_this()](const std::string& group_id) {
     const auto self = weak.lock();
@@ -305,7 +307,7 @@ void CoordinatorRuntime::store(const Coordinator::Write& write) {
     if (!self || !self->coordinator_ || self->coordinator_ != writer.lock()) return;
     const bool is_stored = outcome && outcome->failures.empty();
     std::string warning = outcome ? "" : outcome.error().message;
-    if (outcome && !is_stored && outcome->failures.front().why == FailedOperation::Why::readers_full)
+    if (outcome && !is_stored && outcome->failures.front().why == FailedOperation::Why::groups_full)
       warning = "groups with active consumers have reached the limit for groups (docs/limits.md)";
     // Clients are not told the reason and retry at once, so each cause is logged once.
     if (!warning.empty() && warning != self->last_warning_)

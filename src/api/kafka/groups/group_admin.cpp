@@ -20,7 +20,7 @@ namespace bellwether::kafka {
 namespace {
 
 std::string_view protocol_type_of(const state::ConsumerGroup& stored) {
-  return stored.agreement() ? std::string_view(stored.agreement()->kind) : std::string_view();
+  return stored.assignment() ? std::string_view(stored.assignment()->protocol_type) : std::string_view();
 }
 
 // ---- ListGroups
@@ -73,7 +73,7 @@ struct ListGroupsResponse {
 // `rebalancing` lists, sorted by id, the groups whose state the store does not reflect.
 ListGroupsResponse listed_groups(const ListGroupsRequest& request,
                                  const std::vector<ListedGroup>& rebalancing,
-                                 const state::ConsumerGroups& group_store, const state::Topics& logs,
+                                 const state::ConsumerGroups& group_store, const state::Topics& topics,
                                  const service::GrantPtr& grant) {
   // The filters may be long, so each state and type is compared only once.
   std::map<std::string_view, bool> verdicts;
@@ -91,7 +91,7 @@ ListGroupsResponse listed_groups(const ListGroupsRequest& request,
   std::erase_if(response.groups, [&](const ListedGroup& group) {
     return !passes(request.states_filter, group.group_state) ||
            !passes(request.types_filter, group.group_type) ||
-           !may_use_group(grant, group_store.find(group.group_id), logs);
+           !may_use_group(grant, group_store.find(group.group_id), topics);
   });
   return response;
 }
@@ -100,10 +100,10 @@ ListGroupsResponse listed_groups(const ListGroupsRequest& request,
 void list_groups(const RuntimePtr& runtime, const ContextPtr& context, ListGroupsRequest request) {
   runtime->run([context, request = std::move(request)](Coordinator* coordinator,
                                                        const auto& group_store) mutable {
-    service::TopicService& logs = *context->service().logs();
+    service::TopicService& topics = *context->service().logs();
     if (coordinator == nullptr) {
-      const auto leadership = logs.leadership();
-      const bool is_healthy = leadership.leader != nobody && (!leadership.is_here() || !logs.is_prepared());
+      const auto leadership = topics.leadership();
+      const bool is_healthy = leadership.leader != nobody && (!leadership.is_here() || !topics.is_prepared());
       return context->respond(ListGroupsResponse{is_healthy ? Code::none : Code::coordinator_not_available});
     }
     if (service::refuse(context->grant(), access::Right::read)) return context->respond(ListGroupsResponse());
@@ -116,13 +116,13 @@ void list_groups(const RuntimePtr& runtime, const ContextPtr& context, ListGroup
         });
     const Cost cost{.records = group_store.size() + rebalancing.size() + request.states_filter.size() +
                                request.types_filter.size() +
-                               (context->grant() ? group_store.place_count() : 0)};
+                               (context->grant() ? group_store.offset_count() : 0)};
     auto list = [request = std::move(request), rebalancing = std::move(rebalancing), group_store,
                  grant = context->grant(), version = context->version()](const state::Topics& table) {
       ListGroupsResponse response = listed_groups(request, rebalancing, group_store, table, grant);
       return encode(response, version);
     };
-    respond_from_topics(context, logs.logs(), cost, std::move(list));
+    respond_from_topics(context, topics.logs(), cost, std::move(list));
   });
 }
 
@@ -272,8 +272,8 @@ struct DeleteGroupsJob {
 Code code_of_deletion(const tl::expected<Outcome, ErrorAnswer>& outcome) {
   if (!outcome) return group_code_of(outcome.error());
   if (outcome->failures.empty()) return Code::none;
-  return outcome->failures.front().why == FailedOperation::Why::reader_absent ? Code::group_id_not_found
-                                                                              : Code::non_empty_group;
+  return outcome->failures.front().why == FailedOperation::Why::group_absent ? Code::group_id_not_found
+                                                                             : Code::non_empty_group;
 }
 
 void delete_next(const RuntimePtr& runtime, const std::shared_ptr<DeleteGroupsJob>& job,

@@ -106,13 +106,13 @@ void find_coordinator(const ContextPtr& context, FindCoordinatorRequest decoded)
   }
   with_leader(context, [context, request, respond = std::move(respond)](bool is_confirmed) {
     if (!is_confirmed) return respond({Code::coordinator_not_available, std::string(no_leader_text)});
-    service::TopicService& logs = *context->service().logs();
+    service::TopicService& topics = *context->service().logs();
     if (request->is_for_transactions()) {
-      const auto error = logs.refuse_transactions();
+      const auto error = topics.refuse_transactions();
       if (error) context->warn("cannot use transactions yet: " + error->message);
       return respond(leader_unless(*context, error ? &*error : nullptr));
     }
-    logs.prepare([context, respond](const auto& response) {
+    topics.prepare([context, respond](const auto& response) {
       respond(leader_unless(*context, response ? nullptr : &response.error()));
     });
   });
@@ -172,7 +172,7 @@ void leave_group(const RuntimePtr& runtime, const ContextPtr& context, LeaveGrou
 Code check_group_request(const RequestContext& context, std::string_view group_id,
                          const Coordinator* coordinator) {
   if (context.grant() && !context.grant()->has(access::Right::read)) return Code::group_authorization_failed;
-  if (!command::is_reader_name(group_id)) return Code::invalid_group_id;
+  if (!command::is_group_name(group_id)) return Code::invalid_group_id;
   return coordinator == nullptr ? Code::not_coordinator : Code::none;
 }
 
@@ -184,13 +184,14 @@ Code check_group_access(const RequestContext& context, std::string_view group_id
   return may_use ? Code::none : Code::group_authorization_failed;
 }
 
-bool may_use_group(const service::GrantPtr& grant, const state::ConsumerGroup* stored, const state::Topics& logs) {
-  const auto topic_of = [&logs](PartitionId id) -> std::optional<std::string_view> {
-    const state::Partition* partition = logs.find(id);
+bool may_use_group(const service::GrantPtr& grant, const state::ConsumerGroup* stored,
+                   const state::Topics& topics) {
+  const auto topic_of = [&topics](PartitionId id) -> std::optional<std::string_view> {
+    const state::Partition* partition = topics.find(id);
     if (partition == nullptr) return std::nullopt;
-    return logs.find(partition->log)->name;
+    return topics.find(partition->topic_id)->name;
   };
-  return !grant || !service::refuse_parts(grant, service::parts_read_by(stored), topic_of);
+  return !grant || !service::refuse_partitions(grant, service::partitions_read_by(stored), topic_of);
 }
 
 void remove_duplicates(std::vector<std::string_view>& group_ids) {
@@ -199,7 +200,7 @@ void remove_duplicates(std::vector<std::string_view>& group_ids) {
 }
 
 bool may_read_topic(const service::GrantPtr& grant, std::string_view name) {
-  return !grant || (!name.empty() && grant->may_use_log(access::Right::read, name));
+  return !grant || (!name.empty() && grant->may_use_topic(access::Right::read, name));
 }
 
 std::string why_join_waits(const RequestContext& context, std::string_view group_id, GroupProtocol protocol,

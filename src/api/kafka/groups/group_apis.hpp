@@ -42,7 +42,8 @@ Code check_group_access(const RequestContext& context, std::string_view group_id
                         const Coordinator* coordinator, const state::ConsumerGroups& group_store);
 // Returns true if the grant may read every topic with an offset of the group, which may be null (LG8). Any
 // thread may call this.
-bool may_use_group(const service::GrantPtr& grant, const state::ConsumerGroup* stored, const state::Topics& logs);
+bool may_use_group(const service::GrantPtr& grant, const state::ConsumerGroup* stored,
+                   const state::Topics& topics);
 bool may_read_topic(const service::GrantPtr& grant, std::string_view name);
 // Returns why the client cannot join the group with this protocol yet (GC8), or an empty text.
 std::string why_join_waits(const RequestContext& context, std::string_view group_id, GroupProtocol protocol,
@@ -76,12 +77,12 @@ void confirm_partitions(const ContextPtr& context, const std::vector<TopicPartit
 
 // Sends the result of `encode_response(logs)`. If a worker runs it, it gets a copy of the topic table (CA1).
 template <typename Encode>
-void respond_from_topics(const ContextPtr& context, const state::Topics& logs, const Cost& cost,
+void respond_from_topics(const ContextPtr& context, const state::Topics& topics, const Cost& cost,
                          Encode encode_response) {
   service::WorkService& workers = context->service().workers();
-  if (workers.takes_at_once(cost)) return context->send(encode_response(logs));
+  if (workers.takes_at_once(cost)) return context->send(encode_response(topics));
   // The worker also frees the table and the request. With 10,000 partitions that is as slow as copying them.
-  auto work = [encode_response = std::move(encode_response), copy = logs]() mutable {
+  auto work = [encode_response = std::move(encode_response), copy = topics]() mutable {
     const state::Topics own = std::move(copy);
     return Encode(std::move(encode_response))(own);
   };

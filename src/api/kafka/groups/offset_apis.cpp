@@ -60,14 +60,14 @@ void remove_offsets(const ContextPtr& context, command::DeleteOffsets removal, b
     done(outcome);
   };
   if (!needs_metadata) return store.run(removal, context->grant(), std::move(done));
-  const command::StoreAssignment keep_group{.reader = removal.reader, .terms = {0, removal.terms.epoch}};
+  const command::StoreAssignment keep_group{.reader = removal.group, .terms = {0, removal.terms.epoch}};
   store.run(keep_group, service::own_work,
             [context, removal = std::move(removal), done = std::move(done)](const auto&) {
               context->service().store()->run(removal, context->grant(), done);
             });
 }
 
-bool lacks_metadata(const state::ConsumerGroup* stored) { return stored != nullptr && !stored->agreement(); }
+bool lacks_metadata(const state::ConsumerGroup* stored) { return stored != nullptr && !stored->assignment(); }
 
 // ---- OffsetCommit and TxnOffsetCommit
 
@@ -98,11 +98,11 @@ Code code_of_commit(const tl::expected<Outcome, ErrorAnswer>& outcome) {
   if (!outcome) return group_code_of(outcome.error());
   if (outcome->failures.empty()) return Code::none;
   switch (outcome->failures.front().why) {
-    case Why::reader_absent:
+    case Why::group_absent:
       return Code::none;
     case Why::has_members:
       return Code::unknown_member_id;
-    case Why::readers_full:
+    case Why::groups_full:
       return Code::invalid_commit_offset_size;
     default:
       return Code::not_coordinator;
@@ -111,8 +111,10 @@ Code code_of_commit(const tl::expected<Outcome, ErrorAnswer>& outcome) {
 
 // HTTP consumers do not know negative offsets. They resume at the oldest record, as if nothing was committed.
 Offset oldest_offset_in(const RequestContext& context, PartitionId partition) {
-  const service::TopicService* logs = context.service().logs();
-  return logs == nullptr ? 0 : logs->span(partition, context.grant()).value_or(service::PartitionBounds()).first;
+  const service::TopicService* topics = context.service().logs();
+  return topics == nullptr
+             ? 0
+             : topics->span(partition, context.grant()).value_or(service::PartitionBounds()).first;
 }
 
 // An admin tool resets offsets by the same request with which a consumer that assigns its own partitions commits
@@ -134,16 +136,17 @@ std::string describe_reset(const RequestContext& context, const command::CommitO
 // Collects the offsets of a request. The command has views into this object and into the request.
 struct CommitBuilder {
   // Kafka lets a commit move backward.
-  CommitBuilder(std::string_view group_id, const command::GroupFence& terms)
-      : commit{.reader = group_id, .places = {}, .back = true, .terms = terms} {}
+  CommitBuilder(std::string_view group_id, const command::GroupFence& fence)
+      : commit{.reader = group_id, .places = {}, .may_rewind = true, .terms = fence} {}
 
   Code add(const RequestContext& context, PartitionId id, std::int64_t offset, std::string_view metadata) {
-    if (metadata.size() > command::place_text_bytes_max) return Code::offset_metadata_too_large;
-    command::CommittedOffset committed{id, offset < 0 ? oldest_offset_in(context, id) : static_cast<Offset>(offset),
-                             metadata};
+    if (metadata.size() > command::offset_metadata_bytes_max) return Code::offset_metadata_too_large;
+    command::CommittedOffset committed{
+        id, offset < 0 ? oldest_offset_in(context, id) : static_cast<Offset>(offset), metadata};
     if (auto text = encode_negative_offset({offset, metadata}))
-      committed.text = encoded_metadata.emplace_back(*std::move(text));
-    if (committed.text.size() > command::place_text_bytes_max) return Code::offset_metadata_too_large;
+      committed.metadata = encoded_metadata.emplace_back(*std::move(text));
+    if (committed.metadata.size() > command::offset_metadata_bytes_max)
+      return Code::offset_metadata_too_large;
     metadata_bytes += metadata.size();
     commit.places.push_back(committed);
     return Code::none;
@@ -157,23 +160,25 @@ struct CommitBuilder {
 
 // Kafka returns -1 for "no committed offset", so a plain -1 is a deletion.
 void store_commit(const ContextPtr& context, const OffsetCommitRequest& request,
-                  const command::GroupFence& terms, const state::ConsumerGroup* stored, PauseHandle pause = {}) {
-  CommitBuilder builder(request.group_id, terms);
-  command::DeleteOffsets removal{.reader = request.group_id, .parts = {}, .terms = terms};
-  auto codes =
-      check_partitions(*context, request.topics, [&](std::string_view, const auto& partition, PartitionId id) {
-        const auto& [index, offset, metadata] = partition;
-        if (offset == -1 && metadata.empty()) return removal.parts.push_back(id), Code::none;
-        return builder.add(*context, id, offset, metadata);
-      });
+                  const command::GroupFence& fence, const state::ConsumerGroup* stored,
+                  PauseHandle pause = {}) {
+  CommitBuilder builder(request.group_id, fence);
+  command::DeleteOffsets removal{.group = request.group_id, .partitions = {}, .terms = fence};
+  auto codes = check_partitions(*context, request.topics,
+                                [&](std::string_view, const auto& partition, PartitionId id) {
+                                  const auto& [index, offset, metadata] = partition;
+                                  if (offset == -1 && metadata.empty())
+                                    return removal.partitions.push_back(id), Code::none;
+                                  return builder.add(*context, id, offset, metadata);
+                                });
   if (builder.is_too_large())
     return respond_to_commit(context, std::move(codes), Code::invalid_commit_offset_size);
   const command::CommitOffsets& commit = builder.commit;
   const bool needs_metadata =
-      commit.places.empty() && !terms.generation && (stored == nullptr || lacks_metadata(stored));
+      commit.places.empty() && !fence.generation && (stored == nullptr || lacks_metadata(stored));
   auto finish = [context, codes = std::move(codes), removal = std::move(removal), needs_metadata,
                  pause = std::move(pause)](Code code) mutable {
-    if (code != Code::none || removal.parts.empty())
+    if (code != Code::none || removal.partitions.empty())
       return respond_to_commit(context, std::move(codes), code);
     remove_offsets(context, std::move(removal), needs_metadata,
                    [context, codes = std::move(codes), pause](const auto& outcome) mutable {
@@ -191,10 +196,10 @@ void store_commit(const ContextPtr& context, const OffsetCommitRequest& request,
 
 // The offsets are staged, and count once the transaction commits (TX7).
 void store_commit(const ContextPtr& context, const TxnOffsetCommitRequest& request,
-                  const command::GroupFence& terms, const state::ConsumerGroup*, PauseHandle pause = {}) {
-  CommitBuilder builder(request.group_id, terms);
-  auto codes =
-      check_partitions(*context, request.topics, [&](std::string_view, const auto& partition, PartitionId id) {
+                  const command::GroupFence& fence, const state::ConsumerGroup*, PauseHandle pause = {}) {
+  CommitBuilder builder(request.group_id, fence);
+  auto codes = check_partitions(
+      *context, request.topics, [&](std::string_view, const auto& partition, PartitionId id) {
         return builder.add(*context, id, partition.committed_offset, partition.committed_metadata);
       });
   if (builder.is_too_large())
@@ -223,9 +228,9 @@ Admitted admit(const TxnOffsetCommitRequest& request, Coordinator& coordinator,
                const state::ConsumerGroups& group_store) {
   if (request.generation_id < 0 && request.member.member_id.empty() && !request.member.group_instance_id)
     return command::GroupFence{.epoch = coordinator.epoch()};
-  auto terms = coordinator.admit_commit(group_store, request.group_id, request.generation_id, request.member);
-  if (!terms && terms.error() == Code::rebalance_in_progress) return tl::unexpected(Code::not_coordinator);
-  return terms;
+  auto fence = coordinator.admit_commit(group_store, request.group_id, request.generation_id, request.member);
+  if (!fence && fence.error() == Code::rebalance_in_progress) return tl::unexpected(Code::not_coordinator);
+  return fence;
 }
 
 // The commit of a member of the consumer protocol takes turns with the group's writes (GC4, GC5).
@@ -310,22 +315,22 @@ TopicNames subscribed_among(const OffsetDeleteRequest& request, const GroupRecor
 }
 
 void delete_unsubscribed(const ContextPtr& context, const OffsetDeleteRequest& request,
-                         const command::GroupFence& terms, const TopicNames& subscribed,
+                         const command::GroupFence& fence, const TopicNames& subscribed,
                          bool needs_metadata) {
-  command::DeleteOffsets removal{.reader = request.group_id, .parts = {}, .terms = terms};
+  command::DeleteOffsets removal{.group = request.group_id, .partitions = {}, .terms = fence};
   auto codes =
       check_partitions(*context, request.topics, [&](std::string_view topic, const auto&, PartitionId id) {
         if (subscribed.contains(topic)) return Code::group_subscribed_to_topic;
-        removal.parts.push_back(id);
+        removal.partitions.push_back(id);
         return Code::none;
       });
-  const bool may_empty_the_group = needs_metadata && !removal.parts.empty();
+  const bool may_empty_the_group = needs_metadata && !removal.partitions.empty();
   remove_offsets(
       context, std::move(removal), may_empty_the_group,
       [context, codes = std::move(codes)](const auto& outcome) mutable {
         if (!outcome) return context->respond(OffsetDeleteResponse{group_code_of(outcome.error())});
         if (!outcome->failures.empty()) {
-          const bool is_absent = outcome->failures.front().why == FailedOperation::Why::reader_absent;
+          const bool is_absent = outcome->failures.front().why == FailedOperation::Why::group_absent;
           return context->respond(
               OffsetDeleteResponse{is_absent ? Code::group_id_not_found : Code::not_coordinator});
         }
@@ -344,9 +349,9 @@ void delete_at_coordinator(const RuntimePtr& runtime, const ContextPtr& context,
                                lacks_metadata(group_store.find(request->group_id)));
   if (group->protocol_type() != "consumer")
     return context->respond(OffsetDeleteResponse{Code::non_empty_group});
-  const command::GroupFence terms{group->stored_generation(), coordinator->epoch()};
-  auto then = [context, request, terms](const TopicNames& subscribed) {
-    delete_unsubscribed(context, *request, terms, subscribed, false);
+  const command::GroupFence fence{group->stored_generation(), coordinator->epoch()};
+  auto then = [context, request, fence](const TopicNames& subscribed) {
+    delete_unsubscribed(context, *request, fence, subscribed, false);
   };
   service::WorkService& workers = context->service().workers();
   if (const auto* classic = dynamic_cast<const ClassicGroup*>(group)) {
@@ -357,7 +362,7 @@ void delete_at_coordinator(const RuntimePtr& runtime, const ContextPtr& context,
   auto find = [request, group_store, topics = runtime->topics()] {
     const state::ConsumerGroup* stored = group_store.find(request->group_id);
     if (!uses_consumer_protocol(stored)) return TopicNames();
-    return subscribed_among(*request, decode_group_record(stored->agreement()->terms), *topics);
+    return subscribed_among(*request, decode_group_record(stored->assignment()->encoded_members), *topics);
   };
   workers.put_aside(std::move(find), std::move(then), context->requester());
 }
@@ -376,21 +381,22 @@ void delete_offsets(const RuntimePtr& runtime, const ContextPtr& context, Offset
 
 using FetchedOffsets = std::vector<TopicPartitions<OffsetFetchResponse::Partition>>;
 
-OffsetFetchResponse::Partition fetched_offset(std::int32_t partition_index, const state::CommittedOffset& stored,
-                                              const state::Topics& logs) {
+OffsetFetchResponse::Partition fetched_offset(std::int32_t partition_index,
+                                              const state::CommittedOffset& stored,
+                                              const state::Topics& topics) {
   const SignedOffset committed = committed_offset_in(stored);
   const std::int64_t offset =
-      committed.offset < 0 ? committed.offset : shown_offset(logs, stored.part, stored.next);
+      committed.offset < 0 ? committed.offset : shown_offset(topics, stored.part, stored.next);
   return {partition_index, offset, committed.metadata};
 }
 
-FetchedOffsets all_offsets_of(const state::ConsumerGroup& stored, const state::Topics& logs,
+FetchedOffsets all_offsets_of(const state::ConsumerGroup& stored, const state::Topics& topics,
                               const service::GrantPtr& grant) {
   std::map<std::string_view, std::vector<OffsetFetchResponse::Partition>> by_topic;
   stored.visit_places([&](const state::CommittedOffset& committed) {
-    if (const state::Partition* partition = logs.find(committed.part))
-      by_topic[logs.find(partition->log)->name].push_back(
-          fetched_offset(static_cast<std::int32_t>(partition->number), committed, logs));
+    if (const state::Partition* partition = topics.find(committed.part))
+      by_topic[topics.find(partition->topic_id)->name].push_back(
+          fetched_offset(static_cast<std::int32_t>(partition->number), committed, topics));
   });
   FetchedOffsets offsets;
   for (auto& [name, partitions] : by_topic) {
@@ -402,31 +408,32 @@ FetchedOffsets all_offsets_of(const state::ConsumerGroup& stored, const state::T
 // As in Kafka, an unknown partition has no offset. Version 1 has no error_code for the group, so partitions
 // get it too. A repeated partition is returned once, or a short request could ask for gigabytes of metadata.
 FetchedOffsets requested_offsets_of(const OffsetFetchRequest::Group& group, Code code,
-                                    const state::ConsumerGroup* stored, const state::Topics& logs,
+                                    const state::ConsumerGroup* stored, const state::Topics& topics,
                                     const service::GrantPtr& grant) {
   FetchedOffsets offsets;
   std::set<PartitionId> seen;
   for (const auto& [name, partition_indexes] : *group.topics) {
     const Code topic_error =
         code != Code::none || may_read_topic(grant, name) ? code : Code::topic_authorization_failed;
-    const state::Topic* topic = topic_error == Code::none && stored != nullptr ? logs.find(name) : nullptr;
+    const state::Topic* topic = topic_error == Code::none && stored != nullptr ? topics.find(name) : nullptr;
     auto& partitions = offsets.emplace_back(FetchedOffsets::value_type{name}).partitions;
     for (const std::int32_t index : partition_indexes) {
       const auto id = find_partition(topic, index);
       const state::CommittedOffset* committed = id ? stored->find(*id) : nullptr;
       if (committed == nullptr) partitions.push_back({.partition_index = index, .error_code = topic_error});
       if (committed != nullptr && seen.insert(*id).second)
-        partitions.push_back(fetched_offset(index, *committed, logs));
+        partitions.push_back(fetched_offset(index, *committed, topics));
     }
   }
   return offsets;
 }
 
 // A partition's new owner has to wait for a staged offset, or it would repeat the transaction's input (TX7).
-void withhold_unstable(FetchedOffsets& offsets, const state::ConsumerGroup& stored, const state::Topics& logs) {
+void withhold_unstable(FetchedOffsets& offsets, const state::ConsumerGroup& stored,
+                       const state::Topics& topics) {
   const std::vector<PartitionId> staged = stored.staged_partitions();
   for (auto& [name, partitions] : offsets) {
-    const state::Topic* topic = logs.find(name);
+    const state::Topic* topic = topics.find(name);
     for (OffsetFetchResponse::Partition& partition : partitions) {
       const auto id = find_partition(topic, partition.partition_index);
       if (partition.error_code == Code::none && id && std::ranges::binary_search(staged, *id))
@@ -443,7 +450,7 @@ Cost cost_to_fetch(const OffsetFetchRequest& request, const state::ConsumerGroup
   Cost cost;
   for (const auto& [name, topics] : request.groups) {
     const state::ConsumerGroup* stored = group_store.find(name);
-    const std::size_t offsets = stored == nullptr ? 0 : stored->place_count();
+    const std::size_t offsets = stored == nullptr ? 0 : stored->offset_count();
     cost += {.records = 1 + (topics ? topics->size() + count_partitions(*topics) : offsets),
              .bytes = stored == nullptr ? 0 : stored->bytes()};
     if (request.require_stable && stored != nullptr) cost.records += stored->staged_count();
@@ -456,17 +463,18 @@ void respond_with_offsets(const ContextPtr& context, OffsetFetchRequest request,
                           state::ConsumerGroups group_store) {
   const Cost cost = cost_to_fetch(request, group_store) + Cost{.bytes = context->request_bytes()};
   auto encode_response = [request = std::move(request), code, group_store = std::move(group_store),
-                          grant = context->grant(), version = context->version()](const state::Topics& logs) {
+                          grant = context->grant(),
+                          version = context->version()](const state::Topics& topics) {
     OffsetFetchResponse response;
     std::set<std::string_view> seen;
     for (const auto& group : request.groups) {
       if (!seen.insert(group.group_id).second) continue;
-      const Code group_error = command::is_reader_name(group.group_id) ? code : Code::invalid_group_id;
+      const Code group_error = command::is_group_name(group.group_id) ? code : Code::invalid_group_id;
       const state::ConsumerGroup* stored = group_store.find(group.group_id);
-      FetchedOffsets offsets = group.topics ? requested_offsets_of(group, group_error, stored, logs, grant)
-                               : stored     ? all_offsets_of(*stored, logs, grant)
+      FetchedOffsets offsets = group.topics ? requested_offsets_of(group, group_error, stored, topics, grant)
+                               : stored     ? all_offsets_of(*stored, topics, grant)
                                             : FetchedOffsets();
-      if (request.require_stable && stored != nullptr) withhold_unstable(offsets, *stored, logs);
+      if (request.require_stable && stored != nullptr) withhold_unstable(offsets, *stored, topics);
       response.groups.push_back({group.group_id, std::move(offsets), group_error});
     }
     return encode(response, version);
@@ -479,8 +487,8 @@ void fetch_offsets(const ContextPtr& context, OffsetFetchRequest request) {
   context->service().store()->ask(
       service::StoreService::Freshness::latest, context->grant(), access::Right::read,
       &service::StoreService::glance, [](const state::Store& store) { return store.readers(); },
-      [context,
-       request = std::move(request)](const tl::expected<state::ConsumerGroups, ErrorAnswer>& group_store) mutable {
+      [context, request = std::move(request)](
+          const tl::expected<state::ConsumerGroups, ErrorAnswer>& group_store) mutable {
         respond_with_offsets(context, std::move(request),
                              group_store ? Code::none : group_code_of(group_store.error()),
                              group_store.value_or(state::ConsumerGroups()));

@@ -59,7 +59,7 @@ TEST(LogRoutes, AreCountedUnderNamesThatNoClientChooses) {
 
 TEST(LogPaths, HaveNamesThatArePercentEncoded) {
   const Request request = request_for(Method::put, "http://here/v1/readers/a%2Fb/or%64ers?x=/y");
-  EXPECT_EQ(reader_in_path(request).value(), "a/b");
+  EXPECT_EQ(group_in_path(request).value(), "a/b");
   EXPECT_EQ(log_in_path(request).value(), "orders");
   EXPECT_EQ(log_in_path(request_for(Method::get, "/v1/logs/readers/messages")).value(), "readers");
   for (const char* path : {"/v1/logs/", "/v1/logs/%2E%2E", "/v1/logs/a%20b"})
@@ -89,9 +89,10 @@ TEST(LogEvents, HaveIdsFromWhichAnyMemberGoesOn) {
   for (const char* id : {"@7", "17@", "17,x@7", "18446744073709551615@7"})
     EXPECT_FALSE(read_of("", id)) << id;
 
-  StreamText of_one_part(true, {});
-  of_one_part.of(ReadPlace{TopicId{7}, {4}});
-  EXPECT_THAT(of_one_part.of(LogMessages{{{200, 4, 1, 0}}, {with_length("a")}}), StartsWith("id: 4@7\n"));
+  StreamText of_one_partition(true, {});
+  of_one_partition.of(ReadPlace{TopicId{7}, {4}});
+  EXPECT_THAT(of_one_partition.of(LogMessages{{{200, 4, 1, 0}}, {with_length("a")}}),
+              StartsWith("id: 4@7\n"));
 }
 
 TEST(LogLines, ShowThatTheyLiveByBlanksButDoNotBeginWithOne) {
@@ -124,27 +125,27 @@ TEST(LogAppend, OfAShortBodyIsLargeWorkIfEachLineGetsALongKey) {
 }
 
 TEST(LogSettings, LeaveOutWhatTheBodyLeavesOut) {
-  EXPECT_FALSE(read_log_settings("").value().parts);
-  EXPECT_FALSE(read_log_settings(R"({"parts":256})").value().retain_ms);
-  EXPECT_EQ(read_log_settings(R"({"retain":"7d"})").value().retain_ms, 604'800'000u);
-  EXPECT_EQ(read_log_settings(R"({"retain_ms":null})").value().retain_ms, 0u);
+  EXPECT_FALSE(read_topic_settings("").value().parts);
+  EXPECT_FALSE(read_topic_settings(R"({"parts":256})").value().retain_ms);
+  EXPECT_EQ(read_topic_settings(R"({"retain":"7d"})").value().retain_ms, 604'800'000u);
+  EXPECT_EQ(read_topic_settings(R"({"retain_ms":null})").value().retain_ms, 0u);
   for (const char* body :
        {"[]", "{", R"({"parts":0})", R"({"parts":257})", R"({"parts":"4"})", R"({"retain":7})",
         R"({"retain_ms":-1})", R"({"retain":"1h","retain_ms":1})", R"({"keep":"7d"})"})
-    EXPECT_FALSE(read_log_settings(body)) << body;
-  EXPECT_EQ(read_log_settings(std::string(20'000, ' ')).error().status, 413);
+    EXPECT_FALSE(read_topic_settings(body)) << body;
+  EXPECT_EQ(read_topic_settings(std::string(20'000, ' ')).error().status, 413);
 }
 
 TEST(MoveOfAReader, NamesExactlyOnePlace) {
-  EXPECT_THAT(read_reader_move(R"({"next":18})", 0).value().offsets, ElementsAre(18));
-  EXPECT_THAT(read_reader_move(R"({"next":[18,0]})", 0).value().offsets, ElementsAre(18, 0));
-  EXPECT_EQ(read_reader_move(R"({"next":"start"})", 0).value().to, OffsetReset::To::start);
-  EXPECT_EQ(read_reader_move(R"({"since":"2s","back":true})", 5'000).value().time_ms, 3'000u);
+  EXPECT_THAT(read_offset_reset(R"({"next":18})", 0).value().offsets, ElementsAre(18));
+  EXPECT_THAT(read_offset_reset(R"({"next":[18,0]})", 0).value().offsets, ElementsAre(18, 0));
+  EXPECT_EQ(read_offset_reset(R"({"next":"start"})", 0).value().to, OffsetReset::To::start);
+  EXPECT_EQ(read_offset_reset(R"({"since":"2s","back":true})", 5'000).value().time_ms, 3'000u);
   for (const char* body :
        {"", R"({"next":null})", R"({"next":[]})", R"({"next":-1})", R"({"next":1.5})", R"({"next":"18"})",
         R"({"next":[[1]]})", R"({"next":{"a":1}})", R"({"next":1,"since":"2h"})", R"({"since":"soon"})",
         R"({"next":1,"back":1})", R"({"next":1,"part":-1})"})
-    EXPECT_FALSE(read_reader_move(body, 0)) << body;
+    EXPECT_FALSE(read_offset_reset(body, 0)) << body;
 }
 
 }  // namespace

@@ -19,25 +19,25 @@ class KafkaBackpressure : public KafkaFixture {
 
   void refuse_two_in_flight(ErrorCode cause) {
     send_together("a", "b");
-    run_until([&] { return node_.log.appends.size() == 2; });
+    run_until([&] { return node_.topic.appends.size() == 2; });
     for (int count = 0; count < 2; ++count) {
-      answer(node_.log.appends, error_of(cause));
+      answer(node_.topic.appends, error_of(cause));
       EXPECT_NE(receive_error(), Code::none);
     }
-    node_.log.batches.clear();
+    node_.topic.batches.clear();
   }
 };
 
 TEST_F(KafkaBackpressure, ABatchWaitsForCapacityAndTheNextOneWaitsForIt) {
-  node_.log.has_capacity = false;
+  node_.topic.has_capacity = false;
   send_together("a", "b");
-  run_until([&] { return !node_.log.waiting.empty(); });
-  node_.log.has_capacity = true;
+  run_until([&] { return !node_.topic.waiting.empty(); });
+  node_.topic.has_capacity = true;
   io_.poll();
-  EXPECT_TRUE(node_.log.batches.empty());
-  std::exchange(node_.log.waiting, {}).front()();
-  run_until([&] { return node_.log.batches.size() == 2; });
-  EXPECT_EQ(node_.log.batches[0].bytes.text(), batch_of("a").text());
+  EXPECT_TRUE(node_.topic.batches.empty());
+  std::exchange(node_.topic.waiting, {}).front()();
+  run_until([&] { return node_.topic.batches.size() == 2; });
+  EXPECT_EQ(node_.topic.batches[0].bytes.text(), batch_of("a").text());
 }
 
 TEST_F(KafkaBackpressure, ANonIdempotentBatchDoesNotOvertakeARefusedOne) {
@@ -45,33 +45,33 @@ TEST_F(KafkaBackpressure, ANonIdempotentBatchDoesNotOvertakeARefusedOne) {
   send(produce_key, 4, produce(batch_of("c")));
   EXPECT_EQ(receive_error(), Code::not_leader_or_follower);
   run_until([&] { return is_closed(); });
-  EXPECT_TRUE(node_.log.batches.empty());
+  EXPECT_TRUE(node_.topic.batches.empty());
 }
 
 TEST_F(KafkaBackpressure, TheConnectionStaysWhileTheDiskIsFull) {
-  node_.log.is_full = true;
+  node_.topic.is_full = true;
   refuse_two_in_flight(ErrorCode::disk_full);
   for (int count = 0; count < 2; ++count) {
     send(produce_key, 4, produce(batch_of("a")));
     EXPECT_EQ(receive_error(), Code::kafka_storage_error);
   }
-  EXPECT_TRUE(node_.log.batches.empty());
+  EXPECT_TRUE(node_.topic.batches.empty());
 }
 
 TEST_F(KafkaBackpressure, ABatchMayFollowOneThatItsClientGivesUp) {
   refuse_two_in_flight(ErrorCode::too_large);
   send(produce_key, 4, produce(batch_of("c")));
-  answer(node_.log.appends, Appended{0});
+  answer(node_.topic.appends, Appended{0});
   EXPECT_EQ(receive_error(), Code::none);
 }
 
 TEST_F(KafkaBackpressure, ABatchDoesNotOvertakeOneThatAnEarlierLeadershipMayHaveLost) {
   send(produce_key, 4, produce(batch_of("a")));
-  run_until([&] { return !node_.log.appends.empty(); });
-  node_.log.epoch += 2;
+  run_until([&] { return !node_.topic.appends.empty(); });
+  node_.topic.epoch += 2;
   send(produce_key, 4, produce(batch_of("b")));
-  run_until([&] { return node_.calls_answered == 1 || node_.log.batches.size() > 1; });
-  EXPECT_EQ(node_.log.batches.size(), 1U);
+  run_until([&] { return node_.calls_answered == 1 || node_.topic.batches.size() > 1; });
+  EXPECT_EQ(node_.topic.batches.size(), 1U);
 }
 
 class KafkaProduceAdmission : public testing::Test {

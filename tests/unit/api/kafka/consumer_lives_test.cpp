@@ -71,8 +71,8 @@ class Life {
   const TopicTable::Topic& topic() const { return topics_->topics().front(); }
   GroupRecord stored() const {
     const state::ConsumerGroup* group = store_.find("g");
-    return group != nullptr && group->agreement() ? decode_group_record(group->agreement()->terms)
-                                                  : GroupRecord();
+    return group != nullptr && group->assignment() ? decode_group_record(group->assignment()->encoded_members)
+                                                   : GroupRecord();
   }
 
   void happen() {

@@ -130,7 +130,7 @@ class Life {
 
   state::GroupAssignment stored() const {
     const state::ConsumerGroup* group = group_store_.find("g");
-    return group != nullptr && group->agreement() ? *group->agreement() : state::GroupAssignment();
+    return group != nullptr && group->assignment() ? *group->assignment() : state::GroupAssignment();
   }
   int commits() const { return commits_; }
 
@@ -261,13 +261,14 @@ class Life {
     if (process.partitions_seen != partitions_) process.next = Process::Next::join;
   }
   void commit(const Process& process) {
-    const auto terms = coordinator_->admit_commit(group_store_, "g", process.generation, process.name());
+    const auto fence = coordinator_->admit_commit(group_store_, "g", process.generation, process.name());
     // librdkafka also commits between the loss of its id and its next join.
     const auto without_id = coordinator_->admit_commit(group_store_, "g", -1, {"", process.instance});
     EXPECT_TRUE(without_id || without_id.error() == Code::unknown_member_id);
-    if (!terms || group_store_.run(command::CommitOffsets{"g", {{PartitionId{1}, 5}}, true, *terms})) return;
+    if (!fence || group_store_.run(command::CommitOffsets{"g", {{PartitionId{1}, 5}}, true, *fence})) return;
     ++commits_;
-    const std::vector<MemberMetadata> members = decode_group_metadata(stored().terms).value().members;
+    const std::vector<MemberMetadata> members =
+        decode_group_metadata(stored().encoded_members).value().members;
     const auto own = std::ranges::find_if(members, [&](const MemberMetadata& member) {
       return process.instance ? member.group_instance_id == process.instance : member.member_id == process.id;
     });

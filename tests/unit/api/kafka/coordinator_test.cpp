@@ -133,10 +133,10 @@ class Coordinating : public testing::Test {
     settle();
   }
   Code commit(const Consumer& consumer) {
-    const auto terms =
+    const auto fence =
         coordinator->admit_commit(group_store, consumer.group, consumer.generation, consumer.name());
-    if (!terms) return terms.error();
-    return group_store.run(command::CommitOffsets{consumer.group, {{PartitionId{1}, 5}}, true, *terms})
+    if (!fence) return fence.error();
+    return group_store.run(command::CommitOffsets{consumer.group, {{PartitionId{1}, 5}}, true, *fence})
                ? Code::unknown_server_error
                : Code::none;
   }
@@ -516,8 +516,8 @@ TEST_F(Coordinating, AGroupGoesOnFromTheStoreIfThatHasRefusedOrSaysSomethingElse
   EXPECT_EQ(heartbeat(a), Code::illegal_generation);
   a.generation = 2;
   EXPECT_EQ(heartbeat(a), Code::none);
-  ASSERT_FALSE(
-      group_store.run(command::StoreAssignment{"g", {.generation = 2}, 3, 1, "consumer", "of a later release"}));
+  ASSERT_FALSE(group_store.run(
+      command::StoreAssignment{"g", {.generation = 2}, 3, 1, "consumer", "of a later release"}));
   EXPECT_EQ(heartbeat(a), Code::unknown_member_id);
   settle();
   EXPECT_EQ(group_store.find("g")->members(), 0u);

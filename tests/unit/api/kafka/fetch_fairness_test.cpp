@@ -27,15 +27,15 @@ class KafkaFetchFairness : public testing::Test {
   service::ReadResult read(PlannedRead planned) {
     service::ReadResult read;
     for (const service::ReadPosition& from : planned.partitions)
-      read.parts.push_back({{}, {0, ends_[from.part]}, from.offset});
-    for (const StoredBatch& group : log_) {
-      const auto from = std::ranges::find(planned.partitions, group.part, &service::ReadPosition::part);
+      read.partitions.push_back({{}, {0, ends_[from.partition]}, from.offset});
+    for (const StoredBatch& batch : log_) {
+      const auto from = std::ranges::find(planned.partitions, batch.part, &service::ReadPosition::partition);
       if (from == planned.partitions.end()) continue;
-      Offset& next = read.parts[static_cast<std::size_t>(from - planned.partitions.begin())].next;
-      if (group.offset != next || (next > from->offset && group.bytes.size() > from->bytes_max)) continue;
-      if (!read.groups.empty() && bytes_read(read) + group.bytes.size() > planned.bytes_max) break;
-      from->bytes_max -= std::min(from->bytes_max, group.bytes.size());
-      read.groups.push_back(group);
+      Offset& next = read.partitions[static_cast<std::size_t>(from - planned.partitions.begin())].next;
+      if (batch.offset != next || (next > from->offset && batch.bytes.size() > from->bytes_max)) continue;
+      if (!read.batches.empty() && bytes_read(read) + batch.bytes.size() > planned.bytes_max) break;
+      from->bytes_max -= std::min(from->bytes_max, batch.bytes.size());
+      read.batches.push_back(batch);
       ++next;
     }
     return read;
@@ -52,14 +52,14 @@ class KafkaFetchFairness : public testing::Test {
     service::ReadResult response = read(first.value_or(PlannedRead{{all.begin(), all.end()}, bytes_max}));
     if (first) response = join_reads(all, response, read(second_read(all, response, bytes_max)), bytes_max);
     fairness_.on_response(all, response);
-    EXPECT_TRUE(response.groups.size() == 1 || bytes_read(response) <= bytes_max);
+    EXPECT_TRUE(response.batches.size() == 1 || bytes_read(response) <= bytes_max);
     std::map<std::uint32_t, int> batches;
-    for (const StoredBatch& group : response.groups) {
-      EXPECT_EQ(group.offset, offsets_[group.part]++);
-      ++batches[number(group.part)];
+    for (const StoredBatch& batch : response.batches) {
+      EXPECT_EQ(batch.offset, offsets_[batch.part]++);
+      ++batches[number(batch.part)];
     }
     for (std::size_t at = 0; at < all.size(); ++at)
-      EXPECT_EQ(response.parts[at].next, offsets_[all[at].part]);
+      EXPECT_EQ(response.partitions[at].next, offsets_[all[at].partition]);
     return batches;
   }
 

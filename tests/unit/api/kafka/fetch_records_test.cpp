@@ -39,10 +39,10 @@ Runs runs_in(const FetchPartition& partition) {
   return runs;
 }
 
-void build(std::size_t bytes_max, const std::vector<std::pair<StoredBatch, FetchPartition*>>& groups,
+void build(std::size_t bytes_max, const std::vector<std::pair<StoredBatch, FetchPartition*>>& batches,
            PlainBatches& shared) {
   RecordsBuilder builder(version, bytes_max);
-  for (const auto& [group, partition] : groups) builder.add(group, *partition, shared);
+  for (const auto& [batch, partition] : batches) builder.add(batch, *partition, shared);
   builder.build();
 }
 
@@ -94,12 +94,12 @@ TEST(KafkaFetchRecords, AnAnswerInAnOldFormatUnpacksFourOfTheLargestBatchesAtMos
 
 TEST(KafkaFetchRecords, ConsumersShareTheBytesOfOneGroup) {
   PlainBatches shared;
-  for (const StoredBatch& group : {plain(10, 100, 100), batch(10, 5000)}) {
+  for (const StoredBatch& stored : {plain(10, 100, 100), batch(10, 5000)}) {
     FetchPartition one{.fetch_offset = 10, .partition_max_bytes = plenty};
     FetchPartition other = one;
-    build(plenty, {{group, &one}}, shared);
-    build(plenty, {{group, &other}}, shared);
-    EXPECT_EQ(runs_in(one), (Runs{{10, group.count}}));
+    build(plenty, {{stored, &one}}, shared);
+    build(plenty, {{stored, &other}}, shared);
+    EXPECT_EQ(runs_in(one), (Runs{{10, stored.count}}));
     EXPECT_EQ(one.records.all.back().data(), other.records.all.back().data());
   }
 }

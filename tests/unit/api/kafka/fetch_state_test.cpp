@@ -35,13 +35,13 @@ class KafkaFetchState : public testing::Test {
   }
 
   void read_ahead() {
-    logs_.groups = {{.part = PartitionId{1}, .bytes = Bytes::of("1")},
-                    {.part = PartitionId{2}, .bytes = Bytes::of("2")}};
-    ahead_.start({logs_, io_.get_executor(), nullptr, guess_, std::nullopt, {}}, memory_.try_acquire(2000));
+    topics_.groups = {{.part = PartitionId{1}, .bytes = Bytes::of("1")},
+                      {.part = PartitionId{2}, .bytes = Bytes::of("2")}};
+    ahead_.start({topics_, io_.get_executor(), nullptr, guess_, std::nullopt, {}}, memory_.try_acquire(2000));
   }
 
   asio::io_context io_;
-  Topics logs_;
+  Topics topics_;
   transport::Semaphore memory_{2000};
   ReadAhead ahead_;
   std::vector<PlannedPartition> guess_{{{PartitionId{1}, 0}}, {{PartitionId{2}, 0}}};
@@ -94,12 +94,12 @@ TEST_F(KafkaFetchState, AQuietPartitionThatChangesBeforeTheWaitBeginsStillWakesI
   quiet.begin(now_);
   ASSERT_TRUE(quiet.add(PartitionId{1}, partition, memory_));
   EXPECT_FALSE(quiet.add(PartitionId{100}, partition, memory_));
-  quiet.watch(logs_, nullptr);
+  quiet.watch(topics_, nullptr);
   quiet.begin(now_);
   EXPECT_TRUE(quiet.fill(PartitionId{1}, partition));
   EXPECT_EQ(partition.high_watermark, 7);
 
-  logs_.waiting.front()();
+  topics_.waiting.front()();
   bool is_woken = false;
   quiet.wait([&] { is_woken = true; });
   EXPECT_TRUE(is_woken);
@@ -115,16 +115,16 @@ TEST_F(KafkaFetchState, ManyQuietPartitionsAreWatchedInStepsAndAChangeInBetweenW
   const FetchPartition partition{.fetch_offset = 7};
   quiet.begin(now_);
   ASSERT_TRUE(quiet.add(PartitionId{1}, partition, memory));
-  quiet.watch(logs_, nullptr);
+  quiet.watch(topics_, nullptr);
 
   quiet.begin(now_);
   for (std::uint32_t block = 0; block < blocks; ++block)
     ASSERT_TRUE(quiet.add(PartitionId{block * QuietPartitions::block_partitions + 2}, partition, memory));
-  quiet.watch(logs_, nullptr);
-  EXPECT_LT(logs_.waiting.size(), blocks / 2);
-  logs_.waiting.front()();
-  while (quiet.has_unwatched()) quiet.watch(logs_, nullptr);
-  EXPECT_EQ(logs_.waiting.size(), blocks);
+  quiet.watch(topics_, nullptr);
+  EXPECT_LT(topics_.waiting.size(), blocks / 2);
+  topics_.waiting.front()();
+  while (quiet.has_unwatched()) quiet.watch(topics_, nullptr);
+  EXPECT_EQ(topics_.waiting.size(), blocks);
   bool is_woken = false;
   quiet.wait([&] { is_woken = true; });
   EXPECT_TRUE(is_woken);
@@ -134,9 +134,9 @@ TEST_F(KafkaFetchState, WhatWasReadAheadServesOnlyTheOffsetsThatWereGuessed) {
   read_ahead();
   guess_[0].offset = 5;
   const auto read = ahead_.take(guess_).value();
-  ASSERT_EQ(read.groups.size(), 1U);
-  EXPECT_EQ(read.groups[0].part, PartitionId{2});
-  EXPECT_EQ(read.parts[0].next, 5U);
+  ASSERT_EQ(read.batches.size(), 1U);
+  EXPECT_EQ(read.batches[0].part, PartitionId{2});
+  EXPECT_EQ(read.partitions[0].next, 5U);
   EXPECT_FALSE(ahead_.is_worthwhile());
 }
 
@@ -149,25 +149,25 @@ TEST_F(KafkaFetchState, WhatWasReadAheadIsReleasedIfNobodyComesForIt) {
 }
 
 TEST_F(KafkaFetchState, ConsumersAreSpreadOverTheNodesOfTheirRackThatAreInSync) {
-  EXPECT_EQ(FetchRedirects(0).choose("a", logs_, now_), nobody);
-  EXPECT_EQ(FetchRedirects(1).choose("a", logs_, now_), NodeId{2});
-  EXPECT_EQ(FetchRedirects(2).choose("a", logs_, now_), NodeId{3});
-  logs_.is_in_sync = false;
-  EXPECT_EQ(FetchRedirects(1).choose("a", logs_, now_), nobody);
-  logs_.leader = NodeId{2};
-  EXPECT_EQ(role_for("a", logs_), FetchRole::other_follower);
-  logs_.leader = nobody;
-  EXPECT_EQ(role_for("a", logs_), FetchRole::none);
+  EXPECT_EQ(FetchRedirects(0).choose("a", topics_, now_), nobody);
+  EXPECT_EQ(FetchRedirects(1).choose("a", topics_, now_), NodeId{2});
+  EXPECT_EQ(FetchRedirects(2).choose("a", topics_, now_), NodeId{3});
+  topics_.is_in_sync = false;
+  EXPECT_EQ(FetchRedirects(1).choose("a", topics_, now_), nobody);
+  topics_.leader = NodeId{2};
+  EXPECT_EQ(role_for("a", topics_), FetchRole::other_follower);
+  topics_.leader = nobody;
+  EXPECT_EQ(role_for("a", topics_), FetchRole::none);
 }
 
 TEST_F(KafkaFetchState, APartitionIsRedirectedOnceAMinute) {
   FetchRedirects redirects(1);
-  redirects.choose("a", logs_, now_);
+  redirects.choose("a", topics_, now_);
   redirects.on_redirected(PartitionId{4});
-  redirects.choose("a", logs_, now_ + 59s);
+  redirects.choose("a", topics_, now_ + 59s);
   EXPECT_TRUE(redirects.was_redirected(PartitionId{4}));
   EXPECT_FALSE(redirects.was_redirected(PartitionId{5}));
-  redirects.choose("a", logs_, now_ + 60s);
+  redirects.choose("a", topics_, now_ + 60s);
   EXPECT_FALSE(redirects.was_redirected(PartitionId{4}));
 }
 

@@ -72,12 +72,16 @@ struct FakeLogs : service::IdleLogs {
     appends.emplace_back(service::from_packet<Appended>(
         [done = std::move(done)](const auto& reply) { done(reply, txn::Status::ok); }));
   }
-  std::optional<service::PartitionBounds> span(PartitionId) const override { return service::PartitionBounds{0, next}; }
-  void read(std::vector<service::ReadPosition> parts, const service::ReadLimits& limits, OnRead done) override {
+  std::optional<service::PartitionBounds> span(PartitionId) const override {
+    return service::PartitionBounds{0, next};
+  }
+  void read(std::vector<service::ReadPosition> partitions, const service::ReadLimits& limits,
+            OnRead done) override {
     last_limits = limits;
     service::ReadResult read;
-    read.groups = groups;
-    for (const service::ReadPosition& part : parts) read.parts.push_back({fault, {0, next}, part.offset});
+    read.batches = groups;
+    for (const service::ReadPosition& partition : partitions)
+      read.partitions.push_back({fault, {0, next}, partition.offset});
     done(std::move(read));
   }
   Subscription wait(const std::vector<service::ReadPosition>&, std::function<void()>) override {
@@ -120,12 +124,12 @@ struct FakeNode : service::IdleService {
   void on_kafka_call(std::string_view, std::string_view) override { ++calls_answered; }
   void warn(const std::string& text) override { warnings.push_back(text); }
   service::WorkService& workers() override { return work; }
-  service::TopicService* logs() override { return is_member ? &log : nullptr; }
+  service::TopicService* logs() override { return is_member ? &topic : nullptr; }
 
   bool is_member = true;
   int calls_answered = 0;
   std::vector<std::string> warnings;
-  FakeLogs log;
+  FakeLogs topic;
   FakeWorkers work;
 };
 

@@ -17,9 +17,9 @@ TEST_F(KafkaSession, AnswersInTheOrderOfTheRequests) {
   connect();
   send(produce_key, 3, produce(batch_of("a")));
   send(produce_key, 3, produce(batch_of("b")));
-  run_until([&] { return node_.log.appends.size() == 2; });
-  node_.log.appends[1](error_of(ErrorCode::no_majority));
-  node_.log.appends[0](Appended{0});
+  run_until([&] { return node_.topic.appends.size() == 2; });
+  node_.topic.appends[1](error_of(ErrorCode::no_majority));
+  node_.topic.appends[0](Appended{0});
   EXPECT_EQ(receive_error(), Code::none);
   EXPECT_EQ(receive_error(), Code::not_enough_replicas);
 }
@@ -31,10 +31,10 @@ TEST_F(KafkaSession, ASmallBatchDoesNotOvertakeOneThatAWorkerChecks) {
   send(produce_key, 3, produce(batch_of("small")));
   run_until([&] { return !node_.work.jobs.empty(); });
   io_.poll();
-  EXPECT_TRUE(node_.log.batches.empty());
+  EXPECT_TRUE(node_.topic.batches.empty());
   node_.work.do_next();
-  run_until([&] { return node_.log.batches.size() == 2; });
-  EXPECT_TRUE(node_.log.batches[0].bytes.text() == large.text());
+  run_until([&] { return node_.topic.batches.size() == 2; });
+  EXPECT_TRUE(node_.topic.batches[0].bytes.text() == large.text());
 }
 
 TEST_F(KafkaSession, ACompressedBatchIsCheckedByAWorkerAndNotOvertaken) {
@@ -44,12 +44,12 @@ TEST_F(KafkaSession, ACompressedBatchIsCheckedByAWorkerAndNotOvertaken) {
   send_bytes(both);
   run_until([&] { return !node_.work.jobs.empty(); });
   io_.poll();
-  EXPECT_TRUE(node_.log.batches.empty());
+  EXPECT_TRUE(node_.topic.batches.empty());
   node_.work.do_next();
-  answer(node_.log.appends, Appended{0});
+  answer(node_.topic.appends, Appended{0});
   EXPECT_EQ(receive_error(), Code::invalid_record);
   EXPECT_EQ(receive_error(), Code::none);
-  EXPECT_EQ(node_.log.batches.size(), 1U);
+  EXPECT_EQ(node_.topic.batches.size(), 1U);
 }
 
 TEST_F(KafkaSession, FourCompressedRequestsAreCheckedAtOnceAndAppendedInOrder) {
@@ -68,17 +68,18 @@ TEST_F(KafkaSession, FourCompressedRequestsAreCheckedAtOnceAndAppendedInOrder) {
   std::ranges::reverse(node_.work.jobs);
   run_until([&] {
     if (!node_.work.jobs.empty()) node_.work.do_next();
-    return node_.log.batches.size() == values.size();
+    return node_.topic.batches.size() == values.size();
   });
   for (std::size_t at = 0; at < values.size(); ++at)
-    EXPECT_EQ(node_.log.batches[at].bytes.text(), batch_of({values[at]}).text());
+    EXPECT_EQ(node_.topic.batches[at].bytes.text(), batch_of({values[at]}).text());
 }
 
 // A consumer that took more than 30 s to process its records was disconnected.
 TEST_F(KafkaSession, AConsumerMayLeaveItsResponseUnreadForLongerThanOtherClients) {
   connect({.write_within = std::chrono::milliseconds(4)});
-  node_.log.next = 1;
-  node_.log.groups = {{.count = 1, .is_record_batch = true, .bytes = batch_of(std::string(8'000'000, 'x'))}};
+  node_.topic.next = 1;
+  node_.topic.groups = {
+      {.count = 1, .is_record_batch = true, .bytes = batch_of(std::string(8'000'000, 'x'))}};
   send(1, 4, on_wire(-1, 0, 1, 1, std::int8_t{0}) + part_of_log("messages") + on_wire(std::int64_t{0}, 1));
   run_until([&] { return node_.calls_answered == 1; });
   io_.run_for(std::chrono::milliseconds(50));
@@ -94,11 +95,11 @@ TEST_F(KafkaSession, OnlyABatchThatIsASmallShareOfItsRequestIsCopied) {
   for (const std::size_t bytes : {20'000U, 20'000U, 10'000U})
     three += on_wire(0, batch_of(std::string(bytes, 'x')));
   send(produce_key, 3, three);
-  run_until([&] { return node_.log.batches.size() == 3; });
+  run_until([&] { return node_.topic.batches.size() == 3; });
   // The number of a part and the length of its batch stand between two batches.
   const auto follows_in_request = [&](std::size_t at) {
-    const Bytes& before = node_.log.batches[at - 1].bytes;
-    return node_.log.batches[at].bytes.data() == before.data() + before.size() + 8;
+    const Bytes& before = node_.topic.batches[at - 1].bytes;
+    return node_.topic.batches[at].bytes.data() == before.data() + before.size() + 8;
   };
   EXPECT_TRUE(follows_in_request(1));
   EXPECT_FALSE(follows_in_request(2));
@@ -112,8 +113,8 @@ TEST_F(KafkaSession, ARequestDoesNotOvertakeOneThatIsAppendedInTurns) {
   std::string both = request(produce_key, 3, many);
   both += request(produce_key, 3, produce(batch_of("last")));
   send_bytes(both);
-  run_until([&] { return node_.log.batches.size() == 601; });
-  EXPECT_EQ(node_.log.batches.back().bytes.text(), batch_of("last").text());
+  run_until([&] { return node_.topic.batches.size() == 601; });
+  EXPECT_EQ(node_.topic.batches.back().bytes.text(), batch_of("last").text());
 }
 
 TEST_F(KafkaSession, StoresWhatAClientHasSentWithoutWaitingBeforeItClosed) {
@@ -124,8 +125,8 @@ TEST_F(KafkaSession, StoresWhatAClientHasSentWithoutWaitingBeforeItClosed) {
   run_until([&] { return !node_.work.jobs.empty(); });
   io_.poll();
   node_.work.do_next();
-  answer(node_.log.appends, Appended{0});
-  answer(node_.log.appends, Appended{1});
+  answer(node_.topic.appends, Appended{0});
+  answer(node_.topic.appends, Appended{1});
   run_until([&] { return is_closed(); });
   EXPECT_EQ(input_, "");
   run_until([&] { return memory_->held_bytes() == 0; });

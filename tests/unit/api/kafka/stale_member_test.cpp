@@ -17,14 +17,14 @@ class KafkaStaleMember : public KafkaFixture {
     const std::string front = on_wire(0, 1, error, std::string("messages"), partitions);
     EXPECT_EQ(receive().rest().text().substr(0, front.size()), front);
   }
-  void fail_confirmation() { answer(node_.log.confirmations, error_of(ErrorCode::no_leader)); }
+  void fail_confirmation() { answer(node_.topic.confirmations, error_of(ErrorCode::no_leader)); }
   void expect_closed_without_response() {
     run_until([&] { return is_closed(); });
     EXPECT_EQ(input_, "");
   }
   void cut_off(std::chrono::seconds ago) {
-    node_.log.leader = nobody;
-    node_.log.cut_off_since = std::chrono::steady_clock::now() - ago;
+    node_.topic.leader = nobody;
+    node_.topic.cut_off_since = std::chrono::steady_clock::now() - ago;
   }
 };
 
@@ -37,7 +37,7 @@ TEST_F(KafkaStaleMember, ANewClientGetsAnErrorInsteadOfPartitionsAndIsSentAway) 
 
 TEST_F(KafkaStaleMember, ARunningClientKeepsWhatItKnows) {
   ask_for_metadata();
-  answer(node_.log.confirmations, Done{});
+  answer(node_.topic.confirmations, Done{});
   expect_topic(Code::none, 1);
   ask_for_metadata();
   fail_confirmation();
@@ -59,10 +59,10 @@ TEST_F(KafkaStaleMember, DescribeConfigsIsLeftToAnotherMember) {
 TEST_F(KafkaStaleMember, ALeaderThatIsCutOffClosesConnectionsWithBatchesInFlight) {
   send(produce_key, 4, produce(batch_of("a")));
   send(produce_key, 4, produce(batch_of("b")));
-  run_until([&] { return node_.log.appends.size() == 2; });
-  node_.log.appends[1](error_of(ErrorCode::no_majority));
+  run_until([&] { return node_.topic.appends.size() == 2; });
+  node_.topic.appends[1](error_of(ErrorCode::no_majority));
   cut_off(1s);
-  node_.log.on_leadership();
+  node_.topic.on_leadership();
   expect_closed_without_response();
 }
 

@@ -14,19 +14,20 @@ constexpr std::int64_t greatest = -3;
 
 // One partition, of which each read returns one group.
 struct OnePartition : FakeLogs {
-  void read(std::vector<service::ReadPosition> parts, const service::ReadLimits&, OnRead done) override {
+  void read(std::vector<service::ReadPosition> partitions, const service::ReadLimits&, OnRead done) override {
     ++reads;
-    service::ReadResult read{.groups = {}, .parts = {{fault, {0, next}, next}}, .damage = {}};
-    const auto group = std::ranges::upper_bound(groups, parts.at(0).offset, {}, &StoredBatch::next);
-    if (group != groups.end() && fault == service::ReadError::none) {
-      read.groups = {*group};
-      read.parts[0].next = group->next();
+    service::ReadResult read{.batches = {}, .partitions = {{fault, {0, next}, next}}, .damage = {}};
+    const auto batch = std::ranges::upper_bound(groups, partitions.at(0).offset, {}, &StoredBatch::next);
+    if (batch != groups.end() && fault == service::ReadError::none) {
+      read.batches = {*batch};
+      read.partitions[0].next = batch->next();
     }
     done(std::move(read));
   }
-  void find_times(std::vector<service::TimeLookup> parts, OnTimes done) override {
-    const auto group = std::ranges::lower_bound(groups, parts.at(0).time_ms, {}, &StoredBatch::time_ms);
-    done(std::vector<service::OffsetAndTime>{{{}, group == groups.end() ? next : group->offset, std::nullopt}});
+  void find_times(std::vector<service::TimeLookup> partitions, OnTimes done) override {
+    const auto batch = std::ranges::lower_bound(groups, partitions.at(0).time_ms, {}, &StoredBatch::time_ms);
+    done(std::vector<service::OffsetAndTime>{
+        {{}, batch == groups.end() ? next : batch->offset, std::nullopt}});
   }
 
   std::size_t reads = 0;

@@ -19,7 +19,7 @@ class FakeService : public service::IdleService {
     if (speaker == Speaker::syslog) refused.push_back(reason);
   }
   void warn(const std::string& text) override { warnings.push_back(text); }
-  service::TopicService* logs() override { return &fake_logs; }
+  service::TopicService* logs() override { return &fake_topics; }
 
   void answer_next(const Packet& packet) {
     const auto done = std::move(answers.front());
@@ -38,7 +38,7 @@ class FakeService : public service::IdleService {
     FakeService& fake;
   };
 
-  FakeLogs fake_logs{*this};
+  FakeLogs fake_topics{*this};
   std::vector<ErrorCode> refused;
   std::vector<std::string> warnings;
   std::vector<AppendRequest> appended;

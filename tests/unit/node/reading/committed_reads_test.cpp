@@ -8,7 +8,7 @@ using member_parts_test::one;
 using member_parts_test::two;
 using service::ReadError;
 
-constexpr service::ReadPosition uncommitted{.part = one, .isolation = service::Isolation::uncommitted};
+constexpr service::ReadPosition uncommitted{.partition = one, .isolation = service::Isolation::uncommitted};
 
 class CommittedReads : public member_parts_test::PartitionReadsTest {
  protected:
@@ -29,21 +29,21 @@ class CommittedReads : public member_parts_test::PartitionReadsTest {
     model_.add_groups({{.part = 2}});
     start();
     begin_read({{one, 0}, {two, 0}});
-    log_.let_reads_through();
+    topic_.let_reads_through();
     io_.poll();
-    ASSERT_EQ(log_.reads.size(), 1u);
+    ASSERT_EQ(topic_.reads.size(), 1u);
   }
   // Finishes that read on a disk that has lost the list.
   void expect_only_the_other_partition(ReadError fault) {
-    log_.the_base.index = model_.last();
+    topic_.the_base.index = model_.last();
     settle();
-    EXPECT_EQ(read_.value().parts[0].fault, fault);
-    EXPECT_EQ(read_->parts[0].next, 0u);
-    ASSERT_EQ(read_->groups.size(), 1u);
-    EXPECT_EQ(read_->groups[0].part, two);
+    EXPECT_EQ(read_.value().partitions[0].error, fault);
+    EXPECT_EQ(read_->partitions[0].next, 0u);
+    ASSERT_EQ(read_->batches.size(), 1u);
+    EXPECT_EQ(read_->batches[0].part, two);
   }
   auto visible(const service::ReadPosition& from) {
-    return std::ranges::count_if(read({from}).groups, records::has_messages);
+    return std::ranges::count_if(read({from}).batches, records::has_messages);
   }
 };
 
@@ -56,12 +56,12 @@ TEST_F(CommittedReads, EndAndWaitAtTheLastStableOffset) {
   decide({{.part = 1}});
   EXPECT_EQ(visible(uncommitted), 3);
   EXPECT_EQ(visible({one, 0}), 1);
-  EXPECT_EQ(read({{one, 2}}).parts[0].next, 2u);
+  EXPECT_EQ(read({{one, 2}}).partitions[0].next, 2u);
   EXPECT_EQ(woken, 0);
   abort_transaction(model_, 1, one);
   decide();
   // All of this is in the cache, so the disk is not asked.
-  log_.is_damaged = true;
+  topic_.is_damaged = true;
   EXPECT_EQ(visible(uncommitted), 3);
   EXPECT_EQ(visible({one, 0}), 2);
   EXPECT_EQ(woken, 1);
@@ -72,7 +72,7 @@ TEST_F(CommittedReads, DoNotCrossAGapIntoAnOpenTransaction) {
   open_transaction(model_, 1, one);
   start();
   EXPECT_EQ(visible({one, 0}), 0);
-  EXPECT_EQ(read_->parts[0].next, state::offsets_passed_over);
+  EXPECT_EQ(read_->partitions[0].next, state::offsets_passed_over);
 }
 
 TEST_F(CommittedReads, FollowALongListFromTheDiskIntoTheCache) {
@@ -82,7 +82,7 @@ TEST_F(CommittedReads, FollowALongListFromTheDiskIntoTheCache) {
   abort_transaction(model_, 101, one);
   decide({{.part = 1}});
   EXPECT_EQ(visible({one, 0}), 1);
-  EXPECT_EQ(read_->parts[0].next, 203u);
+  EXPECT_EQ(read_->partitions[0].next, 203u);
 }
 
 TEST_F(CommittedReads, FailIfTheListIsMissing) {
@@ -92,7 +92,7 @@ TEST_F(CommittedReads, FailIfTheListIsMissing) {
 
 TEST_F(CommittedReads, FailIfTheListIsDamaged) {
   pause_between_searches();
-  log_.is_damaged = true;
+  topic_.is_damaged = true;
   expect_only_the_other_partition(ReadError::unreadable);
   EXPECT_EQ(read_->damage, "it is damaged");
 }
@@ -106,14 +106,14 @@ TEST_F(CommittedReads, NoticeATrimThatTakesTheList) {
 
 TEST_F(CommittedReads, NoticeADropThatTakesTheList) {
   pause_between_searches();
-  log_.the_archive = std::make_shared<storage::Manifest>(storage::Manifest{.cut = {1, {{one, 2}}}});
+  topic_.the_archive = std::make_shared<storage::Manifest>(storage::Manifest{.cut = {1, {{one, 2}}}});
   expect_only_the_other_partition(ReadError::dropped);
 }
 
 TEST_F(CommittedReads, NoticeAPassThatTakesTheList) {
   pause_between_searches();
   model_.add(Batch{{}, PassStep{.partition = one, .to = 2}});
-  model_.add(Batch{{}, PassStep{one, model_.logs().find(one)->new_copy.id, 0, 2}});
+  model_.add(Batch{{}, PassStep{one, model_.topics().find(one)->new_copy.id, 0, 2}});
   decide();
   expect_only_the_other_partition(ReadError::none);
 }

@@ -25,22 +25,25 @@ struct TopicsOfMember : service::IdleLogs {
   TopicsOfMember(const LogOfParts& its_model, std::optional<PartitionReads>& its_member)
       : model(its_model), member(its_member) {}
 
-  const state::Topics& logs() const override { return model.logs(); }
+  const state::Topics& logs() const override { return model.topics(); }
   Leadership leadership() const override { return {learner, leads ? learner : leader, 1}; }
   void change(ChangeTopicRequest request, OnDone done) override {
     trims.push_back(std::move(request));
     done(Done{});
   }
-  std::optional<service::PartitionBounds> span(PartitionId part) const override { return member->span(part); }
-  void read(std::vector<service::ReadPosition> parts, const service::ReadLimits& limits, OnRead done) override {
-    member->read(std::move(parts), limits, std::move(done));
+  std::optional<service::PartitionBounds> span(PartitionId partition) const override {
+    return member->span(partition);
   }
-  void find_times(std::vector<service::TimeLookup> parts, OnTimes done) override {
-    member->find_times(std::move(parts), std::move(done));
+  void read(std::vector<service::ReadPosition> partitions, const service::ReadLimits& limits,
+            OnRead done) override {
+    member->read(std::move(partitions), limits, std::move(done));
   }
-  std::shared_ptr<void> wait(const std::vector<service::ReadPosition>& parts,
+  void find_times(std::vector<service::TimeLookup> partitions, OnTimes done) override {
+    member->find_times(std::move(partitions), std::move(done));
+  }
+  std::shared_ptr<void> wait(const std::vector<service::ReadPosition>& partitions,
                              std::function<void()> woken) override {
-    return member->wait(parts, std::move(woken));
+    return member->wait(partitions, std::move(woken));
   }
 
   const LogOfParts& model;
@@ -56,12 +59,12 @@ class PartitionReadsTest : public testing::Test {
 
   void start(Index base = 0) {
     replication::StableState stable;
-    for (Index index = 1; index <= model_.last(); ++index) log_.append(model_.at(index));
+    for (Index index = 1; index <= model_.last(); ++index) topic_.append(model_.at(index));
     EXPECT_TRUE(stable.replay(model_.record_from(1)));
     EXPECT_TRUE(stable.replay(replication::DecidedRecord{model_.last()}));
     if (base > 0) {
       EXPECT_TRUE(stable.replay(replication::CompactRecord{model_.snapshot(base)}));
-      log_.the_base = {base, model_.ballot, model_.snapshot(base)->next_offset()};
+      topic_.the_base = {base, model_.ballot, model_.snapshot(base)->next_offset()};
     }
     Engine::Events events;
     events.send = [](NodeId, const Message&) {};
@@ -73,10 +76,10 @@ class PartitionReadsTest : public testing::Test {
     events.on_step = [] {};
     replication::Options options;
     options.self = learner;
-    engine_.emplace(io_, options, stable, log_, events);
+    engine_.emplace(io_, options, stable, topic_, events);
     member_.emplace(io_, *engine_, limits_);
   }
-  service::TopicService& parts() { return logs_; }
+  service::TopicService& partitions() { return topics_; }
 
   void accept(Index decided) {
     const Index last = engine_->replica().last();
@@ -85,7 +88,7 @@ class PartitionReadsTest : public testing::Test {
   }
   void decide() {
     accept(model_.last());
-    engine_->on_durable(log_.written);
+    engine_->on_durable(topic_.written);
     ASSERT_EQ(engine_->replica().decided(), model_.last());
   }
   void decide(const std::vector<LogOfParts::NewGroup>& groups) {
@@ -94,43 +97,43 @@ class PartitionReadsTest : public testing::Test {
   }
   void compact(Index base) {
     engine_->step()->compact(model_.snapshot(base));
-    log_.the_base.index = base;
+    topic_.the_base.index = base;
   }
   void settle() {
     do {
-      log_.let_reads_through();
-    } while (io_.poll() > 0 || !log_.reads.empty());
+      topic_.let_reads_through();
+    } while (io_.poll() > 0 || !topic_.reads.empty());
   }
 
   void begin_read(std::vector<service::ReadPosition> from, const service::ReadLimits& limits = {}) {
     read_.reset();
-    parts().read(std::move(from), limits, service::own_work,
-                 [this](auto read) { read_ = std::move(read).value(); });
+    partitions().read(std::move(from), limits, service::own_work,
+                      [this](auto read) { read_ = std::move(read).value(); });
   }
   service::ReadResult read(std::vector<service::ReadPosition> from, const service::ReadLimits& limits = {}) {
     begin_read(std::move(from), limits);
     settle();
     return read_.value();
   }
-  service::OffsetAndTime find_time(PartitionId part, std::uint64_t time_ms) {
+  service::OffsetAndTime find_time(PartitionId partition, std::uint64_t time_ms) {
     std::optional<service::OffsetAndTime> found;
-    parts().find_times({{part, time_ms}}, service::own_work,
-                       [&](const auto& times) { found = times.value().at(0); });
+    partitions().find_times({{partition, time_ms}}, service::own_work,
+                            [&](const auto& times) { found = times.value().at(0); });
     settle();
     return found.value();
   }
   std::shared_ptr<void> wait(const std::vector<service::ReadPosition>& from, int& woken) {
-    return parts().wait(from, service::own_work, [&woken] { ++woken; });
+    return partitions().wait(from, service::own_work, [&woken] { ++woken; });
   }
-  TopicId orders() const { return model_.logs().find("orders")->id; }
+  TopicId orders() const { return model_.topics().find("orders")->id; }
 
   asio::io_context io_;
   LogOfParts model_{2};
-  test::MemoryLog log_;
+  test::MemoryLog topic_;
   transport::ConnectionLimits limits_;
   std::optional<Engine> engine_;
   std::optional<PartitionReads> member_;
-  TopicsOfMember logs_{model_, member_};
+  TopicsOfMember topics_{model_, member_};
   std::optional<service::ReadResult> read_;
 };
 

@@ -19,13 +19,13 @@ TEST_F(PartitionReadsTest, ReadsTheDiskAndThenMemoryInTheOrderOfTheLog) {
   decide({{.part = 2}, {.part = 0, .is_record_batch = true}, {.part = 1}});
   decide({{.part = 1}});
   const service::ReadResult all = read({{two, 1}, {messages_part, 2}, {one, 1}});
-  EXPECT_EQ(texts_of(all.groups), texts_of(model_.groups_from({{two, 1}, {messages_part, 2}, {one, 1}})));
-  EXPECT_EQ(all.parts[0].next, 2u);
-  EXPECT_EQ(all.parts[1].next, 4u);
-  EXPECT_EQ(all.parts[2].span, (service::PartitionBounds{0, 6}));
+  EXPECT_EQ(texts_of(all.batches), texts_of(model_.batches_from({{two, 1}, {messages_part, 2}, {one, 1}})));
+  EXPECT_EQ(all.partitions[0].next, 2u);
+  EXPECT_EQ(all.partitions[1].next, 4u);
+  EXPECT_EQ(all.partitions[2].bounds, (service::PartitionBounds{0, 6}));
   const service::ReadResult first = read({{two, 1}, {one, 1}}, {.bytes_max = 1});
-  EXPECT_EQ(texts_of(first.groups), texts_of({model_.groups().front()}));
-  EXPECT_EQ(first.parts[0].next, 1u);
+  EXPECT_EQ(texts_of(first.batches), texts_of({model_.batches().front()}));
+  EXPECT_EQ(first.partitions[0].next, 1u);
 }
 
 TEST_F(PartitionReadsTest, ConsumersAtTheEndShareOneReadWhileItIsStillTheRightOne) {
@@ -33,14 +33,14 @@ TEST_F(PartitionReadsTest, ConsumersAtTheEndShareOneReadWhileItIsStillTheRightOn
   decide({{.part = 1}, {.part = 1}, {.part = 2}});
   const auto count_and_lease = [&](service::ReadPosition from, const service::ReadLimits& limits = {}) {
     const service::ReadResult result = read({from}, limits);
-    return std::pair(static_cast<int>(result.groups.size()), result.lease != nullptr);
+    return std::pair(static_cast<int>(result.batches.size()), result.lease != nullptr);
   };
   EXPECT_EQ(count_and_lease({one, 0}), std::pair(2, true));
   EXPECT_EQ(count_and_lease({one, 0}), std::pair(2, false));
-  EXPECT_EQ(texts_of(read_->groups), texts_of(model_.groups_from({{one, 0}})));
+  EXPECT_EQ(texts_of(read_->batches), texts_of(model_.batches_from({{one, 0}})));
   EXPECT_EQ(count_and_lease({one, 0, 1}), std::pair(1, true));
   EXPECT_EQ(count_and_lease({one, 0}, {.bytes_max = 1}), std::pair(1, true));
-  EXPECT_EQ(count_and_lease({one, 0}, {.groups_max = 1}), std::pair(1, true));
+  EXPECT_EQ(count_and_lease({one, 0}, {.batches_max = 1}), std::pair(1, true));
   decide({{.part = 1}});
   EXPECT_EQ(count_and_lease({one, 0}), std::pair(3, true));
   EXPECT_EQ(count_and_lease({one, 0}, {.wants_runs = true}), std::pair(2, true));
@@ -61,36 +61,36 @@ class CompactedPartsTest : public PartitionReadsTest {
   }
   // Only the batch at offset 1 survives, and the disk loses the originals at once.
   void finish_pass() {
-    const PartitionId generation = model_.logs().find(one)->new_copy.id;
+    const PartitionId generation = model_.topics().find(one)->new_copy.id;
     model_.add(Batch{{copy_of(survivor(), generation)}, PassStep{one, generation, 0, 3}}, {survivor().bytes});
     decide();
-    log_.the_base.index = model_.groups()[2].index;
+    topic_.the_base.index = model_.batches()[2].index;
   }
-  const StoredBatch& survivor() const { return model_.groups()[1]; }
+  const StoredBatch& survivor() const { return model_.batches()[1]; }
 };
 
 TEST_F(CompactedPartsTest, AReadThatAPassOvertakesIsRepeated) {
   begin_read({{one, 0}});
   finish_pass();
   settle();
-  ASSERT_EQ(read_.value().groups.size(), 1u);
-  const StoredBatch copy = read_->groups[0];
+  ASSERT_EQ(read_.value().batches.size(), 1u);
+  const StoredBatch copy = read_->batches[0];
   EXPECT_EQ(std::tuple(copy.part, copy.offset, copy.time_ms), std::tuple(one, 1u, survivor().time_ms));
-  EXPECT_EQ(read({{one, read_->parts[0].next}}).groups.at(0).offset, 3u);
+  EXPECT_EQ(read({{one, read_->partitions[0].next}}).batches.at(0).offset, 3u);
 }
 
 TEST_F(CompactedPartsTest, AnOvertakenPartitionKeepsItsOffsetWhileOthersAreServed) {
   begin_read({{one, 0}, {two, 0}});
   finish_pass();
   settle();
-  EXPECT_EQ(texts_of(read_.value().groups), texts_of({model_.groups().back()}));
-  EXPECT_EQ(read_->parts[0].next, 0u);
+  EXPECT_EQ(texts_of(read_.value().batches), texts_of({model_.batches().back()}));
+  EXPECT_EQ(read_->partitions[0].next, 0u);
 }
 
 TEST_F(CompactedPartsTest, ASearchGoesByTheOriginalTimesAndIsRepeatedIfAPassOvertakesIt) {
   Offset found = 0;
-  parts().find_times({{one, survivor().time_ms}}, service::own_work,
-                     [&](const auto& times) { found = times.value().at(0).offset; });
+  partitions().find_times({{one, survivor().time_ms}}, service::own_work,
+                          [&](const auto& times) { found = times.value().at(0).offset; });
   finish_pass();
   settle();
   EXPECT_EQ(found, 1u);
@@ -104,9 +104,9 @@ TEST_F(PartitionReadsTest, OnlyAFewReadsAreAtTheDiskAtOnce) {
   start();
   std::vector<int> finished;
   for (int reader = 0; reader < 7; ++reader)
-    parts().read({{one, 0}}, {}, service::own_work,
-                 [&finished, reader](const auto&) { finished.push_back(reader); });
-  EXPECT_EQ(log_.reads.size(), ReadBudget::reads_at_once_max);
+    partitions().read({{one, 0}}, {}, service::own_work,
+                      [&finished, reader](const auto&) { finished.push_back(reader); });
+  EXPECT_EQ(topic_.reads.size(), ReadBudget::reads_at_once_max);
   settle();
   EXPECT_EQ(finished, (std::vector{0, 1, 2, 3, 4, 5, 6}));
 }
@@ -117,20 +117,20 @@ TEST_F(PartitionReadsTest, AReadWaitsWhileOthersHoldTheMemoryUnlessItNeedsLittle
   start();
   decide({{.part = 2, .bytes = 50'000}});
   decide({{.part = 2}});
-  for (const PartitionId part : {one, two}) {
-    auto lease = read({{part, 0}}).lease;
-    EXPECT_TRUE(read({{part, 0}}, {.is_follow_up = true}).groups.empty());
-    EXPECT_TRUE(read({{part, 0}}, {.wait_until = ReadBudget::Clock::now()}).groups.empty());
-    EXPECT_EQ(read({{two, 1}}).groups.size(), 1U);
-    begin_read({{part, 0}});
+  for (const PartitionId partition : {one, two}) {
+    auto lease = read({{partition, 0}}).lease;
+    EXPECT_TRUE(read({{partition, 0}}, {.is_follow_up = true}).batches.empty());
+    EXPECT_TRUE(read({{partition, 0}}, {.wait_until = ReadBudget::Clock::now()}).batches.empty());
+    EXPECT_EQ(read({{two, 1}}).batches.size(), 1U);
+    begin_read({{partition, 0}});
     settle();
     EXPECT_FALSE(read_);
     lease.reset();
     for (io_.restart(); !read_; io_.restart()) {
-      log_.let_reads_through();
+      topic_.let_reads_through();
       io_.run_one();
     }
-    EXPECT_EQ(read_->groups.at(0).offset, 0U);
+    EXPECT_EQ(read_->batches.at(0).offset, 0U);
     read_.reset();
   }
 }
@@ -143,7 +143,7 @@ TEST_F(PartitionReadsTest, AReaderAtTheEndNeverTouchesTheDiskAndGetsNothingUndec
   accept(model_.last() - 1);
   begin_read({{one, 1}, {two, 1}, {messages_part, 1}, {one, 1}});
   ASSERT_TRUE(read_);
-  EXPECT_EQ(texts_of(read_->groups), texts_of({model_.groups()[3], model_.groups()[4]}));
+  EXPECT_EQ(texts_of(read_->batches), texts_of({model_.batches()[3], model_.batches()[4]}));
 }
 
 TEST_F(PartitionReadsTest, LeavesNothingOutThatMemoryLetsGoWhileTheDiskIsRead) {
@@ -155,9 +155,9 @@ TEST_F(PartitionReadsTest, LeavesNothingOutThatMemoryLetsGoWhileTheDiskIsRead) {
   while (engine_->cache().has(let_go)) decide({{.part = 2, .bytes = 4 * limits::mib}});
   decide({{.part = 1}});
   settle();
-  EXPECT_EQ(texts_of(read_.value().groups), texts_of({model_.groups().front()}));
-  EXPECT_EQ(read_->parts[0].next, 1u);
-  EXPECT_EQ(texts_of(read({{one, 1}}).groups), texts_of(model_.groups_from({{one, 1}})));
+  EXPECT_EQ(texts_of(read_.value().batches), texts_of({model_.batches().front()}));
+  EXPECT_EQ(read_->partitions[0].next, 1u);
+  EXPECT_EQ(texts_of(read({{one, 1}}).batches), texts_of(model_.batches_from({{one, 1}})));
 }
 
 // The answers of a step are given before its entries are in the cache, and a front end may read as soon as it is answered.
@@ -170,7 +170,7 @@ TEST_F(PartitionReadsTest, AReadWithinAStepGetsWhatThatStepHasDecided) {
     begin_read({{one, 0}});
   }
   settle();
-  EXPECT_EQ(texts_of(read_.value().groups), texts_of(model_.groups()));
+  EXPECT_EQ(texts_of(read_.value().batches), texts_of(model_.batches()));
 }
 
 TEST_F(PartitionReadsTest, GoesOverTheGapOfARecoveryAlsoIfNothingFollowsIt) {
@@ -180,28 +180,28 @@ TEST_F(PartitionReadsTest, GoesOverTheGapOfARecoveryAlsoIfNothingFollowsIt) {
   start();
   decide({{.part = 1}});
   const service::ReadResult found = read({{one, 1}, {two, 1}});
-  EXPECT_EQ(texts_of(found.groups), texts_of({model_.groups().back()}));
-  EXPECT_EQ(found.parts[1].next, state::offsets_passed_over + 1);
+  EXPECT_EQ(texts_of(found.batches), texts_of({model_.batches().back()}));
+  EXPECT_EQ(found.partitions[1].next, state::offsets_passed_over + 1);
 }
 
 TEST_F(PartitionReadsTest, APartBeginsBehindTheBaseAndBehindItsTrim) {
   model_.add_groups({{.part = 1, .count = 3}, {.part = 0}});
   start(model_.last());
-  EXPECT_EQ(parts().span(one, service::own_work), (service::PartitionBounds{3, 3}));
-  EXPECT_EQ(parts().span(messages_part, service::own_work), (service::PartitionBounds{1, 1}));
+  EXPECT_EQ(partitions().span(one, service::own_work), (service::PartitionBounds{3, 3}));
+  EXPECT_EQ(partitions().span(messages_part, service::own_work), (service::PartitionBounds{1, 1}));
   decide({{.part = 1, .count = 2}, {.part = 2, .count = 2}});
   const Index base = model_.last();
   decide({{.part = 2, .count = 5}});
   model_.add(TrimLog{orders(), {4, 4}});
   decide();
-  EXPECT_EQ(parts().span(one, service::own_work), (service::PartitionBounds{4, 5}));
+  EXPECT_EQ(partitions().span(one, service::own_work), (service::PartitionBounds{4, 5}));
   compact(base);
-  EXPECT_EQ(parts().span(one, service::own_work), (service::PartitionBounds{5, 5}));
-  EXPECT_EQ(parts().span(two, service::own_work), (service::PartitionBounds{4, 7}));
+  EXPECT_EQ(partitions().span(one, service::own_work), (service::PartitionBounds{5, 5}));
+  EXPECT_EQ(partitions().span(two, service::own_work), (service::PartitionBounds{4, 7}));
   const service::ReadResult found = read({{one, 4}, {two, 4}, {PartitionId{9}, 0}});
-  EXPECT_EQ(found.parts[0].fault, service::ReadError::dropped);
-  EXPECT_EQ(found.parts[2].fault, service::ReadError::unknown);
-  EXPECT_EQ(texts_of(found.groups), texts_of({model_.groups().back()}));
+  EXPECT_EQ(found.partitions[0].error, service::ReadError::dropped);
+  EXPECT_EQ(found.partitions[2].error, service::ReadError::unknown);
+  EXPECT_EQ(texts_of(found.batches), texts_of({model_.batches().back()}));
   EXPECT_EQ(find_time(two, 0).offset, 4u);
 }
 
@@ -212,20 +212,20 @@ TEST_F(PartitionReadsTest, WhatIsDroppedWhileTheDiskIsReadIsNoGap) {
   begin_read({{one, 0}, {two, 0}});
   compact(model_.last() - 1);
   settle();
-  EXPECT_EQ(read_.value().parts[0].fault, service::ReadError::dropped);
-  EXPECT_EQ(texts_of(read_->groups), texts_of({model_.groups().back()}));
+  EXPECT_EQ(read_.value().partitions[0].error, service::ReadError::dropped);
+  EXPECT_EQ(texts_of(read_->batches), texts_of({model_.batches().back()}));
 }
 
 TEST_F(PartitionReadsTest, APartThatCannotBeReadGetsNothingFromBehindTheDamage) {
   model_.add_groups({{.part = 1}});
   start();
   decide({{.part = 1}, {.part = 2}});
-  log_.is_damaged = true;
+  topic_.is_damaged = true;
   const service::ReadResult found = read({{one, 0}, {two, 0}});
-  EXPECT_EQ(found.parts[0].fault, service::ReadError::unreadable);
-  EXPECT_EQ(found.parts[0].next, 0u);
-  EXPECT_EQ(texts_of(found.groups), texts_of({model_.groups().back()}));
-  EXPECT_EQ(find_time(one, 0).fault, service::ReadError::unreadable);
+  EXPECT_EQ(found.partitions[0].error, service::ReadError::unreadable);
+  EXPECT_EQ(found.partitions[0].next, 0u);
+  EXPECT_EQ(texts_of(found.batches), texts_of({model_.batches().back()}));
+  EXPECT_EQ(find_time(one, 0).error, service::ReadError::unreadable);
 }
 
 TEST_F(PartitionReadsTest, FindsTheFirstMessageOfATimeAlsoWhereClocksStepBack) {
@@ -237,40 +237,41 @@ TEST_F(PartitionReadsTest, FindsTheFirstMessageOfATimeAlsoWhereClocksStepBack) {
   start();
   for (const std::uint64_t time_ms : {2'015u, 2'050u, 2'030u, 2'060u}) add_at(time_ms);
   decide();
-  for (const PartitionId part : {one, messages_part}) {
-    EXPECT_EQ(find_time(part, 2'011).offset, 1u);
-    EXPECT_EQ(find_time(part, 2'030).time_ms, 2'050u);
-    EXPECT_EQ(find_time(part, 2'051).offset, 5u);
-    EXPECT_EQ(find_time(part, 2'061).offset, 6u);
-    EXPECT_EQ(find_time(part, 2'061).time_ms, std::nullopt);
-    EXPECT_EQ(find_time(part, 0).time_ms, 2'010u);
+  for (const PartitionId partition : {one, messages_part}) {
+    EXPECT_EQ(find_time(partition, 2'011).offset, 1u);
+    EXPECT_EQ(find_time(partition, 2'030).time_ms, 2'050u);
+    EXPECT_EQ(find_time(partition, 2'051).offset, 5u);
+    EXPECT_EQ(find_time(partition, 2'061).offset, 6u);
+    EXPECT_EQ(find_time(partition, 2'061).time_ms, std::nullopt);
+    EXPECT_EQ(find_time(partition, 0).time_ms, 2'010u);
   }
-  log_.is_damaged = true;
+  topic_.is_damaged = true;
   EXPECT_EQ(find_time(one, 0).time_ms, 2'010u) << "the oldest message is remembered";
 }
 
 TEST_F(PartitionReadsTest, AllPartsOfAClusterAreReadAndSearchedInOneRequest) {
-  for (int log = 0; log < 39; ++log) model_.add(SetLog{"log" + std::to_string(log), 256});
+  for (int topic = 0; topic < 39; ++topic) model_.add(SetLog{"log" + std::to_string(topic), 256});
   start();
   std::vector<service::ReadPosition> from;
   std::vector<service::TimeLookup> since;
-  std::vector<LogOfParts::NewGroup> groups;
-  for (auto part = static_cast<std::uint32_t>(model_.logs().named_parts()); part > 0; --part) {
-    from.push_back({PartitionId{part}, 0});
-    since.push_back({PartitionId{part}, 1});
-    groups.push_back({.part = part});
-    if (part % 4 == 1) model_.add_groups(std::exchange(groups, {}));
+  std::vector<LogOfParts::NewGroup> batches;
+  for (auto partition = static_cast<std::uint32_t>(model_.topics().named_partitions()); partition > 0;
+       --partition) {
+    from.push_back({PartitionId{partition}, 0});
+    since.push_back({PartitionId{partition}, 1});
+    batches.push_back({.part = partition});
+    if (partition % 4 == 1) model_.add_groups(std::exchange(batches, {}));
   }
   decide();
   std::vector<StoredBatch> all;
-  for (service::ReadResult found = read(from); !found.groups.empty(); found = read(from)) {
-    EXPECT_LE(found.groups.size(), service::ReadLimits{}.groups_max);
-    all.insert(all.end(), found.groups.begin(), found.groups.end());
-    for (std::size_t at = 0; at < from.size(); ++at) from[at].offset = found.parts[at].next;
+  for (service::ReadResult found = read(from); !found.batches.empty(); found = read(from)) {
+    EXPECT_LE(found.batches.size(), service::ReadLimits{}.batches_max);
+    all.insert(all.end(), found.batches.begin(), found.batches.end());
+    for (std::size_t at = 0; at < from.size(); ++at) from[at].offset = found.partitions[at].next;
   }
-  EXPECT_EQ(texts_of(all), texts_of(model_.groups()));
+  EXPECT_EQ(texts_of(all), texts_of(model_.batches()));
   std::vector<service::OffsetAndTime> times;
-  parts().find_times(since, service::own_work, [&](auto found) { times = std::move(found).value(); });
+  partitions().find_times(since, service::own_work, [&](auto found) { times = std::move(found).value(); });
   settle();
   EXPECT_TRUE(std::ranges::equal(times, all, {}, &service::OffsetAndTime::time_ms, &StoredBatch::time_ms));
 }
@@ -279,14 +280,14 @@ TEST_F(PartitionReadsTest, TheDiskIsUnreadableUntilTheStateByWhichItWasCleanedIs
   model_.add_groups({{.part = 1}});
   start();
   begin_read({{one, 0}});
-  log_.the_archive =
-      std::make_shared<storage::Manifest>(storage::Manifest{.cleaned_at = model_.groups().back().index + 1});
+  topic_.the_archive =
+      std::make_shared<storage::Manifest>(storage::Manifest{.cleaned_at = model_.batches().back().index + 1});
   settle();
-  EXPECT_TRUE(read_.value().groups.empty());
-  EXPECT_EQ(std::tuple(read_->parts[0].fault, read_->parts[0].next),
+  EXPECT_TRUE(read_.value().batches.empty());
+  EXPECT_EQ(std::tuple(read_->partitions[0].error, read_->partitions[0].next),
             std::tuple(service::ReadError::unreadable, 0u));
   decide({{.part = 2}});
-  EXPECT_EQ(read({{one, 0}}).groups.size(), 1u);
+  EXPECT_EQ(read({{one, 0}}).batches.size(), 1u);
 }
 
 TEST_F(PartitionReadsTest, AWaiterIsWokenOnceAndByItsOwnPartsAlone) {
@@ -346,20 +347,20 @@ TEST_F(PartitionReadsTest, AGrantReadsOnlyThePartsOfItsLogs) {
   const auto note = [&](const auto& answer) {
     codes.push_back(answer ? std::nullopt : std::optional(answer.error().code));
   };
-  parts().read({{one, 0}, {two, 0}}, {}, grant, note);
-  parts().read({{one, 0}, {messages_part, 0}}, {}, grant, note);
-  parts().find_times({{messages_part, 0}}, grant, note);
+  partitions().read({{one, 0}, {two, 0}}, {}, grant, note);
+  partitions().read({{one, 0}, {messages_part, 0}}, {}, grant, note);
+  partitions().find_times({{messages_part, 0}}, grant, note);
   EXPECT_EQ(codes,
             (std::vector<std::optional<ErrorCode>>{std::nullopt, ErrorCode::refused, ErrorCode::refused}));
-  EXPECT_TRUE(parts().span(one, grant));
-  EXPECT_FALSE(parts().span(messages_part, grant));
-  EXPECT_FALSE(parts().wait({{messages_part, 0}}, grant, [] {}));
+  EXPECT_TRUE(partitions().span(one, grant));
+  EXPECT_FALSE(partitions().span(messages_part, grant));
+  EXPECT_FALSE(partitions().wait({{messages_part, 0}}, grant, [] {}));
 }
 
 class RetentionRunnerTest : public PartitionReadsTest {
  protected:
   void look(std::uint64_t now_ms) {
-    if (!retention_) retention_.emplace(never_run_, logs_, *engine_);
+    if (!retention_) retention_.emplace(never_run_, topics_, *engine_);
     retention_->look(now_ms);
     settle();
   }
@@ -377,15 +378,15 @@ TEST_F(RetentionRunnerTest, TheLeaderTrimsWhatIsOlderThanTheRetentionAndNothingE
   model_.add_groups({{.part = 1}, {.part = 3}});
   start();
   look(15'001);
-  logs_.leads = false;
+  topics_.leads = false;
   look(17'000);
-  EXPECT_TRUE(logs_.trims.empty());
-  logs_.leads = true;
+  EXPECT_TRUE(topics_.trims.empty());
+  topics_.leads = true;
   look(18'000);
   look(18'500);
-  ASSERT_EQ(logs_.trims.size(), 1u);
-  EXPECT_EQ(logs_.trims[0].id, orders());
-  EXPECT_EQ(logs_.trims[0].firsts, (std::vector<Offset>{2, 1, 0}));
+  ASSERT_EQ(topics_.trims.size(), 1u);
+  EXPECT_EQ(topics_.trims[0].id, orders());
+  EXPECT_EQ(topics_.trims[0].firsts, (std::vector<Offset>{2, 1, 0}));
 }
 
 TEST_F(RetentionRunnerTest, WhatOnlyThisMemberHasDroppedIsNotTrimmedForAll) {
@@ -394,21 +395,21 @@ TEST_F(RetentionRunnerTest, WhatOnlyThisMemberHasDroppedIsNotTrimmedForAll) {
   model_.add_groups({{.part = 1}});
   start(model_.last() - 1);
   look(6'000);
-  EXPECT_TRUE(logs_.trims.empty());
+  EXPECT_TRUE(topics_.trims.empty());
 }
 
 TEST_F(RetentionRunnerTest, AThousandLogsTakeTurns) {
-  for (std::uint32_t log = 0; log < 999; ++log) {
-    model_.add(SetLog{"log" + std::to_string(log), 1, 1'000});
-    model_.add_groups({{.part = 3 + log}});
+  for (std::uint32_t topic = 0; topic < 999; ++topic) {
+    model_.add(SetLog{"log" + std::to_string(topic), 1, 1'000});
+    model_.add_groups({{.part = 3 + topic}});
   }
   start();
-  for (std::uint64_t looks = 1; logs_.trims.size() < 999; ++looks) {
+  for (std::uint64_t looks = 1; topics_.trims.size() < 999; ++looks) {
     look(100'000 + 250 * looks);
-    ASSERT_EQ(logs_.trims.size(), looks * RetentionRunner::logs_per_look);
+    ASSERT_EQ(topics_.trims.size(), looks * RetentionRunner::topics_per_look);
   }
   std::set<TopicId> trimmed;
-  for (const ChangeTopicRequest& trim : logs_.trims) trimmed.insert(trim.id);
+  for (const ChangeTopicRequest& trim : topics_.trims) trimmed.insert(trim.id);
   EXPECT_EQ(trimmed.size(), 999u);
 }
 

@@ -34,37 +34,39 @@ Bytes plain(const std::vector<std::string>& messages) {
 class FakeLogs : public service::IdleLogs {
  public:
   void confirm(OnDone done) override { has_leader ? done(Done{}) : void(unconfirmed = std::move(done)); }
-  std::optional<service::PartitionBounds> span(PartitionId part) const override {
-    return spans.contains(part) ? spans.at(part) : service::PartitionBounds{};
+  std::optional<service::PartitionBounds> span(PartitionId partition) const override {
+    return spans.contains(partition) ? spans.at(partition) : service::PartitionBounds{};
   }
-  void read(std::vector<service::ReadPosition> parts, const service::ReadLimits&, OnRead done) override {
+  void read(std::vector<service::ReadPosition> partitions, const service::ReadLimits&, OnRead done) override {
     service::ReadResult answer;
     answer.lease = lease;
-    for (const service::ReadPosition& from : parts) {
-      const service::PartitionBounds kept = *span(from.part);
-      const service::ReadError fault = from.offset < kept.first ? service::ReadError::dropped
-                                       : from.part == damaged   ? service::ReadError::unreadable
-                                                                : service::ReadError::none;
-      answer.parts.push_back({fault, kept, std::max(from.offset, kept.next)});
+    for (const service::ReadPosition& from : partitions) {
+      const service::PartitionBounds kept = *span(from.partition);
+      const service::ReadError fault = from.offset < kept.first    ? service::ReadError::dropped
+                                       : from.partition == damaged ? service::ReadError::unreadable
+                                                                   : service::ReadError::none;
+      answer.partitions.push_back({fault, kept, std::max(from.offset, kept.end_offset)});
     }
-    for (const StoredBatch& group : groups) {
-      const auto from = std::ranges::find(parts, group.part, &service::ReadPosition::part);
-      if (from == parts.end() || group.next() <= from->offset || answer.groups.size() == 2) continue;
-      service::PartitionResult& part = answer.parts[static_cast<std::size_t>(from - parts.begin())];
-      if (part.fault != service::ReadError::none) continue;
-      answer.groups.push_back(group);
-      part.next = group.next();
+    for (const StoredBatch& batch : batches) {
+      const auto from = std::ranges::find(partitions, batch.part, &service::ReadPosition::partition);
+      if (from == partitions.end() || batch.next() <= from->offset || answer.batches.size() == 2) continue;
+      service::PartitionResult& partition =
+          answer.partitions[static_cast<std::size_t>(from - partitions.begin())];
+      if (partition.error != service::ReadError::none) continue;
+      answer.batches.push_back(batch);
+      partition.next = batch.next();
     }
     done(std::move(answer));
   }
-  void find_times(std::vector<service::TimeLookup> parts, OnTimes done) override {
+  void find_times(std::vector<service::TimeLookup> partitions, OnTimes done) override {
     std::vector<service::OffsetAndTime> times;
-    for (const service::TimeLookup& since : parts) {
-      const auto group = std::ranges::find_if(groups, [&](const StoredBatch& one) {
-        return one.part == since.part && one.time_ms >= since.time_ms;
+    for (const service::TimeLookup& since : partitions) {
+      const auto batch = std::ranges::find_if(batches, [&](const StoredBatch& one) {
+        return one.part == since.partition && one.time_ms >= since.time_ms;
       });
       times.push_back({service::ReadError::none,
-                       group == groups.end() ? span(since.part)->next : group->offset, std::nullopt});
+                       batch == batches.end() ? span(since.partition)->end_offset : batch->offset,
+                       std::nullopt});
     }
     done(std::move(times));
   }
@@ -79,7 +81,7 @@ class FakeLogs : public service::IdleLogs {
 
   bool has_leader = true;
   OnDone unconfirmed;
-  std::vector<StoredBatch> groups;
+  std::vector<StoredBatch> batches;
   std::map<PartitionId, service::PartitionBounds> spans;
   std::optional<PartitionId> damaged;
   const std::shared_ptr<int> lease = std::make_shared<int>();
@@ -148,14 +150,16 @@ class ReadSessionTest : public testing::Test {
     store(0, {"e", "f"});
   }
 
-  PartitionId part(std::size_t number) const { return member.stored.table.find(orders)->parts.at(number); }
-  service::PartitionBounds& span(std::size_t number) { return member.stored.spans[part(number)]; }
+  PartitionId partition(std::size_t number) const {
+    return member.stored.table.find(orders)->partitions.at(number);
+  }
+  service::PartitionBounds& span(std::size_t number) { return member.stored.spans[partition(number)]; }
   // The time of a group is its number.
   void store(std::size_t number, std::uint32_t count, Bytes bytes, bool is_record_batch) {
-    auto& groups = member.stored.groups;
-    groups.push_back(
-        {part(number), span(number).next, count, is_record_batch, 0, groups.size(), std::move(bytes)});
-    span(number).next += count;
+    auto& batches = member.stored.batches;
+    batches.push_back({partition(number), span(number).end_offset, count, is_record_batch, 0, batches.size(),
+                       std::move(bytes)});
+    span(number).end_offset += count;
     member.stored.wake();
   }
   void store(std::size_t number, const std::vector<std::string>& messages) {
@@ -252,8 +256,8 @@ TEST_F(ReadSessionTest, TheLastMessagesAreThoseOfAllPartsTogether) {
 }
 
 TEST_F(ReadSessionTest, PassesOverTheGapsOfAForcedRecovery) {
-  span(0).next += 1'000'000;
-  span(1).next += 1'000'000;
+  span(0).end_offset += 1'000'000;
+  span(1).end_offset += 1'000'000;
   store(0, {"g", "h"});
   EXPECT_THAT(read({.log = "orders", .offsets = {2, 3}}), ElementsAre("0/2 f", "0/1000003 g", "0/1000004 h"));
   EXPECT_THAT(last_place().next, ElementsAre(1'000'005, 1'000'003));
@@ -266,7 +270,7 @@ TEST_F(ReadSessionTest, BeginsAtATimeInOnePartOrAtThePlacesOfAReader) {
   EXPECT_THAT(read({.log = "orders", .part = 1, .from = ReadFrom{.value = 1}}),
               ElementsAre("1/1 b", "1/2 d"));
   EXPECT_THAT(last_place().next, ElementsAre(3));
-  member.keys.run(command::CommitOffsets{"billing", {{part(1), 3}}}, [](const auto&) {});
+  member.keys.run(command::CommitOffsets{"billing", {{partition(1), 3}}}, [](const auto&) {});
   EXPECT_THAT(read({.log = "orders", .reader = "billing"}), ElementsAre("0/0 c", "0/1 e", "0/2 f"));
   EXPECT_EQ(member.keys.asked, service::StoreService::Freshness::latest);
 }
@@ -327,7 +331,7 @@ TEST_F(ReadSessionTest, OnlyWhoHasNamedNoOffsetAndGotNothingGoesOnBehindWhatIsDr
 }
 
 TEST_F(ReadSessionTest, WaitsForARepairAndLetsNoOtherPartOvertake) {
-  member.stored.damaged = part(1);
+  member.stored.damaged = partition(1);
   EXPECT_THAT(read({.log = "orders"}), IsEmpty());
   member.stored.damaged.reset();
   session->on_readable();
@@ -343,7 +347,7 @@ TEST_F(ReadSessionTest, ASlowReaderGetsLargeMessagesUncopiedAndIsChargedForTheRe
   heard->pieces_max = 2;
   take_turns();
   ASSERT_EQ(heard->messages.size(), 2u);
-  const Bytes& stored = member.stored.groups.back().bytes;
+  const Bytes& stored = member.stored.batches.back().bytes;
   EXPECT_EQ(heard->pieces[1].body.at(0).data(), stored.data() + 100'004);
   EXPECT_THAT(heard->held, testing::AllOf(testing::Gt(stored.size()), testing::Lt(stored.size() + 200)));
   session->end("leaving");

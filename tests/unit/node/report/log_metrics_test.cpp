@@ -15,19 +15,21 @@ class LogMetrics : public testing::Test {
  protected:
   // Makes a log whose parts have so many messages, of ten bytes each.
   std::vector<PartitionId> make(const std::string& name, const std::vector<std::uint32_t>& counts) {
-    EXPECT_TRUE(logs.set({name, static_cast<std::uint32_t>(counts.size())}, TopicId{logs.all().size() + 100}));
-    const std::vector<PartitionId> parts = logs.find(name)->parts;
+    EXPECT_TRUE(
+        topics.set({name, static_cast<std::uint32_t>(counts.size())}, TopicId{topics.all().size() + 100}));
+    const std::vector<PartitionId> partitions = topics.find(name)->partitions;
     for (std::size_t i = 0; i < counts.size(); ++i)
-      EXPECT_NE(logs.place({.count = counts[i], .bytes = 10 * counts[i], .part = parts[i]}, true), nullptr);
-    return parts;
+      EXPECT_NE(topics.place({.count = counts[i], .bytes = 10 * counts[i], .part = partitions[i]}, true),
+                nullptr);
+    return partitions;
   }
-  void put(const std::string& reader, PartitionId part, Offset next) {
-    EXPECT_FALSE(readers.run(command::CommitOffsets{reader, {{part, next}}}).has_value());
+  void put(const std::string& group, PartitionId partition, Offset next) {
+    EXPECT_FALSE(groups.run(command::CommitOffsets{group, {{partition, next}}}).has_value());
   }
-  TopicCensus census() const { return {logs, readers, view}; }
+  TopicCensus census() const { return {topics, groups, view}; }
 
-  state::Topics logs;
-  state::ConsumerGroups readers;
+  state::Topics topics;
+  state::ConsumerGroups groups;
   TopicCensus::View view{[](std::string_view) { return true; }, [](PartitionId) { return Offset{0}; }};
 };
 
@@ -52,11 +54,11 @@ TEST_F(LogMetrics, AddThePartsOfALogUp) {
 }
 
 TEST_F(LogMetrics, AReaderIsBehindByWhatItCanStillRead) {
-  const auto parts = make("orders", {10, 20, 30, 40});
+  const auto partitions = make("orders", {10, 20, 30, 40});
   view.first_kept = [](PartitionId) { return Offset{4}; };
-  put("billing", parts[0], 7);
-  put("billing", parts[1], 1);    // before what is kept
-  put("billing", parts[2], 99);   // behind the end
+  put("billing", partitions[0], 7);
+  put("billing", partitions[1], 1);    // before what is kept
+  put("billing", partitions[2], 99);   // behind the end
   put("billing", PartitionId{77}, 5);  // in a log that is gone
   const std::string text = census().text();
   EXPECT_THAT(text, HasSubstr("\nbellwether_reader_behind_messages{reader=\"billing\",log=\"orders\"} " +
@@ -66,9 +68,9 @@ TEST_F(LogMetrics, AReaderIsBehindByWhatItCanStillRead) {
 
 TEST_F(LogMetrics, NameTheBusiestLogsAndTheReadersThatAreFurthestBehind) {
   for (std::uint32_t i = 1; i <= series_by_name_max; ++i) {
-    const PartitionId part = make("log" + std::to_string(i), {i + 1})[0];
-    put("slow", part, 0);
-    put("quick", part, i + 1);
+    const PartitionId partition = make("log" + std::to_string(i), {i + 1})[0];
+    put("slow", partition, 0);
+    put("quick", partition, i + 1);
   }
   const std::string text = census().text();
   EXPECT_EQ(series_in(text, "bellwether_log_messages_total"), series_by_name_max);
@@ -82,8 +84,8 @@ TEST_F(LogMetrics, NameTheBusiestLogsAndTheReadersThatAreFurthestBehind) {
 TEST_F(LogMetrics, ATokenSeesNoNamesOfOtherLogsButTheirGreatestLag) {
   put("billing", make("orders", {10})[0], 9);
   put("payroll", make("salaries", {50})[0], 8);
-  put("taxes", logs.find("salaries")->parts[0], 45);
-  view.may_name = [](std::string_view log) { return log == "orders"; };
+  put("taxes", topics.find("salaries")->partitions[0], 45);
+  view.may_name = [](std::string_view topic) { return topic == "orders"; };
   const std::string text = census().text();
   EXPECT_THAT(text, HasSubstr("_behind_messages{reader=\"billing\",log=\"orders\"} 1\n"));
   EXPECT_THAT(text, HasSubstr("_behind_messages{reader=\"(hidden)\",log=\"(hidden)\"} 42\n"));
@@ -91,9 +93,9 @@ TEST_F(LogMetrics, ATokenSeesNoNamesOfOtherLogsButTheirGreatestLag) {
 }
 
 TEST_F(LogMetrics, EachNameOfAReaderBecomesALabelOfItsOwn) {
-  const PartitionId part = make("orders", {1})[0];
-  put("a\"\xFF\n", part, 0);
-  put("a\"\\xFF\\n", part, 1);
+  const PartitionId partition = make("orders", {1})[0];
+  put("a\"\xFF\n", partition, 0);
+  put("a\"\\xFF\\n", partition, 1);
   const std::string text = census().text();
   EXPECT_THAT(text, HasSubstr(R"(_behind_messages{reader="a\"\\xFF\\n",log="orders"} 1)"));
   EXPECT_THAT(text, HasSubstr(R"(_behind_messages{reader="a\"\\\\xFF\\\\n",log="orders"} 0)"));
