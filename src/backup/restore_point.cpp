@@ -8,7 +8,7 @@
 #include <utility>
 #include <vector>
 
-#include "protocol/log_change.hpp"
+#include "protocol/topic_name.hpp"
 
 namespace bellwether::backup {
 namespace {

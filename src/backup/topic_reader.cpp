@@ -7,7 +7,7 @@
 #include "backup/restore_point.hpp"
 #include "records/abort_filter.hpp"
 #include "records/batch.hpp"
-#include "storage/reading/group_picker.hpp"
+#include "storage/reading/batch_picker.hpp"
 
 namespace bellwether::backup {
 namespace {

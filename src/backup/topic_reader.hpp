@@ -11,7 +11,7 @@
 
 #include "backup/reader.hpp"
 #include "backup/restore.hpp"
-#include "protocol/stored_group.hpp"
+#include "protocol/stored_batch.hpp"
 #include "storage/log_store.hpp"
 
 namespace bellwether::backup {

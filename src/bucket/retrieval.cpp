@@ -5,8 +5,8 @@
 #include "backup/restore_point.hpp"
 #include "base/printable.hpp"
 #include "base/size_text.hpp"
-#include "protocol/log_change.hpp"
 #include "protocol/plain_json.hpp"
+#include "protocol/topic_name.hpp"
 
 namespace bellwether::bucket {
 namespace {

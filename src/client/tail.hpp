@@ -14,9 +14,9 @@
 
 #include "base/result.hpp"
 #include "client/leader_finder.hpp"
-#include "client/log_reading.hpp"
 #include "client/member_connection.hpp"
 #include "client/members.hpp"
+#include "client/read_cursor.hpp"
 #include "protocol/packets.hpp"
 #include "transport/backoff.hpp"
 

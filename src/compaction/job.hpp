@@ -17,7 +17,7 @@
 
 #include "compaction/key_map.hpp"
 #include "protocol/limits.hpp"
-#include "protocol/stored_group.hpp"
+#include "protocol/stored_batch.hpp"
 #include "records/unpacked.hpp"
 #include "state/tables.hpp"
 

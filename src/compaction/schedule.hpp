@@ -9,7 +9,7 @@
 #include "protocol/entry.hpp"
 #include "protocol/limits.hpp"
 #include "protocol/topic_configs.hpp"
-#include "state/part.hpp"
+#include "state/partition.hpp"
 
 namespace bellwether::compaction {
 

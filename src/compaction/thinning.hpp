@@ -8,7 +8,7 @@
 #include <span>
 #include <vector>
 
-#include "protocol/stored_group.hpp"
+#include "protocol/stored_batch.hpp"
 #include "records/unpacked.hpp"
 
 namespace bellwether::compaction {

@@ -1,18 +1,22 @@
 # The parts without I/O, so that the tests reach them.
-add_library(ctl_decisions STATIC jobs/plan.cpp jobs/record.cpp member_choice.cpp)
+add_library(ctl_decisions STATIC jobs/plan.cpp jobs/record.cpp cluster/member_choice.cpp)
 target_link_libraries(ctl_decisions PUBLIC settings nlohmann_json::nlohmann_json)
 add_executable(bellwetherctl
-  jobs/guard.cpp jobs/guard_process.cpp jobs/held_key.cpp jobs/jobs_command.cpp
-  jobs/lock_command.cpp jobs/locks.cpp jobs/memory.cpp jobs/process_tree.cpp jobs/signals.cpp
-  access_commands.cpp access_options.cpp append_command.cpp backup_command.cpp backup_options.cpp backup_view.cpp bench_command.cpp
-  commands.cpp common_flags.cpp confirmation.cpp defaults.cpp delete_command.cpp import_command.cpp
-  http_calls.cpp input.cpp inspect_command.cpp inspect_view.cpp key_lines.cpp local_listeners.cpp log_commands.cpp
-  log_options.cpp main.cpp member_status.cpp message_line.cpp options.cpp output.cpp ownership.cpp progress_line.cpp proxy_command.cpp put_command.cpp
-  recover_command.cpp register_command.cpp restore_command.cpp revoke_command.cpp purge_command.cpp secret_command.cpp
-  service_options.cpp services_command.cpp status_view.cpp
-  store_commands.cpp table.cpp tail_command.cpp terminal.cpp tokens_command.cpp user_of_connection.cpp
-  backup_source.cpp group_reset.cpp command_hint.cpp group_view.cpp problems_view.cpp topic_export.cpp topic_file.cpp topic_import.cpp
-  topic_restore.cpp topic_writer.cpp transactions_command.cpp watch_command.cpp watch_key_command.cpp watch_view.cpp)
+  command_hint.cpp commands.cpp common_flags.cpp confirmation.cpp defaults.cpp http_calls.cpp input.cpp main.cpp options.cpp output.cpp
+  progress_line.cpp table.cpp terminal.cpp
+  access/access_commands.cpp access/access_options.cpp access/proxy_command.cpp access/revoke_command.cpp access/secret_command.cpp
+  access/tokens_command.cpp access/user_of_connection.cpp
+  backup/backup_command.cpp backup/backup_options.cpp backup/backup_source.cpp backup/backup_view.cpp backup/restore_command.cpp
+  cluster/local_listeners.cpp cluster/member_status.cpp cluster/problems_view.cpp cluster/status_view.cpp cluster/watch_command.cpp
+  cluster/watch_view.cpp
+  disk/inspect_command.cpp disk/inspect_view.cpp disk/ownership.cpp disk/purge_command.cpp disk/recover_command.cpp
+  jobs/guard.cpp jobs/guard_process.cpp jobs/held_key.cpp jobs/jobs_command.cpp jobs/lock_command.cpp jobs/locks.cpp jobs/memory.cpp
+  jobs/process_tree.cpp jobs/signals.cpp
+  keys/delete_command.cpp keys/import_command.cpp keys/key_lines.cpp keys/put_command.cpp keys/store_commands.cpp keys/watch_key_command.cpp
+  services/register_command.cpp services/service_options.cpp services/services_command.cpp
+  topics/append_command.cpp topics/bench_command.cpp topics/group_commands.cpp topics/group_reset.cpp topics/group_view.cpp
+  topics/message_line.cpp topics/tail_command.cpp topics/topic_commands.cpp topics/topic_export.cpp topics/topic_file.cpp
+  topics/topic_import.cpp topics/topic_options.cpp topics/topic_restore.cpp topics/topic_writer.cpp topics/transactions_command.cpp)
 target_link_libraries(bellwetherctl PRIVATE ctl_decisions bucket backup client json_input records settings storage version nlohmann_json::nlohmann_json)
 bellwether_runs_once(ctl_decisions)
 bellwether_runs_once(bellwetherctl)

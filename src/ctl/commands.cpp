@@ -6,13 +6,13 @@
 #include <utility>
 
 #include "base/assert.hpp"
+#include "ctl/cluster/member_choice.hpp"
+#include "ctl/cluster/member_status.hpp"
+#include "ctl/cluster/problems_view.hpp"
+#include "ctl/cluster/status_view.hpp"
 #include "ctl/confirmation.hpp"
 #include "ctl/http_calls.hpp"
-#include "ctl/member_choice.hpp"
-#include "ctl/member_status.hpp"
 #include "ctl/output.hpp"
-#include "ctl/problems_view.hpp"
-#include "ctl/status_view.hpp"
 #include "protocol/plain_json.hpp"
 
 namespace bellwether::ctl {

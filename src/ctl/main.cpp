@@ -4,9 +4,9 @@
 #include <exception>
 #include <string>
 
+#include "ctl/cluster/local_listeners.hpp"
 #include "ctl/commands.hpp"
 #include "ctl/defaults.hpp"
-#include "ctl/local_listeners.hpp"
 #include "ctl/options.hpp"
 
 int main(int argc, char** argv) try {

@@ -8,8 +8,8 @@
 #include <cerrno>
 #include <csignal>
 
+#include "ctl/cluster/watch_view.hpp"
 #include "ctl/output.hpp"
-#include "ctl/watch_view.hpp"
 
 namespace bellwether::ctl {
 namespace {

@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "client/keyed_group.hpp"
-#include "library/log_name.hpp"
+#include "library/topic_name.hpp"
 #include "protocol/session.hpp"
 
 namespace bellwether::library {

@@ -5,11 +5,11 @@
 
 #include "bellwether/client.hpp"
 #include "library/client_state.hpp"
-#include "library/log_name.hpp"
 #include "library/offset_committer.hpp"
 #include "library/prefetcher.hpp"
+#include "library/topic_name.hpp"
 #include "protocol/command.hpp"
-#include "protocol/log_message.hpp"
+#include "protocol/topic_message.hpp"
 
 namespace bellwether {
 namespace {

@@ -8,12 +8,12 @@ bellwether_runs_once(node_options)
 
 bellwether_layer(node
   SOURCES
-    access_files.cpp departure.cpp dev_mode.cpp descriptors.cpp dispatcher.cpp member_logs.cpp member_service.cpp node.cpp program.cpp relay.cpp
+    access_files.cpp departure.cpp dev_mode.cpp descriptors.cpp dispatcher.cpp member_topics.cpp member_service.cpp node.cpp program.cpp relay.cpp
     append_check.cpp bucket_backup.cpp bucket_member.cpp compaction_runner.cpp member_states.cpp service_manager.cpp
     file_watch.cpp stop_deadline.cpp
     options/host_names.cpp
     report/catch_up.cpp report/clock_watch.cpp report/security_watch.cpp report/election_history.cpp report/log.cpp
-    report/log_metrics.cpp report/member_metrics.cpp report/retention_watch.cpp report/disk_watch.cpp report/limit_watch.cpp
+    report/topic_metrics.cpp report/member_metrics.cpp report/retention_watch.cpp report/disk_watch.cpp report/limit_watch.cpp
     report/link_watch.cpp report/metrics.cpp report/notices.cpp report/status.cpp report/step_meter.cpp report/story.cpp report/traces.cpp
     links/address_book.cpp links/inbound.cpp links/member_names.cpp links/peers.cpp links/remembered_addresses.cpp links/uplink.cpp
     engine/append_queue.cpp engine/compactor.cpp engine/durable_signal.cpp engine/engine.cpp engine/entry_attacher.cpp engine/entry_cache.cpp
@@ -22,8 +22,8 @@ bellwether_layer(node
     store/member_store.cpp store/renewals.cpp store/revocations.cpp store/store_reads.cpp store/store_relay.cpp store/watches.cpp
     reading/backup_session.cpp reading/read_index.cpp reading/printer.cpp reading/reading.cpp
     reading/abort_search.cpp reading/empty_ranges.cpp reading/misdated_batches.cpp reading/tail_adapter.cpp reading/tails.cpp
-    reading/log_retention.cpp reading/partition_reads.cpp reading/part_search.cpp reading/part_waiters.cpp
-    reading/message_forms.cpp reading/group_queue.cpp reading/read_budget.cpp reading/read_session.cpp
+    reading/retention_runner.cpp reading/partition_reads.cpp reading/partition_search.cpp reading/partition_waiters.cpp
+    reading/message_forms.cpp reading/batch_queue.cpp reading/read_budget.cpp reading/read_session.cpp
     reading/read_session_memory.cpp
     joining/bootstrap.cpp joining/data_places.cpp joining/inquiry.cpp joining/join_messages.cpp joining/join_plan.cpp
     joining/joiner.cpp joining/kept_copies.cpp joining/member_search.cpp joining/other_clusters.cpp

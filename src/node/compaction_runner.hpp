@@ -8,7 +8,7 @@
 #include <memory>
 
 #include "node/engine/engine.hpp"
-#include "service/log_service.hpp"
+#include "service/topic_service.hpp"
 
 namespace bellwether::node {
 

@@ -2,7 +2,7 @@
 
 #include <cstdio>
 
-#include "service/log_service.hpp"
+#include "service/topic_service.hpp"
 #include "transport/coroutine.hpp"
 
 namespace bellwether::node {

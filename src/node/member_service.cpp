@@ -6,8 +6,8 @@
 
 #include "node/options/host_names.hpp"
 #include "node/report/log.hpp"
-#include "node/report/log_metrics.hpp"
 #include "node/report/story.hpp"
+#include "node/report/topic_metrics.hpp"
 #include "protocol/limits.hpp"
 
 namespace bellwether::node {

@@ -13,7 +13,7 @@
 #include "node/links/in_sync.hpp"
 #include "node/links/own_sync.hpp"
 #include "replication/replica.hpp"
-#include "service/log_service.hpp"
+#include "service/topic_service.hpp"
 
 namespace bellwether::node {
 

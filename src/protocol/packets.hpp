@@ -13,10 +13,10 @@
 #include "protocol/ballot.hpp"
 #include "protocol/error_code.hpp"
 #include "protocol/ids.hpp"
-#include "protocol/log_change.hpp"
 #include "protocol/messages.hpp"
 #include "protocol/read_from.hpp"
 #include "protocol/session.hpp"
+#include "protocol/topic_change.hpp"
 #include "protocol/topic_rules.hpp"
 
 namespace bellwether {

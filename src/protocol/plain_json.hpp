@@ -8,8 +8,8 @@
 
 #include "protocol/field_names.hpp"
 #include "protocol/ids.hpp"
-#include "protocol/log_message.hpp"
 #include "protocol/packets.hpp"
+#include "protocol/topic_message.hpp"
 
 namespace bellwether {
 

@@ -13,7 +13,7 @@
 #include <optional>
 #include <vector>
 
-#include "protocol/stored_group.hpp"
+#include "protocol/stored_batch.hpp"
 
 namespace bellwether::records {
 

@@ -7,8 +7,8 @@
 
 #include "protocol/append_key.hpp"
 #include "protocol/ids.hpp"
-#include "protocol/log_change.hpp"
 #include "protocol/session.hpp"
+#include "protocol/topic_change.hpp"
 
 namespace bellwether::replication {
 

@@ -24,7 +24,6 @@
 #include "replication/deadlines.hpp"
 #include "replication/first_batches.hpp"
 #include "replication/hand_over.hpp"
-#include "replication/log_changes.hpp"
 #include "replication/membership.hpp"
 #include "replication/open_batch.hpp"
 #include "replication/open_commands.hpp"
@@ -32,6 +31,7 @@
 #include "replication/read_rounds.hpp"
 #include "replication/replicator.hpp"
 #include "replication/reserve_share.hpp"
+#include "replication/topic_changes.hpp"
 #include "replication/transaction_rules.hpp"
 
 namespace bellwether::replication {

@@ -10,7 +10,7 @@
 #include "election/round_trips.hpp"
 #include "protocol/ids.hpp"
 #include "protocol/limits.hpp"
-#include "protocol/log_change.hpp"
+#include "protocol/topic_change.hpp"
 #include "state/history.hpp"
 
 namespace bellwether::replication {

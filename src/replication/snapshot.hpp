@@ -14,8 +14,8 @@
 #include "protocol/ballot.hpp"
 #include "protocol/ids.hpp"
 #include "protocol/messages.hpp"
-#include "state/logs.hpp"
 #include "state/state_pieces.hpp"
+#include "state/topics.hpp"
 
 namespace bellwether::replication {
 

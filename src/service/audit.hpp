@@ -11,8 +11,8 @@
 #include "protocol/outcome.hpp"
 #include "protocol/packets.hpp"
 #include "service/reply.hpp"
-#include "state/logs.hpp"
-#include "state/readers.hpp"
+#include "state/consumer_groups.hpp"
+#include "state/topics.hpp"
 
 namespace bellwether::service {
 

@@ -9,7 +9,7 @@
 #include <string>
 #include <vector>
 
-#include "state/readers.hpp"
+#include "state/consumer_groups.hpp"
 
 namespace bellwether::service {
 

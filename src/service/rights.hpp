@@ -16,7 +16,7 @@
 #include "base/cost.hpp"
 #include "protocol/command.hpp"
 #include "protocol/packets.hpp"
-#include "state/readers.hpp"
+#include "state/consumer_groups.hpp"
 #include "state/sessions.hpp"
 #include "transport/standing.hpp"
 

@@ -7,7 +7,7 @@
 #include <string_view>
 #include <vector>
 
-#include "state/readers.hpp"
+#include "state/consumer_groups.hpp"
 
 namespace bellwether::service {
 

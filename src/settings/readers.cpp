@@ -4,7 +4,7 @@
 #include <array>
 #include <cstdlib>
 
-#include "protocol/log_change.hpp"
+#include "protocol/topic_name.hpp"
 #include "settings/address.hpp"
 #include "settings/amount.hpp"
 #include "settings/number.hpp"

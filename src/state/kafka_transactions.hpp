@@ -19,8 +19,8 @@
 #include "protocol/entry.hpp"
 #include "state/batch_numbers.hpp"
 #include "state/eviction.hpp"
-#include "state/logs.hpp"
 #include "state/producers.hpp"
+#include "state/topics.hpp"
 #include "state/tree.hpp"
 
 namespace bellwether::state {

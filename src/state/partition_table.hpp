@@ -10,7 +10,7 @@
 #include <span>
 #include <vector>
 
-#include "state/part.hpp"
+#include "state/partition.hpp"
 
 namespace bellwether::state {
 

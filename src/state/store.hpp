@@ -17,9 +17,9 @@
 #include "protocol/key_record.hpp"
 #include "protocol/outcome.hpp"
 #include "state/callers.hpp"
+#include "state/consumer_groups.hpp"
 #include "state/history.hpp"
 #include "state/key_tree.hpp"
-#include "state/readers.hpp"
 #include "state/revoked.hpp"
 #include "state/sessions.hpp"
 

@@ -5,7 +5,7 @@
 
 #include "base/assert.hpp"
 #include "base/checksum.hpp"
-#include "protocol/log_change.hpp"
+#include "protocol/topic_name.hpp"
 
 namespace bellwether::state {
 namespace {

@@ -13,9 +13,9 @@
 #include "state/batch_numbers.hpp"
 #include "state/kafka_transactions.hpp"
 #include "state/keys.hpp"
-#include "state/logs.hpp"
 #include "state/members.hpp"
 #include "state/producers.hpp"
+#include "state/topics.hpp"
 
 namespace bellwether::state {
 

@@ -16,7 +16,7 @@ bellwether_layer(storage
     files/log_error.cpp files/posix_disk.cpp files/posix_folder.cpp files/private_directory.cpp files/scratch_directory.cpp
     files/side_file.cpp files/staged_file.cpp
     format/batch_encoder.cpp format/log_format.cpp format/segment_format.cpp
-    reading/archive_read.cpp reading/entry_reader.cpp reading/group_picker.cpp reading/part_finder.cpp reading/part_reader.cpp
+    reading/archive_read.cpp reading/entry_reader.cpp reading/batch_picker.cpp reading/partition_finder.cpp reading/partition_reader.cpp
     reading/reader_pool.cpp reading/record_reader.cpp reading/segment_files.cpp reading/segment_indexes.cpp
     reading/segment_repairs.cpp
     recovery/doubt.cpp recovery/forced_reset.cpp recovery/inspection.cpp recovery/log_end.cpp recovery/log_opening.cpp

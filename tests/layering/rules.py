@@ -98,7 +98,7 @@ CODEC_PRIVATE = "protocol/json*"
 # A front end parses a client's JSON in one place, which bounds it first.
 # `ordered_json` only lays out the node's own answers.
 PARSES_JSON = re.compile(r"\b[Jj]son::(sax_)?parse\(|JsonToBinary|JsonStringToMessage")
-MAY_PARSE_JSON = {"src/api/http/log_bodies.cpp", "src/api/consul/json_fields.cpp", "src/api/etcd/json.cpp"}
+MAY_PARSE_JSON = {"src/api/http/topics/topic_bodies.cpp", "src/api/consul/json_fields.cpp", "src/api/etcd/json.cpp"}
 
 # What users compile includes the standard library and the public headers. An example may also serve HTTP.
 USERS_HAVE = {"include": re.compile(r"\w+|bellwether/\w+\.hpp"), "examples": re.compile(r"\w+|bellwether/\w+\.hpp|httplib\.h")}

@@ -5,7 +5,7 @@
 #include <asio/write.hpp>
 #include <utility>
 
-#include "protocol/log_change.hpp"
+#include "protocol/topic_change.hpp"
 #include "records/fields.hpp"
 #include "transport/coroutine.hpp"
 #include "transport/socket_options.hpp"

@@ -2,7 +2,7 @@
 # (generators/) and fixed situations (scenarios/). tests/simulation runs a short selection of the same.
 add_library(simulation STATIC
   checks/answer_checks.cpp checks/checkers.cpp checks/history.cpp checks/key_table.cpp checks/liveness.cpp checks/message_checks.cpp
-  checks/producer_table.cpp checks/session_checks.cpp checks/store_checks.cpp checks/store_model.cpp checks/reader_model.cpp
+  checks/producer_table.cpp checks/session_checks.cpp checks/store_checks.cpp checks/store_model.cpp checks/group_model.cpp
   generators/campaign.cpp generators/duel.cpp generators/files.cpp generators/graph.cpp generators/penta.cpp generators/quad.cpp
   generators/theatre.cpp generators/trio.cpp
   scenarios/clients.cpp scenarios/damage.cpp scenarios/disks.cpp scenarios/failover.cpp scenarios/hand_over.cpp scenarios/log.cpp scenarios/membership.cpp
@@ -10,10 +10,10 @@ add_library(simulation STATIC
   scenarios/partitions.cpp scenarios/questions.cpp scenarios/reads.cpp scenarios/recovery.cpp scenarios/room.cpp scenarios/rules.cpp scenarios/scenario.cpp
   scenarios/snapshots.cpp scenarios/stage.cpp scenarios/store.cpp
   world/byte_disk.cpp world/clients.cpp world/cluster.cpp world/cluster_disks.cpp world/cluster_snapshots.cpp world/cluster_links.cpp world/cluster_messages.cpp
-  world/disk.cpp world/fault_selection.cpp world/machine.cpp world/network.cpp world/number_range.cpp world/read_back.cpp world/reader_commands.cpp
+  world/disk.cpp world/fault_selection.cpp world/machine.cpp world/network.cpp world/number_range.cpp world/read_back.cpp world/group_commands.cpp
   world/recovery.cpp world/stable_comparison.cpp world/store_clients.cpp world/story.cpp
   scenarios/sessions.cpp scenarios/large_commands.cpp world/session_clients.cpp
-  checks/log_model.cpp scenarios/named_logs.cpp world/log_clients.cpp
+  checks/topic_model.cpp scenarios/topics.cpp world/topic_clients.cpp
   checks/archive_checks.cpp scenarios/retention.cpp world/archive_threads.cpp world/archives.cpp world/topic_load.cpp
   checks/transaction_checks.cpp world/transaction_clients.cpp
   generators/load.cpp scenarios/bad_days.cpp scenarios/load_stage.cpp world/bandwidth.cpp

@@ -2,8 +2,8 @@
 
 #include "api/consul/member_health.hpp"
 #include "api/dns/limits.hpp"
-#include "service/log_service.hpp"
 #include "service/store_service.hpp"
+#include "service/topic_service.hpp"
 
 namespace bellwether::dns {
 

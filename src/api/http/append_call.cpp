@@ -14,18 +14,18 @@
 #include "api/http/content_coding.hpp"
 #include "api/http/gzip.hpp"
 #include "api/http/limits.hpp"
-#include "api/http/log_bodies.hpp"
-#include "api/http/log_call.hpp"
 #include "api/http/message_query.hpp"
 #include "api/http/ndjson.hpp"
 #include "api/http/query_names.hpp"
 #include "api/http/record_lines.hpp"
+#include "api/http/topics/topic_bodies.hpp"
+#include "api/http/topics/topic_call.hpp"
 #include "protocol/entry_fields.hpp"
 #include "protocol/limits.hpp"
 #include "records/builder.hpp"
 #include "records/key_hash.hpp"
-#include "service/log_service.hpp"
 #include "service/rights.hpp"
+#include "service/topic_service.hpp"
 
 namespace bellwether::http {
 namespace {

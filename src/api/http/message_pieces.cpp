@@ -10,13 +10,13 @@
 #include "api/http/calls.hpp"
 #include "api/http/gzip.hpp"
 #include "api/http/limits.hpp"
-#include "api/http/log_bodies.hpp"
-#include "api/http/log_call.hpp"
 #include "api/http/message_query.hpp"
 #include "api/http/message_text.hpp"
+#include "api/http/topics/topic_bodies.hpp"
+#include "api/http/topics/topic_call.hpp"
 #include "base/step_name.hpp"
 #include "protocol/plain_json.hpp"
-#include "service/log_service.hpp"
+#include "service/topic_service.hpp"
 
 namespace bellwether::http {
 namespace {

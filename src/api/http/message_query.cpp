@@ -10,8 +10,8 @@
 #include <utility>
 #include <vector>
 
-#include "api/http/log_bodies.hpp"
 #include "api/http/query_names.hpp"
+#include "api/http/topics/group_bodies.hpp"
 #include "settings/place_in_log.hpp"
 
 namespace bellwether::http {

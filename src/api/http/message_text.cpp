@@ -9,8 +9,8 @@
 
 #include "api/http/limits.hpp"
 #include "protocol/json_writer.hpp"
-#include "protocol/log_message.hpp"
 #include "protocol/plain_json.hpp"
+#include "protocol/topic_message.hpp"
 
 namespace bellwether::http {
 namespace {

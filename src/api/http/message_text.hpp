@@ -9,8 +9,8 @@
 #include <vector>
 
 #include "protocol/field_names.hpp"
-#include "protocol/log_message.hpp"
 #include "protocol/packets.hpp"
+#include "protocol/topic_message.hpp"
 
 namespace bellwether::http {
 

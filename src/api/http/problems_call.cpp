@@ -1,8 +1,8 @@
 #include "api/http/problems_call.hpp"
 
 #include "api/http/calls.hpp"
-#include "api/http/log_call.hpp"
 #include "api/http/query_names.hpp"
+#include "api/http/topics/topic_call.hpp"
 #include "settings/amount.hpp"
 
 namespace bellwether::http {

@@ -9,8 +9,8 @@
 #include <vector>
 
 #include "api/http/calls.hpp"
-#include "api/http/log_call.hpp"
 #include "api/http/query_names.hpp"
+#include "api/http/topics/topic_call.hpp"
 #include "base/printable.hpp"
 #include "base/wall_clock.hpp"
 #include "protocol/json_writer.hpp"

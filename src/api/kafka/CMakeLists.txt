@@ -10,7 +10,7 @@ bellwether_layer(kafka
     groups/classic_group.cpp groups/coordinator.cpp groups/coordinator_runtime.cpp groups/group_admin.cpp groups/group_apis.cpp
     groups/group_metadata.cpp groups/member_ids.cpp groups/member_liveness.cpp groups/negative_offsets.cpp groups/offset_apis.cpp
     groups/partition_coverage.cpp
-    groups/assignors.cpp groups/consumer_describe.cpp groups/consumer_group.cpp groups/consumer_heartbeat.cpp
+    groups/assignors.cpp groups/consumer_describe.cpp groups/consumer_protocol_group.cpp groups/consumer_heartbeat.cpp
     groups/consumer_record.cpp groups/topic_regex.cpp groups/topic_table.cpp
   DEPENDS service base access protocol state records transport
   LIBRARIES bellwether_re2)

@@ -8,7 +8,7 @@
 #include <variant>
 
 #include "records/fields.hpp"
-#include "service/log_service.hpp"
+#include "service/topic_service.hpp"
 #include "transport/address.hpp"
 
 namespace bellwether::kafka {

@@ -11,8 +11,8 @@
 #include "api/kafka/request_context.hpp"
 #include "api/kafka/wire.hpp"
 #include "protocol/topic_ids.hpp"
-#include "service/part_reads.hpp"
-#include "state/logs.hpp"
+#include "service/topic_reads.hpp"
+#include "state/topics.hpp"
 
 namespace bellwether::kafka {
 

@@ -12,7 +12,7 @@
 #include "api/kafka/authorized_operations.hpp"
 #include "api/kafka/cluster_view.hpp"
 #include "api/kafka/handlers.hpp"
-#include "service/log_service.hpp"
+#include "service/topic_service.hpp"
 
 namespace bellwether::kafka {
 namespace {

@@ -12,7 +12,7 @@
 #include "api/kafka/handlers.hpp"
 #include "api/kafka/produce_messages.hpp"
 #include "api/kafka/transaction_apis.hpp"
-#include "service/log_service.hpp"
+#include "service/topic_service.hpp"
 
 namespace bellwether::kafka {
 namespace {

@@ -8,7 +8,7 @@
 
 #include "base/printable.hpp"
 #include "base/wall_clock.hpp"
-#include "service/log_service.hpp"
+#include "service/topic_service.hpp"
 #include "transport/discard.hpp"
 #include "transport/network.hpp"
 #include "transport/socket_options.hpp"

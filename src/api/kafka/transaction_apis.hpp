@@ -11,7 +11,7 @@
 #include <string_view>
 
 #include "api/kafka/request_context.hpp"
-#include "service/log_service.hpp"
+#include "service/topic_service.hpp"
 
 namespace bellwether::kafka {
 

@@ -9,8 +9,8 @@
 
 #include "api/consul/nodes.hpp"
 #include "api/problems/report.hpp"
-#include "service/log_service.hpp"
-#include "state/log_view.hpp"
+#include "service/topic_service.hpp"
+#include "state/topics_view.hpp"
 
 namespace bellwether::problems {
 

@@ -11,7 +11,7 @@
 
 #include "api/syslog/limits.hpp"
 #include "base/step_name.hpp"
-#include "service/log_service.hpp"
+#include "service/topic_service.hpp"
 #include "transport/socket_options.hpp"
 
 namespace bellwether::syslog {

@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "records/abort_filter.hpp"
-#include "storage/reading/group_picker.hpp"
+#include "storage/reading/batch_picker.hpp"
 
 namespace bellwether::node {
 

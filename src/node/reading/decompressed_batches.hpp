@@ -8,7 +8,7 @@
 #include <memory>
 #include <tuple>
 
-#include "protocol/stored_group.hpp"
+#include "protocol/stored_batch.hpp"
 #include "records/unpacked.hpp"
 #include "transport/limits.hpp"
 #include "transport/semaphore.hpp"

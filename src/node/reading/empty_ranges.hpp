@@ -9,7 +9,7 @@
 #include <functional>
 #include <memory>
 
-#include "service/log_service.hpp"
+#include "service/topic_service.hpp"
 
 namespace bellwether::node {
 

@@ -7,7 +7,7 @@
 #include <cstddef>
 #include <vector>
 
-#include "service/part_reads.hpp"
+#include "service/topic_reads.hpp"
 
 namespace bellwether::node {
 

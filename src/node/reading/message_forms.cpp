@@ -2,7 +2,7 @@
 
 #include "base/little_endian.hpp"
 #include "protocol/limits.hpp"
-#include "protocol/log_message.hpp"
+#include "protocol/topic_message.hpp"
 #include "records/values.hpp"
 
 namespace bellwether::node {

@@ -1,5 +1,5 @@
 // node/reading/partition_reads.hpp: a member's reads of partitions, from the entry cache and the disk.
-// service/log_service.hpp has the contract of each function.
+// service/topic_service.hpp has the contract of each function.
 // Threads: the I/O thread.
 #pragma once
 
@@ -14,10 +14,10 @@
 #include "node/engine/engine.hpp"
 #include "node/reading/abort_search.hpp"
 #include "node/reading/last_read.hpp"
-#include "node/reading/part_search.hpp"
-#include "node/reading/part_waiters.hpp"
+#include "node/reading/partition_search.hpp"
+#include "node/reading/partition_waiters.hpp"
 #include "node/reading/read_budget.hpp"
-#include "service/log_service.hpp"
+#include "service/topic_service.hpp"
 #include "transport/limits.hpp"
 
 namespace bellwether::node {

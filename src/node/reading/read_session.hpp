@@ -20,11 +20,11 @@
 #include <string>
 #include <vector>
 
+#include "node/reading/batch_queue.hpp"
 #include "node/reading/decompressed_batches.hpp"
-#include "node/reading/group_queue.hpp"
 #include "node/reading/log_session.hpp"
-#include "service/log_service.hpp"
 #include "service/service.hpp"
+#include "service/topic_service.hpp"
 
 namespace bellwether::state {
 class ConsumerGroup;

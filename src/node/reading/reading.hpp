@@ -6,7 +6,7 @@
 #include <optional>
 
 #include "node/reading/tails.hpp"
-#include "service/log_service.hpp"
+#include "service/topic_service.hpp"
 
 namespace bellwether::node {
 

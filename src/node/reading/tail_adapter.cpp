@@ -8,8 +8,8 @@
 #include "node/reading/log_session.hpp"
 #include "protocol/codec.hpp"
 #include "protocol/limits.hpp"
-#include "protocol/log_change.hpp"
-#include "protocol/log_message.hpp"
+#include "protocol/topic_message.hpp"
+#include "protocol/topic_name.hpp"
 
 namespace bellwether::node {
 namespace {

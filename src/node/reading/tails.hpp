@@ -17,8 +17,8 @@
 #include "node/reading/decompressed_batches.hpp"
 #include "node/reading/log_session.hpp"
 #include "node/reading/tail_reader.hpp"
-#include "service/log_service.hpp"
 #include "service/service.hpp"
+#include "service/topic_service.hpp"
 
 namespace bellwether::node {
 

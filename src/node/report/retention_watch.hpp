@@ -9,7 +9,7 @@
 #include <string>
 
 #include "node/report/ticker.hpp"
-#include "service/log_service.hpp"
+#include "service/topic_service.hpp"
 
 namespace bellwether::node {
 

@@ -6,7 +6,7 @@
 #include <optional>
 #include <vector>
 
-#include "protocol/stored_group.hpp"
+#include "protocol/stored_batch.hpp"
 #include "state/live_table.hpp"
 #include "storage/archive/sections.hpp"
 

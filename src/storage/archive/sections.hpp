@@ -12,7 +12,7 @@
 #include "base/result.hpp"
 #include "protocol/entry_fields.hpp"
 #include "replication/ballot_runs.hpp"
-#include "state/logs.hpp"
+#include "state/topics.hpp"
 #include "storage/files/disk.hpp"
 
 namespace bellwether::storage {

@@ -11,7 +11,7 @@
 
 #include "protocol/entry.hpp"
 #include "protocol/entry_fields.hpp"
-#include "protocol/stored_group.hpp"
+#include "protocol/stored_batch.hpp"
 
 namespace bellwether::storage {
 

@@ -12,7 +12,7 @@
 #include <vector>
 
 #include "storage/archive/archive.hpp"
-#include "storage/reading/group_picker.hpp"
+#include "storage/reading/batch_picker.hpp"
 
 namespace bellwether::storage {
 

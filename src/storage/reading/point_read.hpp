@@ -4,7 +4,7 @@
 
 #include <algorithm>
 
-#include "protocol/stored_group.hpp"
+#include "protocol/stored_batch.hpp"
 #include "storage/part_index.hpp"
 #include "storage/reading/record_reader.hpp"
 

@@ -11,7 +11,7 @@
 #include <memory>
 
 #include "storage/reading/entry_reader.hpp"
-#include "storage/reading/part_reader.hpp"
+#include "storage/reading/partition_reader.hpp"
 
 namespace bellwether::storage {
 

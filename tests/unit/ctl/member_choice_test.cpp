@@ -1,4 +1,4 @@
-#include "ctl/member_choice.hpp"
+#include "ctl/cluster/member_choice.hpp"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

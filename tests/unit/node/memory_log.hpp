@@ -11,7 +11,7 @@
 #include "state/state_encoding.hpp"
 #include "storage/archive/manifest.hpp"
 #include "storage/log_store.hpp"
-#include "storage/reading/group_picker.hpp"
+#include "storage/reading/batch_picker.hpp"
 
 namespace bellwether::node::test {
 

@@ -3,5 +3,5 @@ bellwether_test(protocol_test
   DEPENDS protocol)
 bellwether_test(codec_test
   SOURCES codec_append_test.cpp codec_hot_test.cpp codec_round_trip_test.cpp codec_strictness_test.cpp document_test.cpp
-          frame_test.cpp json_text_test.cpp json_writer_test.cpp log_message_test.cpp samples.cpp
+          frame_test.cpp json_text_test.cpp json_writer_test.cpp topic_message_test.cpp samples.cpp
   DEPENDS codec)

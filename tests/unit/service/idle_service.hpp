@@ -8,8 +8,8 @@
 #include <vector>
 
 #include "base/wall_clock.hpp"
-#include "service/log_service.hpp"
 #include "service/service.hpp"
+#include "service/topic_service.hpp"
 
 namespace bellwether::service {
 

@@ -14,7 +14,7 @@ bellwether_test(storage_test
     file_removal_test.cpp
     forced_reset_test.cpp
     full_disk_test.cpp
-    group_picker_test.cpp
+    batch_picker_test.cpp
     index_file_test.cpp
     inspection_test.cpp
     kept_writes_test.cpp
@@ -23,7 +23,7 @@ bellwether_test(storage_test
     log_store_test.cpp
     lost_truncation_test.cpp
     page_cache_test.cpp
-    part_reader_test.cpp
+    partition_reader_test.cpp
     posix_disk_test.cpp
     recovery_test.cpp
     repair_test.cpp

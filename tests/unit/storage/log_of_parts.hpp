@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "protocol/entry.hpp"
-#include "protocol/stored_group.hpp"
+#include "protocol/stored_batch.hpp"
 #include "replication/stable_state.hpp"
 #include "state/state_encoding.hpp"
 

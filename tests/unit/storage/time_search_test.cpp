@@ -11,7 +11,7 @@
 
 #include "samples.hpp"
 #include "storage/index_file.hpp"
-#include "storage/reading/group_picker.hpp"
+#include "storage/reading/batch_picker.hpp"
 
 namespace bellwether::storage::time_search_test {
 namespace {

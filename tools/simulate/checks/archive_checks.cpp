@@ -6,7 +6,7 @@
 #include <tuple>
 
 #include "checks/failing.hpp"
-#include "storage/reading/group_picker.hpp"
+#include "storage/reading/batch_picker.hpp"
 #include "world/byte_disk.hpp"
 
 namespace bellwether::simulation {

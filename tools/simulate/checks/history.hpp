@@ -13,10 +13,10 @@
 #include <vector>
 
 #include "checks/key_table.hpp"
-#include "checks/log_model.hpp"
 #include "checks/producer_table.hpp"
+#include "checks/topic_model.hpp"
 #include "protocol/entry.hpp"
-#include "protocol/stored_group.hpp"
+#include "protocol/stored_batch.hpp"
 #include "state/state_machine.hpp"
 
 namespace bellwether::simulation {

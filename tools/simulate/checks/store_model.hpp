@@ -9,7 +9,7 @@
 #include <string>
 #include <vector>
 
-#include "checks/reader_model.hpp"
+#include "checks/group_model.hpp"
 #include "protocol/command.hpp"
 #include "protocol/entry.hpp"
 #include "protocol/key_range.hpp"

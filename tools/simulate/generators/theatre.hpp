@@ -13,9 +13,9 @@
 #include "generators/generators.hpp"
 #include "world/clients.hpp"
 #include "world/cluster.hpp"
-#include "world/log_clients.hpp"
 #include "world/session_clients.hpp"
 #include "world/store_clients.hpp"
+#include "world/topic_clients.hpp"
 #include "world/transaction_clients.hpp"
 
 namespace bellwether::simulation {

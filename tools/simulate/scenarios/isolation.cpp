@@ -3,7 +3,7 @@
 
 #include "scenarios/load_stage.hpp"
 #include "world/byte_disk.hpp"
-#include "world/log_clients.hpp"
+#include "world/topic_clients.hpp"
 #include "world/topic_load.hpp"
 
 namespace bellwether::simulation {

@@ -4,7 +4,7 @@
 #include "checks/archive_checks.hpp"
 #include "scenarios/questions.hpp"
 #include "world/byte_disk.hpp"
-#include "world/log_clients.hpp"
+#include "world/topic_clients.hpp"
 #include "world/topic_load.hpp"
 
 namespace bellwether::simulation {

@@ -7,7 +7,7 @@
 
 #include "storage/checkpoint/checkpoint_backfill.hpp"
 #include "storage/cleaner/cleaner.hpp"
-#include "storage/reading/part_reader.hpp"
+#include "storage/reading/partition_reader.hpp"
 #include "world/job_queue.hpp"
 
 namespace bellwether::simulation {

@@ -8,7 +8,7 @@
 
 #include "client/verdict.hpp"
 #include "protocol/command.hpp"
-#include "world/reader_commands.hpp"
+#include "world/group_commands.hpp"
 
 namespace bellwether::simulation {
 

@@ -4,7 +4,7 @@
 
 #include <string>
 
-#include "world/log_clients.hpp"
+#include "world/topic_clients.hpp"
 
 namespace bellwether::simulation {
 

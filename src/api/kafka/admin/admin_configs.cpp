@@ -3,7 +3,7 @@
 
 #include "api/kafka/admin/config_entries.hpp"
 #include "api/kafka/handlers.hpp"
-#include "service/log_service.hpp"
+#include "service/topic_service.hpp"
 
 namespace bellwether::kafka {
 namespace {

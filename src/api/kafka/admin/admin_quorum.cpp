@@ -2,7 +2,7 @@
 #include "api/kafka/cluster_view.hpp"
 #include "api/kafka/handlers.hpp"
 #include "api/kafka/shared_messages.hpp"
-#include "service/log_service.hpp"
+#include "service/topic_service.hpp"
 
 namespace bellwether::kafka {
 namespace {

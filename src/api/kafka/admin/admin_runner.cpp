@@ -5,7 +5,7 @@
 #include "api/kafka/cluster_view.hpp"
 #include "base/step_name.hpp"
 #include "service/audit.hpp"
-#include "service/log_service.hpp"
+#include "service/topic_service.hpp"
 
 namespace bellwether::kafka {
 namespace {

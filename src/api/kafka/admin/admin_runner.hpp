@@ -16,8 +16,8 @@
 
 #include "api/kafka/api_table.hpp"
 #include "api/kafka/shared_messages.hpp"
-#include "protocol/log_change.hpp"
-#include "state/logs.hpp"
+#include "protocol/topic_change.hpp"
+#include "state/topics.hpp"
 
 namespace bellwether::kafka {
 

@@ -12,7 +12,7 @@
 
 #include "api/kafka/admin/admin_runner.hpp"
 #include "protocol/config_definitions.hpp"
-#include "service/log_service.hpp"
+#include "service/topic_service.hpp"
 
 namespace bellwether::kafka {
 

@@ -9,7 +9,7 @@
 #include <map>
 #include <memory>
 
-#include "service/log_service.hpp"
+#include "service/topic_service.hpp"
 
 namespace bellwether::kafka {
 

@@ -13,7 +13,7 @@
 #include <span>
 #include <vector>
 
-#include "service/part_reads.hpp"
+#include "service/topic_reads.hpp"
 
 namespace bellwether::kafka {
 

@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "api/kafka/fetch/fetch_fairness.hpp"
-#include "state/logs.hpp"
+#include "state/topics.hpp"
 
 namespace bellwether::kafka {
 

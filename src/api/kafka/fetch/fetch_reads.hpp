@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "api/kafka/fetch/fetch_fairness.hpp"
-#include "service/log_service.hpp"
+#include "service/topic_service.hpp"
 #include "transport/coroutine.hpp"
 #include "transport/semaphore.hpp"
 

@@ -13,7 +13,7 @@
 
 #include "api/kafka/fetch/fetch_messages.hpp"
 #include "base/cost.hpp"
-#include "protocol/stored_group.hpp"
+#include "protocol/stored_batch.hpp"
 
 namespace bellwether::kafka {
 

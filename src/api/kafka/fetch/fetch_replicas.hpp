@@ -7,7 +7,7 @@
 #include <string_view>
 #include <vector>
 
-#include "service/log_service.hpp"
+#include "service/topic_service.hpp"
 
 namespace bellwether::kafka {
 

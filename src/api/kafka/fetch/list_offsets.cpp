@@ -13,7 +13,7 @@
 #include "api/kafka/fetch/time_search.hpp"
 #include "api/kafka/handlers.hpp"
 #include "api/kafka/shared_messages.hpp"
-#include "service/log_service.hpp"
+#include "service/topic_service.hpp"
 
 namespace bellwether::kafka {
 namespace {

@@ -17,7 +17,7 @@
 #include <vector>
 
 #include "api/kafka/fetch/fetch_messages.hpp"
-#include "service/log_service.hpp"
+#include "service/topic_service.hpp"
 #include "transport/semaphore.hpp"
 
 namespace bellwether::kafka {

@@ -10,7 +10,7 @@
 #include "base/step_name.hpp"
 #include "records/batch.hpp"
 #include "records/unpacked.hpp"
-#include "service/log_service.hpp"
+#include "service/topic_service.hpp"
 
 namespace bellwether::kafka {
 namespace {

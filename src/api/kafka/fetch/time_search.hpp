@@ -12,7 +12,7 @@
 
 #include "api/kafka/fetch/time_index.hpp"
 #include "api/kafka/request_context.hpp"
-#include "service/part_reads.hpp"
+#include "service/topic_reads.hpp"
 
 namespace bellwether::kafka {
 

@@ -30,7 +30,7 @@
 #include "api/kafka/groups/member_liveness.hpp"
 #include "api/kafka/groups/partition_coverage.hpp"
 #include "base/bytes.hpp"
-#include "state/readers.hpp"
+#include "state/consumer_groups.hpp"
 
 namespace bellwether::kafka {
 

@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "api/kafka/wire.hpp"
-#include "state/readers.hpp"
+#include "state/consumer_groups.hpp"
 
 namespace bellwether::kafka {
 

@@ -11,7 +11,7 @@
 #include "api/kafka/groups/group_messages.hpp"
 #include "api/kafka/groups/partition_coverage.hpp"
 #include "api/kafka/groups/topic_table.hpp"
-#include "state/readers.hpp"
+#include "state/consumer_groups.hpp"
 
 namespace bellwether::kafka {
 

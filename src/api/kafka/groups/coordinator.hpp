@@ -19,9 +19,9 @@
 #include <utility>
 
 #include "api/kafka/groups/classic_group.hpp"
-#include "api/kafka/groups/consumer_group.hpp"
+#include "api/kafka/groups/consumer_protocol_group.hpp"
 #include "protocol/command.hpp"
-#include "state/readers.hpp"
+#include "state/consumer_groups.hpp"
 
 namespace bellwether::kafka {
 

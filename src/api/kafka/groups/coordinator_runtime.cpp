@@ -10,8 +10,8 @@
 #include "api/kafka/shared_messages.hpp"
 #include "base/printable.hpp"
 #include "base/random_name.hpp"
-#include "service/log_service.hpp"
 #include "service/store_service.hpp"
+#include "service/topic_service.hpp"
 
 namespace bellwether::kafka {
 namespace {

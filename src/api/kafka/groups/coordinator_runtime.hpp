@@ -16,7 +16,7 @@
 #include "base/step_name.hpp"
 #include "service/group_members.hpp"
 #include "service/service.hpp"
-#include "state/readers.hpp"
+#include "state/consumer_groups.hpp"
 
 namespace bellwether::kafka {
 

@@ -13,8 +13,8 @@
 #include "api/kafka/groups/group_apis.hpp"
 #include "api/kafka/shared_messages.hpp"
 #include "service/audit.hpp"
-#include "service/log_service.hpp"
 #include "service/store_service.hpp"
+#include "service/topic_service.hpp"
 
 namespace bellwether::kafka {
 namespace {

@@ -12,7 +12,7 @@
 #include "api/kafka/limits.hpp"
 #include "api/kafka/transaction_apis.hpp"
 #include "base/printable.hpp"
-#include "service/log_service.hpp"
+#include "service/topic_service.hpp"
 
 namespace bellwether::kafka {
 namespace {

@@ -15,9 +15,9 @@
 #include "api/kafka/cluster_view.hpp"
 #include "api/kafka/groups/coordinator_runtime.hpp"
 #include "api/kafka/shared_messages.hpp"
-#include "service/log_service.hpp"
-#include "state/logs.hpp"
-#include "state/readers.hpp"
+#include "service/topic_service.hpp"
+#include "state/consumer_groups.hpp"
+#include "state/topics.hpp"
 
 namespace bellwether::kafka {
 

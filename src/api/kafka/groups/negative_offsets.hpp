@@ -13,7 +13,7 @@
 #include <string>
 #include <string_view>
 
-#include "state/readers.hpp"
+#include "state/consumer_groups.hpp"
 
 namespace bellwether::kafka {
 

@@ -14,8 +14,8 @@
 #include "api/kafka/limits.hpp"
 #include "protocol/limits.hpp"
 #include "service/audit.hpp"
-#include "service/log_service.hpp"
 #include "service/store_service.hpp"
+#include "service/topic_service.hpp"
 
 namespace bellwether::kafka {
 namespace {

@@ -6,7 +6,7 @@
 #include <set>
 #include <tuple>
 
-#include "node/reading/log_retention.hpp"
+#include "node/reading/retention_runner.hpp"
 #include "partition_reads_fixture.hpp"
 
 namespace bellwether::node::member_parts_test {

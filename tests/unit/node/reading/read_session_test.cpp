@@ -13,7 +13,7 @@
 #include "../../records/make_batch.hpp"
 #include "../../service/fake_node.hpp"
 #include "protocol/entry_fields.hpp"
-#include "protocol/log_message.hpp"
+#include "protocol/topic_message.hpp"
 
 namespace bellwether::node::read_session_test {
 namespace {

@@ -15,11 +15,11 @@
 #include "../../service/idle_service.hpp"
 #include "../entries.hpp"
 #include "../memory_log.hpp"
-#include "node/member_logs.hpp"
+#include "node/member_topics.hpp"
 #include "node/reading/reading.hpp"
 #include "node/reading/tail_adapter.hpp"
 #include "protocol/codec.hpp"
-#include "protocol/log_message.hpp"
+#include "protocol/topic_message.hpp"
 #include "records/builder.hpp"
 
 namespace bellwether::node::tails_test {

@@ -1,0 +1,99 @@
+#include "api/http/topics/group_bodies.hpp"
+
+#include <nlohmann/json.hpp>
+
+#include "api/http/message_query.hpp"
+#include "api/http/query_names.hpp"
+#include "protocol/command.hpp"
+
+namespace bellwether::http {
+
+using Json = nlohmann::json;
+
+namespace {
+
+// Returns false if the value is none of those that `offset` takes.
+bool read_next(const Json& next, OffsetReset& reset) {
+  if (next.is_string()) {
+    reset.to = next == "earliest" || next == "start" ? OffsetReset::To::start : OffsetReset::To::end;
+    return reset.to == OffsetReset::To::start || next == "latest" || next == "end";
+  }
+  if (next.is_object() || next.empty()) return false;
+  // A single number is iterated as a list of one.
+  for (const Json& offset : next) {
+    if (!offset.is_number_unsigned()) return false;
+    reset.offsets.push_back(offset.get<Offset>());
+  }
+  return true;
+}
+
+// Returns false for any other field, and for a value that the field does not take.
+bool read_reset_field(std::string_view name, const Json& value, OffsetReset& reset) {
+  if (name == "shift") {
+    if (value.is_number_unsigned() ? !is_number_up_to(value, INT64_MAX) : !value.is_number_integer())
+      return false;
+    reset.to = OffsetReset::To::shift;
+    reset.shift = value.get<std::int64_t>();
+    return true;
+  }
+  if (!value.is_boolean() || (name != "back" && name != "dry_run" && name != "create")) return false;
+  (name == "back"      ? reset.may_rewind
+   : name == "dry_run" ? reset.is_dry_run
+                       : reset.may_create) = value.get<bool>();
+  return true;
+}
+
+}  // namespace
+
+tl::expected<std::string, Refusal> group_in_path(const Request& request) {
+  return reader_name_in(name_in_path(request, 2));
+}
+
+tl::expected<std::string, Refusal> reader_name_in(std::string_view encoded) {
+  std::string name = decoded(encoded);
+  if (!command::is_group_name(name))
+    return not_understood("that is not a valid group name",
+                          "the name of a group has 1 to 255 bytes, percent-encoded");
+  return name;
+}
+
+tl::expected<OffsetReset, Refusal> read_offset_reset(std::string_view body, std::uint64_t now_ms) {
+  constexpr std::string_view example =
+      R"(send {"offset":18}, {"partition":2,"offset":18}, {"offset":[18,5,0]}, {"offset":"earliest"}, {"offset":"latest"} or {"since":"2h"})";
+  const auto object = parse_object(body,
+                                   {{"offset", "next"},
+                                    {"since"},
+                                    {"partition", "part"},
+                                    {"topic_id", "log_id"},
+                                    {"back"},
+                                    {"shift"},
+                                    {"dry_run"},
+                                    {"create"}},
+                                   example);
+  if (!object) return tl::unexpected(object.error());
+  if (object->count("offset") + object->count("since") + object->count("shift") != 1)
+    return not_understood(R"(the body needs exactly one of "offset", "since" and "shift")", example);
+  OffsetReset reset;
+  reset.is_reset = object->contains("shift") || object->contains("dry_run") || object->contains("create");
+  for (const auto& [name, value] : object->get_ref<const Json::object_t&>()) {
+    if (name == "offset" && read_next(value, reset)) continue;
+    if (name == "since" && value.is_string()) {
+      const auto from = read_since(value.get_ref<const std::string&>(), now_ms);
+      if (!from)
+        return not_understood("\"since\" is not a time",
+                              "write 2026-12-18T10:00Z, or how long ago it was, 2h");
+      reset.to = OffsetReset::To::time;
+      reset.time_ms = from->value;
+    } else if (name == "partition" && is_number_up_to(value, UINT32_MAX)) {
+      reset.partition = value.get<std::uint32_t>();
+    } else if (name == "topic_id" && value.is_number_unsigned()) {
+      reset.topic_id = TopicId{value.get<std::uint64_t>()};
+    } else if (!read_reset_field(name, value, reset)) {
+      return not_understood('"' + name + "\" has an invalid value", example);
+    }
+  }
+  reset.may_rewind = reset.may_rewind || reset.shift < 0;
+  return reset;
+}
+
+}  // namespace bellwether::http

@@ -1,0 +1,33 @@
+// api/http/topics/group_bodies.hpp: parses the paths and bodies of requests about consumer groups, with the errors of topic_bodies.hpp.
+#pragma once
+
+#include <optional>
+#include <vector>
+
+#include "api/http/topics/topic_bodies.hpp"
+
+namespace bellwether::http {
+
+tl::expected<std::string, Refusal> group_in_path(const Request& request);
+tl::expected<std::string, Refusal> reader_name_in(std::string_view encoded);
+
+struct OffsetReset {
+  enum class To { offsets, start, end, time, shift };
+  To to = To::offsets;
+  // One for each part that is moved.
+  std::vector<Offset> offsets = {};
+  std::uint64_t time_ms = 0;
+  // The reader is moved in all parts unless this names one.
+  std::optional<std::uint32_t> partition = {};
+  std::optional<TopicId> topic_id = {};
+  bool may_rewind = false;
+  std::int64_t shift = 0;
+  bool is_dry_run = false;
+  bool may_create = true;
+  // The body has "shift", "dry_run" or "create", which no consumer sends with a commit.
+  bool is_reset = false;
+};
+// `now_ms` is what a time such as 2h counts from.
+tl::expected<OffsetReset, Refusal> read_offset_reset(std::string_view body, std::uint64_t now_ms);
+
+}  // namespace bellwether::http

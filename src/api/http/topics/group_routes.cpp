@@ -1,0 +1,361 @@
+#include "api/http/topics/group_routes.hpp"
+
+#include <algorithm>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "api/http/topics/group_bodies.hpp"
+#include "api/http/topics/groups_json.hpp"
+#include "api/http/topics/topic_call.hpp"
+#include "base/printable.hpp"
+#include "protocol/json_writer.hpp"
+#include "service/audit.hpp"
+#include "service/store_service.hpp"
+#include "settings/suggestion.hpp"
+
+namespace bellwether::http {
+namespace {
+
+using service::StoreService;
+
+Refusal no_such_group(std::string_view name) {
+  return refuse(404, ErrorCode::unknown_type, "there is no group " + printable(name),
+                "a group is created by its first commit; GET /v1/groups lists the groups");
+}
+
+// A read of the latest store confirms the topics, too.
+void with_groups(const TopicCall::Ptr& call, std::function<void(const state::ConsumerGroups&)> done) {
+  auto look = [](const state::Store& store) { return store.readers(); };
+  auto found = [call,
+                done = std::move(done)](const tl::expected<state::ConsumerGroups, ErrorAnswer>& groups) {
+    groups ? done(*groups) : call->refuse(groups.error());
+  };
+  const auto freshness =
+      call->is_local() ? StoreService::Freshness::present : StoreService::Freshness::latest;
+  call->service().store()->ask(freshness, call->grant(), access::Right::token, StoreService::glance, look,
+                               std::move(found));
+}
+
+// As with Kafka's DescribeGroups, a token sees the members only if it may read all topics of the group. An operator sees them, too.
+service::GroupMembers::Decode visible_members(const TopicCall& call, const state::ConsumerGroup* group) {
+  const auto topic_of = [&topics = call.topics()](PartitionId id) {
+    const state::Partition* partition = topics.find(id);
+    return partition == nullptr ? std::nullopt
+                                : std::optional<std::string_view>(topics.find(partition->topic_id)->name);
+  };
+  const auto may_see = [&] {
+    if (!service::refuse(call.grant(), access::Right::operate)) return true;
+    return !service::refuse(call.grant(), access::Right::read) &&
+           !service::refuse_partitions(call.grant(), service::partitions_read_by(group), topic_of);
+  };
+  const auto source = call.service().group_members();
+  if (source && group != nullptr && group->members() > 0 && may_see()) return source->members_of(*group);
+  return [] { return std::vector<service::GroupMember>(); };
+}
+
+// ---- showing
+
+// The places come first and the ends of the parts after them, so that no place lies beyond an end that is shown.
+void with_confirmed_groups(const TopicCall::Ptr& call,
+                           std::function<void(const state::ConsumerGroups&, GroupsJson)> done) {
+  with_groups(call, [call, done = std::move(done)](const state::ConsumerGroups& groups) {
+    done(groups,
+         GroupsJson(call->topics(), *call->service().logs(), call->grant(), vocabulary_of(call->request())));
+  });
+}
+
+void begin_to_list_groups(const TopicCall::Ptr& call) {
+  with_confirmed_groups(call, [call](const state::ConsumerGroups& groups, GroupsJson text) {
+    constexpr std::uint64_t bytes_of_a_line = 128;
+    const std::uint64_t lines = groups.size() + groups.offset_count();
+    const Cost cost{.records = lines + text.partitions(), .bytes = lines * bytes_of_a_line};
+    call->answer(cost, [groups, text = std::move(text)] { return text.of_all(groups); });
+  });
+}
+
+void begin_to_show_group(const TopicCall::Ptr& call) {
+  const auto name = group_in_path(call->request());
+  if (!name) return call->refuse(name.error());
+  with_confirmed_groups(call, [call, name = *name](const state::ConsumerGroups& groups, GroupsJson text) {
+    const state::ConsumerGroup* group = groups.find(name);
+    if (group == nullptr) return call->refuse(no_such_group(name));
+    const Cost cost{.records = group->offset_count() + group->members() + text.partitions(),
+                    .bytes = group->bytes()};
+    auto write = [group = *group, text = std::move(text), members = visible_members(*call, group)] {
+      return text.of_one(group, members());
+    };
+    call->service().workers().run(cost, std::move(write), [call, name](std::optional<std::string> json) {
+      json ? call->answer(*std::move(json)) : call->refuse(no_such_group(name));
+    });
+  });
+}
+
+// ---- changing
+
+struct Moving {
+  std::string group;
+  std::string topic;
+  OffsetReset move;
+  std::vector<command::CommittedOffset> offsets = {};
+  // This is the group before the move. It is not looked up for a commit that can only go forward.
+  std::shared_ptr<const state::ConsumerGroup> before = {};
+  std::vector<Offset> ends = {};
+
+  const state::CommittedOffset* previous(PartitionId partition) const {
+    return before ? before->find(partition) : nullptr;
+  }
+  bool is_commit() const { return !move.is_reset && move.to == OffsetReset::To::offsets; }
+  std::uint32_t partition_number(std::size_t place) const {
+    return move.partition.value_or(0) + static_cast<std::uint32_t>(place);
+  }
+};
+
+FailedOperation failure_of(const Outcome& failed) {
+  return failed.failures.empty() ? FailedOperation{} : failed.failures.front();
+}
+
+Refusal refusal_of(const FailedOperation& failure, std::string_view group) {
+  if (failure.why == FailedOperation::Why::group_absent) return no_such_group(group);
+  if (failure.why == FailedOperation::Why::groups_full) {
+    return refuse(507, ErrorCode::store_full,
+                  "groups with active consumers have reached the limit for groups",
+                  "stop the consumers of a group that is not needed, and remove it");
+  }
+  return refuse(409, ErrorCode::refused, "the group " + printable(group) + " has active consumers",
+                "stop them first");
+}
+
+void refuse_change(const TopicCall::Ptr& call, const FailedOperation& failure, const std::string& name) {
+  const Refusal refusal = refusal_of(failure, name);
+  if (failure.why != FailedOperation::Why::has_members) return call->refuse(refusal);
+  with_groups(call, [call, refusal, name](const state::ConsumerGroups& groups) {
+    if (const state::ConsumerGroup* group = groups.find(name);
+        group != nullptr && group->members() == 0 && group->staged_count() > 0) {
+      return call->refuse(refuse(409, ErrorCode::refused,
+                                 "an open transaction has offsets of the group " + printable(name),
+                                 "wait for its end, or abort it: bellwetherctl transactions"));
+    }
+    auto explain = [explained = refusal, members = visible_members(*call, groups.find(name))]() mutable {
+      explained.why.hint += describe_members(members());
+      return explained;
+    };
+    call->service().workers().put_aside(std::move(explain),
+                                        [call](const Refusal& why) { call->refuse(why); });
+  });
+}
+
+// Only the groups of the topic are suggested, because the token may not know of others.
+void refuse_unknown_group(const TopicCall::Ptr& call, const state::ConsumerGroups& groups,
+                          const Moving& moving) {
+  const state::Topic* topic = call->find_or_refuse(moving.topic);
+  if (topic == nullptr) return;
+  auto explain = [groups, typed = moving.group, partitions = topic->partitions] {
+    constexpr std::size_t compared_max = 1000;
+    std::vector<std::string> known;
+    groups.visit([&](const state::ConsumerGroup& group) {
+      const auto has_offset = [&group](PartitionId partition) { return group.find(partition) != nullptr; };
+      if (known.size() < compared_max && std::ranges::any_of(partitions, has_offset))
+        known.push_back(group.name());
+    });
+    Refusal refusal = no_such_group(typed);
+    if (const std::string meant = settings::nearest(typed, known); !meant.empty())
+      refusal.why.hint = "did you mean " + printable(meant) + "?";
+    return refusal;
+  };
+  call->service().workers().put_aside(std::move(explain), [call](const Refusal& why) { call->refuse(why); });
+}
+
+Refusal would_go_back(const FailedOperation& failure, const Moving& moving) {
+  return refuse(409, ErrorCode::refused,
+                "the group " + printable(moving.group) + " is at " + std::to_string(failure.modified) +
+                    " in partition " + std::to_string(moving.partition_number(failure.operation)) + " of " +
+                    moving.topic + " already, and stays there",
+                "to read messages again, add \"back\":true");
+}
+
+std::string json_of_move(const Moving& moving, const FieldNames& words) {
+  JsonWriter out;
+  out.open_object().text(words.group, moving.group).word(words.topic, moving.topic);
+  if (moving.move.is_reset) out.number("members", moving.before ? moving.before->members() : 0);
+  out.open_list(words.offsets);
+  for (std::size_t at = 0; at < moving.offsets.size(); ++at) {
+    out.open_object().number(words.partition, moving.partition_number(at));
+    out.number(words.offset, moving.offsets[at].offset);
+    if (moving.move.is_reset) {
+      const state::CommittedOffset* old = moving.previous(moving.offsets[at].partition);
+      out.raw("previous", old != nullptr ? std::to_string(old->next) : "null").number("end", moving.ends[at]);
+    }
+    out.close_object();
+  }
+  return out.close_list().close_object().take_line();
+}
+
+void preview(const TopicCall::Ptr& call, const Moving& moving) {
+  for (std::uint32_t at = 0; at < moving.offsets.size() && !moving.move.may_rewind; ++at) {
+    const state::CommittedOffset* old = moving.previous(moving.offsets[at].partition);
+    if (old != nullptr && moving.offsets[at].offset < old->next)
+      return call->refuse(would_go_back({.operation = at, .modified = old->next}, moving));
+  }
+  call->answer(json_of_move(moving, vocabulary_of(call->request())));
+}
+
+void commit_offsets(const TopicCall::Ptr& call, const Moving& moving) {
+  if (moving.move.is_dry_run) return preview(call, moving);
+  const command::CommitOffsets commit{moving.group, moving.offsets, moving.move.may_rewind};
+  const bool is_audited = !moving.is_commit() || service::rewinds(commit, moving.before.get());
+  const std::string what = is_audited ? service::describe(commit, moving.before.get(), call->topics()) : "";
+  auto ran = [call, moving, what](const tl::expected<Outcome, ErrorAnswer>& outcome) {
+    call->resume();
+    call->audit(service::audit_of(what, outcome));
+    if (!outcome) return call->refuse(outcome.error());
+    if (outcome->verdict == Outcome::Verdict::done)
+      return call->answer(json_of_move(moving, vocabulary_of(call->request())));
+    const FailedOperation failure = failure_of(*outcome);
+    const bool goes_back = failure.why == FailedOperation::Why::behind;
+    goes_back ? call->refuse(would_go_back(failure, moving)) : refuse_change(call, failure, moving.group);
+  };
+  call->service().store()->run(commit, call->grant(), std::move(ran), {.trace = call->request().trace});
+}
+
+void find_offsets_by_time(const TopicCall::Ptr& call, Moving moving) {
+  std::vector<service::TimeLookup> partitions;
+  for (const command::CommittedOffset& committed : moving.offsets)
+    partitions.push_back({committed.partition, moving.move.time_ms});
+  auto found = [call, moving = std::move(moving)](const auto& times) mutable {
+    call->resume();
+    if (!times) return call->refuse(times.error());
+    for (std::size_t at = 0; at < times->size(); ++at) {
+      if ((*times)[at].error != service::ReadError::none) {
+        return call->refuse(refuse(503, ErrorCode::retry, "this member cannot search the topic at the moment",
+                                   "try again, or ask another member"));
+      }
+      moving.offsets[at].offset = (*times)[at].offset;
+    }
+    commit_offsets(call, moving);
+  };
+  call->service().logs()->find_times(std::move(partitions), call->grant(), std::move(found));
+}
+
+std::optional<Refusal> refuse_move(const OffsetReset& reset, const state::Topic& topic) {
+  const std::size_t partitions = topic.partitions.size();
+  if (reset.topic_id.value_or(topic.id) != topic.id) {
+    return refuse(404, ErrorCode::no_log,
+                  "the topic " + topic.name + " was removed, and another one has its name now",
+                  "read the new one from its beginning: the offsets of the old one mean nothing there");
+  }
+  if (reset.partition && *reset.partition >= partitions) {
+    return refuse(404, ErrorCode::no_log,
+                  "the topic " + topic.name + " has no partition " + std::to_string(*reset.partition),
+                  "its partitions are 0 to " + std::to_string(partitions - 1));
+  }
+  if (reset.to == OffsetReset::To::offsets && reset.offsets.size() != (reset.partition ? 1 : partitions)) {
+    return refuse(
+        400, ErrorCode::bad_packet,
+        "\"offset\" is not one offset for each partition that is moved; " + topic.name + " has " +
+            std::to_string(partitions),
+        R"(name the partition, as in {"partition":0,"offset":18}, or send a list with an offset for each)");
+  }
+  return std::nullopt;
+}
+
+Offset shifted(Offset offset, std::int64_t shift, const service::PartitionBounds& bounds) {
+  const auto distance = static_cast<Offset>(shift);
+  const Offset moved = shift < 0 ? offset - std::min(offset, 0 - distance) : offset + distance;
+  return std::min(std::max(moved, bounds.first), bounds.end_offset);
+}
+
+void find_offsets(const TopicCall::Ptr& call, Moving moving) {
+  const state::Topic* topic = call->find_or_refuse(moving.topic);
+  if (topic == nullptr) return;
+  const OffsetReset& reset = moving.move;
+  if (const auto refusal = refuse_move(reset, *topic)) return call->refuse(*refusal);
+  for (std::size_t at = 0; at < (reset.partition ? 1 : topic->partitions.size()); ++at) {
+    const PartitionId partition = topic->partitions[moving.partition_number(at)];
+    const service::PartitionBounds bounds =
+        call->service().logs()->span(partition, call->grant()).value_or(service::PartitionBounds{});
+    const state::CommittedOffset* old = moving.previous(partition);
+    if (reset.to == OffsetReset::To::shift && old == nullptr) {
+      return call->refuse(refuse(409, ErrorCode::refused,
+                                 "the group " + printable(moving.group) +
+                                     " has no offset to shift in partition " +
+                                     std::to_string(moving.partition_number(at)) + " of " + moving.topic,
+                                 "name another partition, or set an offset"));
+    }
+    const Offset next = reset.to == OffsetReset::To::offsets ? reset.offsets[at]
+                        : reset.to == OffsetReset::To::shift ? shifted(old->next, reset.shift, bounds)
+                        : reset.to == OffsetReset::To::start ? bounds.first
+                                                             : bounds.last_stable_offset();
+    // Nobody has read so far, and the reader would leave out the messages that are still to come.
+    if (next > bounds.end_offset) {
+      return call->refuse(refuse(400, ErrorCode::bad_packet,
+                                 std::to_string(next) + " lies beyond the end of partition " +
+                                     std::to_string(moving.partition_number(at)) + " of " + moving.topic +
+                                     ", which is " + std::to_string(bounds.end_offset),
+                                 "\"offset\" is the offset of the last message that was handled, plus one"));
+    }
+    moving.offsets.push_back({partition, next});
+    moving.ends.push_back(bounds.end_offset);
+  }
+  reset.to == OffsetReset::To::time ? find_offsets_by_time(call, std::move(moving))
+                                    : commit_offsets(call, moving);
+}
+
+void begin_to_move_group(const TopicCall::Ptr& call) {
+  const auto reader = group_in_path(call->request());
+  if (!reader) return call->refuse(reader.error());
+  const auto topic = log_in_path(call->request());
+  if (!topic) return call->refuse(topic.error());
+  if (const auto why = service::refuse(call->grant(), service::OfTopic{access::Right::read, *topic}))
+    return call->refuse(*why);
+  const auto reset = read_offset_reset(call->request().body(), now_ms_at(call->service()));
+  if (!reset) return call->refuse(reset.error());
+  Moving moving{*reader, *topic, *reset};
+  if (moving.is_commit() && !reset->may_rewind)
+    return call->confirm([moving](const TopicCall::Ptr& same) { find_offsets(same, moving); });
+  with_groups(call, [call, moving](const state::ConsumerGroups& groups) mutable {
+    if (const state::ConsumerGroup* group = groups.find(moving.group))
+      moving.before = std::make_shared<const state::ConsumerGroup>(*group);
+    moving.before || moving.move.may_create ? find_offsets(call, moving)
+                                            : refuse_unknown_group(call, groups, moving);
+  });
+}
+
+void begin_to_remove_group(const TopicCall::Ptr& call) {
+  const auto name = group_in_path(call->request());
+  if (!name) return call->refuse(name.error());
+  // A command for readers raises the level of the cluster, which a reader that is not there is no reason for.
+  call->confirm([name = *name](const TopicCall::Ptr& same) {
+    if (!same->service().logs()->is_prepared()) return same->refuse(no_such_group(name));
+    auto ran = [same, name](const tl::expected<Outcome, ErrorAnswer>& outcome) {
+      same->resume();
+      same->audit(service::audit_of(service::describe(command::DeleteGroup{name}), outcome));
+      if (!outcome) return same->refuse(outcome.error());
+      if (outcome->verdict == Outcome::Verdict::done) return same->answer("{}\n");
+      refuse_change(same, failure_of(*outcome), name);
+    };
+    same->service().store()->run(command::DeleteGroup{name}, same->grant(), std::move(ran),
+                                 {.trace = same->request().trace});
+  });
+}
+
+}  // namespace
+
+asio::awaitable<Response> list_readers(Request request, Manner& /*manner*/, Exchange& exchange) {
+  return TopicCall::serve(std::move(request), exchange, begin_to_list_groups);
+}
+
+asio::awaitable<Response> show_reader(Request request, Manner& /*manner*/, Exchange& exchange) {
+  return TopicCall::serve(std::move(request), exchange, begin_to_show_group);
+}
+
+asio::awaitable<Response> move_reader(Request request, Manner& /*manner*/, Exchange& exchange) {
+  return TopicCall::serve(std::move(request), exchange, begin_to_move_group);
+}
+
+asio::awaitable<Response> remove_reader(Request request, Manner& /*manner*/, Exchange& exchange) {
+  return TopicCall::serve(std::move(request), exchange, begin_to_remove_group);
+}
+
+}  // namespace bellwether::http

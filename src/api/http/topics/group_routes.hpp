@@ -1,0 +1,19 @@
+// api/http/topics/group_routes.hpp: the calls that show, move and remove readers (docs/http.md; LG9, LG10).
+// Errors:  404 for a reader that is not there; 409 for a place that would go back, and for a reader that has members.
+// Threads: the I/O thread. A worker writes a long list.
+#pragma once
+
+#include <asio/awaitable.hpp>
+
+#include "api/http/exchange.hpp"
+#include "api/http/request.hpp"
+#include "api/http/response.hpp"
+
+namespace bellwether::http {
+
+asio::awaitable<Response> list_readers(Request request, Manner& manner, Exchange& exchange);
+asio::awaitable<Response> show_reader(Request request, Manner& manner, Exchange& exchange);
+asio::awaitable<Response> move_reader(Request request, Manner& manner, Exchange& exchange);
+asio::awaitable<Response> remove_reader(Request request, Manner& manner, Exchange& exchange);
+
+}  // namespace bellwether::http

@@ -1,0 +1,181 @@
+#include "api/http/topics/groups_json.hpp"
+
+#include <algorithm>
+#include <cstdint>
+#include <map>
+
+#include "base/printable.hpp"
+#include "protocol/json_writer.hpp"
+#include "protocol/plain_json.hpp"
+
+namespace bellwether::http {
+
+class GroupsJson::Writer {
+ public:
+  explicit Writer(const GroupsJson& text) : text_(text), words_(*text.words_), lags_(text.view_) {}
+
+  // Returns false, and writes nothing, if the reader is not shown. A listing passes no members, and gets no offsets.
+  bool add(const state::ConsumerGroup& group, const std::vector<service::GroupMember>* members) {
+    const auto& topics = text_.view_.topics();
+    auto lag_by_topic = lags_.of(group);
+    std::erase_if(lag_by_topic, [&topics](const auto& behind) { return !topics[behind.first].may_be_named; });
+    if (lag_by_topic.empty() && !text_.sees_all_) return false;
+    std::uint64_t behind_in_all = 0;
+    for (const auto& [topic, behind] : lag_by_topic) behind_in_all += behind;
+    out.open_object().text("name", group.name()).number("members", group.members());
+    if (members != nullptr && shows_consumers()) add_members(*members);
+    out.number(words_.lag, behind_in_all).open_list(words_.topics);
+    const auto lost_by_topic = lags_.lost_by(group);
+    for (const auto& [topic, behind] : lag_by_topic) {
+      out.open_object().word(words_.topic, topics[topic].name).number(words_.lag, behind);
+      if (lost_by_topic.contains(topic)) out.number("lost", lost_by_topic.at(topic));
+      if (members != nullptr) add_offsets(group, topics[topic]);
+      out.close_object();
+    }
+    out.close_list();
+    if (members != nullptr && shows_consumers()) add_uncommitted(group, lag_by_topic);
+    out.close_object();
+    return true;
+  }
+
+  JsonWriter out;
+
+ private:
+  // The responses at /v1/readers stay as they were.
+  bool shows_consumers() const { return &words_ == &standard_words; }
+
+  void add_identity(const service::GroupMember& member) {
+    out.text("id", member.id).text("client_id", member.client_id).text("host", member.host);
+  }
+
+  void add_members(const std::vector<service::GroupMember>& members) {
+    out.open_list("consumers");
+    for (const service::GroupMember& member : members) {
+      out.open_object();
+      add_identity(member);
+      if (member.instance_id) out.text("instance_id", *member.instance_id);
+      out.number("session_timeout_ms", member.session_timeout_ms);
+      out.raw("expires_in_ms", member.expires_in_ms ? std::to_string(*member.expires_in_ms) : "null");
+      out.open_list("assigned");
+      for (const auto& topic : member.assigned) add_assigned(member, topic);
+      out.close_list().close_object();
+    }
+    out.close_list();
+  }
+
+  // Clients write the assignments, which may therefore name any topic and partition.
+  void add_assigned(const service::GroupMember& member, const service::GroupMember::Topic& topic) {
+    const auto& topics = text_.view_.topics();
+    const auto log = std::ranges::lower_bound(topics, topic.name, {}, &state::TopicsView::Topic::name);
+    if (log == topics.end() || log->name != topic.name || !log->may_be_named) return;
+    out.open_object().word(words_.topic, topic.name).open_list(words_.partitions);
+    for (const std::int32_t partition : topic.partitions) {
+      const auto number = static_cast<std::size_t>(partition);
+      if (number >= log->partitions) continue;
+      out.item(number);
+      owners_[text_.view_.partitions_of(*log)[number].id] = &member;
+    }
+    out.close_list().close_object();
+  }
+
+  void add_owner(PartitionId partition) {
+    const auto owner = owners_.find(partition);
+    if (owner == owners_.end()) return void(out.raw("owner", "null"));
+    out.open_object("owner");
+    add_identity(*owner->second);
+    out.close_object();
+  }
+
+  // Lists the partitions without a committed offset that have an owner, or that count for the group's lag.
+  void add_uncommitted(const state::ConsumerGroup& group,
+                       const std::map<std::size_t, std::uint64_t>& lag_by_topic) {
+    bool is_open = false;
+    for (const state::TopicsView::Topic& topic : text_.view_.topics()) {
+      const auto partitions = text_.view_.partitions_of(topic);
+      for (std::size_t number = 0; number < partitions.size(); ++number) {
+        const state::TopicsView::Partition& partition = partitions[number];
+        const bool has_lag = lag_by_topic.contains(partition.topic) && partition.kept_from(0) > 0;
+        if ((!has_lag && !owners_.contains(partition.id)) || group.find(partition.id) != nullptr) continue;
+        if (!std::exchange(is_open, true)) out.open_list("uncommitted");
+        out.open_object()
+            .word("topic", topic.name)
+            .number("partition", number)
+            .number("end", partition.next)
+            .number("lag", partition.kept_from(0));
+        add_owner(partition.id);
+        out.close_object();
+      }
+    }
+    if (is_open) out.close_list();
+  }
+
+  void add_offsets(const state::ConsumerGroup& group, const state::TopicsView::Topic& topic) {
+    out.open_list(words_.offsets);
+    const auto partitions = text_.view_.partitions_of(topic);
+    for (std::size_t number = 0; number < partitions.size(); ++number) {
+      const state::CommittedOffset* committed = group.find(partitions[number].id);
+      if (committed == nullptr) continue;
+      out.open_object()
+          .number(words_.partition, number)
+          .number(words_.offset, committed->next)
+          .number("end", partitions[number].next);
+      out.number(words_.lag, partitions[number].kept_from(committed->next));
+      if (shows_consumers()) {
+        out.raw("committed",
+                committed->committed_ms > 0 ? '"' + rfc3339(committed->committed_ms) + '"' : "null");
+        add_owner(committed->part);
+      }
+      out.close_object();
+    }
+    out.close_list();
+  }
+
+  const GroupsJson& text_;
+  const FieldNames& words_;
+  const state::TopicsView::Lags lags_;
+  std::map<PartitionId, const service::GroupMember*> owners_;
+};
+
+GroupsJson::GroupsJson(const state::Topics& topics, const service::TopicService& partitions,
+                       const service::GrantPtr& grant, const FieldNames& words)
+    : view_(topics,
+            {.may_name = [&grant](std::string_view topic) { return service::may_use_log(grant, topic); },
+             .first_kept =
+                 [&partitions](PartitionId partition) {
+                   return partitions.span(partition, service::own_work)
+                       .value_or(service::PartitionBounds())
+                       .first;
+                 }}),
+      sees_all_(service::may_use_log(grant, {})),
+      words_(&words) {}
+
+std::string GroupsJson::of_all(const state::ConsumerGroups& groups) const {
+  Writer writer(*this);
+  writer.out.open_object().open_list(words_->groups);
+  groups.visit([&writer](const state::ConsumerGroup& group) { writer.add(group, nullptr); });
+  return writer.out.close_list().close_object().take_line();
+}
+
+std::optional<std::string> GroupsJson::of_one(const state::ConsumerGroup& group,
+                                              const std::vector<service::GroupMember>& members) const {
+  Writer writer(*this);
+  if (!writer.add(group, &members)) return std::nullopt;
+  return writer.out.take_line();
+}
+
+std::string describe_members(const std::vector<service::GroupMember>& members) {
+  constexpr std::size_t named_max = 3;
+  if (members.empty()) return {};
+  std::string text;
+  std::uint64_t left_ms = 0;
+  for (std::size_t at = 0; at < members.size(); ++at) {
+    const service::GroupMember& member = members[at];
+    if (at < named_max) text += (at == 0 ? ": " : ", ") + printable(member.client_id) + " at " + member.host;
+    left_ms = std::max(left_ms, member.expires_in_ms.value_or(member.session_timeout_ms));
+  }
+  if (members.size() > named_max) text += " and " + std::to_string(members.size() - named_max) + " more";
+  return text + "; if they were killed, they time out within " + std::to_string((left_ms + 999) / 1000) +
+         " s";
+}
+
+}  // namespace bellwether::http

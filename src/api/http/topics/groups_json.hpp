@@ -1,0 +1,43 @@
+// api/http/topics/groups_json.hpp: readers as JSON, with how far behind each of them is (LG9).
+// Threads: an object is made on the I/O thread, and then read on any one.
+#pragma once
+
+#include <cstddef>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "protocol/field_names.hpp"
+#include "service/group_members.hpp"
+#include "service/rights.hpp"
+#include "service/topic_service.hpp"
+#include "state/consumer_groups.hpp"
+#include "state/topics_view.hpp"
+
+namespace bellwether::http {
+
+class GroupsJson {
+ public:
+  // A reader is shown with its places in the logs that the grant may use, and not at all if it has none there. Only a grant for all
+  // logs sees readers without a place (LG8).
+  GroupsJson(const state::Topics& topics, const service::TopicService& partitions,
+             const service::GrantPtr& grant, const FieldNames& words);
+
+  std::size_t partitions() const { return view_.partition_count(); }
+  std::string of_all(const state::ConsumerGroups& groups) const;
+  // Returns nullopt if the reader is not shown.
+  std::optional<std::string> of_one(const state::ConsumerGroup& group,
+                                    const std::vector<service::GroupMember>& members = {}) const;
+
+ private:
+  class Writer;
+
+  state::TopicsView view_;
+  bool sees_all_ = false;
+  const FieldNames* words_;
+};
+
+// Names some of the members, and says when the last one times out if they have stopped.
+std::string describe_members(const std::vector<service::GroupMember>& members);
+
+}  // namespace bellwether::http

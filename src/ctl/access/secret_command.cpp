@@ -1,0 +1,166 @@
+// The secret file: makes it, puts a new secret in front of the old one, and drops the old one at the end (docs/internals/security.md, SC21).
+#include <fcntl.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <cstdio>
+#include <filesystem>
+#include <fstream>
+#include <iterator>
+#include <string>
+#include <string_view>
+#include <system_error>
+
+#include "access/secret.hpp"
+#include "ctl/cluster/member_status.hpp"
+#include "ctl/cluster/status_view.hpp"
+#include "ctl/commands.hpp"
+#include "ctl/confirmation.hpp"
+#include "ctl/output.hpp"
+#include "settings/credentials.hpp"
+#include "transport/credentials.hpp"
+
+namespace bellwether::ctl {
+namespace {
+
+std::error_code last_error() { return {errno, std::generic_category()}; }
+
+// A file of that name that is there stays as it is. With `like` the new one has that owner and mode.
+std::error_code write_new_file(const std::string& path, std::string_view text, const struct stat* like) {
+  const int file = ::open(path.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, S_IRUSR | S_IWUSR);
+  if (file < 0) return last_error();
+  const bool has_owner = like == nullptr || (::fchown(file, like->st_uid, like->st_gid) == 0 &&
+                                             ::fchmod(file, like->st_mode & ALLPERMS) == 0);
+  const bool is_written = has_owner &&
+                          ::write(file, text.data(), text.size()) == static_cast<ssize_t>(text.size()) &&
+                          ::fsync(file) == 0;
+  const std::error_code error = is_written ? std::error_code() : last_error();
+  ::close(file);
+  if (error) ::unlink(path.c_str());
+  return error;
+}
+
+// Whole or not at all, also if the machine fails meanwhile. The owner and the mode stay: root may run this, and a node could not
+// read the file otherwise. Returns what went wrong, or an empty text.
+std::string replace_file(const std::string& named, std::string_view text) {
+  std::error_code error;
+  const std::string path = std::filesystem::canonical(named, error);  // a link stays one
+  struct stat before {};
+  if (!error && ::stat(path.c_str(), &before) != 0) error = last_error();
+  if (error) return named + " cannot be replaced: " + error.message();
+  const std::string staged = path + ".new";
+  error = write_new_file(staged, text, &before);
+  if (error == std::errc::file_exists)
+    return staged + " is left over from an interrupted command: remove it, and run this again";
+  if (error) return staged + " cannot be written: " + error.message();
+  std::filesystem::rename(staged, path, error);
+  if (!error) return {};
+  ::unlink(staged.c_str());
+  return path + " cannot be replaced: " + error.message();
+}
+
+// ---- what stands in the file, which was read as a keyring before
+
+std::string text_of(const std::string& path) {
+  constexpr std::string_view byte_order_mark = "\xef\xbb\xbf";
+  std::ifstream file(path, std::ios::binary);
+  std::string text{std::istreambuf_iterator<char>(file), {}};
+  return text.starts_with(byte_order_mark) ? text.substr(byte_order_mark.size()) : text;
+}
+
+bool has_secret(std::string_view line) {
+  const auto begin = line.find_first_not_of(" \t");
+  return begin != line.npos && access::is_secret(line.substr(begin));
+}
+
+// With the comments, and of the secrets the first one.
+std::string with_newest_only(std::string_view text) {
+  std::string kept;
+  bool has_newest = false;
+  while (!text.empty()) {
+    const auto line = text.substr(0, std::min(text.find('\n'), text.size() - 1) + 1);
+    text.remove_prefix(line.size());
+    const bool is_former = has_secret(line) && has_newest;
+    has_newest = has_newest || has_secret(line);
+    if (!is_former) kept += line;
+  }
+  return kept;
+}
+
+// ---- the three ways
+
+int make(const std::string& path) {
+  const std::error_code error = write_new_file(path, line_of(access::new_secret()) + "\n", nullptr);
+  if (error == std::errc::file_exists)
+    return not_done(path +
+                    " already exists, and a cluster may use it: name another file, or remove it first. "
+                    "--next puts a new secret in front of the one that it has");
+  if (error) return not_done(path + " cannot be written: " + error.message());
+  return print(path + " holds a new secret. Copy it to each machine, and start each node with --secret " +
+               path + "\nTo encrypt a backup with it instead, give it as --bucket-key.\n");
+}
+
+int add_next(const std::string& path) {
+  const std::string error = replace_file(path, line_of(access::new_secret()) + "\n" + text_of(path));
+  if (!error.empty()) return not_done(error);
+  return print(path +
+               " begins with a new secret, and the old one works as well.\n"
+               "1. Copy the file to each machine, in any order: nodes read it within ten seconds.\n"
+               "2. Make new tokens, and a new ca.pem by bellwetherctl authority.\n"
+               "3. When bellwetherctl status, asked at each node, no longer lists any client of the old\n"
+               "   secret, run bellwetherctl secret " +
+               path + " --drop-old --clusterip HOST:PORT\n");
+}
+
+void log_in_with(const access::Keyring& keyring) {
+  transport::Credentials::use(transport::Credentials::of_program(keyring, "bellwetherctl"));
+}
+
+int drop_old(const Options& options, const access::Keyring& keyring) {
+  const std::string& path = options.secret_file;
+  if (keyring.all().size() == 1) return not_done(path + " has only one secret: there is none to drop");
+  const std::string text = with_newest_only(text_of(path));
+  const auto newest = access::Keyring::read(text);
+  if (!newest) return not_done(path + " was changed meanwhile");
+  log_in_with(keyring);
+  const auto status = status_of_any(options);
+  if (!status)
+    return not_done("nothing was changed, since no member was reached; name one by --clusterip HOST:PORT: " +
+                    status.error().what);
+  log_in_with(*newest);  // a member that lacks it refuses that
+  std::string advice;
+  for (const MemberStatus& member : status->members) {
+    const auto own = status_of(member.address, options.timeout);
+    if (!own)
+      return not_done(
+          "nothing was changed, since every member has to answer to the newest secret in " + path +
+          ". Start that node, or copy the file to its machine and wait ten seconds: " + own.error().what);
+    for (const std::string& each : own->changes) advice += member.address + ": " + each + "\n";
+  }
+  const std::string all_of_them = std::to_string(status->members.size());
+  const int shown =
+      print(show_members(status->members, stdout_has_colour()) + advice + "Each of these " + all_of_them +
+            " has the newest secret. A node that joined with the old one stays a member: remove any that is "
+            "not yours with bellwetherctl remove ID, and begin again with a new secret.\n");
+  if (shown != 0) return shown;
+  const std::string why = why_unconfirmed(options, all_of_them, "the number of members, if all are yours");
+  if (!why.empty()) return not_done(why);
+  if (const std::string error = replace_file(path, text); !error.empty()) return not_done(error);
+  return print(path +
+               " has only the newest secret now. Copy it to each machine: within ten seconds the node there "
+               "closes the connections that use the old one\n");
+}
+
+}  // namespace
+
+int run_secret(const Options& options) {
+  const std::string& path = options.secret_file;
+  if (!options.adds_next && !options.drops_old) return make(path);
+  const auto keyring = settings::read_keyring(path);
+  if (!keyring) return not_done(keyring.error().what);
+  return options.adds_next ? add_next(path) : drop_old(options, *keyring);
+}
+
+}  // namespace bellwether::ctl

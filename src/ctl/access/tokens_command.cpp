@@ -1,0 +1,106 @@
+// bellwetherctl tokens: who has logged in at a closed cluster of late, or what the token in a file may do (docs/security.md).
+#include <fstream>
+#include <map>
+#include <nlohmann/json.hpp>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "access/grant.hpp"
+#include "access/token.hpp"
+#include "base/wall_clock.hpp"
+#include "ctl/cluster/member_status.hpp"
+#include "ctl/commands.hpp"
+#include "ctl/http_calls.hpp"
+#include "ctl/table.hpp"
+
+namespace bellwether::ctl {
+namespace {
+
+// Of one name at all members.
+struct InUse {
+  std::set<std::string> last_days;
+  std::set<std::string> rights;
+  std::string members;
+};
+
+// A token may have no right, with an end or without one.
+std::string rights_in_words(const std::string& rights) {
+  if (rights.empty()) return "status and metrics only";
+  return rights.starts_with("until=") ? "status and metrics only, " + rights : rights;
+}
+
+// Several tokens may have one name. A member of an older release tells no rights.
+std::string rights_of_name(const InUse& in_use) {
+  std::string text;
+  for (const std::string& rights : in_use.rights)
+    text += (text.empty() ? "" : "; ") + rights_in_words(rights);
+  return text.empty() ? "unknown" : text;
+}
+
+int explain(const std::string& path) {
+  std::ifstream file(path);
+  std::string token;
+  file >> token;
+  const auto text = access::grant_in(token);
+  const auto grant = text ? access::Grant::read(*text) : tl::unexpected(text.error());
+  if (!grant) return not_done(path + " holds no valid token");
+  const std::string& rights = grant->rights();
+  return print("the token of " + grant->name() +
+               (grant->has_ended(wall_clock_ms()) ? ", which has expired" : "") + ": " +
+               (rights.empty() ? "status and metrics only" : rights) + "\n");
+}
+
+std::string joined(const std::set<std::string>& words) {
+  std::string text;
+  for (const std::string& word : words) text += (text.empty() ? "" : ", ") + word;
+  return text;
+}
+
+}  // namespace
+
+int run_tokens(const Options& options) {
+  if (!options.file.empty()) return explain(options.file);
+  const auto status = status_of_any(options);
+  if (!status) return not_done(status.error().what);
+  if (status->secrets.empty()) return not_done("this cluster is not secured, so it uses no tokens");
+  std::map<std::string, InUse> by_name;
+  std::string missed;
+  for (const MemberStatus& member : status->members) {
+    const auto answer = ask_http({member.address}, options.timeout, {.target = "/v1/tokens"});
+    if (answer && answer->status == 403)
+      return not_done(nlohmann::json::parse(answer->body).at("message").get<std::string>());
+    if (!answer || answer->status != 200) {
+      missed += (missed.empty() ? "" : ", ") + std::to_string(number(member.id)) + " at " + member.address;
+      continue;
+    }
+    const auto told = nlohmann::json::parse(answer->body);
+    for (const auto& token : told.at("tokens")) {
+      InUse& in_use = by_name[token.at("name").get<std::string>()];
+      const auto& last_day = token.at("last_day");
+      in_use.last_days.insert(token.value("revoked", false) ? "revoked"
+                              : last_day.is_null()          ? "no end"
+                                                            : last_day.get<std::string>());
+      if (token.contains("rights")) in_use.rights.insert(token.at("rights").get<std::string>());
+      const std::string id = std::to_string(number(member.id));
+      if (!in_use.members.ends_with(id)) in_use.members += (in_use.members.empty() ? "" : ", ") + id;
+    }
+  }
+  if (options.json) {
+    nlohmann::json list = nlohmann::json::array();
+    for (const auto& [name, in_use] : by_name)
+      list.push_back({{"name", name},
+                      {"last_days", in_use.last_days},
+                      {"members", in_use.members},
+                      {"rights", in_use.rights}});
+    return print(nlohmann::json{{"tokens", std::move(list)}}.dump() + "\n");
+  }
+  std::vector<TableRow> rows = {{"name", "last day, UTC", "seen within an hour by members", "rights"}};
+  for (const auto& [name, in_use] : by_name)
+    rows.push_back({name, joined(in_use.last_days), in_use.members, rights_of_name(in_use)});
+  std::string text = as_table(rows);
+  if (!missed.empty()) text += "\nnot asked, since they do not answer: " + missed + "\n";
+  return print(text);
+}
+
+}  // namespace bellwether::ctl

@@ -1,0 +1,76 @@
+#include "ctl/backup/backup_source.hpp"
+
+#include "bucket/retrieval.hpp"
+#include "bucket/s3_store.hpp"
+#include "ctl/commands.hpp"
+#include "ctl/progress_line.hpp"
+#include "protocol/plain_json.hpp"
+
+namespace bellwether::ctl {
+namespace {
+
+// A wrong URL fails the listing within seconds, but a download outlasts an outage of two minutes.
+constexpr int listing_attempts = 3;
+constexpr int download_attempts = 8;
+
+}  // namespace
+
+Result<backup::Reader> BackupSource::open(const std::filesystem::path& destination) {
+  if (bucket::is_url(options_.backup)) {
+    if (const auto downloaded = download(destination); !downloaded) return tl::unexpected(downloaded.error());
+  }
+  auto reader = backup::Reader::open(directory_);
+  if (!reader) return reader;
+  return check_end(*reader).map([&] { return *std::move(reader); });
+}
+
+Result<void> BackupSource::download(const std::filesystem::path& destination) {
+  if (auto unused = backup::check_unused(destination); !unused) return unused;
+  const auto scratch = scratch_.create("bellwetherctl");
+  if (!scratch) return tl::unexpected(scratch.error());
+  const auto bucket =
+      bucket::read_settings(options_.backup, options_.bucket_files, settings::environment_of_process());
+  if (!bucket) return tl::unexpected(bucket.error());
+  const auto retrieved = [&] {
+    ProgressLine line("downloading the backup");
+    int attempts = listing_attempts;
+    return bucket::retrieve(
+        {.settings = *bucket,
+         .open_store = [&] { return bucket::open_s3(*bucket, std::exchange(attempts, download_attempts)); },
+         .scratch = *scratch,
+         .destination = destination,
+         .limit = limit_,
+         .needs_revocations = !options_.directory.empty(),
+         .progress = [&line](double share) { line.show(share); }});
+  }();
+  if (!retrieved) return tl::unexpected(retrieved.error());
+  if (!retrieved->warning.empty()) warn(retrieved->warning);
+  directory_ = retrieved->directory;
+  folder_url_ = retrieved->folder_url;
+  limit_.revoked_later = retrieved->revoked_later;
+  return {};
+}
+
+Result<void> BackupSource::check_end(backup::Reader& reader) const {
+  const bool is_partial = [&] {
+    ProgressLine line("reading " + directory_);
+    return reader.keep_complete_part([&line](double share) { line.show(share); });
+  }();
+  const std::uint64_t end_ms = reader.contents().complete_to_ms;
+  if (!is_partial) {
+    if (end_ms > 0 && limit_.time_ms > end_ms)
+      warn("the backup ends at " + utc_time_in_words(end_ms) +
+           ", before --to-time, so later changes are missing");
+    return {};
+  }
+  const std::string what = directory_ +
+                           " is incomplete: its newest file is missing or too short, as in a copy that was "
+                           "made during a backup run";
+  if (!limit_.time_ms || *limit_.time_ms > end_ms)
+    return failure(std::errc::bad_message,
+                   what + ". Copy it again, or restore what it has with --to-time " + rfc3339(end_ms));
+  warn(what + (reader.contents().is_closed ? ". Names that were revoked after its end are valid again" : ""));
+  return {};
+}
+
+}  // namespace bellwether::ctl

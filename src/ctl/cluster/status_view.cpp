@@ -1,0 +1,229 @@
+#include "ctl/cluster/status_view.hpp"
+
+#include <algorithm>
+#include <array>
+#include <cstddef>
+#include <cstdint>
+#include <nlohmann/json.hpp>
+
+#include "access/grant.hpp"
+#include "base/printable.hpp"
+#include "base/size_text.hpp"
+#include "client/describe.hpp"
+#include "ctl/backup/backup_view.hpp"
+#include "ctl/output.hpp"
+#include "ctl/table.hpp"
+#include "settings/credentials.hpp"
+
+namespace bellwether::ctl {
+namespace {
+
+constexpr const char* green = "\x1b[32m";
+constexpr const char* red = "\x1b[31m";
+constexpr const char* plain = "\x1b[0m";
+constexpr std::uint64_t advice_after_ms = 10'000;  // longer than a restart takes
+
+std::string painted(const std::string& text, const char* paint, bool colour) {
+  return colour ? paint + text + plain : text;
+}
+
+const char* role_name(MemberRole role) {
+  constexpr std::array names = {"leader", "candidate", "follower", "learner"};
+  return names[static_cast<std::size_t>(role)];
+}
+
+// Where all members run on one machine, its name tells nothing.
+bool have_names_apart(const std::vector<MemberStatus>& members) {
+  return std::ranges::any_of(members,
+                             [&](const auto& member) { return member.name != members.front().name; });
+}
+
+TableRow row_of(const MemberStatus& member) {
+  const std::uint64_t silent_s = member.unreachable_ms / 1000;
+  std::string reachable = member.reachable ? "yes" : "no";
+  if (!member.reachable && silent_s > 0) reachable += ", for " + std::to_string(silent_s) + " s";
+  const char* const votes = member.vote ? "yes" : member.learner ? "never" : "not yet";
+  return {std::to_string(number(member.id)),
+          member.address,
+          votes,
+          member.leads ? "yes" : "",
+          reachable,
+          member.lag ? std::to_string(*member.lag) : "-",
+          !member.room       ? "full"
+          : member.reachable ? "ok"
+                             : "-"};
+}
+
+const char* paint_of(const MemberStatus& member) {
+  if (!member.reachable || !member.room) return red;
+  return member.leads ? green : "";
+}
+
+bool is_long_silent(const MemberStatus& member) {
+  return !member.reachable && member.unreachable_ms >= advice_after_ms;
+}
+
+bool has_lost_majority_for_long(const StatusAnswer& status) {
+  const auto votes = std::ranges::count_if(status.members, &MemberStatus::vote);
+  const auto silent = std::ranges::count_if(
+      status.members, [](const MemberStatus& member) { return member.vote && is_long_silent(member); });
+  return votes - silent < votes / 2 + 1;
+}
+
+// Where a removal is decided: at the leader, or at the one that was asked, if it leads without a majority.
+std::string where_to_remove(const StatusAnswer& status) {
+  if (status.leader) return status.leader->address;
+  const auto own = std::ranges::find(status.members, status.id, &MemberStatus::id);
+  return own == status.members.end() ? std::string() : own->address;
+}
+
+// Nobody removes a silent member by itself (--evict-after), as only a person knows whether it will come back. Who leads
+// and has lost its majority names no leader, and can be asked to remove one all the same.
+std::string advice(const StatusAnswer& status, const Viewer& viewer) {
+  const bool is_removable = status.leader || status.role == MemberRole::leader;
+  if (!is_removable && has_lost_majority_for_long(status)) {
+    return "\nstart the missing members again, with all flags that they had, such as --data-dir and "
+           "--secret; if a "
+           "majority is lost for good, the last resort is bellwetherctl recover, on one stopped node\n";
+  }
+  std::string text;
+  for (const MemberStatus& member : status.members) {
+    if (!is_long_silent(member) || !is_removable) continue;
+    const std::string id = std::to_string(number(member.id));
+    text += "\nmember " + id + " has not answered for " + std::to_string(member.unreachable_ms / 1000) +
+            " s; if it is gone for good: bellwetherctl remove " + id + " --clusterip " +
+            where_to_remove(status) + viewer.login + "\n";
+  }
+  return text;
+}
+
+std::string under_way(const StatusAnswer& status, const Viewer& viewer) {
+  std::string text;
+  for (const std::string& change : status.changes) {
+    const bool names_viewer = !viewer.name.empty() && change.find(viewer.name) != std::string::npos;
+    text +=
+        "\nwarning: " + change +
+        (names_viewer ? " (" + viewer.name + " is this command, which uses the secret in" + viewer.login + ")"
+                      : "") +
+        "\n";
+  }
+  return text;
+}
+
+std::string refused_clients(const StatusAnswer& status) {
+  std::string text =
+      status.refused.empty() ? "" : "\nclients that this member has refused within the last hour:\n";
+  for (const std::string& client : status.refused) text += "  " + printable(client) + "\n";
+  return text;
+}
+
+// These stand below the table, since scripts cut its columns by their places.
+std::string round_trips(const StatusAnswer& status) {
+  std::string text;
+  for (const MemberStatus& member : status.members) {
+    if (!member.round_trip_ms) continue;
+    text += (text.empty() ? "\nround trips: " : ", ") +
+            (*member.round_trip_ms == 0 ? "<1" : std::to_string(*member.round_trip_ms)) + " ms to member " +
+            std::to_string(number(member.id));
+  }
+  return text.empty() ? text : text + "\n";
+}
+
+std::string disk_lines(const StatusAnswer& status) {
+  std::string text;
+  if (const auto& disk = status.disk) {
+    text = "\ndisk of member " + std::to_string(number(status.id)) + ": " + size_in_words(disk->used_bytes) +
+           " used (" + size_in_words(disk->dead_bytes) + " dead), " + size_in_words(disk->free_bytes) +
+           " free, " + size_in_words(disk->free_for_messages_bytes) + " left for messages\n";
+    if (!disk->fastest_topic.empty())
+      text += "the topic " + printable(disk->fastest_topic) + " grows fastest, by " +
+              size_in_words(disk->fastest_bytes_per_second) + "/s\n";
+  }
+  return text;
+}
+
+std::string warning_lines(const StatusAnswer& status, const Viewer& viewer) {
+  std::string text;
+  for (const std::string& warning : status.warnings)
+    text += "\n" + painted("warning: " + printable(warning), red, viewer.has_colour) + "\n";
+  return text;
+}
+
+std::string readable(const StatusAnswer& status) {
+  if (status.next_offset == status.first_offset) return "the topic \"messages\" is empty here";
+  return "messages " + std::to_string(status.first_offset) + " to " + std::to_string(status.next_offset - 1) +
+         " are readable here in the topic \"messages\"";
+}
+
+}  // namespace
+
+Viewer viewer_of(const Options& options) {
+  const bool has_secret = options.login.starts_with(" --secret");
+  return {.has_colour = stdout_has_colour(),
+          .login = options.login,
+          .name = has_secret ? access::as_name(settings::user_and_host()) : std::string()};
+}
+
+std::string summarize_topics(std::string_view listing) {
+  constexpr std::size_t named_max = 3;
+  const auto json = nlohmann::json::parse(listing, nullptr, false);
+  if (!json.contains("topics")) return {};
+  std::vector<std::pair<std::uint64_t, std::string>> topics;
+  std::uint64_t total = 0;
+  for (const auto& topic : json.at("topics"))
+    total +=
+        topics.emplace_back(topic.at("messages").get<std::uint64_t>(), topic.at("name").get<std::string>())
+            .first;
+  if (std::ranges::all_of(topics, [](const auto& topic) { return topic.second == messages_log_name; }))
+    return {};
+  std::ranges::stable_sort(topics, std::greater(), [](const auto& topic) { return topic.first; });
+  std::string text = std::to_string(total) + (total == 1 ? " message in " : " messages in ") +
+                     std::to_string(topics.size()) + (topics.size() == 1 ? " topic" : " topics");
+  for (std::size_t at = 0; at < std::min(topics.size(), named_max); ++at)
+    text += (at == 0 ? " (" : ", ") + printable(topics[at].second) + ": " + std::to_string(topics[at].first);
+  return text + (topics.size() > named_max ? ", ...)" : ")");
+}
+
+std::string show_members_and_advice(const StatusAnswer& status, const Viewer& viewer) {
+  return show_members(status.members, viewer.has_colour) + advice(status, viewer);
+}
+
+std::string show_members(const std::vector<MemberStatus>& members, bool colour) {
+  std::vector<TableRow> rows = {{"id", "address", "votes", "leads", "reachable", "lag", "disk"}};
+  for (const MemberStatus& member : members) rows.push_back(row_of(member));
+  // Behind the others, since scripts cut these by their places.
+  if (have_names_apart(members)) {
+    rows.front().emplace_back("name");
+    for (std::size_t i = 0; i < members.size(); ++i) {
+      const std::string& name = members[i].name;
+      rows[i + 1].push_back(name.empty() ? "-" : printable(name));
+    }
+  }
+  const std::vector<std::string> lines = lines_of(rows);
+  std::string table = lines.front();
+  for (std::size_t i = 0; i < members.size(); ++i)
+    table += painted(lines[i + 1], paint_of(members[i]), colour);
+  return table;
+}
+
+std::string show_status(const StatusAnswer& status, const Viewer& viewer, const std::string& topics,
+                        const std::optional<std::string>& problems) {
+  std::string text = problems.value_or("");
+  if (!text.empty()) text += "\n";
+  text += "cluster " + status.cluster + ", as member " + std::to_string(number(status.id)) + " (" +
+          role_name(status.role) + ") sees it\n";
+  if (status.leader) {
+    text += "member " + std::to_string(number(status.leader->id)) + " leads, at " + status.leader->address +
+            ", since ballot round " + std::to_string(status.ballot.round) + "\n";
+  } else {
+    text += painted("there is no leader: " + client::describe_no_leader(status), red, viewer.has_colour) +
+            "\nwrites are refused until one is elected, so that none is lost\n";
+  }
+  text += (topics.empty() ? readable(status) : topics) + "; commit index " + std::to_string(status.decided) +
+          "\n\n";
+  return text + show_members(status.members, viewer.has_colour) + round_trips(status) + disk_lines(status) +
+         bucket_lines(status) + under_way(status, viewer) + refused_clients(status) +
+         (problems ? "" : warning_lines(status, viewer) + advice(status, viewer));
+}
+
+}  // namespace bellwether::ctl

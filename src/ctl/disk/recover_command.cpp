@@ -1,0 +1,128 @@
+#include <unistd.h>
+
+#include <cstdint>
+#include <filesystem>
+#include <string>
+
+#include "base/random_name.hpp"
+#include "base/wall_clock.hpp"
+#include "ctl/commands.hpp"
+#include "ctl/confirmation.hpp"
+#include "ctl/disk/ownership.hpp"
+#include "ctl/output.hpp"
+#include "storage/directory/data_directory.hpp"
+#include "storage/recovery/forced_reset.hpp"
+
+namespace bellwether::ctl {
+namespace {
+
+using storage::Survivor;
+
+constexpr std::size_t word_digits = 8;
+
+std::string word_of(const Survivor& survivor) { return survivor.identity.cluster.substr(0, word_digits); }
+
+std::string member_line(NodeId id, const state::Member& member, NodeId self) {
+  return "  node " + std::to_string(number(id)) + "  " + member.address +
+         (member.votes ? "  votes" : "  learner") + (id == self ? "  (this one)" : "") + "\n";
+}
+
+std::string messages_line(const Survivor& survivor) {
+  if (survivor.first_offset == survivor.next_offset) return "messages: none\n";
+  std::string text = "messages: " + std::to_string(survivor.first_offset) + " to " +
+                     std::to_string(survivor.next_offset - 1);
+  if (survivor.decided_offset < survivor.next_offset) {
+    text += "; of those from " + std::to_string(survivor.decided_offset) +
+            " on it does not know whether they were acknowledged: they stay";
+  }
+  return text + "\n";
+}
+
+std::string what_is_there(const Survivor& survivor, const std::filesystem::path& directory) {
+  const auto& end = survivor.end;
+  std::string text = directory.string() + " is the directory of node " +
+                     std::to_string(number(survivor.identity.id)) + " of cluster " +
+                     survivor.identity.cluster + "\n";
+  if (survivor.is_begun) {
+    return text + "a recovery of it was cut short: its log goes on as that of cluster " +
+           survivor.reset.cluster + " already. This finishes it\n";
+  }
+  text += "its log ends with entry " + std::to_string(end.index) + " of ballot round " +
+          std::to_string(end.ballot.round) + "; it knows entries up to " + std::to_string(survivor.decided) +
+          " as committed\n" + messages_line(survivor);
+  if (!survivor.damage.empty()) text += "damage: " + survivor.damage + "; what it took is lost as well\n";
+  if (survivor.is_cleaned_beyond_log) {
+    text +=
+        "warning: this node has freed disk space according to entries that its log lacks. Messages that the "
+        "cluster had deleted by then may be missing, and compacted topics may lack keys. Prefer another "
+        "survivor, or a backup\n";
+  }
+  text += "members, as its log has them:\n";
+  for (const auto& [id, member] : survivor.members.all())
+    text += member_line(id, member, survivor.identity.id);
+  return text;
+}
+
+constexpr const char* what_it_means =
+    "\n"
+    "This makes the node the only member of a new cluster that goes on with its log.\n"
+    "What may be missing: every message that was acknowledged and that this node does not hold is lost for "
+    "the\n"
+    "new cluster. Nobody can tell from this directory whether there is any, and how many.\n"
+    "Do it only if a majority of the voters above is lost for good, and on one node alone: of several "
+    "survivors\n"
+    "the one whose log ends with the greater round has the most, then the one with the greater entry\n"
+    "(this command, without --accept-loss, shows both). As long as a leader is there, no node has to be\n"
+    "recovered: bellwetherctl remove ID removes a dead member.\n"
+    "All other members are refused from then on, and say so; each can join again with --rejoin, which moves "
+    "its old\n"
+    "data aside, where bellwetherctl inspect still shows it.\n";
+
+std::string what_was_done(const Survivor& survivor) {
+  const std::string id = std::to_string(number(survivor.identity.id));
+  return "\nnode " + id + " is the only member of the new cluster " + survivor.reset.cluster +
+         " now. Start it as before; then the others with --rejoin --clusterip " + survivor.reset.address +
+         (survivor.identity.is_closed ? " --secret FILE" : "") + "\n";
+}
+
+int carry_out(storage::DataDirectory& directory, const Survivor& survivor) {
+  const auto done = storage::force_reset(directory, survivor, random_name(), wall_clock_ms());
+  if (!done) {
+    return not_done(
+        done.error().what +
+        "; the recovery may have begun: run the same command again, or, if the node still starts, "
+        "nothing has changed");
+  }
+  return print(what_was_done(survivor));
+}
+
+int recover(const Options& options, storage::DataDirectory& directory) {
+  const auto survivor = storage::examine_survivor(directory, random_name());
+  if (!survivor) return not_done(survivor.error().what + ". Nothing was changed");
+  if (write_to_stdout(what_is_there(*survivor, directory.path()) + what_it_means) == Written::failed)
+    return not_done("stdout cannot be written; nothing was changed");
+  if (!options.accept_loss) return not_done("nothing was changed: --accept-loss is needed to do it");
+  const std::string word = word_of(*survivor);
+  const std::string why = why_unconfirmed(options, word, "the beginning of the old cluster's name");
+  if (!why.empty()) return not_done(why);
+  return carry_out(directory, *survivor);
+}
+
+}  // namespace
+
+int run_recover(const Options& options) {
+  const std::filesystem::path path = options.directory;
+  std::error_code error;
+  if (!std::filesystem::is_directory(path / "log", error))
+    return not_done(path.string() + " is not a data directory of a node: it has no directory named log");
+  auto directory = storage::DataDirectory::open(path);
+  if (!directory) return not_done(directory.error().what);
+  const int status = recover(options, *directory);
+  // What root has written, now or in an attempt that was cut short, the node's own user could not open.
+  if (::geteuid() == 0 && !give_all_to_owner(directory->path().string()))
+    return not_done("what was written in " + path.string() +
+                    " belongs to root: give it to the node's user with chown -R");
+  return status;
+}
+
+}  // namespace bellwether::ctl

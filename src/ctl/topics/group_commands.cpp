@@ -1,0 +1,119 @@
+// bellwetherctl groups and group (docs/topics.md).
+#include <algorithm>
+#include <nlohmann/json.hpp>
+
+#include "base/printable.hpp"
+#include "client/offset_commits.hpp"
+#include "ctl/cluster/problems_view.hpp"
+#include "ctl/commands.hpp"
+#include "ctl/table.hpp"
+#include "ctl/terminal.hpp"
+#include "ctl/topics/group_view.hpp"
+#include "ctl/topics/topic_commands.hpp"
+
+namespace bellwether::ctl {
+namespace {
+
+using Json = nlohmann::json;
+
+std::string losses_of(const Json& group, const FieldNames& fields = older_words) {
+  std::string text;
+  for (const Json& topic : group.at(fields.topics)) {
+    if (topic.contains("lost"))
+      text += cell(group, "name") + " has lost " + cell(topic, "lost") + " of the messages of " +
+              cell(topic, fields.topic) + ", which were deleted unread\n";
+  }
+  return text;
+}
+
+std::string show_groups(const Json& answer, const Options& options) {
+  const FieldNames& words = options.words();
+  std::vector<TableRow> rows = {{words.group, "members", words.topic, words.lag}};
+  std::string losses;
+  for (const Json& group : answer.at("readers")) {
+    losses += losses_of(group);
+    if (group.at("logs").empty()) rows.push_back({cell(group, "name"), cell(group, "members"), "-", "-"});
+    for (const Json& topic : group.at("logs"))
+      rows.push_back(
+          {cell(group, "name"), cell(group, "members"), cell(topic, "log"), cell(topic, "behind")});
+  }
+  return rows.size() == 1 ? std::string("there are no ") + words.groups + "\n" : as_table(rows) + losses;
+}
+
+std::string consumers_table(const Json& group) {
+  std::vector<TableRow> rows = {{"client", "host", "times out", "owns"}};
+  for (const Json& consumer : group.value("consumers", Json::array())) {
+    std::string owned;
+    for (const Json& topic : consumer.at("assigned"))
+      owned += (owned.empty() ? "" : ", ") + cell(topic, "topic") + " " + cell(topic, "partitions");
+    // Only the leader knows when a consumer sent its last heartbeat.
+    const std::string expiry = number_at(consumer, "expires_in_ms")
+                                   ? "in " + duration_cell(consumer, "expires_in_ms")
+                                   : "within " + duration_cell(consumer, "session_timeout_ms");
+    rows.push_back(
+        {cell(consumer, "client_id"), cell(consumer, "host"), expiry, owned.empty() ? "-" : owned});
+  }
+  return rows.size() == 1 ? "" : "\n" + as_table(rows);
+}
+
+std::string show_group(const Json& group, const Options& options) {
+  const FieldNames& words = options.words();
+  std::vector<TableRow> rows = {{words.topic, words.partition, words.offset, "end", words.lag}};
+  if (!options.has_older_name) rows.back().insert(rows.back().end(), {"last commit", "client", "host"});
+  const FieldNames& fields = group.contains(older_words.topics) ? older_words : standard_words;
+  std::uint64_t lag = 0;
+  const auto add_row = [&](const std::string& topic, const Json& committed) {
+    lag += number_at(committed, fields.lag).value_or(0);
+    rows.push_back({topic, cell(committed, fields.partition), cell(committed, fields.offset),
+                    cell(committed, "end"), cell(committed, fields.lag)});
+    const Json owner = committed.value("owner", Json());
+    if (!options.has_older_name)
+      rows.back().insert(rows.back().end(),
+                         {cell(committed, "committed"), cell(owner, "client_id"), cell(owner, "host")});
+  };
+  GroupOffsets lagging;
+  for (const Json& subscribed : group.at(fields.topics)) {
+    for (const Json& committed : subscribed.at(fields.offsets)) {
+      add_row(cell(subscribed, fields.topic), committed);
+      // The offset may be that of the previous transaction's marker.
+      if (committed.at(fields.lag) != 0 && !options.has_older_name)
+        lagging[{cell(subscribed, fields.topic), committed.value(fields.partition, 0U)}] =
+            committed.at(fields.offset).get<Offset>() + 1;
+    }
+  }
+  for (const Json& committed : group.value("uncommitted", Json::array()))
+    add_row(cell(committed, "topic"), committed);
+  lag = std::max(lag, number_at(group, fields.lag).value_or(0));
+  return as_table({{words.group, "members", words.lag},
+                   {cell(group, "name"), cell(group, "members"), std::to_string(lag)}}) +
+         "\n" + as_table(rows) + losses_of(group, fields) + transactions_holding(lagging, options) +
+         consumers_table(group) + problems_of("group", options.log.reader, options);
+}
+
+}  // namespace
+
+int run_readers(const Options& options) {
+  return print_answer(options, {.target = "/v1/readers"}, show_groups);
+}
+
+int run_reader(const Options& options) {
+  const LogOptions& asked = options.log;
+  const std::string path = client::path_of_group(asked.reader);
+  if (asked.removes) {
+    return remove_if_meant(
+        options, path, std::string("the ") + options.words().group + " " + printable(asked.reader),
+        [](const Json& found) {
+          return "its offsets in " + std::to_string(found.at("logs").size()) + " of the topics";
+        });
+  }
+  if (asked.to || asked.shift) return run_group_reset(options);
+  if (!options.has_older_name && !options.json) {
+    // Only the newer path tells the consumers.
+    const auto group = ask_for_json(options, {.target = path_in(standard_words, path)});
+    if (group) return print(show_group(*group, options));
+    if (group.error().code != std::errc::not_supported) return not_done(group.error().what);
+  }
+  return print_answer(options, {.target = path}, show_group);
+}
+
+}  // namespace bellwether::ctl

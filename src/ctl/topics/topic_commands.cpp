@@ -1,0 +1,259 @@
+#include "ctl/topics/topic_commands.hpp"
+
+#include <algorithm>
+#include <chrono>
+#include <cstdio>
+#include <nlohmann/json.hpp>
+#include <string>
+#include <vector>
+
+#include "base/printable.hpp"
+#include "ctl/cluster/member_status.hpp"
+#include "ctl/cluster/problems_view.hpp"
+#include "ctl/commands.hpp"
+#include "ctl/confirmation.hpp"
+#include "ctl/http_calls.hpp"
+#include "ctl/progress_line.hpp"
+#include "ctl/table.hpp"
+#include "ctl/terminal.hpp"
+#include "protocol/plain_json.hpp"
+
+namespace bellwether::ctl {
+
+using Json = nlohmann::json;
+
+Result<Json> ask_for_json(const Options& options, const client::HttpCall& call) {
+  return ask_http(options.members, options.timeout, call, terms_about_logs())
+      .and_then(json_about_logs)
+      .map([](const std::string& text) { return Json::parse(text); });
+}
+
+std::string cell(const Json& object, const char* name) {
+  if (!object.contains(name) || object.at(name).is_null()) return "-";
+  const Json& value = object.at(name);
+  return value.is_string() ? printable(value.get<std::string>()) : value.dump();
+}
+
+int print_answer(const Options& options, client::HttpCall call, const FormatResponse& show) {
+  if (options.json) call.target = path_in(options.words(), call.target);
+  const auto answer = ask_for_json(options, call);
+  if (!answer) return not_done(answer.error().what);
+  return print(options.json ? answer->dump(-1, ' ', true) + "\n" : show(*answer, options));
+}
+
+int remove_if_meant(const Options& options, const std::string& path, const std::string& what,
+                    const DescribeLoss& loss) {
+  if (asks_first(options)) {
+    const auto found = ask_for_json(options, {.target = path});
+    if (!found) return not_done(found.error().what);
+    if (!is_meant(options, "Remove " + what + " with " + loss(*found) + "?")) return 1;
+  }
+  const auto answer = ask_for_json(options, {.method = "DELETE", .target = path});
+  if (!answer) return not_done(answer.error().what);
+  return print_done(options, what + " is removed");
+}
+
+std::optional<std::uint64_t> number_at(const Json& object, const char* name) {
+  const Json value = object.value(name, Json());
+  return value.is_null() ? std::nullopt : std::optional(value.get<std::uint64_t>());
+}
+
+std::string duration_cell(const Json& topic, const char* name) {
+  const auto ms = number_at(topic, name);
+  return ms ? duration_in_words(*ms) : "-";
+}
+
+namespace {
+
+std::string size_cell(const Json& topic, const char* name) {
+  const auto bytes = number_at(topic, name);
+  return bytes ? size_in_words(*bytes) : "-";
+}
+
+// Scripts that use the older names get the columns that they know.
+TableRow topic_heading(const Options& options) {
+  const FieldNames& words = options.words();
+  TableRow row = {words.topic, words.partitions, "messages", "bytes", "oldest", words.retention};
+  if (!options.has_older_name) row.insert(row.end(), {"max size", "cleanup", "size", "on disk"});
+  return row;
+}
+
+TableRow row_of_topic(const Json& topic, const Options& options) {
+  TableRow row = {cell(topic, "name"),       cell(topic, "parts"),  cell(topic, "messages"),
+                  size_cell(topic, "bytes"), cell(topic, "oldest"), duration_cell(topic, "retain_ms")};
+  if (!options.has_older_name)
+    row.insert(row.end(), {size_cell(topic, "retention_bytes"), printable(topic.value("cleanup", "delete")),
+                           size_cell(topic, "live_bytes"), size_cell(topic, "disk_bytes")});
+  return row;
+}
+
+std::string compaction_table(const Json& topic) {
+  if (topic.value("cleanup", "delete") == "delete") return {};
+  return as_table({{"keep tombstones", "compact after", "compact within"},
+                   {duration_cell(topic, "keep_tombstones_ms"), duration_cell(topic, "compact_after_ms"),
+                    duration_cell(topic, "compact_within_ms")}}) +
+         "\n";
+}
+
+// Returns the offset of the partition's first message that is younger. If that cannot be read, all count as older.
+Offset first_younger(const Options& options, const std::string& path, const Json& partition,
+                     std::uint64_t age_ms) {
+  const auto now_ms = static_cast<std::uint64_t>(std::chrono::system_clock::now().time_since_epoch() /
+                                                 std::chrono::milliseconds(1));
+  if (age_ms >= now_ms) return 0;
+  const auto found = ask_http(options.members, options.timeout,
+                              {.target = path + "/messages?limit=1&part=" + cell(partition, "part") +
+                                         "&since=" + rfc3339(now_ms - age_ms)})
+                         .and_then(json_about_logs);
+  const Json message = Json::parse(found.value_or(""), nullptr, false);
+  return (message.contains("offset") ? message.at("offset") : partition.at("next")).get<Offset>();
+}
+
+// Estimates how many messages the change deletes. For a size it assumes that all messages are equally large.
+std::uint64_t messages_lost_by(const Options& options, const std::string& path, const Json& stored,
+                               const Json& change) {
+  Json changed = stored;
+  changed.update(change);
+  const auto limit = [](const Json& topic, const char* name) {
+    return topic.value("cleanup", "delete") == "compact" ? UINT64_MAX
+                                                         : number_at(topic, name).value_or(UINT64_MAX);
+  };
+  const auto messages = stored.at("messages").get<std::uint64_t>();
+  if (messages == 0) return 0;
+  const auto message_bytes = std::max<std::uint64_t>(1, stored.at("bytes").get<std::uint64_t>() / messages);
+  std::uint64_t lost = 0;
+  for (const Json& partition : stored.at("offsets")) {
+    const auto first = partition.at("first").get<Offset>();
+    const auto next = partition.at("next").get<Offset>();
+    Offset kept = first;
+    if (const auto age_ms = limit(changed, "retain_ms"); age_ms < limit(stored, "retain_ms") && first < next)
+      kept = std::max(kept, first_younger(options, path, partition, age_ms));
+    if (const auto bytes = limit(changed, "retention_bytes"); bytes < limit(stored, "retention_bytes"))
+      kept = std::max(kept, next - std::min(next, bytes / message_bytes));
+    lost += kept - first;
+  }
+  return std::min(lost, messages);
+}
+
+bool is_change_meant(const Options& options, const std::string& path, const Result<Json>& topic,
+                     const Json& change) {
+  if (!asks_first(options)) return true;
+  if (!topic) {
+    // A refusal means that the topic is new, or that the change will be refused, too.
+    return topic.error().code == std::errc::operation_not_permitted ||
+           is_meant(options, "The topic's messages cannot be counted: " + topic.error().what + ". Go on?");
+  }
+  const bool begins_compaction =
+      topic->value("cleanup", "delete") == "delete" && change.value("cleanup", "delete") != "delete";
+  if (begins_compaction && topic->at("messages") != 0 &&
+      !is_meant(options, "Of the " + cell(*topic, "messages") + " messages of " + cell(*topic, "name") +
+                             ", compaction keeps only the last of each key. Go on?"))
+    return false;
+  const std::uint64_t lost = messages_lost_by(options, path, *topic, change);
+  return lost == 0 || is_meant(options, "This retention deletes about " + std::to_string(lost) + " of the " +
+                                            cell(*topic, "messages") + " messages of " +
+                                            cell(*topic, "name") + ". Go on?");
+}
+
+// Returns "billing 3, audit 0" for the first few readers of the log.
+std::string groups_of(const Json& topic, const Json& groups) {
+  constexpr std::size_t named_max = 5;
+  std::string text;
+  std::size_t count = 0;
+  for (const Json& group : groups) {
+    for (const Json& read : group.at("logs")) {
+      if (read.at("log") != topic.at("name") || ++count > named_max) continue;
+      text += (text.empty() ? "" : ", ") + cell(group, "name") + " " + cell(read, "behind");
+    }
+  }
+  if (count > named_max) text += " and " + std::to_string(count - named_max) + " more";
+  return count == 0 ? "-" : text;
+}
+
+std::string show_topics(const Json& answer, const Options& options) {
+  // A token that may only append sees the topics, and no groups.
+  const auto found = ask_for_json(options, {.target = "/v1/readers"});
+  if (!found)
+    std::fprintf(stderr, "bellwetherctl: %s are not shown: %s\n", options.words().groups,
+                 found.error().what.c_str());
+  const Json groups = found ? found->at("readers") : Json::array();
+  std::vector<TableRow> rows = {topic_heading(options)};
+  rows.back().emplace_back(options.has_older_name ? "readers behind" : "group lag");
+  for (const Json& topic : answer.at("logs")) {
+    rows.push_back(row_of_topic(topic, options));
+    rows.back().push_back(groups_of(topic, groups));
+  }
+  return as_table(rows);
+}
+
+std::string show_topic(const Json& topic, const Options& options) {
+  std::vector<TableRow> partitions = {{options.words().partition, "first", "next"}};
+  for (const Json& partition : topic.at("offsets"))
+    partitions.push_back({cell(partition, "part"), cell(partition, "first"), cell(partition, "next")});
+  return as_table({topic_heading(options), row_of_topic(topic, options)}) + "\n" + compaction_table(topic) +
+         as_table(partitions) + problems_of("topic", log_name_in(options), options);
+}
+
+int empty_topic(const Options& options) {
+  const std::string name = log_name_in(options);
+  const auto topic = ask_about_topic(options, name);
+  if (!topic) return not_done(topic.error().what);
+  if (!is_meant(options, "Delete all " + count_of_messages(topic->messages) + " of the topic " + name + "?"))
+    return 1;
+  const auto done = ask_for_json(options, {.method = "DELETE", .target = "/v1/topics/" + name + "/records"});
+  return done ? print_done(options, "the topic " + name + " is empty") : not_done(done.error().what);
+}
+
+// Explains why the topics' sizes add up to less than the data directory. Scripts hear of it only if it matters.
+void tell_disk_use(const Options& options) {
+  constexpr std::uint64_t notable_dead_bytes = 16 * limits::mib;
+  const auto status = status_of_any(options);
+  if (!status || !status->disk) return;
+  const DiskStatus& disk = *status->disk;
+  const bool is_notable = disk.dead_bytes >= notable_dead_bytes;
+  if (!is_notable && !Terminal::is_there()) return;
+  std::fprintf(stderr, "\ndisk: %s used (%s dead), %s free\n%s", size_in_words(disk.used_bytes).c_str(),
+               size_in_words(disk.dead_bytes).c_str(), size_in_words(disk.free_bytes).c_str(),
+               is_notable ? "Dead data is deleted or expired. It stays for backups within the nodes' "
+                            "--replay-bytes; bellwetherctl purge frees it now.\n"
+                          : "");
+}
+
+}  // namespace
+
+int run_logs(const Options& options) {
+  const int status = print_answer(options, {.target = "/v1/logs"}, show_topics);
+  if (status == 0 && !options.json && !options.has_older_name) tell_disk_use(options);
+  return status;
+}
+
+int run_log(const Options& options) {
+  const LogOptions& log = options.log;
+  const std::string path = "/v1/logs/" + log_name_in(options);
+  if (log.removes) {
+    return remove_if_meant(options, path,
+                           std::string("the ") + options.words().topic + " " + log_name_in(options),
+                           [](const Json& found) { return "its " + cell(found, "messages") + " messages"; });
+  }
+  if (log.empties) return empty_topic(options);
+  Json change = Json::object();
+  if (log.parts) change["parts"] = *log.parts;
+  if (log.retain) change["retain_ms"] = log.retain->count() == 0 ? Json() : Json(log.retain->count());
+  if (log.retain_bytes) change["retention_bytes"] = *log.retain_bytes == 0 ? Json() : Json(*log.retain_bytes);
+  if (!log.cleanup.empty()) change["cleanup"] = log.cleanup;
+  if (log.keep_tombstones) change["keep_tombstones_ms"] = log.keep_tombstones->count();
+  if (log.compact_after) change["compact_after_ms"] = log.compact_after->count();
+  if (log.compact_within) change["compact_within_ms"] = log.compact_within->count();
+  if (change.empty()) return print_answer(options, {.target = path}, show_topic);
+  const auto before = ask_for_json(options, {.target = path + "?brief"});
+  if (!is_change_meant(options, path, before, change)) return 1;
+  const bool is_new = !before && before.error().what.starts_with("there is no topic");
+  // A mistyped name creates a topic. The note goes to stderr, because scripts read the table.
+  return print_answer(options, {"PUT", path, change.dump()}, [&](const Json& topic, const Options&) {
+    if (!options.has_older_name)
+      warn((is_new ? "created the topic " : "changed the topic ") + log_name_in(options));
+    return show_topic(topic, options);
+  });
+}
+
+}  // namespace bellwether::ctl

@@ -1,0 +1,19 @@
+// ctl/topics/topic_options.hpp: the commands for logs and readers, and the flags by which other commands name a log.
+#pragma once
+
+#include <string>
+
+#include "ctl/options.hpp"
+#include "settings/command_line.hpp"
+
+namespace bellwether::ctl {
+
+settings::Flag log_flag(Options& options, std::string help);
+settings::Flag part_flag(Options& options, std::string help);
+settings::Reader into_reader(Options& options);
+
+settings::Command define_log(Options& options);
+settings::Command define_reader(Options& options);
+settings::Command define_transactions(Options& options);
+
+}  // namespace bellwether::ctl

@@ -1,0 +1,155 @@
+#include "node/report/topic_metrics.hpp"
+
+#include <algorithm>
+#include <optional>
+#include <tuple>
+#include <utility>
+
+#include "base/printable.hpp"
+#include "metrics/exposition.hpp"
+
+namespace bellwether::node {
+namespace {
+
+// Stands for the names that a token may not see. No log can be called so.
+constexpr std::string_view hidden_name = "(hidden)";
+
+// Backslashes are doubled first, so that two readers never get the same label.
+std::string label_of_group(std::string_view name) {
+  std::string doubled;
+  for (const char letter : name) doubled.append(letter == '\\' ? 2 : 1, letter);
+  return printable(doubled);
+}
+
+template <typename Item, typename IsBefore>
+void keep_first_series(std::vector<Item>& items, IsBefore is_before) {
+  const auto end = items.begin() + static_cast<std::ptrdiff_t>(std::min(items.size(), series_by_name_max));
+  std::partial_sort(items.begin(), end, items.end(), is_before);
+  items.erase(end, items.end());
+}
+
+}  // namespace
+
+TopicCensus::TopicCensus(const state::Topics& topics, state::ConsumerGroups groups, const View& view,
+                         std::vector<Stored> stored)
+    : view_(topics, view), groups_(std::move(groups)), stored_(std::move(stored)) {
+  stored_.resize(view_.topics().size());
+}
+
+// A series takes as long to write as ten records take to look at.
+Cost TopicCensus::cost() const {
+  constexpr std::uint64_t series_of_topic = 7, series_of_offset = 2, records_of_series = 10;
+  const std::uint64_t series =
+      series_of_topic * view_.topics().size() + series_of_offset * groups_.offset_count();
+  return {.records = view_.partition_count() + groups_.size() + records_of_series * series};
+}
+
+std::vector<const TopicCensus::Topic*> TopicCensus::busiest_topics() const {
+  std::vector<const Topic*> named;
+  for (const Topic& topic : view_.topics()) {
+    if (topic.may_be_named) named.push_back(&topic);
+  }
+  keep_first_series(named, [](const Topic* left, const Topic* right) {
+    return std::tie(right->messages, left->name) < std::tie(left->messages, right->name);
+  });
+  return named;
+}
+
+std::vector<TopicCensus::Lag> TopicCensus::greatest_lags(Measure measure) const {
+  const state::TopicsView::Lags lags_by_topic(view_);
+  const std::vector<Topic>& topics = view_.topics();
+  std::vector<Lag> lags;
+  // Alerts have to work for a token without rights, too. It gets the greatest of the lags whose names it may not see.
+  std::optional<Lag> hidden;
+  groups_.visit([&](const state::ConsumerGroup& group) {
+    for (const auto& [topic, behind] : (lags_by_topic.*measure)(group)) {
+      if (topics[topic].may_be_named) {
+        lags.push_back({group.name(), topics[topic].name, behind, group.members()});
+      } else if (!hidden || behind > hidden->messages) {
+        hidden = Lag{hidden_name, hidden_name, behind, group.members()};
+      }
+    }
+  });
+  if (hidden) lags.push_back(*hidden);
+  keep_first_series(lags, [](const Lag& left, const Lag& right) {
+    return std::tie(right.messages, left.group, left.topic) <
+           std::tie(left.messages, right.group, right.topic);
+  });
+  return lags;
+}
+
+void TopicCensus::add_stored(metrics::Exposition& exposition,
+                             const std::vector<const Topic*>& busiest) const {
+  const std::vector<Topic>& topics = view_.topics();
+  std::vector<metrics::Exposition::Sample> live, on_disk, held_back, cut;
+  for (const Topic* topic : busiest) {
+    const Stored& stored = stored_[static_cast<std::size_t>(topic - topics.data())];
+    live.push_back({{{"log", topic->name}}, static_cast<double>(stored.live_bytes)});
+    on_disk.push_back({{{"log", topic->name}}, static_cast<double>(stored.disk_bytes)});
+    held_back.push_back({{{"log", topic->name}}, static_cast<double>(topic->held_back)});
+  }
+  bool hides_one = false;
+  for (std::size_t at = 0; at < topics.size() && cut.size() < series_by_name_max; ++at) {
+    if (!stored_[at].is_cut_short || (!topics[at].may_be_named && std::exchange(hides_one, true))) continue;
+    cut.push_back({{{"log", topics[at].may_be_named ? topics[at].name : std::string(hidden_name)}}, 1});
+  }
+  std::vector<metrics::Exposition::Sample> fastest;
+  for (std::size_t at = 0; at < topics.size(); ++at) {
+    if (const std::uint64_t rate = stored_[at].growth_bytes_per_second)
+      fastest.push_back({{{"log", topics[at].may_be_named ? topics[at].name : std::string(hidden_name)}},
+                         static_cast<double>(rate)});
+  }
+  exposition.gauges("bellwether_log_fastest_bytes_per_second",
+                    "Rate of appends to the topic that grows fastest.", fastest);
+  exposition.gauges("bellwether_log_live_bytes", "Bytes that each topic retains on this member.", live);
+  exposition.gauges("bellwether_log_disk_bytes", "Live and dead bytes of each topic on this member.",
+                    on_disk);
+  exposition.gauges("bellwether_log_held_back_messages",
+                    "Messages of each topic that open transactions keep from committed reads.", held_back);
+  exposition.gauges("bellwether_log_retention_cut",
+                    "1 for each topic whose retention the nodes' flags have cut short.", cut);
+}
+
+std::string TopicCensus::text() const {
+  using Samples = std::vector<metrics::Exposition::Sample>;
+  const std::vector<const Topic*> busiest = busiest_topics();
+  const auto by_topic = [&](std::uint64_t Topic::*count) {
+    Samples samples;
+    for (const Topic* topic : busiest)
+      samples.push_back({{{"log", topic->name}}, static_cast<double>(topic->*count)});
+    return samples;
+  };
+  Samples behind;
+  Samples members;
+  for (const Lag& lag : greatest_lags(&state::TopicsView::Lags::of)) {
+    const metrics::Exposition::Labels labels = {{"reader", label_of_group(lag.group)},
+                                                {"log", std::string(lag.topic)}};
+    behind.push_back({labels, static_cast<double>(lag.messages)});
+    members.push_back({labels, static_cast<double>(lag.members)});
+  }
+  Samples lost;
+  for (const Lag& lag : greatest_lags(&state::TopicsView::Lags::lost_by))
+    lost.push_back({{{"reader", label_of_group(lag.group)}, {"log", std::string(lag.topic)}},
+                    static_cast<double>(lag.messages)});
+
+  metrics::Exposition exposition;
+  exposition.gauge("bellwether_logs", "Topics of the cluster, including the topic messages.",
+                   static_cast<double>(view_.topics().size()));
+  exposition.gauges("bellwether_log_parts", "Partitions of each topic.", by_topic(&Topic::partitions));
+  exposition.counters("bellwether_log_messages_total", "Messages appended to each topic since its creation.",
+                      by_topic(&Topic::messages));
+  exposition.counters("bellwether_log_message_bytes_total", "Bytes of these messages, as they are stored.",
+                      by_topic(&Topic::bytes));
+  exposition.gauges("bellwether_log_kept_messages", "Messages of each topic that this member still has.",
+                    by_topic(&Topic::kept_messages));
+  exposition.gauge("bellwether_readers", "Consumer groups of the cluster.",
+                   static_cast<double>(groups_.size()));
+  exposition.gauges("bellwether_reader_behind_messages", "The lag of a consumer group in a topic.", behind);
+  exposition.gauges("bellwether_reader_members", "Active Kafka consumers of each group.", members);
+  exposition.gauges("bellwether_reader_lost_messages", "Messages that were deleted before a group read them.",
+                    lost);
+  add_stored(exposition, busiest);
+  return exposition.text();
+}
+
+}  // namespace bellwether::node

@@ -1,0 +1,62 @@
+// node/report/topic_metrics.hpp: the metrics by log and by reader, never by part (docs/internals/logs.md, LG12).
+// Bounds:  `series_by_name_max` logs, and as many pairs of a reader and a log.
+// Threads: no state. A TopicCensus is a value, so its text may be made on any thread.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "base/cost.hpp"
+#include "metrics/exposition.hpp"
+#include "state/consumer_groups.hpp"
+#include "state/topics_view.hpp"
+
+namespace bellwether::node {
+
+// Each name is a series that Prometheus keeps, and a cluster may have 100,000 places.
+constexpr std::size_t series_by_name_max = 1'000;
+
+// What a member has of logs and readers at one moment.
+class TopicCensus {
+ public:
+  using View = state::TopicsView::Viewer;
+
+  struct Stored {
+    std::uint64_t live_bytes = 0;
+    std::uint64_t disk_bytes = 0;
+    bool is_cut_short = false;
+    // Only the topic that grows fastest has a rate.
+    std::uint64_t growth_bytes_per_second = 0;
+  };
+
+  // Looks once at each part, and at no reader. `stored` is in the order of the topics' names.
+  TopicCensus(const state::Topics& topics, state::ConsumerGroups groups, const View& view,
+              std::vector<Stored> stored = {});
+
+  Cost cost() const;
+  std::string text() const;
+
+ private:
+  using Topic = state::TopicsView::Topic;
+  struct Lag {
+    std::string_view group;
+    std::string_view topic;
+    std::uint64_t messages = 0;
+    std::uint32_t members = 0;
+  };
+
+  std::vector<const Topic*> busiest_topics() const;
+  using Measure = decltype(&state::TopicsView::Lags::of);
+  std::vector<Lag> greatest_lags(Measure measure) const;
+  void add_stored(metrics::Exposition& exposition, const std::vector<const Topic*>& busiest) const;
+
+  state::TopicsView view_;
+  state::ConsumerGroups groups_;
+  std::vector<Stored> stored_;
+};
+using LogCensus = TopicCensus;
+
+}  // namespace bellwether::node

@@ -1,0 +1,243 @@
+// state/consumer_groups.hpp: the readers of logs, the place of each in the parts that it reads, and what Kafka's groups have agreed on
+// (docs/internals/logs.md, LG9 to LG11). A change here has no revision and no history, and wakes no watch. So only a read of the
+// `latest` store is sure to show it.
+// Bounds:  GroupLimits. Beyond them readers without members are forgotten (LG17). No clock.
+// Threads: none, no lock. Copying costs nothing.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "protocol/command.hpp"
+#include "protocol/outcome.hpp"
+#include "protocol/topic_ids.hpp"
+#include "state/eviction.hpp"
+#include "state/tree.hpp"
+
+namespace bellwether {
+class FieldReader;
+class FieldWriter;
+}  // namespace bellwether
+
+namespace bellwether::state {
+
+// A command that races with the removal of a log may leave a place in a part that is gone. No other part gets that id, so
+// whoever shows places leaves out those whose part it does not find.
+struct CommittedOffset {
+  PartitionId part{};
+  Offset next = 0;
+  // The text that the reader has stored beside the offset, or null for an empty one.
+  std::shared_ptr<const std::string> shared_metadata;
+  // The time of the last commit is only for display. It is not encoded, so it is 0 after a checkpoint was loaded.
+  std::uint64_t committed_ms = 0;
+  // An offset that was sent later has a greater number. The number is 0 unless the group is ordered.
+  std::uint64_t order = 0;
+
+  std::string_view text() const {
+    return shared_metadata ? std::string_view(*shared_metadata) : std::string_view();
+  }
+};
+using Place = CommittedOffset;
+
+// What the last rebalance of a group has led to (KA7).
+struct GroupAssignment {
+  std::uint32_t generation = 0;
+  std::uint32_t members = 0;
+  // Kafka's protocol type, such as "consumer".
+  std::string protocol_type;
+  // Who the members are and what each of them reads. Only the coordinator understands these bytes.
+  std::string encoded_members;
+};
+
+class ConsumerGroup {
+ public:
+  explicit ConsumerGroup(std::string_view name) : name_(name) {}
+
+  const std::string& name() const { return name_; }
+  // Returns null if the reader never was a group of Kafka's.
+  const std::shared_ptr<const GroupAssignment>& assignment() const { return assignment_; }
+  std::uint32_t generation() const { return assignment_ ? assignment_->generation : 0; }
+  std::uint32_t members() const { return assignment_ ? assignment_->members : 0; }
+
+  // Returns null if the reader has no place in the part.
+  const CommittedOffset* find(PartitionId partition) const { return offsets_.find(partition); }
+  std::size_t offset_count() const { return offsets_.size(); }
+  // Returns how many offsets open transactions have staged, and for which partitions, ascending (TX7).
+  std::size_t staged_count() const { return staged_.size(); }
+  std::vector<PartitionId> staged_partitions() const;
+  // Returns what the name, the texts and the agreement count for the limit.
+  std::uint64_t bytes() const;
+  // Calls `visit` with each place, in the order of the parts' ids.
+  template <typename Visit>
+  void visit_places(const Visit& visit) const {
+    offsets_.visit(
+        {}, [](const auto&) { return true; },
+        [&](const CommittedOffset& committed) {
+          visit(committed);
+          return true;
+        });
+  }
+
+ private:
+  friend class ConsumerGroups;
+
+  struct Order {
+    using Item = CommittedOffset;
+    using Key = PartitionId;
+    struct Summary {
+      std::uint64_t metadata_bytes = 0;
+    };
+    static Key key_of(const Item& committed) { return committed.part; }
+    static Summary summary_of(const Item& committed) { return {committed.text().size()}; }
+    static Summary join(const Summary& left, const Summary& right) {
+      return {left.metadata_bytes + right.metadata_bytes};
+    }
+  };
+
+  struct StagedOrder : Order {
+    struct Item {
+      std::uint64_t producer = 0;
+      CommittedOffset committed;
+    };
+    using Key = std::pair<std::uint64_t, PartitionId>;
+    static Key key_of(const Item& staged) { return {staged.producer, staged.committed.part}; }
+    static Summary summary_of(const Item& staged) { return Order::summary_of(staged.committed); }
+  };
+
+  std::uint64_t next_order() const { return is_ordered_ ? changed_ + 1 : 0; }
+
+  std::string name_;
+  // A transaction has staged offsets since level 6, so all later offsets have their order (TX21).
+  bool is_ordered_ = false;
+  // The reader that was changed last has the greatest number.
+  std::uint64_t changed_ = 0;
+  // The epoch of the latest coordinator that has changed this reader.
+  std::uint32_t epoch_ = 0;
+  std::shared_ptr<const GroupAssignment> assignment_;
+  Tree<Order> offsets_;
+  Tree<StagedOrder> staged_;
+};
+using Reader = ConsumerGroup;
+
+struct GroupLimits {
+  std::uint64_t readers_max = 10'000;
+  std::uint64_t places_max = 100'000;
+  std::uint64_t bytes_max = 64 * 1024 * 1024;
+};
+using ReaderLimits = GroupLimits;
+
+class ConsumerGroups {
+ public:
+  // These functions return why the command has failed and changed nothing, or nullopt.
+  using Failure = std::optional<FailedOperation>;
+
+  ConsumerGroups() = default;
+  explicit ConsumerGroups(const GroupLimits& limits) : limits_(limits) {}
+
+  // Sets CommittedOffset::committed_ms for the commits that follow.
+  void set_time(std::uint64_t time_ms) { time_ms_ = time_ms; }
+  // From now on the largest application gives way, and not the longest unchanged group (LG17).
+  void evict_fairly() { evicts_fairly_ = true; }
+  const Evictions& evictions() const { return evictions_; }
+
+  Failure run(const command::CommitOffsets& command);
+  Failure run(const command::DeleteOffsets& command);
+  Failure run(const command::DeleteGroup& command);
+  Failure run(const command::StoreAssignment& command);
+  Failure run(const command::ForgetPartitions& command);
+  // Keeps the offsets beside the committed ones until the producer's transaction ends (TX7). Without a generation
+  // this works even if the group has members.
+  Failure stage(std::uint64_t producer, const command::CommitOffsets& command, bool is_ordered = false);
+  // Commits or drops all offsets that the producer has staged. They count for the limits already, so this cannot fail.
+  void settle(std::uint64_t producer, bool commits);
+  std::uint64_t staged_by(std::uint64_t producer) const;
+
+  // Returns null if there is no such reader. The pointer is good for as long as this copy does not change.
+  const ConsumerGroup* find(std::string_view name) const;
+  std::size_t size() const { return tree_.size(); }
+  std::uint64_t offset_count() const { return tree_.summary().offsets; }
+  std::uint64_t bytes() const { return tree_.summary().bytes; }
+  // Returns true if so much more would make no reader go.
+  bool has_room_for(std::uint64_t groups, std::uint64_t offsets, std::uint64_t bytes) const;
+
+  // Calls `visit` with each reader, in the order of their names.
+  template <typename Visit>
+  void visit(const Visit& visit) const {
+    tree_.visit(
+        {}, [](const auto&) { return true; },
+        [&](const GroupPtr& group) {
+          visit(*group);
+          return true;
+        });
+  }
+  // Calls `visit` with the readers that have members, from the name `first` on, until it returns false. Returns true if all
+  // were visited.
+  template <typename Visit>
+  bool visit_with_members(std::string_view first, const Visit& visit) const {
+    return tree_.visit(
+        {.first = &first, .end = nullptr}, [](const Order::Summary& summary) { return summary.has_members; },
+        [&](const GroupPtr& group) { return group->members() == 0 || visit(*group); });
+  }
+
+  // The readers stand at the very end of the encoded store, and take no byte if there are none (consumer_groups.cpp).
+  void encode(FieldWriter& out) const;
+  // Decodes into an empty one. Returns false unless the bytes are as encode() writes them.
+  bool decode(FieldReader& in);
+
+ private:
+  using GroupPtr = std::shared_ptr<const ConsumerGroup>;
+  struct Order {
+    using Item = GroupPtr;
+    using Key = std::string_view;
+    struct Summary {
+      std::uint64_t groups = 0;
+      std::uint64_t offsets = 0;
+      std::uint64_t bytes = 0;
+      std::uint64_t last_change = 0;
+      bool has_members = false;
+      // The reader without members and staged offsets that is forgotten first, or null.
+      const ConsumerGroup* first_to_evict = nullptr;
+    };
+    static Key key_of(const Item& group) { return group->name(); }
+    static Summary summary_of(const Item& group);
+    static Summary join(const Summary& left, const Summary& right);
+  };
+
+  // Says how many offsets a producer has staged in a group.
+  struct StagingOrder {
+    struct Item {
+      std::uint64_t producer = 0;
+      std::string group;
+      std::uint64_t offsets = 0;
+    };
+    using Key = std::pair<std::uint64_t, std::string_view>;
+    using Summary = std::uint64_t;
+    static Key key_of(const Item& staging) { return {staging.producer, staging.group}; }
+    static Summary summary_of(const Item& staging) { return staging.offsets; }
+    static Summary join(Summary left, Summary right) { return left + right; }
+  };
+
+  void count_staged(std::uint64_t producer, std::string_view group, std::uint64_t more);
+  bool decode_staged(FieldReader& in, ConsumerGroup& group);
+  ConsumerGroup copy_of(std::string_view name) const;
+  static Failure admit(ConsumerGroup& group, const command::GroupFence& fence);
+  Failure store(ConsumerGroup group);
+  const ConsumerGroup* next_to_evict(const ConsumerGroup& newcomer) const;
+  void store_shrunk(ConsumerGroup group);
+
+  std::uint64_t time_ms_ = 0;
+  bool evicts_fairly_ = false;
+  Evictions evictions_;
+  GroupLimits limits_;
+  Tree<Order> tree_;
+  Tree<StagingOrder> stagings_;
+};
+using Readers = ConsumerGroups;
+
+}  // namespace bellwether::state

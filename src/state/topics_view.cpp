@@ -1,0 +1,63 @@
+#include "state/topics_view.hpp"
+
+#include <algorithm>
+#include <utility>
+
+namespace bellwether::state {
+
+TopicsView::TopicsView(const Topics& topics, const Viewer& viewer) {
+  topics_.reserve(topics.all().size());
+  partitions_.reserve(topics.named_partitions() + 1);
+  for (const auto& [name, named] : topics.all()) {
+    Topic topic{.name = name,
+                .may_be_named = viewer.may_name(name),
+                .first_partition = partitions_.size(),
+                .partitions = named.partitions.size()};
+    for (const PartitionId id : named.partitions) {
+      const state::Partition& partition = *topics.find(id);
+      const Offset first = std::min(viewer.first_kept(id), partition.next);
+      partitions_.push_back({id, topics_.size(), first, partition.next, partition.gaps,
+                             partition.committed_end(), partition.deleted_end(first)});
+      topic.messages += partition.gaps.count(0, partition.next);
+      topic.kept_messages += partition.gaps.count(first, partition.next);
+      topic.bytes += partition.bytes;
+      topic.lag_max += partitions_.back().kept_from(first);
+      topic.held_back += partition.gaps.count(partition.last_stable_offset(), partition.next);
+    }
+    topics_.push_back(std::move(topic));
+  }
+}
+
+std::uint64_t TopicsView::Partition::kept_from(Offset committed) const {
+  return gaps.count(std::max(committed, first), committed_end);
+}
+
+TopicsView::Lags::Lags(const TopicsView& view) : view_(view) {
+  for (const Partition& partition : view.partitions_) by_id_.emplace(partition.id, &partition);
+}
+
+std::map<std::size_t, std::uint64_t> TopicsView::Lags::of(const ConsumerGroup& group) const {
+  std::map<std::size_t, std::uint64_t> by_topic;
+  group.visit_places([&](const CommittedOffset& committed) {
+    const auto found = by_id_.find(committed.part);
+    if (found == by_id_.end()) return;
+    const Partition& partition = *found->second;
+    const auto behind = by_topic.try_emplace(partition.topic, view_.topics_[partition.topic].lag_max).first;
+    behind->second -= partition.kept_from(partition.first) - partition.kept_from(committed.next);
+  });
+  return by_topic;
+}
+
+std::map<std::size_t, std::uint64_t> TopicsView::Lags::lost_by(const ConsumerGroup& group) const {
+  std::map<std::size_t, std::uint64_t> by_topic;
+  group.visit_places([&](const CommittedOffset& committed) {
+    const auto found = by_id_.find(committed.part);
+    if (found == by_id_.end()) return;
+    const Partition& partition = *found->second;
+    const std::uint64_t lost = partition.gaps.count(committed.next, partition.deleted_end);
+    if (lost > 0) by_topic[partition.topic] += lost;
+  });
+  return by_topic;
+}
+
+}  // namespace bellwether::state
