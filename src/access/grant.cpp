@@ -2,9 +2,10 @@
 
 #include <algorithm>
 #include <array>
-#include <charconv>
 #include <chrono>
 
+#include "base/ascii.hpp"
+#include "base/parse_integer.hpp"
 #include "base/printable.hpp"
 
 namespace bellwether::access {
@@ -31,32 +32,23 @@ constexpr std::array topic_rights = {Right::read, Right::append, Right::manage};
 constexpr std::string_view exact_ending = "-topic";
 
 bool is_letter_of_name(char c) {
-  return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '.' || c == '_' ||
-         c == '-' || c == '@';
+  return ascii::is_alphanumeric(c) || c == '.' || c == '_' || c == '-' || c == '@';
 }
 
 tl::unexpected<Error> bad_grant(std::string why) {
   return failure(std::errc::invalid_argument, std::move(why));
 }
 
-template <typename Number>
-bool read_digits(std::string_view text, Number& number) {
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
-  return error == std::errc() && end == text.data() + text.size() && text.front() != '-';
-}
-
 // The end of that day, UTC.
 std::optional<std::uint64_t> end_of_day(std::string_view text) {
-  int year = 0;
-  unsigned month = 0;
-  unsigned day = 0;
   if (text.size() != 10 || text[4] != '-' || text[7] != '-') return std::nullopt;
-  if (!read_digits(text.substr(0, 4), year) || !read_digits(text.substr(5, 2), month) ||
-      !read_digits(text.substr(8, 2), day))
-    return std::nullopt;
-  const std::chrono::year_month_day date{std::chrono::year(year), std::chrono::month(month),
-                                         std::chrono::day(day)};
-  if (!date.ok() || year < 1970) return std::nullopt;
+  const auto year = parse_integer<int>(text.substr(0, 4));
+  const auto month = parse_integer<unsigned>(text.substr(5, 2));
+  const auto day = parse_integer<unsigned>(text.substr(8, 2));
+  if (!year || !month || !day) return std::nullopt;
+  const std::chrono::year_month_day date{std::chrono::year(*year), std::chrono::month(*month),
+                                         std::chrono::day(*day)};
+  if (!date.ok() || *year < 1970) return std::nullopt;
   const auto next_day = std::chrono::sys_days(date) + std::chrono::days(1);
   return static_cast<std::uint64_t>(std::chrono::milliseconds(next_day.time_since_epoch()).count());
 }
@@ -70,13 +62,9 @@ std::optional<std::string> read_prefix(std::string_view text) {
       text.remove_prefix(1);
       continue;
     }
-    unsigned byte = 0;
-    const auto digits = text.substr(1, 2);
-    const auto [end, error] = std::from_chars(digits.data(), digits.data() + digits.size(), byte, 16);
-    const bool is_byte = text.front() == '%' && digits.size() == 2 && error == std::errc() &&
-                         end == digits.data() + digits.size();
-    if (!is_byte) return std::nullopt;
-    prefix += static_cast<char>(byte);
+    const auto byte = parse_integer<unsigned>(text.substr(1, 2), 16);
+    if (text.front() != '%' || text.size() < 3 || !byte) return std::nullopt;
+    prefix += static_cast<char>(*byte);
     text.remove_prefix(3);
   }
   return prefix;

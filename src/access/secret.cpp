@@ -9,6 +9,7 @@
 
 #include "access/base32.hpp"
 #include "access/openssl_types.hpp"
+#include "base/ascii.hpp"
 
 namespace bellwether::access {
 namespace {
@@ -30,13 +31,6 @@ Check check_of(std::span<const unsigned char> bytes) {
 
 tl::unexpected<Error> wrong_line(int number, const std::string& why) {
   return failure(std::errc::invalid_argument, "line " + std::to_string(number) + " " + why);
-}
-
-std::string_view without_blanks(std::string_view text) {
-  constexpr std::string_view blanks = " \t\r";
-  const auto begin = std::min(text.find_first_not_of(blanks), text.size());
-  text.remove_prefix(begin);
-  return text.substr(0, text.find_last_not_of(blanks) + 1);
 }
 
 Result<Secret> read_line(std::string_view line, int number) {
@@ -76,7 +70,7 @@ Result<std::vector<Secret>> read_secrets(std::string_view text) {
   std::vector<Secret> secrets;
   for (int number = 1; !text.empty(); ++number) {
     const auto end = std::min(text.find('\n'), text.size());
-    const auto line = without_blanks(text.substr(0, end));
+    const auto line = ascii::trim(text.substr(0, end), " \t\r");
     text.remove_prefix(std::min(end + 1, text.size()));
     if (line.empty() || line.front() == '#') continue;
     auto secret = read_line(line, number);

@@ -3,11 +3,11 @@
 #include <openssl/crypto.h>
 
 #include <algorithm>
-#include <charconv>
 #include <span>
 #include <vector>
 
 #include "access/base32.hpp"
+#include "base/parse_integer.hpp"
 
 namespace bellwether::access {
 namespace {
@@ -41,12 +41,8 @@ Result<TokenParts> parts_of(std::string_view token) {
 // web, web-2, web-3
 std::string name_after(const std::string& name) {
   const auto dash = name.rfind('-');
-  unsigned number = 0;
-  const char* const end = name.data() + name.size();
-  const auto read = dash == name.npos ? std::from_chars_result{end, std::errc::invalid_argument}
-                                      : std::from_chars(name.data() + dash + 1, end, number);
-  const bool is_numbered = read.ec == std::errc() && read.ptr == end && number > 1;
-  return is_numbered ? name.substr(0, dash + 1) + std::to_string(number + 1) : name + "-2";
+  const unsigned number = dash == name.npos ? 0 : parse_integer<unsigned>(name.substr(dash + 1)).value_or(0);
+  return number > 1 ? name.substr(0, dash + 1) + std::to_string(number + 1) : name + "-2";
 }
 
 std::span<const unsigned char> bytes_of(std::string_view text) {

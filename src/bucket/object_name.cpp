@@ -1,9 +1,9 @@
 #include "bucket/object_name.hpp"
 
 #include <algorithm>
-#include <charconv>
 
 #include "base/hex.hpp"
+#include "base/parse_integer.hpp"
 #include "storage/files/file_names.hpp"
 
 namespace bellwether::bucket {
@@ -23,15 +23,10 @@ std::string_view take_last_field(std::string_view& text, char separator) {
   return std::exchange(text, text.substr(0, at)).substr(at + 1);
 }
 
-std::uint64_t number_in(std::string_view text, int base = 10) {
-  std::uint64_t value = 0;
-  std::from_chars(text.data(), text.data() + text.size(), value, base);
-  return value;
-}
-
 ObjectId id_in(std::string_view text) {
   const std::size_t half = text.size() / 2;
-  return {number_in(text.substr(0, half), 16), number_in(text.substr(half), 16)};
+  return {leading_integer<std::uint64_t>(text.substr(0, half), 16),
+          leading_integer<std::uint64_t>(text.substr(half), 16)};
 }
 
 }  // namespace
@@ -51,10 +46,10 @@ std::optional<ObjectKey> parse_key(const std::string& text) {
   const auto* ending = std::ranges::find(ending_names, take_last_field(rest, '-'));
   if (ending == ending_names.end()) return std::nullopt;
   key.name.ending = static_cast<Ending>(ending - ending_names.begin());
-  key.name.time_ms = number_in(take_last_field(rest, '-'));
-  key.name.last = number_in(take_last_field(rest, '/'));
+  key.name.time_ms = leading_integer<std::uint64_t>(take_last_field(rest, '-'));
+  key.name.last = leading_integer<std::uint64_t>(take_last_field(rest, '/'));
   key.mark = take_last_field(rest, '-');
-  key.name.series = number_in(take_last_field(rest, '/'));
+  key.name.series = leading_integer<std::uint64_t>(take_last_field(rest, '/'));
   key.folder = std::string(rest) + "/";
   const bool has_mark = key.mark == "none" || key.mark == id_text(id_in(key.mark));
   if (!has_mark || rest.empty() || key.name.id == no_parent || key.text() != text) return std::nullopt;

@@ -1,10 +1,10 @@
 // A Client's calls for keys. Reads go to any member by HTTP, and writes to the leader as numbered commands.
 // Responses are parsed on the caller's thread, so that a long list delays no session renewal.
-#include <charconv>
 #include <nlohmann/json.hpp>
 #include <utility>
 
 #include "base/base64.hpp"
+#include "base/parse_integer.hpp"
 #include "base/printable.hpp"
 #include "client/command_sender.hpp"
 #include "library/client_state.hpp"
@@ -82,8 +82,7 @@ Expected<std::optional<KeyValue>> Client::try_get(std::string_view key, const Ke
   if (served->status == 404) return std::optional<KeyValue>();
   KeyValue found{.key = std::string(key), .value = std::move(served->body)};
   // The index of a single key is the revision of its last change.
-  const std::string index = client::index_of(*served);
-  std::from_chars(index.data(), index.data() + index.size(), found.revision);
+  found.revision = leading_integer<std::uint64_t>(client::index_of(*served));
   return std::optional(std::move(found));
 }
 

@@ -1,10 +1,10 @@
 #include "protocol/config_definitions.hpp"
 
 #include <algorithm>
-#include <cctype>
 #include <charconv>
 #include <limits>
 
+#include "base/ascii.hpp"
 #include "protocol/topic_configs.hpp"
 
 namespace bellwether {
@@ -21,9 +21,7 @@ std::optional<Number> parse_whole(std::string_view text) {
 }
 
 bool is_boolean(std::string_view text) {
-  const auto lower = [](unsigned char letter) { return std::tolower(letter); };
-  return std::ranges::equal(text, std::string_view("true"), {}, lower) ||
-         std::ranges::equal(text, std::string_view("false"), {}, lower);
+  return ascii::equals_ignoring_case(text, "true") || ascii::equals_ignoring_case(text, "false");
 }
 
 }  // namespace
@@ -118,11 +116,7 @@ std::optional<std::string> ConfigDefinition::refuse(std::string_view value) cons
 
 std::optional<std::int64_t> parse_integer(std::string_view text) { return parse_whole<std::int64_t>(text); }
 
-std::string_view trim_blanks(std::string_view text) {
-  constexpr std::string_view blanks = " \t\r\n";
-  text.remove_prefix(std::min(text.size(), text.find_first_not_of(blanks)));
-  return text.substr(0, text.find_last_not_of(blanks) + 1);
-}
+std::string_view trim_blanks(std::string_view text) { return ascii::trim(text, " \t\r\n"); }
 
 std::vector<std::string_view> items_of(std::string_view list) {
   std::vector<std::string_view> items;

@@ -2,6 +2,7 @@
 
 #include <array>
 
+#include "base/ascii.hpp"
 #include "base/hex.hpp"
 
 namespace bellwether {
@@ -38,9 +39,7 @@ std::optional<SessionId> session_id_in(std::string_view text) {
       if (text[at] != '-') return std::nullopt;
       continue;
     }
-    const char letter =
-        text[at] >= 'A' && text[at] <= 'F' ? static_cast<char>(text[at] - 'A' + 'a') : text[at];
-    const auto value = hex_digits.find(letter);
+    const auto value = hex_digits.find(ascii::to_lower(text[at]));
     if (value == std::string_view::npos) return std::nullopt;
     std::uint64_t& half = seen++ < 16 ? id.high : id.low;
     half = half << 4 | value;

@@ -4,12 +4,13 @@
 #include <charconv>
 #include <string>
 
+#include "base/ascii.hpp"
 #include "settings/plain_text.hpp"
 
 namespace bellwether::settings {
 namespace {
 
-bool is_digit(char c) { return c >= '0' && c <= '9'; }
+using ascii::is_digit;
 
 tl::unexpected<Error> no_number(std::string_view text, const std::string& why) {
   return failure(std::errc::invalid_argument, in_quotes(text) + why);

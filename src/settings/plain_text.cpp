@@ -17,8 +17,6 @@ constexpr std::array blanks{" "sv, "\t"sv, "\r"sv, "\n"sv, "\u00a0"sv, "\u202f"s
 constexpr std::array quote_pairs{std::pair{"\""sv, "\""sv}, std::pair{"'"sv, "'"sv}, std::pair{"“"sv, "”"sv},
                                  std::pair{"„"sv, "“"sv}, std::pair{"‘"sv, "’"sv}};
 
-char lower(char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c; }
-
 }  // namespace
 
 std::string_view trimmed(std::string_view text) {
@@ -49,12 +47,6 @@ std::vector<std::string_view> parts_of_list(std::string_view text) {
     rest.remove_prefix(std::min(end + 1, rest.size()));
   }
   return parts;
-}
-
-std::string lower_case(std::string_view text) {
-  std::string lowered(text);
-  std::ranges::transform(lowered, lowered.begin(), lower);
-  return lowered;
 }
 
 std::string name_key(std::string_view name) {

@@ -6,6 +6,8 @@
 #include <string_view>
 #include <vector>
 
+#include "base/ascii.hpp"
+
 namespace bellwether::settings {
 
 // Without the blanks at its ends, also those that only web pages have.
@@ -17,7 +19,7 @@ std::string_view unquoted(std::string_view text);
 // A list is parted by commas, semicolons or blanks.
 std::vector<std::string_view> parts_of_list(std::string_view text);
 
-std::string lower_case(std::string_view text);  // ASCII letters only
+using ascii::lower_case;
 
 // Two names that a person may take for the same have the same key: --makeMasterOnError, make_master_on_error.
 std::string name_key(std::string_view name);

@@ -1,9 +1,9 @@
 #include "tracing/collector_response.hpp"
 
 #include <algorithm>
-#include <charconv>
 
 #include "base/json_bounds.hpp"
+#include "base/parse_integer.hpp"
 #include "base/printable.hpp"
 
 namespace bellwether::tracing {
@@ -11,13 +11,6 @@ namespace {
 
 constexpr std::size_t shown_status_bytes_max = 80;
 constexpr std::size_t shown_reason_bytes_max = 200;
-
-// Returns the number with which the text begins, or 0.
-std::uint64_t leading_number(std::string_view text) {
-  std::uint64_t number = 0;
-  std::from_chars(text.data(), text.data() + text.size(), number);
-  return number;
-}
 
 // Returns the text from the value of a field on, or an empty text. The body has two fields, and a name in quotes cannot occur within a
 // JSON string, so no parser is needed. Protobuf's JSON allows both spellings of a name.
@@ -35,7 +28,7 @@ Rejection rejection_in(std::string_view json) {
   std::string_view count = from_value_of(json, "rejectedSpans", "rejected_spans");
   // A 64-bit number may be written as a string.
   if (count.starts_with('"')) count.remove_prefix(1);
-  Rejection rejection{.spans = leading_number(count)};
+  Rejection rejection{.spans = leading_integer<std::uint64_t>(count)};
   const std::string_view reason = from_value_of(json, "errorMessage", "error_message");
   if (reason.starts_with('"'))
     rejection.reason =

@@ -1,7 +1,9 @@
 #include "transport/http_response.hpp"
 
 #include <algorithm>
-#include <charconv>
+
+#include "base/ascii.hpp"
+#include "base/parse_integer.hpp"
 
 namespace bellwether::transport {
 namespace {
@@ -9,30 +11,14 @@ namespace {
 constexpr std::string_view http_version_prefix = "HTTP/1.";
 constexpr std::size_t status_code_at = std::string_view("HTTP/1.1 ").size();
 
-bool equals_ignoring_case(std::string_view left, std::string_view right) {
-  const auto lower = [](char letter) { return letter >= 'A' && letter <= 'Z' ? letter - 'A' + 'a' : letter; };
-  return std::ranges::equal(left, right, {}, lower, lower);
-}
-
-std::string_view without_blanks(std::string_view text) {
-  text.remove_prefix(std::min(text.find_first_not_of(" \t"), text.size()));
-  return text.substr(0, text.find_last_not_of(" \t") + 1);
-}
-
-// Returns false unless the whole text is a number.
-bool parse_unsigned(std::string_view text, std::size_t& number, int base) {
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number, base);
-  return error == std::errc() && end == text.data() + text.size();
-}
-
 }  // namespace
 
 std::string header_of(const HttpResponse& response, std::string_view name) {
   for (std::string_view rest = response.head; !rest.empty();) {
     const std::string_view line = rest.substr(0, rest.find("\r\n"));
     rest.remove_prefix(std::min(line.size() + 2, rest.size()));
-    if (line.find(':') == name.size() && equals_ignoring_case(line.substr(0, name.size()), name))
-      return std::string(without_blanks(line.substr(name.size() + 1)));
+    if (line.find(':') == name.size() && ascii::equals_ignoring_case(line.substr(0, name.size()), name))
+      return std::string(ascii::trim(line.substr(name.size() + 1)));
   }
   return {};
 }
@@ -84,8 +70,9 @@ HttpResponseParser::State HttpResponseParser::on_line(std::string_view line) {
   if (state_ == State::chunk_end) return line.empty() ? State::chunk_size : State::malformed;
   if (state_ == State::trailer) return line.empty() ? State::complete : State::trailer;
   if (state_ == State::chunk_size) {
-    if (!parse_unsigned(without_blanks(line.substr(0, line.find(';'))), missing_, 16))
-      return State::malformed;
+    const auto size = parse_integer<std::size_t>(ascii::trim(line.substr(0, line.find(';'))), 16);
+    if (!size) return State::malformed;
+    missing_ = *size;
     return missing_ == 0 ? State::trailer : State::chunk;
   }
   if (line.empty()) return on_end_of_head();
@@ -95,19 +82,21 @@ HttpResponseParser::State HttpResponseParser::on_line(std::string_view line) {
 
 HttpResponseParser::State HttpResponseParser::on_end_of_head() {
   const std::string text = response_.head.size() > status_code_at ? status_text_of(response_) : "";
-  std::size_t status = 0;
-  if (!parse_unsigned(text.substr(0, text.find(' ')), status, 10) || status < 100 || status > 999)
-    return State::malformed;
+  const int status = parse_integer<int>(text.substr(0, text.find(' '))).value_or(0);
+  if (status < 100 || status > 999) return State::malformed;
   // An interim response, such as 100 Continue, is skipped.
   if (status < 200) {
     response_.head.clear();
     return State::head;
   }
   const std::string length = header_of(response_, "Content-Length");
-  if (!length.empty() && !parse_unsigned(length, missing_, 10)) return State::malformed;
-  response_.status = static_cast<int>(status);
+  const auto size = parse_integer<std::size_t>(length);
+  if (!length.empty() && !size) return State::malformed;
+  missing_ = size.value_or(0);
+  response_.status = status;
   if (!has_body_ || status == 204 || status == 304) return State::complete;
-  if (equals_ignoring_case(header_of(response_, "Transfer-Encoding"), "chunked")) return State::chunk_size;
+  if (ascii::equals_ignoring_case(header_of(response_, "Transfer-Encoding"), "chunked"))
+    return State::chunk_size;
   return length.empty() ? State::body_until_end : State::body;
 }
 

@@ -3,9 +3,9 @@
 #include <algorithm>
 #include <asio/ip/network_v4.hpp>
 #include <asio/ip/network_v6.hpp>
-#include <charconv>
 #include <string>
 
+#include "base/parse_integer.hpp"
 #include "base/printable.hpp"
 
 namespace bellwether::transport {
@@ -26,16 +26,11 @@ Result<Network> Network::read(std::string_view text) {
   std::error_code error;
   const auto address = plain(asio::ip::make_address(std::string(text.substr(0, slash)), error));
   const unsigned short bits_max = address.is_v4() ? bits_of_v4 : bits_of_v6;
-  unsigned short bits = bits_max;
-  if (slash < text.size()) {
-    const auto digits = text.substr(slash + 1);
-    const auto [end, wrong] = std::from_chars(digits.data(), digits.data() + digits.size(), bits);
-    if (wrong != std::errc() || end != digits.data() + digits.size()) bits = bits_max + 1;
-  }
-  if (error || bits > bits_max)
+  const auto bits = slash < text.size() ? parse_integer<unsigned short>(text.substr(slash + 1)) : bits_max;
+  if (error || !bits || *bits > bits_max)
     return failure(std::errc::invalid_argument,
                    "'" + printable(text) + "' is not a network: write 10.1.0.0/16, or a single address");
-  return Network(address, bits);
+  return Network(address, *bits);
 }
 
 bool Network::has(const asio::ip::address& address) const {

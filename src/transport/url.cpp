@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/ascii.hpp"
 #include "base/hex.hpp"
 
 namespace bellwether::transport {
@@ -29,8 +30,7 @@ tl::expected<Url, std::string> parse_url(std::string_view text) {
 std::string percent_encoded(std::string_view text, std::string_view plain) {
   std::string encoded;
   for (const char letter : text) {
-    const bool is_plain = (letter >= 'a' && letter <= 'z') || (letter >= 'A' && letter <= 'Z') ||
-                          (letter >= '0' && letter <= '9') || plain.find(letter) != std::string_view::npos;
+    const bool is_plain = ascii::is_alphanumeric(letter) || plain.find(letter) != std::string_view::npos;
     encoded += is_plain ? std::string(1, letter)
                         : '%' + hex_of(static_cast<unsigned char>(letter), 2, capital_hex_digits);
   }

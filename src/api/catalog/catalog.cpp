@@ -1,13 +1,14 @@
 #include "api/catalog/catalog.hpp"
 
 #include <algorithm>
-#include <charconv>
 #include <initializer_list>
 #include <set>
 #include <span>
 #include <utility>
 
+#include "base/ascii.hpp"
 #include "base/checksum.hpp"
+#include "base/parse_integer.hpp"
 
 namespace bellwether::catalog {
 namespace {
@@ -48,19 +49,7 @@ std::vector<std::string_view> parts_of(std::string_view key) {
 
 std::string text_of(NodeId member) { return std::to_string(number(member)); }
 
-std::string in_small_letters(std::string_view name) {
-  std::string small(name);
-  for (char& letter : small) {
-    if (letter >= 'A' && letter <= 'Z') letter = static_cast<char>(letter - 'A' + 'a');
-  }
-  return small;
-}
-
-NodeId member_in(std::string_view text) {
-  std::uint64_t id = 0;
-  std::from_chars(text.data(), text.data() + text.size(), id);
-  return NodeId{id};
-}
+NodeId member_in(std::string_view text) { return NodeId{leading_integer<std::uint64_t>(text)}; }
 
 // A finding stands behind the service that it belongs to.
 void add_finding(Instance& instance, std::string_view check, const KeyRecord& record) {
@@ -97,7 +86,7 @@ std::uint64_t checksum_of(std::string_view text) { return Checksum::of(std::as_b
 }  // namespace
 
 NodeId external_id_of(std::string_view node_name) {
-  return NodeId{checksum_of(in_small_letters(node_name)) | external_bit};
+  return NodeId{checksum_of(ascii::lower_case(node_name)) | external_bit};
 }
 
 bool is_external(NodeId node) { return (number(node) & external_bit) != 0; }
@@ -142,11 +131,11 @@ KeyRange range_of_all() { return keys_with_prefix(prefix_of({service_word})); }
 KeyRange range_of_members() { return range_of_name(""); }
 
 KeyRange range_of_spellings(std::string_view name) {
-  return keys_with_prefix(prefix_of({spelling_word, in_small_letters(name)}));
+  return keys_with_prefix(prefix_of({spelling_word, ascii::lower_case(name)}));
 }
 
 std::vector<KeyRange> ranges_of_any_spelling(const state::Store& store, std::string_view name) {
-  const std::string small = in_small_letters(name);
+  const std::string small = ascii::lower_case(name);
   std::set<std::string> spellings{std::string(name), small};
   KeyRange rest = range_of_spellings(name);
   for (bool has_more = true; has_more && spellings.size() <= spellings_max;) {
@@ -314,7 +303,7 @@ std::map<std::string, Record> records_of(const Instance& instance) {
     node.checks.clear();
     records[joined({external_node_word, member})] = {std::to_string(checksum_of(encoded(node)))};
   }
-  if (const std::string small = in_small_letters(service.name); small != service.name)
+  if (const std::string small = ascii::lower_case(service.name); small != service.name)
     records[joined({spelling_word, small, service.name, member, service.id})] = {};
   for (std::size_t i = 0; i < service.checks.size(); ++i) {
     const Check& check = service.checks[i];

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "base/ascii.hpp"
+
 namespace bellwether::catalog {
 namespace {
 
@@ -13,19 +15,13 @@ bool is_one_line(std::string_view text) {
 bool is_word(std::string_view text) {
   constexpr std::string_view others = "!#$%&'*+-.^_`|~";  // RFC 9110, 5.6.2
   return !text.empty() && std::ranges::all_of(text, [&](char letter) {
-    return (letter >= 'a' && letter <= 'z') || (letter >= 'A' && letter <= 'Z') ||
-           (letter >= '0' && letter <= '9') || others.find(letter) != std::string_view::npos;
-  });
-}
-
-bool is_named(std::string_view header, std::string_view lower_case) {
-  return std::ranges::equal(header, lower_case, [](char left, char right) {
-    return (left >= 'A' && left <= 'Z' ? static_cast<char>(left - 'A' + 'a') : left) == right;
+    return ascii::is_alphanumeric(letter) || others.find(letter) != std::string_view::npos;
   });
 }
 
 bool has_header(const Check& check, std::string_view name) {
-  return std::ranges::any_of(check.headers, [&](const auto& header) { return is_named(header.first, name); });
+  return std::ranges::any_of(
+      check.headers, [&](const auto& header) { return ascii::equals_ignoring_case(header.first, name); });
 }
 
 // Resolves a reference against the URL of the request (RFC 3986, section 5.2).
@@ -87,7 +83,8 @@ std::string http_request_of(const Check& check) {
   if (!has_header(check, "accept")) request += "Accept: text/plain, text/*, */*\r\n";
   for (const auto& [name, value] : check.headers) {
     // The body alone decides how the request is framed.
-    if (!is_named(name, "content-length") && !is_named(name, "transfer-encoding"))
+    if (!ascii::equals_ignoring_case(name, "content-length") &&
+        !ascii::equals_ignoring_case(name, "transfer-encoding"))
       request += name + ": " + value + "\r\n";
   }
   // Strict servers want a length with these methods, even for an empty body (RFC 9110, section 8.6).

@@ -1,7 +1,6 @@
 #include "api/consul/filter.hpp"
 
 #include <algorithm>
-#include <cctype>
 #include <cstdint>
 #include <nlohmann/json.hpp>
 #include <optional>
@@ -10,6 +9,7 @@
 #include <vector>
 
 #include "api/consul/kv_query.hpp"
+#include "base/ascii.hpp"
 
 namespace bellwether::consul {
 
@@ -174,7 +174,7 @@ class ExpressionReader {
 
   std::size_t length_of_word(std::string_view marks) const {
     const auto is_part = [&](char letter) {
-      return std::isalnum(static_cast<unsigned char>(letter)) != 0 || marks.find(letter) != marks.npos;
+      return ascii::is_alphanumeric(letter) || marks.find(letter) != marks.npos;
     };
     return static_cast<std::size_t>(std::ranges::find_if_not(rest_, is_part) - rest_.begin());
   }

@@ -1,10 +1,10 @@
 #include "api/consul/kv_query.hpp"
 
 #include <algorithm>
-#include <charconv>
 #include <utility>
 
 #include "api/http/query_names.hpp"
+#include "base/parse_integer.hpp"
 #include "protocol/key_range.hpp"
 #include "settings/amount.hpp"
 
@@ -14,14 +14,6 @@ namespace {
 constexpr std::string_view path_of_keys = "/v1/kv/";
 constexpr std::chrono::minutes usual_wait{5};
 constexpr std::chrono::minutes wait_max{10};
-
-// Returns nullopt unless the text is a number as a whole.
-std::optional<std::uint64_t> number_in(std::string_view text) {
-  std::uint64_t value = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), value);
-  if (error != std::errc() || end != text.data() + text.size()) return std::nullopt;
-  return value;
-}
 
 // 10s, 1m30s, 500ms. Returns nullopt for a number without a unit: that is no duration for Consul either.
 std::optional<std::chrono::nanoseconds> duration_in(const std::string& text) {
@@ -54,7 +46,7 @@ std::variant<Waiting, http::Response> read_waiting(std::string_view query) {
   if (read.stale && value("consistent"))
     return refuse(400, "Cannot specify ?stale with ?consistent, conflicting semantics.");
   if (const auto index = value("index"); index && !index->empty()) {
-    const auto number = number_in(*index);
+    const auto number = parse_integer<std::uint64_t>(*index);
     if (!number) return refuse(400, "Invalid index");
     read.index = *number;
   }
@@ -84,13 +76,13 @@ std::variant<KvQuery, http::Response> read_kv_query(std::string_view path, std::
   read.leases = value("lines") == "leases";
   read.raw = is_set("raw");
   if (const auto flags = value("flags")) {
-    const auto number = number_in(*flags);
+    const auto number = parse_integer<std::uint64_t>(*flags);
     if (!number)
       return refuse(400, "Invalid flags: '" + http::decoded(*flags) + "' is not a number from 0 to 2^64-1");
     read.flags = *number;
   }
   if (const auto cas = value("cas")) {
-    const auto number = number_in(*cas);
+    const auto number = parse_integer<std::uint64_t>(*cas);
     if (!number) return refuse(400, "Invalid cas: '" + http::decoded(*cas) + "' is not an index");
     read.cas = *number;
   }

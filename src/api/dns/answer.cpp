@@ -1,13 +1,13 @@
 #include "api/dns/answer.hpp"
 
 #include <algorithm>
-#include <charconv>
 #include <functional>
 #include <span>
 #include <unordered_set>
 #include <utility>
 
 #include "api/dns/limits.hpp"
+#include "base/parse_integer.hpp"
 #include "base/wall_clock.hpp"
 
 namespace bellwether::dns {
@@ -38,10 +38,10 @@ Meaning meaning_of(Zone::Found found, bool is_service) {
 Meaning meaning_of_hex(const std::string& hex) {
   if (hex.size() != 8 && hex.size() != 32) return {Rcode::nxdomain};
   Meaning meaning;
-  for (const char* digits = hex.data(); digits != hex.data() + hex.size(); digits += 2) {
-    unsigned byte = 0;
-    if (std::from_chars(digits, digits + 2, byte, 16).ptr != digits + 2) return {Rcode::nxdomain};
-    meaning.address += static_cast<char>(byte);
+  for (std::size_t at = 0; at < hex.size(); at += 2) {
+    const auto byte = parse_integer<unsigned>(hex.substr(at, 2), 16);
+    if (!byte) return {Rcode::nxdomain};
+    meaning.address += static_cast<char>(*byte);
   }
   return meaning;
 }

@@ -1,11 +1,11 @@
 #include "api/grpc/grpc_text.hpp"
 
 #include <array>
-#include <charconv>
 #include <cstddef>
 #include <cstdint>
 
 #include "base/hex.hpp"
+#include "base/parse_integer.hpp"
 
 namespace bellwether::grpc {
 namespace {
@@ -60,10 +60,9 @@ std::optional<std::chrono::nanoseconds> read_timeout(std::string_view text) {
   if (text.size() < 2 || text.size() > digits_max + 1) return std::nullopt;
   const auto unit = unit_of(text.back());
   text.remove_suffix(1);
-  std::uint32_t count = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), count);
-  if (!unit || error != std::errc() || end != text.data() + text.size()) return std::nullopt;
-  return count > longest / *unit ? longest : count * *unit;
+  const auto count = parse_integer<std::uint32_t>(text);
+  if (!unit || !count) return std::nullopt;
+  return *count > longest / *unit ? longest : *count * *unit;
 }
 
 bool is_grpc(std::string_view content_type) {

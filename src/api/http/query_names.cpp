@@ -1,9 +1,10 @@
 #include "api/http/query_names.hpp"
 
 #include <algorithm>
-#include <charconv>
 #include <cstddef>
 #include <vector>
+
+#include "base/parse_integer.hpp"
 
 namespace bellwether::http {
 namespace {
@@ -47,22 +48,15 @@ std::optional<std::string_view> query_value(std::string_view query, std::string_
 std::string decoded(std::string_view value) {
   std::string text;
   for (std::size_t at = 0; at < value.size(); ++at) {
-    unsigned char byte = 0;
-    const char* const digits = value.data() + at + 1;
     const bool has_two = value[at] == '%' && value.size() - at > 2;
-    const bool is_byte = has_two && std::from_chars(digits, digits + 2, byte, 16).ptr == digits + 2;
-    text += is_byte ? static_cast<char>(byte) : value[at];
-    if (is_byte) at += 2;
+    const auto byte = has_two ? parse_integer<unsigned>(value.substr(at + 1, 2), 16) : std::nullopt;
+    text += byte ? static_cast<char>(*byte) : value[at];
+    if (byte) at += 2;
   }
   return text;
 }
 
-std::optional<std::uint64_t> number_of(std::string_view value) {
-  std::uint64_t whole = 0;
-  const auto* end = value.data() + value.size();
-  const auto [at, error] = std::from_chars(value.data(), end, whole);
-  return error == std::errc() && at == end ? std::optional(whole) : std::nullopt;
-}
+std::optional<std::uint64_t> number_of(std::string_view value) { return parse_integer<std::uint64_t>(value); }
 
 std::optional<bool> flag_of(std::string_view value) {
   if (value.empty() || value == "true" || value == "1") return true;

@@ -4,12 +4,12 @@
 
 #include <algorithm>
 #include <array>
-#include <charconv>
 #include <cstring>
 #include <fstream>
 #include <iterator>
 #include <sstream>
 
+#include "base/parse_integer.hpp"
 #include "settings/address.hpp"
 
 namespace bellwether::ctl {
@@ -22,9 +22,8 @@ constexpr std::size_t digits_of_word = 8;
 std::string host_in(std::string_view digits) {
   std::array<char, 16> bytes{};
   for (std::size_t word = 0; word < digits.size() / digits_of_word && word < 4; ++word) {
-    std::uint32_t value = 0;
-    const char* const begin = digits.data() + word * digits_of_word;
-    std::from_chars(begin, begin + digits_of_word, value, 16);
+    const auto value =
+        leading_integer<std::uint32_t>(digits.substr(word * digits_of_word, digits_of_word), 16);
     std::memcpy(bytes.data() + word * sizeof value, &value, sizeof value);
   }
   std::array<char, INET6_ADDRSTRLEN> text{};
@@ -53,8 +52,7 @@ std::vector<std::string> listeners_in(std::string_view table, std::uint16_t port
     fields >> number >> local >> remote >> state;
     const auto colon = local.find(':');
     if (state != listening || colon == std::string::npos) continue;
-    std::uint16_t its_port = 0;
-    std::from_chars(local.data() + colon + 1, local.data() + local.size(), its_port, 16);
+    const auto its_port = leading_integer<std::uint16_t>(local.substr(colon + 1), 16);
     if (its_port == port) found.push_back(host_in(local.substr(0, colon)) + ":" + std::to_string(port));
   }
   return found;

@@ -1,9 +1,10 @@
 #include "ctl/jobs/memory.hpp"
 
-#include <charconv>
 #include <cstdint>
 #include <string_view>
 #include <system_error>
+
+#include "base/parse_integer.hpp"
 
 namespace bellwether::ctl {
 namespace {
@@ -13,8 +14,7 @@ using std::chrono::sys_seconds;
 // Returns nullopt for what no machine has written.
 std::optional<sys_seconds> seconds_in(const std::string& text) {
   constexpr std::int64_t seconds_max = std::int64_t{1} << 38;  // some thousand years
-  std::int64_t seconds = 0;
-  std::from_chars(text.data(), text.data() + text.size(), seconds);
+  const auto seconds = leading_integer<std::int64_t>(text);
   if (seconds <= 0 || seconds > seconds_max) return std::nullopt;
   return sys_seconds(std::chrono::seconds(seconds));
 }

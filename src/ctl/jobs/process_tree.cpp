@@ -3,7 +3,6 @@
 #include <unistd.h>
 
 #include <algorithm>
-#include <charconv>
 #include <csignal>
 #include <cstddef>
 #include <filesystem>
@@ -13,6 +12,9 @@
 #include <string_view>
 #include <system_error>
 #include <utility>
+
+#include "base/ascii.hpp"
+#include "base/parse_integer.hpp"
 
 namespace bellwether::ctl {
 namespace {
@@ -36,9 +38,8 @@ std::optional<Row> row_of(const std::filesystem::path& folder) {
   Row row;
   row.process.name = line.substr(open + 1, close - open - 1);
   row.state = line[close + to_state];
-  const char* const end = line.data() + line.size();
-  std::from_chars(line.data(), end, row.process.id);
-  std::from_chars(line.data() + close + to_parent, end, row.parent);
+  row.process.id = leading_integer<pid_t>(line);
+  row.parent = leading_integer<pid_t>(line.substr(close + to_parent));
   return row;
 }
 
@@ -48,8 +49,7 @@ std::vector<Row> all_rows() {
   if (std::filesystem::read_symlink("/proc/self", error) != std::to_string(::getpid())) return rows;
   for (std::filesystem::directory_iterator entry("/proc", error), end; entry != end; entry.increment(error)) {
     const std::string name = entry->path().filename();
-    const bool is_process =
-        std::ranges::all_of(name, [](char letter) { return letter >= '0' && letter <= '9'; });
+    const bool is_process = std::ranges::all_of(name, ascii::is_digit);
     if (!is_process) continue;
     if (auto row = row_of(entry->path())) rows.push_back(*std::move(row));
   }

@@ -1,7 +1,6 @@
 // Handles ListGroups, DescribeGroups and DeleteGroups. They also cover groups that read by HTTP (LG9).
 // Source:  the definitions of these APIs in Apache Kafka.
 #include <algorithm>
-#include <cctype>
 #include <functional>
 #include <limits>
 #include <map>
@@ -12,6 +11,7 @@
 #include "api/kafka/authorized_operations.hpp"
 #include "api/kafka/groups/group_apis.hpp"
 #include "api/kafka/shared_messages.hpp"
+#include "base/ascii.hpp"
 #include "service/audit.hpp"
 #include "service/store_service.hpp"
 #include "service/topic_service.hpp"
@@ -37,10 +37,7 @@ struct ListGroupsRequest {
     if (io.from(5)) io.field(types_filter);
   }
   static bool passes(const std::vector<std::string_view>& filter, std::string_view value) {
-    const auto lower = [](char letter) { return std::tolower(static_cast<unsigned char>(letter)); };
-    const auto is_equal = [&](std::string_view wanted) {
-      return std::ranges::equal(wanted, value, {}, lower, lower);
-    };
+    const auto is_equal = [&](std::string_view wanted) { return ascii::equals_ignoring_case(wanted, value); };
     return filter.empty() || std::ranges::any_of(filter, is_equal);
   }
 };
