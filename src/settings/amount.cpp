@@ -46,10 +46,6 @@ Piece cut_piece(std::string_view& rest) {
   return piece;
 }
 
-tl::unexpected<Error> no_duration(std::string_view text, const std::string& why) {
-  return failure(std::errc::invalid_argument, in_quotes(text) + why);
-}
-
 constexpr const char* duration_forms = "write it as 90s, 30m, 12h or 7d";
 
 const DurationUnit* find_duration_unit(std::string_view name) {
@@ -61,12 +57,12 @@ const DurationUnit* find_duration_unit(std::string_view name) {
 
 Result<long double> nanoseconds_of(const Piece& piece, std::string_view text) {
   const auto number = read_number(piece.number);
-  if (piece.number.empty()) return no_duration(text, std::string(" is not a duration; ") + duration_forms);
+  if (piece.number.empty()) return bad_value(text, std::string(" is not a duration; ") + duration_forms);
   if (!number) return tl::unexpected(number.error());
-  if (piece.unit.empty()) return no_duration(text, std::string(" has no unit; ") + duration_forms);
-  if (piece.unit == "M") return no_duration(text, " may be minutes or months: write 5min or 150d");
+  if (piece.unit.empty()) return bad_value(text, std::string(" has no unit; ") + duration_forms);
+  if (piece.unit == "M") return bad_value(text, " may be minutes or months: write 5min or 150d");
   const auto* unit = find_duration_unit(piece.unit);
-  if (unit == nullptr) return no_duration(text, std::string(" is not a duration; ") + duration_forms);
+  if (unit == nullptr) return bad_value(text, std::string(" is not a duration; ") + duration_forms);
   return *number * static_cast<long double>(unit->length.count());
 }
 
@@ -79,7 +75,7 @@ nanoseconds rounded(long double length) {
 
 Result<nanoseconds> read_duration(std::string_view text, std::optional<nanoseconds> bare_unit) {
   std::string_view rest = unquoted(text);
-  if (rest.size() > 1 && rest.front() == '-') return no_duration(text, " is negative");
+  if (rest.size() > 1 && rest.front() == '-') return bad_value(text, " is negative");
   if (bare_unit) {
     if (const auto number = read_number(rest))
       return rounded(*number * static_cast<long double>(bare_unit->count()));
@@ -95,12 +91,10 @@ Result<nanoseconds> read_duration(std::string_view text, std::optional<nanosecon
 
 Result<std::uint64_t> read_size(std::string_view text) {
   const auto no_size = [&] {
-    return failure(std::errc::invalid_argument,
-                   in_quotes(text) + " is not a size; write it as 500M, 10G or 2T, or as a number of bytes");
+    return bad_value(text, " is not a size; write it as 500M, 10G or 2T, or as a number of bytes");
   };
   std::string_view rest = unquoted(text);
-  if (rest.size() > 1 && rest.front() == '-')
-    return failure(std::errc::invalid_argument, in_quotes(text) + " is negative");
+  if (rest.size() > 1 && rest.front() == '-') return bad_value(text, " is negative");
   const Piece piece = cut_piece(rest);
   if (piece.number.empty() || !rest.empty()) return no_size();
   const auto number = read_number(piece.number);

@@ -12,10 +12,6 @@ namespace {
 
 using ascii::is_digit;
 
-tl::unexpected<Error> no_number(std::string_view text, const std::string& why) {
-  return failure(std::errc::invalid_argument, in_quotes(text) + why);
-}
-
 // Without a plus, and without what only parts the thousands.
 std::string digits_of(std::string_view text) {
   text = unquoted(text);
@@ -47,9 +43,9 @@ Result<std::uint64_t> read_whole_number(std::string_view text) {
   const auto [end, error] = std::from_chars(digits.data(), digits.data() + digits.size(), number);
   const bool is_whole = end == digits.data() + digits.size();
   if (is_whole && error == std::errc()) return number;
-  if (is_whole && error == std::errc::result_out_of_range) return no_number(text, " is too large");
-  if (const std::string mistake = known_mistake(digits); !mistake.empty()) return no_number(text, mistake);
-  return no_number(text, " is not a whole number");
+  if (is_whole && error == std::errc::result_out_of_range) return bad_value(text, " is too large");
+  if (const std::string mistake = known_mistake(digits); !mistake.empty()) return bad_value(text, mistake);
+  return bad_value(text, " is not a whole number");
 }
 
 Result<long double> read_number(std::string_view text) {
@@ -59,8 +55,8 @@ Result<long double> read_number(std::string_view text) {
       !digits.empty() && (is_digit(digits.front()) || digits.front() == '.');  // no inf, no nan
   const auto [end, error] = std::from_chars(digits.data(), digits.data() + digits.size(), number);
   if (begins && error == std::errc() && end == digits.data() + digits.size()) return number;
-  if (const std::string mistake = known_mistake(digits); !mistake.empty()) return no_number(text, mistake);
-  return no_number(text, " is not a number");
+  if (const std::string mistake = known_mistake(digits); !mistake.empty()) return bad_value(text, mistake);
+  return bad_value(text, " is not a number");
 }
 
 }  // namespace bellwether::settings

@@ -9,10 +9,6 @@
 namespace bellwether::settings {
 namespace {
 
-tl::unexpected<Error> no_place(std::string_view text, const std::string& why) {
-  return failure(std::errc::invalid_argument, in_quotes(text) + why);
-}
-
 ReadFrom last_messages(std::uint64_t count) {
   return count == 0 ? ReadFrom{ReadFrom::Kind::end, 0} : ReadFrom{ReadFrom::Kind::last, count};
 }
@@ -28,15 +24,15 @@ Result<ReadFrom> read_from(std::string_view text) {
   const bool is_last = bare.starts_with('-');
   const auto number = read_whole_number(is_last ? bare.substr(1) : bare);
   if (!number)
-    return no_place(text,
-                    " is not a position; write an offset, -10 for the last ten messages, earliest or latest");
+    return bad_value(
+        text, " is not a position; write an offset, -10 for the last ten messages, earliest or latest");
   return is_last ? last_messages(*number) : ReadFrom{ReadFrom::Kind::offset, *number};
 }
 
 Result<ReadFrom> read_last(std::string_view text) {
   const std::string_view bare = unquoted(text);
   // Lines of a file are counted from 1, messages from 0.
-  if (bare.starts_with('+')) return no_place(text, " is for lines; --from begins at an offset");
+  if (bare.starts_with('+')) return bad_value(text, " is for lines; --from begins at an offset");
   const auto number = read_whole_number(bare.starts_with('-') ? bare.substr(1) : bare);
   if (!number) return tl::unexpected(number.error());
   return last_messages(*number);

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "base/ascii.hpp"
+#include "base/result.hpp"
 
 namespace bellwether::settings {
 
@@ -26,5 +27,8 @@ std::string name_key(std::string_view name);
 
 // Returns 'text', as messages show what was typed. A secret or token in it is cut off.
 std::string in_quotes(std::string_view text);
+
+// Returns an error that quotes the text and continues with `why`.
+tl::unexpected<Error> bad_value(std::string_view text, const std::string& why);
 
 }  // namespace bellwether::settings

@@ -12,10 +12,6 @@
 namespace bellwether::settings {
 namespace {
 
-tl::unexpected<Error> no_time(std::string_view text, const std::string& why) {
-  return failure(std::errc::invalid_argument, in_quotes(text) + why);
-}
-
 constexpr const char* time_forms =
     " is not a time; write it as 10m (that long ago), 2026-12-18, 2026-12-18T10:00 (of this machine) or "
     "2026-12-18T10:00Z";
@@ -92,23 +88,25 @@ Result<TimePoint> read_time(std::string_view text, TimePoint now) {
   const std::string bare(unquoted(text));
   if (bare.find_first_not_of("0123456789") == 4 && bare[4] == '-') {
     auto time = read_calendar(bare);
-    if (!time) return no_time(text, time_forms);
+    if (!time) return bad_value(text, time_forms);
     if (time->east_of_utc)
       return std::chrono::system_clock::from_time_t(::timegm(&time->fields)) - *time->east_of_utc +
              time->fraction;
     const auto moments = local_moments(time->fields);
     if (moments.empty())
-      return no_time(text,
-                     " does not exist in this time zone, as the clocks were put forward then: write it with "
-                     "its offset, +01:00");
+      return bad_value(
+          text,
+          " does not exist in this time zone, as the clocks were put forward then: write it with "
+          "its offset, +01:00");
     if (moments.size() > 1)
-      return no_time(text,
-                     " occurred twice in this time zone, as the clocks were put back then: write it with its "
-                     "offset, +01:00");
+      return bad_value(
+          text,
+          " occurred twice in this time zone, as the clocks were put back then: write it with its "
+          "offset, +01:00");
     return std::chrono::system_clock::from_time_t(moments.front()) + time->fraction;
   }
   const auto ago = read_duration(bare.ends_with(" ago") ? bare.substr(0, bare.size() - 4) : bare);
-  if (!ago) return no_time(text, time_forms);
+  if (!ago) return bad_value(text, time_forms);
   const auto since_1970 = now.time_since_epoch();
   return TimePoint(since_1970 - std::min<TimePoint::duration>(
                                     std::chrono::duration_cast<TimePoint::duration>(*ago), since_1970));

@@ -19,10 +19,6 @@ constexpr std::array words_for_on{"true"sv, "yes"sv, "on"sv, "1"sv, "enable"sv, 
 constexpr std::array words_for_off{"false"sv,   "no"sv,       "off"sv, "0"sv,
                                    "disable"sv, "disabled"sv, "f"sv,   "n"sv};
 
-tl::unexpected<Error> unfit(std::string_view text, const std::string& why) {
-  return failure(std::errc::invalid_argument, in_quotes(text) + why);
-}
-
 std::string joined(const std::vector<std::string>& words) {
   std::string text;
   for (const std::string& word : words) text += (text.empty() ? "" : ",") + word;
@@ -54,8 +50,8 @@ std::string duration_in_words(nanoseconds length) {
 
 template <typename Value, typename InWords>
 Result<Value> within(std::string_view text, Result<Value> value, Value least, Value most, InWords in_words) {
-  if (value && *value < least) return unfit(text, " is less than " + in_words(least));
-  if (value && *value > most) return unfit(text, " is more than " + in_words(most));
+  if (value && *value < least) return bad_value(text, " is less than " + in_words(least));
+  if (value && *value > most) return bad_value(text, " is more than " + in_words(most));
   return value;
 }
 
@@ -66,7 +62,7 @@ Reader into_switch(bool& to) {
     const std::string word = lower_case(unquoted(text));
     const bool is_on = std::ranges::count(words_for_on, word) > 0;
     if (!is_on && std::ranges::count(words_for_off, word) == 0)
-      return unfit(text, " is neither true nor false");
+      return bad_value(text, " is neither true nor false");
     to = is_on;
     return {};
   }};
@@ -92,9 +88,9 @@ Reader into_path(std::string& to) {
     if (!to.starts_with('~')) return {};
     const char* home = std::getenv("HOME");
     if (to.size() > 1 && to[1] != '/')
-      return unfit(text, " begins with a user's home directory: write the path in full");
+      return bad_value(text, " begins with a user's home directory: write the path in full");
     if (home == nullptr || *home == '\0')
-      return unfit(text, " begins with the home directory, but HOME is not set: write the path in full");
+      return bad_value(text, " begins with the home directory, but HOME is not set: write the path in full");
     to.replace(0, 1, home);
     return {};
   }};
@@ -107,7 +103,7 @@ Reader into_choice(std::string& to, const std::vector<std::string>& choices) {
     if (std::ranges::count(choices, word) == 0) {
       std::string quoted;
       for (const std::string& choice : choices) quoted += (quoted.empty() ? "'" : ", '") + choice + "'";
-      return unfit(text, " is not one of " + quoted);
+      return bad_value(text, " is not one of " + quoted);
     }
     to = word;
     return {};
@@ -130,7 +126,7 @@ Reader into_choices(std::vector<std::string>& to, const std::vector<std::string>
 
 Reader into_log(std::string& to) {
   return {[&to](std::string_view text) -> Result<void> {
-    if (!is_log_name(text)) return unfit(text, " cannot be used: " + std::string(log_name_rule));
+    if (!is_log_name(text)) return bad_value(text, " cannot be used: " + std::string(log_name_rule));
     to = text == messages_log_name ? std::string_view() : text;
     return {};
   }};
