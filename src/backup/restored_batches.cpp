@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <optional>
 #include <set>
-#include <utility>
 
 #include "base/random_name.hpp"
 #include "storage/archive/packer.hpp"

@@ -10,7 +10,6 @@
 #include "node/reading/reading.hpp"
 #include "node/report/refusals.hpp"
 #include "protocol/limits.hpp"
-#include "protocol/topic_configs.hpp"
 #include "replication/topic_changes.hpp"
 
 namespace bellwether::node {

@@ -70,7 +70,7 @@ struct Destination {
   // modulo the parts, else the part whose turn it is.
   std::optional<std::uint32_t> hash = {};
 
-  // Returns true for what releases without named logs can do.
+  // Returns true for what releases without topics can do.
   bool is_messages() const { return (log.empty() || log == messages_log_name) && part.value_or(0) == 0; }
   std::string_view name() const { return log.empty() ? messages_log_name : std::string_view(log); }
 };

@@ -11,9 +11,7 @@
 #include <utility>
 #include <vector>
 
-#include "protocol/command.hpp"
 #include "protocol/session.hpp"
-#include "replication/options.hpp"
 #include "replication/timers.hpp"
 #include "state/store.hpp"
 

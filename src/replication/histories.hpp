@@ -7,7 +7,6 @@
 #include <map>
 #include <optional>
 #include <span>
-#include <string>
 
 #include "protocol/messages.hpp"
 #include "replication/log.hpp"

@@ -13,7 +13,6 @@
 
 #include "base/assert.hpp"
 #include "base/bytes.hpp"
-#include "protocol/command.hpp"
 #include "protocol/entry.hpp"
 #include "replication/output.hpp"
 

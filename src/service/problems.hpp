@@ -9,7 +9,6 @@
 #include <string>
 #include <vector>
 
-#include "protocol/packets.hpp"
 #include "service/rights.hpp"
 
 namespace bellwether::service {

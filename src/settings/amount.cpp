@@ -1,12 +1,10 @@
 #include "settings/amount.hpp"
 
 #include <algorithm>
-#include <array>
 #include <cmath>
 #include <initializer_list>
 #include <limits>
 #include <string>
-#include <utility>
 
 #include "settings/number.hpp"
 #include "settings/plain_text.hpp"

@@ -1,7 +1,6 @@
 #include "state/batch_numbers.hpp"
 
 #include <algorithm>
-#include <optional>
 #include <span>
 
 #include "protocol/entry_fields.hpp"

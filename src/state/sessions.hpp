@@ -12,7 +12,6 @@
 #include <utility>
 
 #include "protocol/ids.hpp"
-#include "protocol/key_record.hpp"
 #include "protocol/session.hpp"
 #include "state/history.hpp"
 #include "state/tree.hpp"

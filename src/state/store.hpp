@@ -7,14 +7,12 @@
 #include <cstdint>
 #include <optional>
 #include <span>
-#include <string_view>
 #include <vector>
 
 #include "base/cost.hpp"
 #include "protocol/command.hpp"
 #include "protocol/entry.hpp"
 #include "protocol/key_range.hpp"
-#include "protocol/key_record.hpp"
 #include "protocol/outcome.hpp"
 #include "state/callers.hpp"
 #include "state/consumer_groups.hpp"

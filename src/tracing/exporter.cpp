@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <asio/post.hpp>
 #include <iterator>
-#include <string_view>
 #include <utility>
 
 #include "transport/coroutine.hpp"

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <asio/this_coro.hpp>
 #include <memory>
-#include <utility>
 
 #include "transport/address.hpp"
 #include "transport/coroutine.hpp"

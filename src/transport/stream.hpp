@@ -3,7 +3,6 @@
 // Threads: the I/O thread.
 #pragma once
 
-#include <array>
 #include <asio/awaitable.hpp>
 #include <asio/buffer.hpp>
 #include <asio/ip/tcp.hpp>

@@ -252,7 +252,7 @@ class Numbers(unittest.TestCase):
         [backups] = re.findall(r"\| `format` \| (\d+); (\d+) once .*; (\d+) once .*; (\d+) once .*; (\d+) once", page)
         told["backup.json"], told["with logs"], told["with configs"], told["with archives"], told["level 6"] = backups
         names = {"SEG": "log_version", "CKP": "checkpoint_version", "IDX": "index_version", "REP": "repair_version",
-                 "ENT": "entries_version", "backup.json": "contents_version", "with logs": "contents_version_with_logs",
+                 "ENT": "entries_version", "backup.json": "contents_version", "with logs": "contents_version_with_topics",
                  "with configs": "contents_version_with_configs", "with archives": "contents_version_with_archives",
                  "level 6": "contents_version_with_transaction_details"}
         self.assertEqual({kind: values_of("(storage|backup)", name) for kind, name in names.items()},

@@ -8,14 +8,12 @@
 #include <asio/steady_timer.hpp>
 #include <chrono>
 #include <cstddef>
-#include <cstdint>
 #include <deque>
 #include <map>
 #include <memory>
 #include <optional>
 
 #include "api/catalog/duties.hpp"
-#include "api/catalog/members.hpp"
 #include "api/catalog/registry.hpp"
 #include "api/catalog/roll_call.hpp"
 #include "api/catalog/streak.hpp"

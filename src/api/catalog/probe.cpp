@@ -4,7 +4,6 @@
 #include <asio/buffer.hpp>
 #include <asio/ip/tcp.hpp>
 #include <chrono>
-#include <optional>
 #include <utility>
 #include <variant>
 #include <vector>

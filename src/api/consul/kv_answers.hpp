@@ -11,7 +11,6 @@
 #include "api/http/response.hpp"
 #include "protocol/key_record.hpp"
 #include "protocol/packets.hpp"
-#include "state/store.hpp"
 
 namespace bellwether::consul {
 

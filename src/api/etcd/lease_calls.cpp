@@ -5,7 +5,6 @@
 #include <algorithm>
 #include <cstdint>
 #include <optional>
-#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -13,7 +12,6 @@
 #include "api/etcd/keys.hpp"
 #include "api/etcd/with_leader.hpp"
 #include "base/random_name.hpp"
-#include "service/store_service.hpp"
 
 namespace bellwether::etcd {
 namespace {

@@ -2,9 +2,7 @@
 
 #include <algorithm>
 #include <chrono>
-#include <optional>
 #include <string_view>
-#include <utility>
 
 #include "base/wall_clock.hpp"
 

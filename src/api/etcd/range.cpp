@@ -6,7 +6,6 @@
 #include <cstddef>
 #include <limits>
 #include <string>
-#include <string_view>
 #include <utility>
 
 #include "api/etcd/costs.hpp"

@@ -24,7 +24,6 @@
 #include "api/grpc/call.hpp"
 #include "base/step_name.hpp"
 #include "service/service.hpp"
-#include "service/store_service.hpp"
 #include "state/store.hpp"
 
 namespace etcdserverpb {

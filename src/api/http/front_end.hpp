@@ -5,7 +5,6 @@
 #include <asio/any_io_executor.hpp>
 #include <cstddef>
 #include <functional>
-#include <memory>
 #include <string>
 #include <string_view>
 

@@ -7,7 +7,6 @@
 #include <asio/steady_timer.hpp>
 #include <chrono>
 #include <functional>
-#include <memory>
 #include <system_error>
 #include <utility>
 

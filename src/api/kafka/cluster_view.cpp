@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <asio/steady_timer.hpp>
 #include <memory>
-#include <string_view>
 #include <utility>
 #include <variant>
 

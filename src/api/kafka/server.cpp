@@ -6,7 +6,6 @@
 #include "api/kafka/groups/group_apis.hpp"
 #include "api/kafka/handlers.hpp"
 #include "api/kafka/session.hpp"
-#include "service/topic_service.hpp"
 
 namespace bellwether::kafka {
 

@@ -5,7 +5,6 @@
 #include <array>
 #include <chrono>
 #include <string>
-#include <string_view>
 #include <vector>
 
 #include "service/problems.hpp"

@@ -5,7 +5,6 @@
 #include <chrono>
 #include <map>
 #include <string>
-#include <utility>
 
 #include "api/consul/nodes.hpp"
 #include "api/problems/report.hpp"

@@ -2,8 +2,6 @@
 // Threads: one.
 #pragma once
 
-#include <optional>
-
 #include "backup/restore.hpp"
 #include "ctl/options.hpp"
 #include "storage/files/scratch_directory.hpp"

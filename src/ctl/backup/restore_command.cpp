@@ -6,7 +6,6 @@
 #include <system_error>
 #include <vector>
 
-#include "backup/reader.hpp"
 #include "backup/restore.hpp"
 #include "base/wall_clock.hpp"
 #include "ctl/backup/backup_source.hpp"

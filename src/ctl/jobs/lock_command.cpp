@@ -11,7 +11,6 @@
 #include <thread>
 #include <utility>
 
-#include "client/http_call.hpp"
 #include "ctl/commands.hpp"
 #include "ctl/jobs/guard.hpp"
 #include "ctl/jobs/held_key.hpp"

@@ -1,7 +1,6 @@
 #include "ctl/jobs/plan.hpp"
 
 #include <algorithm>
-#include <utility>
 
 namespace bellwether::ctl {
 namespace {

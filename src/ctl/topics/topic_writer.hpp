@@ -8,7 +8,6 @@
 #include <asio/executor_work_guard.hpp>
 #include <asio/io_context.hpp>
 #include <memory>
-#include <optional>
 #include <string>
 #include <vector>
 

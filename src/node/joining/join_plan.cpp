@@ -4,7 +4,6 @@
 #include <vector>
 
 #include "node/report/refusals.hpp"
-#include "state/state_machine.hpp"
 #include "transport/address.hpp"
 
 namespace bellwether::node {

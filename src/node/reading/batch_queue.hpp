@@ -7,7 +7,6 @@
 #include <cstdint>
 #include <deque>
 #include <memory>
-#include <optional>
 
 #include "base/cost.hpp"
 #include "node/reading/message_forms.hpp"

@@ -1,7 +1,6 @@
 #include "node/report/retention_watch.hpp"
 
 #include <algorithm>
-#include <chrono>
 
 #include "node/report/log.hpp"
 

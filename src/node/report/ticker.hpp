@@ -6,7 +6,6 @@
 #include <asio/steady_timer.hpp>
 #include <chrono>
 #include <functional>
-#include <memory>
 #include <utility>
 
 #include "base/lifetime.hpp"

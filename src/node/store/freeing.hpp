@@ -5,7 +5,6 @@
 #include <asio/io_context.hpp>
 #include <asio/post.hpp>
 #include <cstddef>
-#include <memory>
 
 #include "base/leftovers.hpp"
 #include "base/lifetime.hpp"

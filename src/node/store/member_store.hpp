@@ -4,7 +4,6 @@
 
 #include <asio/io_context.hpp>
 #include <functional>
-#include <memory>
 
 #include "node/engine/engine.hpp"
 #include "node/store/freeing.hpp"

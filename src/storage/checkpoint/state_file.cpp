@@ -1,9 +1,7 @@
 #include "storage/checkpoint/state_file.hpp"
 
 #include <algorithm>
-#include <array>
 #include <span>
-#include <string>
 #include <utility>
 
 #include "base/assert.hpp"

@@ -7,7 +7,6 @@
 #include <map>
 #include <optional>
 
-#include "storage/archive/archive.hpp"
 #include "storage/log_files.hpp"
 #include "storage/reading/entry_reader.hpp"
 

@@ -12,7 +12,6 @@
 #include <string>
 #include <utility>
 #include <variant>
-#include <vector>
 
 #include "api/kafka/api_table.hpp"
 #include "api/kafka/shared_messages.hpp"

@@ -6,7 +6,6 @@
 #include <span>
 #include <unordered_set>
 #include <utility>
-#include <variant>
 #include <vector>
 
 #include "api/kafka/cluster_view.hpp"

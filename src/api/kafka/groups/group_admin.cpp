@@ -2,7 +2,6 @@
 // Source:  the definitions of these APIs in Apache Kafka.
 #include <algorithm>
 #include <functional>
-#include <limits>
 #include <map>
 #include <string>
 #include <utility>

@@ -5,7 +5,6 @@
 #include <map>
 #include <set>
 #include <utility>
-#include <variant>
 
 #include "api/kafka/cluster_view.hpp"
 #include "api/kafka/groups/group_apis.hpp"
