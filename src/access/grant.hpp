@@ -56,7 +56,7 @@ class Grant {
   bool may_get(std::string_view keys) const;
   bool may_put(std::string_view keys) const;
   bool may_put_some() const { return !writable_.empty(); }
-  // `right` is `read`, `append` or `manage`. The empty name stands for all logs (LG8).
+  // `right` is `read`, `append` or `manage`. The empty name stands for all topics (LG8).
   bool may_use_topic(Right right, std::string_view name) const;
   // Returns the topics of such a permission: exact names, and prefixes with a * after them.
   const std::vector<std::string>& topics(Right right) const;

@@ -19,7 +19,7 @@ struct LogLimit {
   std::optional<Offset> offset;  // before this message
   std::optional<std::uint64_t>
       time_ms;  // before the first entry that a leader has made at that time or later
-  // The offset counts in this part of this log. No name means `messages`.
+  // The offset counts in this partition of this topic. An empty name means `messages`.
   std::string log = {};
   std::uint32_t partition = 0;
   // The log ends with this entry at the latest. The entry must be restorable (RT20).
@@ -28,9 +28,9 @@ struct LogLimit {
   state::Revoked revoked_later = {};
 };
 
-// Returns what of this entry stays: all of it, its first groups, or nothing (null). The limit's offset counts in `part`, and `next` is the
-// next offset of `messages`. A group, and so a record batch, is stored whole or not at all: the one that brings the message at the limit
-// goes with it, and so does all that came behind it, in whichever log.
+// Returns what remains of this entry: all of it, its first batches, or null. The limit's offset counts in `partition`, and `next` is
+// the next offset of `messages`. A batch is stored whole or not at all, so the batch that has the message at the limit is dropped, and
+// so is everything after it, in any topic.
 EntryPtr within(const LogLimit& limit, PartitionId partition, Index index, const EntryPtr& entry,
                 Offset next);
 

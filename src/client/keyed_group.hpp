@@ -1,4 +1,4 @@
-// client/keyed_group.hpp: gives all messages of a group one key. Only a record batch has room for that (docs/internals/logs.md, LG4).
+// client/keyed_group.hpp: gives all messages of a batch one key. Only a record batch can hold keys (docs/internals/logs.md, LG4).
 // Threads: no state.
 #pragma once
 

@@ -7,7 +7,7 @@
 
 namespace bellwether::client {
 
-// From the first place on, offsets say where to go on. "The last ten" or a reader's places may mean others by the next request.
+// After the first ReadPlace, the read resumes by offsets: "the last ten" or a group's committed offsets may change between requests.
 ReadCursor::Passed ReadCursor::on_place(const ReadPlace& place) {
   request_.log_id = place.log_id;
   request_.from.reset();
@@ -31,7 +31,7 @@ Result<void> ReadCursor::on_messages(const LogMessages& messages) {
     if (run.part >= limits::log_parts_max || request_.part.value_or(run.part) != run.part)
       return failure(std::errc::protocol_error,
                      "sent partition " + std::to_string(run.part) + ", which was not requested");
-    // The log may have got more parts since the last place.
+    // The topic may have gained partitions since the last ReadPlace.
     const std::size_t i = request_.part ? 0 : run.part;
     next.resize(std::max(next.size(), i + 1));
     // A greater offset is no mistake, since a forced recovery leaves offsets out (LG13).

@@ -1,5 +1,5 @@
-// client/read_cursor.hpp: how far a reader of a named log has come in each part, and what it has to ask the next member for, so that
-// no message is left out or comes twice (docs/internals/logs.md, LG2 and LG7).
+// client/read_cursor.hpp: tracks a consumer's position in each partition of a topic, and builds the request for the next member, so
+// that no message is skipped or duplicated (docs/internals/logs.md, LG2 and LG7).
 // Threads: one. No I/O.
 #pragma once
 
@@ -21,13 +21,13 @@ class ReadCursor {
 
   // Returns the request for what has not come yet.
   const ReadRequest& request() const { return request_; }
-  // Returns the next offset of each part that is read, or an empty list while no member has told a place.
+  // Returns the next offset of each partition that is read, or an empty list until a member has reported a position.
   const std::vector<Offset>& next() const { return request_.offsets; }
   bool has_reached_limit() const { return request_.limit == std::uint64_t{0}; }
 
   // Returns the positions that have moved on without a message, as they do over the markers of transactions (TX12).
   Passed on_place(const ReadPlace& place);
-  // Errors: the messages have come before, or belong to a part that was not asked for. Nothing has changed then.
+  // Fails, and changes nothing, if the messages are duplicates or belong to a partition that was not requested.
   Result<void> on_messages(const LogMessages& messages);
 
  private:

@@ -88,8 +88,7 @@ MadeBatch batch_of_plain(const PlainSlice& slice) {
   for (std::uint32_t skipped = 0; skipped < slice.skip; ++skipped) {
     if (!take_plain(rest)) return {};
   }
-  // A message is five or six bytes larger in a batch than in a plain group. For a short line of text that is
-  // about one eighth of its size.
+  // A message is five or six bytes larger in a record batch than in a plain batch, which adds about an eighth to a short line.
   BatchBuilder builder(
       std::min(slice.bytes_max, batch_header_bytes + rest.size() + rest.size() / 8 + message_bytes_min));
   Message message{.time_ms = static_cast<std::int64_t>(slice.time_ms)};

@@ -42,26 +42,24 @@ class BatchBuilder {
 };
 
 struct PlainSlice {
-  // In a plain group, each message is a little-endian u32 length followed by that many bytes.
+  // In a plain batch, each message is a little-endian u32 length followed by that many bytes.
   std::span<const std::byte> group;
-  // The offset of the group's first message, and the timestamp of the log entry that holds the group.
+  // These are the offset of the plain batch's first message, and the timestamp of the log entry that holds the batch.
   Offset group_offset = 0;
   std::uint64_t time_ms = 0;
-  // The number of messages to skip at the start of the group.
+  // This many messages are skipped at the start of the plain batch.
   std::uint32_t skip = 0;
   // The size limit of the batch. The first message is included even if it exceeds the limit.
   std::size_t bytes_max = SIZE_MAX;
 };
 
 struct MadeBatch {
-  // The batch has its base offset, so it can be sent to a consumer as it is. The bytes are empty if all
-  // messages of the group were skipped.
+  // The batch has its base offset, so it can be sent to a consumer as it is. The bytes are empty if all messages were skipped.
   Bytes bytes;
   std::uint32_t count = 0;
 };
 
-// Converts a slice of a plain group to a record batch. The messages get the timestamp of their log entry, and
-// no key.
+// Converts a slice of a plain batch to a record batch. The messages get the timestamp of their log entry, and no key.
 MadeBatch batch_of_plain(const PlainSlice& slice);
 
 }  // namespace bellwether::records

@@ -89,8 +89,7 @@ inline std::int64_t length_field_of(OptionalBytes bytes) {
   return bytes ? static_cast<std::int64_t>(bytes->size()) : -1;
 }
 
-// Removes the first message from a plain group and returns it. Returns nullopt if no complete message is
-// left.
+// Removes the first message from a plain batch and returns it. Returns nullopt if no complete message is left.
 inline OptionalBytes take_plain(std::span<const std::byte>& group) {
   constexpr std::size_t length_bytes = sizeof(std::uint32_t);
   if (group.size() < length_bytes) return std::nullopt;

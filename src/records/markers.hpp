@@ -14,7 +14,7 @@ namespace bellwether::records {
 // Returns the control batch that a partition stores, and that Kafka's consumers get as it is.
 Bytes control_batch(const txn::Producer& producer, bool commits, std::uint64_t time_ms);
 
-// An item of a partition's abort list (TX11). It is stored as a plain group of one message, at the offset of its marker.
+// An item of a partition's abort list (TX11). It is stored as a plain batch of one message, at the offset of its marker.
 struct AbortedRange {
   // The batches of this producer from `first` up to the marker are aborted.
   std::uint64_t producer = 0;

@@ -21,7 +21,7 @@ struct AppendTerms {
   AppendKey former_key = no_key;
   // Null stands for `messages`. The destination outlives the call that takes these terms.
   const Destination* to = nullptr;
-  // The leader makes a log that is not there, unless its options forbid that (LG5).
+  // The leader creates a topic that does not exist, unless its options forbid that (LG5).
   bool may_make_topic = true;
   // A transactional batch of version 2 adds its partition by itself (TX4).
   bool adds_partition = false;

@@ -1,4 +1,4 @@
-// The leader's part in named logs and in Kafka's record batches (docs/internals/logs.md).
+// The leader handles topics and Kafka's record batches here (docs/internals/logs.md).
 #include <utility>
 #include <variant>
 
@@ -16,7 +16,7 @@ constexpr std::uint64_t entry_messages_max = std::uint64_t{1} << 30;
 void Leader::append_to(RequestId request, Group group, Bytes messages, AppendTerms terms) {
   static const Destination usual;
   const Destination& to = terms.to == nullptr ? usual : *terms.to;
-  // A repetition gets the first answer, whatever has become of its log since.
+  // A retry gets the original response, whatever has happened to its topic since.
   const state::Producers& producers = core_.log.tail_state().producers();
   if (producers.knows(group.producer) && group.sequence <= producers.last_sequence(group.producer))
     return append(request, group, std::move(messages), terms);
@@ -73,7 +73,7 @@ bool Leader::answer_out_of_turn(RequestId request, const Group& group) {
     const std::uint32_t partition = tail.logs().find(group.part)->number;
     answer_placed(request, {placed.index, placed.offset, placed.count, partition}, {}, core_.now);
   } else if (verdict == stored) {
-    // The place is forgotten, but it is not behind the end of the log. The answer waits until all of that is decided.
+    // The batch's offset is forgotten, but the batch precedes the log's end. So the response waits until the whole log is decided.
     seal();
     const AppendDone done{.index = core_.log.last(), .offset = std::nullopt, .count = group.count};
     answer_placed(request, done, {}, core_.now);
@@ -133,7 +133,7 @@ void Leader::change_log(RequestId request, const ChangeTopicRequest& change) {
   core_.waiters.add(core_.log.last() + 1, core_.promised, request, AdminDone{}, core_.now);
   if (change.action != ChangeTopicRequest::Action::remove)
     return append_entry(std::get<EntryContent>(std::move(decision)));
-  // Readers stand in the store, which only commands change. If a crash loses this command, the places stay unseen (LG11).
+  // Groups live in the store, which only commands change. If a crash loses this command, the committed offsets stay hidden (LG11).
   std::string forgetting;
   command::write(forgetting,
                  command::ForgetPartitions{core_.log.tail_state().logs().find(change.id)->partitions});
@@ -156,7 +156,7 @@ void Leader::copy(RequestId request, std::vector<PassEntry> entries) {
   give_verdict(request, {AdminDone{}, core_.log.last()}, core_.now);
 }
 
-// A leader that was deposed without knowing may lack logs and batches, and what it has appended may still be undone (KA11).
+// A leader that was deposed without knowing may lack topics and batches, and what it has appended may still be undone (KA11).
 void Leader::answer_once_confirmed(RequestId request, Answer answer) {
   if (reads_.doubtful() >= doubtful_appends_max) return core_.refuse(request, ErrorCode::busy);
   // The response may rest on an operation of the open batch.

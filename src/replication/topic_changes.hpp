@@ -1,5 +1,5 @@
-// replication/topic_changes.hpp: what a leader makes of a request to change a log, and which part an append goes to
-// (docs/internals/logs.md). It looks at the table behind the leader's last entry, and appends nothing itself.
+// replication/topic_changes.hpp: decides how a leader handles a request to change a topic, and which partition an append goes to
+// (docs/internals/logs.md). It reads the topic table as of the leader's last entry, and appends nothing itself.
 // Threads: none, no lock.
 #pragma once
 
@@ -20,7 +20,7 @@ std::variant<Answer, EntryContent> decide_change(const state::Topics& topics,
                                                  const ChangeTopicRequest& change, bool makes_topics,
                                                  const TopicDefaults& defaults = {});
 
-// Returns the topic's settings after the change. `log` is null for a new topic.
+// Returns the topic's settings after the change. `topic` is null for a new topic.
 SetLog settings_after(const state::Topic* topic, const ChangeTopicRequest& change,
                       const TopicDefaults& defaults);
 
@@ -29,12 +29,12 @@ std::uint32_t level_for(const ChangeTopicRequest& change);
 
 Refused no_such_topic(const Destination& to, const state::Topic* topic);
 
-// An idempotency key belongs to one log, and not to a later one of the same name (LG7).
+// An idempotency key belongs to one topic, and not to a later topic of the same name (LG7).
 AppendKey key_in_log(const AppendKey& key, TopicId topic);
 
 class PartChoice {
  public:
-  // Returns nullopt if the destination names a part that the log lacks (LG3).
+  // Returns nullopt if the destination names a partition that the topic lacks (LG3).
   std::optional<PartitionId> choose(const state::Topic& topic, const Destination& to);
   void forget(TopicId topic) { turns_.erase(topic); }
 

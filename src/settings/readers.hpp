@@ -25,7 +25,7 @@ Reader into_number(double& to, double least, double most);
 // One address, which is checked and kept as it stands: what it may lack, only the program knows (read_address).
 Reader into_address(std::string& to);
 
-// The name of a log. `messages` becomes an empty text, which stands for that log wherever none is named.
+// Reads a topic name. `messages` becomes an empty text, which stands for that topic wherever none is named.
 Reader into_log(std::string& to);
 
 // These add to what is there: one text, one path, each word of a list, HOST:PORT of each member.

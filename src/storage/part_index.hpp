@@ -1,6 +1,6 @@
-// storage/part_index.hpp: for each named part, the entries of one segment that have its messages. `messages` has no list: its offsets
-// stand in the points of the SegmentIndex.
-// Bounds:  56 bytes for each entry and part, or for each batch if these have 1 KiB on average.
+// storage/part_index.hpp: lists, for each partition, the entries of one segment that have its messages. The topic `messages` has no
+// list: its offsets are in the points of the SegmentIndex.
+// Bounds:  56 bytes for each entry and partition, or for each batch if these have 1 KiB on average.
 // Threads: none, no lock.
 #pragma once
 
@@ -44,7 +44,7 @@ struct PartPoint {
 // The entry's ballot seeds the sum, so a batch fails its check if another leader has replaced its entry.
 std::uint64_t sum_of_batch(const Bytes& batch, const Ballot& ballot);
 
-// Looks for a part's entries among `entries` that have messages from `offset` on.
+// Looks for a partition's entries among `entries` that have messages from `offset` on.
 struct PartQuery {
   PartitionId part{};
   Offset offset = 0;
@@ -67,7 +67,7 @@ class PartIndex {
   using Lists = std::unordered_map<PartitionId, std::vector<PartPoint>>;
 
   void append(Index index, const Entry& entry, std::uint64_t position);
-  // These entries cannot be read, so they may have messages of any part.
+  // These entries cannot be read, so they may have messages of any partition.
   void append_unread(const EntryRun& entries);
   void truncate(Index from);
 

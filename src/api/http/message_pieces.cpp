@@ -69,11 +69,11 @@ class MessagePieces final : public Pieces, public std::enable_shared_from_this<M
     may_read_ = !query_.as_events;
     if (query_.as_events) joining_ = exchange_.service().when_member(joined);
   }
-  // Returns true while the head has to wait, because the node's first packet decides the status. A follower hears at once that
-  // it is heard, unless its log has a name and may not be there.
+  // Returns true while the head has to wait, because the node's first packet decides the status. A following client gets the head at
+  // once, unless it names a topic, which may not exist.
   bool awaits_status() { return may_read_ && !fetch() && (is_finite() || query_.of_log); }
-  // Returns the node's next packet if that is an error that gets a status, else null. What passes by itself is an event for a follower
-  // of a named log's events, so that an EventSource asks again.
+  // Returns the node's next packet if that is an error that gets a status, else null. A client that follows a named topic as events
+  // gets a transient error as an event, so that an EventSource retries.
   const Packet* error() const {
     const auto* error = next_ ? std::get_if<ErrorAnswer>(&*next_) : nullptr;
     if (error == nullptr) return nullptr;
@@ -231,7 +231,7 @@ asio::awaitable<Response> stream_messages(AskedMessages asked, Manner& manner, E
   if (query.as_events) manner.gzip = false;
   if (!manner.takes_chunks) manner.keeps_alive = false;
   const auto pieces = std::make_shared<MessagePieces>(exchange, query, manner.gzip && manner.has_body);
-  // HEAD reads no messages, but it has to wait for the word that a named log is there.
+  // HEAD reads no messages, but it has to wait for confirmation that the named topic exists.
   if (manner.has_body || query.of_log) pieces->begin();
   const StepName step = StepName::current();
   while (exchange.is_open() && pieces->awaits_status()) {

@@ -14,7 +14,7 @@
 namespace bellwether::http {
 
 asio::awaitable<Response> read_messages(Request request, Manner& manner, Exchange& exchange);
-// Does the same for the log that the path names.
+// Does the same for the topic that the path names.
 asio::awaitable<Response> read_log_messages(Request request, Manner& manner, Exchange& exchange);
 
 }  // namespace bellwether::http

@@ -155,7 +155,7 @@ bool is_change_meant(const Options& options, const std::string& path, const Resu
                                             cell(*topic, "name") + ". Go on?");
 }
 
-// Returns "billing 3, audit 0" for the first few readers of the log.
+// Returns "billing 3, audit 0" for the first few consumer groups of the topic.
 std::string groups_of(const Json& topic, const Json& groups) {
   constexpr std::size_t named_max = 5;
   std::string text;

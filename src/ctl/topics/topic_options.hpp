@@ -1,4 +1,4 @@
-// ctl/topics/topic_options.hpp: the commands for logs and readers, and the flags by which other commands name a log.
+// ctl/topics/topic_options.hpp: the commands for topics and consumer groups, and the flags by which other commands name a topic.
 #pragma once
 
 #include <string>

@@ -52,7 +52,7 @@ bool belongs_to(const Packet& answer, const Packet& request) {
          (!renew->only_asks || renewed->left_ms.size() == renew->sessions.size());
 }
 
-// A leader of an older release does not know the packets for named logs.
+// A leader of an older release does not know the packets for topics.
 ErrorAnswer in_own_words(const ErrorAnswer& error) {
   if (error.code != ErrorCode::unknown_type) return error;
   return refusal(ErrorCode::version, "the leader runs an older release, which cannot do that",

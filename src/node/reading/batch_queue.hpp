@@ -31,7 +31,7 @@ class BatchQueue {
     return forms == MessageForms::mixed ? limits::message_runs_max : limits::messages_answer_count_max;
   }
 
-  // Queues the messages of the batch from the offset `first` on. `part` is the partition's number in its topic.
+  // Queues the messages of the batch from the offset `first` on. `partition` is the partition's number in its topic.
   void add(StoredBatch batch, std::uint32_t partition, Offset first);
   bool empty() const { return items_.empty(); }
   bool has_unpacked() const { return unpacked_ != nullptr; }

@@ -16,7 +16,7 @@ namespace bellwether::node {
 // Returns the markers and aborted records at the partition's end, which need no read.
 OffsetRange empty_tail_of(const state::Partition& partition);
 
-// Calls `done` with the trim and its empty ranges, unless `alive` expires first. The token stands for `logs`.
+// Calls `done` with the trim and its empty ranges, unless `alive` expires first. The token stands for `topics`.
 void find_empty_ranges(asio::io_context& io, service::TopicService& topics, std::weak_ptr<void> alive,
                        ChangeTopicRequest trim, std::function<void(ChangeTopicRequest)> done);
 

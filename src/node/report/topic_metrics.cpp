@@ -11,10 +11,10 @@
 namespace bellwether::node {
 namespace {
 
-// Stands for the names that a token may not see. No log can be called so.
+// This label replaces the names that a token may not see. It is not a valid topic name.
 constexpr std::string_view hidden_name = "(hidden)";
 
-// Backslashes are doubled first, so that two readers never get the same label.
+// Backslashes are doubled first, so that two consumer groups never get the same label.
 std::string label_of_group(std::string_view name) {
   std::string doubled;
   for (const char letter : name) doubled.append(letter == '\\' ? 2 : 1, letter);

@@ -1,5 +1,5 @@
-// node/report/topic_metrics.hpp: the metrics by log and by reader, never by part (docs/internals/logs.md, LG12).
-// Bounds:  `series_by_name_max` logs, and as many pairs of a reader and a log.
+// node/report/topic_metrics.hpp: the metrics by topic and by consumer group, never by partition (docs/internals/logs.md, LG12).
+// Bounds:  `series_by_name_max` topics, and as many pairs of a group and a topic.
 // Threads: no state. A TopicCensus is a value, so its text may be made on any thread.
 #pragma once
 
@@ -16,10 +16,10 @@
 
 namespace bellwether::node {
 
-// Each name is a series that Prometheus keeps, and a cluster may have 100,000 places.
+// Each name is a series that Prometheus keeps, and a cluster may have 100,000 committed offsets.
 constexpr std::size_t series_by_name_max = 1'000;
 
-// What a member has of logs and readers at one moment.
+// A census records a member's topics and consumer groups at one moment.
 class TopicCensus {
  public:
   using View = state::TopicsView::Viewer;
@@ -32,7 +32,7 @@ class TopicCensus {
     std::uint64_t growth_bytes_per_second = 0;
   };
 
-  // Looks once at each part, and at no reader. `stored` is in the order of the topics' names.
+  // Visits each partition once, and no consumer group. `stored` is in the order of the topics' names.
   TopicCensus(const state::Topics& topics, state::ConsumerGroups groups, const View& view,
               std::vector<Stored> stored = {});
 

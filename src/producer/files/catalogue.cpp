@@ -366,7 +366,7 @@ void Catalogue::take_over(Followed& each, const Seen& seen) {
   note(each);
   open(each, &seen);
   if (!each.file) return;
-  // A copy may be shorter than what was read from the log. Groups in doubt are read from it all the same.
+  // A copy may be shorter than what was read from the log. Batches in doubt are read from it all the same.
   const std::uint64_t place = std::min(each.record.content.place, seen.info.size);
   each.record.content = content_up_to(*each.file, place).value_or(each.record.content);
   examine(each);

@@ -98,7 +98,7 @@ class Catalogue {
   bool is_all_read() const;
   void note_loss() { has_lost_lines_ = true; }
 
-  // Drops the files that are gone and that no group in doubt comes from.
+  // Drops the files that are gone and that no batch in doubt comes from.
   void forget_gone_files(const std::set<std::uint32_t>& needed);
   void fill_in(State& state) const;
   bool has_changed() const { return has_changed_; }  // since saved(), in a way that the state has to tell

@@ -1,5 +1,5 @@
 // producer/files/file_source.hpp: the lines of files as the source of a producer. Reading, and writing the state, block; so the
-// shipper works on a thread of its own, and hands finished groups to the appender.
+// shipper works on a thread of its own, and hands finished batches to the appender.
 // Threads: made, used and destroyed on the thread of the io_context. Its own thread runs from start() on.
 #pragma once
 

@@ -93,8 +93,8 @@ Result<bool> Shipper::settle_registration() {
   const Found found = read_groups_again();
   if (found == Found::not_yet) return false;
   if (found == Found::not_all && !registration.is_new) {
-    // The number of a group that is lost must not be given to another one: if a packet of the former process still comes
-    // before it, the cluster takes the new group for a repetition. So the rest goes out under a new producer. A former packet
+    // The number of a batch that is lost must not be given to another one: if a packet of the former process still comes
+    // before it, the cluster takes the new batch for a retry. So the rest goes out under a new producer. A former packet
     // that arrives even later than this doubles lines; its connection was closed when the process ended.
     registration_.reset();
     outlet_.register_anew();
@@ -201,7 +201,7 @@ bool Shipper::has_room() const {
   return groups_.empty() || (groups_.size() < options_.groups_max && bytes_ < options_.bytes_max);
 }
 
-// One group of each log in turn, so that a large one does not hold up the others.
+// Reads one batch from each log file in turn, so that a large file does not hold up the others.
 bool Shipper::read_files(TimePoint now) {
   is_held_up_ = false;
   bool has_read = false;

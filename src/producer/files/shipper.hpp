@@ -1,8 +1,8 @@
 // producer/files/shipper.hpp: ships the lines of files exactly once, whatever is killed meanwhile.
 //
-//     read a group  ->  write the state with it  ->  send it  ->  its answer comes  ->  the next state is without it
+//     read a batch  ->  write the state with it  ->  send it  ->  its answer comes  ->  the next state is without it
 //
-// After a kill the state has every group that may have been sent. The cluster says which number it expects next: the groups
+// After a kill the state has every batch that may have been sent. The cluster says which number it expects next: the batches
 // in front of that number are stored, and those from it on are read again and sent under the same numbers. So it does not
 // matter whether the former process had sent them, or whether a packet of it still arrives.
 //
@@ -51,7 +51,7 @@ struct ShipperOptions {
   std::optional<std::string> machine;
   GroupReader::Limits limits{256 * 1024, client::message_bytes_max};
   std::size_t groups_max = 128;  // without an answer; the cluster remembers 1024 of a producer
-  std::size_t bytes_max = std::size_t{16} * 1024 * 1024;  // of these groups, unless a single one is larger
+  std::size_t bytes_max = std::size_t{16} * 1024 * 1024;  // of these batches, unless a single one is larger
 };
 
 class Shipper {
@@ -60,7 +60,7 @@ class Shipper {
           Catalogue::Say say);
 
   void on_registered(const client::Registration& registration) { registration_ = registration; }
-  void on_acknowledged();  // the oldest group that was sent
+  void on_acknowledged();  // the oldest batch that was sent
   void stop_reading() { is_stopping_ = true; }
 
   void look(TimePoint now);
@@ -83,7 +83,7 @@ class Shipper {
   };
 
   Result<bool> settle_registration();
-  Sequence first_unanswered() const;  // group, or else the next one
+  Sequence first_unanswered() const;  // batch, or else the next one
   Result<void> drop_stored_groups();
   enum class Found { all, not_all, not_yet };
   Found read_groups_again();
@@ -113,7 +113,7 @@ class Shipper {
   std::size_t unsent_ = 0;
   std::size_t bytes_ = 0;
   std::uint64_t lines_left_;
-  // The room for groups ran out in front of this log, so it has the next turn.
+  // The space for batches ran out before this log file was read, so it has the next turn.
   std::string next_log_;
 
   // The producer may be of the time before this program had a name. It gets another one before more is read.

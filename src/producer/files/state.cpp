@@ -136,7 +136,7 @@ bool read_group(Line line, State& state) {
   return line.fits() && group.from < group.to;
 }
 
-// A user may have removed the line of the group, so an origin without its group is no error.
+// A user may have removed the line of the batch, so an origin without its batch is no error.
 void read_origin(Line line, State& state) {
   Sequence sequence = 0;
   line.number(sequence);

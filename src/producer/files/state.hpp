@@ -1,5 +1,5 @@
-// producer/files/state.hpp: what a producer of files has to know after a restart, and its form as text. A group is in the
-// state before it is sent: after a kill exactly the same group goes out again, under the same number.
+// producer/files/state.hpp: what a producer of files has to know after a restart, and its form as text. A batch is in the
+// state before it is sent: after a kill exactly the same batch goes out again, under the same number.
 // Lines that an older release can do without begin with # and a word, because that release skips them as comments.
 // Errors:  a text that this release cannot read is refused with the line that is wrong.
 // Threads: pure.
@@ -19,7 +19,7 @@ namespace bellwether::producer::files {
 
 // A file that is followed, by whatever name it has now.
 struct FileRecord {
-  std::uint32_t key = 0;  // by which groups name it
+  std::uint32_t key = 0;  // by which batches name it
   std::string log;        // the path that it was followed under, as app.log
   std::string path;       // where it was last, as app.log.1
   // If the log is reached through a symbolic link, this is the file's own name. The file is found there after the link has moved.
@@ -33,7 +33,7 @@ struct FileRecord {
   friend bool operator==(const FileRecord&, const FileRecord&) = default;
 };
 
-// A group that was or will be sent and has no answer yet.
+// Describes a batch that was or will be sent, and has no response yet.
 struct GroupRecord {
   Sequence sequence = 0;
   std::uint32_t file = 0;  // its key
@@ -41,7 +41,7 @@ struct GroupRecord {
   std::uint64_t to = 0;
   std::uint32_t lines = 0;
   std::uint64_t sum = 0;  // of the bytes from `from` to `to`
-  // This text precedes each line. The next start may have a longer origin, with which the group would be too large to send.
+  // This text precedes each line. The next start may have a longer origin, with which the batch would be too large to send.
   std::string origin{};
   friend bool operator==(const GroupRecord&, const GroupRecord&) = default;
 };

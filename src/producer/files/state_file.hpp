@@ -14,7 +14,7 @@
 namespace bellwether::producer::files {
 
 // Returns where the state lies if the user names no file: in $STATE_DIRECTORY, which systemd sets for a service, or else in
-// the user's state folder (settings/state_folder.hpp). The first pattern gives the file its name. States for another log than
+// the user's state folder (settings/state_folder.hpp). The first pattern gives the file its name. States for a topic other than
 // `messages` lie in the subfolder logs/NAME, because the two names together may be too long for a file.
 // Errors:  the environment names no such folder.
 Result<std::string> default_state_path(const std::string& first_pattern, const std::string& destination);

@@ -12,7 +12,7 @@ namespace {
 
 constexpr std::size_t kept_alive_ratio_max = 4;
 constexpr std::size_t copied_batch_bytes_max = 256 * limits::kib;
-// At the leader each group has a buffer of its own, so joining groups may copy them.
+// At the leader each batch has a buffer of its own, so joining batches may copy them.
 constexpr std::size_t run_bytes_max = 64 * limits::kib;
 constexpr std::uint64_t work_of_an_entry = 16;
 constexpr std::uint64_t work_of_a_pick = 8;
@@ -42,7 +42,7 @@ void BatchPicker::take(Index index, const Entry& entry, std::optional<Offset> of
   PieceCutter cutter(entry.encoded);
   const std::size_t batches_before = batches_.size();
   const std::size_t bytes_before = bytes_;
-  // The last group that was picked has these bytes of the entry. They are cut out once it cannot grow any more.
+  // The last batch that was picked has these bytes of the entry. They are sliced out once the batch can no longer grow.
   std::size_t run_begin = 0;
   std::size_t run_end = 0;
   const auto cut_run = [&] {
@@ -122,7 +122,7 @@ void BatchPicker::count(WantedPartition& want, const StoredBatch& batch, std::si
   if (want.bytes_left == 0) want.state = WantedPartition::State::full;
 }
 
-// The budget for reads counts only the groups (LG14), so groups from the disk may keep little else alive. The reader thread copies
+// The budget for reads counts only the batches (LG14), so batches from the disk may keep little else alive. The reader thread copies
 // them, and has just read and hashed the whole entry, which took longer.
 void BatchPicker::copy_if_small(std::size_t first_batch, std::size_t bytes, std::size_t kept_alive_bytes,
                                 Source source) {

@@ -1,5 +1,5 @@
-// storage/reading/batch_picker.hpp: takes the groups that a reader of several parts wants out of entries, until its limits are reached. The
-// entries may come from the disk and from memory. They have to come in the log's order, and none may be left out that has a wanted group.
+// storage/reading/batch_picker.hpp: picks the batches that a consumer wants from entries, until a limit is reached. The entries may
+// come from the disk or from memory. They must come in the log's order, and no entry with a wanted batch may be skipped.
 // Threads: one at a time. The reader thread has it during LogStore::read_parts().
 #pragma once
 
@@ -14,19 +14,18 @@
 
 namespace bellwether::storage {
 
-// What a reader wants of one part.
 struct WantedPartition {
   enum class State { open, full, unreadable };
 
   PartitionId partition{};
   Offset offset = 0;           // of the first message that is still wanted
-  Offset until = 0;            // no group that begins here or later is wanted
-  std::uint64_t since_ms = 0;  // groups of older entries are passed over
-  std::size_t bytes_left = 0;  // the part's first group may be larger
-  std::size_t request = 0;     // the reader's own number for it
+  Offset until = 0;            // no batch that begins here or later is wanted
+  std::uint64_t since_ms = 0;  // batches of older entries are skipped
+  std::size_t bytes_left = 0;  // the partition's first batch may be larger
+  std::size_t request = 0;     // the caller's number for this partition
   bool has_batch = false;
   State state = State::open;
-  // The groups of later entries are passed over, too.
+  // The batches of later entries are skipped, too.
   std::uint64_t until_ms = UINT64_MAX;
 
   bool wants_more() const { return state == State::open && offset < until; }
@@ -36,21 +35,21 @@ using PartWant = WantedPartition;
 class BatchPicker {
  public:
   struct Limits {
-    std::size_t bytes_max = 0;  // the first group may be larger
+    std::size_t bytes_max = 0;  // the first batch may be larger
     std::size_t batches_max = 0;
-    bool wants_bytes = true;  // a search by time needs only the places of groups
-    // The reader takes plain messages in runs, so neighbouring plain groups of an entry may become one.
+    bool wants_bytes = true;  // a search by time needs only the batches' positions
+    // The consumer takes plain messages in runs, so adjacent plain batches of an entry may be merged.
     bool wants_runs = false;
   };
 
-  // The cache shares an entry among all readers. An entry from the disk is alive for this reader alone.
+  // The cache shares an entry among all consumers. An entry from the disk stays in memory for this consumer alone.
   enum class Source { cache, disk };
 
-  // Of several wants of one part the first one stays.
+  // If a partition is listed more than once, only its first item is kept.
   BatchPicker(std::vector<WantedPartition> wants, const Limits& limits);
 
-  // `offset` is that of the entry's first message of `messages`; without it those groups are passed over. `kept_alive_bytes` is the size
-  // of the buffer that the entry lies in: groups that are small beside it are copied, so that a slow reader keeps little more than it gets.
+  // `offset` is the entry's first offset in `messages`; without it, that topic's batches are skipped. `kept_alive_bytes` is the size
+  // of the entry's buffer. Much smaller batches are copied, so that a slow consumer holds little more memory than it receives.
   void take(Index index, const Entry& entry, std::optional<Offset> offset, std::size_t kept_alive_bytes,
             Source source = Source::cache);
   // These two take a batch of `bytes` bytes without its entry. The caller reads and adds the batch only if it is
@@ -60,18 +59,18 @@ class BatchPicker {
   // Returns false, and ends the want or the whole read, if so many bytes would exceed a limit.
   bool fits(WantedPartition& want, std::size_t bytes);
   void give_up(WantedPartition& want, const std::string& why);
-  // The read has cost enough, so it ends if it has a group. A search by time goes on until each part has its answer.
+  // The read has cost enough, so it ends if it has a batch. A search by time continues until each partition has its result.
   void end_early() { is_full_ = is_full_ || (limits_.wants_bytes && !batches_.empty()); }
 
   const Limits& limits() const { return limits_; }
   bool is_full() const { return is_full_; }
-  // Returns the size of all groups that were picked.
+  // Returns the size of all batches that were picked.
   std::size_t bytes() const { return bytes_; }
   // Counts what take() has done so far. A unit takes some nanoseconds.
   std::uint64_t work() const { return work_; }
-  std::vector<WantedPartition>& wants() { return wants_; }  // ascending by part
+  std::vector<WantedPartition>& wants() { return wants_; }  // sorted by partition
   std::vector<StoredBatch>& batches() { return batches_; }
-  const std::string& damage() const { return damage_; }  // why the first part was given up
+  const std::string& damage() const { return damage_; }  // why the first partition was given up
 
  private:
   WantedPartition* find(PartitionId partition);

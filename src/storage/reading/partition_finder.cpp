@@ -59,7 +59,7 @@ Result<std::optional<PartitionFinder::Found>> PartitionFinder::find(Segments seg
   return Found{*best, std::move(finding->points), std::max(passed, finding->passed)};
 }
 
-// Returns the first of the segments [first, end) that has the part, or an empty finding. Returns nullopt if the turn is over.
+// Returns the first of the segments [first, end) that has the partition, or an empty finding. Returns nullopt if the turn is over.
 Result<std::optional<PartitionFinder::Probe>> PartitionFinder::probe(Segments segments, std::size_t first,
                                                                      std::size_t end, PartQuery query) {
   query.points_max = 0;
@@ -101,7 +101,7 @@ Result<void> PartitionFinder::note_partitions(const SegmentPlace& place) {
   for (const PartLine& line : **lines) bits[bit_of(line.part)] = true;
   const auto index = indexes_.of(place);
   if (!index) return tl::unexpected(index.error());
-  // A segment with unread entries may have any part.
+  // A segment with unread entries may have any partition.
   if (!(*index)->parts().unread().empty()) bits.assign(partition_bits_max, true);
   partitions_.emplace(place.header.number, std::move(bits));
   return {};

@@ -1,8 +1,8 @@
-// storage/reading/partition_finder.hpp: finds the segment that has a named part's messages from some offset on. It goes back from the newest segment
-// in steps that double, and then halves the rest. A segment without the part says nothing about where the part's offsets are. So it is
-// remembered which parts each segment has, and such a segment is passed over without its index from then on.
+// storage/reading/partition_finder.hpp: finds the segment that has a partition's messages from some offset on, in any topic but
+// `messages`. It goes back from the newest segment in steps that double, and then bisects. A segment without the partition gives no
+// direction, so the finder remembers each segment's partitions, and from then on skips such a segment without its index.
 // Source:  Bentley and Yao, "An almost optimal algorithm for unbounded searching", 1976.
-// Bounds:  a bit for each part, and at most 2 KiB, for each segment that a search has met.
+// Bounds:  a bit for each partition, and at most 2 KiB, for each segment that a search has visited.
 // Errors:  those of SegmentIndexes.
 // Threads: the reader thread.
 #pragma once
@@ -38,7 +38,7 @@ class PartitionFinder {
   // `is_near` says that the query goes on where another one ended. Returns nullopt if the turn has met enough new segments: ask again
   // in the next one.
   Result<std::optional<Found>> find(Segments segments, const PartQuery& query, bool is_near);
-  // Returns the first of these entries of which no index knows the parts. Only the segments that find() has met are known.
+  // Returns the first of these entries whose partitions no index lists. Only the segments that find() has visited are known.
   std::optional<Index> first_unread(Segments segments, const EntryRun& entries) const;
 
  private:
@@ -53,7 +53,7 @@ class PartitionFinder {
 
   const LogMap& map_;
   SegmentIndexes& indexes_;
-  // By the number of the segment. Parts whose numbers differ by a multiple of 16,384 share a bit.
+  // The key is the segment's number. Partitions whose ids differ by a multiple of 16,384 share a bit.
   std::map<std::uint64_t, std::vector<bool>> partitions_;
   std::map<std::uint64_t, std::vector<EntryRun>> unread_;  // of the segments that have any
   std::size_t new_segments_left_ = 0;

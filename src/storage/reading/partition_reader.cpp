@@ -14,12 +14,12 @@
 namespace bellwether::storage {
 namespace {
 
-// A few small groups may lie in many large entries. So a read that has a group ends when it has read twice the bytes that it may
+// A few small batches may lie in many large entries. So a read that has a batch ends when it has read twice the bytes that it may
 // return, within these bounds.
 constexpr std::size_t read_bytes_per_answer_min = limits::mib;
 constexpr std::size_t read_bytes_per_answer = 16 * limits::mib;
 constexpr std::uint64_t read_bytes_per_turn = 4 * limits::mib;
-// To find a part's entries counts as reading so many bytes.
+// Finding a partition's entries counts as reading this many bytes.
 constexpr std::uint64_t bytes_of_a_search = 4 * limits::kib;
 // An entry that lies this near behind the one before it is read together with what follows.
 constexpr std::uint64_t near_bytes = 4 * limits::kib;
@@ -27,14 +27,13 @@ constexpr std::size_t read_ahead_bytes = 128 * limits::kib;
 constexpr std::size_t joined_bytes_max = 256 * limits::kib;
 constexpr std::size_t large_entry_bytes = 64 * limits::kib;
 constexpr std::size_t messages_at_once_bytes = 256 * limits::kib;
-// All parts of a read hold about so many points.
+// All partitions of a read together hold about this many points.
 constexpr std::size_t points_at_once = 1024;
 constexpr std::size_t points_of_a_partition_min = 8;
 
 }  // namespace
 
-// Each part has a cursor that is aimed at the next entry which it needs. The least of these entries is read, and the cursors that
-// stood there are aimed anew.
+// Each partition has a cursor at the next entry that it needs. The earliest of these entries is read, and its cursors then advance.
 class PartitionReader::Read {
  public:
   Read(PartitionReader& reader, std::shared_ptr<BatchPicker> picker, Index end)
@@ -52,7 +51,7 @@ class PartitionReader::Read {
  private:
   struct Cursor {
     WantedPartition* want = nullptr;
-    Index from = 0;  // the entries before it have nothing more for the part
+    Index from = 0;  // earlier entries have nothing more for the partition
     bool has_begun = false;
     bool is_near = false;
     std::size_t segment = 0;        // that has the points
@@ -125,7 +124,7 @@ class PartitionReader::Read {
   std::vector<Cursor> cursors_;
   std::vector<Cursor*> unaimed_;
   std::priority_queue<Aim, std::vector<Aim>, std::greater<>> aimed_;
-  EntriesFrom messages_;              // of the part of `messages`
+  EntriesFrom messages_;              // of the topic `messages`
   std::size_t next_of_messages_ = 0;  // among those entries; messages_.offset is its offset
   bool shares_messages_ = false;
   Bytes window_;
@@ -264,7 +263,7 @@ Result<void> PartitionReader::Read::aim_at_messages(Cursor& cursor) {
 }
 
 // A large read of a stretch that consists mostly of `messages` uses most of the buffers that it keeps alive, so its
-// groups need no copy.
+// batches need no copy.
 bool PartitionReader::Read::is_worth_sharing(const EntriesFrom& chunk) const {
   if (!picker_->limits().wants_runs || picker_->limits().bytes_max < SegmentFiles::piece_bytes) return false;
   std::size_t all = 0;

@@ -1,7 +1,7 @@
-// storage/reading/partition_reader.hpp: reads the batches that a BatchPicker wants, in the log's order: each by itself if the index lists it, and
-// otherwise with its entry, which is read once for all partitions.
+// storage/reading/partition_reader.hpp: reads the batches that a BatchPicker wants, in the log's order: each by itself if the index
+// lists it, and otherwise with its entry, which is read once for all partitions.
 // The archive comes first. A long read takes turns with the other work of the reader thread.
-// Errors:  a part whose entry cannot be read is given up in the picker, and the other parts go on.
+// Errors:  the picker gives up a partition whose entry cannot be read, and the other partitions continue.
 // Threads: read() from any; all else on the reader thread.
 #pragma once
 

@@ -1,5 +1,5 @@
-// simulate/checks/group_model.hpp: readers and their places as docs/internals/logs.md describes them (LG9 to LG11), written the
-// simplest way and apart from the product's. No life has so many readers that one would be forgotten.
+// simulate/checks/group_model.hpp: models consumer groups and their committed offsets (docs/internals/logs.md, LG9 to LG11) in the
+// simplest way, independently of the product. No life has so many groups that one would be evicted.
 #pragma once
 
 #include <cstdint>
@@ -17,11 +17,11 @@ namespace bellwether::simulation {
 
 class GroupModel {
  public:
-  // The command has to be one for readers. Returns why it has failed, or nullopt.
+  // The command must be one for consumer groups. Returns why it failed, or nullopt.
   std::optional<FailedOperation> run(const command::Command& command);
   // Stages or settles the offsets of a transaction (TX7), and ignores the other operations.
   void run(const txn::Operation& operation);
-  // Returns in which way the product's readers differ, or an empty text.
+  // Returns how the product's consumer groups differ from the model, or an empty text.
   std::string difference(const state::ConsumerGroups& groups) const;
 
  private:

@@ -1,5 +1,5 @@
-// simulate/checks/topic_model.hpp: the logs, their parts and the numbers of Kafka's producers, as the decided entries make them. The
-// model forgets nothing, and shares no code with state::Topics. What does not hold throws Violation.
+// simulate/checks/topic_model.hpp: models the topics, their partitions and the sequence numbers of Kafka's producers from the decided
+// entries. The model forgets nothing, and shares no code with state::Topics. A failed check throws Violation.
 #pragma once
 
 #include <cstdint>
@@ -22,7 +22,7 @@ class TopicModel {
     std::uint64_t elsewhere = 0;
   };
 
-  // Takes any entry but for its groups. `new_id` is the id of a log that the entry makes.
+  // Applies any entry, except for its batches. `new_id` is the id of a topic that the entry creates.
   void follow(const EntryContent& content, TopicId new_id);
   Placed place(const Group& group);
 
@@ -30,9 +30,9 @@ class TopicModel {
   TopicId id_of(const std::string& topic) const;  // no_log_id: it is not there
   std::optional<PartitionId> part_of(const std::string& topic, std::uint32_t number) const;
   bool has(PartitionId partition) const { return partitions_.contains(partition); }
-  // Returns how many logs of that name were removed.
+  // Returns how many topics of that name were deleted.
   std::uint64_t removals_of(const std::string& topic) const;
-  // Returns true if the producer has stored batches in the part, and this number follows on the last one.
+  // Returns true if the producer has stored batches in the partition, and this number follows on the last one.
   bool is_next(const BatchNumber& number, PartitionId partition) const;
   // Returns the first live offset of each partition, generation and abort list (RT1).
   std::map<PartitionId, Offset> live_firsts() const;

@@ -1,4 +1,4 @@
-// Named logs, and the batches of Kafka's producers (docs/internals/logs.md and kafka.md).
+// These scenarios cover topics and the batches of Kafka's producers (docs/internals/logs.md and kafka.md).
 #include <memory>
 #include <variant>
 

@@ -8,7 +8,7 @@
 namespace bellwether::simulation {
 namespace {
 
-// The first logs of a life get these parts, so their removal meets places.
+// The first topics of a life get these partitions, so deleting those topics affects committed offsets.
 PartitionId some_read_partition(Random& random) {
   return PartitionId{static_cast<std::uint32_t>(random.below(4))};
 }

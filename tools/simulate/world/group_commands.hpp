@@ -1,4 +1,4 @@
-// simulate/world/group_commands.hpp: what workers, operators and the coordinators of groups ask of readers (docs/internals/logs.md).
+// simulate/world/group_commands.hpp: the consumer group commands of workers, operators and coordinators (docs/internals/logs.md).
 #pragma once
 
 #include <string>
@@ -8,7 +8,7 @@
 
 namespace bellwether::simulation {
 
-// Returns the bytes of a command, as made by a client that has seen these readers. They may be stale, so some commands fail.
+// Returns an encoded command from a client that has seen these groups. Its view may be stale, so some commands fail.
 std::string some_group_command(Random& random, const state::ConsumerGroups& seen);
 
 }  // namespace bellwether::simulation

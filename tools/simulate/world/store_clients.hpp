@@ -29,7 +29,7 @@ Question store_read_question(Cluster& cluster, std::function<void(const replicat
 
 class StoreClients {
  public:
-  // What the callers change: keys, or the places of the readers of logs.
+  // The callers change either keys or the committed offsets of consumer groups.
   enum class Subject { keys, places };
 
   StoreClients(Cluster& cluster, std::uint64_t seed, Subject subject = Subject::keys)

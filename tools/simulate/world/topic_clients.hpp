@@ -1,5 +1,5 @@
-// simulate/world/topic_clients.hpp: clients of named logs. Writers append as our own programs do, or as Kafka's producers, with several
-// numbered batches under way. An operator makes, changes, trims and removes the logs meanwhile.
+// simulate/world/topic_clients.hpp: the clients of topics. Writers append as our own programs do, or as Kafka's producers do, with
+// several numbered batches in flight. Meanwhile an operator creates, changes, trims and deletes the topics.
 #pragma once
 
 #include <cstdint>
@@ -15,7 +15,7 @@ namespace bellwether::simulation {
 
 using Hear = std::function<void(const replication::Answer&)>;
 
-// These questions check that a log is not said to be missing, nor a batch to leave a gap, unless that is so (KA11).
+// These requests check that no topic is wrongly reported as missing, and no batch as leaving a gap (KA11).
 Question append_to_question(Cluster& cluster, const Destination& to, Group group, Tag tag, Hear hear);
 Question change_topic_question(Cluster& cluster, const ChangeTopicRequest& change, Hear hear);
 
@@ -28,7 +28,7 @@ class TopicClients {
   // Adds clients in one life of three.
   void add_some();
   void stop() { is_stopped_ = true; }
-  // Without faults a new log takes a message, if named logs were ever used.
+  // Checks that a new topic accepts a message when there are no faults, if this life has used topics.
   void check_liveness();
 
  private:

@@ -14,10 +14,10 @@ tl::expected<std::string, Refusal> reader_name_in(std::string_view encoded);
 struct OffsetReset {
   enum class To { offsets, start, end, time, shift };
   To to = To::offsets;
-  // One for each part that is moved.
+  // The list has one offset for each partition that is reset.
   std::vector<Offset> offsets = {};
   std::uint64_t time_ms = 0;
-  // The reader is moved in all parts unless this names one.
+  // The group is reset in all partitions unless this field names one.
   std::optional<std::uint32_t> partition = {};
   std::optional<TopicId> topic_id = {};
   bool may_rewind = false;

@@ -57,7 +57,7 @@ service::GroupMembers::Decode visible_members(const TopicCall& call, const state
 
 // ---- showing
 
-// The places come first and the ends of the parts after them, so that no place lies beyond an end that is shown.
+// The committed offsets are read before the partitions' end offsets, so that no committed offset exceeds the end that is shown.
 void with_confirmed_groups(const TopicCall::Ptr& call,
                            std::function<void(const state::ConsumerGroups&, GroupsJson)> done) {
   with_groups(call, [call, done = std::move(done)](const state::ConsumerGroups& groups) {
@@ -287,7 +287,7 @@ void find_offsets(const TopicCall::Ptr& call, Moving moving) {
                         : reset.to == OffsetReset::To::shift ? shifted(old->next, reset.shift, bounds)
                         : reset.to == OffsetReset::To::start ? bounds.first
                                                              : bounds.last_stable_offset();
-    // Nobody has read so far, and the reader would leave out the messages that are still to come.
+    // No consumer has read this far, and the group would skip the messages that are still to come.
     if (next > bounds.end_offset) {
       return call->refuse(refuse(400, ErrorCode::bad_packet,
                                  std::to_string(next) + " lies beyond the end of partition " +
@@ -325,7 +325,7 @@ void begin_to_move_group(const TopicCall::Ptr& call) {
 void begin_to_remove_group(const TopicCall::Ptr& call) {
   const auto name = group_in_path(call->request());
   if (!name) return call->refuse(name.error());
-  // A command for readers raises the level of the cluster, which a reader that is not there is no reason for.
+  // A command for consumer groups raises the cluster's level, which a request for a nonexistent group must not do.
   call->confirm([name = *name](const TopicCall::Ptr& same) {
     if (!same->service().logs()->is_prepared()) return same->refuse(no_such_group(name));
     auto ran = [same, name](const tl::expected<Outcome, ErrorAnswer>& outcome) {

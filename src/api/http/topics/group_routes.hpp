@@ -1,5 +1,5 @@
-// api/http/topics/group_routes.hpp: the calls that show, move and remove readers (docs/http.md; LG9, LG10).
-// Errors:  404 for a reader that is not there; 409 for a place that would go back, and for a reader that has members.
+// api/http/topics/group_routes.hpp: the calls that show, reset and delete consumer groups (docs/http.md; LG9, LG10).
+// Errors:  404 for an unknown group; 409 for a committed offset that would move back, and for a group that has members.
 // Threads: the I/O thread. A worker writes a long list.
 #pragma once
 

@@ -14,7 +14,7 @@ class GroupsJson::Writer {
  public:
   explicit Writer(const GroupsJson& text) : text_(text), words_(*text.words_), lags_(text.view_) {}
 
-  // Returns false, and writes nothing, if the reader is not shown. A listing passes no members, and gets no offsets.
+  // Returns false, and writes nothing, if the group is not shown. A listing passes no members, and gets no offsets.
   bool add(const state::ConsumerGroup& group, const std::vector<service::GroupMember>* members) {
     const auto& topics = text_.view_.topics();
     auto lag_by_topic = lags_.of(group);

@@ -1,4 +1,4 @@
-// api/http/topics/groups_json.hpp: readers as JSON, with how far behind each of them is (LG9).
+// api/http/topics/groups_json.hpp: writes consumer groups as JSON, each with its lag (LG9).
 // Threads: an object is made on the I/O thread, and then read on any one.
 #pragma once
 
@@ -18,14 +18,14 @@ namespace bellwether::http {
 
 class GroupsJson {
  public:
-  // A reader is shown with its places in the logs that the grant may use, and not at all if it has none there. Only a grant for all
-  // logs sees readers without a place (LG8).
+  // A group is shown with its committed offsets in the topics that the grant may use, and is hidden if it has none there. Only a grant
+  // for all topics sees groups without committed offsets (LG8).
   GroupsJson(const state::Topics& topics, const service::TopicService& partitions,
              const service::GrantPtr& grant, const FieldNames& words);
 
   std::size_t partitions() const { return view_.partition_count(); }
   std::string of_all(const state::ConsumerGroups& groups) const;
-  // Returns nullopt if the reader is not shown.
+  // Returns nullopt if the group is not shown.
   std::optional<std::string> of_one(const state::ConsumerGroup& group,
                                     const std::vector<service::GroupMember>& members = {}) const;
 

@@ -51,7 +51,7 @@ struct TopicChange : ChangeTopicRequest {
   // The body has the field "configs".
   bool names_configs = false;
 };
-// Fills in `parts`, `retain_ms` and `config_edits`. An empty body asks for nothing.
+// Fills in the partition count, the retention time and the config edits. An empty body requests no change.
 tl::expected<TopicChange, Refusal> read_topic_settings(std::string_view body);
 
 }  // namespace bellwether::http

@@ -1,5 +1,5 @@
-// api/http/topics/topic_call.hpp: one call about logs or readers being answered. Such a call asks the node several things in turn, so its steps are
-// callbacks, which share this object.
+// api/http/topics/topic_call.hpp: one call about topics or consumer groups that is in flight. Such a call makes several requests to
+// the node in turn, so its steps are callbacks, which share this object.
 // Threads: the I/O thread.
 #pragma once
 
@@ -52,7 +52,7 @@ class TopicCall : public std::enable_shared_from_this<TopicCall> {
   void answer(const Cost& cost, std::function<std::string()> make_json);
   void refuse(const Refusal& refusal) { finish(response_of(refusal)); }
   void refuse(const ErrorAnswer& error);
-  // Returns the log, or answers that there is none and returns null.
+  // Returns the topic. If the topic does not exist, refuses the call and returns null.
   const state::Topic* find_or_refuse(const std::string& name);
 
  private:

@@ -35,16 +35,16 @@ using AllFacts = std::shared_ptr<std::vector<TopicFacts>>;
 struct OldestSearch {
   struct Partition {
     PartitionId id{};
-    // The place of its log among the facts.
+    // This is the index of the partition's topic among the facts.
     std::size_t topic = 0;
   };
   AllFacts facts = std::make_shared<std::vector<TopicFacts>>();
-  // The parts that have messages, and are still to be searched.
+  // These partitions have messages, and are still to be searched.
   std::vector<Partition> partitions;
   std::function<void(const AllFacts&)> done;
 };
 
-// To search 10,000 parts in one step would take too long (CA1). The way to a worker and back gives others their turn.
+// Searching 10,000 partitions in one step would take too long (CA1). The round trip to a worker lets other requests run.
 void find_oldest(const TopicCall::Ptr& call, const std::shared_ptr<OldestSearch>& search) {
   constexpr std::size_t partitions_at_once_max = 256;
   const std::size_t first =
@@ -69,7 +69,7 @@ void find_oldest(const TopicCall::Ptr& call, const std::shared_ptr<OldestSearch>
   call->service().logs()->find_times(std::move(asked), service::own_work, std::move(found));
 }
 
-// The caller has chosen the logs by the token's rights. A token that only appends to a log is told these facts, too.
+// The caller has chosen the topics by the token's permissions. A token that may only append to a topic sees these facts, too.
 void gather_facts(const TopicCall::Ptr& call, const std::vector<const state::Topic*>& topics,
                   std::function<void(const AllFacts&)> done) {
   const auto search = std::make_shared<OldestSearch>();
@@ -170,7 +170,7 @@ void answer_with_topic(const TopicCall::Ptr& call, const std::string& name) {
                });
 }
 
-// Returns the name in the path, or answers why the token hears nothing of that log, not even whether it is there.
+// Returns the name in the path. If the token may not use that topic, refuses the call without revealing whether the topic exists.
 std::optional<std::string> usable_topic(const TopicCall::Ptr& call) {
   const auto name = log_in_path(call->request());
   if (!name) return call->refuse(name.error()), std::nullopt;
@@ -187,7 +187,7 @@ bool is_as_wanted(const state::Topic& topic, const TopicChange& change) {
          (edited == topic.configs || (!change.names_configs && policy_of(edited) == topic.policy));
 }
 
-// To make a log takes fewer rights than to change one (LG8), and a request that changes nothing may be repeated with these.
+// Creating a topic needs fewer permissions than changing one (LG8), and they also suffice for a retry that changes nothing.
 void apply_settings(const TopicCall::Ptr& call, TopicChange change) {
   const state::Topic* topic = call->topics().find(change.log);
   if (topic != nullptr && is_as_wanted(*topic, change)) return answer_with_topic(call, change.log);
@@ -197,7 +197,7 @@ void apply_settings(const TopicCall::Ptr& call, TopicChange change) {
       call->then([name = change.log](const TopicCall::Ptr& same) { answer_with_topic(same, name); });
   call->change(change, [call, change, show](const auto& answer) {
     if (answer || answer.error().code != ErrorCode::log_exists) return show(answer);
-    // Somebody else has made the log meanwhile.
+    // Another client has created the topic in the meantime.
     call->confirm([change](const TopicCall::Ptr& same) { apply_settings(same, change); });
   });
 }

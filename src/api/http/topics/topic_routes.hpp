@@ -1,5 +1,5 @@
-// api/http/topics/topic_routes.hpp: the calls that show, make, change and remove logs (docs/http.md; LG5, LG6). A token sees only the logs that it may
-// use (LG8).
+// api/http/topics/topic_routes.hpp: the calls that show, create, change and delete topics (docs/http.md; LG5, LG6). A token sees only
+// the topics that it may use (LG8).
 // Threads: the I/O thread. A worker writes a long list.
 #pragma once
 

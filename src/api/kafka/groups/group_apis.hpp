@@ -75,7 +75,7 @@ void confirm_partitions(const ContextPtr& context, const std::vector<TopicPartit
   });
 }
 
-// Sends the result of `encode_response(logs)`. If a worker runs it, it gets a copy of the topic table (CA1).
+// Sends the result of `encode_response(topics)`. If a worker runs it, it gets a copy of the topic table (CA1).
 template <typename Encode>
 void respond_from_topics(const ContextPtr& context, const state::Topics& topics, const Cost& cost,
                          Encode encode_response) {
