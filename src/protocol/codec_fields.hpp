@@ -6,7 +6,7 @@
 //   nullable(name, value)          is always there, as null for an empty std::optional
 //   object(name, value)            is an object with the fields of the value
 //   has(name, is_written)          says whether the field is there: the reader looks, the writer goes by `is_written`
-//   body(bytes)                    are the bytes behind the line, which are never copied
+//   body(bytes)                    are the bytes after the line, which are never copied
 //
 // Only the reader makes the checks that go beyond the types:
 //
@@ -79,7 +79,7 @@ class PacketReader : public JsonReader {
 class PacketWriter : public JsonWriter {
  public:
   static constexpr bool reads = false;
-  // Begins the line behind `front`. An empty `type` or `id` is left out.
+  // Begins the line after `front`. An empty `type` or `id` is left out.
   PacketWriter(std::string_view type, std::string_view id, std::string&& front)
       : JsonWriter(std::move(front)), has_id_(!id.empty()) {
     open_object();

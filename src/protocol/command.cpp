@@ -134,7 +134,7 @@ void fields(auto& io, Is<Revoke> auto& revoke) {
   io.require(!revoke.name.empty());
 }
 
-// ---- readers
+// ---- consumer groups
 
 void fields(auto& io, Is<GroupFence> auto& terms) {
   io.options(terms.generation, terms.epoch);
@@ -183,7 +183,7 @@ static_assert(
 constexpr std::uint8_t command_version = 1;
 constexpr std::size_t usual_bytes = 200;  // of a command
 
-// Without room for a long value, the fields behind it would have the value copied once more.
+// Unless space is reserved for a long value, appending the fields after it would copy the value once more.
 std::size_t bytes_of_values(const Command& command) {
   constexpr std::size_t offset_bytes = 16;
   std::size_t bytes = 0;

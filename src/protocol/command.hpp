@@ -10,12 +10,12 @@
 //   4 lift          string key, u64 revision
 //   5 compact       u64 revision
 //   6 revoke        string name, u8 drops_others, u32 secrets, a string each
-//   7 set places    string reader, terms, u8 back, u32 places, each: u32 part, u64 next offset, string text
-//   8 remove places string reader, terms, u32 parts, a u32 each
-//   9 remove reader string reader
-//  10 set agreement string reader, terms, u32 generation, u32 members, string kind, long string bytes
-//  11 forget parts  u32 parts, a u32 each
-// Terms are u8 options (1: they have a generation, 2: an epoch), [u32 generation,] [u32 epoch].
+//   7 commit offsets    string group, fence, u8 may_rewind, u32 offsets, each: u32 partition, u64 offset, string metadata
+//   8 delete offsets    string group, fence, u32 partitions, a u32 each
+//   9 delete group      string group
+//  10 store assignment  string group, fence, u32 generation, u32 members, string protocol_type, long string bytes
+//  11 forget partitions u32 partitions, a u32 each
+// A fence is u8 options (1: it has a generation, 2: an epoch), [u32 generation,] [u32 epoch].
 // Operations are a u32 count, and each of them a u8 kind, then
 //   1 put           string key, u8 options, [long string value,] [u64 flags,] [u64 expected revision,] [u64 lease]
 //                   options: 1 must_exist, 2 keeps_value (there is none), 4 always, 8 with_previous, and for each of
@@ -145,7 +145,7 @@ struct Compare {
 // Runs `operations` in order if all compares hold, and `otherwise` if one does not. Changes nothing if an operation fails.
 // All compares, also those of nested transactions, see the store as it was before the outermost transaction.
 // The operations are numbered from 0 in the order in which they stand: first `operations`, then `otherwise`, and those of a
-// nested transaction right behind itself. The outcome names them by these numbers.
+// nested transaction right after that transaction. The outcome names them by these numbers.
 struct Transaction {
   std::vector<Operation> operations;
   // The outcome tells the records that the operations have read and written, and how many keys they have deleted. A nested
@@ -201,7 +201,7 @@ struct Revoke {
   friend bool operator==(const Revoke&, const Revoke&) = default;
 };
 
-// ---- readers (docs/internals/logs.md, LG9 to LG11)
+// ---- consumer groups (docs/internals/logs.md, LG9 to LG11)
 // These commands need state::logs_level. A command beyond one of the following limits is no command, and the leader would refuse
 // all others that travel with it, so a front end has to check them.
 
@@ -211,12 +211,12 @@ constexpr bool is_group_name(std::string_view name) {
   return !name.empty() && name.size() <= group_name_bytes_max;
 }
 
-// Says when a reader may be changed. The default is right for everybody but the coordinator of Kafka's groups.
+// A fence says when a consumer group may be changed. Only Kafka's group coordinator needs more than the default.
 struct GroupFence {
-  // The command fails unless the reader has agreed on this generation (`other_generation`), which is 0 before the first
-  // agreement. Without a generation it fails if the reader has members (`has_members`).
+  // The command fails unless the group is at this generation (`other_generation`), which is 0 before the first assignment. Without a
+  // generation the command fails if the group has members (`has_members`).
   std::optional<std::uint32_t> generation = {};
-  // The command fails if a coordinator with a greater epoch has changed the reader (`deposed`).
+  // The command fails if a coordinator with a greater epoch has changed the group (`deposed`).
   std::optional<std::uint32_t> epoch = {};
 
   friend bool operator==(const GroupFence&, const GroupFence&) = default;
@@ -228,9 +228,9 @@ struct CommittedOffset {
 
   friend bool operator==(const CommittedOffset&, const CommittedOffset&) = default;
 };
-// Sets all of the places or none, and makes the reader if there is none. Without `back` it fails if a place would go back
-// (`behind`): the failure has the number of that place as its `operation`, and the offset that stays as `modified`. It also
-// fails if readers with members leave no room (`groups_full`).
+// Commits all of the offsets or none, and creates the group if necessary. Without `may_rewind` the command fails if an offset would
+// move back (`behind`): the failure has that offset's position in the list as `operation`, and the offset that stays as `modified`.
+// The command also fails if groups with members fill the table (`groups_full`).
 struct CommitOffsets {
   std::string_view reader;
   std::vector<CommittedOffset> places;
@@ -240,7 +240,7 @@ struct CommitOffsets {
   friend bool operator==(const CommitOffsets&, const CommitOffsets&) = default;
 };
 using SetPlaces = CommitOffsets;
-// Fails if there is no such reader (`group_absent`). A reader that never was a group goes with its last place.
+// Fails if there is no such group (`group_absent`). A group that never had an assignment is deleted with its last committed offset.
 struct DeleteOffsets {
   std::string_view group;
   std::vector<PartitionId> partitions;
@@ -248,7 +248,7 @@ struct DeleteOffsets {
 
   friend bool operator==(const DeleteOffsets&, const DeleteOffsets&) = default;
 };
-// Removes a reader with all its places. Fails with `group_absent` or `has_members`.
+// Deletes a group with all its committed offsets. Fails with `group_absent` or `has_members`.
 struct DeleteGroup {
   std::string_view group;
 
@@ -266,7 +266,7 @@ struct StoreAssignment {
   friend bool operator==(const StoreAssignment&, const StoreAssignment&) = default;
 };
 using SetAgreement = StoreAssignment;
-// Removes the places of all readers in these parts. Only the leader makes this command, behind the entry that removes their log.
+// Deletes all committed offsets in these partitions. Only the leader issues this command, after the entry that deletes their topic.
 struct ForgetPartitions {
   std::vector<PartitionId> partitions;
 

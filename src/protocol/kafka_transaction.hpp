@@ -145,7 +145,7 @@ inline bool has_details(const Operation& operation) {
 }
 
 struct PlacedOperation {
-  // So many groups of the entry come before the operation.
+  // This many batches of the entry come before the operation.
   std::uint32_t position = 0;
   Operation operation;
 

@@ -36,7 +36,7 @@ struct FailedOperation {
     compacted,   // the revision that is to be compacted
     future,      // likewise: it is still to come
     revoked,     // the name of whoever asks for a session
-    // The commands for readers say when they fail for the following reasons (protocol/command.hpp).
+    // The commands for consumer groups say when they fail for the following reasons (protocol/command.hpp).
     behind,
     has_members,
     other_generation,
@@ -74,7 +74,7 @@ struct Outcome {
     forgotten,  // the store does not remember the caller: the command may have been carried out
   };
   Verdict verdict = Verdict::done;
-  Revision revision = 0;  // of the store behind the command
+  Revision revision = 0;  // of the store after the command
   bool holds = true;      // all compares of the transaction do, so `operations` ran, and not `otherwise`
   std::vector<Finding>
       findings;  // of each nested transaction that ran, and of each deletion, if they are asked for
@@ -88,7 +88,7 @@ std::optional<FailedOperation> read_failure(FieldReader& in);
 void write_findings(FieldWriter& out, const std::vector<Finding>& findings);
 bool read_findings(FieldReader& in, std::vector<Finding>& findings);  // false: there are none in these bytes
 
-// All outcomes of a group of commands.
+// Encodes all outcomes of a batch of commands.
 std::string write_outcomes(const std::vector<Outcome>& outcomes);
 std::optional<std::vector<Outcome>> read_outcomes(std::span<const std::byte> bytes, std::uint32_t count);
 // Returns false if the first outcome is `forgotten`, or is none. The rest is not read, since it may be long.

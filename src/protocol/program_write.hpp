@@ -14,7 +14,7 @@ namespace bellwether::command {
 constexpr std::size_t program_key_bytes_max = 8 * 1024;
 constexpr std::size_t program_value_bytes_max = 512 * 1024;
 
-// Returns true for a transaction that is empty, or that puts or deletes one key of clients, perhaps behind a check of who holds a key.
+// Returns true for a transaction that is empty, or that puts or deletes one key of clients, perhaps after a check of who holds a key.
 // Such a write costs a member little, tells no record, and binds no key to a session or a lease.
 inline bool is_program_write(const Command& command) {
   const auto* transaction = std::get_if<Transaction>(&command);

@@ -1,4 +1,4 @@
-// protocol/read_from.hpp: where a reader of the log begins. A client says it; the cluster knows the offset that it means.
+// protocol/read_from.hpp: where a consumer begins to read. The client names the position, and the cluster resolves it to an offset.
 #pragma once
 
 #include <cstdint>
@@ -8,8 +8,8 @@ namespace bellwether {
 struct ReadFrom {
   enum class Kind : std::uint8_t {
     offset,  // at this offset
-    last,    // so many messages before the end of the log; at its front if it has fewer
-    end,     // behind the last message: only with what is still to come
+    last,    // this many messages before the end, or at the start if there are fewer
+    end,     // after the last message
     time     // at the first message that a leader took at this time or later
   };
 

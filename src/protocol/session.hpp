@@ -58,7 +58,7 @@ struct Session {
   bool deletes_keys = false;        // at its end, instead of letting go of them
   bool has_health_check = true;     // as the client has asked for, to be told so
   NodeId node = nobody;             // the member that has opened it
-  Revision created = 0;             // the store's revision behind its opening, which a lease does not raise
+  Revision created = 0;             // the store's revision after its opening, which a lease does not raise
   std::uint64_t number = 0;  // how many sessions were opened before it, and this one; the store counts them
 
   friend bool operator==(const Session&, const Session&) = default;

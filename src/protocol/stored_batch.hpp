@@ -1,4 +1,4 @@
-// protocol/stored_batch.hpp: a decided group of one part, as its readers get it out of an entry.
+// protocol/stored_batch.hpp: a decided batch of one partition, as a read extracts it from an entry.
 // Threads: immutable once made.
 #pragma once
 
@@ -26,7 +26,7 @@ struct StoredBatch {
 };
 using StoredGroup = StoredBatch;
 
-// Returns a group of the entry at `index` without its bytes. `first` is the offset of its first message.
+// Returns a batch of the entry at `index` without its bytes. `first` is the offset of its first message.
 inline StoredBatch stored_group_of(const Group& group, Offset first, Index index, const Entry& entry) {
   StoredBatch stored{group.part, first, group.count, group.is_record_batch, index, entry.time_ms, {}};
   if (!group.is_copy) return stored;

@@ -17,7 +17,7 @@ enum class LinePlace : std::uint8_t {
   later
 };
 
-// The message that a line brings. `line` is what stands between two LF, or behind the last one.
+// Returns the message in a line. `line` is the text between two LF, or after the last LF.
 std::string_view message_in_line(std::string_view line, LinePlace place);
 
 struct OtherEncoding {

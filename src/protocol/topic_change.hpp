@@ -23,27 +23,27 @@ struct TopicDefaults {
 
 struct ChangeTopicRequest {
   enum class Action : std::uint8_t {
-    // Changes no log. The cluster gets the level that logs and readers need, or says which members are too old for it.
+    // Changes no topic. The cluster reaches the level for topics and consumer groups, or reports which members are too old for it.
     prepare,
-    // Makes the log unless it is there, as its first message would. `--no-new-logs` refuses that with `no_log`.
+    // Creates the topic unless it exists, as its first message would. `--no-new-logs` refuses that with `no_log`.
     ensure,
-    // Makes the log, or fails with `log_exists`.
+    // Creates the topic, or fails with `log_exists`.
     make,
-    // Makes the log or changes it. With an `id` it makes none, and fails with `no_log`.
+    // Creates or changes the topic. A request with an `id` never creates a topic, and fails with `no_log` instead.
     set,
-    // Removes the log that has the `id`. A log that is gone already is no error, so the request can be repeated.
+    // Deletes the topic with this `id`. A topic that is already gone is no error, so the request can be retried.
     remove,
-    // Moves the first offsets of the log that has the `id` on.
+    // Advances the start offsets of the topic with this `id`.
     trim,
   };
   Action action = Action::prepare;
   std::string log = {};
-  // Keeps a request that is repeated from changing a later log of the same name.
+  // The id keeps a retried request from changing a later topic of the same name.
   TopicId id = no_log_id;
   // A new topic has the TopicDefaults unless these say otherwise. A retention of 0 is none.
   std::optional<std::uint32_t> parts = {};
   std::optional<std::uint64_t> retain_ms = {};
-  // The new first offset of each part, by its number. An offset behind a part's end counts as its end, and none goes back.
+  // These are the new start offsets, by partition number. An offset past a partition's end counts as its end, and none moves back.
   std::vector<Offset> firsts = {};
   // The leader applies these edits (topic_configs.hpp), so concurrent changes of different configs all hold.
   std::string config_edits = {};
@@ -51,7 +51,7 @@ struct ChangeTopicRequest {
   bool is_forwarded = false;
   // Only the leader fills in TrimLog::empty_ranges, so packets do not carry them.
   std::vector<OffsetRange> empty_ranges = {};
-  // `prepare` raises the log to this level, if that is higher. Packets do not carry it either.
+  // `prepare` raises the replicated log to this level, if that is higher. Packets do not carry it either.
   std::uint32_t level = 0;
 };
 using ChangeLogRequest = ChangeTopicRequest;
@@ -61,13 +61,13 @@ inline bool is_purge(const ChangeTopicRequest& change) {
   return change.action == ChangeTopicRequest::Action::trim && change.log.ends_with("-repartition");
 }
 
-// Where an append goes. The leader chooses the part, since only its table of logs is certain to be up to date (LG3).
+// The leader chooses the partition of an append, since only its table of topics is certain to be up to date (LG3).
 struct Destination {
   // An empty name stands for `messages`.
   std::string log = {};
   std::optional<std::uint32_t> part = {};
   // The hash is murmur2 of the message's key without its highest bit. The leader takes `part` if that is given, else the hash
-  // modulo the parts, else the part whose turn it is.
+  // modulo the number of partitions, else the partitionwhose turn it is.
   std::optional<std::uint32_t> hash = {};
 
   // Returns true for what releases without topics can do.

@@ -1,4 +1,4 @@
-// protocol/topic_message.hpp: a message as its readers get it, with all that it may have beside its bytes (LG4), and the detailed form
+// protocol/topic_message.hpp: a message as consumers get it, with all that it may have beside its bytes (LG4), and the detailed form
 // in which packets carry such a message (docs/internals/protocol.md, "Detailed messages").
 // Threads: no state; any thread.
 #pragma once
@@ -39,9 +39,9 @@ struct Stamp {
   std::uint64_t time_ms = 0;
 };
 
-// Appends the message in the detailed form to the body of a packet, behind its length.
+// Appends the message in the detailed form to the body of a packet, after its length.
 void append_detailed(std::string& body, const TopicMessage& message);
-// `bytes` stand behind such a length. Returns nullopt if they do not have the detailed form.
+// `bytes` follow such a length. Returns nullopt if they do not have the detailed form.
 std::optional<TopicMessage> read_detailed(std::string_view bytes);
 
 // These functions call `visit` with each message of the packet, in order. Bytes that should have the detailed form and do not are

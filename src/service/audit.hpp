@@ -20,7 +20,7 @@ namespace bellwether::service {
 std::string audit_line(const access::Grant* grant, std::string_view address, std::string_view protocol,
                        std::string_view what);
 
-// These two return what the client has done or may have done, or an empty text if there is nothing to log.
+// These functions describe what the client has done or may have done. They return an empty string if there is nothing to log.
 std::string audit_of(const ChangeTopicRequest& change, const Reply<Done>& response);
 std::string audit_of(std::string what, const tl::expected<Outcome, ErrorAnswer>& outcome);
 

@@ -1,5 +1,5 @@
-// service/group_members.hpp: the consumers of a group. Only the Kafka front end can decode who they are, so it
-// implements this interface for the others.
+// service/group_members.hpp: the members of a consumer group. Only the Kafka front end can decode them, so it implements this
+// interface for the other front ends.
 // Threads: the I/O thread.
 #pragma once
 
@@ -35,7 +35,7 @@ class GroupMembers {
 
   virtual ~GroupMembers() = default;
   // Returns a function that lists the members of the group's last rebalance. Any thread may call that function,
-  // and its cost is linear in Reader::bytes().
+  // and its cost is linear in ConsumerGroup::bytes().
   virtual Decode members_of(const state::ConsumerGroup& group) const = 0;
 };
 

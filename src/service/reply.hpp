@@ -13,7 +13,7 @@ using Reply = tl::expected<Value, ErrorAnswer>;
 template <typename Value>
 using OnReply = std::function<void(const Reply<Value>&)>;
 
-// Returns a callback that takes a packet. One of an unexpected type leaves the request's outcome unknown.
+// Returns a callback that takes a packet. A packet of an unexpected type leaves the request's outcome unknown.
 template <typename Value>
 auto from_packet(OnReply<Value> done) {
   return [done = std::move(done)](const Packet& packet) {

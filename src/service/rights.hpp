@@ -51,9 +51,8 @@ std::optional<ErrorAnswer> refuse_packet(const transport::Standing& standing, co
 
 // Returns the sessions and leases that the grant must own to run this command, each once.
 std::vector<SessionId> sessions_used(const access::Grant& grant, const command::Command& command);
-// A session or lease belongs to the name that opened it. If it has no owner, any token that may write all of
-// its keys may use it. An expired session is no reason to refuse, because the command reports that itself.
-// This refusal has no hint.
+// A session or lease belongs to the name that opened it. If it has no owner, any token that may write all of its keys may use it. An
+// expired session is no reason to refuse, because the command reports that itself. This refusal has no hint.
 std::optional<ErrorAnswer> refuse_use(const access::Grant& grant, const state::Sessions& sessions,
                                       const std::vector<SessionId>& used);
 Cost cost_of_use(const access::Grant& grant, const state::Sessions& sessions,
@@ -61,9 +60,8 @@ Cost cost_of_use(const access::Grant& grant, const state::Sessions& sessions,
 
 // Returns the name of the partition's topic, or nullopt if the partition is gone.
 using TopicOfPartition = std::function<std::optional<std::string_view>(PartitionId)>;
-// A token that may read a topic may commit offsets in it (LG8). To delete or join a consumer group, a token
-// must be able to read every topic in which the group has a committed offset. The refusal names no topic,
-// because the token may not know of it.
+// A token that may read a topic may commit offsets in it (LG8). To delete or join a consumer group, a token must be able to read every
+// topic in which the group has a committed offset. The refusal names no topic, because the token may not know of it.
 std::optional<ErrorAnswer> refuse_partitions(const GrantPtr& grant,
                                              const std::vector<PartitionId>& partitions,
                                              const TopicOfPartition& topic_of);
@@ -71,7 +69,7 @@ std::vector<PartitionId> partitions_named_by(const command::Command& command);
 // The consumer group may be null.
 std::vector<PartitionId> partitions_read_by(const state::ConsumerGroup* group);
 
-// These two filter responses that contain keys which the client did not name, or the output of health checks.
+// These functions filter responses that contain keys which the client did not name, or the output of health checks.
 bool may_see_key(const GrantPtr& grant, std::string_view key);
 bool may_see_outputs(const GrantPtr& grant);
 // Lists and suggestions show a topic only to a token that may read it, append to it, or manage it (LG8).
@@ -82,8 +80,7 @@ bool may_use_log(const GrantPtr& grant, std::string_view name);
 std::string_view front_of(const KeyRange& keys);
 
 bool is_for_every_token(const Packet& packet);
-// Writes the client's name into a packet whose effect belongs to a name. Only members may pass on another
-// client's name.
+// Writes the client's name into a packet whose effect belongs to a name. Only members may pass on another client's name.
 void name_client(const transport::Standing& standing, Packet& packet);
 
 }  // namespace bellwether::service

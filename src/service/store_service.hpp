@@ -1,5 +1,5 @@
-// service/store_service.hpp: the key-value store as front ends see it, without the core or the log. Every
-// function that reaches the store takes the client's grant, and checks it by service/rights.hpp.
+// service/store_service.hpp: the front ends' interface to the key-value store and the consumer groups. It hides the core and the
+// replicated log. Every function that reaches the store takes the client's grant, and checks it by service/rights.hpp.
 // Errors:  an ErrorAnswer. With the code `unknown` a command may have been carried out; with any other code
 //          it was not. `refused` means that the grant lacks a permission.
 // Threads: the I/O thread. A callback may be called before the call returns.
@@ -59,7 +59,7 @@ class StoreService {
   template <typename Size, typename Look, typename Done>
   void ask(Freshness freshness, const GrantPtr& grant, const Need& need, Size size, Look look, Done done,
            Requester requester = {});
-  // Returns what this member has now, for the node's own work. The caller answers for its cost and for what it shows.
+  // Returns this member's current store, for the node's own work. The caller is responsible for the cost and for permissions.
   state::Store snapshot() {
     state::Store copy;
     read(Freshness::present, [&copy](const auto& present) { copy = *present; });
@@ -80,15 +80,13 @@ class StoreService {
   // Restarts the TTL of the session or lease (SE4). The result is false if it has expired.
   void renew(const SessionId& session, const GrantPtr& grant, OnRenewed done,
              const Requester& requester = {});
-  // Reports the remaining TTL of the session or lease in milliseconds, or nullopt if it has expired. Only the
-  // leader knows it.
+  // Reports the remaining TTL of the session or lease in milliseconds, or nullopt if it has expired. Only the leader knows the TTL.
   void ask_time_left(const SessionId& session, const GrantPtr& grant, OnTimeLeft done);
   // Calls `changed` whenever this member's store may have changed in the range, until the returned handle is
   // destroyed. No key is empty, so one_key("") stands for the sessions. Returns null if the grant may not
   // read the range.
   [[nodiscard]] Subscription watch(KeyRange range, const GrantPtr& grant, std::function<void()> changed);
-  // Returns the revision up to which all watches have been notified. It lags the store while notifications
-  // are in progress.
+  // Returns the revision up to which all watches have been notified. It lags the store while notifications are in progress.
   virtual Revision told_upto() const { return 0; }
   // A compaction may drop events while their watches wait to be woken. Within `changed` of such a watch, this
   // function returns the last store that had the events, and the watch is woken again for later changes.
@@ -96,8 +94,7 @@ class StoreService {
   virtual const state::Store* store_before_compaction() const { return nullptr; }
 
  protected:
-  // These functions run after the permission check. Front ends cannot call them, so none can skip the check
-  // or the estimate of its cost.
+  // These functions run after the permission check. Front ends cannot call them, so none can skip the check or the cost estimate.
   virtual void run(const command::Command& command, OnOutcome done, const TraceParent& trace) = 0;
   virtual void read(Freshness freshness, OnStore done) = 0;
   virtual void renew(const SessionId& session, OnRenewed done) = 0;

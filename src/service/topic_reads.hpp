@@ -20,7 +20,7 @@ namespace bellwether::service {
 // A committed read ends at the last stable offset, and omits the records of aborted transactions (TX9, TX10).
 enum class Isolation : std::uint8_t { committed, uncommitted };
 
-// This member can read the offsets [first, next) of a partition. Offsets within a gap (LG13) have no message.
+// This member can read the offsets [first, end_offset) of a partition. Offsets within a gap (LG13) have no message.
 struct PartitionBounds {
   Offset first = 0;
   Offset end_offset = 0;
@@ -60,8 +60,7 @@ struct ReadLimits {
   std::size_t batches_max = 2048;
   // The caller does not care where plain batches begin, so neighbours within an entry may be joined.
   bool wants_runs = false;
-  // A read waits while other reads hold all the memory (LG14). At this time it gives up and returns no
-  // batches.
+  // A read waits while other reads hold all the memory (LG14). At this time it gives up and returns no batches.
   std::chrono::steady_clock::time_point wait_until = std::chrono::steady_clock::time_point::max();
   // Waiting reads are served in the order of this time, which is now by default. A client that retries
   // passes the time of its first attempt, and so keeps its position in the queue.
@@ -74,26 +73,24 @@ struct ReadLimits {
 };
 
 struct PartitionResult {
-  // The fault `unreadable` may come with the batches that precede the damage.
+  // The error `unreadable` may come with the batches that precede the damage.
   ReadError error = ReadError::none;
-  // The partition had this span when the read ended.
+  // The partition had these bounds when the read ended.
   PartitionBounds bounds;
   // The next read begins here: after the returned batches, and after a gap that follows them.
   Offset next = 0;
 };
 
 struct ReadResult {
-  // The batches are in the order of the log. Each partition begins with the batch that contains its offset,
-  // or with the first batch after the gap that contains it. There is at least one batch if a partition
-  // without a fault has anything to read. Markers are among the batches, and a committed read returns aborted
-  // batches without their bytes. records::has_messages() is false for both.
+  // The batches are in the order of the replicated log. Each partition begins with the batch that contains its offset, or with the
+  // first batch after the gap that contains it. There is at least one batch if a partition without an error has anything to read.
+  // Markers are included, and a committed read returns aborted batches without their bytes. records::has_messages() is false for both.
   std::vector<StoredBatch> batches;
   // The partitions are in the order of the request.
   std::vector<PartitionResult> partitions;
   // This text tells an operator why a partition is unreadable.
   std::string damage;
-  // The batches count in the read budget until the lease is destroyed. The caller keeps it until the client
-  // has received the response.
+  // The batches count in the read budget until the lease is destroyed. The caller keeps the lease until the client has the response.
   Reservation lease = {};
 };
 
@@ -109,7 +106,7 @@ struct TimeLookup {
 struct OffsetAndTime {
   ReadError error = ReadError::none;
   // These fields describe the first message that was appended at the requested time or later. If there is
-  // no such message, they are the partition's next offset and nullopt.
+  // no such message, they are the partition's end offset and nullopt.
   Offset offset = 0;
   std::optional<std::uint64_t> time_ms;
 };

@@ -1,6 +1,5 @@
-// service/topic_service.hpp: the one way in which front ends list, change, append to and read topics, `messages`
-// included. Every result shows what this member has committed. A caller that needs the cluster's latest
-// state calls confirm() first (KA11).
+// service/topic_service.hpp: the only interface through which front ends list, change, append to and read topics, `messages` included.
+// Every result shows what this member has committed. A caller that needs the cluster's latest state calls confirm() first (KA11).
 // Errors:  an ErrorAnswer. With the code `unknown` the request may have been carried out; with any other code
 //          it was not. A read fails as a whole only with `refused` or `leaving`, and reports everything else
 //          as the ReadError of one partition.
@@ -34,7 +33,7 @@ namespace bellwether::service {
 
 using StreamRequest = std::variant<TailRequest, ReadRequest>;
 
-// The response to a StreamRequest, which a front end takes packet by packet, as fast as its client reads.
+// A stream is the response to a StreamRequest, which a front end takes packet by packet, as fast as its client reads.
 // Destroying the stream cancels the request. That is allowed even after the node is gone.
 class MessageStream {
  public:
@@ -47,7 +46,7 @@ class MessageStream {
   virtual std::size_t held_bytes() const { return 0; }
 };
 
-// What one member stores of a topic. The sizes include headers, and are some seconds old.
+// A topic takes this much space on one member. The sizes include headers, and are some seconds old.
 struct TopicUsage {
   std::uint64_t live_bytes = 0;
   std::uint64_t disk_bytes = 0;
@@ -80,8 +79,7 @@ class TopicService {
 
   struct Leadership {
     NodeId self = nobody;
-    // A leader is named only once this member has committed its first entry, so that one epoch never has
-    // two leaders (KA2).
+    // A leader is named only once this member has committed that leader's first entry, so that no epoch has two leaders (KA2).
     NodeId leader = nobody;
     // The epoch grows with each leader. It is -1 while the cluster is not prepared.
     std::int32_t epoch = -1;
@@ -103,7 +101,7 @@ class TopicService {
     std::string reached_at = {};
   };
 
-  // One Kafka record batch, which the caller has validated (KA4).
+  // The caller must have validated this Kafka record batch (KA4).
   struct RecordBatch {
     std::string topic;
     std::uint32_t partition = 0;
@@ -129,7 +127,7 @@ class TopicService {
   virtual bool is_prepared() const = 0;
   // Responds with Done once is_prepared() holds. The error `version` names the members of older releases.
   void prepare(OnDone done);
-  // These two do the same for the level of Kafka's consumer protocol. Only the leader can raise that one.
+  // These functions check and request the level for Kafka's consumer protocol. Only the leader can raise that level.
   virtual bool allows_consumer_protocol() const { return true; }
   void prepare_consumer_protocol(OnDone done);
   // Returns true if the member runs a release without topics, which does not speak Kafka's protocol either.
@@ -143,8 +141,7 @@ class TopicService {
   virtual Leadership leadership() const = 0;
   // Calls `changed` whenever leadership() has changed, until the returned handle is destroyed.
   [[nodiscard]] virtual Subscription watch_leadership(std::function<void()> changed) = 0;
-  // Responds with Done once this member has all entries that were committed before the call (Q2). Without a
-  // leader it fails after 5 s.
+  // Responds with Done once this member has all entries that were committed before the call (Q2). Fails after 5 s without a leader.
   virtual void confirm(OnDone done) = 0;
 
   // ---- topics
@@ -154,19 +151,17 @@ class TopicService {
   virtual std::uint32_t default_partitions() const { return 1; }
   virtual TopicUsage usage_of(const state::Topic& topic) const = 0;
   virtual NodeRetention node_retention() const = 0;
-  // Has the leader change a topic, and responds with Done once logs() shows the change. `remove` and `trim`
-  // need the id from logs(). Beside the errors of an append there are `no_log`, `log_exists`, `log_limit`
-  // (too many topics or partitions, or fewer partitions than the topic has), `bad_packet` (the name, or a
-  // change of `messages`) and `version`.
+  // Asks the leader to change a topic, and responds with Done once logs() shows the change. `remove` and `trim` need the id from
+  // logs(). Besides the errors of an append there are `no_log`, `log_exists`, `log_limit` (too many topics or partitions, or fewer
+  // partitions than the topic has), `bad_packet` (an invalid name, or a change of `messages`) and `version`.
   void change(ChangeTopicRequest request, const GrantPtr& grant, OnDone done);
   // Returns the error for a topic that is not in logs(), with the nearest name that the grant may use (LG5).
   ErrorAnswer no_such_topic(std::string_view name, const GrantPtr& grant) const;
 
   // ---- appending
 
-  // Stores the batch whole and exactly once, through whichever member leads, and responds with Appended. A
-  // retry with the same producer and sequence, or with the same key, is not stored again. Producers and keys
-  // belong to the name in the grant.
+  // Stores the batch atomically and exactly once, through whichever member leads, and responds with Appended. A retry with the same
+  // producer and sequence, or with the same key, is not stored again. Producers and keys belong to the name in the grant.
   void append(AppendRequest request, const GrantPtr& grant, OnAppended done);
   void new_producer(const GrantPtr& grant, OnRegistered done);
   // Gives the batch to this node's core, in the order of the calls, and responds with Appended. It neither
@@ -191,11 +186,11 @@ class TopicService {
   virtual Index decided() const = 0;
   // Returns the error `version` if a member is known to run a release without transactions.
   virtual std::optional<ErrorAnswer> refuse_transactions() const = 0;
-  // These two give the request to this node's core, and never forward it (TX2). Only stage() takes offsets.
+  // These functions give the request to this node's core, and never forward it (TX2). Only stage() takes offsets.
   void transact(txn::Request request, const GrantPtr& grant, OnTransacted done);
   void stage(txn::Request request, const command::CommitOffsets& offsets, const GrantPtr& grant,
              OnTransacted done);
-  // Has the leader abort the transaction as a timeout does, and responds with Done. The error `no_log` means
+  // Asks the leader to abort the transaction as a timeout does, and responds with Done. The error `no_log` means
   // that the transaction has ended already.
   void abort_transaction(const state::OpenTransaction& open, const GrantPtr& grant, OnDone done);
 
@@ -204,11 +199,10 @@ class TopicService {
   // Returns nullopt if there is no such partition, or if the grant may not use its topic.
   std::optional<PartitionBounds> span(PartitionId partition, const GrantPtr& grant) const;
   // Reads stored batches, and never waits for new ones: a partition whose offset is at its end, or beyond,
-  // has no batches and no fault. A partition that is named twice is read at only one of its offsets.
+  // has no batches and no error. A partition that is named twice is read at only one of its offsets.
   void read(std::vector<ReadPosition> partitions, const ReadLimits& limits, const GrantPtr& grant,
             OnRead done);
-  // Searches the messages that are kept. Each partition may be named once, and the results are in the order
-  // of the request.
+  // Looks up offsets by time among the retained messages. Each partition may be named once. The results are in request order.
   void find_times(std::vector<TimeLookup> partitions, const GrantPtr& grant, OnTimes done);
   // Calls `woken` once, never from within this call: when a partition has grown beyond the given offset or is
   // unknown, when its topic changes, after a snapshot, or when this member stops (KA9). The caller passes

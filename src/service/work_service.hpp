@@ -1,6 +1,5 @@
-// service/work_service.hpp: runs cheap work at once and expensive work on another thread, so that no client
-// blocks the I/O thread (docs/internals/calm.md, CA1). This base class runs everything at once, which suits
-// tests.
+// service/work_service.hpp: runs cheap work at once and expensive work on another thread, so that no client blocks the I/O thread
+// (docs/internals/calm.md, CA1). This base class runs everything at once, which suits tests.
 // Threads: the I/O thread.
 #pragma once
 
@@ -21,8 +20,7 @@ struct Requester {
   const void* connection = nullptr;
   // If this function returns true on the I/O thread, the job is dropped without a callback (CA8).
   std::function<bool()> is_gone = {};
-  // This is the span of the request at this member, if the client traces it. The leader's span of a command
-  // becomes its child.
+  // This is the span of the request at this member, if the client traces it. The leader's span of a command becomes its child.
   TraceParent trace = {};
 };
 
@@ -38,7 +36,7 @@ class WorkService {
     put_aside(std::move(work), std::move(done), std::move(requester));
   }
 
-  // These are the two halves of run(). Work that the first one accepts counts against the allowance (CA2).
+  // These are the two halves of run(). Work that takes_at_once() accepts counts against the allowance (CA2).
   virtual bool takes_at_once(const Cost&) { return true; }
   template <typename Work, typename Done>
   void put_aside(Work work, Done done, Requester requester = {}) {

@@ -1,6 +1,6 @@
-// state/batch_numbers.hpp: the last record batches of each pair of a Kafka producer and a part, so that a batch that is sent again
-// is stored once (docs/internals/kafka.md, KA6).
-// Bounds:  pairs_max pairs; the pair whose last batch is the oldest goes first. Only the log's order decides, no clock.
+// state/batch_numbers.hpp: the last record batches of each pair of a Kafka producer and a partition, so that a retried batch is stored
+// only once (docs/internals/kafka.md, KA6).
+// Bounds:  pairs_max pairs. The pair whose last batch is the oldest in the replicated log is evicted first. No clock is used.
 //          The pairs of open transactions are pinned: they stay, and do not count (TX4).
 // Cost:    logarithmic for a batch; a copy costs nothing.
 // Threads: none, no lock.
@@ -23,13 +23,13 @@ class FieldWriter;
 
 namespace bellwether::state {
 
-// Kafka's clients have at most so many batches under way for a part.
+// A Kafka client has at most this many batches in flight for a partition.
 constexpr std::size_t batches_remembered = 5;
-// A producer's numbers begin again with 0 here.
+// A producer's sequence numbers wrap around to 0 at this value.
 constexpr std::uint32_t batch_numbers_end = std::uint32_t{1} << 31;
 
 struct PlacedBatch {
-  // The producer's number of the first message.
+  // This is the sequence number of the first message.
   std::uint32_t first = 0;
   std::uint32_t count = 0;
   Index index = 0;
@@ -42,7 +42,7 @@ class BatchNumbers {
     enum class Verdict {
       next,        // may be appended
       remembered,  // see `placed`
-      stored,      // its place is forgotten
+      stored,      // offset forgotten
       gap,
       stale_epoch,
     };
@@ -53,9 +53,9 @@ class BatchNumbers {
   explicit BatchNumbers(std::size_t pairs_max) : pairs_max_(pairs_max) {}
 
   Judged judge(const BatchNumber& number, PartitionId partition, std::uint32_t count) const;
-  // Returns false, and changes nothing, unless the group's verdict is `next`.
+  // Records the batch. Returns false, and changes nothing, unless its verdict is `next`.
   bool place(const Group& group, Index index, Offset offset);
-  // Ends the pinning of a transactional producer's pairs, and forgets them if they are of no further use.
+  // Unpins the pairs of a transactional producer. The caller sets `forgets` to drop them if they are of no further use.
   void unpin(std::uint64_t producer, bool forgets);
   std::size_t size() const { return pairs_.size(); }
   // Calls `visit` with the producer, the partition, the epoch and the last batch of each pair.
@@ -75,13 +75,13 @@ class BatchNumbers {
   using PairName = std::pair<std::uint64_t, PartitionId>;
   struct Pair {
     PairName name;
-    // The pair's last batch was the so-manieth one of all.
+    // All batches are numbered in order, and this is the number of the pair's last batch.
     std::uint64_t turn = 0;
     std::uint16_t epoch = 0;
     std::uint8_t size = 0;
-    // So many messages are known to be stored without a gap, up to the end of the last batch. It stops at half of all numbers.
+    // This many messages up to the end of the last batch are known to be stored without a gap. The cap is half of all numbers.
     std::uint32_t known = 0;
-    // The oldest batch stands first.
+    // The oldest batch comes first.
     std::array<PlacedBatch, batches_remembered> batches = {};
 
     bool is_pinned() const { return turn == pinned_turn; }

@@ -1,6 +1,6 @@
-// state/callers.hpp: what became of the last group of commands of each caller, so that a group that is sent again runs once
+// state/callers.hpp: the outcomes of each caller's last batch of commands, so that a retried batch runs only once
 // (docs/internals/store.md, KV5).
-// Bounds:  callers_max callers; the one whose last group is the oldest in the log is forgotten first. No clock.
+// Bounds:  callers_max callers. The caller whose last batch is the oldest in the replicated log is evicted first. No clock is used.
 // Threads: none, no lock. Copying costs nothing.
 #pragma once
 
@@ -23,11 +23,11 @@ class FieldWriter;
 
 namespace bellwether::state {
 
-// The outcome of a command without its records, and with the first of its failures alone.
+// A kept outcome has no records, and only the command's first failure. If `has_changed` is set, the command created `revision`.
 struct KeptOutcome {
   Outcome::Verdict verdict = Outcome::Verdict::done;
   Revision revision = 0;
-  bool has_changed = false;  // the store, which got this revision by it
+  bool has_changed = false;
   bool holds = true;
   FailedOperation failure;
   std::vector<Finding> findings;
@@ -35,8 +35,9 @@ struct KeptOutcome {
 
 struct Caller {
   CallerId id = no_caller;
-  Index active = 0;       // the entry that brought the last group
-  Sequence sequence = 0;  // of that group
+  // The caller's last batch came in the entry at this index, and had this sequence number.
+  Index active = 0;
+  Sequence sequence = 0;
   std::vector<KeptOutcome> outcomes;
 };
 
@@ -44,20 +45,22 @@ class Callers {
  public:
   static constexpr std::size_t callers_max = 4'096;
 
-  const Caller* find(CallerId id) const;  // null: forgotten, or never there
-  void remember(Caller caller);           // in the place of what was known of it
+  // Returns null if the caller was evicted or never seen.
+  const Caller* find(CallerId id) const;
+  // Replaces all that was known about the caller.
+  void remember(Caller caller);
   std::size_t size() const { return tree_.size(); }
 
   void encode(FieldWriter& out) const;
-  bool decode(FieldReader& in, Index applied,
-              Revision revision);  // into an empty one; false: not as it is written
+  // Fills an empty table. Returns false if the encoding is invalid.
+  bool decode(FieldReader& in, Index applied, Revision revision);
 
  private:
   using CallerPtr = std::shared_ptr<const Caller>;
   struct Order {
     using Item = CallerPtr;
     using Key = CallerId;
-    struct Summary {  // of the caller whose last group is the oldest
+    struct Summary {  // the next caller to evict
       std::pair<Index, CallerId> oldest{std::numeric_limits<Index>::max(), no_caller};
     };
     static Key key_of(const Item& caller) { return caller->id; }

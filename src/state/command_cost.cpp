@@ -84,7 +84,7 @@ void CommandCost::count(const command::StoreAssignment& setting) {
   count_for_group(0, setting.reader.size() + setting.protocol_type.size() + setting.bytes.size());
 }
 
-// Nobody knows beforehand how many readers have to go to make room (LG11).
+// The number of consumer groups that have to be evicted is not known in advance (LG11).
 void CommandCost::count_for_group(std::uint64_t offsets, std::uint64_t bytes) {
   sum_ += {.records = records_per_change, .bytes = bytes};
   new_offsets_ += {.records = offsets, .bytes = bytes};

@@ -1,4 +1,4 @@
-// state/command_cost.hpp: how much work the commands of one entry will be, before any of them runs (docs/internals/calm.md, CA1). Both
+// state/command_cost.hpp: estimates the cost of one entry's commands before any of them runs (docs/internals/calm.md, CA1). Both
 // branches of a transaction count, so the estimate errs on the large side.
 // Cost:    logarithmic for each operation. The keys of a session that ends are counted until the limit is passed.
 // Threads: none, no lock.
@@ -13,7 +13,7 @@
 
 namespace bellwether::state {
 
-// To change a key takes as long as to look at so many.
+// Changing a key takes as long as reading this many keys.
 constexpr std::uint64_t records_per_change = 4;
 
 class CommandCost {
@@ -21,7 +21,7 @@ class CommandCost {
   CommandCost(const Store& store, const Cost& limit) : store_(store), limit_(limit) {}
 
   void add(const command::Command& command);
-  // A command that has run already is run again on the keys of an earlier revision, if its outcome tells records (KV5).
+  // A retried command runs again on the keys of an earlier revision if its outcome contains records (KV5).
   void add_recall(const command::Command& command, Revision earlier);
   void add_staging(const command::CommitOffsets& offsets);
   void add_settling(std::uint64_t producer);
@@ -64,7 +64,7 @@ class CommandCost {
   // The commands so far write this much, which a later one may find in its range.
   Cost written_;
   std::uint64_t longest_value_ = 0;
-  // The commands so far may add so many readers, and so many places and bytes to them.
+  // The commands so far may add this many consumer groups, committed offsets and bytes.
   std::uint64_t new_groups_ = 0;
   Cost new_offsets_;
 };

@@ -17,15 +17,15 @@ CommittedOffset stored_offset_of(const command::CommittedOffset& committed, std:
           order};
 }
 
-// The readers as bytes, at the very end of the encoded store (state_encoding.hpp). A store without readers has none of these
-// bytes, so that older releases read it.
+// The consumer groups come at the very end of the encoded store (state_encoding.hpp). A store without groups has none of these bytes,
+// so that older releases can read it.
 //
-//   u32 count, not 0, then each reader, ascending by name:
-//     text name, u64 number of its last change, u32 epoch of its coordinator, u8 flags (1: it has an agreement,
+//   u32 count, not 0, then each group, ascending by name:
+//     text name, u64 number of its last change, u32 epoch of its coordinator, u8 flags (1: it has an assignment,
 //     2: staged offsets, 4: it is ordered),
-//     [u32 generation, u32 members, text kind, u32 length and terms,]
-//     u32 places, then each, ascending by part: u32 part, u64 next offset, text, [u64 order]
-//     [u32 staged offsets, not 0, then each, ascending by producer and part: u64 producer, and the fields of a place]
+//     [u32 generation, u32 members, text protocol_type, u32 length and encoded_members,]
+//     u32 committed offsets, then each, ascending by partition: u32 partition, u64 offset, text metadata, [u64 order]
+//     [u32 staged offsets, not 0, then each, ascending by producer and partition: u64 producer, and the fields of a committed offset]
 constexpr unsigned assignment_flag = 1;
 constexpr unsigned staged_flag = 2;
 constexpr unsigned ordered_flag = 4;
@@ -94,8 +94,8 @@ ConsumerGroups::Order::Summary ConsumerGroups::Order::summary_of(const Item& gro
           .first_to_evict = has_members || group->staged_count() > 0 ? nullptr : group.get()};
 }
 
-// Tools make a group with a random name for each look at a log. Readers without places go first, so that these groups do not
-// push out a job that runs once a month (LG11).
+// Tools create a group with a random name each time they read a topic. Groups without committed offsets are evicted first, so that
+// they do not push out a job that runs once a month (LG11).
 ConsumerGroups::Order::Summary ConsumerGroups::Order::join(const Summary& left, const Summary& right) {
   const auto rank = [](const ConsumerGroup* group) {
     return std::pair(group->offset_count() > 0, group->changed_);
@@ -180,7 +180,7 @@ ConsumerGroups::Failure ConsumerGroups::store(ConsumerGroup group) {
   return std::nullopt;
 }
 
-// A group stays without places, because its clients go on from its generation.
+// A group with an assignment stays even without committed offsets, because its clients continue from its generation.
 void ConsumerGroups::store_shrunk(ConsumerGroup group) {
   if (group.offset_count() + group.staged_count() == 0 && !group.assignment_)
     return tree_.erase(group.name());

@@ -1,7 +1,6 @@
-// state/consumer_groups.hpp: the readers of logs, the place of each in the parts that it reads, and what Kafka's groups have agreed on
-// (docs/internals/logs.md, LG9 to LG11). A change here has no revision and no history, and wakes no watch. So only a read of the
-// `latest` store is sure to show it.
-// Bounds:  GroupLimits. Beyond them readers without members are forgotten (LG17). No clock.
+// state/consumer_groups.hpp: the consumer groups with their committed offsets and assignments (docs/internals/logs.md, LG9 to LG11). A
+// change here has no revision and no history, and wakes no watch, so only a read of the `latest` store is sure to show it.
+// Bounds:  GroupLimits. Beyond them, groups without members are evicted (LG17). No clock is used.
 // Threads: none, no lock. Copying costs nothing.
 #pragma once
 
@@ -27,12 +26,12 @@ class FieldWriter;
 
 namespace bellwether::state {
 
-// A command that races with the removal of a log may leave a place in a part that is gone. No other part gets that id, so
-// whoever shows places leaves out those whose part it does not find.
+// A commit that races with the deletion of a topic may leave an offset for a partition that is gone. Partition ids are never reused,
+// so code that shows committed offsets omits those whose partition it does not find.
 struct CommittedOffset {
   PartitionId part{};
   Offset next = 0;
-  // The text that the reader has stored beside the offset, or null for an empty one.
+  // The pointer is null if the consumer has committed empty metadata.
   std::shared_ptr<const std::string> shared_metadata;
   // The time of the last commit is only for display. It is not encoded, so it is 0 after a checkpoint was loaded.
   std::uint64_t committed_ms = 0;
@@ -45,13 +44,13 @@ struct CommittedOffset {
 };
 using Place = CommittedOffset;
 
-// What the last rebalance of a group has led to (KA7).
+// An assignment is the result of the group's last rebalance (KA7).
 struct GroupAssignment {
   std::uint32_t generation = 0;
   std::uint32_t members = 0;
-  // Kafka's protocol type, such as "consumer".
+  // This is Kafka's protocol type, such as "consumer".
   std::string protocol_type;
-  // Who the members are and what each of them reads. Only the coordinator understands these bytes.
+  // These bytes list the members and their partitions. Only the coordinator can decode them.
   std::string encoded_members;
 };
 
@@ -60,20 +59,20 @@ class ConsumerGroup {
   explicit ConsumerGroup(std::string_view name) : name_(name) {}
 
   const std::string& name() const { return name_; }
-  // Returns null if the reader never was a group of Kafka's.
+  // Returns null if Kafka's group coordinator has never stored an assignment for the group.
   const std::shared_ptr<const GroupAssignment>& assignment() const { return assignment_; }
   std::uint32_t generation() const { return assignment_ ? assignment_->generation : 0; }
   std::uint32_t members() const { return assignment_ ? assignment_->members : 0; }
 
-  // Returns null if the reader has no place in the part.
+  // Returns null if the group has no committed offset in the partition.
   const CommittedOffset* find(PartitionId partition) const { return offsets_.find(partition); }
   std::size_t offset_count() const { return offsets_.size(); }
   // Returns how many offsets open transactions have staged, and for which partitions, ascending (TX7).
   std::size_t staged_count() const { return staged_.size(); }
   std::vector<PartitionId> staged_partitions() const;
-  // Returns what the name, the texts and the agreement count for the limit.
+  // Returns the size of the name, the offsets' metadata and the assignment, which counts against GroupLimits::bytes_max.
   std::uint64_t bytes() const;
-  // Calls `visit` with each place, in the order of the parts' ids.
+  // Calls `visit` with each committed offset, in the order of the partition ids.
   template <typename Visit>
   void visit_places(const Visit& visit) const {
     offsets_.visit(
@@ -115,9 +114,9 @@ class ConsumerGroup {
   std::string name_;
   // A transaction has staged offsets since level 6, so all later offsets have their order (TX21).
   bool is_ordered_ = false;
-  // The reader that was changed last has the greatest number.
+  // The group that was changed last has the greatest number.
   std::uint64_t changed_ = 0;
-  // The epoch of the latest coordinator that has changed this reader.
+  // This is the epoch of the latest coordinator that has changed this group.
   std::uint32_t epoch_ = 0;
   std::shared_ptr<const GroupAssignment> assignment_;
   Tree<Order> offsets_;
@@ -134,7 +133,7 @@ using ReaderLimits = GroupLimits;
 
 class ConsumerGroups {
  public:
-  // These functions return why the command has failed and changed nothing, or nullopt.
+  // A command returns nullopt if it succeeds. Otherwise it returns the reason, and has changed nothing.
   using Failure = std::optional<FailedOperation>;
 
   ConsumerGroups() = default;
@@ -142,7 +141,7 @@ class ConsumerGroups {
 
   // Sets CommittedOffset::committed_ms for the commits that follow.
   void set_time(std::uint64_t time_ms) { time_ms_ = time_ms; }
-  // From now on the largest application gives way, and not the longest unchanged group (LG17).
+  // From now on, eviction picks a group of the largest application instead of the least recently changed group (LG17).
   void evict_fairly() { evicts_fairly_ = true; }
   const Evictions& evictions() const { return evictions_; }
 
@@ -158,15 +157,15 @@ class ConsumerGroups {
   void settle(std::uint64_t producer, bool commits);
   std::uint64_t staged_by(std::uint64_t producer) const;
 
-  // Returns null if there is no such reader. The pointer is good for as long as this copy does not change.
+  // Returns null if there is no such group. The pointer is valid until this copy changes.
   const ConsumerGroup* find(std::string_view name) const;
   std::size_t size() const { return tree_.size(); }
   std::uint64_t offset_count() const { return tree_.summary().offsets; }
   std::uint64_t bytes() const { return tree_.summary().bytes; }
-  // Returns true if so much more would make no reader go.
+  // Returns true if this much can be added without evicting a group.
   bool has_room_for(std::uint64_t groups, std::uint64_t offsets, std::uint64_t bytes) const;
 
-  // Calls `visit` with each reader, in the order of their names.
+  // Calls `visit` with each group, in the order of their names.
   template <typename Visit>
   void visit(const Visit& visit) const {
     tree_.visit(
@@ -176,8 +175,7 @@ class ConsumerGroups {
           return true;
         });
   }
-  // Calls `visit` with the readers that have members, from the name `first` on, until it returns false. Returns true if all
-  // were visited.
+  // Calls `visit` with the groups that have members, from the name `first` on, until it returns false. Returns true if it never did.
   template <typename Visit>
   bool visit_with_members(std::string_view first, const Visit& visit) const {
     return tree_.visit(
@@ -185,9 +183,9 @@ class ConsumerGroups {
         [&](const GroupPtr& group) { return group->members() == 0 || visit(*group); });
   }
 
-  // The readers stand at the very end of the encoded store, and take no byte if there are none (consumer_groups.cpp).
+  // The groups come at the very end of the encoded store, and take no bytes if there are none (consumer_groups.cpp).
   void encode(FieldWriter& out) const;
-  // Decodes into an empty one. Returns false unless the bytes are as encode() writes them.
+  // Fills an empty table. Returns false if the encoding is invalid.
   bool decode(FieldReader& in);
 
  private:
@@ -201,7 +199,7 @@ class ConsumerGroups {
       std::uint64_t bytes = 0;
       std::uint64_t last_change = 0;
       bool has_members = false;
-      // The reader without members and staged offsets that is forgotten first, or null.
+      // Only a group without members and without staged offsets can be evicted. The pointer is null if there is no such group.
       const ConsumerGroup* first_to_evict = nullptr;
     };
     static Key key_of(const Item& group) { return group->name(); }
@@ -209,7 +207,7 @@ class ConsumerGroups {
     static Summary join(const Summary& left, const Summary& right);
   };
 
-  // Says how many offsets a producer has staged in a group.
+  // An item says how many offsets a producer has staged in a group.
   struct StagingOrder {
     struct Item {
       std::uint64_t producer = 0;

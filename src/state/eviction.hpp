@@ -31,7 +31,7 @@ EvictionSamples take_samples(std::uint64_t total, const SampleAt& sample_at) {
 }
 
 // Returns a long unused name of the largest application, or else `oldest`. Returns nullopt if the newcomer belongs
-// to that application, and none of its samples may go.
+// to that application, and none of its samples may be evicted.
 std::optional<std::string_view> choose_victim(const EvictionSamples& samples, std::string_view oldest,
                                               std::string_view newcomer);
 

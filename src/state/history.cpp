@@ -98,7 +98,7 @@ std::optional<Revision> History::compaction_due(const HistoryLimits& limits, Rev
   const Size goal{limits.events_max - std::min(limits.events_max / 8, events_dropped_at_once / 2),
                   limits.bytes_max - limits.bytes_max / 64};
   Revision upto = begun;
-  // This is the size of the history behind `begun`.
+  // This is the size of the history after `begun`.
   std::optional<Size> first;
   const auto drops = [&](Revision next) {
     if (!first) first = left;

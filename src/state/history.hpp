@@ -1,5 +1,5 @@
-// state/history.hpp: the changes of the store since the compacted revision, in their order. They are what watches report and
-// what a read at an earlier revision is undone by (docs/internals/store.md, KV6).
+// state/history.hpp: the changes of the key-value store since the compacted revision, in order. Watches report these changes, and a
+// read at an earlier revision undoes them (docs/internals/store.md, KV6).
 // Threads: none, no lock. Copying costs nothing.
 #pragma once
 
@@ -19,10 +19,10 @@
 
 namespace bellwether::state {
 
-// One change of one key. A revision has at most one event for each key.
+// An event is one change of one key. A revision has at most one event for each key.
 struct Event {
-  KeyRecordPtr after;   // with the revision of the event; a deleted record: the key was deleted
-  KeyRecordPtr before;  // null if there was none
+  KeyRecordPtr after;   // a tombstone for a deletion
+  KeyRecordPtr before;  // null for a new key
 
   Revision revision() const { return after->modified; }
 };
@@ -37,23 +37,24 @@ struct HistoryLimits {
 
 class History {
  public:
-  // A compaction of more events would be a large command, which makes the commands behind it wait.
+  // A compaction of more events would be a large command, which makes the commands after it wait.
   static constexpr std::uint64_t events_dropped_at_once = 1'000;
 
-  void add(std::vector<Event> events);  // in the order of their revisions, which follow those that are there
+  // The events must ascend by revision, and follow those that the history already has.
+  void add(std::vector<Event> events);
   void drop_upto(Revision revision);
 
   std::uint64_t events() const { return blocks_.summary().events; }
   std::uint64_t bytes() const { return blocks_.summary().bytes; }
-  // Returns how much work it is to drop the events up to that revision. Those that share a block with one of them count, too.
+  // Returns the cost of dropping the events up to that revision. All events of the affected blocks count.
   Cost cost_upto(Revision revision) const;
-  // Returns the sum of the values that were ever written or replaced here. Members differ in it, so it is not encoded.
+  // Returns the total size of all values that were written or replaced here. It differs between members, so it is not encoded.
   std::uint64_t changed_bytes() const { return changed_bytes_; }
-  // Returns up to which revision the history should be compacted, or nullopt as long as it keeps the limits. What happened up to
-  // `begun` does not count: it is being compacted already. The events behind `aged` are recent.
+  // Returns the revision up to which the history should be compacted, or nullopt if it is within the limits. Events up to `begun` do
+  // not count, because they are already being compacted. The events after `aged` count as recent.
   std::optional<Revision> compaction_due(const HistoryLimits& limits, Revision begun, Revision aged) const;
 
-  // Calls `visit` with each event behind that revision, in their order, until it returns false.
+  // Calls `visit` with each event after that revision, in their order, until it returns false.
   template <typename Visit>
   void visit_after(Revision revision, const Visit& visit) const {
     blocks_.visit(
@@ -65,17 +66,17 @@ class History {
           return true;
         });
   }
-  // Takes back the changes behind that revision.
+  // Reverts the changes after that revision in `keys`.
   void undo(KeyTree& keys, Revision revision) const;
 
  private:
-  // A block has what one entry of the log has changed, or a part of that which is quickly freed (docs/internals/calm.md, CA5).
+  // A block holds the events of one log entry, or as many of them as can be freed quickly (docs/internals/calm.md, CA5).
   struct Block {
     std::vector<Event> events;  // not empty
-    // A revision may fill many blocks. The first one has the part 0 or begins with an earlier revision, and the parts grow.
+    // A revision may fill many blocks, in which `part` ascends. The first block has `part` 0 or begins with an earlier revision.
     std::uint64_t part = 0;
     std::uint64_t bytes = 0;
-    // The bytes with the values that were replaced, which nothing but the history keeps.
+    // This size includes the replaced values, which only the history keeps alive.
     std::uint64_t kept_bytes = 0;
   };
   using BlockPtr = std::shared_ptr<const Block>;

@@ -1,8 +1,7 @@
 // state/kafka_transactions.hpp: the transactional ids, the open transactions and their partitions
-// (docs/internals/transactions.md). The store has their staged offsets (readers.hpp).
+// (docs/internals/transactions.md). The store has their staged offsets (consumer_groups.hpp).
 // Bounds:  TransactionLimits.
-// Threads: none, no lock. A copy costs nothing, and may go to another thread. A pointer into the table is good
-//          until the next change.
+// Threads: none, no lock. A copy costs nothing, and may go to another thread. Any change invalidates pointers into the table.
 #pragma once
 
 #include <algorithm>
@@ -30,7 +29,7 @@ struct TransactionalId {
 
   std::string name;
   txn::Producer current = {};
-  // This producer may repeat the request that has raised the epoch (TX3, TX5).
+  // This producer may retry the request that has raised the epoch (TX3, TX5).
   txn::Producer previous = {};
   bool previous_has_committed = false;
   std::uint32_t timeout_ms = 0;
@@ -58,7 +57,7 @@ struct OpenTransaction {
   std::string bearer = {};
 };
 
-// A partition of an open transaction. Its topic may have been deleted since it was added.
+// This partition belongs to an open transaction. Its topic may have been deleted since it was added.
 struct AddedPartition {
   std::uint64_t producer = 0;
   PartitionId partition{};
@@ -81,9 +80,9 @@ class Transactions {
 
   explicit Transactions(const TransactionLimits& limits = {}) : limits_(limits) {}
 
-  // These two functions return false for what no leader would have appended here.
+  // These two functions return false for input that no leader would have appended here.
   bool apply(const txn::Operation& operation, const Scope& scope);
-  // Places a transactional batch, a marker or an item of an abort list.
+  // Applies a transactional batch, a marker or an item of an abort list.
   bool place(const Group& group, const Scope& scope);
 
   // These functions return null if there is no such item.
@@ -109,7 +108,7 @@ class Transactions {
   const Evictions& evictions() const { return evictions_; }
   std::size_t open_count() const { return open_.size(); }
   std::size_t open_partition_count() const { return added_.summary(); }
-  // Returns when the oldest open transaction began. There has to be one.
+  // Returns when the oldest open transaction began. At least one transaction must be open.
   std::uint64_t oldest_wall_ms() const { return open_.summary().opened_wall_ms; }
   std::uint64_t last_producer_id() const { return last_producer_id_; }
   std::uint64_t clock_ms() const { return clock_ms_; }

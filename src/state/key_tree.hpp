@@ -1,5 +1,5 @@
-// state/key_tree.hpp: the records of the store by their keys. A key that was deleted keeps a record that says when, until that
-// is compacted, so that a query that waits for a range learns of deletions (docs/internals/store.md, KV7).
+// state/key_tree.hpp: the records of the key-value store, ordered by key. A deleted key keeps a tombstone until its revision is
+// compacted, so that a blocking query on a range learns of deletions (docs/internals/store.md, KV7).
 // Threads: as a Tree.
 #pragma once
 
@@ -20,8 +20,8 @@ struct KeyOrder {
   using Key = std::string_view;
   struct Summary {
     Revision newest = 0;  // the last change of any key, deletions included
-    Revision oldest_deletion = std::numeric_limits<Revision>::max();  // of those that still have a record
-    std::uint64_t keys = 0;                                           // without the deleted ones
+    Revision oldest_deletion = std::numeric_limits<Revision>::max();  // among the tombstones
+    std::uint64_t keys = 0;                                           // without tombstones
     std::uint64_t bytes = 0;                                          // counted_bytes() of these keys
   };
 
@@ -45,7 +45,7 @@ class KeyTree : public Tree<KeyOrder> {
   KeyTree() = default;
   explicit KeyTree(Tree<KeyOrder> tree) : Tree<KeyOrder>(std::move(tree)) {}
 
-  // Returns the record that the key has now; null if the key is absent.
+  // Returns the key's current record, or null if the key is absent.
   const KeyRecord* present(std::string_view key) const {
     const Item* record = find(key);
     return record == nullptr || (*record)->is_deleted() ? nullptr : record->get();
@@ -56,7 +56,7 @@ class KeyTree : public Tree<KeyOrder> {
     return summary(bounds.range());
   }
 
-  // Calls `visit` with the record of each key that is there, in their order, until it returns false.
+  // Calls `visit` with the record of each existing key in the range, in order, until it returns false.
   template <typename Visit>
   void visit_present(const KeyRange& range, const Visit& visit) const {
     const Bounds bounds(range);
@@ -64,7 +64,7 @@ class KeyTree : public Tree<KeyOrder> {
                 [&](const Item& record) { return record->is_deleted() || visit(record); });
   }
 
-  // Puts what `change` returns in the place of the record of each key that is there.
+  // Replaces the record of each existing key in the range with the result of `change`.
   template <typename Change>
   void change_present(const KeyRange& range, const Change& change) {
     const Bounds bounds(range);

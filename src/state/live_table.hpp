@@ -1,5 +1,5 @@
 // state/live_table.hpp: which stored batches a decided state still needs (docs/internals/retention.md, RT1 and
-// RT2). What one table calls dead is dead in all later ones, so an old table is safe to use.
+// RT2). A batch that is dead in one table is dead in all later tables, so an old table is safe to use.
 // Threads: a value.
 #pragma once
 

@@ -1,6 +1,5 @@
-// state/offset_gaps.hpp: the ranges of a partition's offsets that restores and forced recoveries have skipped
-// (docs/internals/logs.md, LG13). No message has such an offset, so all positions in a gap, with both of its
-// ends, stand before the same message.
+// state/offset_gaps.hpp: the ranges of a partition's offsets that restores and forced recoveries have skipped (docs/internals/logs.md,
+// LG13). No message has such an offset, so all positions in a gap, including both ends, precede the same message.
 // Threads: a value.
 #pragma once
 
@@ -25,7 +24,7 @@ class OffsetGaps {
   // Adds the gap [first, end) after all others.
   void add(Offset first, Offset end);
 
-  // These two return the lowest and the highest position that stand before the same message as `position`.
+  // These functions return the lowest and the highest position that precede the same message as `position`.
   Offset lowest(Offset position) const;
   Offset highest(Offset position) const;
   // Returns the number of messages with an offset in [first, end).

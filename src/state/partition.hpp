@@ -1,5 +1,4 @@
-// state/partition.hpp: how far a partition has come, and which stored batches hold which of its offsets
-// (docs/internals/compaction.md, RT13).
+// state/partition.hpp: a partition's offsets, and which stored batches hold them (docs/internals/compaction.md, RT13).
 //
 //     first         new_copy.end    old_copy.end    pass_end        next
 //       |   new copy     |    old copy    |       as produced        |
@@ -17,7 +16,7 @@
 
 namespace bellwether::state {
 
-// The batches that one compaction pass has copied. Storage keeps them like a partition of their own.
+// A generation holds the batches that one compaction pass has copied. Storage keeps them like a partition of their own.
 struct Generation {
   // The id is 0 if there is no such generation.
   PartitionId id{};
@@ -43,13 +42,13 @@ struct StoredRange {
 
 struct Partition {
   TopicId topic_id = messages_log;
-  // Clients know a part by this number within its log.
+  // Clients know the partition by this number within its topic.
   std::uint32_t number = 0;
   PartitionId id = messages_part;
-  // The log has given up the messages before this offset (LG6). A member may have dropped more of them.
+  // The topic has deleted the messages before this offset (LG6). A member may have dropped more of them.
   Offset first = 0;
   Offset next = 0;
-  // Counts all that was ever appended, as it is stored; for `messages` since the cluster has logs_level.
+  // This is the stored size of all that was ever appended. For `messages` the count begins when the cluster reaches logs_level.
   std::uint64_t bytes = 0;
   OffsetGaps gaps = {};
 
@@ -66,9 +65,9 @@ struct Partition {
   std::optional<Offset> held_from = {};
   // The last abort marker ends at this offset, and so does the abort list (TX11). It is 0 without any.
   Offset aborts_end = 0;
-  // So many offsets at the end hold only markers and the records of open or aborted transactions.
+  // This many offsets at the end hold only markers and the records of open or aborted transactions.
   Offset uncommitted_tail = 0;
-  // These offsets had no committed message, so a consumer that rests among them misses nothing when they go (TX22).
+  // These offsets had no committed message, so a consumer positioned among them loses nothing when they are deleted (TX22).
   OffsetRange empty_range = {};
 
   // Returns the last stable offset, at which committed reads end (TX9).
@@ -81,8 +80,8 @@ struct Partition {
 
   // From this offset on, the batches are those that the producers sent.
   Offset copied_end() const { return std::max(new_copy.end, old_copy.end); }
-  // Returns the first offset that a member can read, whose flags have dropped the offsets before `dropped(id)` under each
-  // id. Offsets that were dropped of a replaced range do not count (RT11).
+  // Returns the first offset that a member can read. The member's retention flags have dropped the offsets before `dropped(id)` under
+  // each id. Offsets that were dropped from a replaced range do not count (RT11).
   template <typename Dropped>
   Offset first_kept(const Dropped& dropped) const {
     // During a catch-up the member may have dropped offsets that its state does not know yet.
@@ -97,7 +96,7 @@ struct Partition {
   // Estimates the bytes of the messages from `offset` on, by their share of all offsets.
   std::uint64_t estimate_bytes_from(Offset offset) const;
 
-  // These two functions take a batch with a step. A step that begins a pass gives it the id `unused`.
+  // These two functions take a batch with a compaction step. A step that begins a pass gives the new copy the id `unused`.
   bool fits(const Batch& batch) const;
   void apply(const Batch& batch, PartitionId unused);
 

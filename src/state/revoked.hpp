@@ -1,5 +1,5 @@
-// state/revoked.hpp: the names whose tokens every member refuses (docs/internals/security.md, SC17). The core sees them as text alone: each
-// is the mark of a secret, a blank, and a name.
+// state/revoked.hpp: the names whose tokens every member refuses (docs/internals/security.md, SC17). The core treats them as plain
+// strings, each of which consists of the mark of a secret, a space and a name.
 // Threads: copying costs nothing, and a set that was handed out never changes.
 #pragma once
 
@@ -24,13 +24,14 @@ class Revoked {
   using Names = std::set<std::string, std::less<>>;
   static constexpr std::size_t names_max = 10'000;
 
-  // Returns false if there is no room for the name. Nothing has changed then.
+  // Returns false, and changes nothing, if the set is full.
   bool add(const command::Revoke& revocation);
   bool has(std::string_view bearer) const { return names_->contains(bearer); }
   const std::shared_ptr<const Names>& names() const { return names_; }  // never null
 
   void encode(FieldWriter& out) const;
-  bool decode(FieldReader& in);  // into an empty one; false: not as it is written
+  // Fills an empty set. Returns false if the encoding is invalid.
+  bool decode(FieldReader& in);
 
  private:
   std::shared_ptr<const Names> names_ = std::make_shared<const Names>();

@@ -31,22 +31,23 @@ struct LockDelay {
 
 class Sessions {
  public:
-  const Session* find(const SessionId& id) const;           // null: there is none
-  const LockDelay* find_delay(std::string_view key) const;  // null: none runs
+  // These functions return null if there is no such session, or if the key has no active lock delay.
+  const Session* find(const SessionId& id) const;
+  const LockDelay* find_delay(std::string_view key) const;
   std::size_t size() const { return sessions_.size(); }
   // Returns how many keys are held or attached.
   std::size_t held() const { return held_.size(); }
-  std::uint64_t opened() const { return opened_; }  // how many there ever were
+  std::uint64_t opened() const { return opened_; }  // ended ones included
 
   void open(Session session);
   void end(const SessionId& id) { sessions_.erase(id); }
   void delay(LockDelay delay) { delays_.put(std::make_shared<const LockDelay>(std::move(delay))); }
-  // Returns false if that delay does not run any more.
+  // Ends the key's lock delay. Returns false if that delay is no longer active.
   bool lift(std::string_view key, Revision since);
-  // The event may have changed who holds its key, or which lease the key is attached to.
+  // Records any change that the event makes to the holder or the lease of its key.
   void follow(const Event& event);
 
-  // Calls `visit` with each session, in the order of their ids; with each lease.
+  // These functions call `visit` with each session or with each lease, in the order of their ids.
   template <typename Visit>
   void visit_sessions(const Visit& visit) const {
     sessions_.visit({.first = &first_session, .end = nullptr}, all, [&](const auto& session) {
@@ -85,8 +86,7 @@ class Sessions {
       return true;
     });
   }
-  // Calls `visit` with each session and lease that was opened when there had been so many; with each delay that began behind
-  // that revision.
+  // These functions visit the sessions and leases after the first `opened` ones, or the delays that began after `revision`.
   template <typename Visit>
   void visit_opened_after(std::uint64_t opened, const Visit& visit) const {
     visit_newer(sessions_, opened, [&](const Session& session) {
@@ -99,7 +99,7 @@ class Sessions {
       if (delay.since > revision) visit(delay);
     });
   }
-  // These two do the same from an id or a key on, until `visit` returns false. They return true if all were visited.
+  // These overloads do the same from an id or a key on, until `visit` returns false. They return true if all were visited.
   template <typename Visit>
   bool visit_opened_after(std::uint64_t opened, const SessionId& first, const Visit& visit) const {
     return sessions_.visit(
@@ -114,10 +114,11 @@ class Sessions {
   }
 
   void encode(FieldWriter& out) const;
-  bool decode(FieldReader& in, Revision revision);  // into an empty one; false: not as it is written
+  // Fills an empty table. Returns false if the encoding is invalid.
+  bool decode(FieldReader& in, Revision revision);
 
  private:
-  static constexpr SessionId first_session{1, 0};  // leases stand before it
+  static constexpr SessionId first_session{1, 0};  // leases sort before it
 
   struct Newest {
     std::uint64_t number = 0;  // of a session, or the revision of a delay

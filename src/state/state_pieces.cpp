@@ -12,7 +12,7 @@
 namespace bellwether::state {
 namespace {
 
-// Copies each piece behind the unread end of the piece before it, so that a field which two pieces share is in one place.
+// Appends each chunk to the unread end of the previous chunk, so that a field that spans two chunks is contiguous.
 class PieceWindow : public FieldReader::Source {
  public:
   explicit PieceWindow(Pieces pieces) : pieces_(std::move(pieces)) {}

@@ -1,6 +1,6 @@
-// state/state_pieces.hpp: the encoded state in pieces. A state may have gigabytes, so nobody holds all of its bytes beside
-// the state itself (docs/internals/store.md, KV12). state_encoding.hpp has the format.
-// Threads: any; one Pieces belongs to one.
+// state/state_pieces.hpp: encodes and decodes the state in chunks. A state may take gigabytes, so its whole encoding is never held in
+// memory beside it (docs/internals/store.md, KV12). state_encoding.hpp has the format.
+// Threads: any, but each Pieces belongs to one thread.
 #pragma once
 
 #include <cstdint>
@@ -12,13 +12,13 @@
 
 namespace bellwether::state {
 
-// Each call returns the next piece, which may end anywhere. An empty piece is the end.
+// Each call returns the next chunk, which may end at any byte. An empty chunk marks the end.
 using Pieces = std::function<Result<Bytes>()>;
 
-// Returns a function that begins the pieces of encode(state) anew at each call. It keeps a copy of the store.
+// Returns a function that restarts the chunks of encode(state) at each call. That function keeps a copy of the store.
 std::function<Pieces()> encode_in_pieces(const State& state);
 
-// Decodes a state of `bytes` bytes, and lets go of each piece before it asks for the next one.
+// Decodes a state of `bytes` bytes, and releases each chunk before it asks for the next one.
 // Errors: those of decode_state() and of `pieces`.
 Result<State> decode_pieces(Pieces pieces, std::uint64_t bytes, ProducerLimits limits = {});
 

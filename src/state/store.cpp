@@ -101,7 +101,7 @@ std::vector<Outcome> Store::forgotten(std::size_t count) const {
   return std::vector<Outcome>(count, outcome);
 }
 
-// KV5. A caller sends one group at a time: it is the next one, or the last one again.
+// A caller sends one batch of commands at a time, so this batch is either the next one or a retry of the last one (KV5).
 std::vector<Outcome> Store::run_group(Index index, const CommandGroup& group,
                                       const std::vector<command::Command>& commands,
                                       std::vector<Event>& events) {
@@ -240,7 +240,7 @@ std::vector<Outcome> Store::recall(const Caller& caller,
   std::vector<Outcome> outcomes;
   for (std::size_t i = 0; i < commands.size(); ++i) {
     Outcome outcome;
-    if (i >= caller.outcomes.size()) {  // another group under the number of the last one
+    if (i >= caller.outcomes.size()) {  // another batch under the number of the last one
       outcome.verdict = Outcome::Verdict::forgotten;
       outcomes.push_back(std::move(outcome));
       continue;

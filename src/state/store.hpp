@@ -1,5 +1,6 @@
-// state/store.hpp: the key-value store, a function of the log's prefix as the rest of the state: its keys, their history since
-// the compacted revision, the readers of logs, and the callers whose commands must not run twice (docs/internals/store.md).
+// state/store.hpp: the key-value store (docs/internals/store.md). Like all replicated state, it is a function of a prefix of the log.
+// It holds the keys, their history since the compacted revision, the consumer groups, and the callers whose commands must not run
+// twice.
 // Threads: a copy costs nothing and never changes when another one does; each copy belongs to one thread.
 #pragma once
 
@@ -30,31 +31,32 @@ bool runs_on_store(const EntryContent& content);
 
 class Store {
  public:
-  using Outcomes = std::vector<std::vector<Outcome>>;  // of each group, of each of its commands
+  using Outcomes = std::vector<std::vector<Outcome>>;  // by batch, then by command
 
-  // Runs the commands of the entry at `index`, whose bytes are `bytes`. The outcomes are put together only if they are asked
-  // for: of all members, only the leader tells them to somebody.
+  // Runs the commands of the entry at `index`, which are encoded in `bytes`. The outcomes are built only on request, because only the
+  // leader reports them.
   void run(Index index, const Commands& commands, std::span<const std::byte> bytes,
            Outcomes* outcomes = nullptr);
-  // Does the same, and returns how much work it was. Returns nullopt, and changes nothing, if it would be more than `limit`.
+  // Runs the commands like run(), and returns their cost. Returns nullopt, and changes nothing, if the cost would exceed `limit`.
   std::optional<Cost> run_within(const Cost& limit, Index index, const Commands& commands,
                                  std::span<const std::byte> bytes, Outcomes* outcomes = nullptr);
   // Stages and settles the offsets of the batch's transactions (TX7). In the outcomes each operation counts as a
-  // group, and only a txn::Stage has a command.
+  // batch of commands, and only a txn::Stage has a command.
   void run(const Batch& batch, Outcomes* outcomes = nullptr);
-  // Returns how much work that is, or nullopt if it is more than `limit`.
+  // Returns the cost of run(batch), or nullopt if it exceeds `limit`.
   std::optional<Cost> cost_within(const Cost& limit, const Batch& batch) const;
-  // KV13: clients may have seen changes that a forced recovery has lost. No revision of theirs is used again.
+  // Skips revisions so that none is reused, because clients may have seen changes that a forced recovery has lost (KV13).
   void pass_over_lost_revisions();
 
-  bool has_run(const CommandGroup& group) const;  // as far as the store remembers
-  // Returns what became of a group that has run.
+  // Returns true if the store remembers that this batch of commands has run.
+  bool has_run(const CommandGroup& group) const;
+  // Returns the outcomes of a batch of commands that has already run.
   std::vector<Outcome> past_of(const CommandGroup& group, std::span<const std::byte> bytes) const;
-  // Returns true if past_of() is no more work than `limit`.
+  // Returns true if past_of() costs no more than `limit`.
   bool is_past_within(const Cost& limit, const CommandGroup& group, std::span<const std::byte> bytes) const;
 
   Revision revision() const { return revision_; }
-  // The oldest revision that can still be read. The history has the events behind it.
+  // Returns the oldest revision that can still be read. The history has the events after it.
   Revision compacted() const { return compacted_; }
   const KeyTree& keys() const { return keys_; }
   const History& history() const { return history_; }
@@ -66,18 +68,19 @@ class Store {
   Revision sessions_index() const { return sessions_index_; }  // the last time that one was opened or ended
   // Returns how many keys clients have.
   std::uint64_t key_count() const { return keys_.summary_of_range(keys_with_prefix({})).keys; }
-  // As the limit counts them: what the keys take, and the sessions.
+  // Returns the size of the keys and the sessions, as it counts against the store's limit.
   std::uint64_t bytes() const { return keys_.summary().bytes + sessions_.size() * session_overhead_bytes; }
 
-  // KV7: grows whenever a key of the range changes, and seldom otherwise.
+  // Returns a revision that grows whenever a key of the range changes, and seldom otherwise (KV7).
   Revision index_of(const KeyRange& range) const;
-  // The keys as they were behind that revision, which must be between compacted() and revision().
+  // Returns the keys as they were at that revision, which must be between compacted() and revision().
   KeyTree keys_at(Revision revision) const;
 
-  // What stands before the keys and behind them in the encoding (store_encoding.hpp).
+  // These functions encode the fields before the keys and after them (store_encoding.hpp).
   void encode_front(FieldWriter& out) const;
   void encode_rest(FieldWriter& out) const;
-  bool decode(FieldReader& in, Index applied);  // into an empty one; false: not as it is written
+  // Fills an empty store. Returns false if the encoding is invalid.
+  bool decode(FieldReader& in, Index applied);
 
  private:
   using Groups = std::vector<std::vector<command::Command>>;

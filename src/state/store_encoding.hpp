@@ -1,6 +1,6 @@
-// state/store_encoding.hpp: the store as bytes, in pieces. That takes a second for a large one, so a background thread does it
-// with a copy (docs/internals/store.md, KV12). state_encoding.hpp has the format.
-// Threads: any; one StoreEncoder belongs to one.
+// state/store_encoding.hpp: encodes the key-value store in chunks. A large store takes a second, so a background thread encodes a copy
+// (docs/internals/store.md, KV12). state_encoding.hpp has the format.
+// Threads: any, but each StoreEncoder belongs to one thread.
 #pragma once
 
 #include <cstddef>
@@ -16,7 +16,8 @@ class StoreEncoder {
  public:
   explicit StoreEncoder(Store store) : store_(std::move(store)) {}
 
-  std::string next();  // the next piece, of about a mebibyte; empty: there is no more
+  // Returns the next chunk of about one mebibyte, or an empty string at the end.
+  std::string next();
 
  private:
   enum class Part { front, records, events, rest, end };
@@ -24,11 +25,11 @@ class StoreEncoder {
   Store store_;
   Part part_ = Part::front;
   std::vector<KeyRecordPtr> records_;  // at the compacted revision
-  std::vector<KeyRecordPtr> events_;   // as they have left their keys
-  std::size_t done_ = 0;               // of the part that goes on
+  std::vector<KeyRecordPtr> events_;   // each Event::after
+  std::size_t done_ = 0;               // within `part_`
 };
 
-// Returns at once about how many bytes the pieces will have: rather more, unless the history has replaced long values by short ones.
+// Returns a quick estimate of the encoded size. It errs on the large side, unless the history has replaced long values by short ones.
 std::uint64_t estimate_encoded_bytes(const Store& store);
 
 }  // namespace bellwether::state

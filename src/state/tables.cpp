@@ -27,7 +27,7 @@ void Tables::apply(Index index, const Entry& entry) {
 bool Tables::follow(Index index, const Entry& entry) {
   BELLWETHER_ASSERT(index == applied_ + 1);
   if (const auto* batch = std::get_if<Batch>(&entry.content)) {
-    // The loop has place() inlined, which saves a call for each group.
+    // The loop has place() inlined, which saves a call for each batch.
     const auto place_all = [&]() __attribute__((flatten)) {
       if (!batch->operations.empty()) return place_with_operations(*batch);
       return std::ranges::all_of(batch->groups, [this](const Group& group) { return place(group); });
@@ -106,7 +106,7 @@ bool Tables::place(const txn::Operation& operation) {
   }
 }
 
-// Every group comes through here twice at each member, and the calls would cost as much as the work.
+// Every batch comes through here twice at each member, and the calls would cost as much as the work.
 [[gnu::flatten]] bool Tables::place(const Group& group) {
   if (group.is_copy || (group.is_record_batch && !has_logs())) return false;
   if (group.number.is_transactional) return transactions_.place(group, {applied_ + 1, logs_, batch_numbers_});

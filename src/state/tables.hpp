@@ -1,5 +1,5 @@
-// state/tables.hpp: the replicated state without the store: members, producers, keys of appends, and the logs with their offsets.
-// A node has them twice, behind the last decided entry and behind the last one of its log.
+// state/tables.hpp: the replicated state without the key-value store: members, producers, keys of appends, and topics with their
+// offsets. A node has two copies: one as of the last decided entry, and one as of the last entry of its log.
 // Threads: none, no lock. Copying costs as much as the tables of producers and keys.
 #pragma once
 
@@ -21,14 +21,14 @@ namespace bellwether::state {
 
 constexpr std::uint64_t producers_per_epoch = std::uint64_t{1} << 40;
 constexpr std::uint64_t epoch_max = (std::uint64_t{1} << 13) - 1;  // so that every producer id is below 2^53
-constexpr std::size_t former_clusters_max =
-    16;  // a member that comes back after more recoveries is a stranger
+// A member that returns after more recoveries than this is not recognized.
+constexpr std::size_t former_clusters_max = 16;
 
-// A log of this level may have commands.
+// A replicated log of this level may have commands.
 constexpr std::uint32_t store_level = 2;
-// A log of this level may have named logs, record batches and readers.
+// This level allows named topics, record batches and consumer groups.
 constexpr std::uint32_t logs_level = 3;
-// A log of this level may have topic configs. Its state has the topics' origins and the gaps of recoveries.
+// This level allows topic configs. Its state has the topics' origins and the gaps of recoveries.
 constexpr std::uint32_t configs_level = 4;
 // At this level members keep an archive, and topics may be compacted (docs/internals/retention.md).
 constexpr std::uint32_t retention_level = 5;
@@ -36,15 +36,14 @@ constexpr std::uint32_t retention_level = 5;
 constexpr std::uint32_t transactions_level = retention_level;
 // At this level transactions know their token and the order of their offsets, and trims note empty ranges (TX20 to TX22).
 constexpr std::uint32_t transaction_details_level = 6;
-// At the same level, the largest application gives way in a full table of groups or transactional ids (LG17).
+// At the same level, a full table of consumer groups or transactional ids evicts from the largest application (LG17).
 constexpr std::uint32_t fair_eviction_level = transaction_details_level;
 // An older leader would take a group of Kafka's consumer protocol for an empty one, and overwrite it.
 constexpr std::uint32_t consumer_protocol_level = transaction_details_level;
 // This release understands all levels up to this one.
 constexpr std::uint32_t newest_level = transaction_details_level;
 
-// The id of the producer that the reg entry at `index` makes (P1): never given twice, not even after a
-// recovery.
+// Returns the id of the producer that the entry at `index` registers. No id is reused, not even after a recovery (P1).
 ProducerId producer_id(std::uint64_t epoch, Index index);
 
 class Tables {
@@ -57,14 +56,15 @@ class Tables {
         transactions_(limits.transactions) {}
 
   void apply(Index index, const Entry& entry);  // index == applied() + 1
-  // Returns false if the entry belongs to another history: it has a group of an unknown producer, say, or a key that is known
-  // already. Then a part of it may have been applied, so these tables are of no use any more.
+  // Applies the entry. Returns false if it belongs to another history, for example if it has a batch of an unknown producer or a
+  // duplicate key. The entry may then be partly applied, so the caller must discard these tables.
   [[nodiscard]] bool follow(Index index, const Entry& entry);
 
-  // For the batch that is being put together: its groups count before their entry, applied() + 1, exists.
-  Offset place_group(const Group& group);  // the offset of its first message
+  // These functions apply batches and operations while their entry, applied() + 1, is still being built. place_group() returns the
+  // offset of the batch's first message. The caller calls close_batch() once the entry exists.
+  Offset place_group(const Group& group);
   void place_operation(const txn::Operation& operation);
-  void close_batch() { ++applied_; }  // the entry exists now
+  void close_batch() { ++applied_; }
 
   Index applied() const { return applied_; }
   Offset next_offset() const { return logs_.messages().next; }
@@ -76,7 +76,7 @@ class Tables {
   const Members& members() const { return members_; }
   const Producers& producers() const { return producers_; }
   const Keys& keys() const { return keys_; }
-  std::uint32_t level() const { return level_; }  // what the log may have: see RaiseLevel
+  std::uint32_t level() const { return level_; }  // see RaiseLevel
   bool has_store() const { return level_ >= store_level; }
   bool has_logs() const { return level_ >= logs_level; }
   bool has_configs() const { return level_ >= configs_level; }
@@ -85,12 +85,12 @@ class Tables {
   // Returns the entry of the last restore or forced recovery since configs_level, or 0.
   Index recovered_at() const { return recovered_at_; }
   const std::string& cluster() const { return cluster_; }
-  std::uint64_t epoch() const { return epoch_; }  // how often the cluster was recovered
-  // What the cluster was called before each recovery, the newest last; at most former_clusters_max of them.
+  std::uint64_t epoch() const { return epoch_; }  // number of recoveries
+  // Returns the cluster's name before each recovery, newest last. At most former_clusters_max names are kept.
   const std::vector<std::string>& former() const { return former_; }
 
-  // state_encoding.hpp; decode() into empty ones, false: not as it is written.
-  // The batch numbers and the transactions stand between the front and the back, if the tables have logs.
+  // state_encoding.hpp has the format. decode() fills empty tables, and returns false if the encoding is invalid.
+  // From logs_level on, the batch numbers and the transactions come between the front and the back.
   void encode_front(FieldWriter& out) const;
   void encode_back(FieldWriter& out) const;
   bool decode(FieldReader& in);

@@ -1,6 +1,6 @@
-// state/topics.hpp: the logs of a cluster, their parts, and how far each part has come (docs/internals/logs.md).
-// Bounds:  limits::logs_max logs beside `messages`, with limits::parts_max parts together.
-// Threads: none, no lock. A pointer into the table is good until the next entry is applied.
+// state/topics.hpp: the topics of a cluster, their partitions, and the offsets of each partition (docs/internals/logs.md).
+// Bounds:  limits::logs_max topics besides `messages`, with limits::parts_max partitions in total.
+// Threads: none, no lock. A pointer into the table is valid until the next entry is applied.
 #pragma once
 
 #include <cstddef>
@@ -26,26 +26,25 @@ class FieldWriter;
 
 namespace bellwether::state {
 
-// A forced recovery moves the parts of named logs on by so many offsets (LG13).
+// A forced recovery advances each partition by this many offsets, except that of `messages` (LG13).
 constexpr Offset offsets_passed_over = 1'000'000;
 
 struct Topic {
   TopicId id = no_log_id;
   std::string name;
-  // 0: the log keeps what the nodes keep.
+  // If this is 0, only the nodes' retention applies.
   std::uint64_t retain_ms = 0;
   std::vector<PartitionId> partitions;
   // protocol/topic_configs.hpp has the format.
   std::string configs = {};
-  // This hash of the cluster's name makes the topic's id unique among clusters. It is 0 if the topic was
-  // created before configs_level.
+  // This hash of the cluster's name makes the topic's id unique among clusters. It is 0 for a topic from before configs_level.
   std::uint64_t origin = 0;
   // The policy follows from the configs.
   TopicPolicy policy = {};
 };
 using NamedLog = Topic;
 
-// The next offset of each named part, ascending by part.
+// The list has the end offset of each partition except that of `messages`, ascending by partition id.
 using NextOffsets = std::vector<std::pair<PartitionId, Offset>>;
 
 class Topics {
@@ -54,32 +53,32 @@ class Topics {
 
   Topics();
 
-  // These functions return null for what is not there. `messages` always is.
+  // These functions return null if there is no such topic or partition. The topic `messages` always exists.
   const Topic* find(std::string_view name) const;
   const Topic* find(TopicId id) const;
   const Partition* find(PartitionId id) const;
   const ByName& all() const { return by_name_; }
   const Partition& messages() const { return messages_; }
   const PartitionTable& partitions() const { return partitions_; }
-  // Returns how many parts the logs beside `messages` have.
+  // Returns the number of partitions in all topics except `messages`.
   std::size_t named_partitions() const { return partitions_.size(); }
   // Returns a number that grows whenever partitions are created or deleted.
   std::uint64_t partition_changes() const { return 2 * std::uint64_t{next_partition_} - partitions_.size(); }
   NextOffsets next_offsets() const;
   bool has_room_for(std::size_t more_topics, std::size_t more_partitions) const;
-  // Returns how many offsets all parts have used together, the removed ones included. It gives groups one order.
+  // Returns how many offsets all partitions have used, including deleted partitions. This count gives all batches one order.
   std::uint64_t total() const { return total_; }
 
   // Returns true if the batch has the next step of a partition that compacts (RT14, RT15).
   bool may_copy(const Batch& batch) const;
 
-  // These functions return false, and change nothing, for what no leader would have appended here.
+  // These functions return false, and change nothing, for a change that no leader would have appended here.
   bool set(const SetLog& change, TopicId id_if_new, std::uint64_t origin_if_new = 0,
            std::uint64_t time_ms = 0);
   bool remove(const RemoveLog& removal);
   bool trim(const TrimLog& trimming);
   bool copy(const Batch& batch);
-  // Returns the part as it is behind the group, or null if the group does not stand at the end of a part.
+  // Advances the batch's partition past the batch and returns the partition. Returns null if the batch is not at a partition's end.
   const Partition* place(const Group& group, bool counts_bytes);
   void pass_over_lost_offsets(bool records_gaps);
   // Lets Transactions keep its three fields of a partition. Returns null if the topic was deleted.
@@ -107,7 +106,7 @@ class Topics {
 
   ByName by_name_;
   std::unordered_map<TopicId, std::string> names_;
-  // This part stands apart, so that a cluster with one log looks nothing up.
+  // This partition is kept separately, so that a cluster with only one topic needs no lookup.
   Partition messages_;
   PartitionTable partitions_;
   std::uint32_t next_partition_ = 1;

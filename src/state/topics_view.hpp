@@ -1,6 +1,6 @@
-// state/topics_view.hpp: a flat copy of the table of logs with what one member keeps of each part. A worker reckons from it how far
-// behind the readers are (docs/internals/logs.md, LG12).
-// Cost:    the copy looks once at each part.
+// state/topics_view.hpp: a flat copy of the table of topics, with the offsets that one member retains of each partition. A worker
+// computes the lag of consumer groups from it (docs/internals/logs.md, LG12).
+// Cost:    the copy looks once at each partition.
 // Threads: a view is made where the table lives, and is a value from then on.
 #pragma once
 
@@ -22,15 +22,15 @@ namespace bellwether::state {
 class TopicsView {
  public:
   struct Viewer {
-    // Returns true if the viewer may learn of this log.
+    // Returns true if the viewer may learn of this topic.
     std::function<bool(std::string_view topic)> may_name;
-    // Returns the first offset of the part that this member can still read.
+    // Returns the first offset of the partition that this member can still read.
     std::function<Offset(PartitionId)> first_kept;
   };
   struct Topic {
     std::string name;
     bool may_be_named = false;
-    // The log's parts begin here in the list of all parts.
+    // The topic's partitions begin here in the list of all partitions.
     std::size_t first_partition = 0;
     std::uint64_t partitions = 0;
     std::uint64_t messages = 0;
@@ -38,12 +38,12 @@ class TopicsView {
     std::uint64_t bytes = 0;
     // A consumer group that has read nothing has this lag.
     std::uint64_t lag_max = 0;
-    // So many offsets lie beyond the last stable offsets (TX9).
+    // This many offsets lie beyond the last stable offsets (TX9).
     std::uint64_t held_back = 0;
   };
   struct Partition {
     PartitionId id{};
-    // The part's log stands here in logs().
+    // This is the position of the partition's topic in topics().
     std::size_t topic = 0;
     Offset first = 0;
     Offset next = 0;
@@ -53,7 +53,7 @@ class TopicsView {
     // See state::Partition::deleted_end().
     Offset deleted_end = 0;
 
-    // Returns how many kept messages a reader with this place has still to read.
+    // Returns how many retained messages a consumer group with this committed offset has yet to read.
     std::uint64_t kept_from(Offset committed) const;
   };
 
@@ -61,8 +61,8 @@ class TopicsView {
   class Lags {
    public:
     explicit Lags(const TopicsView& view);
-    // Returns how many messages the reader is behind in each log in which it has a place, by the log's position in logs(). In a part
-    // where it has none it would begin with the oldest message, so all that is kept there counts.
+    // Returns the group's lag in each topic in which it has a committed offset, by the topic's position in topics(). In a partition
+    // without a committed offset the group would begin with the oldest message, so all retained messages count.
     std::map<std::size_t, std::uint64_t> of(const ConsumerGroup& group) const;
     // Returns how many messages after the group's committed offsets were deleted, for the topics that have any.
     std::map<std::size_t, std::uint64_t> lost_by(const ConsumerGroup& group) const;
@@ -74,7 +74,7 @@ class TopicsView {
 
   TopicsView(const Topics& topics, const Viewer& viewer);
 
-  // The logs stand in the order of their names, and the parts of each in the order of their numbers.
+  // The topics are sorted by name, and the partitions of each topic by number.
   const std::vector<Topic>& topics() const { return topics_; }
   std::span<const Partition> partitions_of(const Topic& topic) const {
     return std::span(partitions_).subspan(topic.first_partition, topic.partitions);

@@ -12,15 +12,14 @@
 
 namespace bellwether::state {
 
-// What a transaction changes gets the revision `next`. Its events are appended to `events`: none if it failed, or has changed
-// nothing. The outcome lacks its revision, which depends on that.
-// Whom a key may be locked for, `sessions` says.
+// Gives the transaction's changes the revision `next`, and appends their events to `events`. A transaction that fails or changes
+// nothing has no events. The outcome's revision depends on that, so the caller sets it. Keys can be locked only for `sessions`.
 Outcome run(const command::Transaction& transaction, Revision next, const Sessions& sessions, KeyTree& keys,
             std::vector<Event>& events);
 
-// Whether the outcome may tell records.
+// Returns true if the transaction's outcome may contain records.
 bool tells_records(const command::Transaction& transaction);
-// The records that the transaction told when it ran on these keys and succeeded. `next` is the revision that it had then.
+// Returns the records that the transaction reported when it succeeded on these keys. `next` is the revision that it had then.
 std::vector<ToldRecord> records_of(const command::Transaction& transaction, KeyTree keys, Revision next);
 
 }  // namespace bellwether::state

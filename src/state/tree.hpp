@@ -1,6 +1,6 @@
 // state/tree.hpp: an ordered collection that is copied at no cost, because copies share their nodes. A change copies only those
-// nodes on its way from the root that another tree refers to as well, and changes the others where they are. That is what lets a
-// checkpoint be written, and a long answer be read, while other clients go on writing (docs/internals/store.md, KV8).
+// nodes on its way from the root that another tree refers to as well, and changes the others in place. That is what lets a
+// checkpoint be written, and a long response be read, while other clients go on writing (docs/internals/store.md, KV8).
 // Source:  S. Adams, "Efficient sets: a balancing act" (Journal of Functional Programming, 1993); the two parameters after
 //          Y. Hirai, K. Yamamoto, "Balancing weight-balanced trees" (2011).
 // Cost:    logarithmic for a change, a search and the summary of a range.
@@ -8,7 +8,7 @@
 //
 // The Order says what the tree holds:
 //   Item, Key                  the items' type, and what they are ordered by. A pointer to an item, and a key that is part of
-//                              one, are good until the tree changes
+//                              one, are valid until the tree changes
 //   key_of(item)
 //   Summary                    what a node knows about all items below it; a default one stands for no item
 //   summary_of(item), join(left, right)
@@ -33,7 +33,7 @@ class Tree {
   using Key = typename Order::Key;
   using Summary = typename Order::Summary;
 
-  // The items from `first` on that stand before `end`; a null pointer is no limit.
+  // A range has the items in [first, end). A null pointer means no limit.
   struct Range {
     const Key* first = nullptr;
     const Key* end = nullptr;
@@ -46,7 +46,7 @@ class Tree {
   const Item* find(const Key& key) const {
     const Node* node = root_.get();
     while (node != nullptr) {
-      // The next node comes from memory while the key of this one's item does.
+      // The next node is fetched from memory at the same time as this node's key.
       __builtin_prefetch(node->left.get());
       __builtin_prefetch(node->right.get());
       const auto order = key <=> Order::key_of(node->item);
@@ -73,9 +73,9 @@ class Tree {
     }
   }
 
-  // Takes the place of the item with the same key, if there is one.
+  // Inserts the item, or replaces the item that has the same key.
   void put(Item item) { put_in(root_, std::move(item)); }
-  // Lets `edit` change the item in its place. The item has to exist, and its key has to stay.
+  // Lets `edit` change the item in place. The item must exist, and its key must not change.
   template <typename Edit>
   void update(const Key& key, const Edit& edit) {
     update_in(root_, key, edit);
@@ -90,8 +90,8 @@ class Tree {
     if (find(key) != nullptr) erase_in(root_, key);
   }
 
-  // Calls `visit` with the items of the range in their order until it returns false. Passes over parts of the tree for whose
-  // summary `is_wanted` returns false. Returns whether all were visited.
+  // Calls `visit` with the items of the range, in order, until it returns false. Skips the subtrees for whose summary `is_wanted`
+  // returns false. Returns true if `visit` never returned false.
   template <typename IsWanted, typename Visit>
   bool visit(Range range, const IsWanted& is_wanted, const Visit& visit) const {
     return visit_in(root_, range, is_wanted, visit);
@@ -102,19 +102,19 @@ class Tree {
     return visit_in(root_, range, all, visit);
   }
 
-  // Puts what `change` returns in the place of each item of the range, in their order. The key has to stay.
+  // Replaces each item of the range, in order, with the result of `change`. The key must not change.
   template <typename IsWanted, typename Change>
   void change(Range range, const IsWanted& is_wanted, const Change& change) {
     change_in(root_, range, is_wanted, change);
   }
 
-  // Removes the items for which `is_gone` returns true, from the parts of the tree for which `may_be_gone` does.
+  // Removes the items for which `is_gone` returns true. Searches only the subtrees for whose summary `may_be_gone` returns true.
   template <typename MayBeGone, typename IsGone>
   void prune(const MayBeGone& may_be_gone, const IsGone& is_gone) {
     root_ = pruned(std::move(root_), may_be_gone, is_gone);
   }
 
-  // Items in their order, no two with one key: takes linear time.
+  // Builds a tree in linear time. The items must be sorted and have distinct keys.
   static Tree of(const std::vector<Item>& sorted) {
     Tree tree;
     tree.root_ = built(sorted, 0, sorted.size());
@@ -123,7 +123,7 @@ class Tree {
 
  private:
   struct Node;
-  // To own() a node is to own all nodes above it first: they are reached from a root.
+  // Before calling own() on a node, the caller must own all nodes on the path from the root.
   using Link = SharedValue<Node>;
   struct Node {
     explicit Node(Item only) : item(std::move(only)) { refresh(*this); }
@@ -155,7 +155,7 @@ class Tree {
   static std::size_t size_of(const Link& node) { return node ? node->size : 0; }
   static Summary summary_of(const Link& node) { return node ? node->summary : Summary{}; }
 
-  // To be called when the item or what is below it has changed.
+  // Every change of the node's item or subtrees must be followed by this call.
   static void refresh(Node& node) {
     node.size = 1 + size_of(node.left) + size_of(node.right);
     node.summary = Order::summary_of(node.item);
@@ -262,7 +262,7 @@ class Tree {
     refresh(node);
   }
 
-  // The key is there.
+  // The key must exist.
   static void erase_in(Link& place, const Key& key) {
     Node& node = place.own();
     const auto order = key <=> Order::key_of(node.item);
@@ -274,8 +274,7 @@ class Tree {
     balance(place);
   }
 
-  // Whether the node stands before the range, behind it, or in it. What is left of a node in the range needs no look at the
-  // range's end any more, and what is right of it none at its beginning.
+  // If a node is in the range, its left subtree needs no check of the range's end, and its right subtree none of the start.
   static bool is_before(const Node& node, Range range) {
     return range.first != nullptr && Order::key_of(node.item) < *range.first;
   }
