@@ -8,6 +8,7 @@ foreach(header ${headers})
   list(APPEND header_sources ${source})
 endforeach()
 add_library(headers OBJECT EXCLUDE_FROM_ALL ${header_sources})
+target_include_directories(headers PRIVATE ${PROJECT_SOURCE_DIR}/include)
 target_compile_options(headers PRIVATE -O0)
 target_link_libraries(headers PRIVATE bellwether_compile_options bellwether_asio bellwether_xxhash bellwether_expected
   nlohmann_json::nlohmann_json bellwether_spdlog)

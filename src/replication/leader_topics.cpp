@@ -26,8 +26,8 @@ void Leader::append_to(RequestId request, Group group, Bytes messages, AppendTer
   const auto partition = parts_.choose(*topic, to);
   if (!partition) return answer_once_confirmed(request, no_such_topic(to, topic));
   group.part = *partition;
-  group.key = key_in_log(group.key, topic->id);
-  terms.former_key = key_in_log(terms.former_key, topic->id);
+  group.key = key_in_topic(group.key, topic->id);
+  terms.former_key = key_in_topic(terms.former_key, topic->id);
   if (*partition != messages_part) group.offset = core_.log.tail_state().logs().find(*partition)->next;
   if (group.number.is_transactional) {
     if (!admit_to_transaction(request, group, terms)) return;

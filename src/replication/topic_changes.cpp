@@ -118,7 +118,7 @@ Refused no_such_topic(const Destination& to, const state::Topic* topic) {
                                                std::to_string(topic->partitions.size() - 1));
 }
 
-AppendKey key_in_log(const AppendKey& key, TopicId topic) {
+AppendKey key_in_topic(const AppendKey& key, TopicId topic) {
   if (key == no_key || topic == messages_log) return key;
   const AppendKey own{key.high ^ number(topic), key.low};
   return own == no_key ? AppendKey{0, 1} : own;

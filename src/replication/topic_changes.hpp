@@ -30,7 +30,7 @@ std::uint32_t level_for(const ChangeTopicRequest& change);
 Refused no_such_topic(const Destination& to, const state::Topic* topic);
 
 // An idempotency key belongs to one topic, and not to a later topic of the same name (LG7).
-AppendKey key_in_log(const AppendKey& key, TopicId topic);
+AppendKey key_in_topic(const AppendKey& key, TopicId topic);
 
 class PartChoice {
  public:

@@ -124,8 +124,9 @@ const state::Topic* TopicService::topic_of(PartitionId partition) const {
 }
 
 // The partitions of one topic usually follow one another, and then the topic is checked only once.
-template <typename Parts>
-std::optional<ErrorAnswer> TopicService::refuse_read(const GrantPtr& grant, const Parts& partitions) const {
+template <typename Partitions>
+std::optional<ErrorAnswer> TopicService::refuse_read(const GrantPtr& grant,
+                                                     const Partitions& partitions) const {
   if (!grant) return std::nullopt;
   const state::Topic* allowed = nullptr;
   for (const auto& named : partitions) {

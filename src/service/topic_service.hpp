@@ -232,8 +232,8 @@ class TopicService {
  private:
   // Returns null if there is no such partition.
   const state::Topic* topic_of(PartitionId partition) const;
-  template <typename Parts>
-  std::optional<ErrorAnswer> refuse_read(const GrantPtr& grant, const Parts& partitions) const;
+  template <typename Partitions>
+  std::optional<ErrorAnswer> refuse_read(const GrantPtr& grant, const Partitions& partitions) const;
 };
 using LogService = TopicService;
 

@@ -32,26 +32,26 @@ std::vector<command::Command> commands_in(const CommandGroup& group, std::span<c
 }  // namespace
 
 void Store::run(Index index, const Commands& commands, std::span<const std::byte> bytes, Outcomes* outcomes) {
-  Groups groups;
+  CommandGroups groups;
   for (const CommandGroup& group : commands.groups) {
     groups.push_back(commands_in(group, bytes));
     bytes = bytes.subspan(group.bytes);
   }
-  run_groups(index, commands, groups, outcomes);
+  run_command_groups(index, commands, groups, outcomes);
 }
 
 std::optional<Cost> Store::run_within(const Cost& limit, Index index, const Commands& commands,
                                       std::span<const std::byte> bytes, Outcomes* outcomes) {
   if (bytes.size() > limit.bytes) return std::nullopt;
   CommandCost cost(*this, limit);
-  Groups groups;
+  CommandGroups groups;
   for (const CommandGroup& group : commands.groups) {
     groups.push_back(commands_in(group, bytes));
     bytes = bytes.subspan(group.bytes);
     estimate(group, groups.back(), cost);
     if (!cost.is_within_limit()) return std::nullopt;
   }
-  run_groups(index, commands, groups, outcomes);
+  run_command_groups(index, commands, groups, outcomes);
   return cost.sum();
 }
 
@@ -66,10 +66,11 @@ void Store::estimate(const CommandGroup& group, const std::vector<command::Comma
   }
 }
 
-void Store::run_groups(Index index, const Commands& commands, const Groups& groups, Outcomes* outcomes) {
+void Store::run_command_groups(Index index, const Commands& commands, const CommandGroups& groups,
+                               Outcomes* outcomes) {
   std::vector<Event> events;
   for (std::size_t i = 0; i < groups.size(); ++i) {
-    std::vector<Outcome> of_group = run_group(index, commands.groups[i], groups[i], events);
+    std::vector<Outcome> of_group = run_command_group(index, commands.groups[i], groups[i], events);
     if (outcomes != nullptr) outcomes->push_back(std::move(of_group));
   }
   history_.add(std::move(events));
@@ -102,9 +103,9 @@ std::vector<Outcome> Store::forgotten(std::size_t count) const {
 }
 
 // A caller sends one batch of commands at a time, so this batch is either the next one or a retry of the last one (KV5).
-std::vector<Outcome> Store::run_group(Index index, const CommandGroup& group,
-                                      const std::vector<command::Command>& commands,
-                                      std::vector<Event>& events) {
+std::vector<Outcome> Store::run_command_group(Index index, const CommandGroup& group,
+                                              const std::vector<command::Command>& commands,
+                                              std::vector<Event>& events) {
   const Caller* known = callers_.find(group.caller);
   const Sequence last = known == nullptr ? 0 : known->sequence;
   if (known != nullptr && group.sequence == last) {
@@ -132,8 +133,8 @@ std::vector<Outcome> Store::run_group(Index index, const CommandGroup& group,
   return outcomes;
 }
 
-template <typename ForReaders>
-Outcome Store::run(const ForReaders& command, std::vector<Event>&) {
+template <typename ForConsumerGroups>
+Outcome Store::run(const ForConsumerGroups& command, std::vector<Event>&) {
   Outcome outcome;
   if (const auto failure = consumer_groups_.run(command)) {
     outcome.verdict = Outcome::Verdict::failed;

@@ -83,13 +83,15 @@ class Store {
   bool decode(FieldReader& in, Index applied);
 
  private:
-  using Groups = std::vector<std::vector<command::Command>>;
+  using CommandGroups = std::vector<std::vector<command::Command>>;
 
-  void run_groups(Index index, const Commands& commands, const Groups& groups, Outcomes* outcomes);
+  void run_command_groups(Index index, const Commands& commands, const CommandGroups& groups,
+                          Outcomes* outcomes);
   void estimate(const CommandGroup& group, const std::vector<command::Command>& commands,
                 CommandCost& cost) const;
-  std::vector<Outcome> run_group(Index index, const CommandGroup& group,
-                                 const std::vector<command::Command>& commands, std::vector<Event>& events);
+  std::vector<Outcome> run_command_group(Index index, const CommandGroup& group,
+                                         const std::vector<command::Command>& commands,
+                                         std::vector<Event>& events);
   Outcome run_one(const command::Command& command, std::vector<Event>& events);
   Outcome run(const command::Transaction& transaction, std::vector<Event>& events);
   Outcome run(const command::Open& open, std::vector<Event>& events);
@@ -97,8 +99,8 @@ class Store {
   Outcome run(const command::Lift& lift, std::vector<Event>& events);
   Outcome run(const command::Compact& compact, std::vector<Event>& events);
   Outcome run(const command::Revoke& revocation, std::vector<Event>& events);
-  template <typename ForReaders>
-  Outcome run(const ForReaders& command, std::vector<Event>& events);
+  template <typename ForConsumerGroups>
+  Outcome run(const ForConsumerGroups& command, std::vector<Event>& events);
   void let_go(const Session& session, const std::string& key, std::vector<Event>& events);
   std::vector<Outcome> forgotten(std::size_t count) const;
   std::vector<Outcome> recall(const Caller& caller, const std::vector<command::Command>& commands) const;

@@ -41,7 +41,7 @@ bool is_possible(const KeyRecord& record) {
 std::string StoreEncoder::next() {
   FieldWriter out;
   const auto has_room = [&] { return out.bytes().size() < piece_bytes; };
-  if (part_ == Part::front) {
+  if (section_ == Section::front) {
     const KeyTree base = store_.keys_at(store_.compacted());
     base.visit_present({}, [this](const KeyRecordPtr& record) {
       records_.push_back(record);
@@ -53,9 +53,9 @@ std::string StoreEncoder::next() {
     });
     store_.encode_front(out);
     out.put(static_cast<std::uint64_t>(records_.size()));
-    part_ = Part::records;
+    section_ = Section::records;
   }
-  if (part_ == Part::records) {
+  if (section_ == Section::records) {
     for (; done_ < records_.size() && has_room(); ++done_) {
       out.put(std::string_view(records_[done_]->key));
       out.put(records_[done_]->modified);
@@ -63,10 +63,10 @@ std::string StoreEncoder::next() {
     }
     if (done_ < records_.size()) return out.bytes();
     out.put(static_cast<std::uint64_t>(events_.size()));
-    part_ = Part::events;
+    section_ = Section::events;
     done_ = 0;
   }
-  if (part_ == Part::events) {
+  if (section_ == Section::events) {
     for (; done_ < events_.size() && has_room(); ++done_) {
       const KeyRecord& after = *events_[done_];
       out.put(after.modified);
@@ -75,11 +75,11 @@ std::string StoreEncoder::next() {
       if (!after.is_deleted()) write_rest(out, after);
     }
     if (done_ < events_.size()) return out.bytes();
-    part_ = Part::rest;
+    section_ = Section::rest;
   }
-  if (part_ == Part::rest) {
+  if (section_ == Section::rest) {
     store_.encode_rest(out);
-    part_ = Part::end;
+    section_ = Section::end;
   }
   return out.bytes();
 }

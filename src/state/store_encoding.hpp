@@ -20,13 +20,13 @@ class StoreEncoder {
   std::string next();
 
  private:
-  enum class Part { front, records, events, rest, end };
+  enum class Section { front, records, events, rest, end };
 
   Store store_;
-  Part part_ = Part::front;
+  Section section_ = Section::front;
   std::vector<KeyRecordPtr> records_;  // at the compacted revision
   std::vector<KeyRecordPtr> events_;   // each Event::after
-  std::size_t done_ = 0;               // within `part_`
+  std::size_t done_ = 0;               // within `section_`
 };
 
 // Returns a quick estimate of the encoded size. It errs on the large side, unless the history has replaced long values by short ones.

@@ -20,7 +20,7 @@ class Sources(unittest.TestCase):
     def test_follow_the_rules(self):
         files = tree()
         self.assertIn("src/base/bytes.hpp", files, "the tree was not found")
-        found = rules.problems(files)
+        found = rules.problems(files, set((TOP / "tools/lint-exempt.txt").read_text().splitlines()))
         self.assertEqual([], found, "\n" + "\n".join(found))
 
     def test_each_example_fits_a_page(self):
@@ -44,6 +44,14 @@ class Rules(unittest.TestCase):
     def no_problem(self, path, text):
         listed = {str(pathlib.PurePath(path).parent / "CMakeLists.txt"): pathlib.PurePath(path).name}
         self.assertEqual([], rules.problems({path: text, **listed}))
+
+    def test_former_type_names_stay_in_exempt_files_and_aliases(self):
+        self.one_problem("src/node/a.cpp", "const state::NamedLog* topic;", "NamedLog is a former name")
+        self.one_problem("src/node/a.cpp", "const state::Reader* group;", "state::Reader is a former name")
+        self.one_problem("src/state/a.cpp", "Part partition;", "Part is a former name")
+        self.no_problem("src/state/a.cpp", "using NamedLog = Topic;\n")
+        self.no_problem("src/backup/a.cpp", "Reader reader;")
+        self.assertEqual([], rules.problems({"src/node/a.hpp": "#pragma once\nPartId id;"}, {"src/node/a.hpp"}))
 
     def test_a_front_end_parses_json_in_one_place(self):
         self.one_problem("src/api/consul/a.hpp", "#pragma once\nJson::parse(body);", "bounded before it is parsed")

@@ -112,6 +112,16 @@ BANNED_WORDS = {
     r"\b(sleep_for|usleep)\([^;]*;(?!\s*//)": "wait for a condition with a deadline, or say beside it why not",
 }
 
+# Only the files in tools/lint-exempt.txt may use these former names of types. Each has at most one alias elsewhere.
+FORMER_TYPES = re.compile(
+    r"\b(NamedLog|MemberLogs|ChangeLogRequest|OfLog|Log(s|Id|View|Service|Message|Call|Retention|Model|Clients|Census)|"
+    r"ForgetParts|Part(Id|From|Span|Want|s?Read|Fault|Since|Time|Reader|Finder|Search|Waiters)|"
+    r"Reader(Limits|Terms|Move|sText|Model)|(Set|Remove)Places|RemoveReader|(Set)?Agreement|"
+    r"StoredGroup|GroupPicker|GroupQueue|(state|command)::(Part|Readers?|Place)|client::LogReading)\b")
+# These names mean something else in other layers.
+FORMER_TYPES_OF_LAYER = {"state": re.compile(r"\b(Part|Readers?|Place)\b"), "client": re.compile(r"\bLogReading\b")}
+ALIAS_COMMENT_OR_STRING = re.compile(r'^using \w+ = \w+;$|//.*|"(?:\\.|[^"\\\n])*"', re.MULTILINE)
+
 INCLUDE = re.compile(r'^\s*#\s*include\s*([<"])([^>"]+)[>"]', re.MULTILINE)
 CODEC_FILES = ("codec*", "frame*", "json*", "*_codec*", "*_json*")
 
@@ -205,6 +215,13 @@ def layout_problems(path, text):
     return found
 
 
+def former_type_problems(path: str, text: str) -> list[str]:
+    code = ALIAS_COMMENT_OR_STRING.sub("", text)
+    patterns = [FORMER_TYPES, FORMER_TYPES_OF_LAYER.get(layer_of(path))]
+    names = {match.group() for pattern in patterns if pattern for match in pattern.finditer(code)}
+    return [f"{path}: {name} is a former name; write topic, partition, consumer group or batch" for name in sorted(names)]
+
+
 def is_named(path, files):
     """Whether a CMakeLists.txt beside or above it lists this file."""
     folder = path.rpartition("/")[0]
@@ -222,7 +239,7 @@ def unbuilt_sources(files):
             if path.endswith(".cpp") and not is_named(path, files)]
 
 
-def problems(files):
+def problems(files, exempt=frozenset()):
     found = []
     for path, text in sorted(files.items()):
         if path.endswith((".cpp", ".hpp")):
@@ -231,4 +248,6 @@ def problems(files):
             elif path.split("/")[0] in USERS_HAVE:
                 found += public_include_problems(path, text)
             found += layout_problems(path, text)
+            if path not in exempt and path.split("/")[0] not in USERS_HAVE:
+                found += former_type_problems(path, text)
     return found + unbuilt_sources(files)

@@ -31,7 +31,6 @@ class JsonList {
     if (text_.size() > 1) text_ += ',';
     text_ += item;
   }
-  bool is_empty() const { return text_.size() == 1; }
   std::string take() { return std::move(text_) + "]"; }
 
  private:

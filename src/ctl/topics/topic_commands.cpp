@@ -228,22 +228,23 @@ int run_logs(const Options& options) {
 }
 
 int run_log(const Options& options) {
-  const LogOptions& log = options.log;
+  const LogOptions& asked = options.log;
   const std::string path = "/v1/logs/" + log_name_in(options);
-  if (log.removes) {
+  if (asked.removes) {
     return remove_if_meant(options, path,
                            std::string("the ") + options.words().topic + " " + log_name_in(options),
                            [](const Json& found) { return "its " + cell(found, "messages") + " messages"; });
   }
-  if (log.empties) return empty_topic(options);
+  if (asked.empties) return empty_topic(options);
   Json change = Json::object();
-  if (log.parts) change["parts"] = *log.parts;
-  if (log.retain) change["retain_ms"] = log.retain->count() == 0 ? Json() : Json(log.retain->count());
-  if (log.retain_bytes) change["retention_bytes"] = *log.retain_bytes == 0 ? Json() : Json(*log.retain_bytes);
-  if (!log.cleanup.empty()) change["cleanup"] = log.cleanup;
-  if (log.keep_tombstones) change["keep_tombstones_ms"] = log.keep_tombstones->count();
-  if (log.compact_after) change["compact_after_ms"] = log.compact_after->count();
-  if (log.compact_within) change["compact_within_ms"] = log.compact_within->count();
+  if (asked.parts) change["parts"] = *asked.parts;
+  if (asked.retain) change["retain_ms"] = asked.retain->count() == 0 ? Json() : Json(asked.retain->count());
+  if (asked.retain_bytes)
+    change["retention_bytes"] = *asked.retain_bytes == 0 ? Json() : Json(*asked.retain_bytes);
+  if (!asked.cleanup.empty()) change["cleanup"] = asked.cleanup;
+  if (asked.keep_tombstones) change["keep_tombstones_ms"] = asked.keep_tombstones->count();
+  if (asked.compact_after) change["compact_after_ms"] = asked.compact_after->count();
+  if (asked.compact_within) change["compact_within_ms"] = asked.compact_within->count();
   if (change.empty()) return print_answer(options, {.target = path}, show_topic);
   const auto before = ask_for_json(options, {.target = path + "?brief"});
   if (!is_change_meant(options, path, before, change)) return 1;

@@ -29,38 +29,38 @@ void StoreRelay::run(const command::Command& command, service::StoreService::OnO
 }
 
 asio::awaitable<void> StoreRelay::carry_next(LeaderLine::Pointer lane, std::deque<Call>& waiting) {
-  Group group = take_group(waiting);
+  Calls calls = take_calls(waiting);
   // A large command is alone in its group, and is not copied.
-  std::string commands = std::exchange(group.front().command, {});
-  for (const Call& call : group) commands += call.command;
-  Packet request = RunRequest{.count = static_cast<std::uint32_t>(group.size()),
+  std::string commands = std::exchange(calls.front().command, {});
+  for (const Call& call : calls) commands += call.command;
+  Packet request = RunRequest{.count = static_cast<std::uint32_t>(calls.size()),
                               .commands = Bytes::of(std::move(commands))};
-  for (const Call& call : group) {
+  for (const Call& call : calls) {
     if (call.trace) std::get<RunRequest>(request).traces.push_back(call.trace);
   }
-  const Packet answer = co_await lane->carry(std::move(request), group.front().began);
-  for (Call& call : group) call.memory.reset();
-  on_answer(std::move(group), answer);
+  const Packet answer = co_await lane->carry(std::move(request), calls.front().began);
+  for (Call& call : calls) call.memory.reset();
+  on_answer(std::move(calls), answer);
 }
 
-StoreRelay::Group StoreRelay::take_group(std::deque<Call>& waiting) {
-  Group group;
+StoreRelay::Calls StoreRelay::take_calls(std::deque<Call>& waiting) {
+  Calls calls;
   std::size_t bytes = 0;
-  while (!waiting.empty() && group.size() < group_commands_max) {
+  while (!waiting.empty() && calls.size() < group_commands_max) {
     bytes += waiting.front().command.size();
-    if (!group.empty() && (bytes > group_bytes_max || group.front().goes_alone || waiting.front().goes_alone))
+    if (!calls.empty() && (bytes > group_bytes_max || calls.front().goes_alone || waiting.front().goes_alone))
       break;
-    group.push_back(std::move(waiting.front()));
+    calls.push_back(std::move(waiting.front()));
     waiting.pop_front();
   }
-  return group;
+  return calls;
 }
 
-void StoreRelay::on_answer(Group group, const Packet& answer) {
+void StoreRelay::on_answer(Calls calls, const Packet& answer) {
   const auto* ran = std::get_if<Ran>(&answer);
   if (ran == nullptr) {
     ErrorAnswer error = std::get<ErrorAnswer>(answer);
-    const bool is_for_consumer_groups = group.front().goes_alone;
+    const bool is_for_consumer_groups = calls.front().goes_alone;
     if (error.code == ErrorCode::unknown_type ||
         (is_for_consumer_groups && error.code == ErrorCode::bad_packet)) {
       const auto leader = leader_info(engine_.replica());
@@ -70,27 +70,27 @@ void StoreRelay::on_answer(Group group, const Packet& answer) {
           name + " runs an older release, which has no " + (is_for_consumer_groups ? "readers" : "store"),
           "install the same release on all members");
     }
-    for (const Call& call : group) call.done(tl::unexpected(error));
+    for (const Call& call : calls) call.done(tl::unexpected(error));
     return;
   }
-  const auto count = static_cast<std::uint32_t>(group.size());
+  const auto count = static_cast<std::uint32_t>(calls.size());
   auto read = [bytes = ran->outcomes, count] { return read_outcomes(bytes.span(), count); };
   // The outcomes of a full group of plain puts are read in less time than a worker needs to wake.
-  if (ran->outcomes.size() <= Workers::small.bytes) return tell(group, read());
-  auto done = [this, calls = std::make_shared<Group>(std::move(group))](
-                  std::optional<std::vector<Outcome>> outcomes) { tell(*calls, std::move(outcomes)); };
+  if (ran->outcomes.size() <= Workers::small.bytes) return tell(calls, read());
+  auto done = [this, shared = std::make_shared<Calls>(std::move(calls))](
+                  std::optional<std::vector<Outcome>> outcomes) { tell(*shared, std::move(outcomes)); };
   engine_.workers().put_aside(std::move(read), std::move(done));
 }
 
-void StoreRelay::tell(const Group& group, std::optional<std::vector<Outcome>> outcomes) {
+void StoreRelay::tell(const Calls& calls, std::optional<std::vector<Outcome>> outcomes) {
   const StepName outer = StepName::current();
-  for (std::size_t i = 0; i < group.size(); ++i) {
-    group[i].name.begin();
+  for (std::size_t i = 0; i < calls.size(); ++i) {
+    calls[i].name.begin();
     if (!outcomes || (*outcomes)[i].verdict == Outcome::Verdict::forgotten) {
-      group[i].done(tl::unexpected(unknown_fate(client::Attempts::Kind::commands)));
+      calls[i].done(tl::unexpected(unknown_fate(client::Attempts::Kind::commands)));
     } else {
       answered_ = std::max(answered_, (*outcomes)[i].revision);
-      group[i].done(std::move((*outcomes)[i]));
+      calls[i].done(std::move((*outcomes)[i]));
     }
   }
   outer.begin();

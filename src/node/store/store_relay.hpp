@@ -48,12 +48,12 @@ class StoreRelay {
     LeaderLine::Clock::time_point began = LeaderLine::Clock::now();
     StepName name = StepName::current();
   };
-  using Group = std::vector<Call>;
+  using Calls = std::vector<Call>;
 
   asio::awaitable<void> carry_next(LeaderLine::Pointer lane, std::deque<Call>& waiting);
-  static Group take_group(std::deque<Call>& waiting);
-  void on_answer(Group group, const Packet& answer);
-  void tell(const Group& group, std::optional<std::vector<Outcome>> outcomes);
+  static Calls take_calls(std::deque<Call>& waiting);
+  void on_answer(Calls calls, const Packet& answer);
+  void tell(const Calls& calls, std::optional<std::vector<Outcome>> outcomes);
 
   Engine& engine_;
   transport::Semaphore memory_{waiting_bytes_max};

@@ -89,9 +89,9 @@ TEST_F(TopicChangesTest, APartIsNamedOrHashedOrTakesItsTurn) {
 
 TEST(KeyInLog, DiffersFromLogToLogAndStaysInMessages) {
   const AppendKey key{1, 2};
-  EXPECT_EQ(key_in_log(key, messages_log), key);
-  EXPECT_NE(key_in_log(key, orders), key);
-  EXPECT_NE(key_in_log(key, orders), key_in_log(key, TopicId{8}));
+  EXPECT_EQ(key_in_topic(key, messages_log), key);
+  EXPECT_NE(key_in_topic(key, orders), key);
+  EXPECT_NE(key_in_topic(key, orders), key_in_topic(key, TopicId{8}));
 }
 
 TEST_F(TopicChangesTest, OnlyANewTopicThatDeletesGetsTheDefaultRetention) {

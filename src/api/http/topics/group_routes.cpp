@@ -303,15 +303,15 @@ void find_offsets(const TopicCall::Ptr& call, Moving moving) {
 }
 
 void begin_to_move_group(const TopicCall::Ptr& call) {
-  const auto reader = group_in_path(call->request());
-  if (!reader) return call->refuse(reader.error());
+  const auto group_name = group_in_path(call->request());
+  if (!group_name) return call->refuse(group_name.error());
   const auto topic = log_in_path(call->request());
   if (!topic) return call->refuse(topic.error());
   if (const auto why = service::refuse(call->grant(), service::OfTopic{access::Right::read, *topic}))
     return call->refuse(*why);
   const auto reset = read_offset_reset(call->request().body(), now_ms_at(call->service()));
   if (!reset) return call->refuse(reset.error());
-  Moving moving{*reader, *topic, *reset};
+  Moving moving{*group_name, *topic, *reset};
   if (moving.is_commit() && !reset->may_rewind)
     return call->confirm([moving](const TopicCall::Ptr& same) { find_offsets(same, moving); });
   with_groups(call, [call, moving](const state::ConsumerGroups& groups) mutable {

@@ -66,14 +66,14 @@ class GroupsJson::Writer {
   // Clients write the assignments, which may therefore name any topic and partition.
   void add_assigned(const service::GroupMember& member, const service::GroupMember::Topic& topic) {
     const auto& topics = text_.view_.topics();
-    const auto log = std::ranges::lower_bound(topics, topic.name, {}, &state::TopicsView::Topic::name);
-    if (log == topics.end() || log->name != topic.name || !log->may_be_named) return;
+    const auto shown = std::ranges::lower_bound(topics, topic.name, {}, &state::TopicsView::Topic::name);
+    if (shown == topics.end() || shown->name != topic.name || !shown->may_be_named) return;
     out.open_object().word(words_.topic, topic.name).open_list(words_.partitions);
     for (const std::int32_t partition : topic.partitions) {
       const auto number = static_cast<std::size_t>(partition);
-      if (number >= log->partitions) continue;
+      if (number >= shown->partitions) continue;
       out.item(number);
-      owners_[text_.view_.partitions_of(*log)[number].id] = &member;
+      owners_[text_.view_.partitions_of(*shown)[number].id] = &member;
     }
     out.close_list().close_object();
   }
@@ -136,13 +136,13 @@ class GroupsJson::Writer {
   std::map<PartitionId, const service::GroupMember*> owners_;
 };
 
-GroupsJson::GroupsJson(const state::Topics& topics, const service::TopicService& partitions,
+GroupsJson::GroupsJson(const state::Topics& topics, const service::TopicService& topic_service,
                        const service::GrantPtr& grant, const FieldNames& words)
     : view_(topics,
             {.may_name = [&grant](std::string_view topic) { return service::may_use_log(grant, topic); },
              .first_kept =
-                 [&partitions](PartitionId partition) {
-                   return partitions.span(partition, service::own_work)
+                 [&topic_service](PartitionId partition) {
+                   return topic_service.span(partition, service::own_work)
                        .value_or(service::PartitionBounds())
                        .first;
                  }}),

@@ -20,7 +20,7 @@ class GroupsJson {
  public:
   // A group is shown with its committed offsets in the topics that the grant may use, and is hidden if it has none there. Only a grant
   // for all topics sees groups without committed offsets (LG8).
-  GroupsJson(const state::Topics& topics, const service::TopicService& partitions,
+  GroupsJson(const state::Topics& topics, const service::TopicService& topic_service,
              const service::GrantPtr& grant, const FieldNames& words);
 
   std::size_t partitions() const { return view_.partition_count(); }

@@ -92,6 +92,8 @@ void refuse_commit(const ContextPtr& context, const std::shared_ptr<const Reques
   context->respond_from_worker(cost, std::move(refusal));
 }
 
+// The store checks the fence again when the decided entry runs, so a synced commit can still fail. If another coordinator or
+// generation has taken over, the client looks for the coordinator again. Only a deletion (offset -1) can find the group absent.
 Code code_of_commit(const tl::expected<Outcome, ErrorAnswer>& outcome) {
   using Why = FailedOperation::Why;
   if (!outcome) return group_code_of(outcome.error());
@@ -276,9 +278,9 @@ void commit_offsets(const RuntimePtr& runtime, const ContextPtr& context, Reques
       ConsumerProtocolGroup* group = coordinator->find_consumer_group(group_store, request->group_id);
       if (group != nullptr && request->generation_id >= 0)
         return commit_in_turn(context, request, *group, coordinator->epoch());
-      const auto terms = admit(*request, *coordinator, group_store);
-      terms ? store_commit(context, *request, *terms, group_store.find(request->group_id))
-            : refuse_commit(context, request, terms.error());
+      const auto fence = admit(*request, *coordinator, group_store);
+      fence ? store_commit(context, *request, *fence, group_store.find(request->group_id))
+            : refuse_commit(context, request, fence.error());
     });
   });
 }
