@@ -2,10 +2,7 @@
 
 #include <algorithm>
 #include <memory>
-#include <optional>
-#include <string>
 #include <utility>
-#include <vector>
 
 #include "backup/log_filler.hpp"
 #include "backup/restore_point.hpp"

@@ -5,7 +5,6 @@
 #include "base/random_name.hpp"
 #include "node/engine/credible_time.hpp"
 #include "node/report/log.hpp"
-#include "node/report/refusals.hpp"
 
 namespace bellwether::node {
 

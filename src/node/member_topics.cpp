@@ -2,7 +2,6 @@
 
 #include <asio/post.hpp>
 #include <limits>
-#include <utility>
 #include <variant>
 
 #include "node/append_check.hpp"

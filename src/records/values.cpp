@@ -1,6 +1,5 @@
 #include "records/values.hpp"
 
-#include <string>
 #include <utility>
 #include <variant>
 

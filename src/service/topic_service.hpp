@@ -198,6 +198,10 @@ class TopicService {
 
   // Returns nullopt if there is no such partition, or if the grant may not use its topic.
   std::optional<PartitionBounds> span(PartitionId partition, const GrantPtr& grant) const;
+  // Returns the first offset that this member can read, or 0 if span() returns nullopt.
+  Offset start_offset(PartitionId partition, const GrantPtr& grant) const {
+    return span(partition, grant).value_or(PartitionBounds()).first;
+  }
   // Reads stored batches, and never waits for new ones: a partition whose offset is at its end, or beyond,
   // has no batches and no error. A partition that is named twice is read at only one of its offsets.
   void read(std::vector<ReadPosition> partitions, const ReadLimits& limits, const GrantPtr& grant,

@@ -1,6 +1,5 @@
 #include "state/batch_numbers.hpp"
 
-#include <algorithm>
 #include <span>
 
 #include "protocol/entry_fields.hpp"

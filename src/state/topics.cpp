@@ -1,7 +1,6 @@
 #include "state/topics.hpp"
 
 #include <algorithm>
-#include <utility>
 
 #include "protocol/entry_fields.hpp"
 #include "protocol/limits.hpp"

@@ -5,9 +5,7 @@
 #include <sys/socket.h>
 
 #include <algorithm>
-#include <optional>
 #include <tuple>
-#include <utility>
 
 #include "access/client_certificate.hpp"
 #include "access/key_bytes.hpp"

@@ -4,7 +4,6 @@
 #include <initializer_list>
 #include <set>
 #include <span>
-#include <utility>
 
 #include "base/ascii.hpp"
 #include "base/checksum.hpp"

@@ -33,7 +33,6 @@
 
 #include "api/catalog/service.hpp"
 #include "base/cost.hpp"
-#include "protocol/command.hpp"
 #include "protocol/ids.hpp"
 #include "protocol/key_range.hpp"
 #include "protocol/session.hpp"

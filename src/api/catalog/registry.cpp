@@ -5,7 +5,6 @@
 #include <utility>
 
 #include "api/catalog/external.hpp"
-#include "api/catalog/http_target.hpp"
 #include "api/catalog/members.hpp"
 #include "base/random_name.hpp"
 #include "protocol/command.hpp"

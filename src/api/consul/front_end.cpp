@@ -1,8 +1,6 @@
 #include "api/consul/front_end.hpp"
 
 #include <algorithm>
-#include <string>
-#include <utility>
 #include <variant>
 
 #include "api/consul/catalog_calls.hpp"

@@ -1,7 +1,6 @@
 #include "api/dns/answer.hpp"
 
 #include <algorithm>
-#include <functional>
 #include <span>
 #include <unordered_set>
 #include <utility>

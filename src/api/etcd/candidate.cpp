@@ -3,7 +3,6 @@
 #include <array>
 #include <asio/post.hpp>
 #include <charconv>
-#include <cstdint>
 #include <utility>
 
 #include "api/etcd/answers.hpp"

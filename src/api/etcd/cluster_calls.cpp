@@ -9,7 +9,6 @@
 #include <variant>
 
 #include "api/etcd/errors.hpp"
-#include "api/etcd/keys.hpp"
 #include "api/etcd/past.hpp"
 #include "api/etcd/range.hpp"
 #include "base/checksum.hpp"

@@ -5,7 +5,6 @@
 #include <kv.pb.h>
 
 #include <algorithm>
-#include <string>
 
 namespace bellwether::etcd {
 namespace {

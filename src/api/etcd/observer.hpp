@@ -8,7 +8,6 @@
 #include <string_view>
 
 #include "api/etcd/headers.hpp"
-#include "api/etcd/reply.hpp"
 #include "api/etcd/requests.hpp"
 #include "api/grpc/call.hpp"
 #include "base/step_name.hpp"

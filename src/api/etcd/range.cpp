@@ -3,7 +3,6 @@
 #include <etcd.pb.h>
 
 #include <algorithm>
-#include <cstddef>
 #include <limits>
 #include <string>
 #include <utility>

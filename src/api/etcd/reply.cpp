@@ -2,8 +2,6 @@
 
 #include <google/protobuf/message_lite.h>
 
-#include <utility>
-
 namespace bellwether::etcd {
 
 void Reply::finish(const google::protobuf::MessageLite& message) {

@@ -11,9 +11,7 @@
 #include <memory>
 #include <set>
 #include <string>
-#include <string_view>
 #include <utility>
-#include <vector>
 
 #include "api/etcd/keys.hpp"
 #include "api/etcd/range.hpp"

@@ -1,7 +1,6 @@
 #include "api/http/permission.hpp"
 
 #include <algorithm>
-#include <utility>
 
 #include "api/http/calls.hpp"
 #include "api/http/query_names.hpp"

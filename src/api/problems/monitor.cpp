@@ -46,9 +46,7 @@ Monitor::Facts Monitor::gather() const {
   const service::TopicService& topics = *service_.logs();
   const state::TopicsView::Viewer everything{
       [](std::string_view) { return true; },
-      [&topics](PartitionId partition) {
-        return topics.span(partition, service::own_work).value_or(service::PartitionBounds()).first;
-      }};
+      [&topics](PartitionId partition) { return topics.start_offset(partition, service::own_work); }};
   const state::Store store = service_.store()->snapshot();
   return {
       {std::get<StatusAnswer>(service_.status()), service_.vitals()},

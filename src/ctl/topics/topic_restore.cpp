@@ -11,7 +11,6 @@
 #include "client/offset_commits.hpp"
 #include "ctl/backup/backup_source.hpp"
 #include "ctl/backup/backup_view.hpp"
-#include "ctl/cluster/member_status.hpp"
 #include "ctl/commands.hpp"
 #include "ctl/http_calls.hpp"
 #include "ctl/progress_line.hpp"

@@ -7,7 +7,6 @@
 #include <variant>
 
 #include "base/step_name.hpp"
-#include "node/report/refusals.hpp"
 #include "protocol/limits.hpp"
 
 namespace bellwether::node {

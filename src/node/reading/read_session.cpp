@@ -183,8 +183,7 @@ void ReadSession::begin_with_last(std::uint64_t count) {
 
 void ReadSession::go_to_last() {
   for (Cursor& cursor : cursors_) {
-    const Offset oldest =
-        service_.logs()->span(cursor.partition, grant_).value_or(service::PartitionBounds{}).first;
+    const Offset oldest = service_.logs()->start_offset(cursor.partition, grant_);
     // The next read reports a topic that has been removed.
     const state::Partition* partition = service_.logs()->logs().find(cursor.partition);
     if (partition != nullptr)

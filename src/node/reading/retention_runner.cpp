@@ -153,8 +153,7 @@ void RetentionRunner::trim(TopicId id, std::uint64_t retain_ms,
   if (topic == nullptr || topic->retain_ms != retain_ms || !topics_.leadership().is_here()) return;
   ChangeTopicRequest request{.action = ChangeTopicRequest::Action::trim, .log = topic->name, .id = id};
   for (std::size_t number = 0; number < young.size(); ++number) {
-    const Offset first =
-        topics_.span(topic->partitions[number], service::own_work).value_or(service::PartitionBounds{}).first;
+    const Offset first = topics_.start_offset(topic->partitions[number], service::own_work);
     const bool moves = young[number].error == service::ReadError::none && young[number].offset > first;
     request.firsts.push_back(moves ? young[number].offset : 0);
   }

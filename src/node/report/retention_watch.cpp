@@ -25,8 +25,7 @@ void RetentionWatch::look() {
   constexpr std::size_t named_max = 5;
   const state::Topics& topics = topics_.logs();
   const auto is_cut = [&](PartitionId partition) {
-    return topics_.span(partition, service::own_work).value_or(service::PartitionBounds()).first >
-           topics.find(partition)->first;
+    return topics_.start_offset(partition, service::own_work) > topics.find(partition)->first;
   };
   cut_.clear();
   names_.clear();

@@ -1,9 +1,7 @@
 #include "node/report/security_watch.hpp"
 
 #include <algorithm>
-#include <cstdint>
 #include <iterator>
-#include <optional>
 #include <set>
 
 #include "base/wall_clock.hpp"

@@ -4,7 +4,6 @@
 #include <set>
 
 #include "storage/files/file_names.hpp"
-#include "storage/segment_list.hpp"
 
 namespace bellwether::storage {
 

@@ -2,8 +2,6 @@
 
 #include <algorithm>
 
-#include "storage/segment_list.hpp"
-
 namespace bellwether::storage {
 
 // Returns nullopt while a segment is being made.

@@ -142,9 +142,7 @@ GroupsJson::GroupsJson(const state::Topics& topics, const service::TopicService&
             {.may_name = [&grant](std::string_view topic) { return service::may_use_log(grant, topic); },
              .first_kept =
                  [&topic_service](PartitionId partition) {
-                   return topic_service.span(partition, service::own_work)
-                       .value_or(service::PartitionBounds())
-                       .first;
+                   return topic_service.start_offset(partition, service::own_work);
                  }}),
       sees_all_(service::may_use_log(grant, {})),
       words_(&words) {}

@@ -5,7 +5,6 @@
 #include "api/kafka/admin/admin_runner.hpp"
 #include "api/kafka/cluster_view.hpp"
 #include "api/kafka/handlers.hpp"
-#include "service/topic_service.hpp"
 
 namespace bellwether::kafka {
 namespace {

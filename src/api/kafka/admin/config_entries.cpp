@@ -1,6 +1,5 @@
 #include "api/kafka/admin/config_entries.hpp"
 
-#include <algorithm>
 #include <set>
 
 #include "base/printable.hpp"

@@ -1,12 +1,10 @@
 #include "api/kafka/groups/group_apis.hpp"
 
-#include <functional>
 #include <optional>
 #include <set>
 #include <string>
 #include <utility>
 #include <variant>
-#include <vector>
 
 #include "api/kafka/cluster_view.hpp"
 #include "api/kafka/limits.hpp"

@@ -113,9 +113,7 @@ Code code_of_commit(const tl::expected<Outcome, ErrorAnswer>& outcome) {
 // HTTP consumers do not know negative offsets. They resume at the oldest record, as if nothing was committed.
 Offset oldest_offset_in(const RequestContext& context, PartitionId partition) {
   const service::TopicService* topics = context.service().logs();
-  return topics == nullptr
-             ? 0
-             : topics->span(partition, context.grant()).value_or(service::PartitionBounds()).first;
+  return topics == nullptr ? 0 : topics->start_offset(partition, context.grant());
 }
 
 // An admin tool resets offsets by the same request with which a consumer that assigns its own partitions commits
