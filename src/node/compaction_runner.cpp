@@ -64,12 +64,13 @@ class CompactionRunner::Impl : public std::enable_shared_from_this<Impl> {
 
   const replication::Replica& replica() const { return engine_.replica(); }
   bool still_leads() const { return replica().is_established() && replica().promised() == ballot_; }
+  const state::Topic& topic_of(const state::Partition& of) const { return *topics_.logs().find(of.topic_id); }
   Offset first_kept(PartitionId id) const { return topics_.span(id, service::own_work).value().first; }
   bool has_dropped(const state::Partition& partition) const {
     return first_kept(partition.id) > partition.first;
   }
 
-  void trim_to_dropped(TopicId id);
+  void trim_to_dropped(TopicId topic_id);
   compaction::Urgency urgency_of(PartitionId id) const;
   void end_purge_of(PartitionId id);
   void look();
@@ -135,14 +136,12 @@ void CompactionRunner::Impl::on_decided(const Entry& entry) {
 
 // A pass needs all offsets of its partition, so a topic that begins to compact gives up those that the leader's
 // retention flags have dropped (RT14).
-void CompactionRunner::Impl::trim_to_dropped(TopicId id) {
-  const state::Topic* topic = topics_.logs().find(id);
-  const auto lacks_some = [this](PartitionId partition) {
-    return has_dropped(*topics_.logs().find(partition));
-  };
+void CompactionRunner::Impl::trim_to_dropped(TopicId topic_id) {
+  const state::Topic* topic = topics_.logs().find(topic_id);
+  const auto lacks_some = [this](PartitionId id) { return has_dropped(*topics_.logs().find(id)); };
   if (topic == nullptr || std::ranges::none_of(topic->partitions, lacks_some)) return;
-  ChangeTopicRequest trim{.action = ChangeTopicRequest::Action::trim, .log = topic->name, .id = id};
-  for (const PartitionId partition : topic->partitions) trim.firsts.push_back(first_kept(partition));
+  ChangeTopicRequest trim{.action = ChangeTopicRequest::Action::trim, .log = topic->name, .id = topic_id};
+  for (const PartitionId id : topic->partitions) trim.firsts.push_back(first_kept(id));
   topics_.change(std::move(trim), service::own_work, [](const auto&) {});
 }
 
@@ -173,7 +172,7 @@ void CompactionRunner::Impl::end_purge_of(PartitionId id) {
   if (!wanted || partition == nullptr) return;
   const Offset compacted = std::max(partition->first, partition->old_copy.end);
   if (compacted < wanted.mapped() && partition->gaps.count(compacted, wanted.mapped()) > 0)
-    unpurged_.insert(topics_.logs().find(partition->topic_id)->name);
+    unpurged_.insert(topic_of(*partition).name);
 }
 
 void CompactionRunner::Impl::look() {
@@ -191,7 +190,7 @@ void CompactionRunner::Impl::look() {
   std::vector<compaction::Job::Position> ends;
   std::vector<service::TimeLookup> young;
   for (const state::Partition* partition : choose_partitions()) {
-    const std::uint64_t lag_ms = topics_.logs().find(partition->topic_id)->policy.compact_after_ms;
+    const std::uint64_t lag_ms = topic_of(*partition).policy.compact_after_ms;
     if (lag_ms == 0 || partition->new_copy.exists()) {
       ends.push_back({partition->id, partition->next});
       continue;
@@ -201,17 +200,17 @@ void CompactionRunner::Impl::look() {
     const std::chrono::milliseconds pause(lag_ms / 20);
     resting_until_[partition->id] = Clock::now() + std::min<std::chrono::milliseconds>(pause, retries_after);
   }
-  topics_.find_times(young, service::own_work, while_alive([this, ends, young](const auto& times) {
-                       auto all = ends;
-                       for (std::size_t at = 0; times && at < young.size(); ++at) {
-                         const service::OffsetAndTime& time = (*times)[at];
-                         if (time.error == service::ReadError::none)
-                           all.push_back({young[at].partition, time.offset});
-                         if (time.error == service::ReadError::unreadable)
-                           fail(young[at].partition, "the leader cannot read it");
-                       }
-                       begin_passes(all);
-                     }));
+  auto on_times = [this, ends, young](const auto& times) {
+    auto all = ends;
+    for (std::size_t at = 0; times && at < young.size(); ++at) {
+      const service::OffsetAndTime& time = (*times)[at];
+      if (time.error == service::ReadError::none) all.push_back({young[at].partition, time.offset});
+      if (time.error == service::ReadError::unreadable)
+        fail(young[at].partition, "the leader cannot read it");
+    }
+    begin_passes(all);
+  };
+  topics_.find_times(young, service::own_work, while_alive(std::move(on_times)));
 }
 
 // Returns partitions that are due if no message is too young. Those that have waited longest go first.
@@ -219,23 +218,22 @@ std::vector<const state::Partition*> CompactionRunner::Impl::choose_partitions()
   const Clock::time_point now = Clock::now();
   const std::uint64_t now_ms = replica().agreed_ms();
   const state::Topics& topics = topics_.logs();
-  const auto due_partition = [&](PartitionId id, const TopicPolicy& policy) {
-    const state::Partition* partition = topics.find(id);
-    return compaction::is_due(*partition, policy, partition->next, now_ms, urgency_of(id)) ? partition
-                                                                                           : nullptr;
+  const auto is_due = [&](const state::Partition& partition, const TopicPolicy& policy) {
+    return compaction::is_due(partition, policy, partition.next, now_ms, urgency_of(partition.id));
   };
   std::erase_if(resting_until_, [now](const auto& resting) { return resting.second <= now; });
   std::erase_if(failed_, [&](PartitionId id) {
     const state::Partition* partition = topics.find(id);
-    return partition == nullptr || due_partition(id, topics.find(partition->topic_id)->policy) == nullptr;
+    return partition == nullptr || !is_due(*partition, topic_of(*partition).policy);
   });
   std::vector<const state::Partition*> due;
   for (const auto& [name, topic] : topics.all()) {
     if (!topic.policy.compacts) continue;
     for (const PartitionId id : topic.partitions) {
-      const state::Partition* partition = due_partition(id, topic.policy);
-      if (partition == nullptr) end_purge_of(id);
-      if (partition != nullptr && !resting_until_.contains(id)) due.push_back(partition);
+      const state::Partition* partition = topics.find(id);
+      const bool needs_pass = is_due(*partition, topic.policy);
+      if (!needs_pass) end_purge_of(id);
+      if (needs_pass && !resting_until_.contains(id)) due.push_back(partition);
     }
   }
   passes_paid_until_ = std::max(passes_paid_until_, now - saved_passes_max * time_per_pass);
@@ -255,8 +253,7 @@ void CompactionRunner::Impl::begin_passes(const std::vector<compaction::Job::Pos
     const state::Partition* partition = topics_.logs().find(id);
     failed_.erase(id);
     if (partition == nullptr ||
-        !compaction::is_due(*partition, topics_.logs().find(partition->topic_id)->policy, end, now_ms,
-                            urgency_of(id))) {
+        !compaction::is_due(*partition, topic_of(*partition).policy, end, now_ms, urgency_of(id))) {
       end_purge_of(id);
       continue;
     }
@@ -323,11 +320,11 @@ void CompactionRunner::Impl::work(const std::vector<service::ReadPosition>& from
   std::vector<compaction::Job::Position> nexts;
   for (std::size_t at = 0; at < from.size(); ++at) {
     const PartitionId id = from[at].partition;
-    const service::ReadError fault = read.partitions[at].error;
-    if (fault == service::ReadError::none) nexts.push_back({id, read.partitions[at].next});
-    if (fault == service::ReadError::unreadable) job_->give_up(id, read.damage);
+    const service::ReadError error = read.partitions[at].error;
+    if (error == service::ReadError::none) nexts.push_back({id, read.partitions[at].next});
+    if (error == service::ReadError::unreadable) job_->give_up(id, read.damage);
     // After a trim the job goes on at the new first offset.
-    if (fault == service::ReadError::dropped && has_dropped(*topics_.logs().find(id)))
+    if (error == service::ReadError::dropped && has_dropped(*topics_.logs().find(id)))
       job_->give_up(id, "the leader's retention flags have dropped some of it");
   }
   auto take = [job = job_, read = std::move(read), nexts = std::move(nexts), now_ms = replica().agreed_ms()] {
@@ -341,15 +338,14 @@ void CompactionRunner::Impl::work(const std::vector<service::ReadPosition>& from
 
 // A busy topic is compacted every few seconds, so at most one job a minute is logged.
 void CompactionRunner::Impl::log_finished_passes() {
-  std::erase_if(partitions_, [this](PartitionId id) {
-    return failed_.contains(id) || topics_.logs().find(id) == nullptr;
-  });
+  const state::Topics& topics = topics_.logs();
+  std::erase_if(partitions_,
+                [&](PartitionId id) { return failed_.contains(id) || topics.find(id) == nullptr; });
   if (partitions_.empty() || Clock::now() < logs_passes_at_) return;
   logs_passes_at_ = Clock::now() + std::chrono::minutes(1);
-  const state::Partition& partition = *topics_.logs().find(partitions_.front());
+  const state::Partition& partition = *topics.find(partitions_.front());
   const std::size_t more = partitions_.size() - 1;
-  log::info("compacted partition " + std::to_string(partition.number) + " of " +
-            topics_.logs().find(partition.topic_id)->name +
+  log::info("compacted partition " + std::to_string(partition.number) + " of " + topic_of(partition).name +
             (more > 0 ? ", and " + std::to_string(more) + " more" : ""));
 }
 
@@ -374,8 +370,8 @@ void CompactionRunner::Impl::fail(PartitionId id, const std::string& reason) {
   resting_until_[id] = now + retries_after;
   if (now < warns_at_) return;
   warns_at_ = now + 10 * retries_after;
-  log::warn("partition " + std::to_string(partition->number) + " of " +
-            topics_.logs().find(partition->topic_id)->name + " cannot be compacted: " + reason);
+  log::warn("partition " + std::to_string(partition->number) + " of " + topic_of(*partition).name +
+            " cannot be compacted: " + reason);
 }
 
 CompactionRunner::CompactionRunner(asio::io_context& io, service::TopicService& topics, Engine& engine)

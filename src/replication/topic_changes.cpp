@@ -45,9 +45,9 @@ TopicDecision decide_set(const state::Topics& topics, const state::Topic* topic,
 }
 
 TopicDecision decide_trim(const state::Topic& topic, const ChangeTopicRequest& change) {
-  if (change.firsts.size() <= topic.partitions.size()) return TrimLog{topic.id, change.firsts};
-  return no_such_topic({.log = topic.name, .part = static_cast<std::uint32_t>(topic.partitions.size())},
-                       &topic);
+  const auto count = static_cast<std::uint32_t>(topic.partitions.size());
+  if (change.firsts.size() <= count) return TrimLog{topic.id, change.firsts};
+  return no_such_topic({.log = topic.name, .part = count}, &topic);
 }
 
 }  // namespace
@@ -70,9 +70,8 @@ SetLog settings_after(const state::Topic* topic, const ChangeTopicRequest& chang
   return set;
 }
 
-std::variant<Answer, EntryContent> decide_change(const state::Topics& topics,
-                                                 const ChangeTopicRequest& change, bool makes_topics,
-                                                 const TopicDefaults& defaults) {
+TopicDecision decide_change(const state::Topics& topics, const ChangeTopicRequest& change, bool makes_topics,
+                            const TopicDefaults& defaults) {
   using enum ChangeTopicRequest::Action;
   if (change.action == prepare) return AdminDone{};
   if (!is_log_name(change.log)) return refused_change(ErrorCode::bad_packet, std::string(log_name_rule));
@@ -125,10 +124,10 @@ AppendKey key_in_topic(const AppendKey& key, TopicId topic) {
 }
 
 std::optional<PartitionId> PartChoice::choose(const state::Topic& topic, const Destination& to) {
-  if (to.part)
-    return *to.part < topic.partitions.size() ? std::optional(topic.partitions[*to.part]) : std::nullopt;
-  if (topic.partitions.size() == 1) return topic.partitions.front();
-  return topic.partitions[(to.hash ? *to.hash : turns_[topic.id]++) % topic.partitions.size()];
+  const std::vector<PartitionId>& ids = topic.partitions;
+  if (to.part) return *to.part < ids.size() ? std::optional(ids[*to.part]) : std::nullopt;
+  if (ids.size() == 1) return ids.front();
+  return ids[(to.hash ? *to.hash : turns_[topic.id]++) % ids.size()];
 }
 
 }  // namespace bellwether::replication

@@ -22,9 +22,8 @@ std::string list_partitions(const std::vector<Item>& items, const Describe& desc
 
 std::string partition_name(PartitionId id, const state::Topics& topics) {
   const state::Partition* partition = topics.find(id);
-  return partition == nullptr
-             ? "a deleted partition"
-             : topics.find(partition->topic_id)->name + "/" + std::to_string(partition->number);
+  if (partition == nullptr) return "a deleted partition";
+  return topics.find(partition->topic_id)->name + "/" + std::to_string(partition->number);
 }
 
 std::string settings_in(const ChangeTopicRequest& change) {
@@ -77,8 +76,7 @@ std::string audit_of(std::string what, const tl::expected<Outcome, ErrorAnswer>&
 }
 
 bool rewinds(const command::CommitOffsets& commit, const state::ConsumerGroup* before) {
-  return before != nullptr &&
-         std::ranges::any_of(commit.places, [before](const command::CommittedOffset& committed) {
+  return before != nullptr && std::ranges::any_of(commit.places, [before](const auto& committed) {
            const state::CommittedOffset* old = before->find(committed.partition);
            return old != nullptr && committed.offset < old->next;
          });
@@ -86,21 +84,20 @@ bool rewinds(const command::CommitOffsets& commit, const state::ConsumerGroup* b
 
 std::string describe(const command::CommitOffsets& commit, const state::ConsumerGroup* before,
                      const state::Topics& topics) {
+  const auto describe_offset = [&](const command::CommittedOffset& committed) {
+    const state::CommittedOffset* old = before == nullptr ? nullptr : before->find(committed.partition);
+    return partition_name(committed.partition, topics) +
+           (old == nullptr ? "" : " from " + std::to_string(old->next)) + " to " +
+           std::to_string(committed.offset);
+  };
   return "set offsets of the group " + printable(commit.reader) +
-         list_partitions(commit.places, [&](const command::CommittedOffset& committed) {
-           const state::CommittedOffset* old =
-               before == nullptr ? nullptr : before->find(committed.partition);
-           return partition_name(committed.partition, topics) +
-                  (old == nullptr ? "" : " from " + std::to_string(old->next)) + " to " +
-                  std::to_string(committed.offset);
-         });
+         list_partitions(commit.places, describe_offset);
 }
 
 std::string describe(const command::DeleteOffsets& removal, const state::Topics& topics) {
   if (removal.partitions.empty()) return {};
   return "deleted offsets of the group " + printable(removal.group) +
-         list_partitions(removal.partitions,
-                         [&](PartitionId partition) { return partition_name(partition, topics); });
+         list_partitions(removal.partitions, [&](PartitionId id) { return partition_name(id, topics); });
 }
 
 std::string describe(const command::DeleteGroup& removal) {

@@ -311,17 +311,15 @@ std::vector<PartitionId> partitions_named_by(const command::Command& command) {
   if (const auto* removal = std::get_if<command::DeleteOffsets>(&command)) return removal->partitions;
   std::vector<PartitionId> partitions;
   if (const auto* setting = std::get_if<command::CommitOffsets>(&command)) {
-    for (const command::CommittedOffset& committed : setting->places)
-      partitions.push_back(committed.partition);
+    for (const auto& committed : setting->places) partitions.push_back(committed.partition);
   }
   return partitions;
 }
 
 std::vector<PartitionId> partitions_read_by(const state::ConsumerGroup* group) {
   std::vector<PartitionId> partitions;
-  if (group != nullptr)
-    group->visit_places(
-        [&](const state::CommittedOffset& committed) { partitions.push_back(committed.part); });
+  if (group == nullptr) return partitions;
+  group->visit_places([&](const state::CommittedOffset& committed) { partitions.push_back(committed.part); });
   return partitions;
 }
 

@@ -69,9 +69,9 @@ std::optional<std::vector<CommittedOffset>> read_offsets(FieldReader& in, bool i
 }  // namespace
 
 std::uint64_t ConsumerGroup::bytes() const {
-  const std::uint64_t agreed =
+  const std::uint64_t assigned =
       assignment_ ? assignment_->protocol_type.size() + assignment_->encoded_members.size() : 0;
-  return name_.size() + offsets_.summary().metadata_bytes + staged_.summary().metadata_bytes + agreed;
+  return name_.size() + offsets_.summary().metadata_bytes + staged_.summary().metadata_bytes + assigned;
 }
 
 std::vector<PartitionId> ConsumerGroup::staged_partitions() const {
@@ -97,9 +97,7 @@ ConsumerGroups::Order::Summary ConsumerGroups::Order::summary_of(const Item& gro
 // Tools create a group with a random name each time they read a topic. Groups without committed offsets are evicted first, so that
 // they do not push out a job that runs once a month (LG11).
 ConsumerGroups::Order::Summary ConsumerGroups::Order::join(const Summary& left, const Summary& right) {
-  const auto rank = [](const ConsumerGroup* group) {
-    return std::pair(group->offset_count() > 0, group->changed_);
-  };
+  const auto rank = [](const auto* group) { return std::pair(group->offset_count() > 0, group->changed_); };
   const bool is_left_first =
       right.first_to_evict == nullptr ||
       (left.first_to_evict != nullptr && rank(left.first_to_evict) <= rank(right.first_to_evict));
@@ -309,8 +307,7 @@ void ConsumerGroups::encode(FieldWriter& out) const {
       out.put_long(assignment->encoded_members);
     }
     out.put(static_cast<std::uint32_t>(group.offset_count()));
-    group.visit_places(
-        [&](const CommittedOffset& committed) { write_offset(out, committed, group.is_ordered_); });
+    group.visit_places([&](const CommittedOffset& offset) { write_offset(out, offset, group.is_ordered_); });
     if (group.staged_count() > 0) out.put(static_cast<std::uint32_t>(group.staged_count()));
     group.staged_.visit({}, [&](const ConsumerGroup::StagedOrder::Item& staged) {
       out.put(staged.producer);

@@ -42,8 +42,8 @@ std::map<std::size_t, std::uint64_t> TopicsView::Lags::of(const ConsumerGroup& g
     const auto found = by_id_.find(committed.part);
     if (found == by_id_.end()) return;
     const Partition& partition = *found->second;
-    const auto behind = by_topic.try_emplace(partition.topic, view_.topics_[partition.topic].lag_max).first;
-    behind->second -= partition.kept_from(partition.first) - partition.kept_from(committed.next);
+    const auto lag = by_topic.try_emplace(partition.topic, view_.topics_[partition.topic].lag_max).first;
+    lag->second -= partition.kept_from(partition.first) - partition.kept_from(committed.next);
   });
   return by_topic;
 }

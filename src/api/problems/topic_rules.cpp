@@ -16,11 +16,9 @@ class TopicRules {
   TopicRules(const TopicFacts& facts, const History& history, Time now)
       : facts_(facts), history_(history), now_(now) {
     for (const state::TopicsView::Topic& topic : facts.topics.topics()) {
-      for (const Partition& partition : facts.topics.partitions_of(topic))
-        partitions_[partition.id] = &partition;
+      for (const auto& partition : facts.topics.partitions_of(topic)) partitions_[partition.id] = &partition;
     }
-    facts.transactions.visit_open(
-        [this](const state::OpenTransaction& open) { return note_holds(open), true; });
+    facts.transactions.visit_open([this](const auto& open) { return note_holds(open), true; });
   }
 
   void follow(const state::ConsumerGroup& group, History& next) const;
@@ -85,9 +83,8 @@ Time TopicRules::unchanged_since(const state::ConsumerGroup& group,
   const auto known = history_.standstills.find(group.name());
   if (known == history_.standstills.end()) return now_;
   const auto standstill = known->second.find(offset.part);
-  return standstill != known->second.end() && standstill->second.offset == offset.next
-             ? standstill->second.since
-             : now_;
+  if (standstill == known->second.end() || standstill->second.offset != offset.next) return now_;
+  return standstill->second.since;
 }
 
 void TopicRules::follow(const state::ConsumerGroup& group, History& next) const {
@@ -220,8 +217,7 @@ void follow_groups(const TopicFacts& facts, const History& before, Time now, His
 
 void check_topics(const TopicFacts& facts, const History& history, Time now, Report& report) {
   const TopicRules rules(facts, history, now);
-  facts.transactions.visit_open(
-      [&](const state::OpenTransaction& open) { return rules.check(open, report), true; });
+  facts.transactions.visit_open([&](const auto& open) { return rules.check(open, report), true; });
   const std::string& wanted = report.query().group;
   facts.groups.visit([&](const state::ConsumerGroup& group) {
     if (wanted.empty() || wanted == group.name()) rules.check(group, report);

@@ -32,10 +32,10 @@ std::string show_groups(const Json& answer, const Options& options) {
   std::string losses;
   for (const Json& group : answer.at("readers")) {
     losses += losses_of(group);
-    if (group.at("logs").empty()) rows.push_back({cell(group, "name"), cell(group, "members"), "-", "-"});
+    const std::string name = cell(group, "name"), members = cell(group, "members");
+    if (group.at("logs").empty()) rows.push_back({name, members, "-", "-"});
     for (const Json& topic : group.at("logs"))
-      rows.push_back(
-          {cell(group, "name"), cell(group, "members"), cell(topic, "log"), cell(topic, "behind")});
+      rows.push_back({name, members, cell(topic, "log"), cell(topic, "behind")});
   }
   return rows.size() == 1 ? std::string("there are no ") + words.groups + "\n" : as_table(rows) + losses;
 }
@@ -62,14 +62,14 @@ std::string show_group(const Json& group, const Options& options) {
   if (!options.has_older_name) rows.back().insert(rows.back().end(), {"last commit", "client", "host"});
   const FieldNames& fields = group.contains(older_words.topics) ? older_words : standard_words;
   std::uint64_t lag = 0;
-  const auto add_row = [&](const std::string& topic, const Json& committed) {
-    lag += number_at(committed, fields.lag).value_or(0);
-    rows.push_back({topic, cell(committed, fields.partition), cell(committed, fields.offset),
-                    cell(committed, "end"), cell(committed, fields.lag)});
-    const Json owner = committed.value("owner", Json());
+  const auto add_row = [&](const std::string& topic, const Json& row) {
+    lag += number_at(row, fields.lag).value_or(0);
+    rows.push_back({topic, cell(row, fields.partition), cell(row, fields.offset), cell(row, "end"),
+                    cell(row, fields.lag)});
+    const Json owner = row.value("owner", Json());
     if (!options.has_older_name)
       rows.back().insert(rows.back().end(),
-                         {cell(committed, "committed"), cell(owner, "client_id"), cell(owner, "host")});
+                         {cell(row, "committed"), cell(owner, "client_id"), cell(owner, "host")});
   };
   GroupOffsets lagging;
   for (const Json& subscribed : group.at(fields.topics)) {
@@ -81,8 +81,7 @@ std::string show_group(const Json& group, const Options& options) {
             committed.at(fields.offset).get<Offset>() + 1;
     }
   }
-  for (const Json& committed : group.value("uncommitted", Json::array()))
-    add_row(cell(committed, "topic"), committed);
+  for (const Json& row : group.value("uncommitted", Json::array())) add_row(cell(row, "topic"), row);
   lag = std::max(lag, number_at(group, fields.lag).value_or(0));
   return as_table({{words.group, "members", words.lag},
                    {cell(group, "name"), cell(group, "members"), std::to_string(lag)}}) +
@@ -100,11 +99,10 @@ int run_reader(const Options& options) {
   const LogOptions& asked = options.log;
   const std::string path = client::path_of_group(asked.reader);
   if (asked.removes) {
-    return remove_if_meant(
-        options, path, std::string("the ") + options.words().group + " " + printable(asked.reader),
-        [](const Json& found) {
-          return "its offsets in " + std::to_string(found.at("logs").size()) + " of the topics";
-        });
+    const std::string what = std::string("the ") + options.words().group + " " + printable(asked.reader);
+    return remove_if_meant(options, path, what, [](const Json& found) {
+      return "its offsets in " + std::to_string(found.at("logs").size()) + " of the topics";
+    });
   }
   if (asked.to || asked.shift) return run_group_reset(options);
   if (!options.has_older_name && !options.json) {

@@ -54,9 +54,9 @@ class EmptyRangeSearch : public std::enable_shared_from_this<EmptyRangeSearch> {
   }
 
   void read() {
-    service::ReadLimits bounds;
-    bounds.batches_max = std::min<std::uint64_t>(bounds.batches_max, range().first - next_);
-    topics_.read({{.partition = partition_, .offset = next_}}, bounds, service::own_work,
+    service::ReadLimits limits;
+    limits.batches_max = std::min<std::uint64_t>(limits.batches_max, range().first - next_);
+    topics_.read({{.partition = partition_, .offset = next_}}, limits, service::own_work,
                  [self = shared_from_this()](const auto& found) {
                    found ? self->on_read(*found) : self->later(&EmptyRangeSearch::next_partition);
                  });

@@ -23,10 +23,10 @@ void MisdatedBatches::on_found(std::vector<service::TimeLookup> wanted,
     service::OffsetAndTime& time = times[at];
     // If the client asks for the future, too, then this member's clock may be the wrong one.
     if (!is_misdated(time.time_ms.value_or(0), now_ms) || is_misdated(wanted[at].time_ms, now_ms)) continue;
-    const auto run = runs_.upper_bound({wanted[at].partition, time.offset});
-    if (run == runs_.end() || run->first.first != wanted[at].partition || run->second.first > time.offset) {
-      unknown.push_back(
-          {.partition = wanted[at].partition, .from = time.offset, .until_ms = now_ms + misdated_after_ms});
+    const PartitionId id = wanted[at].partition;
+    const auto run = runs_.upper_bound({id, time.offset});
+    if (run == runs_.end() || run->first.first != id || run->second.first > time.offset) {
+      unknown.push_back({.partition = id, .from = time.offset, .until_ms = now_ms + misdated_after_ms});
       continue;
     }
     const auto known_ms = static_cast<std::uint64_t>(
@@ -54,13 +54,11 @@ bool MisdatedBatches::remember(const std::vector<service::TimeLookup>& starts,
     return !bounds || run.first.second <= bounds->first;
   });
   for (std::size_t at = 0; at < starts.size(); ++at) {
-    const PartitionId partition = starts[at].partition;
+    const PartitionId id = starts[at].partition;
     if (ends[at].error != service::ReadError::none || ends[at].offset <= starts[at].from) return false;
     // The new run replaces the known ones that end within it, or a search would never get to it.
-    runs_.erase(runs_.upper_bound({partition, starts[at].from}),
-                runs_.upper_bound({partition, ends[at].offset}));
-    runs_[{partition, ends[at].offset}] = {starts[at].from, ends[at].time_ms,
-                                           std::chrono::steady_clock::now()};
+    runs_.erase(runs_.upper_bound({id, starts[at].from}), runs_.upper_bound({id, ends[at].offset}));
+    runs_[{id, ends[at].offset}] = {starts[at].from, ends[at].time_ms, std::chrono::steady_clock::now()};
   }
   return true;
 }

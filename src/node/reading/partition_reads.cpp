@@ -165,13 +165,12 @@ PartitionReads::Plan PartitionReads::plan_of(const std::vector<service::ReadPosi
   for (const service::ReadPosition& from : partitions) {
     const std::size_t at = plan.partitions.size();
     const state::Partition* const partition = topics().find(from.partition);
-    const service::PartitionBounds kept =
-        partition == nullptr ? service::PartitionBounds{} : span_of(*partition);
-    const service::ReadError fault = partition == nullptr       ? service::ReadError::unknown
+    const auto kept = partition == nullptr ? service::PartitionBounds{} : span_of(*partition);
+    const service::ReadError error = partition == nullptr       ? service::ReadError::unknown
                                      : from.offset < kept.first ? service::ReadError::dropped
                                                                 : service::ReadError::none;
-    plan.partitions.push_back({.error = fault, .bounds = kept, .next = from.offset});
-    if (fault != service::ReadError::none || from.offset >= kept.end(from.isolation)) continue;
+    plan.partitions.push_back({.error = error, .bounds = kept, .next = from.offset});
+    if (error != service::ReadError::none || from.offset >= kept.end(from.isolation)) continue;
     auto& [id, first, end] = plan.ranges[at] = partition->range_at(from.offset);
     end = std::min(end, kept.end(from.isolation));
     if (first < partition->aborts_end && id == partition->id &&
@@ -190,21 +189,20 @@ void PartitionReads::read_within(ReadBudget& budget, Request request, Plan plan)
   const auto limits = picker_limits(request.limits, lease->bytes());
   auto wants = std::exchange(plan.wants, {});
   auto filters = std::exchange(plan.filters, {});
-  search_and_filter(std::move(wants), std::move(filters), limits,
-                    [this, &budget, lease = std::move(lease), plan = std::move(plan),
-                     request = std::move(request)](storage::BatchPicker& picker) mutable {
-                      auto read = finish_read(request, std::move(plan), picker);
-                      // Omitted batches count, because they may share their buffers with the others.
-                      lease->resize(read && !read->batches.empty() ? picker.bytes() : 0);
-                      budget.end_read();
-                      request.has_waited = true;
-                      if (!read) return admit(std::move(request));
-                      if (read->partitions.size() == 1 && lease->bytes() <= little_bytes_)
-                        last_read_.remember(request.partitions.front(), picker.limits().wants_runs, *read,
-                                            lease->bytes());
-                      read->lease = std::move(lease);
-                      request.done(*std::move(read));
-                    });
+  auto on_picked = [this, &budget, lease = std::move(lease), plan = std::move(plan),
+                    request = std::move(request)](storage::BatchPicker& picker) mutable {
+    auto read = finish_read(request, std::move(plan), picker);
+    // Omitted batches count, because they may share their buffers with the others.
+    lease->resize(read && !read->batches.empty() ? picker.bytes() : 0);
+    budget.end_read();
+    request.has_waited = true;
+    if (!read) return admit(std::move(request));
+    if (read->partitions.size() == 1 && lease->bytes() <= little_bytes_)
+      last_read_.remember(request.partitions.front(), picker.limits().wants_runs, *read, lease->bytes());
+    read->lease = std::move(lease);
+    request.done(*std::move(read));
+  };
+  search_and_filter(std::move(wants), std::move(filters), limits, std::move(on_picked));
 }
 
 // A read from the cache is cheap, so it is tried even if the budget is full. Then slow clients do not delay a

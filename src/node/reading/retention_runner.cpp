@@ -33,10 +33,10 @@ void RetentionRunner::look_later() {
 
 void RetentionRunner::look(std::uint64_t now_ms) {
   if (!topics_.is_prepared() || !topics_.leadership().is_here()) return;
-  const state::Topics::ByName& all = topics_.logs().all();
+  const state::Topics& topics = topics_.logs();
+  const state::Topics::ByName& all = topics.all();
   if (searched_ms_.size() > 2 * all.size())
-    std::erase_if(searched_ms_,
-                  [this](const auto& searched) { return topics_.logs().find(searched.first) == nullptr; });
+    std::erase_if(searched_ms_, [&](const auto& searched) { return topics.find(searched.first) == nullptr; });
   // A search may end at once, and its trim may change the table. So the topics are chosen first.
   std::vector<state::Topic> due;
   std::size_t partitions = 0;
@@ -69,10 +69,8 @@ void RetentionRunner::note_dropped_tails() {
     for (const PartitionId id : topic.partitions) {
       const state::Partition& partition = *topics.find(id);
       const OffsetRange tail = empty_tail_of(partition);
-      if (!tail.has_offsets() ||
-          engine_.first_offset(id) <= std::max(tail.first, partition.empty_range.end) ||
-          tail.end <= partition.empty_range.end)
-        continue;
+      if (!tail.has_offsets() || tail.end <= partition.empty_range.end) continue;
+      if (engine_.first_offset(id) <= std::max(tail.first, partition.empty_range.end)) continue;
       request.firsts.resize(topic.partitions.size());
       request.empty_ranges.resize(topic.partitions.size());
       request.empty_ranges[partition.number] = tail;

@@ -62,11 +62,11 @@ std::vector<TopicCensus::Lag> TopicCensus::greatest_lags(Measure measure) const 
   // Alerts have to work for a token without rights, too. It gets the greatest of the lags whose names it may not see.
   std::optional<Lag> hidden;
   groups_.visit([&](const state::ConsumerGroup& group) {
-    for (const auto& [topic, behind] : (lags_by_topic.*measure)(group)) {
+    for (const auto& [topic, lag] : (lags_by_topic.*measure)(group)) {
       if (topics[topic].may_be_named) {
-        lags.push_back({group.name(), topics[topic].name, behind, group.members()});
-      } else if (!hidden || behind > hidden->messages) {
-        hidden = Lag{hidden_name, hidden_name, behind, group.members()};
+        lags.push_back({group.name(), topics[topic].name, lag, group.members()});
+      } else if (!hidden || lag > hidden->messages) {
+        hidden = Lag{hidden_name, hidden_name, lag, group.members()};
       }
     }
   });
@@ -81,7 +81,7 @@ std::vector<TopicCensus::Lag> TopicCensus::greatest_lags(Measure measure) const 
 void TopicCensus::add_stored(metrics::Exposition& exposition,
                              const std::vector<const Topic*>& busiest) const {
   const std::vector<Topic>& topics = view_.topics();
-  std::vector<metrics::Exposition::Sample> live, on_disk, held_back, cut;
+  std::vector<metrics::Exposition::Sample> live, on_disk, held_back, cut, fastest;
   for (const Topic* topic : busiest) {
     const Stored& stored = stored_[static_cast<std::size_t>(topic - topics.data())];
     live.push_back({{{"log", topic->name}}, static_cast<double>(stored.live_bytes)});
@@ -93,7 +93,6 @@ void TopicCensus::add_stored(metrics::Exposition& exposition,
     if (!stored_[at].is_cut_short || (!topics[at].may_be_named && std::exchange(hides_one, true))) continue;
     cut.push_back({{{"log", topics[at].may_be_named ? topics[at].name : std::string(hidden_name)}}, 1});
   }
-  std::vector<metrics::Exposition::Sample> fastest;
   for (std::size_t at = 0; at < topics.size(); ++at) {
     if (const std::uint64_t rate = stored_[at].growth_bytes_per_second)
       fastest.push_back({{{"log", topics[at].may_be_named ? topics[at].name : std::string(hidden_name)}},

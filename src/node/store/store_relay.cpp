@@ -59,15 +59,13 @@ void StoreRelay::on_answer(Calls calls, const Packet& answer) {
   const auto* ran = std::get_if<Ran>(&answer);
   if (ran == nullptr) {
     ErrorAnswer error = std::get<ErrorAnswer>(answer);
-    const bool is_for_consumer_groups = calls.front().goes_alone;
-    if (error.code == ErrorCode::unknown_type ||
-        (is_for_consumer_groups && error.code == ErrorCode::bad_packet)) {
+    const bool is_for_groups = calls.front().goes_alone;
+    if (error.code == ErrorCode::unknown_type || (is_for_groups && error.code == ErrorCode::bad_packet)) {
       const auto leader = leader_info(engine_.replica());
       const std::string name = leader ? names_of({*leader}) + ", which leads," : "the member that leads";
-      error = refusal(
-          ErrorCode::version,
-          name + " runs an older release, which has no " + (is_for_consumer_groups ? "readers" : "store"),
-          "install the same release on all members");
+      error = refusal(ErrorCode::version,
+                      name + " runs an older release, which has no " + (is_for_groups ? "readers" : "store"),
+                      "install the same release on all members");
     }
     for (const Call& call : calls) call.done(tl::unexpected(error));
     return;

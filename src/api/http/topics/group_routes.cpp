@@ -28,8 +28,7 @@ Refusal no_such_group(std::string_view name) {
 // A read of the latest store confirms the topics, too.
 void with_groups(const TopicCall::Ptr& call, std::function<void(const state::ConsumerGroups&)> done) {
   auto look = [](const state::Store& store) { return store.readers(); };
-  auto found = [call,
-                done = std::move(done)](const tl::expected<state::ConsumerGroups, ErrorAnswer>& groups) {
+  auto found = [call, done = std::move(done)](const auto& groups) {
     groups ? done(*groups) : call->refuse(groups.error());
   };
   const auto freshness =
@@ -103,12 +102,13 @@ struct Moving {
   std::shared_ptr<const state::ConsumerGroup> before = {};
   std::vector<Offset> ends = {};
 
-  const state::CommittedOffset* previous(PartitionId partition) const {
-    return before ? before->find(partition) : nullptr;
-  }
+  const state::CommittedOffset* previous(PartitionId id) const { return before ? before->find(id) : nullptr; }
   bool is_commit() const { return !move.is_reset && move.to == OffsetReset::To::offsets; }
-  std::uint32_t partition_number(std::size_t place) const {
-    return move.partition.value_or(0) + static_cast<std::uint32_t>(place);
+  std::uint32_t partition_number(std::size_t at) const {
+    return move.partition.value_or(0) + static_cast<std::uint32_t>(at);
+  }
+  std::string partition_name(std::size_t at) const {
+    return std::to_string(partition_number(at)) + " of " + topic;
   }
 };
 
@@ -155,7 +155,7 @@ void refuse_unknown_group(const TopicCall::Ptr& call, const state::ConsumerGroup
     constexpr std::size_t compared_max = 1000;
     std::vector<std::string> known;
     groups.visit([&](const state::ConsumerGroup& group) {
-      const auto has_offset = [&group](PartitionId partition) { return group.find(partition) != nullptr; };
+      const auto has_offset = [&group](PartitionId id) { return group.find(id) != nullptr; };
       if (known.size() < compared_max && std::ranges::any_of(partitions, has_offset))
         known.push_back(group.name());
     });
@@ -170,8 +170,7 @@ void refuse_unknown_group(const TopicCall::Ptr& call, const state::ConsumerGroup
 Refusal would_go_back(const FailedOperation& failure, const Moving& moving) {
   return refuse(409, ErrorCode::refused,
                 "the group " + printable(moving.group) + " is at " + std::to_string(failure.modified) +
-                    " in partition " + std::to_string(moving.partition_number(failure.operation)) + " of " +
-                    moving.topic + " already, and stays there",
+                    " in partition " + moving.partition_name(failure.operation) + " already, and stays there",
                 "to read messages again, add \"back\":true");
 }
 
@@ -272,15 +271,13 @@ void find_offsets(const TopicCall::Ptr& call, Moving moving) {
   const OffsetReset& reset = moving.move;
   if (const auto refusal = refuse_move(reset, *topic)) return call->refuse(*refusal);
   for (std::size_t at = 0; at < (reset.partition ? 1 : topic->partitions.size()); ++at) {
-    const PartitionId partition = topic->partitions[moving.partition_number(at)];
-    const service::PartitionBounds bounds =
-        call->service().logs()->span(partition, call->grant()).value_or(service::PartitionBounds{});
-    const state::CommittedOffset* old = moving.previous(partition);
+    const PartitionId id = topic->partitions[moving.partition_number(at)];
+    const auto bounds = call->service().logs()->span(id, call->grant()).value_or(service::PartitionBounds{});
+    const state::CommittedOffset* old = moving.previous(id);
     if (reset.to == OffsetReset::To::shift && old == nullptr) {
       return call->refuse(refuse(409, ErrorCode::refused,
                                  "the group " + printable(moving.group) +
-                                     " has no offset to shift in partition " +
-                                     std::to_string(moving.partition_number(at)) + " of " + moving.topic,
+                                     " has no offset to shift in partition " + moving.partition_name(at),
                                  "name another partition, or set an offset"));
     }
     const Offset next = reset.to == OffsetReset::To::offsets ? reset.offsets[at]
@@ -291,11 +288,11 @@ void find_offsets(const TopicCall::Ptr& call, Moving moving) {
     if (next > bounds.end_offset) {
       return call->refuse(refuse(400, ErrorCode::bad_packet,
                                  std::to_string(next) + " lies beyond the end of partition " +
-                                     std::to_string(moving.partition_number(at)) + " of " + moving.topic +
-                                     ", which is " + std::to_string(bounds.end_offset),
+                                     moving.partition_name(at) + ", which is " +
+                                     std::to_string(bounds.end_offset),
                                  "\"offset\" is the offset of the last message that was handled, plus one"));
     }
-    moving.offsets.push_back({partition, next});
+    moving.offsets.push_back({id, next});
     moving.ends.push_back(bounds.end_offset);
   }
   reset.to == OffsetReset::To::time ? find_offsets_by_time(call, std::move(moving))

@@ -18,16 +18,16 @@ class GroupsJson::Writer {
   bool add(const state::ConsumerGroup& group, const std::vector<service::GroupMember>* members) {
     const auto& topics = text_.view_.topics();
     auto lag_by_topic = lags_.of(group);
-    std::erase_if(lag_by_topic, [&topics](const auto& behind) { return !topics[behind.first].may_be_named; });
+    std::erase_if(lag_by_topic, [&topics](const auto& lag) { return !topics[lag.first].may_be_named; });
     if (lag_by_topic.empty() && !text_.sees_all_) return false;
-    std::uint64_t behind_in_all = 0;
-    for (const auto& [topic, behind] : lag_by_topic) behind_in_all += behind;
+    std::uint64_t total_lag = 0;
+    for (const auto& [topic, lag] : lag_by_topic) total_lag += lag;
     out.open_object().text("name", group.name()).number("members", group.members());
     if (members != nullptr && shows_consumers()) add_members(*members);
-    out.number(words_.lag, behind_in_all).open_list(words_.topics);
+    out.number(words_.lag, total_lag).open_list(words_.topics);
     const auto lost_by_topic = lags_.lost_by(group);
-    for (const auto& [topic, behind] : lag_by_topic) {
-      out.open_object().word(words_.topic, topics[topic].name).number(words_.lag, behind);
+    for (const auto& [topic, lag] : lag_by_topic) {
+      out.open_object().word(words_.topic, topics[topic].name).number(words_.lag, lag);
       if (lost_by_topic.contains(topic)) out.number("lost", lost_by_topic.at(topic));
       if (members != nullptr) add_offsets(group, topics[topic]);
       out.close_object();
@@ -97,11 +97,8 @@ class GroupsJson::Writer {
         const bool has_lag = lag_by_topic.contains(partition.topic) && partition.kept_from(0) > 0;
         if ((!has_lag && !owners_.contains(partition.id)) || group.find(partition.id) != nullptr) continue;
         if (!std::exchange(is_open, true)) out.open_list("uncommitted");
-        out.open_object()
-            .word("topic", topic.name)
-            .number("partition", number)
-            .number("end", partition.next)
-            .number("lag", partition.kept_from(0));
+        out.open_object().word("topic", topic.name).number("partition", number);
+        out.number("end", partition.next).number("lag", partition.kept_from(0));
         add_owner(partition.id);
         out.close_object();
       }
@@ -115,10 +112,8 @@ class GroupsJson::Writer {
     for (std::size_t number = 0; number < partitions.size(); ++number) {
       const state::CommittedOffset* committed = group.find(partitions[number].id);
       if (committed == nullptr) continue;
-      out.open_object()
-          .number(words_.partition, number)
-          .number(words_.offset, committed->next)
-          .number("end", partitions[number].next);
+      out.open_object().number(words_.partition, number).number(words_.offset, committed->next);
+      out.number("end", partitions[number].next);
       out.number(words_.lag, partitions[number].kept_from(committed->next));
       if (shows_consumers()) {
         out.raw("committed",
@@ -138,12 +133,10 @@ class GroupsJson::Writer {
 
 GroupsJson::GroupsJson(const state::Topics& topics, const service::TopicService& topic_service,
                        const service::GrantPtr& grant, const FieldNames& words)
-    : view_(topics,
-            {.may_name = [&grant](std::string_view topic) { return service::may_use_log(grant, topic); },
-             .first_kept =
-                 [&topic_service](PartitionId partition) {
-                   return topic_service.start_offset(partition, service::own_work);
-                 }}),
+    : view_(
+          topics,
+          {.may_name = [&grant](std::string_view topic) { return service::may_use_log(grant, topic); },
+           .first_kept = [&](PartitionId id) { return topic_service.start_offset(id, service::own_work); }}),
       sees_all_(service::may_use_log(grant, {})),
       words_(&words) {}
 

@@ -56,8 +56,7 @@ void find_oldest(const TopicCall::Ptr& call, const std::shared_ptr<OldestSearch>
     call->resume();
     if (!times) return call->refuse(times.error());
     for (std::size_t at = 0; at < times->size(); ++at) {
-      std::optional<std::uint64_t>& oldest_ms =
-          (*search->facts)[search->partitions[first + at].topic].oldest_ms;
+      auto& oldest_ms = (*search->facts)[search->partitions[first + at].topic].oldest_ms;
       if (const auto time_ms = (*times)[at].time_ms)
         oldest_ms = std::min(oldest_ms.value_or(*time_ms), *time_ms);
     }
@@ -74,20 +73,19 @@ void gather_facts(const TopicCall::Ptr& call, const std::vector<const state::Top
                   std::function<void(const AllFacts&)> done) {
   const auto search = std::make_shared<OldestSearch>();
   search->done = std::move(done);
+  auto& topic_service = *call->service().logs();
   for (const state::Topic* topic : topics) {
-    TopicFacts facts{topic->name, topic->id, topic->retain_ms, topic->policy,
-                     call->service().logs()->usage_of(*topic)};
-    for (const PartitionId partition : topic->partitions) {
-      const auto bounds =
-          call->service().logs()->span(partition, service::own_work).value_or(service::PartitionBounds{});
-      const state::Partition& stored = *call->topics().find(partition);
+    TopicFacts facts{topic->name, topic->id, topic->retain_ms, topic->policy, topic_service.usage_of(*topic)};
+    for (const PartitionId id : topic->partitions) {
+      const auto bounds = topic_service.span(id, service::own_work).value_or(service::PartitionBounds{});
+      const state::Partition& stored = *call->topics().find(id);
       facts.spans.push_back({std::max(bounds.first, stored.first), bounds.end_offset});
       if (bounds.first >= bounds.end_offset) continue;
       facts.messages += stored.gaps.count(bounds.first, bounds.end_offset);
       facts.is_upper_bound = facts.is_upper_bound || stored.uncommitted_tail > 0 ||
                              bounds.first < std::max(stored.copied_end(), stored.aborts_end);
       facts.bytes += stored.estimate_bytes_from(bounds.first);
-      search->partitions.push_back({partition, search->facts->size()});
+      search->partitions.push_back({id, search->facts->size()});
     }
     search->facts->push_back(std::move(facts));
   }
@@ -133,11 +131,9 @@ std::string json_of_topic(const TopicFacts& topic, std::string_view configs, con
   if (flag_of(query_value(target_of(request).query, "defaults").value_or("false")).value_or(false)) {
     out.close_object().open_object("defaults");
     for (const ConfigDefinition& config : config_definitions()) {
-      if (config.default_value)
-        out.open_object(config.name)
-            .text("value", *config.default_value)
-            .text("effect", config.documentation)
-            .close_object();
+      if (!config.default_value) continue;
+      out.open_object(config.name).text("value", *config.default_value);
+      out.text("effect", config.documentation).close_object();
     }
   }
   out.close_object().open_list("offsets");
@@ -234,8 +230,7 @@ void begin_to_delete(ChangeTopicRequest::Action action, const TopicCall::Ptr& ca
         return same->refuse(refuse(409, ErrorCode::refused,
                                    "the topic " + name + " keeps the last message of each key",
                                    "set its cleanup to compact,delete first"));
-      for (const PartitionId partition : topic->partitions)
-        change.firsts.push_back(same->topics().find(partition)->next);
+      for (const PartitionId id : topic->partitions) change.firsts.push_back(same->topics().find(id)->next);
     }
     same->change(change, same->then([](const TopicCall::Ptr& done) { done->answer("{}\n"); }));
   });

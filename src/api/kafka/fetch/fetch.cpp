@@ -167,7 +167,7 @@ class Fetch final : public DelayedFetch, public std::enable_shared_from_this<Fet
 
   void read() {
     if (plan_.partitions.empty() && !plan_.has_quiet) return on_read({});
-    if (auto ahead = consumer_.ahead.take(plan_.partitions); ahead && add_spans(*ahead))
+    if (auto ahead = consumer_.ahead.take(plan_.partitions); ahead && add_bounds(*ahead))
       return on_read(*std::move(ahead));
     run_read(plan_read(plan_.partitions), [self = shared_from_this()](auto read) {
       if (read) return self->on_read(*std::move(read));
@@ -177,7 +177,7 @@ class Fetch final : public DelayedFetch, public std::enable_shared_from_this<Fet
   }
 
   // Returns false if a partition was deleted or truncated since the validation.
-  bool add_spans(service::ReadResult& read) const {
+  bool add_bounds(service::ReadResult& read) const {
     for (std::size_t at = 0; at < plan_.partitions.size(); ++at) {
       const auto bounds = topics_.span(plan_.partitions[at].partition, context_->grant());
       if (!bounds || plan_.partitions[at].offset < bounds->first) return false;
@@ -234,10 +234,9 @@ class Fetch final : public DelayedFetch, public std::enable_shared_from_this<Fet
 
   // If a partition was deleted or truncated meanwhile, the client's next request gets the error.
   bool has_more(const service::ReadResult& read) const {
-    return std::ranges::any_of(read.partitions, [this](const service::PartitionResult& partition) {
-      if (partition.error != service::ReadError::none)
-        return partition.error != service::ReadError::unreadable;
-      return partition.next < partition.bounds.end(plan_.partitions.front().isolation);
+    return std::ranges::any_of(read.partitions, [this](const service::PartitionResult& result) {
+      if (result.error != service::ReadError::none) return result.error != service::ReadError::unreadable;
+      return result.next < result.bounds.end(plan_.partitions.front().isolation);
     });
   }
 

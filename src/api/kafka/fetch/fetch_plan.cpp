@@ -116,9 +116,8 @@ class FetchPlanner {
     is_listed_[index] = true;
     const auto isolation =
         request_.isolation_level == 0 ? service::Isolation::uncommitted : service::Isolation::committed;
-    const service::ReadPosition from{id, resumed_at(id, offset),
-                                     static_cast<std::size_t>(std::max(partition.partition_max_bytes, 0)),
-                                     isolation};
+    const auto bytes_max = static_cast<std::size_t>(std::max(partition.partition_max_bytes, 0));
+    const service::ReadPosition from{id, resumed_at(id, offset), bytes_max, isolation};
     plan_.partitions.push_back({from, from.offset < bounds->end(isolation), &partition});
     return Code::none;
   }

@@ -28,19 +28,19 @@ class RunningRead : public std::enable_shared_from_this<RunningRead> {
 
  private:
   void read(PlannedRead planned, void (RunningRead::*then)(service::ReadResult)) {
-    service::ReadLimits bounds = read_.limits;
-    bounds.bytes_max = planned.bytes_max;
-    bounds.is_follow_up = !first_.batches.empty();
-    read_.topics.read(std::move(planned.partitions), bounds, read_.grant,
-                      [self = shared_from_this(), then](auto read) {
-                        if (!read) return self->done_(std::nullopt);
-                        const bool is_large = read->partitions.size() > partitions_per_step;
-                        auto go_on = [self, then, result = *std::move(read)]() mutable {
-                          self->step_.begin();
-                          (*self.*then)(std::move(result));
-                        };
-                        is_large ? asio::post(self->read_.executor, std::move(go_on)) : go_on();
-                      });
+    service::ReadLimits limits = read_.limits;
+    limits.bytes_max = planned.bytes_max;
+    limits.is_follow_up = !first_.batches.empty();
+    auto on_read = [self = shared_from_this(), then](auto read) {
+      if (!read) return self->done_(std::nullopt);
+      const bool is_large = read->partitions.size() > partitions_per_step;
+      auto go_on = [self, then, result = *std::move(read)]() mutable {
+        self->step_.begin();
+        (*self.*then)(std::move(result));
+      };
+      is_large ? asio::post(self->read_.executor, std::move(go_on)) : go_on();
+    };
+    read_.topics.read(std::move(planned.partitions), limits, read_.grant, std::move(on_read));
   }
 
   void on_first(service::ReadResult first) {
@@ -103,10 +103,8 @@ std::optional<service::ReadResult> ReadAhead::take(std::span<const PlannedPartit
   const auto pending = std::exchange(pending_, nullptr);
   if (!pending) return std::nullopt;
   responses_to_skip_ = responses_after_wrong_guess;
-  const auto has_fault = [](const service::PartitionResult& partition) {
-    return partition.error != service::ReadError::none;
-  };
-  if (!pending->result || std::ranges::any_of(pending->result->partitions, has_fault)) return std::nullopt;
+  const auto has_error = [](const auto& partition) { return partition.error != service::ReadError::none; };
+  if (!pending->result || std::ranges::any_of(pending->result->partitions, has_error)) return std::nullopt;
 
   service::ReadResult read = *std::move(pending->result);
   const std::vector<service::PartitionResult> guessed = std::exchange(read.partitions, {});

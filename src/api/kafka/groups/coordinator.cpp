@@ -14,12 +14,8 @@ constexpr std::uint64_t waiting_listed_ms = 15'000;
 }  // namespace
 
 command::StoreAssignment Coordinator::Write::command() const {
-  return {group_id,
-          terms,
-          assignment.generation,
-          assignment.members,
-          assignment.protocol_type,
-          assignment.encoded_members};
+  const auto& [generation, members, protocol_type, encoded_members] = assignment;
+  return {group_id, terms, generation, members, protocol_type, encoded_members};
 }
 
 // ---- loaded groups
@@ -78,9 +74,8 @@ void Coordinator::refresh(Groups::iterator loaded) {
   if (std::erase_if(waiting, [this](const auto& client) { return client.second <= environment_.now; }) > 0)
     group->rewrite();
   if (group->is_writing()) writers_.push_back(loaded->first);
-  if (const auto* assigned = as<ConsumerProtocolGroup>(loaded);
-      assigned != nullptr && assigned->needs_assignment())
-    unassigned_.push_back(loaded->first);
+  const auto* assigned = as<ConsumerProtocolGroup>(loaded);
+  if (assigned != nullptr && assigned->needs_assignment()) unassigned_.push_back(loaded->first);
   timers_.erase({due, loaded->first});
   due = group->due();
   for (const auto& [client, until] : waiting) due = std::min(due, until);
@@ -222,9 +217,8 @@ bool Coordinator::load_groups(const state::ConsumerGroups& group_store) {
       next_to_load_ = stored.name();
       return false;
     }
-    work += groups_.contains(stored.name())
-                ? 1
-                : 2 + stored.members() + stored.assignment()->encoded_members.size() / 1024;
+    const bool is_loaded = groups_.contains(stored.name());
+    work += is_loaded ? 1 : 2 + stored.members() + stored.assignment()->encoded_members.size() / 1024;
     find(group_store, stored.name());
     return true;
   });

@@ -121,17 +121,15 @@ void CoordinatorRuntime::stop() {
 
 // Returns -1 unless this node leads a cluster that supports groups.
 std::int32_t CoordinatorRuntime::own_epoch() const {
-  const service::TopicService* topics =
-      is_stopped_ || service_.store() == nullptr ? nullptr : service_.logs();
+  const auto* topics = is_stopped_ || service_.store() == nullptr ? nullptr : service_.logs();
   return topics != nullptr && topics->leadership().is_here() ? topics->leadership().epoch : -1;
 }
 
 // A glance at the local store completes synchronously.
 state::ConsumerGroups CoordinatorRuntime::group_store() const {
   state::ConsumerGroups present;
-  read_group_store(
-      *service_.store(), service::StoreService::Freshness::present,
-      [&present](tl::expected<state::ConsumerGroups, ErrorAnswer> seen) { present = *std::move(seen); });
+  read_group_store(*service_.store(), service::StoreService::Freshness::present,
+                   [&present](auto seen) { present = *std::move(seen); });
   return present;
 }
 

@@ -104,12 +104,11 @@ void list_groups(const RuntimePtr& runtime, const ContextPtr& context, ListGroup
     }
     if (service::refuse(context->grant(), access::Right::read)) return context->respond(ListGroupsResponse());
     std::vector<ListedGroup> rebalancing;
-    coordinator->visit(
-        [&](const std::string& group_id, const CoordinatedGroup& group, std::string_view state) {
-          if (state == "Empty" || state == "Stable" || !group.has_members()) return;
-          const bool is_classic = dynamic_cast<const ClassicGroup*>(&group) != nullptr;
-          rebalancing.push_back({group_id, group.protocol_type(), state, group_type_name(is_classic)});
-        });
+    coordinator->visit([&](const std::string& id, const CoordinatedGroup& group, std::string_view state) {
+      if (state == "Empty" || state == "Stable" || !group.has_members()) return;
+      const bool is_classic = dynamic_cast<const ClassicGroup*>(&group) != nullptr;
+      rebalancing.push_back({id, group.protocol_type(), state, group_type_name(is_classic)});
+    });
     const Cost cost{.records = group_store.size() + rebalancing.size() + request.states_filter.size() +
                                request.types_filter.size() +
                                (context->grant() ? group_store.offset_count() : 0)};
@@ -181,9 +180,8 @@ DescribeGroupsResponse::Group described_group(std::string_view group_id, Coordin
     const state::ConsumerGroup* stored = group_store.find(group_id);
     if (stored == nullptr || uses_consumer_protocol(stored))
       return {.group_id = group_id, .group_state = "Dead"};
-    return {.group_id = group_id,
-            .group_state = "Empty",
-            .protocol_type = std::string(protocol_type_of(*stored))};
+    std::string protocol_type(protocol_type_of(*stored));
+    return {.group_id = group_id, .group_state = "Empty", .protocol_type = std::move(protocol_type)};
   }
   GroupMetadata metadata = group->metadata();
   DescribeGroupsResponse::Group described{

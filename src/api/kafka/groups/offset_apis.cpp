@@ -163,13 +163,12 @@ void store_commit(const ContextPtr& context, const OffsetCommitRequest& request,
                   PauseHandle pause = {}) {
   CommitBuilder builder(request.group_id, fence);
   command::DeleteOffsets removal{.group = request.group_id, .partitions = {}, .terms = fence};
-  auto codes = check_partitions(*context, request.topics,
-                                [&](std::string_view, const auto& partition, PartitionId id) {
-                                  const auto& [index, offset, metadata] = partition;
-                                  if (offset == -1 && metadata.empty())
-                                    return removal.partitions.push_back(id), Code::none;
-                                  return builder.add(*context, id, offset, metadata);
-                                });
+  const auto take = [&](std::string_view, const auto& partition, PartitionId id) {
+    const auto& [index, offset, metadata] = partition;
+    if (offset == -1 && metadata.empty()) return removal.partitions.push_back(id), Code::none;
+    return builder.add(*context, id, offset, metadata);
+  };
+  auto codes = check_partitions(*context, request.topics, take);
   if (builder.is_too_large())
     return respond_to_commit(context, std::move(codes), Code::invalid_commit_offset_size);
   const command::CommitOffsets& commit = builder.commit;
@@ -218,16 +217,16 @@ void store_commit(const ContextPtr& context, const TxnOffsetCommitRequest& reque
 using Admitted = tl::expected<command::GroupFence, Code>;
 
 Admitted admit(const OffsetCommitRequest& request, Coordinator& coordinator,
-               const state::ConsumerGroups& group_store) {
-  return coordinator.admit_commit(group_store, request.group_id, request.generation_id, request.member);
+               const state::ConsumerGroups& groups) {
+  return coordinator.admit_commit(groups, request.group_id, request.generation_id, request.member);
 }
 
 // A producer from before KIP-447 names no member, even if the group has members.
 Admitted admit(const TxnOffsetCommitRequest& request, Coordinator& coordinator,
-               const state::ConsumerGroups& group_store) {
+               const state::ConsumerGroups& groups) {
   if (request.generation_id < 0 && request.member.member_id.empty() && !request.member.group_instance_id)
     return command::GroupFence{.epoch = coordinator.epoch()};
-  auto fence = coordinator.admit_commit(group_store, request.group_id, request.generation_id, request.member);
+  auto fence = coordinator.admit_commit(groups, request.group_id, request.generation_id, request.member);
   if (!fence && fence.error() == Code::rebalance_in_progress) return tl::unexpected(Code::not_coordinator);
   return fence;
 }
@@ -265,19 +264,18 @@ void commit_offsets(const RuntimePtr& runtime, const ContextPtr& context, Reques
     return refuse_commit(context, request, Code::invalid_commit_offset_size);
   confirm_partitions(context, request->topics, [runtime, context, request](Code known) {
     if (known != Code::none) return refuse_commit(context, request, known);
-    runtime->run([context, request](Coordinator* coordinator, const state::ConsumerGroups& group_store) {
+    runtime->run([context, request](Coordinator* coordinator, const state::ConsumerGroups& groups) {
       // A transaction needs no membership, so its offset of a foreign topic could lock a group's consumers out.
       const bool is_from_outside =
           std::is_same_v<Request, TxnOffsetCommitRequest> && request->generation_id < 0;
-      const Code code = is_from_outside
-                            ? check_group_access(*context, request->group_id, coordinator, group_store)
-                            : check_group_request(*context, request->group_id, coordinator);
+      const Code code = is_from_outside ? check_group_access(*context, request->group_id, coordinator, groups)
+                                        : check_group_request(*context, request->group_id, coordinator);
       if (code != Code::none) return refuse_commit(context, request, code);
-      ConsumerProtocolGroup* group = coordinator->find_consumer_group(group_store, request->group_id);
+      ConsumerProtocolGroup* group = coordinator->find_consumer_group(groups, request->group_id);
       if (group != nullptr && request->generation_id >= 0)
         return commit_in_turn(context, request, *group, coordinator->epoch());
-      const auto fence = admit(*request, *coordinator, group_store);
-      fence ? store_commit(context, *request, *fence, group_store.find(request->group_id))
+      const auto fence = admit(*request, *coordinator, groups);
+      fence ? store_commit(context, *request, *fence, groups.find(request->group_id))
             : refuse_commit(context, request, fence.error());
     });
   });
@@ -324,28 +322,27 @@ void delete_unsubscribed(const ContextPtr& context, const OffsetDeleteRequest& r
         return Code::none;
       });
   const bool may_empty_the_group = needs_metadata && !removal.partitions.empty();
-  remove_offsets(
-      context, std::move(removal), may_empty_the_group,
-      [context, codes = std::move(codes)](const auto& outcome) mutable {
-        if (!outcome) return context->respond(OffsetDeleteResponse{group_code_of(outcome.error())});
-        if (!outcome->failures.empty()) {
-          const bool is_absent = outcome->failures.front().why == FailedOperation::Why::group_absent;
-          return context->respond(
-              OffsetDeleteResponse{is_absent ? Code::group_id_not_found : Code::not_coordinator});
-        }
-        const Cost cost{.records = codes.size() + count_partitions(codes), .bytes = context->request_bytes()};
-        context->respond(OffsetDeleteResponse{.topics = std::move(codes)}, cost);
-      });
+  auto respond = [context, codes = std::move(codes)](const auto& outcome) mutable {
+    if (!outcome) return context->respond(OffsetDeleteResponse{group_code_of(outcome.error())});
+    if (!outcome->failures.empty()) {
+      const bool is_absent = outcome->failures.front().why == FailedOperation::Why::group_absent;
+      return context->respond(
+          OffsetDeleteResponse{is_absent ? Code::group_id_not_found : Code::not_coordinator});
+    }
+    const Cost cost{.records = codes.size() + count_partitions(codes), .bytes = context->request_bytes()};
+    context->respond(OffsetDeleteResponse{.topics = std::move(codes)}, cost);
+  };
+  remove_offsets(context, std::move(removal), may_empty_the_group, std::move(respond));
 }
 
 void delete_at_coordinator(const RuntimePtr& runtime, const ContextPtr& context, const DeletionPtr& request,
-                           Coordinator* coordinator, const state::ConsumerGroups& group_store) {
+                           Coordinator* coordinator, const state::ConsumerGroups& groups) {
   const Code code = check_group_request(*context, request->group_id, coordinator);
   if (code != Code::none) return context->respond(OffsetDeleteResponse{code});
-  const CoordinatedGroup* group = coordinator->find_with_members(group_store, request->group_id);
+  const CoordinatedGroup* group = coordinator->find_with_members(groups, request->group_id);
   if (group == nullptr)
     return delete_unsubscribed(context, *request, {.epoch = coordinator->epoch()}, {},
-                               lacks_metadata(group_store.find(request->group_id)));
+                               lacks_metadata(groups.find(request->group_id)));
   if (group->protocol_type() != "consumer")
     return context->respond(OffsetDeleteResponse{Code::non_empty_group});
   const command::GroupFence fence{group->stored_generation(), coordinator->epoch()};
@@ -358,8 +355,8 @@ void delete_at_coordinator(const RuntimePtr& runtime, const ContextPtr& context,
     return workers.run({.records = classic->size() + request->topics.size(), .bytes = group->bytes()},
                        std::move(find), std::move(then), context->requester());
   }
-  auto find = [request, group_store, topics = runtime->topics()] {
-    const state::ConsumerGroup* stored = group_store.find(request->group_id);
+  auto find = [request, groups, topics = runtime->topics()] {
+    const state::ConsumerGroup* stored = groups.find(request->group_id);
     if (!uses_consumer_protocol(stored)) return TopicNames();
     return subscribed_among(*request, decode_group_record(stored->assignment()->encoded_members), *topics);
   };
@@ -380,13 +377,12 @@ void delete_offsets(const RuntimePtr& runtime, const ContextPtr& context, Offset
 
 using FetchedOffsets = std::vector<TopicPartitions<OffsetFetchResponse::Partition>>;
 
-OffsetFetchResponse::Partition fetched_offset(std::int32_t partition_index,
-                                              const state::CommittedOffset& stored,
+OffsetFetchResponse::Partition fetched_offset(std::int32_t index, const state::CommittedOffset& stored,
                                               const state::Topics& topics) {
   const SignedOffset committed = committed_offset_in(stored);
   const std::int64_t offset =
       committed.offset < 0 ? committed.offset : shown_offset(topics, stored.part, stored.next);
-  return {partition_index, offset, committed.metadata};
+  return {index, offset, committed.metadata};
 }
 
 FetchedOffsets all_offsets_of(const state::ConsumerGroup& stored, const state::Topics& topics,
@@ -442,13 +438,13 @@ void withhold_unstable(FetchedOffsets& offsets, const state::ConsumerGroup& stor
   }
 }
 
-Cost cost_to_fetch(const OffsetFetchRequest& request, const state::ConsumerGroups& group_store) {
+Cost cost_to_fetch(const OffsetFetchRequest& request, const state::ConsumerGroups& groups) {
   constexpr std::size_t looked_up_max = 100;
   if (request.groups.size() > looked_up_max)
-    return {.records = limits::request_elements_max, .bytes = group_store.bytes()};
+    return {.records = limits::request_elements_max, .bytes = groups.bytes()};
   Cost cost;
   for (const auto& [name, topics] : request.groups) {
-    const state::ConsumerGroup* stored = group_store.find(name);
+    const state::ConsumerGroup* stored = groups.find(name);
     const std::size_t offsets = stored == nullptr ? 0 : stored->offset_count();
     cost += {.records = 1 + (topics ? topics->size() + count_partitions(*topics) : offsets),
              .bytes = stored == nullptr ? 0 : stored->bytes()};
@@ -457,11 +453,11 @@ Cost cost_to_fetch(const OffsetFetchRequest& request, const state::ConsumerGroup
   return cost;
 }
 
-// `group_store` was confirmed by a majority (KA11). It is empty if `code` reports that this has failed.
+// `groups` was confirmed by a majority (KA11). It is empty if `code` reports that this has failed.
 void respond_with_offsets(const ContextPtr& context, OffsetFetchRequest request, Code code,
-                          state::ConsumerGroups group_store) {
-  const Cost cost = cost_to_fetch(request, group_store) + Cost{.bytes = context->request_bytes()};
-  auto encode_response = [request = std::move(request), code, group_store = std::move(group_store),
+                          state::ConsumerGroups groups) {
+  const Cost cost = cost_to_fetch(request, groups) + Cost{.bytes = context->request_bytes()};
+  auto encode_response = [request = std::move(request), code, groups = std::move(groups),
                           grant = context->grant(),
                           version = context->version()](const state::Topics& topics) {
     OffsetFetchResponse response;
@@ -469,7 +465,7 @@ void respond_with_offsets(const ContextPtr& context, OffsetFetchRequest request,
     for (const auto& group : request.groups) {
       if (!seen.insert(group.group_id).second) continue;
       const Code group_error = command::is_group_name(group.group_id) ? code : Code::invalid_group_id;
-      const state::ConsumerGroup* stored = group_store.find(group.group_id);
+      const state::ConsumerGroup* stored = groups.find(group.group_id);
       FetchedOffsets offsets = group.topics ? requested_offsets_of(group, group_error, stored, topics, grant)
                                : stored     ? all_offsets_of(*stored, topics, grant)
                                             : FetchedOffsets();
@@ -486,11 +482,9 @@ void fetch_offsets(const ContextPtr& context, OffsetFetchRequest request) {
   context->service().store()->ask(
       service::StoreService::Freshness::latest, context->grant(), access::Right::read,
       &service::StoreService::glance, [](const state::Store& store) { return store.readers(); },
-      [context, request = std::move(request)](
-          const tl::expected<state::ConsumerGroups, ErrorAnswer>& group_store) mutable {
-        respond_with_offsets(context, std::move(request),
-                             group_store ? Code::none : group_code_of(group_store.error()),
-                             group_store.value_or(state::ConsumerGroups()));
+      [context, request = std::move(request)](const auto& groups) mutable {
+        const Code code = groups ? Code::none : group_code_of(groups.error());
+        respond_with_offsets(context, std::move(request), code, groups.value_or(state::ConsumerGroups()));
       },
       context->requester());
 }
