@@ -1,5 +1,4 @@
 // client/keyed_group.hpp: gives all messages of a batch one key. Only a record batch can hold keys (docs/internals/logs.md, LG4).
-// Threads: no state.
 #pragma once
 
 #include <cstddef>

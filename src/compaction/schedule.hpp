@@ -1,7 +1,6 @@
 // compaction/schedule.hpp: when a partition needs a pass, and the entry that begins it
 // (docs/internals/compaction.md, RT14). `end` is the partition's next offset, or its first offset that is too
 // young for compaction, and `now_ms` is the agreed time.
-// Threads: any; no state.
 #pragma once
 
 #include <cstdint>

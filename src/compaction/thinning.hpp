@@ -1,5 +1,4 @@
 // compaction/thinning.hpp: rebuilds a record batch with some of its records (docs/internals/compaction.md, RT18).
-// Threads: any; no state.
 #pragma once
 
 #include <cstddef>

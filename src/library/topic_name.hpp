@@ -1,5 +1,4 @@
 // library/topic_name.hpp: validates a topic's name and a partition's number before anything is sent.
-// Threads: no state.
 #pragma once
 
 #include <cstdint>

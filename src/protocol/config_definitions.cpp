@@ -92,7 +92,7 @@ std::optional<std::string> ConfigDefinition::refuse(std::string_view value) cons
   if (type == ConfigType::int32 || type == ConfigType::int64) {
     const std::int64_t integer_max =
         type == ConfigType::int32 ? std::numeric_limits<std::int32_t>::max() : int64_max;
-    const auto integer = parse_integer(value);
+    const auto integer = parse_config_integer(value);
     if (integer && *integer >= integer_min && *integer <= integer_max) return std::nullopt;
     return std::string(name.ends_with(".ms") ? "a number of milliseconds" : "a whole number") + " from " +
            std::to_string(integer_min) + " to " + std::to_string(integer_max);
@@ -114,7 +114,9 @@ std::optional<std::string> ConfigDefinition::refuse(std::string_view value) cons
   return (is_list ? "one or more of: " : "one of: ") + std::string(choices);
 }
 
-std::optional<std::int64_t> parse_integer(std::string_view text) { return parse_whole<std::int64_t>(text); }
+std::optional<std::int64_t> parse_config_integer(std::string_view text) {
+  return parse_whole<std::int64_t>(text);
+}
 
 std::string_view trim_blanks(std::string_view text) { return ascii::trim(text, " \t\r\n"); }
 
@@ -130,14 +132,14 @@ std::vector<std::string_view> items_of(std::string_view list) {
 
 std::optional<std::string> ConfigDefinition::stored_form(std::string_view value) const {
   if (type != ConfigType::int64) return std::string(value);
-  const std::int64_t integer = parse_integer(value).value_or(0);
+  const std::int64_t integer = parse_config_integer(value).value_or(0);
   if (name == "retention.ms" && integer > 0) return std::nullopt;
   return std::to_string(integer);
 }
 
 // In Kafka 0 retains nothing, whereas a retain_ms of 0 retains everything.
 std::uint64_t retain_ms_of(std::optional<std::string_view> retention_ms) {
-  const std::int64_t ms = parse_integer(retention_ms.value_or("")).value_or(-1);
+  const std::int64_t ms = parse_config_integer(retention_ms.value_or("")).value_or(-1);
   return ms < 0 ? 0 : std::max<std::uint64_t>(static_cast<std::uint64_t>(ms), 1);
 }
 

@@ -1,6 +1,5 @@
 // protocol/config_definitions.hpp: the topic configs of Kafka 3 and 4, their valid values, and their effect here.
 // Source:  Apache Kafka's documentation, "Topic-Level Configs".
-// Threads: any; no state.
 #pragma once
 
 #include <cstdint>
@@ -36,7 +35,7 @@ std::span<const ConfigDefinition> config_definitions();
 // Returns null if Kafka has no such topic config.
 const ConfigDefinition* find_definition(std::string_view name);
 
-std::optional<std::int64_t> parse_integer(std::string_view text);
+std::optional<std::int64_t> parse_config_integer(std::string_view text);
 std::string_view trim_blanks(std::string_view text);
 // Returns the trimmed items of a comma-separated list.
 std::vector<std::string_view> items_of(std::string_view list);

@@ -1,6 +1,5 @@
 // protocol/kafka_transaction.hpp: what producers ask of the transaction coordinator, and the operations by which
 // the log records it. docs/internals/transactions.md has the rules (TX) and the format.
-// Threads: none, values.
 #pragma once
 
 #include <cstddef>

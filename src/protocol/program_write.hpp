@@ -1,5 +1,4 @@
 // protocol/program_write.hpp: what a program with a token may send in a `run` packet (docs/internals/store.md, KV15).
-// Threads: no state.
 #pragma once
 
 #include <cstddef>

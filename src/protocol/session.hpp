@@ -1,6 +1,5 @@
 // protocol/session.hpp: a promise of a client to renew in time, with keys that depend on it (docs/internals/store.md, SE1). Clients of
 // Consul call it a session and lock keys for it, those of etcd call it a lease and attach keys to it.
-// Threads: values.
 #pragma once
 
 #include <compare>

@@ -2,7 +2,6 @@
 // A line ends with LF or with CR LF, and every byte before that is the message. The last line needs no line end. A byte
 // order mark of UTF-8 at the front of a text belongs to no message. Text in UTF-16 or UTF-32 is refused, because its line
 // ends are other bytes: cut at them it would become messages that nobody can read.
-// Threads: no state.
 #pragma once
 
 #include <cstdint>

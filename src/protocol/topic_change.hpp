@@ -1,5 +1,4 @@
 // protocol/topic_change.hpp: the requests that create, change, trim and delete a topic (docs/internals/logs.md, LG1 to LG6).
-// Threads: none, values.
 #pragma once
 
 #include <cstdint>

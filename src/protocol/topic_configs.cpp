@@ -25,7 +25,7 @@ ConfigLine take_config_line(std::string_view& text) {
 
 TopicRules rules_of(std::string_view configs) {
   const auto integer = [configs](std::string_view name, std::int64_t otherwise) {
-    return parse_integer(find_config(configs, name).value_or("")).value_or(otherwise);
+    return parse_config_integer(find_config(configs, name).value_or("")).value_or(otherwise);
   };
   const std::int64_t difference_ms = integer("message.timestamp.difference.max.ms", INT64_MAX);
   return {.max_message_bytes = integer("max.message.bytes", INT64_MAX),

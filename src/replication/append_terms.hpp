@@ -1,5 +1,4 @@
 // replication/append_terms.hpp: what an append depends on, beside its messages.
-// Threads: none, values.
 #pragma once
 
 #include <optional>

@@ -1,6 +1,5 @@
 // service/audit.hpp: the log lines that say who has changed a topic or a consumer group (docs/security.md). The
 // member that the client talks to writes them, because only that member knows the client's address.
-// Threads: no state.
 #pragma once
 
 #include <string>

@@ -2,7 +2,6 @@
 // SC12, SC13 and SC24). Packets and the services pass through them, so a front end only translates a refusal
 // into its protocol. It may also check early, to save the work for a request that will be refused.
 // Errors:  `refused`. The message names the missing permission, and the hint says how to get it.
-// Threads: no state.
 #pragma once
 
 #include <functional>

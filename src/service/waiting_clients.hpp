@@ -1,6 +1,5 @@
 // service/waiting_clients.hpp: the consumers that cannot join a group, because its members use the other group
 // protocol (GC8). The coordinator appends their names to the group's stored metadata, so that every member can show them.
-// Threads: any; no state.
 #pragma once
 
 #include <string>

@@ -1,5 +1,4 @@
 // settings/plain_text.hpp: a value or a name without what people and their editors put around it.
-// Threads: no state.
 #pragma once
 
 #include <string>

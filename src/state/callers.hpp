@@ -49,7 +49,6 @@ class Callers {
   const Caller* find(CallerId id) const;
   // Replaces all that was known about the caller.
   void remember(Caller caller);
-  std::size_t size() const { return tree_.size(); }
 
   void encode(FieldWriter& out) const;
   // Fills an empty table. Returns false if the encoding is invalid.

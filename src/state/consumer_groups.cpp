@@ -190,11 +190,11 @@ ConsumerGroups::Failure ConsumerGroups::run(const command::CommitOffsets& comman
   if (auto failure = admit(group, command.terms)) return failure;
   if (command.places.empty()) return std::nullopt;
   for (std::uint32_t i = 0; i < command.places.size(); ++i) {
-    const command::CommittedOffset& stored = command.places[i];
-    const CommittedOffset* old = group.find(stored.partition);
-    if (old != nullptr && stored.offset < old->next && !command.may_rewind)
+    const command::CommittedOffset& wanted = command.places[i];
+    const CommittedOffset* old = group.find(wanted.partition);
+    if (old != nullptr && wanted.offset < old->next && !command.may_rewind)
       return FailedOperation{.operation = i, .why = FailedOperation::Why::behind, .modified = old->next};
-    CommittedOffset committed = stored_offset_of(stored, group.next_order());
+    CommittedOffset committed = stored_offset_of(wanted, group.next_order());
     committed.committed_ms = time_ms_;
     group.offsets_.put(std::move(committed));
   }

@@ -2,7 +2,6 @@
 // LG17). The tables know no owners, so names that look alike count as one application's. All members have to make
 // the same choice, so a change of these rules needs a new level.
 // Source:  eviction by samples, as in Redis.
-// Threads: any; no state.
 #pragma once
 
 #include <array>

@@ -3,7 +3,6 @@
 //     first         new_copy.end    old_copy.end    pass_end        next
 //       |   new copy     |    old copy    |       as produced        |
 //
-// Threads: a value.
 #pragma once
 
 #include <algorithm>

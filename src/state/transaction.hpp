@@ -1,5 +1,4 @@
 // state/transaction.hpp: runs one transaction on the keys of the store (docs/internals/store.md, KV4).
-// Threads: no state.
 #pragma once
 
 #include <vector>

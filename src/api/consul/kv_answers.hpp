@@ -1,5 +1,4 @@
 // api/consul/kv_answers.hpp: what the store has, in the form that Consul's clients read.
-// Threads: no state.
 #pragma once
 
 #include <functional>

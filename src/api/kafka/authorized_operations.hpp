@@ -1,5 +1,4 @@
 // api/kafka/authorized_operations.hpp: a token's permissions as Kafka's bit sets of operations (KIP-430).
-// Threads: no state.
 #pragma once
 
 #include <cstdint>

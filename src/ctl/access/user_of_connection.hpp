@@ -1,6 +1,5 @@
 // ctl/access/user_of_connection.hpp: whether a program of the own user is at the other end of a connection within this machine.
 // Source:  the kernel's documentation of /proc/net/tcp (proc_net_tcp), and proc(5).
-// Threads: no state.
 #pragma once
 
 #include <asio/ip/tcp.hpp>

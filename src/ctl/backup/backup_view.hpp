@@ -1,5 +1,4 @@
 // ctl/backup/backup_view.hpp: what a backup holds, in words and as JSON.
-// Threads: no state.
 #pragma once
 
 #include <cstdint>

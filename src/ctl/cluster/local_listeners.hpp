@@ -1,7 +1,6 @@
 // ctl/cluster/local_listeners.hpp: where programs of this machine listen. A node with --bind 10.0.0.1 does not answer at
 // 127.0.0.1, where this program looks by itself.
 // Source:  proc(5), /proc/net/tcp
-// Threads: no state.
 #pragma once
 
 #include <cstdint>

@@ -1,7 +1,6 @@
 // ctl/cluster/member_choice.hpp: which member a person means, and what he should know before he removes it. Ids follow the
 // order of joining, so the member with the id 2 may be another one than the node on port 8002.
 // Errors:  there is no such member; the text names the one that was probably meant.
-// Threads: no state.
 #pragma once
 
 #include <string>

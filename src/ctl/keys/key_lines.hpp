@@ -1,7 +1,6 @@
 // ctl/keys/key_lines.hpp: reads the keys that `export`, `consul kv export` or `etcdctl get -w json` has printed, also after
 // a person or jq has edited them.
 // Errors:  name the line or entry and what is wrong in it.
-// Threads: no state.
 #pragma once
 
 #include <cstdint>

@@ -1,7 +1,6 @@
 // ctl/topics/topic_file.hpp: a topic as JSON lines. The first line has its settings, and each further one a message as
 // `tail --json` prints it (docs/topics.md).
 // Errors:  name the line and what is wrong in it.
-// Threads: no state.
 #pragma once
 
 #include <cstdint>

@@ -2,7 +2,6 @@
 // state before it is sent: after a kill exactly the same batch goes out again, under the same number.
 // Lines that an older release can do without begin with # and a word, because that release skips them as comments.
 // Errors:  a text that this release cannot read is refused with the line that is wrong.
-// Threads: pure.
 #pragma once
 
 #include <cstdint>

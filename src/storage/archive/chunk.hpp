@@ -1,6 +1,5 @@
 // storage/archive/chunk.hpp: the live batches of a range of entries. Cleaning, catch-up, repair and backups
 // all move data in this form (docs/internals/retention.md, RT1).
-// Threads: values.
 #pragma once
 
 #include <optional>

@@ -123,7 +123,7 @@ std::optional<std::string> read_configs(const Json& configs, TopicChange& change
       text = trim_blanks(value.is_string() ? value.get<std::string>() : value.dump());
       if (const auto rule = definition->refuse(*text)) return name + " has to be " + *rule;
       if (definition == &factor &&
-          std::cmp_greater(parse_integer(*text).value_or(0), bellwether::limits::members_max))
+          std::cmp_greater(parse_config_integer(*text).value_or(0), bellwether::limits::members_max))
         return name + " can be " + std::to_string(bellwether::limits::members_max) + " at most";
     }
     if (name == "retention.ms") change.retain_ms = retain_ms_of(text);

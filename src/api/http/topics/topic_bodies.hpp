@@ -1,6 +1,5 @@
 // api/http/topics/topic_bodies.hpp: parses the paths and bodies of requests about topics.
 // Errors:  400 for a name that is none, a body that is no object, a wrong value or an unknown field; 413 for a long body.
-// Threads: no state.
 #pragma once
 
 #include <cstdint>

@@ -1,6 +1,5 @@
 // api/kafka/admin/config_entries.hpp: changes a topic's configs, and lists those of topics and brokers (LG15).
 // Source:  Apache Kafka's documentation, "Topic-Level Configs" and "Broker Configs".
-// Threads: any; no state.
 #pragma once
 
 #include <algorithm>

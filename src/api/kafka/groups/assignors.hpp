@@ -1,5 +1,4 @@
 // api/kafka/groups/assignors.hpp: decides which member of a group should read which partition (GC6).
-// Threads: any; no state.
 #pragma once
 
 #include "api/kafka/groups/consumer_record.hpp"

@@ -4,7 +4,6 @@
 // The format uses the primitive types of Kafka's protocol and is not flexible: i16 version (0), string
 // protocol_name, string leader, and an array of MemberMetadata. If any member is silent or removed, an array
 // of i32 follows with each member's `silent_ms`. Earlier releases stop reading before that array.
-// Threads: values.
 #pragma once
 
 #include <cstdint>

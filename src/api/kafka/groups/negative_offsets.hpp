@@ -5,7 +5,6 @@
 //   the bytes 0xff 0xfe, the offset in decimal, a space, the client's metadata
 //
 // No UTF-8 text starts like that. Metadata that does always gets the prefix, so it is returned unchanged.
-// Threads: any; no state.
 #pragma once
 
 #include <cstdint>
