@@ -132,6 +132,32 @@ void check_reads(Cluster& cluster) {
   }
 }
 
+void check_progress(Cluster& cluster, Clients& clients) {
+  const double to_lead = rounds_to_catch_up(cluster, least_decided(cluster));
+  const Producer& fresh = clients.add_producer(4.0);
+  if (!cluster.run_until([&] { return fresh.acknowledged >= 1; }, rounds(14 + to_lead))) {
+    if (has_lasting_damage(cluster)) return;
+    cluster.fail("L-a: no new append is acknowledged within 14 rounds" + cluster.describe());
+  }
+  bring_back_what_nobody_has(cluster);  // a removal that was under way may have taken the last copy
+  const Index target = cluster.history().last();
+  const double to_join = rounds_to_catch_up(cluster, 0);  // some may have joined just now
+  if (!cluster.run_until([&] { return all_members_have(cluster, target); }, rounds(25 + to_join))) {
+    if (has_lasting_damage(cluster)) return;
+    cluster.fail("L-a: members don't catch up to " + std::to_string(target) + cluster.describe());
+  }
+  check_repairs(cluster);
+  check_reads(cluster);
+  check_removed_nodes_learn_it(cluster);
+  clients.stop();
+  cluster.run_for(rounds(15));
+  cluster.check_all_answered();
+  for (const NodeId id : cluster.ids()) {
+    if (cluster.history().members().all.contains(id) && takes_part(cluster, id))
+      check_becomes_readable(cluster, cluster.machine(id));
+  }
+}
+
 }  // namespace
 
 double rounds_to_catch_up(Cluster& cluster, Index from) {
@@ -188,36 +214,18 @@ void check_answers(Cluster& cluster, Clients& clients) {
   cluster.check_all_answered();
 }
 
-void check_liveness(Cluster& cluster, Clients& clients) {
+bool check_liveness(Cluster& cluster, Clients& clients) {
   clients.stop();
   stop_all_faults(cluster);
   bring_back_what_nobody_has(cluster);
   cluster.run_for(rounds(6));  // late messages arrive
   // The bounds below count short rounds. A member far away that is gone keeps them long for five round trips (E18).
   cluster.run_for(10 * cluster.network.longest_way);
-  const double to_lead = rounds_to_catch_up(cluster, least_decided(cluster));
-  const Producer& fresh = clients.add_producer(4.0);
-  if (!cluster.run_until([&] { return fresh.acknowledged >= 1; }, rounds(14 + to_lead))) {
-    if (has_lasting_damage(cluster)) return;
-    cluster.fail("L-a: no new append is acknowledged within 14 rounds" + cluster.describe());
-  }
-  bring_back_what_nobody_has(cluster);  // a removal that was under way may have taken the last copy
-  const Index target = cluster.history().last();
-  const double to_join = rounds_to_catch_up(cluster, 0);  // some may have joined just now
-  if (!cluster.run_until([&] { return all_members_have(cluster, target); }, rounds(25 + to_join))) {
-    if (has_lasting_damage(cluster)) return;
-    cluster.fail("L-a: members don't catch up to " + std::to_string(target) + cluster.describe());
-  }
-  check_repairs(cluster);
-  check_reads(cluster);
-  check_removed_nodes_learn_it(cluster);
-  clients.stop();
-  cluster.run_for(rounds(15));
-  cluster.check_all_answered();
-  for (const NodeId id : cluster.ids()) {
-    if (cluster.history().members().all.contains(id) && takes_part(cluster, id))
-      check_becomes_readable(cluster, cluster.machine(id));
-  }
+  // A learner's last acknowledgement can arrive after its machine has gone for good. A single voter then promotes it,
+  // and one of two voters is no majority (G9). No leader can tell this from a death just after the promotion.
+  if (cluster.history().members().voters().size() == 1 && !can_live(cluster)) return false;
+  check_progress(cluster, clients);
+  return true;
 }
 
 }  // namespace bellwether::simulation

@@ -35,7 +35,7 @@ Outcome load(const Life& life) {
     cluster.start(leader);
   }
   stage.flood.batch_bytes = 0;
-  check_liveness(cluster, stage.clients);
+  stage.expect(check_liveness(cluster, stage.clients), "a majority is left");
   return {cluster.totals, cluster.events(), cluster.fingerprint(), cluster.now()};
 }
 

@@ -385,8 +385,7 @@ void Theatre::check_calm(Outcome& outcome) {
   log_clients.stop();
   session_clients.stop();
   if (transaction_clients_) transaction_clients_->stop();
-  if (can_live(cluster)) {
-    check_liveness(cluster, clients);
+  if (can_live(cluster) && check_liveness(cluster, clients)) {
     store_clients.check_liveness();
     log_clients.check_liveness();
     session_clients.check_ends();
