@@ -21,15 +21,20 @@ void AppendWindow::follow(Replica& replica, Ticks now) {
     is_probe = replica.last() > before;
     probe_ = is_probe ? Probe::in_flight : Probe::none;
   }
-  if (replica.last() <= (samples_.empty() ? decided : samples_.back().index)) return;
+  const Index sampled = samples_.empty() ? decided : samples_.back().index;
+  if (replica.last() <= sampled) return;
   const std::uint64_t in_flight_bytes = replica.undecided_bytes();
   samples_.push_back({replica.last(), now, in_flight_bytes, samples_.size() + 1,
-                      is_probe || in_flight_bytes <= limits_.bytes_min / 4});
+                      is_probe || in_flight_bytes <= limits_.bytes_min / 4,
+                      replica.estimated_bytes(sampled, replica.last())});
 }
 
 void AppendWindow::on_committed(const Sample& sample, Ticks now) {
   const Ticks latency = std::max<Ticks>(now - sample.appended_at, 1);
   const Ticks before = idle_latency_.value_or(latency);
+  // Samples overlap, and many can be committed at once. The rate counts each byte and each tick only once.
+  const Ticks busy = now - std::max(sample.appended_at, committed_at_);
+  committed_at_ = now;
   if (sample.is_idle) {
     // The estimate rises in steps, so that one slow sync does not open the window wide.
     idle_latency_ = std::min(latency, 2 * before + limits_.margin / 4);
@@ -37,7 +42,7 @@ void AppendWindow::on_committed(const Sample& sample, Ticks now) {
     probe_ = Probe::none;
     return;
   }
-  pacing_.on_committed(sample.in_flight_bytes, latency);
+  pacing_.on_committed(sample.own_bytes, busy);
   const Ticks idle = std::min(before, latency);
   idle_latency_ = idle;
   const Ticks target = 2 * idle + limits_.margin;

@@ -51,6 +51,8 @@ class AppendWindow {
     std::uint64_t in_flight_bytes = 0;
     std::uint64_t in_flight_samples = 1;
     bool is_idle = false;
+    // These bytes were appended since the previous sample.
+    std::uint64_t own_bytes = 0;
   };
 
   void on_committed(const Sample& sample, Ticks now);
@@ -62,6 +64,7 @@ class AppendWindow {
   Index last_batch_ = 0;
   std::optional<Ticks> idle_latency_;
   Ticks idle_measured_at_ = 0;
+  Ticks committed_at_ = 0;
   Probe probe_ = Probe::none;
   ProducerPacing pacing_{4 * limits_.margin, limits_.bytes_min};
 };

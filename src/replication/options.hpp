@@ -33,8 +33,8 @@ struct Options {
   std::uint64_t in_sync_bytes = limits::mib;
   std::size_t chunk_entries_max = 1'024;
   std::size_t chunk_bytes_max = limits::chunk_bytes;
-  // A promise carries no more entries than this, because several voters send one, and each may repeat it (C2).
-  std::size_t promise_bytes_max = 16 * limits::kib;
+  // So few bytes delay nothing even on a slow link. A promise carries no more (C2), and a read round overtakes more (M6).
+  std::size_t small_transfer_bytes_max = 16 * limits::kib;
   std::size_t snapshot_chunk_bytes = limits::chunk_bytes;
   // That a member may be sent beyond what it has made durable.
   std::size_t window_bytes = 4 * limits::chunk_bytes;

@@ -9,9 +9,10 @@ namespace {
 constexpr double producers_share = 0.5;
 // The floor rate is this share of the majority's rate, so that one bad member cannot stop the messages.
 constexpr double floor_share = 0.1;
-// These two times are multiples of the tolerance. The first is 4 s in a node.
+// These three times are multiples of the tolerance. The first is 4 s in a node.
 constexpr Ticks deficit_tolerances_max = 25;
 constexpr Ticks held_for_tolerances = 12;
+constexpr Ticks rate_horizon_tolerances = 6;
 // A member acknowledges a whole chunk at once, and the credit for one has to fit.
 constexpr double credit_bursts_max = 16;
 constexpr std::uint64_t silent_heartbeats_max = 4;
@@ -32,10 +33,13 @@ void ProducerPacing::on_messages(std::uint64_t bytes) {
 }
 
 // Paced producers do not fill the links, so their commits can only show that the majority is faster than was thought.
-void ProducerPacing::on_committed(std::uint64_t bytes, Ticks latency) {
-  constexpr double fading = 0.875;
+void ProducerPacing::on_committed(std::uint64_t bytes, Ticks busy) {
+  const auto horizon = static_cast<double>(rate_horizon_tolerances * tolerance_);
+  const double fading = horizon / (horizon + static_cast<double>(busy));
   committed_bytes_ = fading * committed_bytes_ + static_cast<double>(bytes);
-  committed_ticks_ = fading * committed_ticks_ + static_cast<double>(latency);
+  committed_ticks_ = fading * committed_ticks_ + static_cast<double>(busy);
+  // A short burst passes faster than the links can sustain.
+  if (committed_ticks_ < static_cast<double>(tolerance_)) return;
   const double rate = floor_share * committed_bytes_ / committed_ticks_;
   floor_rate_ = held_by_ == nobody ? rate : std::max(floor_rate_, rate);
 }

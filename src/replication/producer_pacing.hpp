@@ -23,8 +23,8 @@ class ProducerPacing {
   NodeId held_by() const { return held_by_; }
 
   void on_messages(std::uint64_t bytes);
-  // The majority has committed so many bytes within this time.
-  void on_committed(std::uint64_t bytes, Ticks latency);
+  // The majority has committed so many more bytes, which kept it busy for this time.
+  void on_committed(std::uint64_t bytes, Ticks busy);
   void follow(const Replica& replica, Ticks now);
 
  private:

@@ -314,7 +314,7 @@ void Replica::Impl::on(NodeId from, const Prepare& prepare) {
     const EntryRange& entries = missing.entries;
     const bool is_small =
         core.log.knows_sizes_from(entries.previous + 1) &&
-        core.log.bytes_between(entries.previous, entries.end - 1) <= core.options.promise_bytes_max;
+        core.log.bytes_between(entries.previous, entries.end - 1) <= core.options.small_transfer_bytes_max;
     if (is_small || missing.base) answer.missing = std::move(missing.entries);
     answer.snapshot = missing.base;
   }

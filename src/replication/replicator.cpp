@@ -99,7 +99,7 @@ void Replicator::send_read_round(NodeId to) {
   const Progress& progress = progress_of(to);
   const bool overtakes =
       state_for_next(progress) == Progress::State::replicate && core_.log.decided() > 0 &&
-      core_.log.bytes_between(progress.reported, progress.next - 1) > core_.options.promise_bytes_max;
+      core_.log.bytes_between(progress.reported, progress.next - 1) > core_.options.small_transfer_bytes_max;
   if (overtakes) core_.send(to, bare_read_round(core_.promised, core_.log.decided(), read_round_));
   send(to, !overtakes);
 }

@@ -60,7 +60,7 @@ void Peers::send(NodeId to, Message message) {
   Peer& peer = found->second;
   const bool overtakes = is_urgent(message);
   auto packet = encode(Packet(std::move(message)));
-  if (overtakes) return link_for_heartbeats(peer).send_first(std::move(packet));
+  if (overtakes) return link_for_urgent_messages(peer).send_first(std::move(packet));
   const Time now = Time::clock::now();
   const auto takes = slowest_link_byte_time * static_cast<std::int64_t>(packet.bytes());
   peer.busy_until = std::min(std::max(peer.busy_until, now) + takes, now + link_busy_max);
@@ -69,7 +69,7 @@ void Peers::send(NodeId to, Message message) {
 
 // After megabytes of entries a heartbeat would come too late, and a living leader would be taken for dead. But a quiet
 // link keeps its heartbeats, because only traffic shows that it has broken (E20).
-transport::PeerLink& Peers::link_for_heartbeats(const Peer& peer) {
+transport::PeerLink& Peers::link_for_urgent_messages(const Peer& peer) {
   const bool is_busy = peer.busy_until > Time::clock::now() + heartbeat_delay_max;
   return is_busy && peer.bypass && peer.bypass->is_up() && !peer.bypass->is_stalled() ? *peer.bypass
                                                                                       : *peer.link;

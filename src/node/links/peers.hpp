@@ -64,7 +64,7 @@ class Peers {
   Peer& find_or_add(NodeId id, const std::string& address);
   void on_up(NodeId id, const Hello& theirs);
   void dial_bypass(NodeId id, Peer& peer);
-  static transport::PeerLink& link_for_heartbeats(const Peer& peer);
+  static transport::PeerLink& link_for_urgent_messages(const Peer& peer);
   void tell_stalled(NodeId id);
   void change_address(Peer& peer, const std::string& address);
   void note_need(Peer& peer);

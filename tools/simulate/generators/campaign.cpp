@@ -73,7 +73,7 @@ struct Campaign : Theatre {
     shape.window_bytes = random.one_of<std::size_t>({300, 2'000, 1 << 20});
     shape.evict_rounds = random.one_of<std::uint64_t>({0, 0, 8, 15});
     if (seed % 2 == 0) shape.demote_after = rounds(4);
-    if (seed % 5 < 2) shape.promise_bytes = shape.in_sync_bytes = 150;
+    if (seed % 5 < 2) shape.small_transfer_bytes = shape.in_sync_bytes = 150;
     if (random.chance(0.3)) {
       shape.producer_limits = {.producers_max = random.one_of<std::size_t>({3, 5, 8}),
                                .groups_per_producer_max = random.one_of<std::size_t>({1, 2, 3, 8}),

@@ -96,6 +96,20 @@ void a_returning_member_gains_on_a_flood(const Life& life) {
   stage.expect(stage.lacks(away, leader) < 4 * scaled_mib, "the member has caught up");
 }
 
+// A small entry that was committed together with a large one made the majority look many times faster than it was. So
+// the producers' floor rate exceeded the member's rate, and the member never caught up.
+void a_slow_member_gains_on_entries_of_mixed_sizes(const Life& life) {
+  LoadStage stage(life, 3, scaled_mbit(100));
+  const NodeId leader = stage.steady_leader(0);
+  const NodeId away = stage.other_than(leader);
+  stage.set_link(away, scaled_mbit(20));
+  stage.flood.batch_bytes = 4 * scaled_mib;
+  stage.flood.has_small_entries = true;
+  stage.let_miss(away, 24 * scaled_mib);
+  stage.run_without_election(300);
+  stage.expect(stage.lacks(away, leader) < 12 * scaled_mib, "the member has gained on the producer");
+}
+
 // Messages filled one disk completely, and after the next failure not even the topic could be deleted.
 void messages_spare_one_voters_kept_space(const Life& life) {
   LoadStage stage(life, 3, scaled_mbit(100));
@@ -156,6 +170,8 @@ std::vector<Scenario> bad_day_scenarios() {
        producers_leave_a_very_slow_voter_behind},
       {"catch-up-in-flood", "T37", "a returning member gains on a flood",
        a_returning_member_gains_on_a_flood},
+      {"catch-up-in-mixed-load", "T37", "a slow member gains on entries of mixed sizes",
+       a_slow_member_gains_on_entries_of_mixed_sizes},
       {"one-full-disk", "T30", "messages spare one voter's kept space", messages_spare_one_voters_kept_space},
       {"replaced-voter", "T38", "a newcomer takes the vote of a dead voter",
        a_newcomer_takes_the_vote_of_a_dead_voter},

@@ -15,7 +15,7 @@ Shape scaled_shape(const Life& life, std::uint64_t voters) {
   Shape shape = quick(shape_of(life, voters));
   shape.chunk_entries = real.chunk_entries_max;
   shape.chunk_bytes = real.chunk_bytes_max / scale;
-  shape.promise_bytes = real.promise_bytes_max / scale;
+  shape.small_transfer_bytes = real.small_transfer_bytes_max / scale;
   shape.preferred_lag = real.preferred_lag;
   shape.in_sync_bytes = real.in_sync_bytes / scale;
   shape.window_bytes = real.window_bytes / scale;
@@ -31,6 +31,7 @@ void Flood::produce() {
 }
 
 void Flood::offer_batch(NodeId leader, replication::Replica& core) {
+  if (has_small_entries && ++offers_ % 4 == 0) core.append_probe();
   window_.follow(core, cluster_.now());
   if (batch_bytes == 0 || !core.is_established() || !window_.is_open(core)) return;
   const Tag tag = cluster_.next_tag();

@@ -21,6 +21,8 @@ class Flood {
 
   // The producer pauses while this is 0.
   std::uint64_t batch_bytes = 0;
+  // Other clients append small entries all the time, which do not wait for the window.
+  bool has_small_entries = false;
   std::uint64_t sent_bytes = 0;
 
  private:
@@ -28,6 +30,7 @@ class Flood {
   void offer_batch(NodeId leader, replication::Replica& core);
 
   Cluster& cluster_;
+  std::uint64_t offers_ = 0;
   replication::AppendWindow window_{
       {.margin = rounds(0.4), .probe_interval_min = rounds(10), .bytes_min = scaled_mib / 4}};
 };

@@ -142,7 +142,7 @@ replication::Options Cluster::options_of(const Machine& machine) const {
   options.preferred_lag = shape.preferred_lag;
   options.in_sync_bytes = shape.in_sync_bytes;
   options.chunk_bytes_max = shape.chunk_bytes;
-  options.promise_bytes_max = shape.promise_bytes;
+  options.small_transfer_bytes_max = shape.small_transfer_bytes;
   options.chunk_entries_max = shape.chunk_entries;
   options.window_bytes = shape.window_bytes;
   options.unsynced_bytes_max = shape.unsynced_bytes_max;

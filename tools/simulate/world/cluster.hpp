@@ -54,7 +54,7 @@ struct Shape {
   std::map<NodeId, std::uint32_t> priorities;
   std::size_t chunk_entries = 3;
   std::size_t chunk_bytes = replication::Options{}.chunk_bytes_max;
-  std::size_t promise_bytes = replication::Options{}.promise_bytes_max;
+  std::size_t small_transfer_bytes = replication::Options{}.small_transfer_bytes_max;
   std::uint64_t preferred_lag = 8;
   std::uint64_t in_sync_bytes = replication::Options{}.in_sync_bytes;
   std::size_t window_bytes = std::size_t{1} << 20;
