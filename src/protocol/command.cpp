@@ -125,7 +125,13 @@ void fields(auto& io, Is<Lift> auto& lift) {
   io.numbers(lift.since);
 }
 
-void fields(auto& io, Is<Compact> auto& compact) { io.numbers(compact.revision); }
+void fields(auto& io, Is<Compact> auto& compact) {
+  io.numbers(compact.revision);
+  auto cause = static_cast<std::uint32_t>(compact.cause);
+  io.last_number(cause);
+  io.require(cause <= static_cast<std::uint32_t>(Compact::Cause::purge));
+  if constexpr (std::remove_reference_t<decltype(io)>::reads) compact.cause = Compact::Cause{cause};
+}
 
 void fields(auto& io, Is<Revoke> auto& revoke) {
   io.text(revoke.name);
@@ -180,6 +186,8 @@ namespace {
 constexpr std::uint8_t first_kind_for_consumer_groups = 7;
 static_assert(
     std::is_same_v<std::variant_alternative_t<first_kind_for_consumer_groups - 1, Command>, CommitOffsets>);
+constexpr std::uint8_t compact_kind = 5;
+static_assert(std::is_same_v<std::variant_alternative_t<compact_kind - 1, Command>, Compact>);
 constexpr std::uint8_t command_version = 1;
 constexpr std::size_t usual_bytes = 200;  // of a command
 
@@ -238,6 +246,23 @@ bool has_one_for_readers(std::span<const std::byte> bytes) {
     in.take<std::uint16_t>();  // flags
   }
   return false;
+}
+
+std::optional<Compact::Cause> compaction_in(std::span<const std::byte> bytes) {
+  std::optional<Compact::Cause> cause;
+  for (FieldReader in(bytes); in.left() > 0;) {
+    const auto kind = in.take<std::uint8_t>();
+    in.take<std::uint8_t>();   // version
+    in.take<std::uint16_t>();  // flags
+    const std::string_view text = in.take_long_view();
+    if (kind != compact_kind) continue;
+    FieldReader body(std::as_bytes(std::span(text)));
+    ByteReader io(body);
+    Compact compaction;
+    fields(io, compaction);
+    cause = std::max(cause.value_or(compaction.cause), compaction.cause);
+  }
+  return cause;
 }
 
 std::uint32_t count_of(const std::vector<Operation>& operations) {

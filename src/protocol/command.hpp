@@ -8,7 +8,7 @@
 //                   u8 has_health_check, u64 node, [string bearer]
 //   3 end           session id
 //   4 lift          string key, u64 revision
-//   5 compact       u64 revision
+//   5 compact       u64 revision, [u32 cause]
 //   6 revoke        string name, u8 drops_others, u32 secrets, a string each
 //   7 commit offsets    string group, fence, u8 may_rewind, u32 offsets, each: u32 partition, u64 offset, string metadata
 //   8 delete offsets    string group, fence, u32 partitions, a u32 each
@@ -187,7 +187,18 @@ struct Lift {
 // Drops the history up to that revision, which is the oldest one to be read from then on. Fails if that is so already
 // (`compacted`), or if the revision is still to come (`future`). The leader compacts by itself, too.
 struct Compact {
+  // Below state::deletion_map_level, every compaction has the cause `client`.
+  enum class Cause : std::uint32_t {
+    // No watch can begin before the revision any more, as in etcd.
+    client,
+    // The history is over its limit. The watch of a range that has not changed can still begin earlier (KV16).
+    limit,
+    // The store also forgets the names of deleted keys (RT26).
+    purge,
+  };
+
   Revision revision = 0;
+  Cause cause = Cause::client;
 
   friend bool operator==(const Compact&, const Compact&) = default;
 };
@@ -285,7 +296,9 @@ std::optional<std::vector<Command>> read(std::span<const std::byte> bytes, std::
 // Whether the store may be larger after the command.
 bool may_grow(const Command& command);
 
-// Returns true if one of the commands in these bytes changes readers. It looks only at their headers.
+// Returns true if one of the commands in these bytes changes consumer groups. It looks only at their headers.
 bool has_one_for_readers(std::span<const std::byte> bytes);
+// Returns the greatest cause among the compactions in these valid commands, or nullopt if there is no compaction.
+std::optional<Compact::Cause> compaction_in(std::span<const std::byte> bytes);
 
 }  // namespace bellwether::command

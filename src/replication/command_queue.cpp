@@ -24,8 +24,8 @@ std::optional<Cost> run_entry(state::Store& store, const std::optional<Cost>& li
     if (cost) store.run(*batch, outcomes);
     return cost;
   }
-  if (std::holds_alternative<RaiseLevel>(entry.content)) {
-    store.evict_fairly();
+  if (const auto* raise = std::get_if<RaiseLevel>(&entry.content)) {
+    store.raise_level(raise->level);
     return Cost{};
   }
   const Cost cost = store.history().cost_upto(store.revision());

@@ -208,6 +208,7 @@ void Leader::run(RequestId request, const CommandGroup& group, const Bytes& comm
         command::has_one_for_readers(commands.span()) ? state::logs_level : state::store_level;
     if (level < needed && !raise_level(request, needed)) return;
   }
+  if (!prepare_compaction(request, commands)) return;
   // The level comes only when it is needed, because older releases can no longer join then (LG17).
   constexpr state::ReaderLimits most;
   if (!core_.store().readers().has_room_for(most.readers_max / 2, most.places_max / 2, most.bytes_max / 2)) {
@@ -389,11 +390,33 @@ void Leader::append_due_ends() {
   if (!due.empty()) seal();
 }
 
+// Raises the level ahead of the first compaction, if all members support that (KV16). Returns false after refusing
+// a command that only the leader may make, which an older member could not read.
+bool Leader::prepare_compaction(RequestId request, const Bytes& commands) {
+  const auto cause = command::compaction_in(commands.span());
+  if (cause && *cause != command::Compact::Cause::client)
+    return core_.refuse(request, ErrorCode::refused, "only the leader gives a compaction a cause"), false;
+  if (core_.log.tail_state().has_deletion_map() || !core_.options.history.raises_level) return true;
+  const state::HistoryLimits limits = history_limits(core_.options, core_.log.tail_state().level());
+  const state::History& history = core_.store().history();
+  const bool is_near =
+      cause || history.events() > limits.events_max / 2 || history.bytes() > limits.bytes_max / 2;
+  if (is_near && has_kept_space() && members_of_older_releases(state::deletion_map_level).empty()) {
+    enable_retention();
+    append_entry(RaiseLevel{state::deletion_map_level});
+  }
+  return true;
+}
+
+command::Compact Leader::own_compaction(Revision upto, command::Compact::Cause cause) const {
+  return {upto, core_.log.tail_state().has_deletion_map() ? cause : command::Compact::Cause::client};
+}
+
 // A new leader's store may still lack acknowledged writes (RT26).
 void Leader::purge_history(RequestId request) {
   if (core_.log.ran() < start_) return core_.refuse(request, ErrorCode::retry);
   if (!core_.log.tail_state().has_retention() && !raise_level(request, state::retention_level)) return;
-  append_own(command::Compact{core_.store().revision()});
+  append_own(own_compaction(core_.store().revision(), command::Compact::Cause::purge));
   give_verdict(request, {AdminDone{}, core_.log.last()}, core_.now);
 }
 
@@ -418,7 +441,7 @@ void Leader::append_commands() {
   if (const auto upto = compactions_.take_due(core_.store(), limits, core_.now)) {
     if (commands_.has_long_group()) append_open_commands();
     std::string compaction;
-    command::write(compaction, command::Compact{*upto});
+    command::write(compaction, own_compaction(*upto, command::Compact::Cause::limit));
     commands_.add(compaction);
   }
   append_open_commands();

@@ -161,6 +161,8 @@ class Leader {
   void note_revocations();
   Ruling next_revoked_abort();
   void enable_transaction_details();
+  bool prepare_compaction(RequestId request, const Bytes& commands);
+  command::Compact own_compaction(Revision upto, command::Compact::Cause cause) const;
 
   void try_decide();
   void tell_removed(std::size_t first_decided);

@@ -56,6 +56,7 @@ void CommandCost::count(const command::End& end) {
 
 void CommandCost::count(const command::Compact& compaction) {
   sum_ += store_.history().cost_upto(compaction.revision);
+  if (is_within_limit()) sum_ += store_.deletions().cost_of_adding(store_.history(), compaction.revision);
 }
 
 // Which sessions the name has is found out by looking at all of them.

@@ -23,6 +23,7 @@ constexpr std::uint32_t configs_flag = 32;
 constexpr std::uint32_t retention_flag = 64;
 constexpr std::uint32_t transactions_flag = 128;
 constexpr std::uint32_t transaction_details_flag = 256;
+constexpr std::uint32_t deletion_map_flag = 512;
 constexpr std::uint8_t votes_flag = 1;
 constexpr std::uint8_t stays_learner_flag = 2;
 
@@ -162,7 +163,8 @@ void Tables::encode_front(FieldWriter& out) const {
           (has_store() ? store_flag : 0) | (producers_.has_owners() ? owners_flag : 0) |
           (has_logs() ? logs_flag : 0) | (has_configs() ? configs_flag : 0) |
           (has_retention() ? retention_flag : 0) | (transactions_.was_ever_used() ? transactions_flag : 0) |
-          (has_transaction_details() ? transaction_details_flag : 0));
+          (has_transaction_details() ? transaction_details_flag : 0) |
+          (has_deletion_map() ? deletion_map_flag : 0));
   out.put(applied_);
   out.put(next_offset());
   out.put(epoch_);
@@ -192,7 +194,7 @@ void Tables::encode_back(FieldWriter& out) const {
 bool Tables::decode(FieldReader& in) {
   const auto flags = in.take<std::uint32_t>();
   if ((flags & ~(recovered_flag | keys_flag | store_flag | owners_flag | logs_flag | configs_flag |
-                 retention_flag | transactions_flag | transaction_details_flag)) != 0)
+                 retention_flag | transactions_flag | transaction_details_flag | deletion_map_flag)) != 0)
     return false;
   applied_ = in.take<std::uint64_t>();
   logs_.decode_messages(in.take<std::uint64_t>());
@@ -223,16 +225,18 @@ bool Tables::decode(FieldReader& in) {
   if (with_retention && (!with_configs || !logs_.decode_copies(in))) return false;
   const bool with_details = (flags & transaction_details_flag) != 0;
   if (with_details && (!with_retention || !logs_.decode_empty_ranges(in))) return false;
-  if ((flags & store_flag) == 0) return !with_logs;
+  const bool with_map = (flags & deletion_map_flag) != 0;
+  if ((flags & store_flag) == 0) return !with_logs && !with_map;
   level_ = in.take<std::uint32_t>();
   return has_store() && has_logs() == with_logs && has_configs() == with_configs &&
-         has_retention() == with_retention && has_transaction_details() == with_details;
+         has_retention() == with_retention && has_transaction_details() == with_details &&
+         has_deletion_map() == with_map;
 }
 
 bool State::decode(FieldReader& in) {
-  if (!Tables::decode(in) || (has_store() && !store_.decode(in, applied()))) return false;
-  if (level() >= fair_eviction_level) store_.evict_fairly();
-  return true;
+  if (!Tables::decode(in)) return false;
+  store_.raise_level(level());
+  return !has_store() || store_.decode(in, applied());
 }
 
 bool Tables::decode_former(FieldReader& in) {
@@ -304,6 +308,7 @@ std::uint32_t level_in(std::span<const std::byte> encoded) {
   FieldReader in(encoded);
   in.take<std::uint32_t>();  // version
   const auto flags = in.take<std::uint32_t>();
+  if ((flags & deletion_map_flag) != 0) return deletion_map_level;
   if ((flags & transaction_details_flag) != 0) return transaction_details_level;
   if ((flags & retention_flag) != 0) return retention_level;
   if ((flags & configs_flag) != 0) return configs_level;

@@ -3,7 +3,7 @@
 //
 // Format, version 1, little-endian; a text is a u16 length and its bytes:
 //   u32 version, u32 flags (1: it was recovered, 2: it has keys, 4: it has a store, 8: producers have
-//              owners, 16: it has level 3, 32: level 4, 64: level 5, 128: it has had transactions, 256: level 6),
+//              owners, 16: it has level 3, 32: level 4, 64: level 5, 128: it has had transactions, 256: level 6, 512: level 7),
 //              u64 applied, u64 next offset, u64 epoch, text cluster
 //   logs, only with flag 16: u64 offsets used by all parts, u64 bytes of `messages`, u32 next id of a part,
 //              u32 count of the logs beside `messages`, then each, ascending by name:
@@ -29,6 +29,8 @@
 //              new and of the old Generation (part.hpp)
 //   only with flag 256: for each part but that of `messages`, in the order of the ids: u64 first and u64 end of its empty range
 //   store, only with that flag: u32 level, u64 revision, u64 compacted revision, u64 revision of the last forgotten deletion,
+//              only with flag 512: u64 revision of the last explicit compaction, u32 intervals of the deletion map, then each,
+//                ascending: text first key, u64 revision
 //              u64 count of the records at the compacted revision, then each, ascending by key:
 //                text key, u64 modified, and the rest: u32 length and value, u64 created, u64 version, u64 flags,
 //                  session id (two u64) of the holder, u64 lock index, u64 lease

@@ -20,7 +20,7 @@ void State::run(Index index, const Entry& entry, Store::Outcomes* outcomes) {
   if (const auto* commands = std::get_if<Commands>(&entry.content)) {
     store_.run(index, *commands, commands_of(entry).span(), outcomes);
   } else if (std::holds_alternative<RaiseLevel>(entry.content)) {
-    if (level() >= fair_eviction_level) store_.evict_fairly();
+    store_.raise_level(level());
   } else if (runs_on_store(entry.content)) {
     store_.run(std::get<Batch>(entry.content), outcomes);
   } else if (std::holds_alternative<ResetCluster>(entry.content) && has_store()) {

@@ -8,6 +8,7 @@
 
 #include "base/assert.hpp"
 #include "state/command_cost.hpp"
+#include "state/tables.hpp"
 #include "state/transaction.hpp"
 
 namespace bellwether::state {
@@ -213,10 +214,13 @@ Outcome Store::run(const command::Lift& lift, std::vector<Event>&) {
 }
 
 Outcome Store::run(const command::Compact& compaction, std::vector<Event>& events) {
-  if (compaction.revision <= compacted_) return failed(FailedOperation::Why::compacted);
+  using enum command::Compact::Cause;
+  const auto cause = maps_deletions_ ? compaction.cause : client;
+  if (cause != purge && compaction.revision <= compacted_explicitly_)
+    return failed(FailedOperation::Why::compacted);
   if (compaction.revision > revision_) return failed(FailedOperation::Why::future);
   history_.add(std::exchange(events, {}));  // what is compacted may have changed in this entry
-  compact(compaction.revision);
+  compact(compaction.revision, cause);
   return {};
 }
 
@@ -262,28 +266,46 @@ std::vector<Outcome> Store::recall(const Caller& caller,
   return outcomes;
 }
 
-void Store::compact(Revision upto) {
-  if (upto <= compacted_ || upto > revision_) return;
-  history_.drop_upto(upto);
+void Store::raise_level(std::uint32_t level) {
+  if (level >= fair_eviction_level) consumer_groups_.evict_fairly();
+  if (level >= deletion_map_level) maps_deletions_ = true;
+}
+
+void Store::compact(Revision upto, command::Compact::Cause cause) {
+  using enum command::Compact::Cause;
+  if (cause != limit) compacted_explicitly_ = std::max(compacted_explicitly_, upto);
+  if (cause == purge) {
+    forgotten_deletion_ = last_compacted_deletion({});
+    deletions_ = {};
+  }
+  if (upto <= compacted_) return;
+  const bool forgets = !maps_deletions_ || cause == purge;
   keys_.prune([&](const KeyOrder::Summary& summary) { return summary.oldest_deletion <= upto; },
               [&](const KeyRecordPtr& record) {
                 if (!record->is_deleted() || record->modified > upto) return false;
-                forgotten_deletion_ = std::max(forgotten_deletion_, record->modified);
+                if (forgets) forgotten_deletion_ = std::max(forgotten_deletion_, record->modified);
                 return true;
               });
+  // Unlike the tree, the history also has the deletions of keys that were written again.
+  if (!forgets) deletions_.add(history_, upto, keys_);
+  history_.drop_upto(upto);
   compacted_ = upto;
+}
+
+Revision Store::last_compacted_deletion(const KeyRange& range) const {
+  return std::max(forgotten_deletion_, deletions_.last_in(range));
 }
 
 void Store::pass_over_lost_revisions() {
   revision_ += revisions_lost_at_most;
-  compact(revision_);
+  compact(revision_, command::Compact::Cause::purge);
 }
 
 Revision Store::index_of(const KeyRange& range) const {
   if (range.is_one_key()) {
     if (const KeyRecord* present = keys_.present(range.first)) return present->modified;
   }
-  return std::max(keys_.summary_of_range(range).newest, forgotten_deletion_);
+  return std::max(keys_.summary_of_range(range).newest, last_compacted_deletion(range));
 }
 
 KeyTree Store::keys_at(Revision revision) const {

@@ -17,6 +17,7 @@
 #include "protocol/outcome.hpp"
 #include "state/callers.hpp"
 #include "state/consumer_groups.hpp"
+#include "state/deletion_map.hpp"
 #include "state/history.hpp"
 #include "state/key_tree.hpp"
 #include "state/revoked.hpp"
@@ -26,7 +27,7 @@ namespace bellwether::state {
 
 class CommandCost;
 
-// Returns true if the entry has commands, stages or settles the offsets of a transaction, or brings fair eviction.
+// Returns true if the entry has commands, stages or settles the offsets of a transaction, or raises the store's level.
 bool runs_on_store(const EntryContent& content);
 
 class Store {
@@ -58,14 +59,21 @@ class Store {
   Revision revision() const { return revision_; }
   // Returns the oldest revision that can still be read. The history has the events after it.
   Revision compacted() const { return compacted_; }
+  // No watch begins before this revision. From here to compacted(), only the history's limit has dropped events (KV16).
+  Revision compacted_explicitly() const { return compacted_explicitly_; }
+  // Returns a revision after which the range has had no deletion that is compacted now.
+  Revision last_compacted_deletion(const KeyRange& range) const;
+  const DeletionMap& deletions() const { return deletions_; }
   const KeyTree& keys() const { return keys_; }
   const History& history() const { return history_; }
   const Sessions& sessions() const { return sessions_; }
   const Revoked& revoked() const { return revoked_; }
   const ConsumerGroups& readers() const { return consumer_groups_; }
   void set_commit_time(std::uint64_t time_ms) { consumer_groups_.set_time(time_ms); }
-  void evict_fairly() { consumer_groups_.evict_fairly(); }
-  Revision sessions_index() const { return sessions_index_; }  // the last time that one was opened or ended
+  // Turns on the rules of that level. The level is not encoded here, so this call precedes decode().
+  void raise_level(std::uint32_t level);
+  // Returns the revision at which a session was last opened or ended.
+  Revision sessions_index() const { return sessions_index_; }
   // Returns how many keys clients have.
   std::uint64_t key_count() const { return keys_.summary_of_range(keys_with_prefix({})).keys; }
   // Returns the size of the keys and the sessions, as it counts against the store's limit.
@@ -104,14 +112,17 @@ class Store {
   void let_go(const Session& session, const std::string& key, std::vector<Event>& events);
   std::vector<Outcome> forgotten(std::size_t count) const;
   std::vector<Outcome> recall(const Caller& caller, const std::vector<command::Command>& commands) const;
-  void compact(Revision upto);
+  void compact(Revision upto, command::Compact::Cause cause);
   bool decode_events(FieldReader& in);
   bool has_sound_locks();
 
   Revision revision_ = 1;
   Revision compacted_ = 1;
-  // The last deletion whose record is gone: since then nobody knows which range the key belonged to.
+  Revision compacted_explicitly_ = 1;
+  // This is the last compacted deletion that `deletions_` lacks. It counts for every range.
   Revision forgotten_deletion_ = 1;
+  bool maps_deletions_ = false;
+  DeletionMap deletions_;
   KeyTree keys_;
   History history_;
   Sessions sessions_;

@@ -89,10 +89,15 @@ std::string StoreEncoder::next() {
 std::uint64_t estimate_encoded_bytes(const Store& store) {
   constexpr std::uint64_t only_in_memory = key_record_overhead_bytes - 70;
   return store.bytes() - store.keys().summary().keys * only_in_memory + store.history().bytes() +
-         store.readers().bytes();
+         store.readers().bytes() + store.deletions().size() * DeletionMap::prefix_bytes_max;
 }
 
-void Store::encode_front(FieldWriter& out) const { out.put_all(revision_, compacted_, forgotten_deletion_); }
+void Store::encode_front(FieldWriter& out) const {
+  out.put_all(revision_, compacted_, forgotten_deletion_);
+  if (!maps_deletions_) return;
+  out.put(compacted_explicitly_);
+  deletions_.encode(out);
+}
 
 void Store::encode_rest(FieldWriter& out) const {
   out.put(sessions_index_);
@@ -108,6 +113,9 @@ bool Store::decode(FieldReader& in, Index applied) {
   forgotten_deletion_ = in.take<std::uint64_t>();
   if (compacted_ < 1 || compacted_ > revision_ || forgotten_deletion_ < 1 || forgotten_deletion_ > compacted_)
     return false;
+  compacted_explicitly_ = maps_deletions_ ? in.take<std::uint64_t>() : compacted_;
+  if (compacted_explicitly_ < forgotten_deletion_ || compacted_explicitly_ > compacted_) return false;
+  if (maps_deletions_ && !deletions_.decode(in, compacted_)) return false;
 
   std::vector<KeyRecordPtr> records;
   const auto count = in.take<std::uint64_t>();

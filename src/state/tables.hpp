@@ -40,8 +40,10 @@ constexpr std::uint32_t transaction_details_level = 6;
 constexpr std::uint32_t fair_eviction_level = transaction_details_level;
 // An older leader would take a group of Kafka's consumer protocol for an empty one, and overwrite it.
 constexpr std::uint32_t consumer_protocol_level = transaction_details_level;
+// At this level the store remembers where compacted deletions were, and a compaction has a cause (KV16).
+constexpr std::uint32_t deletion_map_level = 7;
 // This release understands all levels up to this one.
-constexpr std::uint32_t newest_level = transaction_details_level;
+constexpr std::uint32_t newest_level = deletion_map_level;
 
 // Returns the id of the producer that the entry at `index` registers. No id is reused, not even after a recovery (P1).
 ProducerId producer_id(std::uint64_t epoch, Index index);
@@ -82,6 +84,7 @@ class Tables {
   bool has_configs() const { return level_ >= configs_level; }
   bool has_retention() const { return level_ >= retention_level; }
   bool has_transaction_details() const { return level_ >= transaction_details_level; }
+  bool has_deletion_map() const { return level_ >= deletion_map_level; }
   // Returns the entry of the last restore or forced recovery since configs_level, or 0.
   Index recovered_at() const { return recovered_at_; }
   const std::string& cluster() const { return cluster_; }

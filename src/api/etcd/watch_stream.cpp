@@ -107,7 +107,7 @@ void WatchStream::serve_request(const state::Store& store) {
   const auto request = std::move(requests_.front());
   requests_.pop_front();
   if (request->has_create_request()) create(request->create_request(), store);
-  if (request->has_cancel_request()) cancel(request->cancel_request().watch_id(), store);
+  if (request->has_cancel_request()) cancel(request->cancel_request().watch_id(), store.revision());
   if (request->has_progress_request()) {
     is_progress_asked_ = true;
     progress_min_ = std::max(progress_min_, store.revision());
@@ -156,7 +156,7 @@ void WatchStream::create(const WatchCreateRequest& request, const state::Store& 
   line_up(id, watchers_.emplace(id, std::move(watcher)).first->second);
 }
 
-void WatchStream::cancel(std::int64_t id, const state::Store& store) {
+void WatchStream::cancel(std::int64_t id, Revision revision, Revision compacted) {
   const auto found = watchers_.find(id);
   if (found == watchers_.end()) return;
   if (found->second.is_in_line) std::erase(line_, id);
@@ -164,7 +164,8 @@ void WatchStream::cancel(std::int64_t id, const state::Store& store) {
   count(0, 1);
   WatchResponse response;
   response.set_canceled(true);
-  send(response, id, store.revision());
+  response.set_compact_revision(static_cast<std::int64_t>(compacted));
+  send(response, id, revision);
 }
 
 // ---- events
@@ -215,14 +216,7 @@ void WatchStream::serve(std::int64_t id, Watcher& watcher) {
     return send(response, id, std::max(std::min(watcher.next() - 1, revision_), told));
   }
   const state::Store& store = watcher.source();
-  if (watcher.has_lost_events()) {
-    WatchResponse response;
-    response.set_canceled(true);
-    response.set_compact_revision(static_cast<std::int64_t>(store.compacted()));
-    watchers_.erase(id);
-    count(0, 1);
-    return send(response, id, revision_);
-  }
+  if (watcher.has_lost_events()) return cancel(id, revision_, watcher.selection->earliest_start(store));
   const Stamp stamp = shared_.headers.stamp();
   service::WorkService& workers = shared_.service.workers();
   if (workers.takes_at_once(watcher.selection->cost_of_taking(store, watcher.next())))
@@ -243,6 +237,7 @@ void WatchStream::serve(std::int64_t id, Watcher& watcher) {
 }
 
 void WatchStream::send_batch(std::int64_t id, Watcher& watcher, Selection::Batch batch) {
+  if (batch.compacted != 0) return cancel(id, revision_, batch.compacted);
   watcher.sent_upto(batch.upto);
   line_up(id, watcher);
   if (batch.responses.empty()) return;

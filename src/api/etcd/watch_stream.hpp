@@ -78,7 +78,7 @@ class WatchStream : public grpc::Handler {
   void create(const etcdserverpb::WatchCreateRequest& request, const state::Store& store);
   // Returns why there can be no such watch, or nothing.
   std::string refuse(const etcdserverpb::WatchCreateRequest& request, const Watcher& watcher) const;
-  void cancel(std::int64_t id, const state::Store& store);
+  void cancel(std::int64_t id, Revision revision, Revision compacted = 0);
 
   void on_change(std::int64_t id);
   void line_up(std::int64_t id, Watcher& watcher);

@@ -66,8 +66,9 @@ Revision Selection::visit_batch(const state::Store& store, Revision next, const 
 }
 
 Cost Selection::cost_of_taking(const state::Store& store, Revision next) const {
-  if (next == store.compacted()) {
+  if (next <= store.compacted()) {
     const auto range = store.keys().summary_of_range(keys_);
+    if (range.newest < next) return {.records = 1};
     return Cost{.records = range.keys} + copying(range.bytes) + cost_of_past(store, next, keys_);
   }
   Cost cost;
@@ -78,18 +79,39 @@ Cost Selection::cost_of_taking(const state::Store& store, Revision next) const {
   return cost;
 }
 
+// Returns true if the range's only compacted events from `next` on are puts at `next` itself, which the records
+// still show (KV16). Go's client resumes at the revision of the last response, and not after it.
+bool Selection::is_intact_from(const state::Store& store, Revision next) const {
+  const auto then = keys_at(store, store.compacted(), keys_).summary_of_range(keys_);
+  const bool has_survived = keys_.is_one_key() && then.keys == 1;
+  return then.newest <= next && (has_survived || store.last_compacted_deletion(keys_) < next);
+}
+
+Revision Selection::earliest_start(const state::Store& store) const {
+  if (store.compacted() == store.compacted_explicitly()) return store.compacted();
+  return std::max(store.compacted(), store.last_compacted_deletion(keys_) + 1);
+}
+
 // A watch may begin at the compacted revision, as in etcd: what was put there is still among the records. Patroni reads all its keys
 // and watches from the revision of that answer on, which is the compacted one if the store is new.
-Selection::Batch Selection::take(const state::Store& store, Revision next, const Stamp& stamp) const {
+Selection::Batch Selection::take_compacted(const state::Store& store, Revision next,
+                                           const Stamp& stamp) const {
+  // The revision 1 is that of the empty store, and has no events.
+  if (next == 1) return {.responses = {}, .upto = next};
+  if (const Revision earliest = earliest_start(store); next < earliest && !is_intact_from(store, next))
+    return {.responses = {}, .compacted = earliest};
+  std::vector<state::Event> puts;
+  for (KeyRecordPtr& record : put_at(store, next, keys_)) puts.push_back({std::move(record), nullptr});
   std::vector<const state::Event*> wanted;
-  if (next == store.compacted()) {
-    std::vector<state::Event> puts;
-    for (KeyRecordPtr& record : put_at(store, next, keys_)) puts.push_back({std::move(record), nullptr});
-    for (const state::Event& event : puts) {
-      if (wants(event)) wanted.push_back(&event);
-    }
-    return write(wanted, next, stamp);
+  for (const state::Event& event : puts) {
+    if (wants(event)) wanted.push_back(&event);
   }
+  return write(wanted, store.compacted(), stamp);
+}
+
+Selection::Batch Selection::take(const state::Store& store, Revision next, const Stamp& stamp) const {
+  if (next <= store.compacted()) return take_compacted(store, next, stamp);
+  std::vector<const state::Event*> wanted;
   const Revision upto = visit_batch(store, next, [&](const state::Event& event, bool is_wanted) {
     if (is_wanted) wanted.push_back(&event);
     return true;
@@ -154,10 +176,11 @@ void Watcher::add_changes(const state::Store& store, Revision told) {
 }
 
 // The store still has the puts of its compacted revision, but not the deletions. A client that was told to go on at that revision has
-// to be served. Any other watch must not pass over a deletion silently. The index of an empty range is the last forgotten deletion.
+// to be served. Any other watch must not pass over a deletion silently.
 bool Watcher::has_lost_events() const {
-  if (next_ != source().compacted()) return next_ < source().compacted();
-  return next_ != start_ && source().index_of(no_keys()) == next_;
+  const Revision compacted = source().compacted_explicitly();
+  if (next_ != compacted) return next_ < compacted;
+  return next_ != start_ && source().last_compacted_deletion(selection->keys()) == next_;
 }
 
 void Watcher::sent_upto(Revision revision) {

@@ -32,14 +32,21 @@ class Selection {
     std::vector<std::string> responses;
     // All events of the range up to this revision were sent before, or are in the batch.
     Revision upto = 0;
+    // If this is not 0, the next events may be lost, and a new watch can begin at this revision.
+    Revision compacted = 0;
   };
-  // Returns the next events from the revision `next` on, which lies between the store's compacted revision and its present one.
+  // Returns the next events from the revision `next` on, which lies between the store's last explicit compaction and its revision.
   Batch take(const state::Store& store, Revision next, const Stamp& stamp) const;
   Cost cost_of_taking(const state::Store& store, Revision next) const;
+
+  // Returns the earliest revision from which a watch that was cancelled as compacted is sure to be served.
+  Revision earliest_start(const state::Store& store) const;
 
   const KeyRange& keys() const { return keys_; }
 
  private:
+  Batch take_compacted(const state::Store& store, Revision next, const Stamp& stamp) const;
+  bool is_intact_from(const state::Store& store, Revision next) const;
   bool wants(const state::Event& event) const;
   std::size_t bytes_of(const state::Event& event) const;
   template <typename Visit>
@@ -66,7 +73,7 @@ class Watcher {
   Revision next() const { return next_; }
   // Returns the store from which a watch that is behind reads its next events.
   const state::Store& source() const { return unread_.front().store; }
-  // Returns true if the source cannot tell the next events.
+  // Returns true if an explicit compaction has dropped the next events.
   bool has_lost_events() const;
   void sent_upto(Revision revision);
   // A watch that is behind lets go of its copies. What the present store has compacted is lost to it then.

@@ -236,9 +236,10 @@ Outcome StoreModel::run_one(const command::Command& command) {
   if (const auto* asked = std::get_if<command::Transaction>(&command)) return run(*asked);
   Outcome outcome;
   if (const auto* compaction = std::get_if<command::Compact>(&command)) {
-    if (compaction->revision <= compacted_) outcome = failed_outcome(FailedOperation::Why::compacted);
+    if (compaction->revision <= compacted_explicitly_ && compaction->cause != command::Compact::Cause::purge)
+      outcome = failed_outcome(FailedOperation::Why::compacted);
     if (compaction->revision > revision_) outcome = failed_outcome(FailedOperation::Why::future);
-    compact(compaction->revision);
+    compact(compaction->revision, compaction->cause);
   } else if (const auto* open = std::get_if<command::Open>(&command)) {
     if (revoked_.contains(open->bearer)) {
       outcome = failed_outcome(FailedOperation::Why::revoked);
@@ -345,16 +346,25 @@ Outcome StoreModel::run(const command::Transaction& asked) {
   return outcome;
 }
 
-void StoreModel::compact(Revision upto) {
-  if (upto <= compacted_ || upto > revision_) return;
+void StoreModel::compact(Revision upto, command::Compact::Cause cause) {
+  using enum command::Compact::Cause;
+  if (upto > revision_) return;
+  if (cause != limit) compacted_explicitly_ = std::max(compacted_explicitly_, upto);
+  if (cause == purge) {
+    for (const auto& [key, record] : std::exchange(compacted_deletions_, {}))
+      forgotten_deletion_ = std::max(forgotten_deletion_, record.modified);
+  }
+  if (upto <= compacted_) return;
+  const bool maps = maps_deletions_ && cause != purge;
   std::erase_if(events_, [&](const KeyRecord& event) {
     if (event.modified > upto) return false;
+    if (maps && event.is_deleted()) compacted_deletions_[event.key] = event;
     event.is_deleted() ? void(compacted_state_.erase(event.key)) : void(compacted_state_[event.key] = event);
     return true;
   });
   std::erase_if(deleted_, [&](const auto& known) {
     if (known.second.modified > upto) return false;
-    forgotten_deletion_ = std::max(forgotten_deletion_, known.second.modified);
+    if (!maps) forgotten_deletion_ = std::max(forgotten_deletion_, known.second.modified);
     return true;
   });
   compacted_ = upto;
@@ -362,7 +372,7 @@ void StoreModel::compact(Revision upto) {
 
 void StoreModel::pass_over_lost_revisions() {
   revision_ += lost_revisions;
-  compact(revision_);
+  compact(revision_, command::Compact::Cause::purge);
 }
 
 // ---- groups
@@ -399,7 +409,7 @@ Sequence StoreModel::last_of(CallerId caller) const {
 Revision StoreModel::index_of(const KeyRange& range) const {
   if (range.is_one_key() && present_.contains(range.first)) return present_.at(range.first).modified;
   Revision index = forgotten_deletion_;
-  for (const Records* records : {&present_, &deleted_}) {
+  for (const Records* records : {&present_, &deleted_, &compacted_deletions_}) {
     for (const auto& [key, record] : *records) {
       if (range.has(key)) index = std::max(index, record.modified);
     }
@@ -445,7 +455,8 @@ std::string StoreModel::difference(const state::Store& store) const {
   if (store.revision() != revision_)
     return "one history: revision " + std::to_string(store.revision()) + " instead of " +
            std::to_string(revision_);
-  if (store.compacted() != compacted_) return "one history: another compacted revision";
+  if (store.compacted() != compacted_ || store.compacted_explicitly() != compacted_explicitly_)
+    return "one history: another compacted revision";
   if (std::string keys = difference_of_keys(store); !keys.empty()) return keys;
   if (std::string readers = consumer_groups_.difference(store.readers()); !readers.empty()) return readers;
   if (store.sessions().size() != sessions_.size()) return "one history: other sessions";

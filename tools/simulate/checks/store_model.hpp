@@ -32,6 +32,7 @@ class StoreModel {
     for (const txn::PlacedOperation& placed : batch.operations) consumer_groups_.run(placed.operation);
   }
   void pass_over_lost_revisions();  // KV13
+  void map_deletions() { maps_deletions_ = true; }
 
   // Returns in which way the product's store differs, or an empty text.
   std::string difference(const state::Store& store) const;
@@ -56,12 +57,16 @@ class StoreModel {
   void end(const SessionId& id);
   void revoke(const command::Revoke& revocation);
   std::vector<std::string> keys_of(const SessionId& id) const;  // that it holds, or that are attached to it
-  void compact(Revision upto);
+  void compact(Revision upto, command::Compact::Cause cause);
   std::string difference_of_keys(const state::Store& store) const;
 
   Revision revision_ = 1;
   Revision compacted_ = 1;
+  Revision compacted_explicitly_ = 1;
   Revision forgotten_deletion_ = 1;
+  bool maps_deletions_ = false;
+  // The clients use so few keys that the product's DeletionMap has to be exact.
+  Records compacted_deletions_;
   Records present_;
   Records deleted_;          // when, until that is compacted
   Records compacted_state_;  // what was present at the compacted revision

@@ -24,6 +24,7 @@ Shape of_life(Shape shape, const Life& life) {
   // In one life of two some entries are large: those with three changes, or with ten.
   shape.small_entry.records =
       store.one_of<std::uint64_t>({11, 40, shape.small_entry.records, shape.small_entry.records});
+  shape.history.raises_level = store.chance(0.25);
   return shape;
 }
 

@@ -2,6 +2,7 @@
 #include <etcd.pb.h>
 
 #include "fixture.hpp"
+#include "state/tables.hpp"
 
 namespace bellwether::etcd::watch_test {
 namespace {
@@ -119,6 +120,29 @@ TEST_F(EtcdWatch, BeginsAtTheCompactedRevision) {
   call.take<WatchResponse>();
   call.ask(create("a", "c", 3));
   EXPECT_EQ(events_of(call.take<WatchResponse>()), "[1 created][1 b][1 b]");
+}
+
+// The watch of a quiet key was cancelled when it reconnected after other keys had filled the history.
+TEST_F(EtcdWatch, ResumesBeforeTheHistoryUnlessItHasMissedAnEvent) {
+  node.keys.store.raise_level(state::deletion_map_level);
+  for (const char* key : {"a", "b", "c", "c", "d"}) put(key);
+  for (const char* key : {"b", "d"}) remove(key);
+  for (const char* key : {"a", "b"}) put(key);
+  node.keys.run(command::Compact{8, command::Compact::Cause::limit}, [](const auto&) {});
+  const auto resumed = [this](const std::string& key, const std::string& end, std::int64_t start) {
+    FakeCall call(*service, "/etcdserverpb.Watch/Watch");
+    call.ask(create(key, end, start));
+    return events_of(call.take<WatchResponse>()).substr(std::string_view("[0 created]").size());
+  };
+  EXPECT_EQ(resumed("a", "b", 3), "[0 a]");
+  EXPECT_EQ(resumed("a", {}, 2), "[0 a][0 a]");
+  EXPECT_EQ(resumed("x", "y", 1), "");
+  EXPECT_EQ(resumed("b", {}, 4), "[0 canceled]") << "the key was deleted and written again";
+  EXPECT_EQ(resumed("c", {}, 4), "[0 canceled]");
+  EXPECT_EQ(resumed("d", {}, 8), "[0 canceled]") << "the deletion is the last event that was dropped";
+  node.keys.run(command::Compact{4}, [](const auto&) {});
+  EXPECT_EQ(resumed("a", {}, 3), "[0 canceled]");
+  EXPECT_EQ(resumed("a", {}, 4), "[0 a]");
 }
 
 // It has missed nothing, although its position is older than the history.
