@@ -71,7 +71,9 @@ std::string holder_in_words(const std::string& session_name, const std::string& 
 }
 
 bool is_passing(const Error& error) { return error.code == std::errc::resource_unavailable_try_again; }
-bool is_refused(const Error& error) { return error.code == std::errc::permission_denied; }
+bool is_refused(const Error& error) {
+  return error.code == std::errc::permission_denied || error.code == std::errc::operation_not_permitted;
+}
 
 // A name that an older release has left behind cannot be told from a value, so it stays.
 bool KeyLock::Entry::has_value() const {

@@ -94,8 +94,7 @@ asio::awaitable<std::string> Candidacy::keep(Leadership& leadership, client::Can
     if (is_held) continue;
     trouble = is_held.error().what;
     // Revoking a token ends its sessions.
-    if (client::is_refused(is_held.error()) || is_held.error().code == std::errc::operation_not_permitted)
-      co_return trouble;
+    if (client::is_refused(is_held.error())) co_return trouble;
     co_await client::pause_for(pause_after_failed_watch, cancellation_);
   }
   if (cancellation_.is_cancelled()) co_return "the client was closed";

@@ -1,6 +1,7 @@
 #include "node/member_service.hpp"
 
 #include <algorithm>
+#include <asio/post.hpp>
 #include <string>
 #include <utility>
 
@@ -146,6 +147,12 @@ service::Service::Check MemberService::check_disk() const {
 service::Service::Check MemberService::check_commits() const {
   const std::string why = commit_stall();
   return {"commits", why.empty(), "cannot-commit", why};
+}
+
+void MemberService::notify_waits() {
+  asio::post(io_, lifetime_.guard([this] {
+    if (waits().notify_some()) notify_waits();
+  }));
 }
 
 void MemberService::watch_commits() {

@@ -33,7 +33,8 @@ class MemberService : public service::Service {
   MemberService(asio::io_context& io, StatusSource status, Engine& engine, const MemberStates& members,
                 std::shared_ptr<access::Keyring> keyring, std::function<void()> on_revoked,
                 OtherLimits other_limits = {})
-      : status_(status),
+      : io_(io),
+        status_(status),
         engine_(engine),
         members_(members),
         tails_(io, engine, *this),
@@ -73,6 +74,7 @@ class MemberService : public service::Service {
     revocations_.on_step(engine_.replica().store(), engine_.replica().leader().has_value());
     elections_.on_step(engine_.replica());
     watch_commits();
+    if (waits().observe(members_.contact(), engine_.step_began())) notify_waits();
   }
 
   StatusAnswer standing() const {
@@ -122,6 +124,7 @@ class MemberService : public service::Service {
   }
   void add_reports(std::vector<MemberStatus>& members) const;
   void watch_commits();
+  void notify_waits();
   // Returns an empty text unless this node leads and cannot commit.
   std::string commit_stall() const;
   Check check_commits() const;
@@ -130,6 +133,7 @@ class MemberService : public service::Service {
   Check check_disk() const;
   Check check_staying() const;
 
+  asio::io_context& io_;
   StatusSource status_;
   Engine& engine_;
   const MemberStates& members_;
@@ -146,6 +150,7 @@ class MemberService : public service::Service {
   CommitStall stall_{status_.heartbeat};
   std::unique_ptr<BucketBackup> backup_;
   bool is_leaving_ = false;
+  Lifetime lifetime_;
 };
 
 }  // namespace bellwether::node

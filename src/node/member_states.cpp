@@ -13,8 +13,12 @@ constexpr std::chrono::milliseconds others_observed_every{10};
 
 // A member tells its progress once in a heartbeat, so long heartbeats need a longer time.
 MemberStates::MemberStates(NodeId self, const std::string& outside_address, const std::string& rack,
-                           std::chrono::milliseconds heartbeat, std::function<bool(NodeId)> is_down)
-    : self_(self), lag_max_(std::max(in_sync_within, 4 * heartbeat)), is_down_(std::move(is_down)) {
+                           std::chrono::milliseconds heartbeat, std::function<bool(NodeId)> is_down,
+                           std::chrono::milliseconds lost_after)
+    : self_(self),
+      lag_max_(std::max(in_sync_within, 4 * heartbeat)),
+      is_down_(std::move(is_down)),
+      own_(lag_max_, lost_after) {
   on_hello(self, outside_address, rack, version_with_commit());
 }
 

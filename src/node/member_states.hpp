@@ -23,8 +23,8 @@ class MemberStates {
 
   MemberStates(
       NodeId self, const std::string& outside_address, const std::string& rack,
-      std::chrono::milliseconds heartbeat,
-      std::function<bool(NodeId)> is_down = [](NodeId) { return false; });
+      std::chrono::milliseconds heartbeat, std::function<bool(NodeId)> is_down = [](NodeId) { return false; },
+      std::chrono::milliseconds lost_after = service::Waits::usual_limit);
 
   void on_hello(NodeId from, const std::string& outside_address, const std::string& rack,
                 const std::string& release);
@@ -37,6 +37,7 @@ class MemberStates {
   MemberReport report_of(NodeId member) const;
   std::string release_of(NodeId member) const;
   service::SyncState own_state() const;
+  service::Contact contact() const { return own_.contact(); }
   // Returns the last entry that this node knows to be committed, whether it has that entry or not.
   Index committed() const { return committed_; }
   std::optional<Time> cut_off_since() const { return cut_off_since_; }
@@ -63,7 +64,7 @@ class MemberStates {
   std::map<NodeId, Member> members_;
   const std::function<bool(NodeId)> is_down_;
   bool is_majority_down_ = false;
-  OwnSync own_{lag_max_};
+  OwnSync own_;
   Index committed_ = 0;
   // The leader's last Accept said that the log is committed up to this index.
   Index committed_by_accept_ = 0;

@@ -106,8 +106,10 @@ Node::Node(asio::io_context& io, const Options& options, storage::DataDirectory&
       repairs_(io, engine_, [this] { on_readable(); }),
       compactor_(io, own_.id, engine_, engine_events().send, [this] { on_readable(); }),
       catch_up_(identity_.id),
-      member_states_(own_.id, own_.outside_address, own_.rack, options.heartbeat,
-                     [this](NodeId peer) { return peers_.is_down(peer); }),
+      member_states_(
+          own_.id, own_.outside_address, own_.rack, options.heartbeat,
+          [this](NodeId peer) { return peers_.is_down(peer); },
+          service::Waits::limit_for(options.session_ttl_min, options.heartbeat)),
       service_(io, status_source(options, door), engine_, member_states_, options.keyring, events_.on_revoked,
                events_.other_limits),
       dispatcher_(io, own_, engine_, service_, inbound_, metrics, dispatcher_events()),

@@ -1,3 +1,3 @@
 # The interfaces that the front ends use and the node implements, and the permissions that are checked in them.
-bellwether_layer(service SOURCES audit.cpp topic_service.cpp rights.cpp service.cpp store_service.cpp waiting_clients.cpp
+bellwether_layer(service SOURCES audit.cpp topic_service.cpp rights.cpp service.cpp store_service.cpp waiting_clients.cpp waits.cpp
   DEPENDS access settings state transport protocol base)

@@ -19,6 +19,7 @@
 #include "service/problems.hpp"
 #include "service/rights.hpp"
 #include "service/sync_state.hpp"
+#include "service/waits.hpp"
 #include "service/work_service.hpp"
 
 namespace bellwether::service {
@@ -68,6 +69,7 @@ class Service {
   virtual std::vector<TokenInUse> tokens() { return {}; }  // none at an open node
   virtual std::vector<Check> readiness() = 0;
   virtual SyncState sync_state() const { return SyncState::in_sync; }
+  virtual Waits& waits() { return waits_; }
   virtual Vitals vitals() { return {}; }
   // Returns the name that Consul's clients know this cluster by, in lower case.
   virtual std::string datacenter() const { return "dc1"; }
@@ -122,6 +124,7 @@ class Service {
 
  private:
   WorkService at_once_;
+  Waits waits_;
   std::weak_ptr<GroupMembers> group_members_;
   std::weak_ptr<ProblemList> problems_;
 };

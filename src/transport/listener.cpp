@@ -107,6 +107,7 @@ struct Listener::Impl : std::enable_shared_from_this<Impl> {
     std::unique_ptr<Deadline> end;       // of a token; null: it has none
     std::set<RecentLogins::Principal> principals;
     std::weak_ptr<Connection> packets = {};
+    std::function<void()> dismiss = {};
   };
   Reservation take_place(std::function<void()> close_it, const Standing& standing, const std::string& user);
   bool make_room();
@@ -414,6 +415,9 @@ void Listener::Impl::become_session(Newcomer& newcomer, Standing standing, Sessi
   // A load balancer may ask for nothing but the node's health, so the first request shows whether somebody is a principal.
   if (&maker == http_.get()) standing.plain_from.clear();
   session->place = take_place(std::move(close_it), standing, user_of(newcomer, standing, speech));
+  places_.at(number).dismiss = [weak = std::weak_ptr<Session>(session)] {
+    if (const auto still_there = weak.lock()) still_there->dismiss();
+  };
   const Arrival arrival = &maker == http2_.get() ? Arrival::beside : Arrival::instead;
   session->on_known = [weak = weak_from_this(), number, arrival](RecentLogins::Principal principal) {
     const auto self = weak.lock();
@@ -534,7 +538,8 @@ void Listener::close_to_former(const access::Keyring& keyring) {
                                   keyring.is_revoked(*principal.secret, principal.name));
     };
     const bool is_former = place.secret && keyring.find(*place.secret) == nullptr;
-    if (is_former || std::ranges::any_of(place.principals, is_out)) all.push_back(place.close);
+    if (is_former || std::ranges::any_of(place.principals, is_out))
+      all.push_back(place.dismiss ? place.dismiss : place.close);
   }
   for (const auto& close_it : all) close_it();
 }

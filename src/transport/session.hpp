@@ -21,6 +21,8 @@ class Session {
   virtual ~Session() = default;
   virtual void start() = 0;
   virtual void close() = 0;
+  // Closes the connection because its token is no longer valid. Waiting requests get the reason, if the protocol can say it.
+  virtual void dismiss() { close(); }
   Reservation place;  // released when it closes: how the listener counts
   // This is what now() of Kafka's SessionMaker returned when the connection was accepted. It is set before start().
   std::uint64_t accepted_at = 0;

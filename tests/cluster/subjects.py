@@ -6,7 +6,7 @@ file, `tools/test --changed` takes the longest key that fits. Without one, as fo
 import fnmatch
 
 FAILOVER = "killing majority partition restart roles"
-STORE = "store locks consul_calls etcd keys_as_text"
+STORE = "store locks consul_calls etcd keys_as_text waits"
 TOPICS = ("append_to log_calls log_retention committed_reads kafka kafka_transactions late_requests "
           "combinations topic_rules")
 SECURITY = "secret securing revocation rights audit closed_network forgotten_secret kafka_closed"
@@ -32,7 +32,7 @@ SUBJECTS = {
     "src/compaction": "compaction combinations",
     "src/ctl": f"{BACKUPS} clients ctl_failover group_repair jobs keys_as_text kafka_transactions locks log_tools "
                "manual packaging reading recover retention_settings revocation secret services spellings storage "
-               "typing_mistakes watch purge doctor",
+               "typing_mistakes waits watch purge doctor",
     "src/election": f"{FAILOVER} links",
     "src/json_input": "topic_copies keys_as_text console_calls",
     "src/library": "library examples start",

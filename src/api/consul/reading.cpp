@@ -51,6 +51,7 @@ class Reading : public std::enable_shared_from_this<Reading> {
         timer_(std::move(executor)) {}
 
   bool waits() const { return manner_.index > 0; }
+  void end_if_cluster_is_lost();
   // Finds out whether the time to answer has come.
   void look(Freshness freshness);
   void answer(Freshness freshness);
@@ -59,6 +60,8 @@ class Reading : public std::enable_shared_from_this<Reading> {
   void wait(const std::vector<KeyRange>& ranges);
   void set_timer(std::chrono::steady_clock::time_point end);
   void look_again();
+  void fail(const ErrorAnswer& why);
+  Freshness freshness_at_timeout() const;
   // A member that is behind serves no stale read: the read waits until the member has caught up, or fails.
   Freshness unless_behind(Freshness wanted) const {
     return service_.sync_state() == service::SyncState::behind ? Freshness::latest : wanted;
@@ -76,8 +79,28 @@ class Reading : public std::enable_shared_from_this<Reading> {
   Reply done_;  // empty: the answer is under way
   asio::steady_timer timer_;
   std::vector<Subscription> watches_;
+  Subscription contact_;
   bool is_late_ = false;
 };
+
+void Reading::end_if_cluster_is_lost() {
+  contact_ = service_.waits().add([weak = weak_from_this()](const ErrorAnswer& why) {
+    if (const auto self = weak.lock()) self->fail(why);
+  });
+}
+
+void Reading::fail(const ErrorAnswer& why) {
+  watches_.clear();
+  timer_.cancel();
+  if (done_) std::exchange(done_, nullptr)(answer_error(why, grant_));
+}
+
+// "Nothing has changed" tells the holder of a lock that it still leads. A member that was paused, or hears no
+// leader, cannot know that.
+Reading::Freshness Reading::freshness_at_timeout() const {
+  const bool is_sure = service_.sync_state() == service::SyncState::in_sync;
+  return manner_.stale || is_sure ? Freshness::present : Freshness::latest;
+}
 
 void Reading::look(Freshness freshness) {
   auto unchanged_ranges = [question = question_, known = manner_.index,
@@ -86,7 +109,7 @@ void Reading::look(Freshness freshness) {
   };
   auto judge = [self = shared_from_this()](const auto& unchanged) {
     if (!self->done_) return;
-    if (!unchanged) return std::exchange(self->done_, nullptr)(answer_error(unchanged.error(), self->grant_));
+    if (!unchanged) return self->fail(unchanged.error());
     const bool is_over = self->is_late_ || self->service_.store()->is_ending();
     unchanged->empty() || is_over ? self->answer(Freshness::present) : self->wait(*unchanged);
   };
@@ -121,7 +144,7 @@ void Reading::set_timer(std::chrono::steady_clock::time_point end) {
 void Reading::look_again() {
   const StepName waker = StepName::current();
   name_.begin();
-  look(Freshness::present);
+  look(is_late_ && !service_.store()->is_ending() ? freshness_at_timeout() : Freshness::present);
   waker.begin();
 }
 
@@ -167,6 +190,7 @@ Subscription start_reading(service::Service& service, std::shared_ptr<Question> 
                                                  std::move(executor), std::move(done));
   const auto freshness = manner.stale ? Reading::Freshness::stale : Reading::Freshness::latest;
   if (!reading->waits()) return reading->answer(freshness), nullptr;
+  if (!manner.stale) reading->end_if_cluster_is_lost();
   reading->look(freshness);
   return reading;
 }

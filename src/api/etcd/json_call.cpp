@@ -72,6 +72,7 @@ service::Requester JsonCall::requester() {
 }
 
 void JsonCall::begin(grpc::Service& service, const http::Request& request) {
+  if (request.header("grpc-metadata-hasleader") == "true") request_.metadata.add("hasleader", "true");
   handler_ = service.open(*this);
   name_ = StepName::current();
   if (end_) return;  // it may not do this, whatever the body says
@@ -215,6 +216,11 @@ void JsonCall::tell() {
   } else if (on_more_) {
     on_more_();
   }
+}
+
+http::Pieces::Piece JsonCall::dismiss(const ErrorAnswer& why) {
+  if (!method_.is_stream || writing_ || !texts_.empty()) return Pieces::dismiss(why);
+  return {.text = error_line(errors::invalid_token), .is_last = true};
 }
 
 bool JsonCall::has_room() {

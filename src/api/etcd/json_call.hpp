@@ -45,6 +45,7 @@ class JsonCall : public grpc::Call, public http::Pieces, public std::enable_shar
 
   void start(std::function<void()> on_more) override { on_more_ = std::move(on_more); }
   Piece take() override;
+  Piece dismiss(const ErrorAnswer& why) override;
   std::size_t kept_bytes() const override { return unwritten_bytes_ + text_bytes_; }
 
  private:

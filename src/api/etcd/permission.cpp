@@ -1,6 +1,5 @@
 #include "api/etcd/permission.hpp"
 
-#include <algorithm>
 #include <chrono>
 #include <string_view>
 
@@ -34,7 +33,8 @@ bool Permission::knows(const std::string& token) {
   return keyring_ && known_.grant_of(*keyring_, token, wall_clock_ms());
 }
 
-tl::expected<GrantPtr, Status> Permission::judge(grpc::Call& call, access::Right right) {
+tl::expected<GrantPtr, Status> Permission::judge(grpc::Call& call, access::Right right,
+                                                 KnownError not_ready) {
   const grpc::Client& client = call.request().client;
   if (!keyring_) return nullptr;
   GrantPtr grant;
@@ -58,15 +58,10 @@ tl::expected<GrantPtr, Status> Permission::judge(grpc::Call& call, access::Right
   if (service::refuse(grant, right)) return tl::unexpected(Status(errors::permission_denied));
   if (!keyring_->knows_revoked()) {  // for a moment after its start
     node_.learn_revoked([](const Packet&) {});
-    return tl::unexpected(Status(errors::no_leader));
+    return tl::unexpected(Status(not_ready));
   }
-  if (const auto ends_ms = grant->ends_ms()) {
-    // A stream whose token has an end lasts a day at most. Its client then opens a new one.
-    constexpr std::uint64_t day_ms = 24 * 60 * 60 * 1000;
-    const std::uint64_t now_ms = wall_clock_ms();
-    const std::uint64_t left_ms = std::min(*ends_ms > now_ms ? *ends_ms - now_ms : 0, day_ms);
-    call.finish_at(grpc::Request::Clock::now() + std::chrono::milliseconds(left_ms), errors::invalid_token);
-  }
+  if (const auto ends_ms = grant->ends_ms())
+    call.finish_at(grpc::Request::Clock::now() + service::time_until_expiry(*ends_ms), errors::invalid_token);
   return grant;
 }
 

@@ -24,7 +24,8 @@ class Permission {
 
   bool is_open() const { return keyring_ == nullptr; }
   // Returns the grant of whoever calls, if it has the right. A call that needs no right has no grant.
-  tl::expected<GrantPtr, Status> judge(grpc::Call& call, access::Right right);
+  // A node that does not know the revoked tokens yet returns `not_ready`.
+  tl::expected<GrantPtr, Status> judge(grpc::Call& call, access::Right right, KnownError not_ready);
   // Whether that is a valid token.
   bool knows(const std::string& token);
 

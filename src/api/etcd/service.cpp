@@ -126,6 +126,13 @@ using Method = Service::Method;
 
 constexpr std::string_view health_service = "/grpc.health.v1.Health/";
 
+// These calls wait for a lock to pass on, which a member without the cluster would never learn. Other streams stay
+// open there unless the client requires a leader, as etcd's API specifies.
+bool waits_for_lock(const Method& method) {
+  return method.json == "/lock/lock" || method.json == "/election/campaign" ||
+         method.json == "/election/observe";
+}
+
 // `Right::keys` lets in everybody who may use some key. The call itself then judges the keys that the request names.
 constexpr std::array all_methods = {
     Method{"/etcdserverpb.KV/Range", "/kv/range", "etcdserverpb.RangeRequest", "etcdserverpb.RangeResponse",
@@ -231,19 +238,24 @@ std::unique_ptr<grpc::Handler> Service::open(grpc::Call& call) {
     return nullptr;
   }
   names_[static_cast<std::size_t>(method - all_methods.begin())].begin();
-  auto grant = permission_.judge(call, method->right);
+  const bool wants_leader = request.metadata.find("hasleader") == "true";
+  const bool lacks_leader = wants_leader && node_.waits().contact() == service::Contact::no_leader;
+  // Go's client gives a watch up after "no leader", and resumes it after any other UNAVAILABLE.
+  const KnownError not_ready =
+      method->is_stream && !lacks_leader ? errors::leader_changed : errors::no_leader;
+  auto grant = permission_.judge(call, method->right, not_ready);
   // A closed node does not look at who makes a call that needs no right.
   if (grant && (permission_.is_open() || method->right != Right::none)) call.begin_span();
   const bool needs_store = !request.path.starts_with(health_service);
-  const bool wants_leader = request.metadata.find("hasleader") == "true";
   if (!grant) {
     call.finish(std::move(grant.error()));
-  } else if (needs_store && (node_.store() == nullptr || (wants_leader && !has_leader(node_)))) {
-    call.finish(errors::no_leader);
+  } else if (needs_store && (node_.store() == nullptr || lacks_leader)) {
+    call.finish(not_ready);
   } else {
     auto handler = method->open(*this, call, *std::move(grant));
-    if (!wants_leader || !method->is_stream) return handler;
-    return std::make_unique<WithLeader>(call, std::move(handler), executor_, node_);
+    const bool needs_cluster = (wants_leader && method->is_stream) || waits_for_lock(*method);
+    if (!needs_cluster) return handler;
+    return std::make_unique<WithLeader>(call, std::move(handler), node_.waits());
   }
   return nullptr;
 }

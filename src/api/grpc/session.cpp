@@ -92,6 +92,13 @@ void Session::close() {
 
 void Session::stop(const Status& why) { multiplexer_.stop(why); }
 
+// Other calls of the connection may have a valid token, so the code makes clients retry. The flush is posted first.
+void Session::dismiss() {
+  if (!is_open_) return;
+  stop({Code::unavailable, "a token of this connection was revoked"});
+  asio::post(socket_.get_executor(), [self = shared_from_this()] { self->close(); });
+}
+
 // ---- input
 
 asio::awaitable<void> Session::read_loop() {

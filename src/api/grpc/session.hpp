@@ -38,6 +38,7 @@ class Session : public transport::Session, public std::enable_shared_from_this<S
   ~Session() override;
   void start() override;
   void close() override;
+  void dismiss() override;
   void stop(const Status& why);  // ends all calls so, and then the connection
 
  private:

@@ -33,6 +33,5 @@ constexpr std::size_t worked_at_once_bytes_max = 64 * bellwether::limits::kib;
 // The head of a request from a client that has not shown a token yet. Thousands of these clients must not fill what all of them
 // may hold together.
 constexpr std::size_t stranger_head_bytes_max = 16 * bellwether::limits::kib;
-constexpr std::uint64_t watched_ahead_ms = 30ull * 24 * 60 * 60 * 1000;  // no answer takes longer than that
 
 }  // namespace bellwether::http::limits

@@ -108,6 +108,10 @@ class MessagePieces final : public Pieces, public std::enable_shared_from_this<M
     return {.text = std::exchange(made_, {})};
   }
 
+  Piece dismiss(const ErrorAnswer& why) override {
+    return is_ordered_ || !made_.empty() ? Pieces::dismiss(why) : last_piece(why);
+  }
+
  private:
   using Clock = std::chrono::steady_clock;
 

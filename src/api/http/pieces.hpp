@@ -6,6 +6,8 @@
 #include <functional>
 #include <string>
 
+#include "protocol/packets.hpp"
+
 namespace bellwether::http {
 
 class Pieces {
@@ -23,6 +25,8 @@ class Pieces {
   virtual void start(std::function<void()> on_more) = 0;
   // Called again only when the socket has taken the last piece: so a slow reader holds back whoever writes.
   virtual Piece take() = 0;
+  // Replaces take() when the client has lost its permission. Returns an end that has the reason and no more data.
+  virtual Piece dismiss(const ErrorAnswer&) { return {.text = {}, .breaks_off = true}; }
   // Returns how much memory this answer alone keeps for later pieces. The budget of all clients counts it.
   virtual std::size_t kept_bytes() const { return 0; }
   // Returns true if a client that has the connection closed behind this answer is to get it without chunks. The answer's own

@@ -31,6 +31,10 @@ Refusal no_memory() {
                 "wait, then retry: nothing was stored");
 }
 
+Refusal lost_permission() {
+  return refuse(401, ErrorCode::refused, "the token was revoked or has expired", "use a new token");
+}
+
 constexpr std::size_t written_at_once_bytes_max = 4 * bellwether::limits::kib;
 constexpr std::size_t discarded_bytes_max =
     16 * bellwether::limits::mib;  // of a sender that was told to stop
@@ -104,6 +108,13 @@ void Session::close() {
   place.reset();
 }
 
+// Our own programs reconnect, perhaps with a renewed token file, and get the reason when they log in.
+void Session::dismiss() {
+  if (!is_waiting_ || (socket_.tls() != nullptr && socket_.tls()->speaks_to_bellwether())) return close();
+  is_dismissed_ = true;
+  wakeup_.notify();
+}
+
 // What has come of a request goes at once; the reading that is under way into it must not be.
 void Session::give_way() {
   if (!is_receiving_) return close();
@@ -115,7 +126,7 @@ void Session::give_way() {
 
 asio::awaitable<void> Session::run() {
   bool goes_on = true;
-  while (goes_on && is_open_) {
+  while (goes_on && is_open_ && !is_dismissed_) {
     step_ = http_step;
     is_receiving_ = true;
     RequestParser::Next next = co_await receive();
@@ -268,12 +279,8 @@ asio::awaitable<bool> Session::serve(Request request) {
   }
   request.grant = permission_.grant();
   std::optional<Deadline> end_of_token;
-  if (const auto ends_ms = request.grant ? request.grant->ends_ms() : std::nullopt) {
-    const std::uint64_t now_ms = wall_clock_ms();
-    const std::uint64_t left_ms = *ends_ms > now_ms ? *ends_ms - now_ms : 0;
-    const std::chrono::milliseconds left(std::min(left_ms, limits::watched_ahead_ms));
-    end_of_token.emplace(socket_.get_executor(), left, [this] { close(); });
-  }
+  if (const auto ends_ms = request.grant ? request.grant->ends_ms() : std::nullopt)
+    end_of_token.emplace(socket_.get_executor(), service::time_until_expiry(*ends_ms), [this] { dismiss(); });
   const auto resolved = route(request);
   if (tracing::is_on()) begin_span(request, std::get_if<const Route*>(&resolved));
   if (const auto* refusal = std::get_if<Refusal>(&resolved)) {
@@ -291,6 +298,7 @@ asio::awaitable<bool> Session::serve(Request request) {
   }
   if (own == nullptr) {
     response = co_await ask_front_end(std::move(request));
+    if (is_dismissed_) manner.keeps_alive = false;
     // A front end's pieces are never compressed: most are small, and each is wanted at once.
     if (response.pieces) manner.gzip = false;
   } else if (const auto* later = std::get_if<Route::Later>(&own->handler)) {
@@ -383,14 +391,22 @@ asio::awaitable<Response> Session::ask_front_end(Request request) {
     const auto executor = socket_.get_executor();
     transport::spawn(executor, shared_from_this(), &Session::watch_input, "watching an HTTP session");
   }
-  while (!*answered && is_open_) {
+  // A refusal would tell the client of a write that nothing was done, which is not certain.
+  is_waiting_ = waits_long && request.method == Method::get;
+  while (!*answered && is_open_ && !is_dismissed_) {
     co_await wakeup_.wait();
     if (waits_long && is_eof_) close();
   }
+  is_waiting_ = false;
   step_.begin();
   if (waits_long) {
     std::error_code ignored;
     socket_.cancel(ignored);  // nobody watches the input any more
+  }
+  if (is_dismissed_) {
+    Refusal refusal = lost_permission();
+    front_end_->reword(request, refusal);
+    co_return response_of(refusal);
   }
   if (!*answered) co_return Response();  // nobody hears it any more
   co_return std::move(**answered);
@@ -429,7 +445,7 @@ asio::awaitable<bool> Session::stream(Response response, Manner manner) {
   Pieces::Piece piece{.text = {}, .is_last = !manner.has_body};
   while (is_open_ && !piece.is_last) {
     step_.begin();
-    piece = pieces->take();
+    piece = is_dismissed_ ? pieces->dismiss(lost_permission().why) : pieces->take();
     if (piece.breaks_off && !piece.is_last) {
       close();
       co_return false;
@@ -446,7 +462,9 @@ asio::awaitable<bool> Session::stream(Response response, Manner manner) {
     // A client that has closed its side still reads an answer that has an end, whose next piece a worker is making.
     if (is_eof_ && !pieces->is_finite()) close();
     if (is_open_) memory_.hold(pieces->kept_bytes());
+    is_waiting_ = true;
     if (is_open_) co_await wakeup_.wait();
+    is_waiting_ = false;
   }
   std::error_code ignored;
   socket_.cancel(ignored);  // nobody watches the input any more

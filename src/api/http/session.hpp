@@ -44,6 +44,7 @@ class Session : public transport::Session, private Exchange, public std::enable_
           Permission permission, std::shared_ptr<IgnoredParameters> ignored);
   void start() override;
   void close() override;
+  void dismiss() override;
 
  private:
   service::Service& service() override { return service_; }
@@ -109,8 +110,11 @@ class Session : public transport::Session, private Exchange, public std::enable_
   tracing::Span span_;
   bool is_open_ = true;
   bool is_receiving_ = false;  // or makes plain what it has received
-  bool is_eof_ = false;        // the other has closed its side
-  bool is_late_ = false;       // what was awaited did not come in time
+  // A blocking query or a stream waits for news.
+  bool is_waiting_ = false;
+  bool is_dismissed_ = false;
+  bool is_eof_ = false;   // the other has closed its side
+  bool is_late_ = false;  // what was awaited did not come in time
 };
 
 }  // namespace bellwether::http

@@ -7,7 +7,6 @@
 #include <vector>
 
 #include "base/printable.hpp"
-#include "base/wall_clock.hpp"
 #include "service/topic_service.hpp"
 #include "transport/discard.hpp"
 #include "transport/network.hpp"
@@ -34,8 +33,6 @@ constexpr std::size_t shown_client_id_bytes = 64;
 // At most this many lines about clients are logged per interval.
 constexpr std::size_t warnings_max = 32;
 constexpr std::chrono::minutes warning_interval{1};
-// A timer overflows if it waits much longer.
-constexpr std::chrono::years token_watched_max{100};
 
 std::int16_t api_key_of(const Bytes& frame) {
   std::int16_t api_key = 0;
@@ -150,9 +147,8 @@ void Session::authenticate(transport::Standing standing) {
   if (on_known) on_known({standing.secret, grant.name(), grant.ends_ms(), grant.rights()});
   token_expiry_.reset();
   if (const auto ends_ms = grant.ends_ms()) {
-    const milliseconds left(*ends_ms - std::min(*ends_ms, wall_clock_ms()));
     token_expiry_ = std::make_unique<transport::Deadline>(
-        socket_.get_executor(), std::min<milliseconds>(left, token_watched_max), [this] { close(); });
+        socket_.get_executor(), service::time_until_expiry(*ends_ms), [this] { close(); });
   }
   client_->standing = std::move(standing);
 }

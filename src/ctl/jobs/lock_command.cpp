@@ -25,7 +25,8 @@ using std::chrono::milliseconds;
 using std::chrono::steady_clock;
 
 constexpr milliseconds tries_again_after{1'000};
-constexpr milliseconds looks_again_after{60'000};
+// A member that hangs keeps a waiting command from a free lock for about this long.
+constexpr milliseconds looks_again_after{5'000};
 
 Time now_by_the_wall() { return std::chrono::floor<milliseconds>(std::chrono::system_clock::now()); }
 
@@ -57,6 +58,7 @@ class LockedRun {
   int acquire();  // returns 0 when the key is held
   void wait_for_turn(milliseconds how_long_at_most);
   std::string by_whom();
+  void report_retry(const Result<bool>& attempt);
   int run_if_due();
   int run_command();
   int watch(Guard& guard);
@@ -82,6 +84,7 @@ class LockedRun {
   bool is_job_ = false;               // the cluster remembers the run
   bool is_end_written_ = false;       // how it has ended, too
   bool is_lost_ = false;
+  bool is_retrying_ = false;
   bool is_taken_back_ = false;  // the key was deleted, and is held again until the command has ended
 };
 
@@ -98,6 +101,7 @@ int LockedRun::acquire() {
       const bool is_hopeless = !was_answered && (!client::is_passing(error) || waited >= options_.timeout);
       if (client::is_refused(error) || is_hopeless) return not_done(error.what);
     }
+    if (was_answered) report_retry(taken);
     if (options_.wait && waited >= *options_.wait) {
       return is_seen_by_a_person() ? not_done("gave up waiting for " + options_.key + by_whom()) : 1;
     }
@@ -112,6 +116,13 @@ int LockedRun::acquire() {
 void LockedRun::wait_for_turn(milliseconds how_long_at_most) {
   const bool is_told = key_.is_held_by_other() && key_.watch(std::min(how_long_at_most, looks_again_after));
   if (!is_told) signals_.wait(std::min(how_long_at_most, tries_again_after));
+}
+
+// Reports the first of a series of failures that are retried.
+void LockedRun::report_retry(const Result<bool>& attempt) {
+  if (!attempt && has_signal(attempt.error())) return;
+  if (!std::exchange(is_retrying_, !attempt) && !attempt)
+    std::fprintf(stderr, "bellwetherctl: %s; trying again\n", attempt.error().what.c_str());
 }
 
 std::string LockedRun::by_whom() {
@@ -183,8 +194,17 @@ void LockedRun::keep_the_lock(Guard& guard) {
   const auto next_renewal = key_.tenure().renewed + options_.ttl / 3;
   const auto until_renewal = [&] { return std::chrono::ceil<milliseconds>(next_renewal - BootClock::now()); };
   const auto left = until_renewal();
-  const bool renews = left <= milliseconds::zero();
-  const Result<bool> held = renews ? key_.renew() : is_lost_ ? Result<bool>(true) : key_.watch(left);
+  bool renews = left <= milliseconds::zero();
+  Result<bool> held = renews || is_lost_ ? Result<bool>(true) : key_.watch(left);
+  // A watch asks only one member, so a renewal has to confirm its refusal.
+  renews = renews || (!held && held.error().code == std::errc::operation_not_permitted);
+  if (renews) held = key_.renew();
+  // Revoking a token ends its sessions at once, so the command must not run on until the end of the TTL.
+  if (!held && held.error().code == std::errc::operation_not_permitted && !is_lost_) {
+    std::fprintf(stderr, "bellwetherctl: %s\n", held.error().what.c_str());
+    held = false;
+  }
+  if (renews && !is_lost_) report_retry(held);
   if (held && *held && renews) guard.renewed(key_.tenure().renewed);
   if (held && !*held && !is_lost_) lose_the_lock(guard, !renews);
   // A watch that has failed may have taken the time up to the renewal, which then must not wait.

@@ -6,7 +6,6 @@
 
 #include <algorithm>
 #include <cerrno>
-#include <chrono>
 #include <csignal>
 #include <cstdio>
 #include <cstdlib>
@@ -14,12 +13,13 @@
 #include <string>
 #include <string_view>
 #include <system_error>
-#include <thread>
 #include <utility>
 #include <vector>
 
+#include "base/random_name.hpp"
 #include "client/blocking_query.hpp"
 #include "ctl/commands.hpp"
+#include "ctl/complete.hpp"
 #include "ctl/http_calls.hpp"
 #include "ctl/output.hpp"
 
@@ -114,6 +114,18 @@ class KeyWatch {
   bool is_there_ = false;  // an empty value would be taken for the value of a key that was deleted
 };
 
+void report_retry(const std::string& reason) {
+  std::fprintf(stderr, "bellwetherctl: %s; trying again\n", reason.c_str());
+}
+
+// Retries at all members until one responds or the login is refused, and leaves a member that hangs.
+client::HttpClient::Outcome next_change(client::BlockingQuery& query, client::Members& members) {
+  asio::io_context io(1);
+  const auto http =
+      std::make_shared<client::HttpClient>(io.get_executor(), members, random_number(), report_retry);
+  return complete(io, query.next(*http, [] { return client::HttpTerms(); }));
+}
+
 }  // namespace
 
 // Each query waits for the next change, at whichever member answers.
@@ -121,20 +133,20 @@ int run_watch_key(const Options& options) {
   const char* const form = options.recurse ? "?recurse&lines" : options.json ? "?" : "?raw";
   client::BlockingQuery query(path_of_key(options.key) + form);
   KeyWatch watch(options);
-  for (bool was_answered = false;;) {
-    const auto outcome = ask_members(options.members, options.timeout, [&](client::HttpClient& http) {
-      return query.next(http, [] { return client::HttpTerms(); });
-    });
-    const Result<client::MemberResponse> answer = outcome ? *outcome : outcome.error().last;
-    if (!answer && !was_answered) return not_done(answer.error().what);
-    // Members come back, and leaders are elected.
-    if (!answer || answer->status == 500) {
-      std::this_thread::sleep_for(std::chrono::seconds(1));  // nobody tells when
-      continue;
-    }
+  client::Members members(options.members);
+  // A wrong address fails at once, but a cluster without a leader is waited for.
+  auto answer = ask_members(options.members, options.timeout, [&](client::HttpClient& http) {
+    return query.next(http, [] { return client::HttpTerms(); });
+  });
+  if (!answer && !answer.error().last) return not_done(answer.error().last.error().what);
+  if (!answer) {
+    report_retry(answer.error().error.what);
+    answer = next_change(query, members);
+  }
+  for (;; answer = next_change(query, members)) {
+    if (!answer) return not_done(answer.error().error.what);
     if (answer->status != 200 && answer->status != 404) return not_done(client::reason_of(*answer));
     if (client::index_of(*answer).empty()) return not_done(client::words_of_foreign_answer(*answer));
-    was_answered = true;
     const Written written = watch.hand_on(watch.see(*answer));
     if (written == Written::failed) return not_done("stdout cannot be written");
     if (written == Written::reader_gone) return 0;

@@ -34,6 +34,9 @@ class ServiceReception : public service::Service {
   service::SyncState sync_state() const override {
     return member_ == nullptr ? service::SyncState::behind : member_->sync_state();
   }
+  service::Waits& waits() override {
+    return member_ == nullptr ? service::Service::waits() : member_->waits();
+  }
   std::string datacenter() const override { return datacenter_; }
   service::Vitals vitals() override { return member_ == nullptr ? service::Vitals() : member_->vitals(); }
   bool is_known_as(std::string_view host) override;

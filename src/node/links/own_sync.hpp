@@ -1,14 +1,16 @@
-// node/links/own_sync.hpp: decides this member's SyncState. InSync judges the lag, and this class adds whether the
+// node/links/own_sync.hpp: decides this member's SyncState and Contact. InSync judges the lag, and this class adds whether the
 // member can know its lag at all.
 // Threads: values.
 #pragma once
 
 #include <algorithm>
 #include <chrono>
+#include <deque>
 #include <optional>
 
 #include "node/links/in_sync.hpp"
 #include "service/sync_state.hpp"
+#include "service/waits.hpp"
 
 namespace bellwether::node {
 
@@ -30,12 +32,16 @@ class OwnSync {
   };
 
   // Observations have to be less than `lag_max` apart.
-  explicit OwnSync(std::chrono::milliseconds lag_max) : lag_max_(lag_max) {}
+  explicit OwnSync(std::chrono::milliseconds lag_max,
+                   std::chrono::milliseconds lost_after = service::Waits::usual_limit)
+      : lag_max_(lag_max), lost_after_(lost_after) {}
 
   void observe(const Progress& progress, Time now) {
+    if (!observed_at_) lost_at_ = now + std::max(lost_after_, service::Waits::usual_limit);
     // A process that was paused first reads old reports from its sockets, and may still believe that it leads.
     if (was_paused(now)) {
       trusts_reports_from_ = now + lag_max_ / 2;
+      lost_at_ = std::max(lost_at_, now + lag_max_);
       is_informed_ = false;
     }
     observed_at_ = now;
@@ -52,14 +58,40 @@ class OwnSync {
       lag_.on_silence();
       state_ = progress.hears_majority && progress.has < progress.committed ? State::behind : State::unknown;
     }
+    follow_contact(progress, now);
   }
 
   State state(Time now) const { return was_paused(now) ? State::unknown : state_; }
+  service::Contact contact() const { return contact_; }
 
  private:
+  // The cluster had committed the entries up to this index at that time.
+  struct Mark {
+    Index committed = 0;
+    Time at;
+  };
+  static constexpr int marks_max = 32;
+
+  // The age of the member's copy counts, so a member that lags steadily by less than the limit keeps its clients.
+  void follow_contact(const Progress& progress, Time now) {
+    const bool is_led = is_informed_ && progress.leader_reported_at;
+    if (is_led && (marks_.empty() || now - marks_.back().at >= lost_after_ / marks_max))
+      marks_.push_back({progress.committed, now});
+    if (marks_.size() > marks_max) marks_.pop_front();
+    for (; !marks_.empty() && marks_.front().committed <= progress.has; marks_.pop_front())
+      if (is_informed_) lost_at_ = marks_.front().at + lost_after_;
+    using enum service::Contact;
+    const bool had_leader = now - had_leader_at_ < lost_after_ / 2;
+    contact_ = now < lost_at_ ? kept : had_leader ? far_behind : no_leader;
+  }
+
   bool was_paused(Time now) const { return observed_at_ && now - *observed_at_ > lag_max_; }
 
   std::chrono::milliseconds lag_max_;
+  std::chrono::milliseconds lost_after_;
+  std::deque<Mark> marks_;
+  Time lost_at_;
+  service::Contact contact_ = service::Contact::kept;
   InSync lag_;
   State state_ = State::unknown;
   bool is_informed_ = false;

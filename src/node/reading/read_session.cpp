@@ -263,6 +263,8 @@ void ReadSession::begin_sending() {
   phase_ = Phase::sending;
   // A client that begins at the end waits for the very next message, and must hear if it has missed that.
   for (Cursor& cursor : cursors_) cursor.is_named |= request_.from && cursor.next == cursor.end;
+  if (request_.follow && !request_.local)
+    contact_ = service_.waits().add(while_running([this](const ErrorAnswer& why) { on_cluster_lost(why); }));
   send_place();
   go_on();
 }
@@ -334,6 +336,12 @@ void ReadSession::wait_for_messages() {
     was_woken_ = true;
     go_on();
   });
+}
+
+// A client that still gets messages, from a backlog or from a member that catches up, does not wait.
+void ReadSession::on_cluster_lost(const ErrorAnswer& why) {
+  const bool has_advanced = std::exchange(sent_at_last_loss_, sent_count_) != sent_count_;
+  if (pause_ == Pause::for_messages && (why.code == ErrorCode::no_leader || !has_advanced)) fail(why);
 }
 
 // Returns true if the topic is gone, or has new partitions that the session now reads, too.
@@ -572,6 +580,7 @@ void ReadSession::abandon() {
   batches_ = {};
   release_batch();
   lease_.reset();
+  contact_.reset();
   waiting_.reset();
   reader_->hold(0);
 }

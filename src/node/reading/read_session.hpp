@@ -98,6 +98,7 @@ class ReadSession : public LogSession, public std::enable_shared_from_this<ReadS
   bool has_unread() const;
   void on_all_read();
   void wait_for_messages();
+  void on_cluster_lost(const ErrorAnswer& why);
   bool notice_changes();
   void list_partitions_to_read();
   Cursor& cursor_of(PartitionId partition);
@@ -139,6 +140,8 @@ class ReadSession : public LogSession, public std::enable_shared_from_this<ReadS
   // The last read counts in the read budget while its messages are being sent (LG14).
   Reservation lease_;
   Subscription waiting_;
+  Subscription contact_;
+  std::uint64_t sent_at_last_loss_ = 0;
   // A partition has woken the session, which has not read since.
   bool was_woken_ = false;
   // A cursor has passed markers or aborted records since the client was last told its position.

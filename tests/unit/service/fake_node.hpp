@@ -123,6 +123,11 @@ class FakeNode : public IdleService {
   WorkService& workers() override { return keys.workers(); }
   StoreService* store() override { return is_member ? &keys : nullptr; }
 
+  void lose_cluster(Contact contact = Contact::no_leader) {
+    waits().observe(contact, {});
+    while (waits().notify_some()) continue;
+  }
+
   NodeId self{1};
   bool is_member = true;
   bool has_leader = true;

@@ -59,6 +59,28 @@ TEST_F(WaitingTest, AMemberThatEndsTellsWhatThereIs) {
   EXPECT_EQ(response->status, 200);
 }
 
+// The holder of a lock at a cut-off member was told minutes after another program had taken the lock.
+TEST_F(WaitingTest, AMemberThatHasLostTheClusterFailsAllButStaleQueries) {
+  put("/v1/kv/a", "1");
+  const auto stale = wait_for("/v1/kv/a?index=2&stale");
+  const auto stale_query = query;
+  const auto response = wait_for("/v1/kv/a?index=2");
+  node.lose_cluster();
+  EXPECT_EQ(response->status, 500);
+  EXPECT_TRUE(response->body.starts_with("No cluster leader"));
+  EXPECT_EQ(stale->status, 0);
+}
+
+TEST_F(WaitingTest, AMemberWithoutALeaderDoesNotClaimThatNothingHasChanged) {
+  put("/v1/kv/a", "1");
+  const auto response = wait_for("/v1/kv/a?index=2&wait=5ms");
+  node.sync = service::SyncState::unknown;
+  node.keys.own_copy = node.keys.store;
+  node.keys.error.emplace().code = ErrorCode::no_leader;
+  io.run();
+  EXPECT_EQ(response->status, 500);
+}
+
 TEST_F(WaitingTest, WhoGoesAwayIsNotWaitedFor) {
   put("/v1/kv/a", "1");
   const auto response = wait_for("/v1/kv/a?index=2");

@@ -72,14 +72,34 @@ TEST_F(EtcdService, ReadsThatEtcdAnswersByItselfNeedNoLeader) {
 }
 
 // Clients go on at another member then.
-TEST_F(EtcdService, ACallThatAsksForALeaderWaitsForNone) {
+TEST_F(EtcdService, ACallThatRequiresALeaderFailsOnlyOnceTheClusterIsLost) {
   grpc::Metadata metadata;
   metadata.add("hasleader", "true");
-  EXPECT_NE(FakeCall(*service, "/etcdserverpb.KV/Range", metadata).handler, nullptr);
   node.has_leader = false;
+  EXPECT_NE(FakeCall(*service, "/etcdserverpb.KV/Range", metadata).handler, nullptr);
+  const FakeCall watch(*service, "/etcdserverpb.Watch/Watch", metadata);
+  const FakeCall plain_watch(*service, "/etcdserverpb.Watch/Watch");
+  EXPECT_FALSE(watch.ended);
+  node.lose_cluster();
+  EXPECT_EQ(watch.ended.value().text, "etcdserver: no leader");
+  EXPECT_FALSE(plain_watch.ended);
   const FakeCall call(*service, "/etcdserverpb.KV/Range", metadata);
   EXPECT_EQ(call.handler, nullptr);
   EXPECT_EQ(call.ended->text, "etcdserver: no leader");
+}
+
+TEST_F(EtcdService, WaitsForLocksEndAtAMemberThatIsFarBehind) {
+  const FakeCall lock(*service, "/v3lockpb.Lock/Lock");
+  const FakeCall campaign(*service, "/v3electionpb.Election/Campaign");
+  const FakeCall observe(*service, "/v3electionpb.Election/Observe");
+  node.lose_cluster(service::Contact::far_behind);
+  for (const FakeCall* call : {&lock, &campaign, &observe})
+    EXPECT_EQ(call->ended.value().text, "etcdserver: leader changed");
+}
+
+TEST_F(EtcdService, AStartingNodeEndsAWatchSoThatItsClientResumes) {
+  node.is_member = false;
+  EXPECT_EQ(FakeCall(*service, "/etcdserverpb.Watch/Watch").ended.value().text, "etcdserver: leader changed");
 }
 
 TEST_F(EtcdService, TakesNoMessageOfAnotherKind) {

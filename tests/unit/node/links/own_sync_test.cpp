@@ -23,6 +23,35 @@ class OwnSyncTest : public testing::Test {
   OwnSync::Time now_;
 };
 
+TEST_F(OwnSyncTest, TheClusterIsLostAfterFiveSecondsWithoutALeader) {
+  led(0ms, 5, 5);
+  for (int second = 1; second <= 5; ++second) {
+    EXPECT_EQ(member_.contact(), service::Contact::kept);
+    after(1s, {5, 5});
+  }
+  EXPECT_EQ(member_.contact(), service::Contact::no_leader);
+  led(10ms, 5, 5);
+  EXPECT_EQ(member_.contact(), service::Contact::kept);
+}
+
+TEST_F(OwnSyncTest, ASteadyLagKeepsTheContactAndAStallLosesIt) {
+  for (Index has = 0; has < 200; ++has) {
+    led(100ms, has, has + 30);
+    ASSERT_EQ(member_.contact(), service::Contact::kept);
+  }
+  for (int second = 0; second < 3; ++second) led(1s, 200, 230);
+  EXPECT_EQ(member_.contact(), service::Contact::far_behind);
+}
+
+TEST_F(OwnSyncTest, APausedMemberGetsAMomentToHearTheLeader) {
+  led(0ms, 5, 5);
+  led(1h, 5, 5);
+  after(1s, {5, 5});
+  EXPECT_EQ(member_.contact(), service::Contact::kept);
+  after(1s, {5, 5});
+  EXPECT_NE(member_.contact(), service::Contact::kept);
+}
+
 // A restarted member that knew the leader, but had no report from it yet, said "ready" with 37 of 100 messages.
 TEST_F(OwnSyncTest, ARestartedMemberNeedsTheLeadersReportAndAllThatItNames) {
   EXPECT_EQ(after(0ms, {5, 5, OwnSync::Time::min(), true}), unknown);
