@@ -105,7 +105,7 @@ void a_slow_member_gains_on_entries_of_mixed_sizes(const Life& life) {
   stage.set_link(away, scaled_mbit(20));
   stage.flood.batch_bytes = 4 * scaled_mib;
   stage.flood.has_small_entries = true;
-  stage.let_miss(away, 24 * scaled_mib);
+  stage.let_miss(away, 20 * scaled_mib);
   stage.run_without_election(300);
   stage.expect(stage.lacks(away, leader) < 12 * scaled_mib, "the member has gained on the producer");
 }

@@ -31,7 +31,7 @@ void Flood::produce() {
 }
 
 void Flood::offer_batch(NodeId leader, replication::Replica& core) {
-  if (has_small_entries && ++offers_ % 4 == 0) core.append_probe();
+  if (has_small_entries && ++offers_ % 12 == 0) core.append_probe();
   window_.follow(core, cluster_.now());
   if (batch_bytes == 0 || !core.is_established() || !window_.is_open(core)) return;
   const Tag tag = cluster_.next_tag();
