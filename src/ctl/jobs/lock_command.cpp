@@ -217,7 +217,10 @@ void LockedRun::keep_the_lock(Guard& guard) {
 // If the key was deleted, others could lock it while the command still ends. So it is taken back for that long.
 void LockedRun::lose_the_lock(Guard& guard, bool session_lives) {
   is_lost_ = true;
-  if (session_lives) is_taken_back_ = key_.try_to_take().value_or(false);
+  const Result<bool> taken = session_lives ? key_.try_to_take() : Result<bool>(false);
+  is_taken_back_ = taken.value_or(false);
+  if (!taken && client::is_refused(taken.error()))
+    std::fprintf(stderr, "bellwetherctl: %s\n", taken.error().what.c_str());
   guard.end_command();
 }
 
