@@ -5,11 +5,13 @@ import re
 import shutil
 import subprocess
 import tempfile
+import time
 import unittest
 from unittest import mock
 
 import postgres
-from case import ClusterTest, programs, thorough
+import stores
+from case import ClusterTest, programs, slow_down_heartbeats, thorough
 from closed import Access
 from harness import network, packets, processes
 from harness.cluster import SIGTERM
@@ -121,6 +123,83 @@ class PostgresPair(ClusterTest):
     @thorough("each member is restarted four times")
     def test_keeps_its_primary_while_the_cluster_is_closed_and_opened_by_the_calls_of_etcd(self) -> None:
         self.close_and_open("etcd3", "put=/service/")
+
+
+@thorough("a primary is replaced after 30 s")
+class PatroniOnMachines(ClusterTest):
+    """Each server shares its machine with a member, which it still reaches when the machine is cut off."""
+
+    def setUp(self):
+        if reason := network.why_not() or postgres.why_not("consul") or postgres.why_not("etcd3"):
+            self.skipTest(reason)
+        slow_down_heartbeats(self.addCleanup)
+        self.cluster = stores.Bellwether(programs(), postgres.STORE_FLAGS)
+        self.addCleanup(self.cluster.close)
+        self.cluster.start_members()
+
+    def start_pair(self, driver):
+        pair = postgres.Pair(driver, f"{network.SUBNET}.0/24", ttl=30, retry_timeout=10)
+        self.addCleanup(pair.close)
+        nodes_say = self.cluster.describe
+        self.cluster.describe = lambda: f"{nodes_say()}\n{pair.describe()}"
+        pair.add_servers_beside(self.cluster.nodes)
+        pair.wait_until_whole()
+        pair.start_writer()
+        return pair
+
+    def check_rolling_restart(self, pair):
+        primary, first = pair.wait_until_whole(), pair.writer.wait_for_row(since=0)
+        for node in self.cluster.nodes:
+            node.stop()
+            primary.wait_for_rounds()
+            node.start()
+            self.cluster.wait_until_whole(3)
+        for server in pair.servers:
+            server.wait_for_rounds()
+        pair.writer.wait_for_row(since=time.monotonic())
+        self.assertEqual([], re.findall(r"(?i).*demot.*", primary.log.read_text()))
+        self.assertEqual({(primary.name, first.timeline)}, {(row.server, row.timeline) for row in pair.writer.rows})
+
+    def check_cut_off_primary(self, pair, beside_leader):
+        primary = pair.wait_until_whole()
+        standby = next(server for server in pair.servers if server is not primary)
+        node = self.cluster.nodes[pair.servers.index(primary)]
+        self.move_leader(node if beside_leader else self.cluster.nodes[2])
+        began = pair.writer.wait_for_row(since=time.monotonic()).ended
+        logged = {server: len(server.log.read_text()) for server in pair.servers}
+
+        def time_of(server, words):
+            """Waits for a new line of Patroni's log, and returns its timestamp."""
+            pattern = re.compile(rf"^(\S+ \S+) INFO: {words}", re.MULTILINE)
+            return until(lambda: pattern.search(server.log.read_text(), logged[server]), f"{server.name} {words}")[1]
+
+        self.cluster.network.cut(node.host, self.cluster.network.hosts)
+        pair.writer.wait_for_row(since=began, but_at=primary.name)
+        # PostgreSQL stops taking writes at once. Patroni logs "demoted" only after the replication has timed out.
+        demoted, promoted = time_of(primary, "Demoting self"), time_of(standby, "promoted self")
+        print(f"{primary.name} was demoted at {demoted}, and {standby.name} promoted at {promoted}")
+        self.assertLess(demoted, promoted)
+        self.cluster.network.heal()
+        self.cluster.wait_until_whole(3)
+        self.assertIs(standby, pair.wait_until_whole())
+        self.assertEqual([], pair.writer.writes_beside_the_next_primary())
+        self.assertEqual([], pair.lost_rows(standby))
+
+    def test_demotes_for_a_cut_but_not_for_restarts_through_consul(self):
+        pair = self.start_pair("consul")
+        self.check_rolling_restart(pair)
+        self.check_cut_off_primary(pair, beside_leader=False)
+
+    def test_demotes_beside_a_cut_off_leader_through_consul(self):
+        self.check_cut_off_primary(self.start_pair("consul"), beside_leader=True)
+
+    def test_demotes_for_a_cut_but_not_for_restarts_through_etcd(self):
+        pair = self.start_pair("etcd3")
+        self.check_rolling_restart(pair)
+        self.check_cut_off_primary(pair, beside_leader=False)
+
+    def test_demotes_beside_a_cut_off_leader_through_etcd(self):
+        self.check_cut_off_primary(self.start_pair("etcd3"), beside_leader=True)
 
 
 class PatroniExample(unittest.TestCase):

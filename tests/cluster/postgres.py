@@ -21,6 +21,10 @@ USER = "postgres"  # who runs the servers if we are root, which PostgreSQL refus
 DRIVERS = {"consul": "consul", "etcd3": "etcd"}  # Patroni's, and the module that each needs
 # Patroni gives up its lock before `ttl` has passed if that is at least loop_wait + 2 * retry_timeout.
 TIMES = {"ttl": 10, "loop_wait": 1, "retry_timeout": 3}
+SQL_PORT, API_PORT = 5432, 8008
+# All members share this name, because Consul's driver takes only one address.
+STORE_NAME = "store"
+STORE_FLAGS = ("--session-ttl-min", "1s", "--name", STORE_NAME)
 
 # A machine: when its first process is killed, the kernel kills all others in it. PostgreSQL would outlive Patroni
 # otherwise.
@@ -159,6 +163,16 @@ class Pair:
             until(lambda: first.members().get(first.name) == ("leader", "running"), f"{first.name} leads")
         self.servers.append(Server(self, len(self.servers) + 1, ip, ports, store, **options))
         self.servers[-1].start()
+
+    def add_servers_beside(self, nodes):
+        """Starts a server on each of the first two members' machines, as deploy/patroni/README.md describes."""
+        names = self.folder / "hosts"
+        names.write_text("127.0.0.1 localhost\n" + "".join(f"{node.host.ip} {STORE_NAME}\n" for node in nodes))
+        addresses = [node.address for node in nodes]
+        if self.driver == "consul":
+            addresses = [f"{STORE_NAME}:{nodes[0].port}"]
+        for node in nodes[:2]:
+            self.add_server(node.host.ip, (API_PORT, SQL_PORT), addresses, entrance=node.host.entrance, hosts=names)
 
     def wait_until_whole(self):
         """Until one leads and the other is its synchronous standby, as both say. Returns the one that leads."""

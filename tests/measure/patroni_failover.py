@@ -7,8 +7,6 @@ are missing, how often the primary changed, and the longest time without an ackn
 
 Needs root, for a network of machines, and what tests/cluster/patroni_test.py needs."""
 import collections
-import http.client
-import json
 import os
 import shutil
 import statistics
@@ -17,87 +15,17 @@ import time
 
 import rig
 import postgres
-from harness import network, processes
-from harness.waiting import until
+import stores
+from harness import network
 
 KINDS = ("primary", "master", "both", "partition", "link")
 KEEPS_PRIMARY = ("master", "link")  # the others need another one
-SQL_PORT, API_PORT, ETCD_PORT = 5432, 8008, 2379
-STORE_NAME = "store"  # of all its members, for the driver that knows one address only
 
 Round = collections.namedtuple("Round", "gap_s is_other two_primaries lost load")
 
 
-class Bellwether(network.NetworkCluster):
-    port = network.PORT
-
-    def __init__(self, programs):
-        super().__init__(programs, ("--session-ttl-min", "1s", "--name", STORE_NAME))
-        self.start(3)
-
-    def wait_for_master(self):
-        return self.wait_until_whole(3)
-
-
-class EtcdMember:
-    def __init__(self, cluster, number):
-        self.cluster, self.number, self.host = cluster, number, cluster.network.add_host()
-        self.process = None
-
-    def start(self):
-        peers = [f"{one.host.ip}:{ETCD_PORT + 1}" for one in self.cluster.nodes]
-        self.process = rig.start_etcd(self.cluster.directory, self.number, f"{self.host.ip}:{ETCD_PORT}", peers,
-                                      self.host.entrance)
-
-    def kill(self):
-        processes.kill(self.process)
-
-    def leads(self):
-        """Fails as long as it does not know a leader."""
-        connection = http.client.HTTPConnection(self.host.ip, ETCD_PORT, timeout=5)
-        try:
-            connection.request("POST", "/v3/maintenance/status", "{}")
-            status = json.loads(connection.getresponse().read())
-        finally:
-            connection.close()
-        if "leader" not in status:
-            raise ConnectionError(f"member {self.number} of etcd knows no leader")
-        return status["leader"] == status["header"]["member_id"]
-
-
-class Etcd:
-    port = ETCD_PORT
-
-    def __init__(self, directory):
-        self.directory = directory
-        self.network = network.Network()
-        self.nodes = [EtcdMember(self, number) for number in range(3)]
-        for node in self.nodes:
-            node.start()
-
-    def wait_for_master(self):
-        def whole():
-            leaders = [node for node in self.nodes if node.leads()]
-            return leaders[0] if len(leaders) == 1 else None
-        return until(whole, "all members of etcd know the leader")
-
-    def close(self):
-        for node in self.nodes:
-            node.kill()
-
-
-def add_servers(pair, store):
-    addresses = [f"{node.host.ip}:{store.port}" for node in store.nodes]
-    names = pair.folder / "hosts"
-    names.write_text("127.0.0.1 localhost\n" + "".join(f"{node.host.ip} {STORE_NAME}\n" for node in store.nodes))
-    if pair.driver == "consul":
-        addresses = [f"{STORE_NAME}:{store.port}"]
-    for node in store.nodes[:2]:
-        pair.add_server(node.host.ip, (API_PORT, SQL_PORT), addresses, entrance=node.host.entrance, hosts=names)
-
-
 def one_round(kind, store, pair):
-    master, primary = store.wait_for_master(), pair.wait_until_whole()
+    master, primary = stores.wait_for_leader(store), pair.wait_until_whole()
     pair.writer.wait_for_row(since=time.monotonic())
     broken = {"primary": [primary], "master": [master], "both": [primary, master]}.get(kind, [])
     began = time.monotonic()
@@ -115,7 +43,7 @@ def one_round(kind, store, pair):
     for one in broken:
         one.start()
     store.network.heal()
-    store.wait_for_master()
+    stores.wait_for_leader(store)
     after = pair.wait_until_whole()
     pair.writer.wait_for_row(since=time.monotonic())
     side_by_side = pair.writer.writes_beside_the_next_primary(began)
@@ -131,7 +59,8 @@ def report(kind, rounds):
 
 
 def measure(store, pair, kinds, count):
-    add_servers(pair, store)
+    store.start_members()
+    pair.add_servers_beside(store.nodes)
     pair.wait_until_whole()
     pair.start_writer()
     results = {}
@@ -162,7 +91,7 @@ def main():
     pair = postgres.Pair(driver, f"{network.SUBNET}.0/24", ttl=options.ttl)
     store = None
     try:
-        store = Bellwether(options.bin) if options.store == "bellwether" else Etcd(pair.folder)
+        store = stores.Bellwether(options.bin, postgres.STORE_FLAGS) if options.store == "bellwether" else stores.Etcd()
         measure(store, pair, options.kinds, options.rounds)
     except BaseException:
         print(pair.describe(), file=sys.stderr)
