@@ -12,7 +12,7 @@ execute_process(COMMAND ${python} ${runner} --list
 string(REPLACE "\n" ";" list "${list}")
 # All that they start or preload: whoever runs them builds this.
 add_custom_target(cluster_programs DEPENDS bellwether-node bellwether-producer bellwetherctl bellwether-bench library_cases power_cut disk_faults host_names slow_links
-  $<TARGET_NAME_IF_EXISTS:wrong_clock>)
+  library_application $<TARGET_NAME_IF_EXISTS:wrong_clock>)
 # A fresh build has no timings, and one of these long tests at the end of the run would leave the cores idle.
 set(long_tests "^(Dashboard|Deployment|Dns$|EtcdClients|FirstProgram|Jobs|NewSecret|PostgresPair|Rights|Securing|StartOnItsLog|TwoNodes)")
 foreach(line ${list})

@@ -1,45 +1,25 @@
 """Programs in Go with etcd's own client see no difference from etcd, and keep their locks while leaders die."""
-import os
 import pathlib
-import shutil
 import subprocess
-import unittest
 
+import go_programs
 from case import SharedClusterTest, compiles_go
 from harness import processes
 from harness.waiting import until
 
 SOURCES = pathlib.Path(__file__).parent / "etcd_clients"
-PACKAGES = pathlib.Path("/usr/share/gocode")
-ETCD = "go.etcd.io/etcd/"
-IS_HERE = shutil.which("go") and (PACKAGES / "src" / ETCD).is_dir()
-# The sources import the packages of etcd 3.4 (Debian 12). Version 3.5 (Debian 13) has moved them.
-MOVED = {"clientv3": "client/v3", "contrib/recipes": "client/v3/experimental/recipes", "mvcc/mvccpb": "api/mvccpb",
-         "etcdserver/etcdserverpb": "api/etcdserverpb", "etcdserver/api": "server/etcdserver/api"}
-
-
-def with_installed_paths(source: str) -> str:
-    for old, new in MOVED.items():
-        if (PACKAGES / "src" / ETCD / new).is_dir():
-            source = source.replace(ETCD + old, ETCD + new)
-    return source
 
 
 @compiles_go
-@unittest.skipUnless(IS_HERE, "etcd's client for Go is missing (Debian: golang-go, golang-etcd-server-dev)")
+@go_programs.needs_etcd_client
 class EtcdClients(SharedClusterTest):
     program: pathlib.Path
 
     @classmethod
     def setUpClass(cls) -> None:
         super().setUpClass()
-        folder = cls.cluster.directory / "go"
-        folder.mkdir()
-        for source in SOURCES.glob("*.go"):
-            (folder / source.name).write_text(with_installed_paths(source.read_text()))
-        cls.program = folder / "etcd_clients"
-        environment = {**os.environ, "GO111MODULE": "off", "GOFLAGS": "", "GOPATH": str(PACKAGES)}
-        subprocess.run(["go", "build", "-o", cls.program, "."], cwd=folder, env=environment, check=True)
+        cls.program = cls.cluster.directory / "etcd_clients"
+        go_programs.build_with_etcd(SOURCES.glob("*.go"), cls.program)
 
     def start_program(self, *flags: str) -> "subprocess.Popen[str]":
         endpoints = ",".join(node.address for node in self.cluster.nodes)

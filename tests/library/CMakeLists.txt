@@ -6,3 +6,6 @@ bellwether_test_code(library_cases)
 
 add_executable(library_load load.cpp)
 target_link_libraries(library_load PRIVATE library)
+
+add_executable(library_application application.cpp)
+target_link_libraries(library_application PRIVATE library)
