@@ -94,6 +94,11 @@ void Theatre::use_store(Random choices) {
     // A recovered cluster goes on with a log that no older release can read.
     if (machine.is_running() && machine.replica->tail_state().has_store()) continue;
     cluster.machine(id).level = choices.one_of({state::store_level - 1, state::store_level});
+    // An older leader does not raise the level for the history. A replica gets that option only at its start.
+    if (cluster.shape.history.raises_level && machine.is_running()) {
+      cluster.crash(id);
+      cluster.start(id);
+    }
     after(choices.between(5, 200), [this, id] { upgrade(id); });
   }
 }
