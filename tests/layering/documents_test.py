@@ -252,7 +252,8 @@ class Numbers(unittest.TestCase):
         [backups] = re.findall(r"\| `format` \| (\d+)" + r"; (\d+) once .*" * 5, page)
         told.update(zip(("backup.json", "with logs", "with configs", "with archives", "level 6", "level 7"), backups))
         names = {"SEG": "log_version", "CKP": "checkpoint_version", "IDX": "index_version", "REP": "repair_version",
-                 "ENT": "entries_version", "backup.json": "contents_version", "with logs": "contents_version_with_topics",
+                 "ENT": "entries_version", "backup.json": "contents_version",
+                 "with logs": "contents_version_with_topics",
                  "with configs": "contents_version_with_configs", "with archives": "contents_version_with_archives",
                  "level 6": "contents_version_with_transaction_details",
                  "level 7": "contents_version_with_deletion_map"}
