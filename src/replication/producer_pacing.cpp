@@ -9,8 +9,9 @@ namespace {
 constexpr double producers_share = 0.5;
 // The floor rate is this share of the majority's rate, so that one bad member cannot stop the messages.
 constexpr double floor_share = 0.1;
-// These three times are multiples of the tolerance. The first is 4 s in a node.
+// These four times are multiples of the tolerance. The first two are 4 s and 32 s in a node.
 constexpr Ticks deficit_tolerances_max = 25;
+constexpr Ticks chunk_tolerances_max = 200;
 constexpr Ticks held_for_tolerances = 12;
 constexpr Ticks rate_horizon_tolerances = 6;
 // A member acknowledges a whole chunk at once, and the credit for one has to fit.
@@ -87,7 +88,11 @@ void ProducerPacing::follow_member(const Replica& replica, NodeId id, double ela
     return;
   }
   if (member.state == State::ignored && !peer.answered) return;
-  const auto deficit_max = static_cast<double>(deficit_tolerances_max * tolerance_);
+  // The member shows no progress while a chunk is under way, which takes many seconds on a slow link.
+  member.chunk_bytes = std::max(member.chunk_bytes, acknowledged_bytes);
+  const double chunk_time =
+      std::min(member.chunk_bytes / floor_rate_, static_cast<double>(chunk_tolerances_max * tolerance_));
+  const double deficit_max = static_cast<double>(deficit_tolerances_max * tolerance_) + chunk_time;
   member.credit_bytes =
       std::min(member.credit_bytes + producers_share * acknowledged_bytes, credit_bursts_max * burst_bytes_);
   member.deficit = std::clamp(member.deficit + elapsed - acknowledged_bytes / floor_rate_, 0.0, deficit_max);

@@ -41,6 +41,8 @@ class ProducerPacing {
     double credit_bytes = 0;
     // The member is so many ticks behind one that copies at the floor rate.
     double deficit = 0;
+    // The member has acknowledged at most so many bytes at once since it began to lag.
+    double chunk_bytes = 0;
   };
   struct Commit {
     Index index = 0;

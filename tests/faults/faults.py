@@ -159,6 +159,8 @@ def run(options):
         cluster.start(options.nodes)
         for node, mbit in zip(cluster.nodes, itertools.cycle(options.link_mbit)):
             node.host.limit_at_switch(mbit)
+        # A new member copies the same 200 MB at any rate, so its time limit grows on links below 100 Mbit/s.
+        cluster.barrier_s *= 100 / min([100, *options.link_mbit])
         run = Run(cluster, options, say=(lambda text: print(text, flush=True)) if options.verbose else lambda text: None)
         for client in run.clients:
             client.start()

@@ -20,6 +20,7 @@ class FaultyCluster(network.NetworkCluster):
         super().__init__(programs)
         self.random = random
         self.own_flags = own_flags
+        self.barrier_s: float = BARRIER_S
         self.disks = {}
         self.clocks = {}  # empty: there is no such library in this build
         self.slow_links = None  # from start() on, where the machine has them
@@ -71,4 +72,4 @@ class FaultyCluster(network.NetworkCluster):
             return leader if len(members) == len(self.nodes) and all(
                 member["vote"] and member["reachable"] and (member["leads"] or (member["lag"] is not None and member["lag"] <= LAG_MAX))
                 for member in members) else None
-        return until(whole, f"all {len(self.nodes)} members vote, reach each other and have caught up", seconds=BARRIER_S)
+        return until(whole, f"all {len(self.nodes)} members vote, reach each other and have caught up", seconds=self.barrier_s)

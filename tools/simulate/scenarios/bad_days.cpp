@@ -110,6 +110,19 @@ void a_slow_member_gains_on_entries_of_mixed_sizes(const Life& life) {
   stage.expect(stage.lacks(away, leader) < 12 * scaled_mib, "the member has gained on the producer");
 }
 
+// A chunk took longer than producers wait for a member that makes no progress. So the member counted as too slow for
+// most of the time, although it was several times faster than the floor rate, and it never caught up.
+void a_member_gains_although_each_chunk_takes_long(const Life& life) {
+  LoadStage stage(life, 3, scaled_mbit(20));
+  const NodeId leader = stage.steady_leader(0);
+  const NodeId away = stage.other_than(leader);
+  stage.set_link(away, scaled_mbit(10));
+  stage.flood.batch_bytes = 16 * scaled_mib;
+  stage.let_miss(away, 80 * scaled_mib);
+  stage.run_without_election(2'000);
+  stage.expect(stage.lacks(away, leader) < 40 * scaled_mib, "the member has gained on the producer");
+}
+
 // Messages filled one disk completely, and after the next failure not even the topic could be deleted.
 void messages_spare_one_voters_kept_space(const Life& life) {
   LoadStage stage(life, 3, scaled_mbit(100));
@@ -172,6 +185,8 @@ std::vector<Scenario> bad_day_scenarios() {
        a_returning_member_gains_on_a_flood},
       {"catch-up-in-mixed-load", "T37", "a slow member gains on entries of mixed sizes",
        a_slow_member_gains_on_entries_of_mixed_sizes},
+      {"catch-up-in-slow-chunks", "T37", "a member gains although each chunk takes long",
+       a_member_gains_although_each_chunk_takes_long},
       {"one-full-disk", "T30", "messages spare one voter's kept space", messages_spare_one_voters_kept_space},
       {"replaced-voter", "T38", "a newcomer takes the vote of a dead voter",
        a_newcomer_takes_the_vote_of_a_dead_voter},
