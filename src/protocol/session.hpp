@@ -57,7 +57,8 @@ struct Session {
   bool deletes_keys = false;        // at its end, instead of letting go of them
   bool has_health_check = true;     // as the client has asked for, to be told so
   NodeId node = nobody;             // the member that has opened it
-  Revision created = 0;             // the store's revision after its opening, which a lease does not raise
+  // The store had this revision after the session was opened. A lease does not raise the revision.
+  Revision created = 0;
   std::uint64_t number = 0;  // how many sessions were opened before it, and this one; the store counts them
 
   friend bool operator==(const Session&, const Session&) = default;

@@ -44,7 +44,7 @@
 //              u32 callers, then each, ascending by id: u64 id, u64 last entry, u64 sequence, u32 outcomes, then each:
 //                u8 verdict, u64 revision, u8 1 if the store got it by the command, u8 holds, and the failed operation and the
 //                findings as outcome.hpp has them
-//              the readers, if there are any, as readers_encoding.cpp has them
+//              the consumer groups, if there are any, as consumer_groups.cpp encodes them
 // Errors:  anything that encode() would not have written.
 // Threads: no state; any thread.
 #pragma once

@@ -245,7 +245,8 @@ std::vector<Outcome> Store::recall(const Caller& caller,
   std::vector<Outcome> outcomes;
   for (std::size_t i = 0; i < commands.size(); ++i) {
     Outcome outcome;
-    if (i >= caller.outcomes.size()) {  // another batch under the number of the last one
+    // The caller has reused the number of its last batch for a longer one.
+    if (i >= caller.outcomes.size()) {
       outcome.verdict = Outcome::Verdict::forgotten;
       outcomes.push_back(std::move(outcome));
       continue;

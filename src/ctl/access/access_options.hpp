@@ -1,4 +1,4 @@
-// ctl/access/access_options.hpp: the commands about who may do what in a closed cluster, and their flags.
+// ctl/access/access_options.hpp: the commands about who may do what in a secured cluster, and their flags.
 #pragma once
 
 #include "ctl/options.hpp"

@@ -37,7 +37,8 @@ class BatchPicker {
   struct Limits {
     std::size_t bytes_max = 0;  // the first batch may be larger
     std::size_t batches_max = 0;
-    bool wants_bytes = true;  // a search by time needs only the batches' positions
+    // A search by time needs only the batches' positions.
+    bool wants_bytes = true;
     // The consumer takes plain messages in runs, so adjacent plain batches of an entry may be merged.
     bool wants_runs = false;
   };
