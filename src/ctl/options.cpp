@@ -244,7 +244,8 @@ settings::Command define_import(Options& options) {
                             .help = "count the keys that would be stored and replaced, but change nothing",
                             .reader = settings::into_switch(options.log.dry_run),
                             .excludes = {"--topic"}});
-  imported.flags.push_back(yes_flag(options, "append although the topic already has messages"));
+  imported.flags.push_back(
+      yes_flag(options, "append to a topic that has messages; accept an empty input, or more keys than fit"));
   return imported;
 }
 
@@ -432,7 +433,11 @@ settings::Command define(Options& options) {
           .sections = help_sections()};
 }
 
-bool talks_to_cluster(Command command) {
+bool talks_to_cluster(const Options& options) {
+  const Command command = options.command;
+  if (command == Command::check) return false;
+  if (command == Command::restore) return options.directory.empty();
+  if (command == Command::tokens) return options.file.empty();
   constexpr std::array others = {Command::bench, Command::inspect,     Command::recover,  Command::secret,
                                  Command::token, Command::certificate, Command::authority};
   return std::ranges::find(others, command) == others.end();
@@ -440,10 +445,13 @@ bool talks_to_cluster(Command command) {
 
 // Returns what is wrong with a combination of flags that the flags' own rules cannot express, or an empty text.
 std::string mistake_among_flags(const Options& options) {
-  if (!options.log.transaction_action.empty() && options.log.transactional_id.empty())
+  if (options.log.transaction_action == "abort" && options.log.transactional_id.empty())
     return "the transactional id is missing: bellwetherctl transactions abort ID";
-  if (options.command == Command::reader && options.log.is_named && !options.log.to && !options.log.shift)
-    return "--topic needs --to or --shift";
+  if (options.log.transaction_action == "list" && !options.log.transactional_id.empty())
+    return "transactions list takes no id";
+  if (options.command == Command::reader && options.log.is_named && !options.log.to && !options.log.shift &&
+      !options.log.removes)
+    return "--topic needs --to, --shift or --remove";
   if (options.command != Command::restore) return mistake_in(options.service);
   const bool has_topic = !options.log_limit.log.empty();
   if (options.directory.empty())
@@ -495,7 +503,7 @@ ParsedOptions parse_options(int argc, char** argv) {
     parsed.exit_status = 2;
   }
   options.bench = std::move(outcome.passed_on);
-  options.asks_usual_member = options.members.empty() && talks_to_cluster(options.command);
+  options.asks_usual_member = options.members.empty() && talks_to_cluster(options);
   if (options.members.empty()) options.members = {settings::usual_member};
   return parsed;
 }

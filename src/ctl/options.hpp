@@ -101,6 +101,8 @@ struct LogOptions {
   std::optional<std::chrono::milliseconds> keep_tombstones;
   std::optional<std::chrono::milliseconds> compact_after;
   std::optional<std::chrono::milliseconds> compact_within;
+  // These configs have Kafka's names. An empty value restores the default.
+  std::map<std::string, std::string> configs;
   std::optional<NewPlace> to;
   std::optional<std::int64_t> shift;
   bool dry_run = false;

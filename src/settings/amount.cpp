@@ -28,6 +28,7 @@ const DurationUnit duration_units[] = {
     {std::chrono::hours(1), {"h", "hr", "hrs", "hour", "hours"}},
     {std::chrono::days(1), {"d", "day", "days"}},
     {std::chrono::weeks(1), {"w", "week", "weeks"}},
+    {std::chrono::days(365), {"y", "year", "years"}},
 };
 
 struct Piece {

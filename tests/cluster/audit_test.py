@@ -93,6 +93,10 @@ class Audit(SecuredCluster):
             with Connection(node.port, tls=tls) as kafka, self.assertRaises(ConnectionError):
                 kafka.ask(METADATA, 12, topics=None)
         self.assertEqual(403, curl(node, "/v1/topics").status)
+        login_page = http.client.HTTPSConnection("127.0.0.1", node.port, context=self.tls)
+        self.addCleanup(login_page.close)
+        login_page.request("GET", "/v1/status", headers={"Sec-Fetch-Site": "same-origin"})
+        self.assertEqual(401, login_page.getresponse().status)
         self.call("wrong", "GET", "topics", status=401)
         self.tls.set_alpn_protocols(["h2"])
         with small_grpc.Call(node.address, "/etcdserverpb.KV/Range", self.tls, "") as call:
@@ -100,7 +104,7 @@ class Audit(SecuredCluster):
             self.assertEqual([], list(call.answers()))
         status = self.cluster.ctl("status", at=node).stdout.decode()
         for client in ("(Kafka client test) without TLS: 2 times", "(Kafka client test) without a valid token: once",
-                       "(HTTP) without TLS", "(HTTP) without a valid token", "(gRPC) without a valid token"):
+                       "(HTTP) without TLS", "(HTTP) without a valid token: once", "(gRPC) without a valid token"):
             self.assertIn(f"127.0.0.1 {client}", status)
         until(lambda: "refused 127.0.0.1 (gRPC)" in node.said(), "the last refusal is logged")
         self.assertEqual(1, node.said().count("(Kafka client test) without TLS"))

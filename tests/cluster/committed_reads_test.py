@@ -6,6 +6,7 @@ from archive_test import MIB, files, oldest_segment, values
 from backup_test import BackupTest
 from compaction_test import AT_ONCE, configure
 from harness.cluster import Node
+from harness.curl import curl
 from harness.waiting import until
 from kafka_clients_test import WithPrograms, needs_kcat
 from kafka_test import FOR_EVER_MS, WithClients, one_part, part_in
@@ -170,6 +171,16 @@ class CommittedReads(WithPrograms, WithClients, BackupTest):
         self.write(producer, "b")
         self.assertEqual("b", read(node))
 
+    def test_a_consumers_loss_is_logged_and_counted_once(self) -> None:
+        node = self.start()
+        call(node, "POST", "topics/orders/messages?lines", "a\nb\nc\nd")
+        call(node, "DELETE", "topics/orders/records")
+        out_of_range = 1
+        for offset in (1, 1, 9, -5):
+            self.assertEqual(out_of_range, self.client.fetch(offset)["error"])
+        self.assertIn(b"\nbellwether_kafka_lost_messages_total 3\n", curl(node, "/metrics").body)
+        until(lambda: "has lost 3 messages, deleted before it asked for offset 1" in node.said(), "the loss is logged")
+
     def write_with_key(self, letter: str) -> None:
         name = self.one.name
         checked = batch([b""], name["producer"], name["epoch"], 0, attributes=TRANSACTIONAL)[21:61]
@@ -251,6 +262,11 @@ class CommittedReads(WithPrograms, WithClients, BackupTest):
         self.write(self.one, "C", ends=False)
         self.write(self.other, "d")
         self.assertIn("ends before offset 4, where a transaction is open", export()[1])
+        held = rb"the transaction one, open for .*, holds back partition 0 of orders from offset 4"
+        self.assertRegex(self.cluster.ctl("topic", "orders", at=node).stdout, held)
+        self.assertRegex(self.cluster.ctl("tail", "--topic", "orders", at=node).stderr, held)
+        for flag in ("--uncommitted", "--limit=1"):
+            self.assertEqual(b"", self.cluster.ctl("tail", "--topic", "orders", flag, at=node).stderr)
         self.back_up()
         call(node, "DELETE", "topics/orders")
         self.ctl("restore", self.folder, "--topic", "orders", "--clusterip", node.address)

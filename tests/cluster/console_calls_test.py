@@ -121,6 +121,23 @@ class ConsoleCalls(SharedClusterTest):
             self.assertRegex(call(node, "PUT", "/v1/groups/workers/owned", {"shift": 1}, status=409)["hint"],
                              r"test at 127.0.0.1; .* within [456]\d\d s")
 
+    def test_a_running_group_gives_up_the_offsets_of_a_topic_that_it_has_dropped(self) -> None:
+        for topic in ("kept", "dropped"):
+            self.fill(topic)
+            call(self.leader, "PUT", f"/v1/groups/narrow/{topic}", {"offset": [1, 1]})
+        kafka = self.enterContext(Connection(self.leader.port))
+        member = Member(kafka, "narrow", ["kept"])
+        member.begin_to_join()
+        name = member.joined()["member"]
+        assignment = struct.pack(">hih4s3i", 0, 1, 4, b"kept", 1, 0, -1)
+        kafka.ask(SYNC_GROUP, 5, assignments=[{"member": name, "assignment": assignment}], **member.name)
+        for flags, status in (("dropped --dry-run", 2), ("dropped --partition 0", 2), ("kept", 1), ("dropped", 0),
+                              ("dropped", 1)):
+            done = self.cluster.ctl("group", "narrow", "--remove", "--topic", *flags.split(), at=self.followers[0])
+            self.assertEqual(status, done.returncode, done)
+        self.assertEqual(["kept"], [one["topic"] for one in call(self.leader, "GET", "/v1/groups/narrow")["topics"]])
+        self.assertEqual(0, commit(kafka, "narrow", "kept", 2, member=name, generation=member.name["generation"]))
+
     def test_ignored_parameters_are_named_in_a_header_and_logged_once(self) -> None:
         path = self.fill("ignoring")
         for method, target, wanted in (("GET", f"{path}?shard=1&limit=1&limit=2", "shard, limit"),

@@ -15,6 +15,21 @@ VALUES = ("", "5", "two\nlines\r\n", "\ufeffmark", "gr\u00fc\u00df \U0001f426 \u
 BYTES = (b"\xff", b"\x00\xfe", bytes(range(256)))
 
 
+class KeysInASmallStore(SharedClusterTest):
+    size = 1
+    node_flags = ("--store-bytes", "1M")
+
+    def test_an_import_that_does_not_fit_stores_nothing(self):
+        lines = [b'{"key":"%d","value":"%s"}\n' % (number, b"x" * 400_000) for number in range(3)]
+        for flags in (["--dry-run"], []):
+            done = self.cluster.ctl("import", *flags, stdin=b"".join(lines))
+            self.assertEqual((1, True), (done.returncode, b"raise --store-bytes" in done.stderr), done)
+        self.assertEqual(b"", self.cluster.ctl("export").stdout)
+        for _ in range(2):
+            self.assertEqual(0, self.cluster.ctl("import", stdin=b"".join(lines[:2])).returncode)
+        self.assertRegex(self.cluster.ctl("import", "--yes", stdin=b"".join(lines)).stderr, rb"at line 3: [^{]+$")
+
+
 class KeysAsText(SharedClusterTest):
     def setUp(self):
         super().setUp()
@@ -37,6 +52,18 @@ class KeysAsText(SharedClusterTest):
     def put_by_etcd(self, key, value, **more):
         body = {"key": base64.b64encode(key).decode(), "value": base64.b64encode(value).decode(), **more}
         self.assertEqual(200, call(self.leader, "POST", "/v3/kv/put", json.dumps(body).encode())[0])
+
+    def test_the_empty_pipe_of_a_failed_export_is_refused(self):
+        self.assertIn("the input is empty", self.read_in(b"", 1))
+        self.assertEqual(0, self.cluster.ctl("import", "--yes", stdin=b"").returncode)
+
+    def test_locks_lists_the_oldest_contender_of_an_etcd_lock(self):
+        for lease in (0xbb, 0xaa):
+            call(self.leader, "POST", "/v3/lease/grant", b'{"TTL":600,"ID":%d}' % lease)
+            for key in (b"a", b"b", b"c", b"d", b"e", b"turn/"):
+                self.put_by_etcd(b"%s%x" % (key, lease), b"", lease=lease)
+        self.assertEqual([{"key": "turn", "holder": "an etcd client, with 1 waiting", "session": "bb"}],
+                         json.loads(self.cluster.ctl("locks", "--json").stdout))
 
     def test_whatever_etcd_has_stored_comes_back_unless_it_has_a_lease(self):
         """An imported lock of etcd's was never released, and a value above Consul's limit made the file useless."""

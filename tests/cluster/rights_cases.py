@@ -129,6 +129,7 @@ class Cases:
             "DELETE /v1/topics/*/records": [Http(method, MAKE_LOG.target.replace("logs", "topics") + "/records",
                                                  before=(MAKE_LOG,))],
             "PUT /v1/readers/*/*": [SET_READER],
+            "DELETE /v1/readers/*/*": [Http(method, SET_READER.target, before=(SET_READER,))],
             "GET /v1/readers/*": [Http(method, "/v1/readers/app-reader", before=(SET_READER,), is_hidden=True)],
             "DELETE /v1/readers/*": [Http(method, "/v1/readers/app-reader", before=(SET_READER,))],
             "GET /v1/agent/health/service/": ending("name/web"),

@@ -20,8 +20,8 @@ class Spellings(WithCtl, SharedClusterTest):
     def test_commands_print_the_words_that_were_typed(self) -> None:
         self.assertIn("--no-new-topics", self.refusal(1, "append", "--topic", "orders", "a"))
         table = cells(self.ctl("topic", "orders", "--partitions", "2", "--retention", "7d"))
-        self.assertEqual("topic partitions messages bytes oldest retention max size cleanup size on disk".split(),
-                         table[0])
+        self.assertEqual("topic partitions messages payload oldest retention max per partition cleanup size on disk",
+                         " ".join(table[0]))
         self.assertEqual("log parts messages bytes oldest retain".split(), cells(self.ctl("log", "orders"))[0])
         self.assertEqual("stored at offset 0 of partition 1\n",
                          self.ctl("append", "--topic", "orders", "--partition", "1", "a"))
@@ -37,6 +37,24 @@ class Spellings(WithCtl, SharedClusterTest):
         self.assertEqual(self.call("groups/billing"), self.objects("group", "billing"))
         self.assertIn("twice", self.refusal(2, "tail", "--topic", "a", "--log", "b"))
         self.assertEqual("the group billing is removed\n", self.ctl("group", "billing", "--remove"))
+
+    def test_list_is_a_verb_unless_something_has_that_name(self) -> None:
+        for noun, command in (("group", "groups"), ("topic", "topics"), ("transactions", "transactions")):
+            self.assertEqual([command], [field for field in self.objects(noun, "list")[0] if field != "more"])
+        self.ctl("topic", "list", "--retention", "1y")
+        self.assertEqual(365 * 86_400_000, self.objects("topic", "list")[0]["retention_ms"])
+
+    def test_configs_go_by_kafkas_names_and_those_without_effect_warn(self) -> None:
+        self.assertIn(["max.message.bytes", "999"], cells(self.ctl(
+            "topic", "tuned", "--config", "max.message.bytes=999", "--config", "cleanup.policy=compact,delete")))
+        self.assertEqual({"cleanup.policy": "compact,delete"},
+                         self.objects("topic", "tuned", "--config", "max.message.bytes=")[0]["configs"])
+        self.assertIn("has to be", self.refusal(2, "topic", "tuned", "--config", "retention.ms=soon"))
+        self.assertIn("no topic config", self.refusal(1, "topic", "tuned", "--config", "colour=red"))
+        for flags in ("--cleanup compact --retention 5s", "--config retention.bytes=5",
+                      "--cleanup delete --compact-within 1h"):
+            done = self.cluster.ctl("topic", "tuned", *flags.split())
+            self.assertEqual((0, True), (done.returncode, b"no effect" in done.stderr), done)
 
     def test_both_paths_take_both_spellings_and_respond_in_their_own(self) -> None:
         self.call("topics/paid", "-XPUT", "-d", '{"partitions":2,"parts":3}', status=400)

@@ -131,6 +131,15 @@ class TopicCopies(WithCtl, SharedClusterTest):
         self.ctl("import", "--topic", "messages", "--yes", stdin='{"message":"more"}')
         self.assertEqual("more", json.loads(self.ctl("export", "--topic", "messages").splitlines()[-1])["message"])
 
+    def test_an_export_without_its_end_is_called_incomplete(self) -> None:
+        self.ctl("topic", "whole", "--partitions", "1")
+        self.ctl("import", "--topic", "cut", stdin=self.ctl("export", "--topic", "whole"))
+        self.ctl("append", "--topic", "whole", stdin="a\nb\n")
+        lines = self.ctl("export", "--topic", "whole").encode().splitlines(keepends=True)
+        for count in (1, 2, 3):
+            done = self.cluster.ctl("import", "--topic", "cut", "--yes", stdin=b"".join(lines[:count]))
+            self.assertEqual((0, count < 3), (done.returncode, b"incomplete" in done.stderr), done)
+
     def test_a_mistake_is_named_with_its_line_and_nothing_is_stored(self) -> None:
         for wrong, words in {b'{"message":"cut': "not JSON", b'{"key":"a","value":"1"}': '"value"',
                              b'{"key":"a"}': 'lacks "message"', b'{"message":{}}': "in quotes",

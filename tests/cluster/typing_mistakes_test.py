@@ -93,6 +93,7 @@ class TypingMistakes(SharedClusterTest):
     def test_ask_before_compaction_and_count_what_an_import_replaces(self) -> None:
         self.run_ctl("append", "--topic", "events", "--key", "k", "v")
         self.assertIn("only the last of each key", self.at_terminal("n", "topic", "events", "--cleanup", "compact"))
+        self.assertIn("retention deletes", self.at_terminal("n", "topic", "events", "--config", "retention.bytes=1"))
         self.assertNotIn("compact", self.run_ctl("topic", "events")[1])
         self.run_ctl("put", "imported", "old")
         self.addCleanup(self.run_ctl, "delete", "imported")

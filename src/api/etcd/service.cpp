@@ -94,7 +94,7 @@ constexpr std::array elsewhere = {
     Elsewhere{"/etcdserverpb.Cluster/MemberRemove", "use bellwetherctl remove"},
     Elsewhere{"/etcdserverpb.Cluster/MemberUpdate", "start the node again with its new --advertise"},
     Elsewhere{"/etcdserverpb.Cluster/MemberPromote", "a member votes as soon as it has caught up"},
-    Elsewhere{"/etcdserverpb.Maintenance/Snapshot", "each member keeps checkpoints by itself"},
+    Elsewhere{"/etcdserverpb.Maintenance/Snapshot", "make a backup with bellwetherctl backup DIR"},
 };
 
 }  // namespace

@@ -187,6 +187,8 @@ const std::vector<Route> all = with_older_paths({
           show_reader,
           {.judges_grant = true, .parameters = "local"}},
     Route{"/v1/groups/{group}", Method::remove, Right::read, remove_reader, {.parameters = ""}},
+    Route{
+        "/v1/groups/{group}/{topic}", Method::remove, Right::read, remove_group_offsets, {.parameters = ""}},
     Route{"/v1/groups/{group}/{topic}", Method::put, Right::read, move_reader, {.parameters = ""}},
 });
 

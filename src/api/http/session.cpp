@@ -250,7 +250,11 @@ std::optional<Refusal> Session::refuse_stranger(const Request& request) {
   const auto right = is_of_front_end ? std::optional(front_end_->right_for(path)) : std::nullopt;
   auto refusal = permission_.refuse(request, right, wall_clock_ms());
   if (refusal && socket_.tls() == nullptr) on_locked_out("TLS", {});
-  if (refusal && refusal->status == 401) on_locked_out("a valid token", {});
+  // The dashboard asks for the status without a token until its user has logged in.
+  const auto is_login_page = [&] {
+    return path == "/v1/status" && !request.has("authorization") && is_of_a_browser(request);
+  };
+  if (refusal && refusal->status == 401 && !is_login_page()) on_locked_out("a valid token", {});
   if (refusal && refusal->status == 401 && is_of_front_end) front_end_->reword(request, *refusal);
   if (auto principal = permission_.take_principal(); principal && on_known) on_known(*std::move(principal));
   if (permission_.take_exposed_token()) {

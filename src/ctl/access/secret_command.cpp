@@ -98,8 +98,10 @@ int make(const std::string& path) {
                     " already exists, and a cluster may use it: name another file, or remove it first. "
                     "--next puts a new secret in front of the one that it has");
   if (error) return not_done(path + " cannot be written: " + error.message());
-  return print(path + " holds a new secret. Copy it to each machine, and start each node with --secret " +
-               path + "\nTo encrypt a backup with it instead, give it as --bucket-key.\n");
+  return print(
+      path + " holds a new secret. Copy it to each machine, and give it to each node for one of two uses:\n" +
+      "  to secure the cluster:  --secret " + path + "\n  to encrypt its backup:  --bucket-key " + path +
+      "\n");
 }
 
 int add_next(const std::string& path) {

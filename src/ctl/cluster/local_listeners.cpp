@@ -65,7 +65,9 @@ std::string hint_at_other_address() {
     return address.starts_with("127.0.0.1:") || address.starts_with("0.0.0.0:") ||
            address.starts_with("[::]:");
   });
-  if (found.empty() || is_reached) return {};
+  if (is_reached) return {};
+  if (found.empty())
+    return "no node runs at the default address; name any running member with --clusterip HOST:PORT";
   return "a program listens at " + found.front() + " on this machine: --clusterip " + found.front() +
          " asks that one, and a line clusterip = " + found.front() +
          " in ~/.config/bellwether/ctl.conf makes it the default";

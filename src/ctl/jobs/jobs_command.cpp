@@ -142,8 +142,13 @@ int run_jobs(const Options& options) {
 }
 
 int run_locks(const Options& options) {
-  const auto locks = read_locks(options, options.key);
+  auto locks = read_locks(options, options.key);
   if (!locks) return not_done(locks.error().what);
+  if (const auto of_etcd = read_etcd_locks(options, options.key)) {
+    locks->insert(locks->end(), of_etcd->begin(), of_etcd->end());
+  } else {
+    warn("the locks of etcd's clients are not shown: " + of_etcd.error().what);
+  }
   if (options.json) {
     Json list = Json::array();
     for (const LockedKey& lock : *locks)

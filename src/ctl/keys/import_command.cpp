@@ -5,7 +5,9 @@
 #include <chrono>
 #include <cstdint>
 #include <cstdio>
+#include <cstdlib>
 #include <nlohmann/json.hpp>
+#include <optional>
 #include <span>
 #include <string>
 #include <utility>
@@ -13,10 +15,12 @@
 
 #include "base/base64.hpp"
 #include "base/printable.hpp"
+#include "base/size_text.hpp"
 #include "ctl/commands.hpp"
 #include "ctl/http_calls.hpp"
 #include "ctl/input.hpp"
 #include "ctl/keys/key_lines.hpp"
+#include "protocol/key_record.hpp"
 
 namespace bellwether::ctl {
 namespace {
@@ -53,6 +57,18 @@ bool is_beyond_target(const KeyLine& line) {
   return line.flags == 0 && !client::is_utf8(line.key) && path_of_key(line.key).size() > path_bytes_max;
 }
 
+std::int64_t bytes_in_store(const std::string& key, const std::string& value) {
+  return static_cast<std::int64_t>(key_record_overhead_bytes + key.size() + value.size());
+}
+
+// Consul's API wraps the reason for a failed transaction in JSON.
+std::string reason_in(const std::string& refusal) {
+  const Json body = Json::parse(refusal, nullptr, false);
+  return body.is_object()
+             ? printable(body.value(Json::json_pointer("/Errors/0/What"), body.value("message", refusal)))
+             : refusal;
+}
+
 class Import {
  public:
   explicit Import(const Options& options) : options_(options) {}
@@ -73,6 +89,24 @@ class Import {
     if (unchanged_ > 0) text += ", of which " + std::to_string(unchanged_) + " had this value already";
     if (replaced_ > 0) text += ", replacing " + counted(replaced_) + " with another value";
     return print(text + "\n");
+  }
+
+  // Returns by how many bytes the store would grow, or nullopt if the keys cannot be read.
+  std::optional<std::int64_t> growth_by(Batch rest) const {
+    std::int64_t growth = 0;
+    while (!rest.empty()) {
+      const Batch batch = rest.first(size_of_batch(rest));
+      const auto present = client::is_utf8(batch.front().key) ? read(batch) : read_alone(batch.front());
+      if (!present) return std::nullopt;
+      for (std::size_t at = 0; at < present->size(); ++at) {
+        const Present& now = (*present)[at];
+        if (now.is_locked) continue;
+        growth += bytes_in_store(batch[at].key, batch[at].value);
+        if (now.modified > 0) growth -= bytes_in_store(batch[at].key, now.value);
+      }
+      rest = rest.subspan(batch.size());
+    }
+    return growth;
   }
 
  private:
@@ -220,7 +254,7 @@ class Import {
 
   int stopped(Batch batch, const std::string& why) const {
     const std::string where = batch.front().place + (batch.size() == 1 ? "" : " to " + batch.back().place);
-    return not_done("stopped at " + where + ": " + why + ". " + counted(stored_) +
+    return not_done("stopped at " + where + ": " + reason_in(why) + ". " + counted(stored_) +
                     (stored_ == 1 ? " is" : " are") + " stored; the same command may be run again");
   }
 
@@ -262,17 +296,56 @@ class Import {
       std::chrono::steady_clock::now() + std::chrono::seconds(1);
 };
 
+// Returns nullopt if the member's metrics do not tell, as with an older release.
+std::optional<std::int64_t> free_store_bytes(const Options& options) {
+  const auto metrics = ask_store(options, {.target = "/metrics"});
+  if (!metrics) return std::nullopt;
+  const auto gauge = [&text = metrics->body](const std::string& name) -> std::optional<std::int64_t> {
+    const std::string start = name + "{limit=\"store_bytes\"} ";
+    const std::size_t at = text.find(start);
+    if (at == std::string::npos) return std::nullopt;
+    return static_cast<std::int64_t>(std::strtod(text.c_str() + at + start.size(), nullptr));
+  };
+  const auto used = gauge("bellwether_limit_used");
+  const auto most = gauge("bellwether_limit_max");
+  if (!used || !most) return std::nullopt;
+  return std::max<std::int64_t>(*most - *used, 0);
+}
+
+Result<void> check_store_space(const Options& options, Batch lines) {
+  std::int64_t bytes = 0;
+  for (const KeyLine& line : lines) bytes += bytes_in_store(line.key, line.value);
+  const std::int64_t free_bytes = free_store_bytes(options).value_or(bytes);
+  // Keys that exist already need less space, but finding them costs a pass over the store.
+  if (bytes > free_bytes) bytes = Import(options).growth_by(lines).value_or(0);
+  if (bytes <= free_bytes) return {};
+  return failure(std::errc::no_space_on_device, "the keys need " +
+                                                    size_in_words(static_cast<std::uint64_t>(bytes)) +
+                                                    ", but the key-value store has only " +
+                                                    size_in_words(static_cast<std::uint64_t>(free_bytes)) +
+                                                    " free; raise --store-bytes on every member");
+}
+
 }  // namespace
 
 int run_import(const Options& options) {
   if (options.log.is_named) return run_topic_import(options);
   const auto text = read_input(options.file);
   if (!text) return not_done(text.error().what);
+  // An exporter that has failed leaves an empty pipe. An empty file may be the export of a prefix without keys.
+  if (text->find_first_not_of(" \t\r\n") == std::string::npos && !options.yes) {
+    if (options.file.empty()) return not_done("the input is empty; --yes accepts that. Nothing was stored");
+    warn(options.file + " is empty");
+  }
   const auto file = read_key_file(*text, options.key_format);
   if (!file)
     return not_done((options.file.empty() ? "" : options.file + ", ") + file.error().what +
                     ". Nothing was stored");
   for (const std::string& warning : file->warnings) warn(warning);
+  if (const auto fits = check_store_space(options, file->keys); !fits) {
+    if (!options.yes) return not_done(fits.error().what + ". Nothing was stored");
+    warn(fits.error().what);
+  }
   return Import(options).run(file->keys);
 }
 

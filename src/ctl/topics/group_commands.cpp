@@ -6,6 +6,7 @@
 #include "client/offset_commits.hpp"
 #include "ctl/cluster/problems_view.hpp"
 #include "ctl/commands.hpp"
+#include "ctl/confirmation.hpp"
 #include "ctl/table.hpp"
 #include "ctl/terminal.hpp"
 #include "ctl/topics/group_view.hpp"
@@ -89,6 +90,25 @@ std::string show_group(const Json& group, const Options& options) {
          consumers_table(group) + problems_of("group", options.log.reader, options);
 }
 
+int remove_offsets_in_topic(const Options& options, const std::string& path) {
+  const std::string what =
+      "the offsets of the group " + printable(options.log.reader) + " in " + log_name_in(options);
+  if (!is_meant(options, "Remove " + what + "? The group then forgets how far it has read that topic."))
+    return 1;
+  constexpr int method_not_allowed = 405;
+  client::HttpTerms terms = terms_about_logs();
+  terms.is_unsupported = [usual = terms.is_unsupported](const client::MemberResponse& response) {
+    return response.status == method_not_allowed || usual(response);
+  };
+  const auto response = ask_http(options.members, options.timeout,
+                                 {.method = "DELETE", .target = path + "/" + log_name_in(options)}, terms);
+  if (response && response->status == method_not_allowed)
+    return not_done(response->member +
+                    " runs an older release that cannot remove one topic's offsets: upgrade it first");
+  const auto done = response.and_then(json_about_logs);
+  return done ? print_done(options, what + " are removed") : not_done(done.error().what);
+}
+
 }  // namespace
 
 int run_readers(const Options& options) {
@@ -98,6 +118,7 @@ int run_readers(const Options& options) {
 int run_reader(const Options& options) {
   const LogOptions& asked = options.log;
   const std::string path = client::path_of_group(asked.reader);
+  if (asked.removes && asked.is_named) return remove_offsets_in_topic(options, path);
   if (asked.removes) {
     const std::string what = std::string("the ") + options.words().group + " " + printable(asked.reader);
     return remove_if_meant(options, path, what, [](const Json& found) {
@@ -105,6 +126,7 @@ int run_reader(const Options& options) {
     });
   }
   if (asked.to || asked.shift) return run_group_reset(options);
+  if (asks_for_list(options, path)) return run_readers(options);
   if (!options.has_older_name && !options.json) {
     // Only the newer path tells the consumers.
     const auto group = ask_for_json(options, {.target = path_in(standard_words, path)});

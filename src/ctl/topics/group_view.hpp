@@ -1,5 +1,5 @@
-// ctl/topics/group_view.hpp: tells which offsets of a consumer group an open transaction holds back. Unlike the list of
-// problems it does so at once, because a person who looks at a group is about to act on it.
+// ctl/topics/group_view.hpp: tells which offsets of a group or topic an open transaction holds back. Unlike the list of
+// problems it does so at once, because a person who looks at either is about to act on it.
 // Threads: one.
 #pragma once
 
@@ -16,5 +16,8 @@ using GroupOffsets = std::map<std::pair<std::string, std::uint32_t>, Offset>;
 
 // Returns a line for each open transaction that begins at or before one of the offsets.
 std::string transactions_holding(const GroupOffsets& offsets, const Options& options);
+// Returns lines about the oldest open transactions that hide messages of the command's topic or partition. The text is empty if
+// there are none, or if no member responds quickly.
+std::string transactions_holding_topic(const std::vector<std::string>& members, const Options& options);
 
 }  // namespace bellwether::ctl

@@ -1,8 +1,11 @@
+#include <unistd.h>
+
 #include <asio/steady_timer.hpp>
 #include <chrono>
 #include <cstdio>
 #include <functional>
 #include <random>
+#include <sstream>
 #include <string>
 #include <utility>
 #include <vector>
@@ -13,6 +16,7 @@
 #include "ctl/complete.hpp"
 #include "ctl/http_calls.hpp"
 #include "ctl/output.hpp"
+#include "ctl/topics/group_view.hpp"
 #include "ctl/topics/message_line.hpp"
 #include "protocol/topic_message.hpp"
 
@@ -58,12 +62,14 @@ class TailCommand {
         tail_(client::Members(options.members), tail_options(), std::random_device{}(), events()) {}
 
   int run() {
+    if (options_.follow) explain_silence_after(std::chrono::seconds(1));
     const Result<Offset> end = complete(io_, tail_.run(options_.timeout));
     const Result<void> saved = save_at_the_end();
     if (!saved) not_done(saved.error().what);
     if (printer_.reader_gone()) return saved ? 0 : 1;
     if (!printer_.problem().empty()) return not_done(printer_.problem());
     if (!end) return not_done(end.error().what);
+    if (options_.limit != printed_) tell_open_transactions();
     return saved ? 0 : 1;
   }
 
@@ -105,8 +111,26 @@ class TailCommand {
     std::uint64_t count = 0;
     for (const MessageRun& run : messages.runs) count += run.count;
     if (is_refused_ || !printer_.print(messages, count)) return false;
+    printed_ += count;
     note_position();
     return true;
+  }
+
+  void tell_open_transactions() {
+    if (options_.uncommitted || told_at_ == printed_) return;
+    std::istringstream lines(transactions_holding_topic(tail_.members(), options_));
+    for (std::string line; std::getline(lines, line); told_at_ = printed_) warn(line);
+  }
+
+  // A tail without a terminal asks only at its first silence, so that idle pipelines do not poll the cluster.
+  void explain_silence_after(std::chrono::seconds silence) {
+    silence_timer_.expires_after(silence);
+    silence_timer_.async_wait([this, before = printed_](asio::error_code error) {
+      if (error) return;
+      if (printed_ != before) return explain_silence_after(std::chrono::seconds(1));
+      tell_open_transactions();
+      if (::isatty(STDERR_FILENO) == 1) explain_silence_after(std::chrono::seconds(3));
+    });
   }
 
   void note_position() {
@@ -158,10 +182,14 @@ class TailCommand {
   const Options& options_;
   asio::io_context io_{1};
   asio::steady_timer save_timer_{io_};
+  asio::steady_timer silence_timer_{io_};
   Printer printer_;
   client::OffsetCommits commits_;
   client::OffsetCommits::Offsets unsaved_;
   client::Tail tail_;
+  std::uint64_t printed_ = 0;
+  // So many messages had been printed when an open transaction was last reported.
+  std::optional<std::uint64_t> told_at_;
   bool is_save_due_ = false;
   // The cluster does not let this program move the reader. The tail ends with the next messages, and prints none of them.
   bool is_refused_ = false;

@@ -16,6 +16,8 @@
 #include "ctl/progress_line.hpp"
 #include "ctl/table.hpp"
 #include "ctl/terminal.hpp"
+#include "ctl/topics/group_view.hpp"
+#include "protocol/config_definitions.hpp"
 #include "protocol/plain_json.hpp"
 
 namespace bellwether::ctl {
@@ -53,6 +55,12 @@ int remove_if_meant(const Options& options, const std::string& path, const std::
   return print_done(options, what + " is removed");
 }
 
+bool asks_for_list(const Options& options, const std::string& path) {
+  if (!path.ends_with("/list")) return false;
+  const auto found = ask_for_json(options, {.target = path});
+  return !found && found.error().code == std::errc::operation_not_permitted;
+}
+
 std::optional<std::uint64_t> number_at(const Json& object, const char* name) {
   const Json value = object.value(name, Json());
   return value.is_null() ? std::nullopt : std::optional(value.get<std::uint64_t>());
@@ -73,8 +81,9 @@ std::string size_cell(const Json& topic, const char* name) {
 // Scripts that use the older names get the columns that they know.
 TableRow topic_heading(const Options& options) {
   const FieldNames& words = options.words();
-  TableRow row = {words.topic, words.partitions, "messages", "bytes", "oldest", words.retention};
-  if (!options.has_older_name) row.insert(row.end(), {"max size", "cleanup", "size", "on disk"});
+  TableRow row = {words.topic, words.partitions, "messages", options.has_older_name ? "bytes" : "payload",
+                  "oldest",    words.retention};
+  if (!options.has_older_name) row.insert(row.end(), {"max per partition", "cleanup", "size", "on disk"});
   return row;
 }
 
@@ -186,12 +195,69 @@ std::string show_topics(const Json& answer, const Options& options) {
   return as_table(rows);
 }
 
+std::string configs_table(const Json& topic) {
+  std::vector<TableRow> rows = {{"config", "value"}};
+  const Json configs = topic.value("configs", Json::object());
+  for (const auto& config : configs.items())
+    rows.push_back({printable(config.key()), cell(configs, config.key().c_str())});
+  return rows.size() == 1 ? "" : as_table(rows) + "\n";
+}
+
 std::string show_topic(const Json& topic, const Options& options) {
   std::vector<TableRow> partitions = {{options.words().partition, "first", "next"}};
   for (const Json& partition : topic.at("offsets"))
     partitions.push_back({cell(partition, "part"), cell(partition, "first"), cell(partition, "next")});
+  const std::string held_back = transactions_holding_topic(options.members, options);
   return as_table({topic_heading(options), row_of_topic(topic, options)}) + "\n" + compaction_table(topic) +
-         as_table(partitions) + problems_of("topic", log_name_in(options), options);
+         (options.log.configs.empty() ? "" : configs_table(topic)) + as_table(partitions) +
+         (held_back.empty() ? "" : "\n" + held_back) + problems_of("topic", log_name_in(options), options);
+}
+
+Json change_in(const LogOptions& asked) {
+  Json change = Json::object();
+  if (asked.parts) change["parts"] = *asked.parts;
+  if (asked.retain) change["retain_ms"] = asked.retain->count() == 0 ? Json() : Json(asked.retain->count());
+  if (asked.retain_bytes)
+    change["retention_bytes"] = *asked.retain_bytes == 0 ? Json() : Json(*asked.retain_bytes);
+  if (!asked.cleanup.empty()) change["cleanup"] = asked.cleanup;
+  if (asked.keep_tombstones) change["keep_tombstones_ms"] = asked.keep_tombstones->count();
+  if (asked.compact_after) change["compact_after_ms"] = asked.compact_after->count();
+  if (asked.compact_within) change["compact_within_ms"] = asked.compact_within->count();
+  for (const auto& [name, value] : asked.configs)
+    change["configs"][name] = value.empty() ? Json() : Json(value);
+  return change;
+}
+
+// Adds the fields that the configs stand for, so that --config gets the same questions and warnings as the other flags.
+Json with_fields_of_configs(Json change, const LogOptions& asked) {
+  for (const auto& [name, value] : asked.configs) {
+    const std::int64_t amount = parse_config_integer(value).value_or(-1);
+    const Json limit = amount < 0 ? Json() : Json(amount);
+    if (name == "retention.ms") change.emplace("retain_ms", limit);
+    if (name == "retention.bytes") change.emplace("retention_bytes", limit);
+    if (name == "delete.retention.ms") change.emplace("keep_tombstones_ms", limit);
+    if (name == "min.compaction.lag.ms") change.emplace("compact_after_ms", limit);
+    if (name == "max.compaction.lag.ms") change.emplace("compact_within_ms", limit);
+    if (name != "cleanup.policy") continue;
+    const std::vector<std::string_view> policies = items_of(value);
+    const auto has = [&policies](std::string_view policy) {
+      return std::ranges::count(policies, policy) > 0;
+    };
+    change.emplace("cleanup", !has("compact") ? "delete" : has("delete") ? "compact,delete" : "compact");
+  }
+  return change;
+}
+
+void warn_of_unused_settings(const Json& change, const std::string& cleanup_before) {
+  const std::string cleanup = change.value("cleanup", cleanup_before);
+  const auto sets = [&change](const char* field) { return number_at(change, field).has_value(); };
+  if (cleanup == "compact" && (sets("retain_ms") || sets("retention_bytes")))
+    warn(
+        "the retention has no effect, because the topic is only compacted; --cleanup compact,delete applies "
+        "both");
+  if (cleanup == "delete" &&
+      (sets("keep_tombstones_ms") || sets("compact_after_ms") || sets("compact_within_ms")))
+    warn("the compaction settings have no effect until the topic has --cleanup compact");
 }
 
 int empty_topic(const Options& options) {
@@ -236,25 +302,23 @@ int run_log(const Options& options) {
                            [](const Json& found) { return "its " + cell(found, "messages") + " messages"; });
   }
   if (asked.empties) return empty_topic(options);
-  Json change = Json::object();
-  if (asked.parts) change["parts"] = *asked.parts;
-  if (asked.retain) change["retain_ms"] = asked.retain->count() == 0 ? Json() : Json(asked.retain->count());
-  if (asked.retain_bytes)
-    change["retention_bytes"] = *asked.retain_bytes == 0 ? Json() : Json(*asked.retain_bytes);
-  if (!asked.cleanup.empty()) change["cleanup"] = asked.cleanup;
-  if (asked.keep_tombstones) change["keep_tombstones_ms"] = asked.keep_tombstones->count();
-  if (asked.compact_after) change["compact_after_ms"] = asked.compact_after->count();
-  if (asked.compact_within) change["compact_within_ms"] = asked.compact_within->count();
+  const Json change = change_in(asked);
+  if (change.empty() && asks_for_list(options, path)) return run_logs(options);
   if (change.empty()) return print_answer(options, {.target = path}, show_topic);
   const auto before = ask_for_json(options, {.target = path + "?brief"});
-  if (!is_change_meant(options, path, before, change)) return 1;
+  const Json fields = with_fields_of_configs(change, asked);
+  if (!is_change_meant(options, path, before, fields)) return 1;
   const bool is_new = !before && before.error().what.starts_with("there is no topic");
   // A mistyped name creates a topic. The note goes to stderr, because scripts read the table.
-  return print_answer(options, {"PUT", path, change.dump()}, [&](const Json& topic, const Options&) {
-    if (!options.has_older_name)
-      warn((is_new ? "created the topic " : "changed the topic ") + log_name_in(options));
-    return show_topic(topic, options);
-  });
+  const int status =
+      print_answer(options, {"PUT", path, change.dump()}, [&](const Json& topic, const Options&) {
+        if (!options.has_older_name)
+          warn((is_new ? "created the topic " : "changed the topic ") + log_name_in(options));
+        return show_topic(topic, options);
+      });
+  if (status == 0 && (before || is_new))
+    warn_of_unused_settings(fields, before ? before->value("cleanup", "delete") : "delete");
+  return status;
 }
 
 }  // namespace bellwether::ctl

@@ -17,6 +17,8 @@ int print_answer(const Options& options, client::HttpCall call, const FormatResp
 // Deletes a topic or a group. The confirmation prompt says what would be lost.
 int remove_if_meant(const Options& options, const std::string& path, const std::string& what,
                     const DescribeLoss& loss);
+// Returns true for `topic list` and `group list`, unless a topic or group really has that name.
+bool asks_for_list(const Options& options, const std::string& path);
 
 // These functions accept a missing field, because a member of an older release lacks the newer ones.
 std::optional<std::uint64_t> number_at(const nlohmann::json& object, const char* name);

@@ -41,6 +41,11 @@ class TopicExport {
     return outcome_;
   }
 
+  int print_last_line() {
+    text_.insert(text_.size() - 1, export_end_mark);
+    return is_read_ ? print(for_reader(text_)) : 0;
+  }
+
  private:
   // The export reads committed, so an open transaction hides all later messages of its partitions.
   void warn_if_held_back(const std::vector<Offset>& reached) const {
@@ -71,8 +76,12 @@ class TopicExport {
     return outcome_ && write();
   }
 
+  // The last line stays behind, because it may need the mark of the export's end.
   bool write() {
-    const Written written = write_to_stdout(for_reader(std::exchange(text_, {})));
+    const std::size_t last_line = text_.rfind('\n', text_.size() - 2) + 1;
+    std::string lines = std::exchange(text_, text_.substr(last_line));
+    lines.resize(last_line);
+    const Written written = write_to_stdout(for_reader(std::move(lines)));
     if (written == Written::failed) outcome_ = failure(std::errc::io_error, "stdout cannot be written");
     is_read_ = written == Written::all;
     return is_read_;
@@ -94,8 +103,9 @@ class TopicExport {
 int run_topic_export(const Options& options) {
   const auto topic = ask_about_topic(options, log_name_in(options));
   if (!topic) return not_done(topic.error().what);
-  const Result<void> done = TopicExport(options, *topic).run();
-  return done ? 0 : not_done("the export is incomplete: " + done.error().what);
+  TopicExport exported(options, *topic);
+  const Result<void> done = exported.run();
+  return done ? exported.print_last_line() : not_done("the export is incomplete: " + done.error().what);
 }
 
 }  // namespace bellwether::ctl

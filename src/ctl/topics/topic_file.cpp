@@ -78,6 +78,12 @@ Result<void> read_settings_line(const InputJson& line, InputJson& settings, Topi
       });
 }
 
+void note_marks(std::string_view line, bool has_settings, TopicFile& file) {
+  if (line.ends_with('\r')) line.remove_suffix(1);
+  if (has_settings && line.ends_with(export_start_mark)) file.is_incomplete = true;
+  if (line.ends_with(export_end_mark)) file.is_incomplete = false;
+}
+
 }  // namespace
 
 std::string settings_line(const std::string& topic) {
@@ -99,7 +105,7 @@ std::string settings_line(const std::string& topic) {
     add("compact_within_ms", "max.compaction.lag.ms");
   }
   if (!configs.empty()) line["configs"] = configs;
-  return line.dump() + "\n";
+  return line.dump().append(export_start_mark) + "\n";
 }
 
 void add_exported_line(std::string& text, MessageLines& lines, const Stamp& stamp,
@@ -124,6 +130,7 @@ Result<TopicFile> read_topic_file(std::istream& in, std::int64_t now_ms, const V
       continue;
     const Result<void> read =
         json_input::parse_line(text, records::headers_max).and_then([&](const InputJson& line) {
+          note_marks(text, line.contains("partitions"), file);
           return line.contains("partitions") ? read_settings_line(line, settings, file)
                                              : read_message_line(line, now_ms, visit, file);
         });

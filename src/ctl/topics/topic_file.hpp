@@ -8,12 +8,18 @@
 #include <istream>
 #include <optional>
 #include <string>
+#include <string_view>
 
 #include "base/result.hpp"
 #include "protocol/plain_json.hpp"
 #include "records/message.hpp"
 
 namespace bellwether::ctl {
+
+// An export marks its first and last lines with trailing spaces, so that `import` notices a missing end. A field or a line of its own
+// would break the programs that read exports, including the `import` of older releases.
+constexpr std::string_view export_start_mark = " ";
+constexpr std::string_view export_end_mark = "  ";
 
 // `topic` is a response to GET /v1/logs/NAME.
 std::string settings_line(const std::string& topic);
@@ -30,6 +36,8 @@ struct TopicFile {
   std::uint32_t partitions = 0;
   std::uint32_t partitions_used = 0;
   std::uint64_t messages = 0;
+  // The input has the first line of an export, but not its last.
+  bool is_incomplete = false;
 };
 
 // A line without any time gets `now_ms`.

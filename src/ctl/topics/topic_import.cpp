@@ -100,6 +100,11 @@ int run_topic_import(const Options& options) {
                     ". Nothing was stored");
   // An export that has failed at once leaves an empty pipe.
   if (file->messages == 0 && file->partitions == 0) return not_done("the input is empty. Nothing was stored");
+  if (file->is_incomplete) {
+    warn("the input is incomplete: it ends after " + count_of_messages(file->messages) +
+         ", before the last line of its export");
+    if (!is_meant(options, "Import it anyway?")) return 1;
+  }
   const auto topic = topic_for_import(options, *file);
   if (!topic) return not_done(topic.error().what + ". Nothing was stored");
   const std::string name = log_name_in(options);

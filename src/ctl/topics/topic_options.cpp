@@ -4,8 +4,10 @@
 #include <string_view>
 #include <utility>
 
+#include "client/http_client.hpp"
 #include "ctl/common_flags.hpp"
 #include "protocol/command.hpp"
+#include "protocol/config_definitions.hpp"
 #include "protocol/limits.hpp"
 #include "protocol/topic_name.hpp"
 #include "settings/number.hpp"
@@ -35,6 +37,22 @@ settings::Reader into_retention_bytes(std::optional<std::uint64_t>& to) {
   }};
 }
 
+settings::Reader into_configs(std::map<std::string, std::string>& to) {
+  return {[&to](std::string_view text) -> Result<void> {
+    const std::size_t equals = text.find('=');
+    if (equals == std::string_view::npos || !client::is_utf8(text))
+      return failure(std::errc::invalid_argument, "write NAME=VALUE, such as max.message.bytes=65536");
+    const std::string name(trim_blanks(text.substr(0, equals)));
+    const std::string_view value = trim_blanks(text.substr(equals + 1));
+    // The member judges an unknown name, because it may run a newer release.
+    const ConfigDefinition* definition = value.empty() ? nullptr : find_definition(name);
+    if (const auto rule = definition != nullptr ? definition->refuse(value) : std::nullopt)
+      return failure(std::errc::invalid_argument, name + " has to be " + *rule);
+    to[name] = value;
+    return {};
+  }};
+}
+
 void add_policy_flags(settings::Command& command, LogOptions& log) {
   command.flags.push_back({.names = "--retention-bytes",
                            .value = "SIZE",
@@ -56,6 +74,12 @@ void add_policy_flags(settings::Command& command, LogOptions& log) {
                log.keep_tombstones);
   add_duration("--compact-after", "compact no younger messages; 0s in a new topic", log.compact_after);
   add_duration("--compact-within", "compact messages by this age; 7d in a new topic", log.compact_within);
+  command.flags.push_back(
+      {.names = "--config",
+       .value = "NAME=VALUE",
+       .help = "set a topic config by Kafka's name; NAME= restores its default; may be given several times",
+       .reader = into_configs(log.configs),
+       .may_repeat = true});
 }
 
 settings::Reader into_new_offset(std::optional<NewPlace>& to) {
@@ -148,7 +172,7 @@ settings::Command define_log(Options& options) {
                        .help = "remove the topic, its messages and all committed offsets in it",
                        .reader = settings::into_switch(options.log.removes),
                        .excludes = {"--partitions", "--retention", "--retention-bytes", "--cleanup",
-                                    "--keep-tombstones", "--compact-after", "--compact-within"}});
+                                    "--keep-tombstones", "--compact-after", "--compact-within", "--config"}});
   settings::Flag empty{.names = "--empty",
                        .help = "delete all messages, but keep the topic and its settings",
                        .reader = settings::into_switch(options.log.empties),
@@ -181,7 +205,7 @@ settings::Command define_reader(Options& options) {
        .reader = into_shift(options.log.shift),
        .excludes = {"--to"},
        .needs = "--topic"});
-  group.flags.push_back(log_flag(options, "the topic whose offsets are reset"));
+  group.flags.push_back(log_flag(options, "the topic whose offsets are reset or removed"));
   group.flags.back().usual.clear();
   group.flags.push_back(part_flag(options, "reset only this partition"));
   group.flags.back().needs = "--topic";
@@ -194,9 +218,9 @@ settings::Command define_reader(Options& options) {
                          .reader = settings::into_switch(options.log.creates),
                          .needs = "--to"});
   group.flags.push_back({.names = "--remove",
-                         .help = "remove the group and all its committed offsets",
+                         .help = "remove the group and all its committed offsets, or only those in --topic",
                          .reader = settings::into_switch(options.log.removes),
-                         .excludes = {"--to", "--shift"}});
+                         .excludes = {"--to", "--shift", "--partition", "--dry-run"}});
   group.flags.push_back(yes_flag(options, "do not ask"));
   group.footer =
       "Stop a group's Kafka consumers before you reset or remove it.\n"
@@ -207,9 +231,10 @@ settings::Command define_reader(Options& options) {
 
 settings::Command define_transactions(Options& options) {
   auto command = talking(Command::transactions, "list open Kafka transactions, or abort one", options);
-  command.flags.push_back({.names = "ACTION",
-                           .help = "end a transaction as its timeout would",
-                           .reader = settings::into_choice(options.log.transaction_action, {"abort"})});
+  command.flags.push_back(
+      {.names = "ACTION",
+       .help = "list is the default; abort ends a transaction as its timeout would",
+       .reader = settings::into_choice(options.log.transaction_action, {"list", "abort"})});
   command.flags.push_back({.names = "ID",
                            .help = "its transactional id",
                            .reader = settings::into_text(options.log.transactional_id)});

@@ -50,7 +50,7 @@ int print_transactions(const Options& options) {
 }  // namespace
 
 int run_transactions(const Options& options) {
-  if (options.log.transaction_action.empty()) return print_transactions(options);
+  if (options.log.transaction_action != "abort") return print_transactions(options);
   const std::string what = "the transaction of " + printable(options.log.transactional_id);
   if (!is_meant(options, "Abort " + what + ", and discard its messages?")) return 1;
   std::string path = "/v1/transactions/";

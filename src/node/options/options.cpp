@@ -397,7 +397,7 @@ settings::Command define(Raw& raw) {
       .name = "bellwether-node",
       .what = "A Bellwether server: speaks the Kafka, etcd, Consul, HTTP and syslog protocols on one port.",
       .footer =
-          "Every flag can also come from the environment (BELLWETHER_MYPORT=8002) or from the --config file\n"
+          "Every flag but --dev can come from the environment (BELLWETHER_MYPORT=8002) or the --config file\n"
           "(myport = 8002); flags override the environment, which overrides the file.\n\n"
           "  bellwether-node --makeMasterOnError                               first node, port 8001\n"
           "  bellwether-node --myport 8002 --clusterip 127.0.0.1:8001          join through any live member",
@@ -563,6 +563,22 @@ Options derive(Raw raw) {
   return options;
 }
 
+// A stray variable must neither make real data temporary nor keep a real member from starting. So only a node that has
+// no other sign of being a member is refused: it would join whatever runs at the default address.
+void check_dev_variable(const settings::Environment& environment, Options& options) {
+  const auto variable = environment.find("BELLWETHER_DEV");
+  if (options.is_dev || variable == environment.end() || variable->second.empty()) return;
+  bool is_on = false;
+  if (settings::into_switch(is_on).take(variable->second) && !is_on) return;
+  const std::string text =
+      "BELLWETHER_DEV has no effect: put --dev on the command line, or unset the variable";
+  std::error_code unknown;
+  if (!options.data_directory_is_given && !options.seeds_are_given && !options.make_master_on_error &&
+      !std::filesystem::exists(options.data_directory, unknown))
+    throw UsageError{text};
+  options.warnings.push_back(text);
+}
+
 }  // namespace
 
 std::variant<Options, EarlyExit> parse_options(const std::vector<std::string>& arguments,
@@ -574,7 +590,9 @@ std::variant<Options, EarlyExit> parse_options(const std::vector<std::string>& a
   raw.options.warnings = std::move(outcome.warnings);
   if (const auto applied = raw.bucket.apply(environment, raw.options); !applied)
     throw UsageError{applied.error().what};
-  return derive(std::move(raw));
+  Options options = derive(std::move(raw));
+  check_dev_variable(environment, options);
+  return options;
 } catch (const UsageError& error) {
   return EarlyExit{2, "bellwether-node: " + error.text + "; see --help\n"};
 }

@@ -337,6 +337,66 @@ void begin_to_remove_group(const TopicCall::Ptr& call) {
   });
 }
 
+// Members without any assignment are in a rebalance or are no consumers, so their topics are unknown.
+bool may_consume(const std::vector<service::GroupMember>& members, const std::string& topic) {
+  bool has_assignment = false;
+  for (const service::GroupMember& member : members) {
+    for (const service::GroupMember::Topic& assigned : member.assigned) {
+      if (assigned.name == topic) return true;
+      has_assignment = true;
+    }
+  }
+  return !has_assignment;
+}
+
+void delete_offsets(const TopicCall::Ptr& call, const std::string& group,
+                    const std::vector<PartitionId>& partitions, const command::GroupFence& fence) {
+  const command::DeleteOffsets removal{group, partitions, fence};
+  auto ran = [call, group, what = service::describe(removal, call->topics())](
+                 const tl::expected<Outcome, ErrorAnswer>& outcome) {
+    call->resume();
+    call->audit(service::audit_of(what, outcome));
+    if (!outcome) return call->refuse(outcome.error());
+    if (outcome->verdict == Outcome::Verdict::done) return call->answer("{}\n");
+    refuse_change(call, failure_of(*outcome), group);
+  };
+  call->service().store()->run(removal, call->grant(), std::move(ran), {.trace = call->request().trace});
+}
+
+// Consumers of other topics may keep running. The generation makes the command fail if they have rebalanced meanwhile.
+void delete_unconsumed_offsets(const TopicCall::Ptr& call, const state::ConsumerGroup& group,
+                               const std::string& topic, const std::vector<PartitionId>& partitions) {
+  const auto source = call->service().group_members();
+  if (group.members() == 0 || !source) return delete_offsets(call, group.name(), partitions, {});
+  auto look = [members = source->members_of(group), topic] { return may_consume(members(), topic); };
+  auto then = [call, name = group.name(), generation = group.generation(), partitions](bool is_consumed) {
+    call->resume();
+    if (is_consumed) return refuse_change(call, {.why = FailedOperation::Why::has_members}, name);
+    delete_offsets(call, name, partitions, {.generation = generation});
+  };
+  call->service().workers().put_aside(std::move(look), std::move(then));
+}
+
+void begin_to_remove_offsets(const TopicCall::Ptr& call) {
+  const auto group_name = group_in_path(call->request());
+  if (!group_name) return call->refuse(group_name.error());
+  const auto topic_name = log_in_path(call->request());
+  if (!topic_name) return call->refuse(topic_name.error());
+  if (const auto why = service::refuse(call->grant(), service::OfTopic{access::Right::read, *topic_name}))
+    return call->refuse(*why);
+  with_groups(call, [call, group_name, topic_name](const state::ConsumerGroups& groups) {
+    const state::Topic* topic = call->find_or_refuse(*topic_name);
+    if (topic == nullptr) return;
+    const state::ConsumerGroup* group = groups.find(*group_name);
+    const auto has_offset = [group](PartitionId id) { return group->find(id) != nullptr; };
+    if (group != nullptr && std::ranges::any_of(topic->partitions, has_offset))
+      return delete_unconsumed_offsets(call, *group, topic->name, topic->partitions);
+    call->refuse(refuse(404, ErrorCode::unknown_type,
+                        "there is no group " + printable(*group_name) + " with offsets in " + topic->name,
+                        "GET /v1/groups lists the groups"));
+  });
+}
+
 }  // namespace
 
 asio::awaitable<Response> list_readers(Request request, Manner& /*manner*/, Exchange& exchange) {
@@ -353,6 +413,10 @@ asio::awaitable<Response> move_reader(Request request, Manner& /*manner*/, Excha
 
 asio::awaitable<Response> remove_reader(Request request, Manner& /*manner*/, Exchange& exchange) {
   return TopicCall::serve(std::move(request), exchange, begin_to_remove_group);
+}
+
+asio::awaitable<Response> remove_group_offsets(Request request, Manner& /*manner*/, Exchange& exchange) {
+  return TopicCall::serve(std::move(request), exchange, begin_to_remove_offsets);
 }
 
 }  // namespace bellwether::http

@@ -15,5 +15,6 @@ asio::awaitable<Response> list_readers(Request request, Manner& manner, Exchange
 asio::awaitable<Response> show_reader(Request request, Manner& manner, Exchange& exchange);
 asio::awaitable<Response> move_reader(Request request, Manner& manner, Exchange& exchange);
 asio::awaitable<Response> remove_reader(Request request, Manner& manner, Exchange& exchange);
+asio::awaitable<Response> remove_group_offsets(Request request, Manner& manner, Exchange& exchange);
 
 }  // namespace bellwether::http

@@ -43,6 +43,14 @@ class OptionsTest : public testing::Test {
       std::filesystem::temp_directory_path() / ("bellwether-options-" + std::to_string(::getpid()));
 };
 
+TEST_F(OptionsTest, TheDevVariableIsRefusedUnlessTheNodeLooksLikeARealMember) {
+  variables_["BELLWETHER_DEV"] = "true";
+  EXPECT_THAT(bad({"--myport", "7"}), HasSubstr("put --dev on the command line"));
+  EXPECT_THAT(good({"--data-dir", "data"}).warnings, testing::Contains(HasSubstr("has no effect")));
+  variables_["BELLWETHER_DEV"] = "false";
+  EXPECT_FALSE(good({}).is_dev);
+}
+
 TEST_F(OptionsTest, DefaultsAreThoseOfTheFirstNode) {
   const auto options = good({});
   EXPECT_EQ(options.port, 8001);
