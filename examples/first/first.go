@@ -19,7 +19,7 @@ func check(err error) {
 
 // call takes the headers as name, value, name, value.
 func call(method, path, body string, headers ...string) string {
-	request, err := http.NewRequest(method, "http://127.0.0.1:8001/v1/"+path, strings.NewReader(body))
+	request, err := http.NewRequest(method, "http://127.0.0.1:18001/v1/"+path, strings.NewReader(body))
 	check(err)
 	for i := 0; i < len(headers); i += 2 {
 		request.Header.Set(headers[i], headers[i+1])

@@ -5,7 +5,7 @@ import urllib.request
 
 
 def call(method, path, body="", headers=None):
-    url = "http://127.0.0.1:8001/v1/" + path
+    url = "http://127.0.0.1:18001/v1/" + path
     request = urllib.request.Request(url, body.encode() or None, headers or {}, method=method)
     with urllib.request.urlopen(request, timeout=30) as response:  # raises HTTPError for an error's status
         return response.read().decode().strip()

@@ -2,6 +2,9 @@
 
 All `sh` blocks of a page run in one shell, and every command has to succeed. A `text` block directly below one has the
 last lines of its output, where `…` matches anything within a line and the width of spaces does not count.
+
+The reader may have a real cluster. So a decoy listens at the default address, the variable and ctl.conf name it, and
+the working directory has an operator's files. No example may contact the decoy, or change one of the files.
 """
 import contextlib
 import os
@@ -10,12 +13,14 @@ import re
 import shutil
 import signal
 import subprocess
+import sys
 import tempfile
 import unittest
 from typing import NamedTuple
 from unittest import mock
 
 import apache_kafka
+import decoy
 import s3_server
 from case import programs, with_apache_kafka
 from harness import processes
@@ -23,6 +28,9 @@ from harness import processes
 TOP = pathlib.Path(__file__).resolve().parents[2]
 QUICK_START = "docs/quick-start.md"
 END_OF_STEP = "--- end of step ---"
+NAME_THE_DECOY = "export BELLWETHER_CLUSTERIP=127.0.0.1:8001\n"
+OPERATORS_FILES = ("data/log", "restored/log", "backup/log", "bellwether-data/8001/log", "node.conf", "node.log",
+                   "cluster.secret", "backup.key", "admin.token")
 OWN_NETWORK = ["unshare", "--net", *(["--map-root-user"] if os.geteuid() else []),
                "sh", "-c", 'PATH=$PATH:/usr/sbin ip link set lo up && exec "$@"', "sh"]
 
@@ -45,11 +53,12 @@ def has_own_network() -> bool:
     return subprocess.run([*OWN_NETWORK, "true"], capture_output=True, check=False).returncode == 0
 
 
-def with_free_ports(script: str) -> str:
+def with_free_ports(script: str, decoy_port: int) -> str:
     """Replaces the manual's ports, for machines where the test cannot have a network of its own."""
-    ports = {str(port): str(processes.free_port()) for port in (8001, 8002, 8003, 8004, 8080)}
-    script = "export BELLWETHER_MYPORT=8001 BELLWETHER_CLUSTERIP=127.0.0.1:8001\n" + script
-    for first, last in re.findall(r"\[(800\d)-(800\d)]", script):
+    ports = {str(port): str(processes.free_port()) for port in (18001, 18002, 18003, 18004, 8080)}
+    ports["8001"] = str(decoy_port)
+    script = "export BELLWETHER_MYPORT=8001\n" + re.sub(r"1800\[(\d)-(\d)]", r"[1800\1-1800\2]", script)
+    for first, last in re.findall(r"\[(1800\d)-(1800\d)]", script):
         script = script.replace(f"[{first}-{last}]", "{" + ",".join(map(str, range(int(first), int(last) + 1))) + "}")
     return re.sub(rf"\b({'|'.join(ports)})\b", lambda port: ports[port[0]], script)
 
@@ -58,17 +67,37 @@ def with_free_ports(script: str) -> str:
 class Manual(unittest.TestCase):
     def setUp(self) -> None:
         self.folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix="bellwether-manual-")))
+        for name in OPERATORS_FILES:
+            self.write(name, "precious")
+        # Beside other tests a node may get no processor for a while, which must cause no election. The setting is in a
+        # wrapper, because the examples clear the shell's variables.
+        node = self.write("build/release/bin/bellwether-node",
+                          f'#!/bin/sh\nBELLWETHER_HEARTBEAT=300 exec "{programs().resolve()}/bellwether-node" "$@"\n')
+        node.chmod(0o755)
+        self.path = f"{node.parent}:{programs().resolve()}:{os.environ['PATH']}"
+
+    def write(self, name: str, text: str) -> pathlib.Path:
+        file = self.folder / name
+        file.parent.mkdir(parents=True, exist_ok=True)
+        file.write_text(text)
+        return file
+
+    def test_the_decoy_notices_a_careless_example(self) -> None:
+        for careless in ("bellwetherctl topics", "unset BELLWETHER_CLUSTERIP; bellwetherctl topics",
+                         "curl 127.0.0.1:8001"):
+            self.write("stderr", "")
+            with self.assertRaisesRegex(AssertionError, decoy.CONTACTED):
+                self.check([Step(f"{careless} || true\n", "")], self.path)
 
     def test_readme(self) -> None:
         """The folder stands for a clone after tools/demo. The two scripts that build are replaced by stubs."""
-        for name in ("build/release/bin", "tools"):
-            (self.folder / name).mkdir(parents=True)
-        (self.folder / "build/release/bin/bellwether-node").symlink_to(programs().resolve() / "bellwether-node")
+        (self.folder / "tools").mkdir()
         for tool in ("tools/demo", "tools/test"):
             self.assertTrue(os.access(TOP / tool, os.X_OK))
             (self.folder / tool).symlink_to("/bin/true")
         outputs = self.check(steps_of("README.md"), os.environ["PATH"])
         self.assertTrue(outputs[1].endswith("hello\nOK\n5"), outputs[1])
+        self.assertEqual(["8001"], os.listdir(self.folder / "bellwether-data"))
 
     def test_quick_start_and_the_guides_that_use_its_cluster(self) -> None:
         *steps, clean_up = steps_of(QUICK_START)
@@ -76,15 +105,13 @@ class Manual(unittest.TestCase):
         for guide in ("topics", "kafka", "store", "services", "dns", "jobs", "shippers"):
             found = steps_of(f"docs/{guide}.md")
             self.assertTrue(found, guide)
-            steps += found
-        self.check([*steps, clean_up], f"{programs().resolve()}:{os.environ['PATH']}")
+            steps += [Step(NAME_THE_DECOY, ""), *found]
+        self.check([*steps, clean_up], self.path)
 
     def check_page(self, name: str, preparation: str = "") -> None:
-        if not has_own_network():
-            self.skipTest("the page's output names its port, so the test needs a network namespace")
         steps = steps_of(f"docs/{name}.md")
         self.assertTrue(any(step.output for step in steps))
-        self.check([Step(preparation, ""), *steps], f"{programs().resolve()}:{os.environ['PATH']}")
+        self.check([Step(preparation, ""), *steps], self.path)
 
     def test_doctor(self) -> None:
         self.check_page("doctor")
@@ -110,7 +137,7 @@ class Manual(unittest.TestCase):
         # The bucket's server would be out of reach from a network namespace.
         with s3_server.garage() as server, mock.patch(f"{__name__}.has_own_network", lambda: False):
             exports = "".join(f"export {name}={value}\n" for name, value in server.environment.items())
-            self.check([Step(exports, ""), *steps_of("docs/backup.md")], f"{programs().resolve()}:{os.environ['PATH']}")
+            self.check([Step(exports, ""), *steps_of("docs/backup.md")], self.path)
 
     @with_apache_kafka
     def test_stream_processing(self) -> None:
@@ -126,11 +153,12 @@ class Manual(unittest.TestCase):
     def check(self, steps: list[Step], path: str) -> list[str]:
         """Runs the steps, and returns the output of each."""
         status = self.run_script("".join(f"{step.commands}echo '{END_OF_STEP}'\n" for step in steps), path)
-        # A node with --dev prints its first line whenever it is ready, between those of other commands.
-        stdout = re.sub(r"ready 127\S+\n", "", (self.folder / "stdout").read_text())
+        stdout = (self.folder / "stdout").read_text()
         outputs = [normalized(text) for text in stdout.split(END_OF_STEP)]
         errors = (self.folder / "stderr").read_text()
         self.assertEqual((0, len(steps) + 1), (status, len(outputs)), errors[-3000:])
+        for name in OPERATORS_FILES:
+            self.assertEqual("precious", (self.folder / name).read_text(), name)
         for step, output in zip(steps, outputs):
             if step.output:
                 with self.subTest(step.commands):
@@ -138,11 +166,13 @@ class Manual(unittest.TestCase):
         return outputs
 
     def run_script(self, script: str, path: str) -> int:
-        shell = ["bash", "-euxo", "pipefail", "-c"]
-        command = [*OWN_NETWORK, *shell, script] if has_own_network() else [*shell, with_free_ports(script)]
-        # Beside other tests a node may get no processor for a while, which must cause no election.
+        is_alone = has_own_network()
+        port = 8001 if is_alone else processes.free_port()
+        self.write(".config/bellwether/ctl.conf", f"clusterip = 127.0.0.1:{port}\n")
+        script = NAME_THE_DECOY + script
+        shell = [sys.executable, decoy.__file__, str(port), "bash", "-euxo", "pipefail", "-c"]
+        command = [*OWN_NETWORK, *shell, script] if is_alone else [*shell, with_free_ports(script, port)]
         environment = {"PATH": path, "HOME": str(self.folder), "TMPDIR": str(self.folder),
-                       "BELLWETHER_HEARTBEAT": "300",
                        **{name: value for name, value in os.environ.items() if name.endswith("SAN_OPTIONS")}}
         with open(self.folder / "stdout", "ab") as stdout, open(self.folder / "stderr", "ab") as stderr:
             child = processes.start(command, cwd=self.folder, env=environment, stdin=subprocess.DEVNULL,

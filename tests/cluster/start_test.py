@@ -46,7 +46,7 @@ class FirstProgram(SharedClusterTest):
 
     def check(self, name: str, *command: str, waits_with_a_session: bool = True) -> None:
         source = (TOP / "examples/first" / name).read_text()
-        (self.cluster.directory / name).write_text(source.replace("127.0.0.1:8001", self.followers[0].address))
+        (self.cluster.directory / name).write_text(source.replace("127.0.0.1:18001", self.followers[0].address))
         self.run_beside_a_rival([*command, name], output_in("examples/README.md"), waits_with_a_session)
 
     def run_beside_a_rival(self, command: list[str], output: str, waits_with_a_session: bool = True) -> None:
