@@ -301,7 +301,9 @@ AppendRequest Appender::request_for(const PendingGroup& group) const {
   request.to.part = group.part ? group.part : options_.part;
   request.is_record_batch = group.is_record_batch || key.has_value();
   request.messages = key ? keyed_group(group.messages, *key, wall_clock_ms()) : group.messages;
-  if (key && !request.to.part) request.to.hash = records::hash_of_key(*key);
+  if (request.to.part) return request;
+  request.to.hash = group.hash ? group.hash : options_.hash;
+  if (key) request.to.hash = records::hash_of_key(*key);
   return request;
 }
 
@@ -391,6 +393,9 @@ void Appender::on_appended(const Appended& answer) {
   progressed_ = true;
   answer_within_ = options_.answer_within;
   finder_.worked();
+  // A partition's own number selects it among any number of partitions. The hash only falls, so that responses from
+  // before and after a change of the topic cannot make it alternate.
+  if (options_.hash && answer.offset) options_.hash = std::min(*options_.hash, answer.part);
 
   Acknowledgement acknowledgement;
   acknowledgement.first_message = group.first_message;

@@ -58,6 +58,9 @@ struct AppenderOptions {
   std::optional<std::uint32_t> part;
   // Each message gets this key, of at most message_key_bytes_max.
   std::optional<std::string> key;
+  // Without a partition or a key, this number selects one partition for all messages. The appender stays with that
+  // partition when the topic gains others (LG12).
+  std::optional<std::uint32_t> hash = {};
   // The cluster stores a group only while this session holds this key (LO5).
   std::optional<HeldLock> lock;
   // Each group has a name, so no producer is needed. Then the cluster may store a group behind one that it has refused.
@@ -170,6 +173,7 @@ class Appender : public std::enable_shared_from_this<Appender> {
 
   std::uint64_t appended() const { return outbox_.appended(); }
   std::uint64_t unacknowledged() const { return outbox_.unacknowledged(); }
+  bool is_finishing() const { return finishing_; }
   const Outbox& outbox() const { return outbox_; }
   const Members& members() const { return members_; }
 

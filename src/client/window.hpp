@@ -32,6 +32,8 @@ struct PendingGroup {
   std::optional<std::uint32_t> part = {};
   // `messages` is a finished record batch, which takes no key.
   bool is_record_batch = false;
+  // Without a partition or a key, the leader takes this number modulo the number of partitions (LG3).
+  std::optional<std::uint32_t> hash = {};
 };
 
 class Window {

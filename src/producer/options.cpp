@@ -2,6 +2,7 @@
 
 #include "base/version.hpp"
 #include "client/group_builder.hpp"
+#include "protocol/limits.hpp"
 #include "settings/address.hpp"
 #include "settings/command_line.hpp"
 #include "settings/credentials.hpp"
@@ -14,6 +15,17 @@ using settings::Flag;
 
 constexpr std::chrono::days longest_wait{1};
 
+// The key is short, because the state file has a copy of it for each batch in flight.
+settings::Reader into_message_key(std::optional<std::string>& to) {
+  return {[&to](std::string_view key) -> Result<void> {
+    constexpr std::size_t key_bytes_max = 1024;
+    if (key.empty() || key.size() > key_bytes_max)
+      return failure(std::errc::invalid_argument, "the key must have 1 to 1024 bytes");
+    to = key;
+    return {};
+  }};
+}
+
 std::vector<Flag> define_cluster(Options& options) {
   std::vector<Flag> flags = {
       settings::members_flag(options.members, "any live member; may be given several times"),
@@ -23,6 +35,14 @@ std::vector<Flag> define_cluster(Options& options) {
        .help = "the topic to append to; it is created if necessary",
        .reader = settings::into_log(options.log),
        .older_name = "--log"},
+      {.names = "--partition",
+       .value = "N",
+       .help = "the partition of all messages (default: one partition for each file, or for stdin)",
+       .reader = settings::into_whole_number(options.partition, 0, limits::log_parts_max - 1)},
+      {.names = "--key",
+       .value = "KEY",
+       .help = "the key of each message; messages with the same key go to the same partition",
+       .reader = into_message_key(options.key)},
       {.names = "--reach-timeout",
        .value = "SECONDS",
        .usual = "10",
@@ -43,6 +63,12 @@ std::vector<Flag> define_messages(Options& options) {
   return {{.names = "--stdin",
            .help = "each line of the standard input is one message, without its line end",
            .reader = settings::into_switch(options.from_stdin)},
+          {.names = "--stop-timeout",
+           .value = "SECONDS",
+           .usual = "5",
+           .help = "after SIGTERM or SIGINT, read on to the end of the input for at most this long",
+           .reader = settings::into_duration(options.stop_timeout, std::chrono::seconds(1),
+                                             std::chrono::seconds(0), longest_wait)},
           {.names = "--interval",
            .value = "SECONDS",
            .usual = "5",
@@ -130,10 +156,10 @@ settings::Command define(Options& options) {
           "  journalctl -f | bellwether-producer --stdin               ship a program's output\n"
           "  bellwether-producer --interval 0 --count 1000000          send test messages",
       .version = std::string("bellwether-producer ") + version_with_commit(),
-      .sections = {
-          {"Log shipping",
-           {"--stdin", "--file", "--state", "--from-end", "--until-end", "--with-origin", "--machine"}},
-          {"Numbered test messages", {"--interval", "--size", "--message"}}}};
+      .sections = {{"Log shipping",
+                    {"--stdin", "--file", "--state", "--from-end", "--until-end", "--with-origin",
+                     "--machine", "--stop-timeout"}},
+                   {"Numbered test messages", {"--interval", "--size", "--message"}}}};
   for (const auto& flags :
        {define_cluster(options), define_messages(options), define_files(options), define_output(options)})
     producer.flags.insert(producer.flags.end(), flags.begin(), flags.end());

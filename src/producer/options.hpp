@@ -13,6 +13,8 @@ namespace bellwether::producer {
 struct Options {
   std::vector<std::string> members;  // HOST:PORT
   std::string log;                   // empty: `messages`
+  std::optional<std::uint32_t> partition;
+  std::optional<std::string> key;
   bool from_stdin = false;
   std::vector<std::string> files;  // paths and patterns
   std::string state;               // where their places are kept; empty: in the default folder
@@ -25,6 +27,7 @@ struct Options {
   std::size_t message_bytes = 0;  // numbered messages are filled up to that
   std::string prefix = "message";
   std::chrono::milliseconds reach_within = std::chrono::seconds(10);
+  std::chrono::milliseconds stop_timeout = std::chrono::seconds(5);
   bool at_least_once = false;
   bool quiet = false;
   bool json = false;

@@ -9,6 +9,8 @@
 
 #include "client/text_source.hpp"
 #include "producer/numbered_source.hpp"
+#include "producer/partition_hash.hpp"
+#include "settings/credentials.hpp"
 
 namespace bellwether::producer {
 namespace {
@@ -50,6 +52,11 @@ ExitStatus Producer::run() {
 std::shared_ptr<client::Appender> Producer::make_appender() {
   client::AppenderOptions options;
   options.log = options_.log;
+  options.part = options_.partition;
+  // The batches of files bring their own keys and hashes.
+  if (files_ == nullptr) options.key = options_.key;
+  if (options_.from_stdin && !options_.log.empty())
+    options.hash = partition_hash(settings::name_of_machine());
   options.at_least_once = options_.at_least_once;
   options.reach_within = options_.reach_within;
   options.seed = std::random_device{}();
@@ -88,7 +95,7 @@ client::Appender::Events Producer::events() {
 
 void Producer::on_acknowledged(const client::Acknowledgement& acknowledgement) {
   statistics_.on_acknowledged(acknowledgement, steady_clock::now());
-  if (files_ != nullptr) return files_->on_acknowledged();
+  if (files_ != nullptr) return files_->on_acknowledged(acknowledgement);
   const bool one_by_one = !options_.from_stdin && options_.interval.count() > 0;
   if (!one_by_one) return;
   std::string line = range_in_words("message", acknowledgement.first_message, acknowledgement.count);
@@ -141,6 +148,24 @@ void Producer::on_signal() {
   if (stopping_) return end(ExitStatus::not_all_acknowledged);
   stopping_ = true;
   wait_for_signal();
+  // The program that writes to the pipe is usually being stopped too, and would die of SIGPIPE at its next line.
+  const bool has_input = files_ != nullptr || (options_.from_stdin && ::isatty(STDIN_FILENO) == 0);
+  if (!has_input || options_.stop_timeout.count() == 0) return stop_reading();
+  console_.say("stopping at the end of the input; a second signal stops at once");
+  if (files_ != nullptr) files_->drain();
+  grace_.expires_after(options_.stop_timeout);
+  grace_.async_wait([this](asio::error_code error) {
+    if (error) return;
+    if (!appender_->is_finishing()) {
+      console_.error("the end of the input was not reached within " + in_words(options_.stop_timeout) +
+                     " (--stop-timeout); " +
+                     (files_ != nullptr ? "the next start ships the rest" : "further lines are not shipped"));
+    }
+    stop_reading();
+  });
+}
+
+void Producer::stop_reading() {
   grace_.expires_after(grace_after_signal);
   grace_.async_wait([this](asio::error_code error) {
     if (!error) end(ExitStatus::not_all_acknowledged);

@@ -36,6 +36,7 @@ class Producer {
   void on_acknowledged(const client::Acknowledgement& acknowledgement);
   void on_failed(const client::AppendFailure& failure);
   void on_signal();
+  void stop_reading();
   void wait_for_signal();
   void show_progress();
   void end(ExitStatus status);

@@ -185,6 +185,43 @@ class FileIntoLogs(WithCtl, ClusterTest):
         return subprocess.run(line, env={**os.environ, "STATE_DIRECTORY": str(self.cluster.directory / "states")},
                               capture_output=True, text=True, timeout=120, check=False)
 
+    def places(self, topic: str) -> list[tuple[int, str | None]]:
+        """Returns the partition and the key of each message."""
+        messages = map(json.loads, self.ctl("tail", "--topic", topic, "--json").splitlines())
+        return [(message["partition"], message.get("key")) for message in messages]
+
+    def test_a_file_stays_in_its_partition_unless_a_flag_names_another(self) -> None:
+        self.cluster.add_node()
+        file = self.cluster.directory / "app.log"
+        for partitions, *flags in (("3",), ("4",), ("5",), ("6", "--partition", "5"), ("7", "--key", "web1")):
+            self.ctl("topic", "app", "--partitions", partitions)
+            with open(file, "a") as lines:
+                lines.write("line\n")
+            self.assertEqual(0, self.ship(file, "--topic", "app", *flags).returncode)
+        self.ctl("append", "--topic", "app", "--key", "web1", "line")
+        places = self.places("app")
+        self.assertEqual([places[0]] * 3 + [(5, None)] + [places[-1]] * 2, places)
+
+    def test_a_stopped_pipeline_is_read_to_its_end_into_one_partition(self) -> None:
+        """The producer exited at once, so the application died of SIGPIPE before it had saved its state."""
+        node = self.cluster.add_node()
+        line = [self.cluster.program("bellwether-producer"), "--clusterip", node.address, "--topic", "app", "--stdin"]
+        producer = processes.start([*line, "--stop-timeout", "600"], stdin=subprocess.PIPE, stderr=subprocess.PIPE)
+        for count in range(1, 5):
+            self.ctl("topic", "app", "--partitions", str(count + 2))
+            os.write(producer.stdin.fileno(), b"line\n")
+            until(lambda wanted=count: len(self.places("app")) == wanted, "the line is stored")
+            if count == 1:
+                producer.terminate()
+        producer.communicate(timeout=60)
+        self.assertEqual((0, 1), (producer.returncode, len(set(self.places("app")))))
+
+        producer = processes.start([*line, "--stop-timeout", "0.1"], stdin=subprocess.PIPE, stderr=subprocess.PIPE)
+        self.assertIn(b"the leader is", producer.stderr.readline())
+        producer.terminate()
+        self.assertEqual(0, producer.wait(60))
+        self.assertIn(b"--stop-timeout", producer.communicate()[1])
+
     def test_each_log_gets_each_line_once(self) -> None:
         self.cluster.add_node()
         file = self.cluster.directory / "app.log"

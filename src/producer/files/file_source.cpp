@@ -47,8 +47,9 @@ Result<std::unique_ptr<FileSource>> FileSource::open(const Options& options) {
   shipping.files.from_end = options.from_end;
   shipping.lines_max = options.count;
   shipping.has_name = settings::has_login();
-  if (options.with_origin)
-    shipping.machine = options.machine.empty() ? settings::name_of_machine() : options.machine;
+  shipping.key = options.key.value_or("");
+  shipping.host = options.machine.empty() ? settings::name_of_machine() : options.machine;
+  if (options.with_origin) shipping.machine = shipping.host;
   std::string path = options.state;
   if (path.empty()) {
     Result<std::string> found = default_state_path(shipping.files.patterns.front(), options.log);
@@ -153,12 +154,18 @@ void FileSource::stop() {
   tell([](Shipper& shipper) { shipper.stop_reading(); });
 }
 
+void FileSource::drain() {
+  tell([](Shipper& shipper) { shipper.drain(steady_clock::now()); });
+}
+
 void FileSource::on_registered(const client::Registration& registration) {
   tell([registration](Shipper& shipper) { shipper.on_registered(registration); });
 }
 
-void FileSource::on_acknowledged() {
-  tell([](Shipper& shipper) { shipper.on_acknowledged(); });
+void FileSource::on_acknowledged(const client::Acknowledgement& acknowledgement) {
+  tell([acknowledgement](Shipper& shipper) {
+    shipper.on_acknowledged(acknowledgement.offset ? std::optional(acknowledgement.part) : std::nullopt);
+  });
 }
 
 void FileSource::tell(Task task) {

@@ -33,7 +33,7 @@ class FileSource : public client::Source, private Outlet {
   // For the appender: what this source goes on with, and the events that it needs.
   std::optional<client::FormerProducer> former() const;
   void on_registered(const client::Registration& registration);
-  void on_acknowledged();
+  void on_acknowledged(const client::Acknowledgement& acknowledgement);
   // Whom `say` tells what happens to files; called on the thread of the io_context.
   void attach(asio::io_context& io, client::Appender& appender, Catalogue::Say say);
 
@@ -45,6 +45,8 @@ class FileSource : public client::Source, private Outlet {
   void start() override;
   void on_room() override {}
   void stop() override;
+  // Ships what the files contain now, and then stops.
+  void drain();
   std::string problem() const override { return problem_; }
 
  private:

@@ -15,6 +15,10 @@ constexpr std::size_t growth = 8;  // of what is read at once, until it has a wh
 // A message has 4 bytes in front of it, so that the group is longer than its lines: this much for lines of no more than that.
 constexpr std::size_t body_growth_max = 4;
 
+// Messages with a key travel in a record batch, which has a header, and further fields for each message.
+constexpr std::size_t batch_header_bytes_max = 64;
+constexpr std::size_t record_fields_bytes_max = 32;
+
 Result<Bytes> read(const OpenFile& file, std::uint64_t from, std::size_t bytes) {
   std::shared_ptr<std::byte[]> buffer(new std::byte[bytes]);
   const Result<std::size_t> read = file.read(from, std::span(buffer.get(), bytes));
@@ -74,12 +78,14 @@ Piece GroupReader::cut(const Request& request, const Bytes& bytes, std::size_t k
     return piece;
   }
   const std::size_t body_bytes_max = body_growth_max * limits_.group_bytes;
-  client::LineCutter cutter(line_bytes_max(request.origin));
+  client::LineCutter cutter(line_bytes_max(request.origin, request.key_bytes));
   cutter.add(news);
   const auto take_lines = [&] {
     while (builder_.count() < request.lines_max) {
       const auto line = cutter.front();
       if (!line || (!builder_.empty() && builder_.bytes() + line->size() > body_bytes_max)) break;
+      const std::size_t keys_bytes = builder_.count() * (request.key_bytes + record_fields_bytes_max);
+      if (request.key_bytes > 0 && keys_bytes > limits_.group_bytes) break;
       add_line(request.origin, *line, piece.from);
       cutter.pop();
     }
@@ -110,7 +116,7 @@ Result<std::optional<Bytes>> GroupReader::again(const OpenFile& file, const Grou
   const Result<Bytes> bytes = read(file, group.from, group.to - group.from);
   if (!bytes) return tl::unexpected(bytes.error());
   if (bytes->size() != group.to - group.from || sum_of(*bytes, group.from) != group.sum) return std::nullopt;
-  client::LineCutter cutter(line_bytes_max(group.origin));
+  client::LineCutter cutter(line_bytes_max(group.origin, group.message_key.size()));
   cutter.add(*bytes);
   for (int part = 0; part < 2; ++part) {
     while (const auto line = cutter.front()) {
@@ -125,8 +131,10 @@ Result<std::optional<Bytes>> GroupReader::again(const OpenFile& file, const Grou
   return messages;
 }
 
-std::size_t GroupReader::line_bytes_max(std::string_view origin) const {
-  return limits_.line_bytes - std::min(limits_.line_bytes, origin.size());
+std::size_t GroupReader::line_bytes_max(std::string_view origin, std::size_t key_bytes) const {
+  const std::size_t for_key =
+      key_bytes == 0 ? 0 : key_bytes + record_fields_bytes_max + batch_header_bytes_max;
+  return limits_.line_bytes - std::min(limits_.line_bytes, origin.size() + for_key);
 }
 
 void GroupReader::add_line(std::string_view origin, std::string_view line, std::uint64_t group_from) {

@@ -43,6 +43,8 @@ class GroupReader {
     std::uint64_t lines_max = UINT32_MAX;
     bool takes_last_line = false;  // also if it has no newline
     std::string origin;            // precedes each line
+    // Each message will get a key of this size, for which the batch must leave space.
+    std::size_t key_bytes = 0;
   };
   // Returns nullopt if no whole line is there.
   // Errors: illegal_byte_sequence, the file does not hold any more what was read before; not_supported, it holds no lines
@@ -52,8 +54,8 @@ class GroupReader {
   // Returns the messages of a group that was made before, and nullopt if its bytes are not there any more.
   Result<std::optional<Bytes>> again(const OpenFile& file, const GroupRecord& group);
 
-  // Returns how long a line may be that has to fit into a message behind this origin.
-  std::size_t line_bytes_max(std::string_view origin) const;
+  // Returns how long a line may be that has to fit into a message with this origin and key.
+  std::size_t line_bytes_max(std::string_view origin, std::size_t key_bytes) const;
 
  private:
   void add_line(std::string_view origin, std::string_view line, std::uint64_t group_from);

@@ -6,6 +6,7 @@
 
 #include "base/assert.hpp"
 #include "base/printable.hpp"
+#include "producer/partition_hash.hpp"
 
 namespace bellwether::producer::files {
 namespace {
@@ -29,6 +30,7 @@ Shipper::Shipper(FileSystem& files, StateStore& store, Outlet& outlet, ShipperOp
       next_(state.next),
       unsent_(state.groups.size()),
       lines_left_(options_.lines_max.value_or(std::numeric_limits<std::uint64_t>::max())),
+      partitions_(state.partitions),
       may_lack_name_(options_.has_name && state.producer != no_producer),
       saved_groups_(state.groups.size()) {
   for (const GroupRecord& record : state.groups) {
@@ -37,17 +39,43 @@ Shipper::Shipper(FileSystem& files, StateStore& store, Outlet& outlet, ShipperOp
   }
 }
 
-void Shipper::on_acknowledged() {
+void Shipper::on_acknowledged(std::optional<std::uint32_t> partition) {
   BELLWETHER_ASSERT(groups_.size() > unsent_);
+  const Group& group = groups_.front();
+  if (partition && group.hash && (partition != group.hash || !partitions_.contains(group.log))) {
+    partitions_[group.log] = *partition;
+    is_unsaved_ = true;
+  }
   bytes_ -= groups_.front().record.to - groups_.front().record.from;
   groups_.pop_front();
 }
 
+void Shipper::drain(TimePoint now) {
+  look(now);
+  is_draining_ = true;
+}
+
+// A shipper that has not reached the cluster yet waits for it only if there is something to ship.
+bool Shipper::is_drained() {
+  const auto has_more = [](const auto& log) {
+    return std::ranges::any_of(log.second.files, [](const auto& file) { return file->has_more(); });
+  };
+  return groups_.empty() && (is_ready_ || std::ranges::none_of(catalogue_.logs(), has_more));
+}
+
 void Shipper::look(TimePoint now) {
+  // A file that keeps growing must not delay the stop.
+  if (is_draining_ && is_ready_) return;
   catalogue_.look(now);
   std::set<std::uint32_t> needed;
   for (const Group& group : groups_) needed.insert(group.record.file);
   catalogue_.forget_gone_files(needed);
+  // Files that a pattern matches may come and go without end, so their partitions are forgotten with them.
+  const std::vector<std::string>& patterns = options_.files.patterns;
+  std::erase_if(partitions_, [&](const auto& each) {
+    return !catalogue_.logs().contains(each.first) && is_named_by(patterns, each.first) &&
+           std::ranges::find(patterns, each.first) == patterns.end();
+  });
 }
 
 Result<bool> Shipper::work(TimePoint now) {
@@ -60,6 +88,7 @@ Result<bool> Shipper::work(TimePoint now) {
     outlet_.register_anew();
   }
   const bool has_read = is_ready_ && !may_lack_name_ && read_files(now);
+  if (is_draining_ && is_drained()) stop_reading();
   const bool answers_are_due = saved_groups_ > 0 && groups_.empty() &&
                                (!saved_at_ || is_stopping_ || now - *saved_at_ >= answers_saved_every);
   if (is_unsaved_ || catalogue_.has_changed() || answers_are_due) {
@@ -170,6 +199,7 @@ Shipper::Found Shipper::read_again(Group& group, Followed* file) {
     return Found::not_all;
   };
   if (is_gone) return say_lost(record.from);
+  group.log = file->record.log;
   auto messages = reader_.again(*file->file, record);
   if (!messages) {
     catalogue_.on_problem(file->record.path, "cannot be read: " + messages.error().what);
@@ -183,6 +213,7 @@ Shipper::Found Shipper::read_again(Group& group, Followed* file) {
   GroupReader::Request request;
   request.content.place = record.from;
   request.origin = record.origin;
+  request.key_bytes = record.message_key.size();
   request.size = std::min(file->info.size, record.to);
   if (request.size <= record.from) return say_lost(record.from);
   auto rest = reader_.next(*file->file, request);
@@ -193,6 +224,22 @@ Shipper::Found Shipper::read_again(Group& group, Followed* file) {
   record.lines = (*rest)->lines;
   record.sum = (*rest)->sum;
   return Found::not_all;
+}
+
+// ---- partitions (LG12)
+
+// A partition's own number selects that partition however many the topic gains. Unlike a named partition, it is still
+// valid if the topic is created again with fewer. The topic `messages` has only one partition.
+std::optional<std::uint32_t> Shipper::hash_for(const std::string& log) const {
+  if (destination_.empty()) return std::nullopt;
+  const auto known = partitions_.find(log);
+  return known != partitions_.end() ? known->second : partition_hash(options_.host + " " + log);
+}
+
+// The first batch of a log travels alone, because the topic might gain partitions before the second one arrives.
+bool Shipper::awaits_partition(const std::string& log) const {
+  return !destination_.empty() && !partitions_.contains(log) &&
+         std::ranges::find(groups_, log, &Group::log) != groups_.end();
 }
 
 // ---- reading
@@ -213,7 +260,7 @@ bool Shipper::read_files(TimePoint now) {
       next_log_ = log->first;
       return has_read;
     }
-    const bool has_news = read_from(log->second, now);
+    const bool has_news = !awaits_partition(log->first) && read_from(log->second, now);
     without_news = has_news ? 0 : without_news + 1;
     has_read = has_read || has_news;
   }
@@ -246,6 +293,7 @@ bool Shipper::take_piece(Followed& each, TimePoint now) {
   request.is_inside_line = each.record.is_inside_line;
   request.size = each.info.size;
   request.lines_max = std::min<std::uint64_t>(lines_left_, std::numeric_limits<std::uint32_t>::max());
+  request.key_bytes = options_.key.size();
   request.takes_last_line = each.is_complete(now);
   if (options_.machine) request.origin = printable(*options_.machine + " " + each.record.log) + ": ";
   Result<std::optional<Piece>> read = reader_.next(*each.file, request);
@@ -254,7 +302,8 @@ bool Shipper::take_piece(Followed& each, TimePoint now) {
   Piece& piece = **read;
   if (piece.begins_long_line) {
     say_(each.record.path + ": the line at byte " + std::to_string(piece.from) +
-         " is left out, because it is longer than " + std::to_string(reader_.line_bytes_max(request.origin)) +
+         " is left out, because it is longer than " +
+         std::to_string(reader_.line_bytes_max(request.origin, request.key_bytes)) +
          " bytes, the most that a message can have");
   }
   each.record.content = piece.content;
@@ -262,8 +311,9 @@ bool Shipper::take_piece(Followed& each, TimePoint now) {
   is_unsaved_ = true;
   if (piece.lines == 0) return true;
   Group group;
-  group.record = {next_++,     each.record.key, piece.from,    piece.content.place,
-                  piece.lines, piece.sum,       request.origin};
+  group.record = {next_++,     each.record.key, piece.from,     piece.content.place,
+                  piece.lines, piece.sum,       request.origin, options_.key};
+  group.log = each.record.log;
   group.messages = std::move(piece.messages);
   bytes_ += group.record.to - group.record.from;
   lines_left_ -= piece.lines;
@@ -289,6 +339,7 @@ State Shipper::state() const {
   state.cluster = cluster_;
   state.producer = producer_;
   state.next = next_;
+  state.partitions = partitions_;
   catalogue_.fill_in(state);
   for (const Group& group : groups_) state.groups.push_back(group.record);
   return state;
@@ -314,6 +365,8 @@ void Shipper::send_saved() {
     pending.messages = std::exchange(group->messages, {});
     pending.since = std::chrono::steady_clock::now();
     pending.fate_unknown = group->may_be_stored;
+    if (!group->record.message_key.empty()) pending.key = group->record.message_key;
+    pending.hash = group->hash = hash_for(group->log);
     group->is_sent = true;
     outlet_.send(std::move(pending));
   }

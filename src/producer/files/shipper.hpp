@@ -13,6 +13,7 @@
 
 #include <cstdint>
 #include <deque>
+#include <map>
 #include <optional>
 #include <set>
 #include <string>
@@ -49,6 +50,10 @@ struct ShipperOptions {
   bool has_name = false;
   // If this is set, each message begins with this name and the path of its log.
   std::optional<std::string> machine;
+  // The machine's name and the path of a log select the log's first partition.
+  std::string host;
+  // Each message gets this key, unless it is empty.
+  std::string key;
   GroupReader::Limits limits{256 * 1024, client::message_bytes_max};
   std::size_t groups_max = 128;  // without an answer; the cluster remembers 1024 of a producer
   std::size_t bytes_max = std::size_t{16} * 1024 * 1024;  // of these batches, unless a single one is larger
@@ -60,7 +65,10 @@ class Shipper {
           Catalogue::Say say);
 
   void on_registered(const client::Registration& registration) { registration_ = registration; }
-  void on_acknowledged();  // the oldest batch that was sent
+  // The oldest batch in flight is stored. `partition` is nullopt if the cluster has forgotten where.
+  void on_acknowledged(std::optional<std::uint32_t> partition);
+  // Reads the files up to their present sizes, and then stops reading.
+  void drain(TimePoint now);
   void stop_reading() { is_stopping_ = true; }
 
   void look(TimePoint now);
@@ -80,6 +88,9 @@ class Shipper {
     Bytes messages;  // empty once they are sent, and after a restart until they are read again
     bool is_sent = false;
     bool may_be_stored = false;
+    // The path of the batch's log, and the hash with which the batch was sent.
+    std::string log{};
+    std::optional<std::uint32_t> hash{};
   };
 
   Result<bool> settle_registration();
@@ -93,6 +104,9 @@ class Shipper {
   bool take_piece(Followed& each, TimePoint now);
   void on_unreadable(Followed& each, const Error& error);
   bool has_room() const;
+  bool is_drained();
+  bool awaits_partition(const std::string& log) const;
+  std::optional<std::uint32_t> hash_for(const std::string& log) const;
   bool save();
   void send_saved();
   State state() const;
@@ -115,12 +129,14 @@ class Shipper {
   std::uint64_t lines_left_;
   // The space for batches ran out before this log file was read, so it has the next turn.
   std::string next_log_;
+  std::map<std::string, std::uint32_t> partitions_;
 
   // The producer may be of the time before this program had a name. It gets another one before more is read.
   bool may_lack_name_ = false;
   bool is_ready_ = false;    // the cluster knows the producer, and the state says which one it is
   bool is_unsaved_ = false;  // something has to be in the state before anything else is sent
   bool is_stopping_ = false;
+  bool is_draining_ = false;
   // The last reading has left lines behind that only have to wait for some seconds.
   bool is_held_up_ = false;
   std::size_t saved_groups_ = 0;  // in the state that is written

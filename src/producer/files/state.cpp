@@ -65,15 +65,18 @@ std::string text_of(const FileRecord& file) {
   return file.target.empty() ? text : text + "#target " + escaped(file.target) + "\n";
 }
 
+std::string note_line(std::string_view kind, std::uint64_t number, const std::string& text) {
+  return text.empty() ? "" : words({{kind, number}}) + " " + escaped(text) + "\n";
+}
+
 std::string text_of(const GroupRecord& group) {
-  const std::string origin =
-      group.origin.empty() ? "" : words({{"#origin", group.sequence}}) + " " + escaped(group.origin) + "\n";
   return words({{"group", group.sequence},
                 {"file", group.file},
                 {"from", group.from},
                 {"to", group.to},
                 {"lines", group.lines}}) +
-         " sum " + hexadecimal(group.sum) + "\n" + origin;
+         " sum " + hexadecimal(group.sum) + "\n" + note_line("#origin", group.sequence, group.origin) +
+         note_line("#key", group.sequence, group.message_key);
 }
 
 // One line, word by word. After the first word that does not fit, nothing fits any more.
@@ -136,12 +139,17 @@ bool read_group(Line line, State& state) {
   return line.fits() && group.from < group.to;
 }
 
-// A user may have removed the line of the batch, so an origin without its batch is no error.
-void read_origin(Line line, State& state) {
+// A user may have removed the line of the batch, so an origin or a key without its batch is no error.
+void read_note(Line line, State& state, std::string GroupRecord::*field) {
   Sequence sequence = 0;
   line.number(sequence);
   if (!state.groups.empty() && state.groups.back().sequence == sequence)
-    state.groups.back().origin = unescaped(line.rest());
+    state.groups.back().*field = unescaped(line.rest());
+}
+
+void read_partition(Line line, State& state) {
+  std::uint16_t partition = 0;
+  if (Line(line.word()).number(partition).fits()) state.partitions[unescaped(line.rest())] = partition;
 }
 
 bool read_producer(Line line, State& state) {
@@ -155,7 +163,9 @@ bool read_line(std::string_view text, State& state) {
   Line line(text);
   const std::string_view kind = line.word();
   if (kind == "#target" && !state.files.empty()) state.files.back().target = unescaped(line.rest());
-  if (kind == "#origin") read_origin(line, state);
+  if (kind == "#origin") read_note(line, state, &GroupRecord::origin);
+  if (kind == "#key") read_note(line, state, &GroupRecord::message_key);
+  if (kind == "#partition") read_partition(line, state);
   if (text.empty() || text.front() == '#') return true;
   if (kind == "file") return read_file(line, state);
   if (kind == "group") return read_group(line, state);
@@ -184,6 +194,7 @@ std::string to_text(const State& state) {
   if (state.producer != no_producer)
     text += words({{"producer", number(state.producer)}, {"next", state.next}}) + "\n";
   for (const std::string& pattern : state.patterns) text += "pattern " + escaped(pattern) + "\n";
+  for (const auto& [log, partition] : state.partitions) text += note_line("#partition", partition, log);
   for (const FileRecord& file : state.files) text += text_of(file);
   for (const GroupRecord& group : state.groups) text += text_of(group);
   return text + "end\n";

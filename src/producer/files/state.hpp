@@ -5,6 +5,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -42,6 +43,8 @@ struct GroupRecord {
   std::uint64_t sum = 0;  // of the bytes from `from` to `to`
   // This text precedes each line. The next start may have a longer origin, with which the batch would be too large to send.
   std::string origin{};
+  // The key of the messages, if they have one, is recorded for the same reason.
+  std::string message_key{};
   friend bool operator==(const GroupRecord&, const GroupRecord&) = default;
 };
 
@@ -54,6 +57,8 @@ struct State {
   std::vector<std::string> patterns;  // that were looked for
   std::vector<FileRecord> files;      // those of one log from the oldest to the newest
   std::vector<GroupRecord> groups;    // in the order of their numbers
+  // The partition in which the lines of each log were last stored, by the path of the log.
+  std::map<std::string, std::uint32_t> partitions{};
   friend bool operator==(const State&, const State&) = default;
 };
 

@@ -4,6 +4,8 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <set>
+
 #include "shipping.hpp"
 
 namespace bellwether::producer::files::shipper_test {
@@ -489,6 +491,99 @@ TEST_F(ShippedFiles, TheLastLogGetsItsTurnAlsoIfTheFirstOnesFillTheWindow) {
   files.append("/web.log", "web\n");
   ship();
   EXPECT_THAT(shipping.log, ElementsAre(line, "web", line));
+}
+
+class PartitionedFiles : public ShippedFiles {
+ protected:
+  PartitionedFiles() {
+    shipping.state = "bellwether-producer state 1\ndestination logs\nend\n";
+    shipping.partitions = 7;
+  }
+  // Each line fills a batch.
+  void write_lines(int count, const std::string& path = "/app.log") {
+    for (int line = 0; line < count; ++line)
+      files.append(path, path + std::to_string(++written) + std::string(40, '.') + "\n");
+  }
+  std::size_t partitions_used() const {
+    return std::set<std::uint32_t>(shipping.stored_in.begin(), shipping.stored_in.end()).size();
+  }
+
+  std::size_t written = 0;
+};
+
+// The batches of a file once went to the partitions in turn.
+TEST_F(PartitionedFiles, StayInTheirPartitionAcrossRotationsRestartsAndNewPartitions) {
+  for (int round = 1; round <= 4; ++round) {
+    write_lines(3);
+    ship();
+    restart();
+    files.rename("/app.log", "/app.log." + std::to_string(round));
+    shipping.partitions += 1;
+    shipping.options.host += "x";
+  }
+  EXPECT_EQ(shipping.log.size(), written);
+  EXPECT_EQ(partitions_used(), 1U);
+}
+
+TEST_F(PartitionedFiles, StayInTheirPartitionIfTheTopicGrowsAfterEachBatch) {
+  write_lines(9);
+  for (int turn = 0; turn < 20; ++turn, ++shipping.partitions) {
+    shipping.step();
+    shipping.deliver_one();
+    shipping.answer();
+  }
+  ship();
+  EXPECT_EQ(shipping.log.size(), written);
+  EXPECT_EQ(partitions_used(), 1U);
+}
+
+TEST_F(PartitionedFiles, MoveOnlyOnceIfTheTopicIsRecreatedWithFewerPartitions) {
+  for (const std::uint32_t partitions : {200U, 1U, 200U}) {
+    shipping.partitions = partitions;
+    write_lines(1);
+    ship();
+  }
+  EXPECT_THAT(shipping.stored_in, ElementsAre(testing::Gt(0U), 0U, 0U));
+}
+
+TEST_F(PartitionedFiles, AreSpreadOverThePartitionsAndForgottenWhenTheyAreGone) {
+  shipping.options.files.patterns = {"/*.log"};
+  for (const char name : std::string("abcdefgh")) write_lines(1, std::string{'/', name} + ".log");
+  ship();
+  EXPECT_GE(partitions_used(), 3U);
+  files.remove("/a.log");
+  ship();
+  EXPECT_EQ(parse_state(shipping.state)->partitions.size(), 7U);
+}
+
+TEST_F(PartitionedFiles, ABatchInFlightKeepsItsKeyAtARestart) {
+  shipping.options.key = "old\nkey";
+  write_lines(2);
+  send_in_vain();
+  restart();
+  shipping.options.key = "new";
+  ship();
+  EXPECT_THAT(shipping.keys, ElementsAre("old\nkey", "new"));
+}
+
+TEST_F(PartitionedFiles, ALineThatDoesNotFitWithTheKeyIsLeftOut) {
+  shipping.options.key = "key";
+  files.append("/app.log", std::string(199, 'x') + "\nshort\n");
+  ship();
+  EXPECT_THAT(shipping.log, ElementsAre("short"));
+  EXPECT_THAT(said(), HasSubstr("is left out"));
+}
+
+TEST_F(PartitionedFiles, AStopShipsWhatWasWrittenBeforeIt) {
+  shipping.step();
+  write_lines(5);
+  shipping.shipper().drain(TimePoint());
+  shipping.answer();
+  shipping.step();
+  write_lines(1);
+  ship();
+  EXPECT_TRUE(shipping.shipper().is_at_end());
+  EXPECT_EQ(shipping.log.size(), 5U);
 }
 
 }  // namespace

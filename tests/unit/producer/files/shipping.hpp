@@ -7,6 +7,7 @@
 #include <map>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "base/little_endian.hpp"
@@ -21,6 +22,10 @@ class Shipping : public StateStore, public Outlet {
  public:
   // ---- the cluster
   std::vector<std::string> log;
+  std::uint32_t partitions = 1;
+  // The partition and the key of each line in `log`.
+  std::vector<std::uint32_t> stored_in;
+  std::vector<std::string> keys;
   void forget_producers() { producers_.clear(); }
   // From a backup that has so many groups of each producer, as the cluster says from then on.
   void restore(Sequence groups) {
@@ -84,6 +89,11 @@ class Shipping : public StateStore, public Outlet {
     if (producer == producers_.end() || packet.sequence != producer->second + 1) return;
     producer->second += 1;
     for (const std::string& line : packet.lines) log.push_back(line);
+    const std::uint32_t partition =
+        packet.hash.value_or(static_cast<std::uint32_t>(packet.sequence)) % partitions;
+    placed_[{packet.producer, packet.sequence}] = partition;
+    stored_in.resize(log.size(), partition);
+    keys.resize(log.size(), packet.key);
   }
   void lose_packets() { packets_.clear(); }
   // The appender's part: registers, sends again what has no answer, takes answers.
@@ -91,8 +101,8 @@ class Shipping : public StateStore, public Outlet {
     if (!shipper_) return;
     if (is_registering_) return register_producer();
     while (!window_.empty() && is_stored(window_.front())) {
+      shipper_->on_acknowledged(placed_.at({window_.front().producer, window_.front().sequence}));
       window_.pop_front();
-      shipper_->on_acknowledged();
     }
     if (packets_.empty()) packets_.insert(packets_.end(), window_.begin(), window_.end());
   }
@@ -120,7 +130,7 @@ class Shipping : public StateStore, public Outlet {
   // ---- Outlet
   void send(client::PendingGroup group) override {
     call();
-    Packet packet{producer_, next_++, {}};
+    Packet packet{producer_, next_++, {}, group.hash, group.key.value_or("")};
     const Bytes& body = group.messages;
     for (std::size_t at = 0; at < body.size();) {
       const auto bytes = load_little_endian<std::uint32_t>(body.data() + at);
@@ -142,6 +152,8 @@ class Shipping : public StateStore, public Outlet {
     ProducerId producer;
     Sequence sequence;
     std::vector<std::string> lines;
+    std::optional<std::uint32_t> hash;
+    std::string key;
   };
 
   void call() {
@@ -172,6 +184,7 @@ class Shipping : public StateStore, public Outlet {
   }
 
   std::map<ProducerId, Sequence> producers_;
+  std::map<std::pair<ProducerId, Sequence>, std::uint32_t> placed_;
   std::uint64_t last_producer_ = 0;
   std::deque<Packet> packets_;  // on their way; they outlive their sender
   std::deque<Packet> window_;   // without an answer
