@@ -1,5 +1,6 @@
 #include "transport/dial.hpp"
 
+#include <algorithm>
 #include <asio/error.hpp>
 #include <asio/post.hpp>
 #include <asio/steady_timer.hpp>
@@ -25,6 +26,19 @@ bool is_with_itself(const asio::ip::tcp::socket& socket) {
   return !local_error && !remote_error && is_same;
 }
 
+// A client chooses the host of a health check, so the number of its addresses must not decide how many sockets are open.
+constexpr std::size_t vetted_sockets_max = 2;
+
+// Often all addresses of one family are unreachable (RFC 8305, section 4).
+void alternate_families(std::vector<asio::ip::address>& addresses) {
+  for (auto at = addresses.begin(); at != addresses.end(); ++at) {
+    const auto other =
+        std::find_if(at + 1, addresses.end(), [&](const auto& each) { return each.is_v6() != at->is_v6(); });
+    if (other == addresses.end()) return;
+    std::rotate(at + 1, other, other + 1);
+  }
+}
+
 }  // namespace
 
 // What the look-up, the timer and the sockets share. Each of their handlers keeps it alive, and finds it over if it comes late.
@@ -48,6 +62,8 @@ struct Dial::Attempt : std::enable_shared_from_this<Attempt> {
   std::vector<asio::ip::address> addresses;
   std::size_t tried = 0;           // of addresses
   std::vector<Socket> connecting;  // side by side
+  // Beyond this number, a new socket takes the place of the oldest.
+  std::size_t connecting_max = SIZE_MAX;
   std::optional<std::chrono::milliseconds> repeats_every;
   // Each repetition takes the place of the one before. The first tries stay, since their way may only be long.
   Socket repeated;
@@ -82,6 +98,11 @@ void Dial::Attempt::try_next() {
   } else {
     connecting.push_back(socket);
   }
+  if (connecting.size() > connecting_max) {
+    std::error_code ignored;
+    connecting.front()->close(ignored);
+    connecting.erase(connecting.begin());
+  }
   auto on_end = [self = shared_from_this(), socket, address](std::error_code why_not) {
     self->on_connected(socket, address, why_not);
   };
@@ -110,7 +131,7 @@ void Dial::Attempt::on_connected(const Socket& socket, const asio::ip::address& 
   if (socket == repeated) {
     repeated.reset();
   } else if (std::erase(connecting, socket) == 0) {
-    return;  // a dropped repetition
+    return;  // a dropped socket
   }
   if (!why_not && is_with_itself(*socket)) why_not = asio::error::connection_refused;
   if (!why_not) {
@@ -139,8 +160,22 @@ Dial::Dial(const asio::any_io_executor& executor) : attempt_(std::make_shared<At
 Dial::~Dial() { cancel(); }
 
 asio::awaitable<Dial::Outcome> Dial::connect(std::string address) {
-  const auto attempt = attempt_;
-  attempt->begin(address);
+  attempt_->begin(address);
+  return outcome_of(attempt_);
+}
+
+asio::awaitable<Dial::Outcome> Dial::connect(HostAndPort where, std::vector<asio::ip::address> addresses) {
+  if (addresses.empty()) attempt_->end(asio::error::host_not_found);
+  alternate_families(addresses);
+  attempt_->host = std::move(where.host);
+  attempt_->port = where.port;
+  attempt_->addresses = std::move(addresses);
+  attempt_->connecting_max = vetted_sockets_max;
+  attempt_->try_next();
+  return outcome_of(attempt_);
+}
+
+asio::awaitable<Dial::Outcome> Dial::outcome_of(std::shared_ptr<Attempt> attempt) {
   while (!attempt->is_over) co_await attempt->ended.wait();
   if (!attempt->connected) co_return tl::unexpected(attempt->error);
   Outcome socket(*std::move(attempt->connected));

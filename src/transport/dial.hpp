@@ -12,6 +12,9 @@
 #include <string>
 #include <system_error>
 #include <tl/expected.hpp>
+#include <vector>
+
+#include "transport/address.hpp"
 
 namespace bellwether::transport {
 
@@ -29,6 +32,8 @@ class Dial {
 
   // Returns the connected socket, or why the last of the addresses failed. Call it once.
   asio::awaitable<Outcome> connect(std::string address);
+  // Connects only to these addresses of the host, which the caller has looked up and vetted. IPv6 and IPv4 take turns.
+  asio::awaitable<Outcome> connect(HostAndPort where, std::vector<asio::ip::address> addresses);
   // While no address answers, connect() is to try one more connection after each such pause. The kernel itself asks again
   // only after a second, so a network that is back would lie unused for as long.
   void repeat_every(std::chrono::milliseconds pause);
@@ -41,6 +46,8 @@ class Dial {
 
  private:
   struct Attempt;
+  static asio::awaitable<Outcome> outcome_of(std::shared_ptr<Attempt> attempt);
+
   std::shared_ptr<Attempt> attempt_;
 };
 

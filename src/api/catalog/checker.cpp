@@ -3,6 +3,7 @@
 #include <asio/post.hpp>
 #include <exception>
 #include <utility>
+#include <vector>
 
 #include "api/catalog/probe.hpp"
 #include "service/store_service.hpp"
@@ -44,11 +45,13 @@ void Checker::tick() {
   roll_call_->tick(now);
   const bool is_beginning = !to_begin_.empty();
   std::size_t removals = 0;
+  std::vector<RunPointer> waiting;
   for (const auto& [name, run] : runs_) {
     if (removals < removals_per_tick_max && remove_if_long_critical(*run, now)) ++removals;
-    if (run->is_running || run->due > now || running_ == probes_at_once_max) continue;
+    if (!run->is_running && run->due <= now) waiting.push_back(run);
+  }
+  for (const RunPointer& run : slots_.take(std::move(waiting))) {
     run->is_running = true;
-    ++running_;
     to_begin_.push_back(run);
   }
   if (!is_beginning) begin_next_probe();
@@ -117,9 +120,11 @@ asio::awaitable<void> Checker::look(RunPointer run) {
   const auto self = shared_from_this();
   name_.begin();
   const std::shared_ptr<const Duty> duty = run->duty;
+  const auto began = Clock::now();
   Finding finding = co_await probe(*duty->check, duty->vantage, service_.workers());
   name_.begin();
-  --running_;
+  slots_.release(run->is_slow);
+  run->is_slow = Clock::now() - began >= ProbeSlots::slow_from;
   run->is_running = false;
   run->due = Clock::now() + milliseconds(duty->check->every_ms);
   judge(*run, std::move(finding));

@@ -7,13 +7,13 @@
 #include <asio/awaitable.hpp>
 #include <asio/steady_timer.hpp>
 #include <chrono>
-#include <cstddef>
 #include <deque>
 #include <map>
 #include <memory>
 #include <optional>
 
 #include "api/catalog/duties.hpp"
+#include "api/catalog/probe_slots.hpp"
 #include "api/catalog/registry.hpp"
 #include "api/catalog/roll_call.hpp"
 #include "api/catalog/streak.hpp"
@@ -25,8 +25,6 @@ namespace bellwether::catalog {
 
 class Checker : public std::enable_shared_from_this<Checker> {
  public:
-  static constexpr std::size_t probes_at_once_max = 256;
-
   // `service` outlives the executor's work.
   Checker(service::Service& service, asio::any_io_executor executor, transport::Reach reach);
 
@@ -40,6 +38,7 @@ class Checker : public std::enable_shared_from_this<Checker> {
     std::shared_ptr<const Duty> duty;
     Clock::time_point due;
     bool is_running = false;
+    bool is_slow = false;
     Streak streak;
     std::optional<Clock::time_point> critical_since;
   };
@@ -65,7 +64,7 @@ class Checker : public std::enable_shared_from_this<Checker> {
   bool is_following_ = false;
   std::map<DutyName, RunPointer> runs_;
   std::deque<RunPointer> to_begin_;
-  std::size_t running_ = 0;
+  ProbeSlots slots_;
 };
 
 }  // namespace bellwether::catalog

@@ -25,9 +25,14 @@ bool has_header(const Check& check, std::string_view name) {
 }
 
 // Resolves a reference against the URL of the request (RFC 3986, section 5.2).
-std::string resolved(const transport::Url& base, std::string reference) {
-  if (reference.find(':') < reference.find_first_of("/?#")) return reference;
-  if (reference.starts_with("//")) return base.scheme() + reference.substr(2);
+std::string resolved(transport::Url base, std::string reference) {
+  if (reference.starts_with("//")) reference = base.scheme() + reference.substr(2);
+  if (reference.find(':') < reference.find_first_of("/?#")) {
+    const auto absolute = http_target_in(reference);
+    if (!absolute || absolute->path.find("/.") == std::string::npos) return reference;
+    base = *absolute;
+    reference = base.path;
+  }
   const std::size_t query = std::min(reference.find_first_of("?#"), reference.size());
   std::string path = base.path.substr(0, base.path.find('?'));
   if (query > 0) path.erase(reference.starts_with('/') ? 0 : path.rfind('/') + 1);
@@ -43,8 +48,11 @@ std::string resolved(const transport::Url& base, std::string reference) {
 }  // namespace
 
 tl::expected<transport::Url, std::string> http_target_in(std::string_view url) {
-  return transport::parse_url(url).map_error(
-      [url](const std::string& why) { return "the URL " + std::string(url) + " of the check " + why; });
+  // A scheme may be written in capitals (RFC 3986, section 3.1).
+  const std::size_t colon = std::min(url.find(':'), url.size());
+  return transport::parse_url(ascii::lower_case(url.substr(0, colon)).append(url.substr(colon)))
+      .map_error(
+          [url](const std::string& why) { return "the URL " + std::string(url) + " of the check " + why; });
 }
 
 std::string why_not_possible(const Check& check) {
@@ -64,14 +72,17 @@ std::string why_not_possible(const Check& check) {
 
 Check redirected(Check check, int status, std::string_view location) {
   const transport::Url from = *http_target_in(check.target);
-  check.target = resolved(from, std::string(location));
+  // Servers send blanks and UTF-8 unencoded, and other clients follow such a redirect.
+  check.target = resolved(from, transport::percent_encoded(location, "-._~:/?#[]@!$&'()*+,;=%"));
   if (status != 307 && status != 308) {
     if (check.method != "HEAD") check.method = "GET";
     check.body.clear();
   }
   // Headers may have credentials, which neither another host nor an unencrypted connection should see.
   const auto to = http_target_in(check.target);
-  if (!to || to->address.host != from.address.host || (from.uses_tls && !to->uses_tls)) check.headers.clear();
+  if (!to || !ascii::equals_ignoring_case(to->address.host, from.address.host) ||
+      (from.uses_tls && !to->uses_tls))
+    check.headers.clear();
   return check;
 }
 

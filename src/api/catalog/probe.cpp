@@ -4,6 +4,7 @@
 #include <asio/buffer.hpp>
 #include <asio/ip/tcp.hpp>
 #include <chrono>
+#include <optional>
 #include <utility>
 #include <variant>
 #include <vector>
@@ -50,24 +51,28 @@ std::string why_not(const asio::ip::address& target, const Vantage& vantage,
 asio::awaitable<Connected> connect(std::string address, Vantage vantage, transport::Clock::time_point until) {
   const auto where = transport::parse_address(address);
   if (!where) co_return address + " is not HOST:PORT";
-  const auto clients = co_await transport::addresses_of(vantage.client, left_until(until));
+  std::optional<std::vector<asio::ip::address>> clients;
+  if (vantage.reach == transport::Reach::own)
+    clients = co_await transport::addresses_of(vantage.client, left_until(until));
   const auto found = co_await transport::addresses_of(where->host, left_until(until));
   if (!found) co_return "the look-up of " + where->host + " has timed out";
   if (found->empty()) co_return "there is no host " + where->host;
-  const auto executor = co_await asio::this_coro::executor;
   std::string why;
+  std::vector<asio::ip::address> allowed;
   for (const asio::ip::address& one : *found) {
     why = why_not(one, vantage, clients.value_or(std::vector<asio::ip::address>()));
-    if (!why.empty()) continue;
-    const std::string number = transport::to_string({one.to_string(), where->port});
-    transport::Dial dial(executor);
-    const transport::Deadline deadline(executor, left_until(until), [&dial] { dial.cancel(); });
-    auto dialled = co_await dial.connect(number);
-    if (dialled) co_return *std::move(dialled);
-    const bool is_late = dialled.error() == asio::error::operation_aborted;
-    why = number + (is_late ? " does not answer" : ": " + dialled.error().message());
+    if (why.empty()) allowed.push_back(one);
   }
-  co_return why;
+  if (allowed.empty()) co_return why;
+  if (allowed.size() == 1) address = transport::to_string({allowed.front().to_string(), where->port});
+  const auto executor = co_await asio::this_coro::executor;
+  transport::Dial dial(executor);
+  const transport::Deadline deadline(executor, left_until(until), [&dial] { dial.cancel(); });
+  auto dialling = dial.connect(*where, std::move(allowed));
+  auto dialled = co_await std::move(dialling);
+  if (dialled) co_return *std::move(dialled);
+  const bool is_late = dialled.error() == asio::error::operation_aborted;
+  co_return address + (is_late ? " does not answer" : ": " + dialled.error().message());
 }
 
 // One run of a check. Its redirects share its timeout.

@@ -105,5 +105,17 @@ TEST(HttpTarget, APostHasTheLengthOfItsBodyEvenIfThatIsEmpty) {
   EXPECT_THAT(http_request_of(check), testing::Not(HasSubstr("77")));
 }
 
+TEST(HttpTarget, ACarelessLocationIsFollowed) {
+  const std::pair<const char*, const char*> cases[] = {{"/a b?c=d e%20f", "/a%20b?c=d%20e%20f"},
+                                                       {"HTTP://WEB/Up", "/Up"},
+                                                       {"Https://web/a/../b", "/b"},
+                                                       {"/\xC3\xBC\r\n", "/%C3%BC%0D%0A"}};
+  for (const auto& [location, path] : cases) {
+    const auto target = http_target_in(redirected(check_of("http://web/"), 302, location).target);
+    ASSERT_TRUE(target) << target.error();
+    EXPECT_EQ(target->path, path);
+  }
+}
+
 }  // namespace
 }  // namespace bellwether::catalog

@@ -10,6 +10,8 @@
 #include <asio/write.hpp>
 #include <exception>
 
+#include "transport/look_up.hpp"
+
 namespace bellwether::catalog {
 namespace {
 
@@ -22,8 +24,8 @@ class ProbeTest : public testing::Test {
     Check check;
     check.kind = kind;
     check.method = "GET";
-    check.target = std::string(kind == Check::Kind::http ? "http://" : "") +
-                   "127.0.0.1:" + std::to_string(open.local_endpoint().port());
+    check.target = std::string(kind == Check::Kind::http ? "http://" : "") + host + ":" +
+                   std::to_string(open.local_endpoint().port());
     check.timeout_ms = 5'000;
     Finding found;
     asio::co_spawn(io, probe(check, vantage, workers), [&](const std::exception_ptr&, Finding finding) {
@@ -47,6 +49,7 @@ class ProbeTest : public testing::Test {
     return !error;
   }
 
+  std::string host = "127.0.0.1";
   service::WorkService workers;
   asio::io_context io{1};
   asio::ip::tcp::acceptor open{io, {asio::ip::address_v4::loopback(), 0}};
@@ -81,6 +84,21 @@ TEST_F(ProbeTest, LoopbackOfAnAbsentMemberIsAnotherMachine) {
   EXPECT_EQ(found.health, Health::critical);
   EXPECT_THAT(found.output, HasSubstr("only node 3 can reach 127.0.0.1"));
   EXPECT_FALSE(was_reached());
+}
+
+// The first address once got the whole timeout. A listener whose queue is full drops further connection attempts.
+TEST_F(ProbeTest, AnAddressThatDropsPacketsDoesNotHideTheNextOne) {
+  const asio::ip::tcp::endpoint silent(asio::ip::make_address("127.0.0.2"), open.local_endpoint().port());
+  asio::ip::tcp::acceptor full(io, silent);
+  full.listen(0);
+  asio::ip::tcp::socket filler(io);
+  filler.connect(silent);
+  host = "web.test";
+  transport::LookUps::of(io.get_executor()).use([silent](const std::string&) {
+    return transport::LookUps::Answer{{}, {silent.address(), asio::ip::address_v4::loopback()}};
+  });
+  EXPECT_EQ(look({Reach::own, "127.0.0.1", {}}).health, Health::passing);
+  EXPECT_TRUE(was_reached());
 }
 
 }  // namespace
