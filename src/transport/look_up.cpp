@@ -1,8 +1,10 @@
 #include "transport/look_up.hpp"
 
 #include <netdb.h>
+#include <resolv.h>
 
 #include <algorithm>
+#include <array>
 #include <asio/error.hpp>
 #include <asio/io_context.hpp>
 #include <asio/ip/tcp.hpp>
@@ -18,6 +20,7 @@ namespace {
 
 // Names come and go with the members. Forgetting what was learned about them costs the next attempt 250 ms at most.
 constexpr std::size_t experiences_max = 1'024;
+constexpr std::size_t existing_names_max = 32'768;
 
 std::error_code resolver_error(int status) {
   switch (status) {
@@ -55,6 +58,21 @@ LookUps::Answer ask_the_system(const std::string& host) {
   return answer;
 }
 
+// getaddrinfo() reports the result of the last source in nsswitch.conf. With `dns files` or `dns myhostname`, a name
+// server that is down therefore looks like a name that does not exist.
+bool does_name_server_deny(const std::string& host) {
+  std::array<unsigned char, NS_PACKETSZ> response{};
+  if (::res_search(host.c_str(), ns_c_in, ns_t_a, response.data(), NS_PACKETSZ) >= 0) return false;
+  return h_errno == HOST_NOT_FOUND || h_errno == NO_DATA;
+}
+
+LookUps::Answer ask_and_confirm(const std::string& host, bool has_existed) {
+  LookUps::Answer answer = ask_the_system(host);
+  if (has_existed && answer.error == asio::error::host_not_found && !does_name_server_deny(host))
+    answer.error = asio::error::host_not_found_try_again;
+  return answer;
+}
+
 }  // namespace
 
 struct LookUps::Return {
@@ -70,9 +88,7 @@ LookUps& LookUps::of(const asio::any_io_executor& executor) {
 }
 
 LookUps::LookUps(asio::execution_context& context)
-    : service(context),
-      return_(new Return{{}, this, static_cast<asio::io_context&>(context)}),
-      resolver_(ask_the_system) {}
+    : service(context), return_(new Return{{}, this, static_cast<asio::io_context&>(context)}) {}
 
 LookUps::~LookUps() = default;
 
@@ -96,10 +112,13 @@ void LookUps::start(const std::string& host, Done done) {
   const auto [waiting, is_new] = under_way_.try_emplace(host);
   waiting->second.push_back(std::move(done));
   if (!is_new) return;
-  if (under_way_.size() > names_at_once_max) return answer_later(host, {asio::error::try_again, {}});
+  const auto known = existing_.find(host);
+  const bool has_existed = known != existing_.end();
+  const std::size_t limit = has_existed && !known->second ? working_names_at_once_max : names_at_once_max;
+  if (under_way_.size() > limit) return answer_later(host, {asio::error::try_again, {}});
   try {
-    std::thread([way_back = return_, resolver = resolver_, host] {
-      Answer answer = resolver(host);
+    std::thread([way_back = return_, resolver = resolver_, host, has_existed] {
+      Answer answer = resolver ? resolver(host) : ask_and_confirm(host, has_existed);
       const std::lock_guard lock(way_back->mutex);
       if (way_back->look_ups != nullptr) way_back->look_ups->answer_later(host, std::move(answer));
     }).detach();
@@ -115,9 +134,23 @@ void LookUps::answer_later(const std::string& host, Answer answer) {
 }
 
 void LookUps::on_answer(const std::string& host, Answer answer) {
+  remember(host, answer.error);
   put_in_order(host, answer.addresses);
   auto waiting = under_way_.extract(host);
   for (const Done& done : waiting.mapped()) done(answer);
+}
+
+void LookUps::remember(const std::string& host, std::error_code error) {
+  // A lookup that got no thread says nothing about its name.
+  if (error == asio::error::try_again) return;
+  if (error == asio::error::host_not_found) {
+    existing_.erase(host);
+  } else if (const auto known = existing_.find(host); known != existing_.end()) {
+    known->second = error;
+  } else if (!error) {
+    if (existing_.size() == existing_names_max) existing_.erase(existing_.begin());
+    existing_.try_emplace(host);
+  }
 }
 
 void LookUps::note_worked(const std::string& host, const asio::ip::address& address) {

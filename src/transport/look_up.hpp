@@ -45,6 +45,8 @@ class LookUps : public asio::execution_context::service {
 
   // Above that a look-up fails at once. Only names that resolve slowly add up: a cluster has at most 64 members.
   static constexpr std::size_t names_at_once_max = 256;
+  // A name whose last lookup has succeeded has this higher limit, so that the silent names of health checks cannot fail it.
+  static constexpr std::size_t working_names_at_once_max = 512;
 
  private:
   struct Return;  // the way back from a thread, closed when the io_context ends
@@ -56,13 +58,17 @@ class LookUps : public asio::execution_context::service {
   void shutdown() override;
   void answer_later(const std::string& host, Answer answer);
   void on_answer(const std::string& host, Answer answer);
+  void remember(const std::string& host, std::error_code error);
   void note(const std::string& host, Experience experience);
   void put_in_order(const std::string& host, std::vector<asio::ip::address>& addresses) const;
 
   std::shared_ptr<Return> return_;
+  // This is empty unless a test has replaced the system's resolver.
   Resolver resolver_;
   std::map<std::string, std::vector<Done>> under_way_;
   std::map<std::string, Experience> experiences_;
+  // The names that have had addresses and were not denied since, each with the error of its last lookup.
+  std::map<std::string, std::error_code> existing_;
 };
 
 }  // namespace bellwether::transport

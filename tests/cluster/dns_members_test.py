@@ -51,6 +51,25 @@ class DnsMembers(ClusterTest):
         for node in (one, two):
             wait_for_answer(node, "web.service.consul ANY", "NOERROR, A 127.0.0.1")
 
+    def test_keep_an_address_until_the_name_server_itself_denies_the_name(self) -> None:
+        """With `hosts: dns files`, an outage of the name server looked like a deleted name."""
+        self.publish("one=127.0.0.1 db=192.0.2.1 clock=192.0.2.10")
+        node = self.add_named("one")
+        for name in ("db", "clock"):
+            register(node.address, name, name)
+
+        def addresses(name: str) -> str:
+            return dig(node.address, f"{name}.service.consul").summary()
+
+        until(lambda: "192.0.2.1" in addresses("db"), "the name resolves")
+        # The other name shows that enough time has passed for a refresh.
+        for address in ("192.0.2.11", "192.0.2.12", "192.0.2.13"):
+            self.publish(f"one=127.0.0.1 db=down clock={address}")
+            until(lambda wanted=address: wanted in addresses("clock"), "the other name is refreshed")
+            self.assertIn("192.0.2.1", addresses("db"))
+        self.publish("one=127.0.0.1 db=")
+        until(lambda: "192.0.2.1" not in addresses("db"), "the address is gone")
+
     def test_that_are_behind_refuse_until_the_majority_is_gone(self) -> None:
         """Such a member named the old primary of a database for as long as it lagged."""
         leader, other = self.cluster.add_node("--priority", "9", "--quiet"), self.cluster.add_node()

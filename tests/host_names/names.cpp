@@ -4,8 +4,10 @@
 // where `nodes` leads to two addresses, and the name server of `gone` is dead: an error comes after 10 s. A name with nothing
 // behind its `=` does not exist. Any other name is left to the system. Names that change while a program runs stand in a file
 // instead, which the variable HOST_NAMES_FILE names.
+// With `name=down`, the name server is down, and a later source of nsswitch.conf says that the name does not exist.
 #include <dlfcn.h>
 #include <netdb.h>
+#include <resolv.h>
 #include <unistd.h>
 
 #include <cstdlib>
@@ -39,12 +41,18 @@ std::optional<std::string> known(const std::string& name) {
 
 }  // namespace
 
+extern "C" __attribute__((visibility("default"))) int res_search(const char* name, int, int, unsigned char*,
+                                                                 int) noexcept {
+  h_errno = known(name) == "down" ? TRY_AGAIN : HOST_NOT_FOUND;
+  return -1;
+}
+
 extern "C" __attribute__((visibility("default"))) int getaddrinfo(const char* name, const char* service,
                                                                   const addrinfo* hints, addrinfo** result) {
   static const auto real = reinterpret_cast<GetAddrInfo>(dlsym(RTLD_NEXT, "getaddrinfo"));
   const auto where = name == nullptr ? std::nullopt : known(name);
   if (!where) return real(name, service, hints, result);
-  if (where->empty()) return EAI_NONAME;
+  if (where->empty() || where == "down") return EAI_NONAME;
   if (where->ends_with('s')) {
     ::sleep(static_cast<unsigned>(std::stoul(*where)));
     return EAI_AGAIN;

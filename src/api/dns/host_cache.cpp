@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <asio/error.hpp>
+#include <utility>
 
 #include "api/dns/limits.hpp"
 #include "api/dns/message.hpp"
@@ -29,8 +30,12 @@ std::shared_ptr<const HostCache::Entry> HostCache::get(const std::string& name, 
     entry.is_pending = true;
     entry.is_awaited = entry.asked_at + outdated_after <= now;
     entry.asked_at = now;
-    queued_.push_back(found->second);
-    start_lookups();
+    pools_.at(entry.speed).add(name);
+  }
+  if (std::exchange(query_time_, now) != now) started_by_query_ = 0;
+  if (started_by_query_ < lookups_per_query_max && pools_.at(entry.speed).take(name)) {
+    ++started_by_query_;
+    start_lookup(name);
   }
   return found->second;
 }
@@ -47,15 +52,17 @@ bool HostCache::evict_oldest() {
   return true;
 }
 
-void HostCache::start_lookups() {
-  for (; running_ < lookups_at_once_max && !queued_.empty(); queued_.pop_front()) {
-    ++running_;
-    look_up_(queued_.front()->name,
-             [this, entry = queued_.front()](const auto& answer) { on_answer(*entry, answer); });
-  }
+void HostCache::start_lookup(const std::string& name) {
+  look_up_(name, [this, entry = entries_.at(name), started_at = clock_()](const auto& answer) {
+    on_answer(*entry, started_at, answer);
+  });
 }
 
-void HostCache::on_answer(Entry& entry, const transport::LookUps::Answer& answer) {
+void HostCache::on_answer(Entry& entry, Time started_at, const transport::LookUps::Answer& answer) {
+  pools_.at(entry.speed).release(entry.name);
+  // A lookup that got no thread says nothing about its name.
+  if (answer.error != asio::error::try_again)
+    entry.speed = clock_() - started_at < slow_lookup_from ? Speed::fast : Speed::slow;
   entry.is_pending = entry.is_awaited = false;
   entry.has_failed = answer.error && answer.error != asio::error::host_not_found;
   if (!entry.has_failed) entry.addresses.clear();
@@ -65,8 +72,9 @@ void HostCache::on_answer(Entry& entry, const transport::LookUps::Answer& answer
     if (!needs_interface && entry.addresses.size() < host_addresses_max)
       entry.addresses.push_back(wire_address(address));
   }
-  --running_;
-  start_lookups();
+  for (auto& [speed, pool] : pools_) {
+    if (const auto name = pool.take_next()) start_lookup(*name);
+  }
 }
 
 std::vector<std::string> ResponseHosts::addresses_of(const Host& host) {

@@ -23,7 +23,12 @@ constexpr std::size_t cached_hosts_max = 16'384;
 constexpr std::size_t host_addresses_max = 32;
 constexpr std::size_t response_hosts_max = 64;
 // Each lookup has a thread, and the links between members must still get theirs.
-constexpr std::size_t lookups_at_once_max = 16;
+constexpr std::size_t fast_lookups_max = 128;
+constexpr std::size_t first_lookups_max = 64;
+constexpr std::size_t slow_lookups_max = 32;
+constexpr std::chrono::milliseconds slow_lookup_from{1'000};
+// Starting a thread takes time, so a query's other lookups start as earlier ones end.
+constexpr std::size_t lookups_per_query_max = 16;
 // A query has a host's addresses refreshed after the first of these times, and waits for that after the second.
 constexpr std::chrono::milliseconds refreshed_after{1'000};
 constexpr std::chrono::milliseconds outdated_after{1'500};

@@ -245,5 +245,22 @@ TEST_F(SlowLookUp, IsNotWaitedForAtTheEnd) {
   release.set_value();
 }
 
+TEST_F(DialTest, SilentNamesLeaveAThreadForANameThatHasWorked) {
+  Machine machine(io, 2);
+  machine.answer();
+  know({2});
+  ASSERT_EQ(reach(nodes(machine)), host(2));
+  std::promise<void> test_ends;
+  look_ups().use([ended = test_ends.get_future().share()](const std::string&) {
+    ended.wait();
+    return LookUps::Answer{asio::error::host_not_found_try_again, {}};
+  });
+  for (std::size_t i = 0; i < LookUps::names_at_once_max; ++i)
+    look_ups().start("silent" + std::to_string(i), [](const LookUps::Answer&) {});
+  know({2});
+  EXPECT_EQ(reach(nodes(machine)), host(2));
+  test_ends.set_value();
+}
+
 }  // namespace
 }  // namespace bellwether::transport::dial_test

@@ -22,10 +22,20 @@ class HostCacheTest : public testing::Test {
     done(answer);
   }
   void resolve(const char* address) { finish({{}, {make_address(address)}}); }
+  // Returns true if a query for the name starts a lookup at once.
+  bool starts(const std::string& name) {
+    const std::size_t before = running_.size();
+    cache_.get(name, now_ += 1us);
+    return running_.size() > before;
+  }
+  void ask_for_many(const std::string& prefix, const std::string& suffix) {
+    for (int i = 0; i < 300; ++i) starts(prefix + std::to_string(i) + suffix);
+  }
   ResponseHosts response() { return {cache_, make_address("192.0.2.9"), now_}; }
 
   std::deque<transport::LookUps::Done> running_;
-  HostCache cache_{[this](const std::string&, auto done) { running_.push_back(std::move(done)); }};
+  HostCache cache_{[this](const std::string&, auto done) { running_.push_back(std::move(done)); },
+                   [this] { return now_; }};
   HostCache::Time now_;
 };
 
@@ -63,11 +73,43 @@ TEST_F(HostCacheTest, ClientsElsewhereDoNotGetTheLoopbackAddressOfTheOwnName) {
 TEST_F(HostCacheTest, NamesAndLookupsAreBounded) {
   const std::weak_ptr oldest = cache_.get("0", now_);
   resolve("192.0.2.1");
+  now_ += 1ms;
   for (std::size_t i = 1; i <= cached_hosts_max; ++i) cache_.get(std::to_string(i), now_);
   EXPECT_TRUE(oldest.expired());
   EXPECT_FALSE(cache_.get("one more", now_)->is_pending);
   resolve("192.0.2.1");
-  EXPECT_EQ(running_.size(), lookups_at_once_max);
+  EXPECT_EQ(running_.size(), lookups_per_query_max);
+}
+
+// Forty silent names once kept a database at its old address for 18 s.
+TEST_F(HostCacheTest, SilentNamesInManyDomainsDoNotDelayAFastName) {
+  starts("db.main");
+  resolve("192.0.2.1");
+  ask_for_many("web.branch", "");
+  EXPECT_EQ(running_.size(), first_lookups_max);
+  now_ += 1s;
+  EXPECT_TRUE(starts("db.main"));
+}
+
+TEST_F(HostCacheTest, ADomainThatFallsSilentDoesNotDelayOtherDomains) {
+  for (int round = 0; round < 2; ++round, now_ += 2s) {
+    ask_for_many("web", ".branch");
+    EXPECT_TRUE(starts("db.main"));
+    int lookups = 0;
+    for (; !running_.empty(); ++lookups) resolve("192.0.2.1");
+    EXPECT_EQ(lookups, 301);
+  }
+}
+
+TEST_F(HostCacheTest, NamesThatWereSlowDoNotDelayANewNameOfTheirDomain) {
+  ask_for_many("web", ".main");
+  while (!running_.empty()) {
+    now_ += 10s;
+    finish({asio::error::host_not_found_try_again, {}});
+  }
+  ask_for_many("web", ".main");
+  EXPECT_LE(running_.size(), slow_lookups_max);
+  EXPECT_TRUE(starts("db.main"));
 }
 
 }  // namespace
