@@ -78,6 +78,18 @@ class KeysAsText(SharedClusterTest):
         self.assertEqual("5 keys are stored\n", self.read_in(done.stdout))
         self.assertTrue(done.stdout == self.export())
 
+    def test_keys_that_expire_do_not_come_back_from_an_export_over_http(self):
+        """An instance that had announced itself with such a key was listed for ever."""
+        lease = json.loads(call(self.leader, "POST", "/v3/lease/grant", b'{"TTL":600}')[1])["ID"]
+        self.put_by_etcd(b"leased", b"", lease=lease)
+        for behavior in ("delete", "release"):
+            created = call(self.leader, "PUT", "/v1/session/create", json.dumps({"Behavior": behavior}))[1]
+            self.put(behavior, "up", f"?acquire={json.loads(created)['ID']}")
+        text = call(self.leader, "GET", "/v1/kv/?lines")[1]
+        call(self.leader, "DELETE", "/v1/kv/?recurse")
+        self.read_in(text.encode())
+        self.assertEqual(b'{"key":"release","value":"up"}\n', self.export())
+
     def test_every_byte_comes_back(self):
         for number, value in enumerate(VALUES + BYTES):
             self.put(f"app/{number:02}", value, f"?flags={2 ** 64 - 1 - number if number % 2 else 0}")

@@ -19,13 +19,14 @@ void add_field(std::string& text, std::string_view name, std::string_view name_o
 
 }  // namespace
 
-void add_key_line(std::string& text, const KeyRecord& record, bool marks_lease) {
+void add_key_line(std::string& text, const KeyRecord& record, const state::Sessions& sessions) {
   text += '{';
   add_field(text, "key", "key_base64", record.key);
   text += ',';
   add_field(text, "value", "base64", record.value);
   if (record.flags != 0) text.append(",\"flags\":").append(std::to_string(record.flags));
-  if (marks_lease && record.lease != no_lease) text += ",\"lease\":true";
+  const Session* holder = sessions.find(record.holder);
+  if (record.lease != no_lease || (holder != nullptr && holder->deletes_keys)) text += ",\"lease\":true";
   text += "}\n";
 }
 

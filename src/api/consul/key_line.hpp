@@ -6,10 +6,12 @@
 #include <string>
 
 #include "protocol/key_record.hpp"
+#include "state/sessions.hpp"
 
 namespace bellwether::consul {
 
 // Adds {"key":"app/limit","value":"5"} and a line break. What is not UTF-8 is written as base64, under another name.
-void add_key_line(std::string& text, const KeyRecord& record, bool marks_lease);
+// A key that will be deleted with its lease or its session is marked, because an imported copy would never expire.
+void add_key_line(std::string& text, const KeyRecord& record, const state::Sessions& sessions);
 
 }  // namespace bellwether::consul

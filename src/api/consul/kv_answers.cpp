@@ -70,10 +70,11 @@ class PrefixQuestion : public Question {
   Answer answer(const state::Store& store) const override {
     const bool may_be_empty = query_.key.empty() && (query_.keys || query_.lines);
     if (store.keys().summary_of_range(range_).keys == 0 && !may_be_empty) return no_such_key();
-    auto fill = [query = query_, keys = store.keys(), rest = range_](Piece& piece) mutable {
+    auto fill = [query = query_, keys = store.keys(), sessions = store.sessions(),
+                 rest = range_](Piece& piece) mutable {
       if (query.keys) return fill_with_names(query, keys, rest, piece);
       return fill_from(keys, rest, piece, [&](const KeyRecord& record) {
-        query.lines ? add_key_line(piece.text, record, query.leases) : piece.add(json_of(record, true));
+        query.lines ? add_key_line(piece.text, record, sessions) : piece.add(json_of(record, true));
       });
     };
     if (query_.lines && !query_.keys) return long_answer({}, std::move(fill), {}, "application/x-ndjson");

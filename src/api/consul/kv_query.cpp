@@ -73,7 +73,6 @@ std::variant<KvQuery, http::Response> read_kv_query(std::string_view path, std::
   read.keys = is_set("keys");
   read.separator = parameter(query, "separator");
   read.lines = is_set("lines");
-  read.leases = value("lines") == "leases";
   read.raw = is_set("raw");
   if (const auto flags = value("flags")) {
     const auto number = parse_integer<std::uint64_t>(*flags);

@@ -30,8 +30,6 @@ struct KvQuery {
   bool keys = false;
   std::string separator;
   bool lines = false;  // each key as a line for people
-  // The lines say which keys have a lease. An older `import` would refuse that field.
-  bool leases = false;
   bool raw = false;
   Waiting waiting;
   std::uint64_t flags = 0;

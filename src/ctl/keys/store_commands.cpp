@@ -47,6 +47,7 @@ int run_keys(const Options& options) {
 // Prints keys as lines that a person can read, compare and edit (docs/store.md).
 int run_export(const Options& options) {
   if (options.log.is_named) return run_topic_export(options);
+  // Older members mark the keys with a lease only if `lines` has this value.
   const auto answer =
       ask_store(options, {.target = path_of_key(options.key) + "?recurse&lines=leases"}, {404});
   if (!answer) return not_done(answer.error().what);
