@@ -395,7 +395,7 @@ void ReadSession::on_read(service::ReadResult read) {
     Cursor& cursor = cursor_of(to_read_[at].partition);
     if (partition.error == service::ReadError::unknown) return fail_removed();
     if (is_following()) cursor.end = partition.bounds.end(isolation());
-    if (!is_following() && reads_to_end()) keep_up_with_compaction(cursor);
+    if (!is_following() && reads_to_end() && !keep_up_with_compaction(cursor)) return fail_outrun();
     if (partition.error == service::ReadError::dropped) {
       if ((cursor.is_named || sent_count_ > 0) && !has_missed_nothing(cursor, partition.bounds.first))
         return fail_dropped(cursor, partition.bounds.first);
@@ -428,11 +428,14 @@ bool ReadSession::reads_to_end() const {
 }
 
 // A pass that has overtaken the read may have removed a value whose successor lies after the read's end. The read then goes
-// on to the end of that pass, so that it misses no key (RT23).
-void ReadSession::keep_up_with_compaction(Cursor& cursor) const {
+// on to the end of that pass, so that it misses no key (RT23). Returns false if the read would never end that way.
+bool ReadSession::keep_up_with_compaction(Cursor& cursor) const {
+  cursor.laps.advance(cursor.next, cursor.end);
   const state::Partition* partition = service_.logs()->logs().find(cursor.partition);
-  if (partition != nullptr && cursor.next < partition->copied_end())
-    cursor.end = std::max(cursor.end, partition->pass_end);
+  if (partition == nullptr || cursor.next >= partition->copied_end() || partition->pass_end <= cursor.end)
+    return true;
+  cursor.end = partition->pass_end;
+  return request_.limit || !cursor.laps.is_losing();
 }
 
 void ReadSession::take(StoredBatch batch) {
@@ -509,6 +512,7 @@ void ReadSession::send(LogMessages messages) {
     if (phase_ == Phase::sending) {
       cursor.next = run.offset + run.count;
       sent_count_ += run.count;
+      cursor.laps.on_sent(run.count);
     } else {
       pass(cursor, run.offset, run.count);
     }
@@ -573,6 +577,14 @@ void ReadSession::fail_dropped(const Cursor& cursor, Offset first) {
 void ReadSession::fail_removed() {
   fail(refusal(ErrorCode::no_log, "the topic " + request_.log + " was removed",
                "a topic that gets this name again is another one, and begins at 0"));
+}
+
+void ReadSession::fail_outrun() {
+  fail(refusal(ErrorCode::too_large,
+               "the topic " + request_.log +
+                   " is updated and compacted faster than it is read, so this read would never end",
+               "read faster, for example into a file, or set the topic's min.compaction.lag.ms "
+               "(--compact-after) above the duration of the read"));
 }
 
 void ReadSession::abandon() {

@@ -23,6 +23,7 @@
 #include "node/reading/batch_queue.hpp"
 #include "node/reading/decompressed_batches.hpp"
 #include "node/reading/log_session.hpp"
+#include "node/reading/read_laps.hpp"
 #include "service/service.hpp"
 #include "service/topic_service.hpp"
 
@@ -63,6 +64,7 @@ class ReadSession : public LogSession, public std::enable_shared_from_this<ReadS
     std::uint64_t reach = 0;
     std::uint64_t counted = 0;
     bool has_older = false;
+    ReadLaps laps = {};
   };
 
   // Returns a callback that does nothing once the session is over.
@@ -105,7 +107,7 @@ class ReadSession : public LogSession, public std::enable_shared_from_this<ReadS
   void read();
   void on_read(service::ReadResult read);
   bool reads_to_end() const;
-  void keep_up_with_compaction(Cursor& cursor) const;
+  bool keep_up_with_compaction(Cursor& cursor) const;
   void take(StoredBatch batch);
   void wait_for_repair(const std::string& damage);
   void go_on();
@@ -120,6 +122,7 @@ class ReadSession : public LogSession, public std::enable_shared_from_this<ReadS
 
   void fail_dropped(const Cursor& cursor, Offset first);
   void fail_removed();
+  void fail_outrun();
 
   service::Service& service_;
   const ReadRequest request_;

@@ -10,7 +10,7 @@ bellwether_test(node_test
     engine/durable_signal_test.cpp engine/engine_test.cpp engine/entry_attacher_test.cpp engine/entry_cache_test.cpp
     engine/pace_test.cpp engine/repairs_test.cpp engine/requests_test.cpp engine/small_writes_test.cpp
     engine/append_queue_test.cpp engine/leader_spans_test.cpp engine/state_attacher_test.cpp
-    reading/printer_test.cpp reading/read_session_test.cpp reading/tails_test.cpp
+    reading/printer_test.cpp reading/read_laps_test.cpp reading/read_session_test.cpp reading/tails_test.cpp
     reading/committed_reads_test.cpp reading/partition_reads_test.cpp reading/read_budget_test.cpp
     store/revocations_test.cpp store/watches_test.cpp
     joining/join_messages_test.cpp joining/join_plan_test.cpp joining/member_search_test.cpp joining/other_clusters_test.cpp
