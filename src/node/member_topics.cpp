@@ -197,15 +197,15 @@ void MemberTopics::append(RecordBatch batch, OnBatchAppended done) {
   const Group group{.count = batch.count,
                     .bytes = static_cast<std::uint32_t>(batch.bytes.size()),
                     .is_record_batch = true,
-                    .number = batch.number};
+                    .number = batch.number,
+                    .checksum = batch.number.producer == 0 ? 0 : batch.checksum};
   const Destination to{.log = std::move(batch.topic), .part = batch.partition};
   engine_.append(std::move(asker), group, std::move(batch.bytes),
                  {.to = &to,
                   .may_make_topic = false,
                   .adds_partition = batch.adds_partition,
                   .transactional_id = batch.transactional_id,
-                  .bearer = batch.bearer,
-                  .crc = batch.crc});
+                  .bearer = batch.bearer});
 }
 
 void MemberTopics::transact(const txn::Request& request, OnTransacted done) {

@@ -19,6 +19,7 @@ constexpr std::uint8_t number_flag = 4;
 constexpr std::uint8_t copy_flag = 8;
 constexpr std::uint8_t transactional_flag = 16;
 constexpr std::uint8_t marker_flag = 32;
+constexpr std::uint8_t checksum_flag = 64;
 // A batch with a step begins with this marker, where others have their number of groups.
 constexpr std::uint32_t pass_step_marker = 0xffff'ffff;
 constexpr unsigned epoch_shift = 32;
@@ -50,6 +51,7 @@ template <typename Io>
 void fields(Io& io, Is<Group> auto& group) {
   std::uint8_t flags = group.is_record_batch ? record_batch_flag : 0;
   if (group.is_copy) flags |= copy_flag;
+  if (group.checksum != 0) flags |= checksum_flag;
   std::uint64_t high = number(group.producer);
   std::uint64_t low = group.sequence;
   if (!Io::reads && group.key != no_key) {
@@ -67,10 +69,14 @@ void fields(Io& io, Is<Group> auto& group) {
   std::uint32_t front = group_version | std::uint32_t{flags} << 8;
   io.numbers(front, group.count, high, low, group.bytes, group.part);
   if (group.part != messages_part) io.numbers(group.offset);
+  flags = static_cast<std::uint8_t>(front >> 8);
+  if ((flags & checksum_flag) != 0) {
+    io.numbers(group.checksum);
+    io.require(group.checksum != 0 && (flags & number_flag) != 0);
+  }
   if constexpr (Io::reads) {
-    flags = static_cast<std::uint8_t>(front >> 8);
     group.is_record_batch = (flags & record_batch_flag) != 0;
-    const int naming = flags & ~record_batch_flag;
+    const int naming = flags & ~(record_batch_flag | checksum_flag);
     if (naming == 0 || naming == copy_flag) {
       group.is_copy = naming == copy_flag;
       group.producer = ProducerId{high};

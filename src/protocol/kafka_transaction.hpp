@@ -63,7 +63,7 @@ enum class Status : std::uint8_t {
   ok,
   unknown_id,
   fenced,
-  // No transaction is open, the partition was not added, or the last transaction had the other outcome.
+  // No transaction is open, the partition was not added, or a commit follows an abort.
   invalid_state,
   // The request may belong to an earlier transaction. A live client retries it (TX6).
   late,
@@ -71,8 +71,10 @@ enum class Status : std::uint8_t {
   not_allowed,
   // Too many transactions or partitions are open in the cluster (TX13).
   tables_full,
-  // The batch has sequence numbers that an ended transaction may have used (TX19).
+  // The batch has sequence numbers that other records (KA6) or an ended transaction (TX19) may have used.
   reused_sequence,
+  // An abort of version 1 finds no open transaction, and is no retry (TX5).
+  nothing_to_abort,
 };
 
 // ---- operations

@@ -67,8 +67,7 @@ Result<BatchHeader> read_header(std::span<const std::byte> batch) {
                      .has_one_time = (attributes & one_time_bit) != 0,
                      .base_time_ms = load_big_endian<std::int64_t>(header + at::base_time),
                      .max_time_ms = load_big_endian<std::int64_t>(header + at::max_time),
-                     .offsets = static_cast<std::uint32_t>(last) + 1,
-                     .crc = load_big_endian<std::uint32_t>(header + at::crc)};
+                     .offsets = static_cast<std::uint32_t>(last) + 1};
 }
 
 Result<BatchHeader> check_batch(std::span<const std::byte> batch) {

@@ -55,7 +55,6 @@ struct BatchHeader {
   std::int64_t max_time_ms = no_time;
   // The batch spans this many offsets. Only compaction makes batches with more offsets than messages (RT18).
   std::uint32_t offsets = 0;
-  std::uint32_t crc = 0;
 };
 
 // Returns the header of `batch`, which must be exactly one batch. Validates the length, format, compression,

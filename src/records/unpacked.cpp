@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/assert.hpp"
+#include "base/checksum.hpp"
 #include "records/compression.hpp"
 #include "records/fields.hpp"
 
@@ -23,6 +24,8 @@ struct Front {
   OptionalBytes key;
   OptionalBytes value;
   FieldReader headers;
+  // These bytes encode the key, the value and the headers.
+  std::string_view content;
 };
 
 // Consumes the next message of `messages`, and parses all of it except the headers.
@@ -31,9 +34,10 @@ Front read_front(FieldReader& messages) {
   fields.fixed<std::uint8_t>();
   const std::int64_t time_delta_ms = fields.varint();
   const std::int64_t offset_delta = fields.varint(int32_varint_bytes_max);
+  const std::string_view content = fields.rest();
   const OptionalBytes key = fields.optional_bytes(fields.varint(int32_varint_bytes_max));
   const OptionalBytes value = fields.optional_bytes(fields.varint(int32_varint_bytes_max));
-  return {time_delta_ms, offset_delta, key, value, fields};
+  return {time_delta_ms, offset_delta, key, value, fields, content};
 }
 
 Header read_one_header(FieldReader& fields) {
@@ -71,17 +75,21 @@ template <typename Visit>
 }  // namespace
 
 Result<std::size_t> check_messages(std::span<const std::byte> batch, const BatchHeader& header,
-                                   bool* lacks_key) {
+                                   bool* lacks_key, std::uint32_t* checksum) {
   const std::string_view stored = text_of(batch.subspan(batch_header_bytes));
   const auto check = [&](std::string_view messages) -> Result<std::size_t> {
     if (header.compression == Compression::lz4) {
       if (auto usual = check_lz4_for_java(stored); !usual) return tl::unexpected(std::move(usual.error()));
     }
-    const auto is_in_order = [lacks_key](std::uint32_t position, std::size_t, const Front& front) {
+    std::uint64_t hash = 0;
+    const auto is_in_order = [&](std::uint32_t position, std::size_t, const Front& front) {
       if (!front.key && lacks_key != nullptr) *lacks_key = true;
+      if (checksum != nullptr) hash = Checksum::of(std::as_bytes(std::span(front.content)), hash);
       return front.offset_delta == position;
     };
-    return walk_messages(messages, header.count, is_in_order).map([messages] { return messages.size(); });
+    const auto walked = walk_messages(messages, header.count, is_in_order);
+    if (checksum != nullptr) *checksum = std::max(static_cast<std::uint32_t>(hash), 1U);
+    return walked.map([messages] { return messages.size(); });
   };
   if (header.compression == Compression::none) return check(stored);
   return visit_decompressed(header.compression, stored, unpacked_bytes_max, std::cref(check));

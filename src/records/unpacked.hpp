@@ -78,10 +78,12 @@ class Unpacked {
 // Validates every message of a batch, so that no consumer gets stuck at the batch or skips an offset (KA4).
 // `header` must be the result of `check_batch`. Returns the uncompressed size of the messages.
 // Sets `*lacks_key` if a message has no key.
+// Sets `*checksum` to a hash of the keys, values and headers, which is never 0. It ignores timestamps and compression,
+// because a client may encode a retry anew. The log stores it, so every release must compute the same value (KA6).
 // Errors: `message_size` if that size exceeds `unpacked_bytes_max`; otherwise `bad_message`. The error text
 //         is a reason such as "its message 3 is malformed".
 Result<std::size_t> check_messages(std::span<const std::byte> batch, const BatchHeader& header,
-                                   bool* lacks_key = nullptr);
+                                   bool* lacks_key = nullptr, std::uint32_t* checksum = nullptr);
 
 // Returns an upper bound on the cost of `check_batch` plus `check_messages`, in constant time.
 Cost cost_to_check(std::span<const std::byte> batch);

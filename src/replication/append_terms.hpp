@@ -27,8 +27,6 @@ struct AppendTerms {
   std::string_view transactional_id = {};
   // See txn::Request::bearer.
   std::string_view bearer = {};
-  // A retry of a transactional batch has the same CRC as its first attempt (TX19).
-  std::uint32_t crc = 0;
 };
 
 }  // namespace bellwether::replication

@@ -22,7 +22,6 @@
 #include "replication/confirmed_questions.hpp"
 #include "replication/core.hpp"
 #include "replication/deadlines.hpp"
-#include "replication/first_batches.hpp"
 #include "replication/hand_over.hpp"
 #include "replication/membership.hpp"
 #include "replication/open_batch.hpp"
@@ -150,6 +149,8 @@ class Leader {
   void answer_once_confirmed(RequestId request, Answer answer);
   void give_verdict(RequestId request, const Verdict& verdict, Ticks since);
   void refuse_gap(RequestId request);
+  void refuse_reused_sequence(RequestId request);
+  void enable_batch_checksums();
 
   TransactionRules transaction_rules() const;
   bool admit_to_transaction(RequestId request, const Group& group, const AppendTerms& terms);
@@ -182,7 +183,6 @@ class Leader {
   HandOver hand_over_;
   OpenBatch batch_;
   PartChoice parts_;
-  FirstBatches first_batches_;
   // The open transactions of these producers have a token among `revoked_seen_`, and are still to be aborted.
   std::vector<std::uint64_t> revoked_producers_;
   std::shared_ptr<const state::Revoked::Names> revoked_seen_;

@@ -29,15 +29,31 @@ void Leader::append_to(RequestId request, Group group, Bytes messages, AppendTer
   group.key = key_in_topic(group.key, topic->id);
   terms.former_key = key_in_topic(terms.former_key, topic->id);
   if (*partition != messages_part) group.offset = core_.log.tail_state().logs().find(*partition)->next;
+  if (group.checksum != 0) enable_batch_checksums();
   if (group.number.is_transactional) {
     if (!admit_to_transaction(request, group, terms)) return;
   } else if (group.number.producer != 0) {
     group.number.producer = producer_after_recoveries(core_.log.tail_state(), group);
     if (answer_out_of_turn(request, group)) return;
   }
-  const bool is_full = batch_.bytes_with(group.bytes + sizeof(Offset)) > core_.options.batch_bytes_max;
+  const bool is_full = batch_.bytes_with(group.bytes + sizeof(Offset) + sizeof(group.checksum)) >
+                       core_.options.batch_bytes_max;
   if (is_full || batch_.count() > entry_messages_max) seal();
-  append(request, group, std::move(messages), terms);
+  if (group.checksum == 0 || core_.log.tail_state().has_batch_checksums())
+    return append(request, group, std::move(messages), terms);
+  Group for_older_members = group;
+  for_older_members.checksum = 0;
+  append(request, for_older_members, std::move(messages), terms);
+  core_.log.open_tail().note_unlogged_checksum(group);
+}
+
+// Producers go on during an upgrade, so no batch is refused for the lack of this level.
+void Leader::enable_batch_checksums() {
+  if (core_.log.tail_state().has_batch_checksums() || !has_kept_space() ||
+      !members_of_older_releases(state::batch_checksums_level).empty())
+    return;
+  enable_retention();
+  append_entry(RaiseLevel{state::batch_checksums_level});
 }
 
 // Returns null if the request has got its answer, or will get it.
@@ -69,7 +85,9 @@ bool Leader::answer_out_of_turn(RequestId request, const Group& group) {
   using enum state::BatchNumbers::Judged::Verdict;
   const state::Tables& tail = core_.log.tail_state();
   const auto [verdict, placed] = tail.batch_numbers().judge(group.number, group.part, group.count);
-  if (verdict == remembered) {
+  if (verdict != next && tail.batch_numbers().reuses_sequence(group)) {
+    refuse_reused_sequence(request);
+  } else if (verdict == remembered) {
     const std::uint32_t partition = tail.logs().find(group.part)->number;
     answer_placed(request, {placed.index, placed.offset, placed.count, partition}, {}, core_.now);
   } else if (verdict == stored) {
@@ -84,6 +102,12 @@ bool Leader::answer_out_of_turn(RequestId request, const Group& group) {
     core_.refuse(request, ErrorCode::stale_epoch);
   }
   return verdict != next;
+}
+
+// This refusal costs at most an abort and a new epoch, so it needs no confirmation. A failed confirmation would ask for
+// a retry, and the client could take the success of its next batch as proof that this one is stored (TX19).
+void Leader::refuse_reused_sequence(RequestId request) {
+  core_.answer(request, TransactionDone{txn::Status::reused_sequence});
 }
 
 void Leader::refuse_gap(RequestId request) {

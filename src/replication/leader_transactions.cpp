@@ -67,14 +67,10 @@ bool Leader::admit_to_transaction(RequestId request, const Group& group, const A
   if (ruling.status != txn::Status::ok)
     return answer_once_confirmed(request, TransactionDone{ruling.status}), false;
   if (rules.skips_first_batch(group, terms)) return refuse_gap(request), false;
-  // This refusal costs at most an abort, so it needs no confirmation. A failed confirmation would ask for a retry, and
-  // the client could take the success of its next batch as proof that this one is stored (TX19).
-  if (rules.reuses_sequence(group, terms) || first_batches_.has_other(group, terms.crc))
-    return core_.answer(request, TransactionDone{txn::Status::reused_sequence}), false;
+  if (rules.repeats_ended_batch(group)) return refuse_reused_sequence(request), false;
   if (answer_out_of_turn(request, group)) return false;
   if (!has_room_for_messages()) return core_.refuse(request, ErrorCode::disk_full), false;
   if (!ruling.operations.empty()) append_operations(std::move(ruling.operations));
-  if (rules.has_ended_in_epoch(terms)) first_batches_.note(group, terms.crc);
   return true;
 }
 
@@ -99,10 +95,7 @@ Index Leader::append_operations(std::vector<txn::Operation> operations) {
     seal();
   for (txn::Operation& operation : operations) {
     const Cost size = size_in_entry(operation, table);
-    if (const auto* end = std::get_if<txn::End>(&operation)) {
-      append_markers(*end);
-      first_batches_.on_end(end->producer);
-    }
+    if (const auto* end = std::get_if<txn::End>(&operation)) append_markers(*end);
     // A request may have passed its permission check just before the revocation.
     const auto* add = std::get_if<txn::Add>(&operation);
     if (add != nullptr && core_.store().revoked().has(add->bearer)) revoked_seen_.reset();

@@ -55,17 +55,12 @@ bool TransactionRules::skips_first_batch(const Group& batch, const AppendTerms& 
 }
 
 // After an abort, librdkafka reuses the sequence numbers of a batch whose response was lost. If the new batch counted as
-// a duplicate of the aborted one, its transaction would commit without it.
-bool TransactionRules::reuses_sequence(const Group& batch, const AppendTerms& terms) const {
-  using enum state::BatchNumbers::Judged::Verdict;
+// a duplicate of the aborted one, its transaction would commit without it, even if both have the same records.
+bool TransactionRules::repeats_ended_batch(const Group& batch) const {
   const auto [verdict, placed] = tail_.batch_numbers().judge(batch.number, batch.part, batch.count);
-  if (verdict == next || !has_ended_in_epoch(terms)) return false;
-  if (verdict == remembered) {
-    const state::AddedPartition* added = table_.find_added(batch.number.producer, batch.part);
-    return added == nullptr || !added->has_records() || placed.offset < added->first;
-  }
-  const std::uint32_t behind = (placed.first + placed.count - batch.number.first) % state::batch_numbers_end;
-  return behind <= state::batch_numbers_end / 2;
+  if (verdict != state::BatchNumbers::Judged::Verdict::remembered) return false;
+  const state::AddedPartition* added = table_.find_added(batch.number.producer, batch.part);
+  return added == nullptr || !added->has_records() || placed.offset < added->first;
 }
 
 // A request without a producer comes from a successor. It erases the previous producer, which could otherwise ask
@@ -134,7 +129,9 @@ Ruling TransactionRules::end(const txn::Request& request, const Id& id) const {
   // A batch may still be in flight, and would open the transaction that the producer has just given up.
   if (request.is_version_2 && !commits) return close(id, txn::EndCause::abort, true);
   if (id.last_end == (commits ? Id::LastEnd::commit : Id::LastEnd::abort)) return {.producer = id.current};
-  return {txn::Status::invalid_state};
+  // The request that was to open the transaction may have been lost. But success would mislead a client that aborts after
+  // a commit whose response was lost.
+  return {commits ? txn::Status::invalid_state : txn::Status::nothing_to_abort};
 }
 
 // A producer from before a recovery keeps its epoch, because it would learn the new one as the previous producer.

@@ -29,18 +29,18 @@ class TransactionRules {
   Ruling judge(const txn::Request& request) const;
   // Judges a transactional batch, except for its sequence number.
   Ruling judge(const Group& batch, const AppendTerms& terms) const;
-  // Returns true if the batch's producer has ended an earlier transaction without raising its epoch.
-  bool has_ended_in_epoch(const AppendTerms& terms) const;
   // Returns true if the batch would be the epoch's first in its partition, but does not begin with 0 (TX4).
   bool skips_first_batch(const Group& batch, const AppendTerms& terms) const;
-  // Returns true if the batch begins with a used sequence number, and is no known batch of the open transaction (TX19).
-  bool reuses_sequence(const Group& batch, const AppendTerms& terms) const;
+  // Returns true if the batch has the sequence numbers of a remembered batch of an ended transaction (TX19).
+  bool repeats_ended_batch(const Group& batch) const;
   // Returns the abort of a transaction that has timed out or is older than a recovery, or no operations.
   Ruling next_expiry(std::uint64_t vouched_clock_ms) const;
 
  private:
   using Id = state::TransactionalId;
 
+  // Returns true if the batch's producer has ended an earlier transaction without raising its epoch.
+  bool has_ended_in_epoch(const AppendTerms& terms) const;
   bool is_former(const txn::Producer& producer) const;
   txn::Status check(const Id* id, const txn::Producer& producer) const;
   txn::Producer next_producer(const Id* id) const;

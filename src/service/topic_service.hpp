@@ -71,7 +71,7 @@ class TopicService {
   using OnDone = OnReply<Done>;
   using OnAppended = OnReply<Appended>;
   using OnRegistered = OnReply<Registered>;
-  // If the batch's transaction does not allow it, the reply is an error, and the status says why.
+  // If the batch's transaction does not allow it or it reuses sequence numbers, the reply is an error, and the status says why.
   using OnBatchAppended = std::function<void(const Reply<Appended>&, txn::Status)>;
   using OnTransacted = OnReply<TransactionResult>;
   using OnRead = std::function<void(Reply<ReadResult>)>;
@@ -113,8 +113,8 @@ class TopicService {
     std::string_view transactional_id = {};
     // A transactional batch of version 2 adds its partition by itself (TX4).
     bool adds_partition = false;
-    // This is the CRC that the producer has sent.
-    std::uint32_t crc = 0;
+    // See Group::checksum.
+    std::uint32_t checksum = 0;
     // append() fills in txn::Request::bearer from the grant.
     std::string bearer = {};
   };

@@ -9,10 +9,16 @@ namespace bellwether::state {
 namespace {
 
 constexpr std::uint32_t known_numbers_max = batch_numbers_end / 2;
+// This bit in the encoded number of a pair's batches says that they have checksums.
+constexpr unsigned with_checksums_bit = 128;
 
 // Other producers have an odd hash or a number up to 2^63, so none of them shares a transaction's sequence numbers.
 std::uint64_t table_name_of(const BatchNumber& number) {
   return number.is_transactional ? std::uint64_t{1} << 63U | number.producer << 1U : number.producer;
+}
+
+bool has_checksums(std::span<const PlacedBatch> batches) {
+  return std::ranges::any_of(batches, [](const PlacedBatch& batch) { return batch.checksum != 0; });
 }
 
 }  // namespace
@@ -46,12 +52,34 @@ BatchNumbers::Judged BatchNumbers::judge(const BatchNumber& number, PartitionId 
     std::shift_left(pair.batches.begin(), pair.batches.end(), 1);
     --pair.size;
   }
-  pair.batches[pair.size++] = {group.number.first, group.count, index, offset};
+  pair.batches[pair.size++] = {group.number.first, group.count, index, offset, group.checksum};
   pair.known = std::min(pair.known + group.count, known_numbers_max);
   pair.turn = group.number.is_transactional ? pinned_turn : ++turns_;
   pairs_.put(pair);
   if (pairs_.summary().unpinned > pairs_max_) forget_oldest();
   return true;
+}
+
+void BatchNumbers::note_unlogged_checksum(const Group& group) {
+  // The leader may have refused the batch after all.
+  if (judge(group.number, group.part, group.count).verdict != Judged::Verdict::remembered) return;
+  Pair pair = *pairs_.find({table_name_of(group.number), group.part});
+  pair.batches.at(pair.size - 1U).unlogged_checksum = group.checksum;
+  pairs_.put(pair);
+}
+
+// kafkajs and librdkafka give the sequence numbers of a batch whose response was lost to other records.
+bool BatchNumbers::reuses_sequence(const Group& group) const {
+  const auto [verdict, placed] = judge(group.number, group.part, group.count);
+  if (verdict == Judged::Verdict::remembered) {
+    const std::uint32_t checksum = placed.checksum != 0 ? placed.checksum : placed.unlogged_checksum;
+    return checksum != 0 && checksum != group.checksum;
+  }
+  // Nothing proves that any other batch with used numbers is stored, and a transaction can be aborted and retried.
+  if (verdict == Judged::Verdict::next || !group.number.is_transactional) return false;
+  const std::uint32_t distance = (placed.first + placed.count - group.number.first) % batch_numbers_end;
+  return distance <= known_numbers_max &&
+         pairs_.find({table_name_of(group.number), group.part})->epoch == group.number.epoch;
 }
 
 void BatchNumbers::unpin(std::uint64_t producer, bool forgets) {
@@ -82,9 +110,14 @@ void BatchNumbers::encode(FieldWriter& out) const {
   out.put_all(turns_, static_cast<std::uint32_t>(pairs_.size()));
   const auto all = [](const OldestTurn&) { return true; };
   pairs_.visit({}, all, [&out](const Pair& pair) {
-    out.put_all(pair.name.first, number(pair.name.second), pair.turn, pair.epoch, pair.known, pair.size);
-    for (const PlacedBatch& batch : std::span(pair.batches).first(pair.size))
+    const auto batches = std::span(pair.batches).first(pair.size);
+    const bool with_checksums = has_checksums(batches);
+    out.put_all(pair.name.first, number(pair.name.second), pair.turn, pair.epoch, pair.known,
+                static_cast<std::uint8_t>(pair.size | (with_checksums ? with_checksums_bit : 0U)));
+    for (const PlacedBatch& batch : batches) {
       out.put_all(batch.first, batch.count, batch.index, batch.offset);
+      if (with_checksums) out.put(batch.checksum);
+    }
     return true;
   });
 }
@@ -101,7 +134,9 @@ bool BatchNumbers::decode(FieldReader& in, Index applied) {
     pair.turn = in.take<std::uint64_t>();
     pair.epoch = in.take<std::uint16_t>();
     pair.known = in.take<std::uint32_t>();
-    pair.size = in.take<std::uint8_t>();
+    const unsigned size_and_bit = in.take<std::uint8_t>();
+    const bool with_checksums = (size_and_bit & with_checksums_bit) != 0;
+    pair.size = static_cast<std::uint8_t>(size_and_bit & ~with_checksums_bit);
     const bool fits = pair.name.first != 0 && pair.name > before &&
                       (pair.turn <= turns_ || pair.turn == pinned_turn) && pair.known <= known_numbers_max &&
                       pair.size > 0 && pair.size <= batches_remembered;
@@ -111,8 +146,10 @@ bool BatchNumbers::decode(FieldReader& in, Index applied) {
       batch.count = in.take<std::uint32_t>();
       batch.index = in.take<std::uint64_t>();
       batch.offset = in.take<std::uint64_t>();
+      if (with_checksums) batch.checksum = in.take<std::uint32_t>();
       if (batch.first >= batch_numbers_end || batch.count == 0 || batch.index > applied) return false;
     }
+    if (with_checksums != has_checksums(pair.batches)) return false;
     before = pair.name;
     pairs_.put(pair);
   }

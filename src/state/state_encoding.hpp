@@ -11,6 +11,7 @@
 //              only with flag 128, for each part in that order: u64 aborts_end, u64 uncommitted_tail (part.hpp)
 //              u64 leaderships, u64 numbered batches so far, u32 count of pairs, then each, ascending:
 //                u64 producer, u32 part, u64 turn, u16 epoch, u32 known, u8 batches, then each: u32 first, u32 count, u64 index, u64 offset
+//                If one of them has a checksum (level 7), `batches` is increased by 128, and each ends with: u32 checksum or 0
 //              only with flag 128: the transactions, as kafka_transactions_encoding.cpp has them
 //              With flag 16 each group of a producer and each key below ends with: u32 part, u64 elsewhere
 //   former clusters, only with that flag: u32 count, not 0, then each, the newest last: text cluster

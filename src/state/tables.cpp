@@ -109,6 +109,7 @@ bool Tables::place(const txn::Operation& operation) {
 // Every batch comes through here twice at each member, and the calls would cost as much as the work.
 [[gnu::flatten]] bool Tables::place(const Group& group) {
   if (group.is_copy || (group.is_record_batch && !has_logs())) return false;
+  if (group.checksum != 0 && !has_batch_checksums()) return false;
   if (group.number.is_transactional) return transactions_.place(group, {applied_ + 1, logs_, batch_numbers_});
   const Partition* partition = logs_.place(group, has_logs());
   if (partition == nullptr) return false;

@@ -42,6 +42,8 @@ constexpr std::uint32_t fair_eviction_level = transaction_details_level;
 constexpr std::uint32_t consumer_protocol_level = transaction_details_level;
 // At this level the store remembers where compacted deletions were, and a compaction has a cause (KV16).
 constexpr std::uint32_t deletion_map_level = 7;
+// At the same level, the log and the state have the checksums of Kafka's numbered batches (KA6).
+constexpr std::uint32_t batch_checksums_level = 7;
 // This release understands all levels up to this one.
 constexpr std::uint32_t newest_level = deletion_map_level;
 
@@ -66,6 +68,7 @@ class Tables {
   // offset of the batch's first message. The caller calls close_batch() once the entry exists.
   Offset place_group(const Group& group);
   void place_operation(const txn::Operation& operation);
+  void note_unlogged_checksum(const Group& group) { batch_numbers_.note_unlogged_checksum(group); }
   void close_batch() { ++applied_; }
 
   Index applied() const { return applied_; }
@@ -85,6 +88,7 @@ class Tables {
   bool has_retention() const { return level_ >= retention_level; }
   bool has_transaction_details() const { return level_ >= transaction_details_level; }
   bool has_deletion_map() const { return level_ >= deletion_map_level; }
+  bool has_batch_checksums() const { return level_ >= batch_checksums_level; }
   // Returns the entry of the last restore or forced recovery since configs_level, or 0.
   Index recovered_at() const { return recovered_at_; }
   const std::string& cluster() const { return cluster_; }

@@ -19,6 +19,7 @@ from small_kafka_admin import ALTER_CONFIGS
 
 OUT_OF_RANGE, CORRUPT, UNKNOWN_LOG, NO_LEADER, NOT_LEADER, TOO_LARGE, BAD_NAME, NOT_ENOUGH = 1, 2, 3, 5, 6, 10, 17, 19
 OUT_OF_ORDER, DUPLICATE, OLD_EPOCH, INVALID_RECORD, UNKNOWN_ID = 45, 46, 47, 87, 100
+UNKNOWN_PRODUCER_ID = 59
 POLICY, STORAGE_ERROR = 44, 56
 # No test waits so long, so an answer shows that something has ended the wait.
 FOR_EVER_MS = 1_000_000
@@ -207,6 +208,8 @@ class KafkaCalls(SharedClusterTest, WithClients):
         self.assertEqual([(0, at) for at in range(0, 14, 2)], [produce(at) for at in range(0, 14, 2)])
         self.assertEqual([(0, 4), (DUPLICATE, -1), (OUT_OF_ORDER, -1), (0, 14), (OLD_EPOCH, -1)],
                          [produce(4), produce(0), produce(16), produce(0, epoch=1), produce(14)])
+        redated, other = (batch([b"a", last], ids[0]["producer"], 1, 0, time_ms=5) for last in (b"b", b"c"))
+        self.assertEqual([0, UNKNOWN_PRODUCER_ID], [self.client.produce(one)["error"] for one in (redated, other)])
         self.assertEqual(16, self.client.offset_at(-1)["offset"])
 
     def test_requests_in_a_row_are_stored_and_answered_in_their_order(self) -> None:

@@ -10,7 +10,7 @@ from harness.curl import curl
 from harness.waiting import until
 from kafka_programs import make_log
 from small_kafka import API_VERSIONS, INIT_PRODUCER_ID, PRODUCE, Connection, Fields, batch
-from small_kafka_groups import DELETE_GROUPS, DESCRIBE_GROUPS, OFFSET_FETCH, Member, codes_in, places
+from small_kafka_groups import DELETE_GROUPS, DESCRIBE_GROUPS, FIND_COORDINATOR, OFFSET_FETCH, Member, codes_in, places
 from small_kafka_transactions import (ADD_OFFSETS_TO_TXN, ADD_PARTITIONS_TO_TXN, CONTROL, DESCRIBE_PRODUCERS,
                                       DESCRIBE_TRANSACTIONS, END_TXN, LIST_TRANSACTIONS, TRANSACTIONAL,
                                       TXN_OFFSET_COMMIT, Transactor)
@@ -125,6 +125,7 @@ class KafkaTransactions(SharedClusterTest, WithTransactions):
         self.assertEqual(POLICY, self.start_producer(suffix="2").produce("messages", [b"a"]))
         self.assertEqual([INVALID_STATE] * 3, [producer.produce(self.name, [b"a"]),
                                                producer.stage(self.name, self.name, 1), producer.end(True)])
+        self.assertEqual(UNKNOWN_PRODUCER_ID, producer.end(False), "librdkafka survives only this error")
 
     def test_no_protocol_stores_a_marker_or_a_stray_batch(self) -> None:
         producer = self.start_producer()
@@ -281,6 +282,7 @@ class KafkaTransactionFailover(WithTransactions):
         self.assertEqual([], self.messages())
         producer.kafka, producer.sequences = self.connect(), {}
         retry = copy.copy(producer)
+        self.assertEqual(UNKNOWN_PRODUCER_ID, producer.produce(self.name, [b"other records"]))
         self.assertEqual([0, 0, 0], [producer.produce(self.name, [b"before"]), producer.produce(self.name, [b"after"]),
                                      producer.end(True)])
         self.assertEqual(["before", "after"], self.messages())
@@ -311,6 +313,22 @@ class KafkaTransactionFailover(WithTransactions):
         for producer, commits in ((kept, True), (dropped, False)):
             until(lambda: self.twin_of(producer, self.cluster.wait_for_leader()).end(commits) == 0, "it has ended")
         self.assertEqual((["kept"], {(self.name, 0): 7}), (self.messages(), places(self.connect(), self.name)))
+
+    def test_a_new_leader_takes_a_commit_on_a_connection_that_it_had_sent_elsewhere(self) -> None:
+        """kafkajs is connected to every member, and does not retry after NOT_COORDINATOR."""
+        self.cluster.start(3)
+        self.leader = self.cluster.wait_until_whole(3)
+        successor = next(node for node in self.cluster.nodes if node is not self.leader)
+        producer = self.start_producer(version=1)
+        late, informed, refused = (self.twin_of(producer, successor) for _ in range(3))
+        self.assertEqual(NOT_LEADER, refused.produce(self.name, [b"astray"]))
+        informed.kafka.ask(FIND_COORDINATOR, 1, key=self.name, kind=1)
+        self.assertEqual([[0], 0, [0]], [producer.add(self.name), producer.end(True), producer.add(self.name)])
+        self.assertEqual(0, self.cluster.ctl("move-leader", str(successor.id)).returncode)
+        until(lambda: self.twin_of(producer, successor).add(self.name) == [0], "the successor coordinates")
+        self.assertEqual([NOT_COORDINATOR, [0], 0], [late.end(False), refused.add(self.name), informed.end(True)])
+        self.assertEqual(0, self.cluster.ctl("move-leader", str(self.leader.id)).returncode)
+        self.assertEqual(b"", producer.kafka.socket.recv(1), "a connection from the earlier leadership is closed")
 
     def test_a_first_request_without_a_response_ends_in_a_reset(self) -> None:
         """franz-go took a clean end for missing SASL, and gave its transactional producer up."""

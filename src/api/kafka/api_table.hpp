@@ -35,7 +35,7 @@ struct Api {
   bool allows_unauthenticated = false;
   // A request may start while earlier requests of the same API are in flight.
   bool is_pipelined = false;
-  // Each response, even a refusal, updates Client::seen (TX6).
+  // Each response, even a refusal, updates Client::note (TX6).
   bool updates_seen = false;
 };
 
@@ -75,6 +75,8 @@ class ApiTable {
 };
 
 constexpr std::int16_t produce_key = 0;
+constexpr std::int16_t metadata_key = 3;
+constexpr std::int16_t find_coordinator_key = 10;
 constexpr std::int16_t api_versions_key = 18;
 
 // Adds ApiVersions, which lists the APIs that are in the table at the time of the request.

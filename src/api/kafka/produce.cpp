@@ -71,7 +71,7 @@ std::pair<Code, std::string_view> error_of_transaction(txn::Status status) {
     case txn::Status::reused_sequence:
       // This code makes a client abort and raise its epoch. After OUT_OF_ORDER_SEQUENCE_NUMBER librdkafka gives up.
       return {Code::unknown_producer_id,
-              "these sequence numbers were used before: abort the transaction, and raise the epoch"};
+              "another batch has used these sequence numbers: abort any transaction, and raise the epoch"};
     default:
       return {Code::invalid_txn_state, "the partition was not added to an open transaction"};
   }
@@ -249,7 +249,7 @@ class Produce : public std::enable_shared_from_this<Produce> {
                                              partition.batch_number(),
                                              request_.transactional_id,
                                              context_->version().number >= adds_partitions_from,
-                                             partition.header.crc};
+                                             partition.checksum};
     topics_.append(
         std::move(batch), context_->grant(),
         [self = shared_from_this(), target](const service::Reply<Appended>& response, txn::Status status) {

@@ -37,6 +37,8 @@ struct ProducePartition {
   // The conversion of a compressed message set makes `records` larger than this.
   std::size_t sent_bytes = 0;
   records::BatchHeader header;
+  // Only a batch with a producer id gets a checksum of its records (KA6).
+  std::uint32_t checksum = 0;
   bool lacks_key = false;
   bool is_copy = false;
 
@@ -86,7 +88,8 @@ struct ProducePartition {
 
   // Returns the decompressed size. A refused batch counts as the limit, which it may have reached.
   std::size_t check_records() {
-    const auto bytes = records::check_messages(records.span(), header, &lacks_key);
+    const auto bytes = records::check_messages(records.span(), header, &lacks_key,
+                                               header.producer_id >= 0 ? &checksum : nullptr);
     if (bytes) return *bytes;
     // Clients retry after CORRUPT_MESSAGE, which is useless if the producer itself built the batch wrongly.
     const bool is_too_large = bytes.error().code == std::errc::message_size;

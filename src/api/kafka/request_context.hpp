@@ -15,6 +15,7 @@
 #include <string_view>
 #include <utility>
 
+#include "api/kafka/connection_note.hpp"
 #include "api/kafka/refused_batches.hpp"
 #include "api/kafka/wire.hpp"
 #include "base/bytes.hpp"
@@ -51,9 +52,7 @@ struct Client {
   std::int32_t epoch_in_flight = -1;
   // This is the latest Produce request, as long as it has not appended all its batches.
   std::weak_ptr<Produce> last_produce;
-  // This entry was decided when the connection was accepted, or got its last response about a transaction. So
-  // its next request was sent after that (TX6).
-  Index seen = 0;
+  ConnectionNote note;
   // The first Fetch request creates this state.
   std::shared_ptr<Consumer> consumer;
   // At these times the client has last committed offsets for groups of which it is no member.

@@ -74,7 +74,11 @@ void SharedState::stop() {
 }
 
 void SharedState::follow_leadership() {
-  const bool was_cut_off = std::exchange(is_cut_off, service.logs()->leadership().cut_off_since.has_value());
+  const auto leadership = service.logs()->leadership();
+  if (leadership.is_here()) {
+    for (Session* session : sessions) session->on_leading(leadership.epoch);
+  }
+  const bool was_cut_off = std::exchange(is_cut_off, leadership.cut_off_since.has_value());
   if (!is_cut_off || was_cut_off) return;
   for (Session* session : sessions) session->close_soon();
 }
@@ -102,7 +106,7 @@ Session::~Session() {
 
 void Session::start() {
   is_open_ = true;
-  client_->seen = accepted_at;
+  client_->note = ConnectionNote(accepted_at);
   transport::set_stream_options(socket_.socket());
   shared_->sessions.insert(this);
   shared_->service.on_kafka_connection(true);
@@ -132,6 +136,11 @@ void Session::close() {
 void Session::close_soon() {
   if (!is_past_handshake_) reset_at_close(true);
   asio::post(socket_.get_executor(), [self = shared_from_this()] { self->close(); });
+}
+
+void Session::on_leading(std::int32_t epoch) {
+  client_->note.on_leading(shared_->decided());
+  if (client_->note.is_outdated_in(epoch)) close_soon();
 }
 
 void Session::interrupt() {
@@ -393,12 +402,26 @@ void Session::reset_at_close(bool resets) {
   socket_.socket().set_option(asio::socket_base::linger(resets, 0), ignored);
 }
 
+void Session::update_note() {
+  const service::TopicService* topics = shared_->service.logs();
+  if (last_api_ == nullptr || topics == nullptr) return;
+  if (last_api_->updates_seen) {
+    const auto leadership = topics->leadership();
+    client_->note.on_transaction_response(topics->decided(), leadership.is_here(), leadership.epoch);
+  } else if (last_api_->api_key == find_coordinator_key && !topics->leadership().is_here()) {
+    client_->note.on_other_coordinator_named();
+  } else if ((last_api_->api_key == metadata_key || last_api_->api_key == produce_key) &&
+             !topics->leadership().is_here()) {
+    client_->note.on_other_leader_named();
+  }
+}
+
 void Session::complete(const RequestContext& context, Chunks frame, Code outcome) {
   if (!is_open_) return;
   shared_->service.on_kafka_call(context.name(), name_of(outcome));
   in_flight_bytes_ -= context.request_bytes() + request_overhead_bytes;
   reset_at_close(false);
-  if (last_api_ != nullptr && last_api_->updates_seen) client_->seen = shared_->decided();
+  update_note();
   if (has_sent_more(outcome)) client_->refused_batches.on_pipelining();
   if (context.request_bytes() > limits::request_bytes_max) release_on_worker(context.frame());
   if (output_.is_empty()) last_output_ = Clock::now();

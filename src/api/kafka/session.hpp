@@ -39,7 +39,7 @@ struct SharedState {
   Index decided() const;
   void stop();
   // Closes all connections when this node is isolated, because some clients try no other broker while they
-  // are connected (KA2).
+  // are connected (KA2). Also tells the connections when this node begins to lead (TX6).
   void follow_leadership();
 
   service::Service& service;
@@ -63,6 +63,7 @@ class Session : public transport::Session, public Connection, public std::enable
   void close() override;
   void close_soon();
   void interrupt();
+  void on_leading(std::int32_t epoch);
 
   bool is_open() const override { return is_open_; }
   std::size_t output_share() const override { return memory_.output_share(); }
@@ -92,6 +93,7 @@ class Session : public transport::Session, public Connection, public std::enable
   void refuse(std::string_view client_id, const std::string& what);
 
   void reset_at_close(bool resets);
+  void update_note();
   bool has_sent_more(Code outcome);
   void release_on_worker(Bytes frame);
   asio::awaitable<void> write_loop();

@@ -192,7 +192,8 @@ void end_txn(const ContextPtr& context, EndTxnRequest request) {
 
 txn::Request TransactionalProducer::request_to(txn::Request::Action action,
                                                const RequestContext& context) const {
-  txn::Request request{.action = action, .id = std::string(transactional_id), .seen = context.client().seen};
+  txn::Request request{
+      .action = action, .id = std::string(transactional_id), .seen = context.client().note.seen()};
   if (producer_id > 0 && producer_epoch >= 0)
     request.producer = {static_cast<std::uint64_t>(producer_id), static_cast<std::uint16_t>(producer_epoch)};
   return request;
@@ -221,6 +222,9 @@ Code transaction_code_of(const Transacted& result, bool knows_fenced) {
     case txn::Status::invalid_state:
     case txn::Status::reused_sequence:
       return Code::invalid_txn_state;
+    case txn::Status::nothing_to_abort:
+      // librdkafka then raises its epoch and completes the abort. INVALID_TXN_STATE would be fatal for it.
+      return Code::unknown_producer_id;
     case txn::Status::not_allowed:
       return Code::policy_violation;
     case txn::Status::tables_full:

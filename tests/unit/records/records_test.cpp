@@ -186,6 +186,35 @@ TEST(Inside, ASoundBatchPassesWithEveryCompression) {
     EXPECT_EQ(checked_inside(compressed(batch, compression)).value(), batch.size() - batch_header_bytes);
 }
 
+std::uint32_t checksum_of(const std::vector<Message>& messages, Compression compression = Compression::none) {
+  BatchBuilder builder;
+  for (const Message& message : messages) builder.add(message);
+  std::string batch(std::move(builder).finish().text());
+  if (compression != Compression::none) batch = compressed(batch, compression);
+  std::uint32_t checksum = 0;
+  EXPECT_TRUE(check_messages(span_of(batch), check_batch(span_of(batch)).value(), nullptr, &checksum));
+  return checksum;
+}
+
+// kafkajs dates the records without a timestamp anew for each retry, which also changes the deltas between records.
+TEST(Inside, TheChecksumIgnoresTimestampsAndCompressionAndIsTheSameInEveryRelease) {
+  constexpr std::uint32_t stored_in_logs = 0xd05f7a4c;
+  EXPECT_EQ(checksum_of({{.value = "a", .time_ms = 1}, {.value = "b", .time_ms = 1}}), stored_in_logs);
+  for (const Compression compression : compressions) {
+    EXPECT_EQ(checksum_of({{.value = "a", .time_ms = 5}, {.value = "b", .time_ms = 90'000}}, compression),
+              stored_in_logs);
+  }
+}
+
+TEST(Inside, TheChecksumCoversKeysValuesHeadersAndTheirOrder) {
+  const Message last{.value = "b"};
+  const std::uint32_t original = checksum_of({{.value = "a"}, last});
+  EXPECT_NE(checksum_of({last, {.value = "a"}}), original);
+  for (const Message& first : {Message{.value = "c"}, Message{.key = "a"}, Message{.key = "", .value = "a"},
+                               Message{.value = "a", .headers = {{"name", "value"}}}})
+    EXPECT_NE(checksum_of({first, last}), original);
+}
+
 TEST(Inside, Lz4BlocksThatDependOnEachOtherAreRefused) {
   BatchBuilder builder(200'000);
   const std::string value(200'000, 'v');

@@ -28,7 +28,7 @@ struct Client {
   bool is_version_2 = false;
   Producer producer = {};
   std::string bearer = {};
-  std::uint32_t crc = 0;
+  std::uint32_t checksum = 0;
 };
 
 class Transactions : public testing::Test {
@@ -130,14 +130,14 @@ class Transactions : public testing::Test {
     const Group group{.count = count,
                       .bytes = 4,
                       .is_record_batch = true,
-                      .number = {client.producer.id, sequence, client.producer.epoch, !client.id.empty()}};
+                      .number = {client.producer.id, sequence, client.producer.epoch, !client.id.empty()},
+                      .checksum = client.checksum};
     return await(send([&](Replica& replica, RequestId request) {
       replica.append(request, group, Bytes::copy_of("data"),
                      {.to = &to,
                       .adds_partition = client.is_version_2,
                       .transactional_id = client.id,
-                      .bearer = client.bearer,
-                      .crc = client.crc});
+                      .bearer = client.bearer});
     }));
   }
 
@@ -323,7 +323,7 @@ TEST_F(Transactions, LateRequestsDoNotReachTheNextTransaction) {
   const txn::Request late_end = request_of(client, commit);
   call(client, commit);
   EXPECT_EQ(status_of(late_end), ok);
-  EXPECT_EQ(call(client, abort), invalid_state);
+  EXPECT_EQ(call(client, abort), nothing_to_abort);
   EXPECT_EQ(status_of(late_add), late);
   call(client, add, {p0});
   EXPECT_EQ(status_of(late_end), late);
@@ -417,15 +417,88 @@ TEST_F(Transactions, FullDisksTakeEndsAndNoOpenings) {
   EXPECT_EQ(open_count(), 0U);
 }
 
+// Only the leader remembered the late batch's content, so its successor committed that batch instead of the new one.
 TEST_F(Transactions, ALateBatchOfAnAbortedTransactionDoesNotStandInForANewOne) {
   Client client = start("a", 1);
   call(client, add, {p0});
   call(client, abort);
   call(client, add, {p0});
+  client.checksum = 1;
   EXPECT_EQ(write(client, p0), 0U);
+  table.restart();
+  lead();
   EXPECT_EQ(write(client, p0), 0U);
-  client.crc = 1;
+  client.checksum = 2;
   EXPECT_EQ(refusal_of_batch(client, p0), reused_sequence);
+}
+
+// kafkajs retried a record in another partition, and its next record was acknowledged as a duplicate.
+TEST_F(Transactions, OnlyTheSameRecordsAreARetryWithOrWithoutATransaction) {
+  for (Client client : {start("a", 2), Client{.id = "", .producer = {7}}}) {
+    const Offset first = partition(p0).next;
+    for (std::uint32_t sequence = 0; sequence < state::batches_remembered; ++sequence) {
+      client.checksum = sequence + 1;
+      write(client, p0, sequence);
+    }
+    for (std::uint32_t sequence = 0; sequence < state::batches_remembered; ++sequence) {
+      client.checksum = sequence + 2;
+      EXPECT_EQ(std::get<TransactionDone>(produce(client, p0, sequence)).status, reused_sequence);
+      client.checksum = sequence + 1;
+      EXPECT_EQ(write(client, p0, sequence), first + sequence);
+    }
+  }
+}
+
+TEST_F(Transactions, ChecksumsOutlastTheirRecordsASnapshotAndARecovery) {
+  write({.id = "", .producer = {7}, .checksum = 1}, p0);
+  change({.action = ChangeTopicRequest::Action::trim,
+          .log = "orders",
+          .id = partition(p0).topic_id,
+          .firsts = {1}});
+  const Index index = follower.applied() + 1;
+  follower.apply(index, *make_entry(index, ballot(9, n1), 0, ResetCluster{"d", "c", 1, n1, "t1", "a1:1"}));
+  for (const std::uint32_t checksum : {1U, 2U}) {
+    const Group batch{.count = 1, .part = p0, .number = {7}, .checksum = checksum};
+    EXPECT_EQ(follower.batch_numbers().reuses_sequence(batch), checksum == 2);
+  }
+}
+
+TEST_F(Transactions, APartOfABatchIsNoRetryEvenInTheFirstTransactionOfAnEpoch) {
+  Client client = start("a", 1);
+  call(client, add, {p0});
+  produce(client, p0, 0, 5);
+  EXPECT_EQ(refusal_of_batch(client, p0), reused_sequence);
+  call(client, abort);
+  call(client, init);
+  call(client, add, {p0});
+  EXPECT_EQ(std::get<Refused>(produce(client, p0, 1)).code, ErrorCode::sequence_gap);
+}
+
+TEST_F(Transactions, BesideAnOlderMemberOnlyTheLeaderKnowsAChecksum) {
+  table.replica->on_level(n3, state::batch_checksums_level - 1);
+  Client client = start("a", 2);
+  client.checksum = 1;
+  Client other = client;
+  other.checksum = 2;
+  write(client, p0);
+  EXPECT_EQ(std::get<Batch>(last_entry->content).groups.at(0).checksum, 0U);
+  EXPECT_EQ(refusal_of_batch(other, p0), reused_sequence);
+  EXPECT_FALSE(follower.has_batch_checksums());
+  table.restart();
+  lead();
+  EXPECT_EQ(write(other, p0, 1), 1U);
+  EXPECT_TRUE(follower.has_batch_checksums());
+  EXPECT_EQ(write(client, p0), 0U);
+  EXPECT_EQ(std::get<TransactionDone>(produce(client, p0, 1)).status, reused_sequence);
+}
+
+// librdkafka aborts a transaction whose AddPartitionsToTxn was lost, and an invalid state was fatal for it.
+TEST_F(Transactions, AnAbortOfNothingLeadsToANewEpochThatFencesTheLostRequest) {
+  Client client = start("a", 1);
+  const txn::Request lost = request_of(client, add, {p0});
+  EXPECT_EQ(call(client, abort), nothing_to_abort);
+  EXPECT_EQ(call(client, init), ok);
+  EXPECT_EQ(status_of(lost), fenced);
 }
 
 TEST_F(Transactions, TheOffsetThatWasSentLastWinsInEitherOrderOfCommits) {

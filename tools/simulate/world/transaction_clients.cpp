@@ -36,7 +36,8 @@ bool is_retriable(const Answer& answer) {
 TransactionClients::TransactionClients(Cluster& cluster, std::uint64_t seed, const TransactionClients* former)
     : cluster_(cluster),
       random_(seed),
-      timeout_(former != nullptr ? former->timeout_ : rounds(random_.one_of({3.0, 6.0, 12.0}))) {
+      timeout_(former != nullptr ? former->timeout_ : rounds(random_.one_of({3.0, 6.0, 12.0}))),
+      has_checksums_(former != nullptr ? former->has_checksums_ : Random(seed + 1).chance(0.5)) {
   if (former != nullptr) {
     intents_ = former->intents_;
     clients_ = former->clients_;
@@ -90,6 +91,12 @@ void TransactionClients::check_ends() {
 
 // ---- the steps of a client
 
+// Below this level, only the leader that has appended a batch knows its checksum (KA6).
+bool TransactionClients::may_reuse_sequences() const {
+  const Machine* leader = cluster_.settled_leader();
+  return has_checksums_ && leader != nullptr && leader->replica->decided_state().has_batch_checksums();
+}
+
 // The first batch goes to a topic that is never deleted, so every commit shows. Returns false without that topic.
 bool TransactionClients::begin_transaction(Client& client) {
   const TopicModel& topics = cluster_.history().logs();
@@ -103,9 +110,13 @@ bool TransactionClients::begin_transaction(Client& client) {
     const auto count = static_cast<std::uint32_t>(1 + random_.below(2));
     std::uint32_t& sequence = client.sequences[*partition];
     const BatchNumber number{client.producer.id, sequence, client.producer.epoch, true};
-    sequence += count;
-    client.unacknowledged[tag] = {
-        .count = count, .part = *partition, .is_record_batch = true, .number = number};
+    // After a lost response, kafkajs may give the same sequence number to its next records.
+    if (!may_reuse_sequences() || !random_.chance(0.05)) sequence += count;
+    client.unacknowledged[tag] = {.count = count,
+                                  .part = *partition,
+                                  .is_record_batch = true,
+                                  .number = number,
+                                  .checksum = has_checksums_ ? static_cast<std::uint32_t>(tag) : 0};
     intent.batches[tag] = *partition;
     if (random_.chance(0.5)) partition = topics.part_of(random_.one_of({"short", "compacted", "deleted"}), 0);
   }

@@ -59,6 +59,7 @@ class TransactionClients {
   void add_client();
   void evict();
 
+  bool may_reuse_sequences() const;
   bool begin_transaction(Client& client);
   void attempt_after(Client& client, double delay_units);
   void attempt(Client& client);
@@ -79,6 +80,8 @@ class TransactionClients {
   TopicLoad topics_{cluster_, random_.next()};
   const double late_share_ = random_.one_of({0.02, 0.1, 0.2});
   const Ticks timeout_;
+  // Without checksums the log stays at the levels of older releases.
+  const bool has_checksums_;
   Intents intents_;
   TransactionChecks checks_{cluster_, intents_, timeout_};
   std::deque<Client> clients_;
