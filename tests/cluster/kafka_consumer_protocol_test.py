@@ -9,9 +9,10 @@ from case import with_apache_kafka
 from harness.waiting import until
 from logs_restored_test import call
 from small_kafka import Connection
-from small_kafka_groups import JOIN_GROUP, Consumer, Member, commit, places
+from small_kafka_groups import JOIN_GROUP, OFFSET_COMMIT, Consumer, Member, codes_in, commit, places
 
 COORDINATOR_NOT_AVAILABLE, UNKNOWN_MEMBER_ID, FENCED_MEMBER_EPOCH = 15, 25, 110
+UNKNOWN_TOPIC_OR_PARTITION, UNKNOWN_TOPIC_ID = 3, 100
 
 
 class ConsumerProtocol(BackupTest):
@@ -80,6 +81,25 @@ class ConsumerProtocol(BackupTest):
         consumer.heartbeat(generation=-1)
         Member(self.kafka, "billing", ["orders"]).join_alone()
         self.assertEqual({("orders", 0): 0, ("orders", 1): 0}, places(self.kafka, "billing"))
+
+    def test_pipelined_commits_keep_their_order_and_none_counts_for_a_recreated_topic(self) -> None:
+        self.start()
+        member = self.consumer("only").wait_for(4)
+        topic = {"name": "orders", "id": member.topics[0]["id"]}
+
+        def commit_all(version: int, *offsets: int) -> list[int]:
+            for offset in offsets:
+                parts = [{"index": offset % 5, "offset": offset}]
+                self.kafka.send(OFFSET_COMMIT, version, topics=[{**topic, "parts": parts}], **member.name)
+            return [code for _ in offsets for code in codes_in(self.kafka.receive())]
+        self.assertEqual([UNKNOWN_TOPIC_OR_PARTITION, 0, 0, 0, 0] * 200, commit_all(10, *reversed(range(1000))))
+        self.assertEqual({("orders", number): number for number in range(4)}, places(self.kafka, "billing"))
+        call(self.leader, "DELETE", "topics/orders")
+        call(self.leader, "PUT", "topics/orders", '{"partitions": 2}')
+        self.assertEqual([UNKNOWN_TOPIC_OR_PARTITION, UNKNOWN_TOPIC_ID], commit_all(9, 5) + commit_all(10, 5))
+        self.assertEqual({}, places(self.kafka, "billing"))
+        member.wait_for(2)
+        self.assertEqual([0], commit_all(9, 5))
 
     def test_a_static_member_that_was_restarted_after_the_backup_rejoins(self) -> None:
         self.start()

@@ -25,8 +25,9 @@ LEAVE_GROUP = Call(13, 4, """
                    "throttle:int32@1 error:int16 members:[member:string instance:string error:int16]@3")
 OFFSET_COMMIT = Call(8, 8, """
     group:string generation:int32=-1 member:string instance:string@7=null retention_ms:int64@2-4=-1
-    topics:[name:string parts:[index:int32 offset:int64 epoch:int32@6=-1 time:int64@1-1=-1 text:string=null]]""",
-                     "throttle:int32@3 topics:[name:string parts:[index:int32 error:int16]]")
+    topics:[name:string@0-9 id:uuid@10
+            parts:[index:int32 offset:int64 epoch:int32@6=-1 time:int64@1-1=-1 text:string=null]]""",
+                     "throttle:int32@3 topics:[name:string@0-9 id:uuid@10 parts:[index:int32 error:int16]]")
 PLACES = "topics:[name:string parts:[index:int32 offset:int64 epoch:int32@5 text:string error:int16]]"
 OFFSET_FETCH = Call(9, 6, """
     group:string@0-7 topics:[name:string parts:[int32]]@0-7=null

@@ -4,8 +4,8 @@
 //   apis.add<HeartbeatRequest>({.api_key = 12, .name = "Heartbeat", .max_version = 4},
 //                              [](const ContextPtr& context, HeartbeatRequest request) { ... });
 //
-// As in Kafka, a request starts when the earlier ones of its connection have their responses. Only Produce is
-// pipelined. When a handler runs, its step is already named, as in `Kafka/Heartbeat` (CA20). Unless
+// As in Kafka, a request starts when the earlier ones of its connection have their responses. Only Produce and
+// OffsetCommit are pipelined. When a handler runs, its step is already named, as in `Kafka/Heartbeat` (CA20). Unless
 // `allows_unauthenticated` is set, the client has passed any required authentication, and the node is a
 // cluster member, so Service::store() and logs() are not null.
 // Threads: the I/O thread, but a worker decodes a large request (CA1).

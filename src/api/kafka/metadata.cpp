@@ -73,7 +73,8 @@ struct MetadataResponse {
   };
   struct Topic {
     Code error_code = Code::none;
-    std::optional<std::string> name;
+    // An error for a topic id has an empty name. After a null name, a Java consumer never asks for metadata again.
+    std::string name;
     Uuid topic_id{};
     std::size_t partition_count = 0;
     std::int32_t topic_authorized_operations = operations::omitted;
@@ -81,7 +82,6 @@ struct MetadataResponse {
     ClusterView* view = nullptr;
     void fields(Wire& io) {
       io.field(error_code);
-      if (!name && !io.from(12)) name = "";
       io.field(name);
       if (io.from(10)) io.field(topic_id);
       if (io.from(1)) io.constant(false);  // is_internal
@@ -191,10 +191,10 @@ class Metadata : public std::enable_shared_from_this<Metadata> {
 
   MetadataResponse::Topic describe(const MetadataRequest::Topic& requested) const {
     if (requested.is_by_id()) {
-      if (!is_confirmed_) return {Code::leader_not_available, std::nullopt, requested.topic_id};
+      if (!is_confirmed_) return {Code::leader_not_available, "", requested.topic_id};
       const state::Topic* topic = find_topic(topics_.logs(), requested.topic_id);
       if (topic != nullptr && service::may_use_log(context_->grant(), topic->name)) return describe(*topic);
-      return {topic == nullptr ? Code::unknown_topic_id : Code::topic_authorization_failed, std::nullopt,
+      return {topic == nullptr ? Code::unknown_topic_id : Code::topic_authorization_failed, "",
               requested.topic_id};
     }
     const std::string name(requested.name.value_or(""));

@@ -25,6 +25,7 @@
 
 namespace bellwether::kafka {
 
+class CommitQueue;
 struct Consumer;
 class Produce;
 class RequestContext;
@@ -55,6 +56,8 @@ struct Client {
   ConnectionNote note;
   // The first Fetch request creates this state.
   std::shared_ptr<Consumer> consumer;
+  // This queue exists while OffsetCommit requests are in flight.
+  std::weak_ptr<CommitQueue> commits;
   // At these times the client has last committed offsets for groups of which it is no member.
   std::map<std::string, std::chrono::steady_clock::time_point> commits_from_outside;
 };

@@ -23,8 +23,8 @@ struct TopicPartitions {
   }
 };
 
-template <typename Partition>
-std::size_t count_partitions(const std::vector<TopicPartitions<Partition>>& topics) {
+template <typename Topic>
+std::size_t count_partitions(const std::vector<Topic>& topics) {
   std::size_t count = 0;
   for (const auto& topic : topics) count += topic.partitions.size();
   return count;
@@ -40,6 +40,17 @@ struct PartitionError {
   }
 };
 using TopicErrors = std::vector<TopicPartitions<PartitionError>>;
+
+// Lists the partitions of a request, each with Code::none.
+template <typename Topic>
+TopicErrors without_errors(const std::vector<Topic>& topics) {
+  TopicErrors codes;
+  for (const Topic& topic : topics) {
+    auto& listed = codes.emplace_back(TopicPartitions<PartitionError>{topic.name}).partitions;
+    for (const auto& partition : topic.partitions) listed.push_back({partition.partition_index});
+  }
+  return codes;
+}
 
 // Gives `code` to the partitions that have passed their checks.
 inline void fill_in(TopicErrors& topics, Code code) {

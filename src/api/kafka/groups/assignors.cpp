@@ -13,6 +13,18 @@ namespace {
 // Maps each topic to the positions of its subscribers in the input, in ascending order.
 using Subscribers = std::map<const TopicTable::Topic*, std::vector<std::size_t>>;
 
+void withhold_new_topics(const AssignorInput& input, Subscribers& subscribers) {
+  std::unordered_set<const TopicTable::Topic*> in_use;
+  for (const AssignorInput::Member& member : input.members) {
+    for (const PartitionId id : member.record->target) {
+      if (const auto* partition = input.topics->find(id)) in_use.insert(partition->topic);
+    }
+  }
+  std::erase_if(subscribers, [&](const auto& entry) {
+    return entry.first->partitions.front() > input.matched_up_to && !in_use.contains(entry.first);
+  });
+}
+
 Subscribers subscribers_of(const AssignorInput& input) {
   Subscribers subscribers;
   for (std::size_t at = 0; at < input.members.size(); ++at) {
@@ -28,6 +40,7 @@ Subscribers subscribers_of(const AssignorInput& input) {
       if (const auto* partition = input.topics->find(id)) subscribe(partition->topic);
     }
   }
+  if (input.matched_up_to != any_partition) withhold_new_topics(input, subscribers);
   return subscribers;
 }
 

@@ -22,6 +22,8 @@ struct AssignorInput {
   TopicTablePtr topics;
   std::string_view assignor;
   std::vector<Member> members = {};
+  // A newer topic is left out unless a target has it already, because not all of its subscribers are known (GC7).
+  PartitionId matched_up_to = any_partition;
 
   Cost cost() const;
 };

@@ -117,7 +117,8 @@ Code ClassicGroup::mismatched_id_error(std::string_view id, std::string_view cur
 
 Code ClassicGroup::check(const MemberIdentity& identity) {
   const auto member = find(identity);
-  if (member == members_.end()) return Code::unknown_member_id;
+  if (member == members_.end())
+    return replaced_ids_.contains(identity.member_id) ? Code::fenced_instance_id : Code::unknown_member_id;
   return member->first == identity.member_id ? Code::none
                                              : mismatched_id_error(identity.member_id, member->first);
 }
@@ -459,6 +460,16 @@ void ClassicGroup::leave(const LeaveGroupRequest& request, std::function<void(Le
   });
 }
 
+void ClassicGroup::remove_predecessor(std::string_view instance_id) {
+  const auto member = find({{}, instance_id});
+  if (member == members_.end()) return;
+  if (replaced_ids_.size() >= limits::group_members_max) replaced_ids_.clear();
+  replaced_ids_.insert(member->first);
+  fail_pending(member->second, Code::fenced_instance_id);
+  remove(member);
+  rebalance();
+}
+
 void ClassicGroup::on_time() {
   expire_members();
   if (initial_delay_end_ && *initial_delay_end_ <= environment_.now) {
@@ -577,7 +588,7 @@ std::string_view ClassicGroup::state_name() const {
 }
 
 std::size_t ClassicGroup::bytes() const {
-  std::size_t bytes = pending_ids_.size() * pending_id_bytes;
+  std::size_t bytes = (pending_ids_.size() + replaced_ids_.size()) * pending_id_bytes;
   // The last metadata shares its subscriptions and assignments with the members, except during a rebalance.
   if (awaits_members()) bytes += last_metadata_bytes_;
   for (const auto& [id, member] : members_) bytes += member.bytes + member.assignment.size();

@@ -20,6 +20,7 @@
 #include <functional>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -56,6 +57,7 @@ class ClassicGroup final : public CoordinatedGroup {
   void leave(const LeaveGroupRequest& request, std::function<void(LeaveGroupResponse)> respond) override;
   // Returns Code::none if the sender may commit offsets. The store command must name stored_generation().
   Code admit_commit(std::int32_t generation_id, const MemberIdentity& identity);
+  void remove_predecessor(std::string_view instance_id) override;
   void on_time() override;
 
   void rewrite() override;
@@ -155,6 +157,9 @@ class ClassicGroup final : public CoordinatedGroup {
   std::map<std::string, std::string, std::less<>> static_members_;
   // Maps each id that was issued with MEMBER_ID_REQUIRED to the deadline for joining with it (KIP-394).
   std::map<std::string, std::uint64_t, std::less<>> pending_ids_;
+  // These members have a successor of the other protocol. If one still runs, it is fenced, since it would otherwise
+  // rejoin and be removed again and again.
+  std::set<std::string, std::less<>> replaced_ids_;
   // In PreparingRebalance and CompletingRebalance the group waits for live members until this time.
   std::uint64_t rebalance_deadline_ = 0;
   // The first rebalance of an empty group waits for more members until this time.

@@ -12,9 +12,9 @@ ConsumerHeartbeatResponse check_fields(const ConsumerHeartbeatRequest& request) 
   if (std::max({member_id.size(), instance_id.value_or("").size(), request.rack_id.value_or("").size()}) >
       limits::identifier_bytes_max)
     return {Code::invalid_request, "the member id, the instance id and the rack may have 255 bytes each"};
-  if (request.member_epoch <
-      (instance_id ? ConsumerHeartbeatRequest::static_leave_epoch : ConsumerHeartbeatRequest::leave_epoch))
-    return {Code::invalid_request, "a member leaves with the epoch -1, or with -2 and its instance id"};
+  // franz-go sends -2 without its instance id, which is not needed to find the member.
+  if (request.member_epoch < ConsumerHeartbeatRequest::static_leave_epoch)
+    return {Code::invalid_request, "a member leaves with the epoch -1, or with -2 if it is static"};
   if (request.is_join() && (request.rebalance_timeout_ms < 0 ||
                             (!request.subscribed_topic_names && !request.subscribed_topic_regex)))
     return {Code::invalid_request, "the first heartbeat needs a rebalance timeout and a subscription"};
@@ -67,8 +67,8 @@ class ConsumerHeartbeat : public std::enable_shared_from_this<ConsumerHeartbeat>
     if (request_.is_join()) {
       // The level comes first, or an operator might stop the classic members for consumers that still cannot join.
       if (!topics_.allows_consumer_protocol()) return raise_level();
-      const std::string why =
-          why_join_waits(*context_, request_.group_id, GroupProtocol::consumer, *coordinator, group_store);
+      const std::string why = why_join_waits(*context_, request_.group_id, GroupProtocol::consumer,
+                                             request_.member, *coordinator, group_store);
       if (!why.empty()) return hold(why);
     }
     if (!request_.match && request_.member_epoch >= 0) {

@@ -10,6 +10,7 @@ namespace bellwether::kafka {
 namespace {
 
 constexpr std::int32_t report_awaited_ms = 10'000;
+constexpr std::int32_t match_awaited_ms = 5 * ConsumerHeartbeatResponse::heartbeat_interval_ms;
 // Clients still have the epochs that a restore has lost, so epochs skip ahead (GC4).
 constexpr std::size_t epochs_skipped_by_restore = 100'000;
 
@@ -29,6 +30,27 @@ std::optional<std::vector<PartitionId>> report_of(const ConsumerHeartbeatRequest
   }
   std::ranges::sort(report);
   return report;
+}
+
+bool reports_no_deleted_topic(const ConsumerHeartbeatRequest& request, const TopicTable& topics) {
+  const auto is_deleted = [&topics](const PartitionsByTopicId& reported) {
+    return !reported.partitions.empty() && topics.find(reported.topic_id) == nullptr;
+  };
+  return request.is_join() ||
+         (request.topic_partitions && std::ranges::none_of(*request.topic_partitions, is_deleted));
+}
+
+// Returns the member's newest partition if one of its partitions was deleted, and otherwise any_partition.
+PartitionId newest_before_deletion(const MemberRecord& member, const TopicTable& topics) {
+  PartitionId newest{};
+  bool has_deleted = false;
+  for (const auto* owned : {&member.assigned, &member.revoking}) {
+    for (const OwnedPartition& partition : *owned) {
+      newest = std::max(newest, partition.id);
+      has_deleted = has_deleted || topics.find(partition.id) == nullptr;
+    }
+  }
+  return has_deleted ? newest : any_partition;
 }
 
 // Adds up what counts for limits::group_bytes_max. Partitions do not, so new topics cannot make a group too large.
@@ -84,6 +106,7 @@ ConsumerProtocolGroup::ConsumerProtocolGroup(GroupEnvironment& environment, std:
     member.session_deadline = environment_.deadline_in(
         liveness_.load(record->member_id, silent_ms, environment_.consumer_session_ms));
     member.report_deadline = environment_.deadline_in(report_awaited_ms);
+    member.match_deadline = environment_.deadline_in(match_awaited_ms);
     if (!record->revoking.empty())
       member.revocation_deadline = environment_.deadline_in(record->rebalance_timeout_ms);
     for (const OwnedPartition& partition : record->assigned) owned_.insert(partition.id);
@@ -144,7 +167,8 @@ void ConsumerProtocolGroup::heartbeat(const ConsumerHeartbeatRequest& request, R
   const MemberRecord* known = found == members_.end() ? nullptr : found->second.record.get();
   if (auto refusal = check_sender(request, known, heartbeat); refusal.error_code != Code::none)
     return environment_.defer(std::move(heartbeat.respond), std::move(refusal));
-  if (heartbeat.epoch == ConsumerHeartbeatRequest::leave_epoch) {
+  const bool is_static = known != nullptr && known->instance_id;
+  if (heartbeat.epoch == ConsumerHeartbeatRequest::leave_epoch || (heartbeat.epoch < 0 && !is_static)) {
     after_stored_.emplace_back(
         writes_begun_ + 1, [left = std::move(heartbeat), id = found->first](Code code) {
           left.respond({.error_code = code, .member_id = id, .member_epoch = left.epoch});
@@ -162,10 +186,12 @@ void ConsumerProtocolGroup::heartbeat(const ConsumerHeartbeatRequest& request, R
   Member& member = enter(found, next);
   follow_subscription(member, next, request.match);
   member.session_deadline = environment_.deadline_in(environment_.consumer_session_ms);
+  if (reports_no_deleted_topic(request, *environment_.topics())) member.known_up_to = any_partition;
   liveness_.on_heard(next.member_id, environment_.now);
   fail_heartbeat(member, Code::not_coordinator);
   member.pending = std::move(heartbeat);
   reconcile(member, std::move(next));
+  if (matched_up_to() != assigned_up_to_) needs_assignment_ = true;
   // A client that never took up a partition does not report its loss, but it reports after this error (GC1).
   if (!member.record->revoking.empty() && member.report_deadline <= environment_.now) {
     member.report_deadline = environment_.deadline_in(report_awaited_ms);
@@ -237,6 +263,7 @@ ConsumerProtocolGroup::Member& ConsumerProtocolGroup::enter(Members::iterator kn
 
 void ConsumerProtocolGroup::follow_subscription(Member& member, const MemberRecord& next,
                                                 const RegexMatchPtr& match) {
+  member.match_deadline = environment_.deadline_in(match_awaited_ms);
   if (!has_same_subscription(*member.record, next)) needs_assignment_ = true;
   if (member.record->regex != next.regex) member.match = nullptr;
   if (!match || match->regex != next.regex) return;
@@ -244,31 +271,45 @@ void ConsumerProtocolGroup::follow_subscription(Member& member, const MemberReco
   member.match = match;
 }
 
-// Takes the three steps of GC1 for the pending heartbeat, and makes the result the member's record.
-void ConsumerProtocolGroup::reconcile(Member& member, MemberRecord next) {
-  const Heartbeat& heartbeat = *member.pending;
+// Returns true if the pending heartbeat has freed the member's revoking partitions.
+bool ConsumerProtocolGroup::try_end_revocation(Member& member, MemberRecord& next) {
+  const auto& report = member.pending->report;
+  if (!report) return false;
+  member.report_deadline = MemberLiveness::never;
+  const auto is_reported = [&](const OwnedPartition& partition) {
+    return std::ranges::binary_search(*report, partition.id);
+  };
+  if (next.revoking.empty() || std::ranges::any_of(next.revoking, is_reported)) return false;
+  release(std::exchange(next.revoking, {}));
+  member.revocation_deadline = MemberLiveness::never;
+  return true;
+}
+
+void ConsumerProtocolGroup::begin_revocation(Member& member, MemberRecord& next) {
   const auto is_unwanted = [&](const OwnedPartition& partition) {
     return !std::ranges::binary_search(next.target, partition.id);
   };
   std::ranges::copy_if(next.assigned, std::back_inserter(next.revoking), is_unwanted);
-  if (next.revoking.size() > member.record->revoking.size()) {
-    std::erase_if(next.assigned, is_unwanted);
-    std::ranges::sort(next.revoking);
-    member.report_deadline = environment_.deadline_in(report_awaited_ms);
-    member.revocation_deadline =
-        std::min(member.revocation_deadline, environment_.deadline_in(next.rebalance_timeout_ms));
-  }
+  if (next.revoking.empty()) return;
+  std::erase_if(next.assigned, is_unwanted);
+  member.report_deadline = environment_.deadline_in(report_awaited_ms);
+  member.revocation_deadline = environment_.deadline_in(next.rebalance_timeout_ms);
+  // A client that never took up these partitions would send no further report.
+  try_end_revocation(member, next);
+}
 
-  const auto is_reported = [&](const OwnedPartition& partition) {
-    return std::ranges::binary_search(*heartbeat.report, partition.id);
+// Takes the three steps of GC1 for the pending heartbeat, and makes the result the member's record.
+void ConsumerProtocolGroup::reconcile(Member& member, MemberRecord next) {
+  const Heartbeat& heartbeat = *member.pending;
+  const auto take_epoch = [&](std::int32_t epoch) {
+    if (std::exchange(next.epoch, epoch) != epoch) next.previous_epoch = std::max(heartbeat.epoch, 0);
   };
-  if (heartbeat.report) member.report_deadline = MemberLiveness::never;
-  if (heartbeat.report && std::ranges::none_of(next.revoking, is_reported))
-    release(std::exchange(next.revoking, {}));
-
-  if (next.revoking.empty()) member.revocation_deadline = MemberLiveness::never;
+  const bool has_freed = try_end_revocation(member, next);
+  if (next.revoking.empty()) begin_revocation(member, next);
+  // The epoch must rise now and after the next revocation (GC4). Each of the two has raised the group epoch.
+  if (has_freed && !next.revoking.empty()) take_epoch(epoch_ - 1);
   if (next.revoking.empty() && !next.is_reconciled(epoch_)) {
-    if (std::exchange(next.epoch, epoch_) != epoch_) next.previous_epoch = std::max(heartbeat.epoch, 0);
+    take_epoch(epoch_);
     // Until the assignor has run again, a target may have deleted partitions.
     const TopicTablePtr topics = environment_.topics();
     for (const PartitionId id : next.target) {
@@ -348,6 +389,11 @@ void ConsumerProtocolGroup::leave(const LeaveGroupRequest& request,
                              });
 }
 
+void ConsumerProtocolGroup::remove_predecessor(std::string_view instance_id) {
+  const auto member = find({{}, instance_id});
+  if (member != members_.end() && member->second.record->has_left) remove(member);
+}
+
 void ConsumerProtocolGroup::on_time() {
   follow_topics();
   for (auto at = members_.begin(); at != members_.end();) {
@@ -376,6 +422,7 @@ void ConsumerProtocolGroup::follow_topics() {
   if (std::erase_if(owned_, is_deleted) == 0) return;
   const auto is_gone = [this](const OwnedPartition& partition) { return !owned_.contains(partition.id); };
   for (auto& [id, member] : members_) {
+    member.known_up_to = std::min(member.known_up_to, newest_before_deletion(*member.record, *topics));
     auto next = std::make_shared<MemberRecord>(*member.record);
     std::erase_if(next->assigned, is_gone);
     std::erase_if(next->revoking, is_gone);
@@ -385,10 +432,22 @@ void ConsumerProtocolGroup::follow_topics() {
   rewrite();
 }
 
+// Returns the newest partition whose topic was matched against the regex of every member that sends heartbeats.
+PartitionId ConsumerProtocolGroup::matched_up_to() const {
+  const PartitionId newest = environment_.topics()->newest_partition();
+  PartitionId matched = newest;
+  for (const auto& [id, member] : members_) {
+    if (!member.record->regex.empty() && environment_.now < member.match_deadline)
+      matched = std::min(matched, member.match ? member.match->newest_partition : PartitionId{});
+  }
+  return matched == newest ? any_partition : matched;
+}
+
 ConsumerProtocolGroup::InputPtr ConsumerProtocolGroup::take_assignor_input() {
   if (assigning_ || !std::exchange(needs_assignment_, false)) return nullptr;
   AssignorInput input{environment_.topics(), assignor_of(records())};
   for (const auto& [id, member] : members_) input.members.push_back({member.record, member.match});
+  input.matched_up_to = assigned_up_to_ = matched_up_to();
   assigning_ = std::make_shared<const AssignorInput>(std::move(input));
   return assigning_;
 }
@@ -440,13 +499,23 @@ Code ConsumerProtocolGroup::check_commit(const Commit& commit) const {
              : Code::stale_member_epoch;
 }
 
+PartitionId ConsumerProtocolGroup::known_up_to(std::string_view member_id) const {
+  const auto found = members_.find(member_id);
+  if (found == members_.end()) return any_partition;
+  const Member& member = found->second;
+  const TopicTablePtr topics = environment_.topics();
+  if (topics->version() == topics_version_) return member.known_up_to;
+  return std::min(member.known_up_to, newest_before_deletion(*member.record, *topics));
+}
+
 void ConsumerProtocolGroup::start_commit(Commit commit) {
   PauseHandle pause = commits_in_flight_.lock();
   if (commits_in_flight_.expired()) {
     pause = PauseHandle(nullptr, [done = environment_.on_commits_done, id = group_id_](void*) { done(id); });
     commits_in_flight_ = pause;
   }
-  Admission admission{check_commit(commit), stored_.generation, std::move(pause)};
+  Admission admission{check_commit(commit), stored_.generation, std::move(pause),
+                      known_up_to(commit.member_id)};
   environment_.defer(std::move(commit.then), std::move(admission));
 }
 

@@ -1,8 +1,8 @@
 // api/kafka/groups/consumer_protocol_group.hpp: one group of the consumer protocol (KIP-848), as a state machine without I/O.
 // docs/internals/consumer-groups.md has its rules, GC1 to GC8. Heartbeats move each partition through these states:
 //
-//          it is in the target of a member            it has left that
-//          that is revoking nothing                   member's target
+//          it is in the target of a member            it has left that target, and the
+//          that is revoking nothing                   last revocation has ended
 //   free ─────────────────────────────────▶ assigned ─────────────────▶ revoking
 //     ▲                                                                    │
 //     └────────── the member reports none of its revoking partitions ──────┘
@@ -31,6 +31,8 @@ class ConsumerProtocolGroup final : public CoordinatedGroup {
     std::uint32_t generation = 0;
     // The group writes nothing until this is released, so the caller keeps it until the commit has its result (GC5).
     PauseHandle pause = {};
+    // An offset for a newer partition is meant for a deleted topic of the same name (GC4).
+    PartitionId known_up_to = any_partition;
   };
   struct Commit {
     std::string member_id;
@@ -53,6 +55,7 @@ class ConsumerProtocolGroup final : public CoordinatedGroup {
   bool needs_assignment() const { return needs_assignment_; }
 
   void leave(const LeaveGroupRequest& request, std::function<void(LeaveGroupResponse)> respond) override;
+  void remove_predecessor(std::string_view instance_id) override;
   void on_time() override;
   void rewrite() override { has_changed_ = true; }
   std::optional<Write> take_write() override;
@@ -83,6 +86,10 @@ class ConsumerProtocolGroup final : public CoordinatedGroup {
     std::uint64_t revocation_deadline = MemberLiveness::never;
     // A member that has sent no report since its revocation began is asked for one from this time on (GC1).
     std::uint64_t report_deadline = MemberLiveness::never;
+    // New topics wait until this time for the match of the member's regex (GC7).
+    std::uint64_t match_deadline = 0;
+    // As long as the client reads a deleted topic, this is the newest partition that it had at the deletion (GC4).
+    PartitionId known_up_to = any_partition;
     // The member's last change is part of the write with this number, for which its heartbeat waits (GC2).
     std::uint64_t awaited_write = 0;
     std::optional<Heartbeat> pending = {};
@@ -102,11 +109,15 @@ class ConsumerProtocolGroup final : public CoordinatedGroup {
   Member& enter(Members::iterator known, const MemberRecord& next);
   void follow_subscription(Member& member, const MemberRecord& next, const RegexMatchPtr& match);
   void reconcile(Member& member, MemberRecord next);
+  bool try_end_revocation(Member& member, MemberRecord& next);
+  void begin_revocation(Member& member, MemberRecord& next);
   void release(const std::vector<OwnedPartition>& partitions);
   void respond_if_stored(Member& member);
   void fail_heartbeat(Member& member, Code code);
   Members::iterator remove(Members::iterator member);
   void follow_topics();
+  PartitionId matched_up_to() const;
+  PartitionId known_up_to(std::string_view member_id) const;
   Code check_commit(const Commit& commit) const;
   void start_commit(Commit commit);
   std::vector<MemberRecordPtr> records() const;
@@ -123,6 +134,8 @@ class ConsumerProtocolGroup final : public CoordinatedGroup {
 
   std::uint64_t topics_version_ = 0;
   bool needs_assignment_ = false;
+  // The last input of the assignor had this value of matched_up_to().
+  PartitionId assigned_up_to_ = any_partition;
   InputPtr assigning_;
 
   Snapshot stored_;

@@ -61,6 +61,8 @@ class CoordinatedGroup {
   virtual ~CoordinatedGroup() = default;
 
   virtual void leave(const LeaveGroupRequest& request, std::function<void(LeaveGroupResponse)> respond) = 0;
+  // Removes the static member that a join with this instance id would replace, if it used the group's protocol (GC8).
+  virtual void remove_predecessor(std::string_view instance_id) = 0;
   virtual void on_time() = 0;
   // Has the metadata stored again, although no member has changed.
   virtual void rewrite() = 0;

@@ -101,15 +101,18 @@ void Coordinator::drop(Groups::iterator loaded) {
 // ---- requests
 
 bool Coordinator::must_wait(const state::ConsumerGroups& group_store, std::string_view group_id,
-                            GroupProtocol protocol, const std::string& client) {
+                            GroupProtocol protocol, const MemberIdentity& member, const std::string& client) {
   const auto loaded = find(group_store, group_id);
   if (!is_of_other_protocol(loaded, protocol) || !loaded->second.group->has_members()) return false;
+  CoordinatedGroup& group = *loaded->second.group;
+  if (member.group_instance_id) group.remove_predecessor(*member.group_instance_id);
+  const bool waits = group.has_members();
   auto& waiting = loaded->second.waiting;
-  if (waiting.size() >= service::waiting_clients_max && !waiting.contains(client)) return true;
-  if (waiting.insert_or_assign(client, environment_.now + waiting_listed_ms).second)
-    loaded->second.group->rewrite();
+  const bool is_listed = waits && (waiting.size() < service::waiting_clients_max || waiting.contains(client));
+  if (is_listed && waiting.insert_or_assign(client, environment_.now + waiting_listed_ms).second)
+    group.rewrite();
   refresh(loaded);
-  return true;
+  return waits;
 }
 
 // Existing members may exceed the limit for new ones, or a full coordinator could complete no rebalance.

@@ -49,9 +49,10 @@ class Coordinator {
   Coordinator(const Coordinator&) = delete;
   Coordinator& operator=(const Coordinator&) = delete;
 
-  // Returns true, and lists the client as waiting, if the group's members use the other protocol (GC8).
+  // Returns true, and lists the client as waiting, if the group's members use the other protocol (GC8). The
+  // predecessor of a static member is removed first.
   bool must_wait(const state::ConsumerGroups& group_store, std::string_view group_id, GroupProtocol protocol,
-                 const std::string& client);
+                 const MemberIdentity& member, const std::string& client);
   void join(const state::ConsumerGroups& group_store, const JoinGroupRequest& request, PendingJoin pending);
   void sync(const state::ConsumerGroups& group_store, const SyncGroupRequest& request, PendingSync pending);
   Code heartbeat(const state::ConsumerGroups& group_store, const HeartbeatRequest& request);

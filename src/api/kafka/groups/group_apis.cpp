@@ -129,8 +129,8 @@ void join_group(const RuntimePtr& runtime, const ContextPtr& context, JoinGroupR
   runtime->run([context, request = std::move(request)](Coordinator* coordinator, const auto& group_store) {
     const Code code = check_group_access(*context, request.group_id, coordinator, group_store);
     if (code != Code::none) return context->respond(JoinGroupResponse{code});
-    const std::string why =
-        why_join_waits(*context, request.group_id, GroupProtocol::classic, *coordinator, group_store);
+    const std::string why = why_join_waits(*context, request.group_id, GroupProtocol::classic, request.member,
+                                           *coordinator, group_store);
     if (!why.empty())
       return hold_join(context, request.group_id, why,
                        [context] { context->respond(JoinGroupResponse{Code::coordinator_not_available}); });
@@ -202,11 +202,12 @@ bool may_read_topic(const service::GrantPtr& grant, std::string_view name) {
 }
 
 std::string why_join_waits(const RequestContext& context, std::string_view group_id, GroupProtocol protocol,
-                           Coordinator& coordinator, const state::ConsumerGroups& group_store) {
+                           const MemberIdentity& member, Coordinator& coordinator,
+                           const state::ConsumerGroups& group_store) {
   constexpr std::size_t shown_bytes_max = 100;
   const std::string client =
       printable(context.client_id().substr(0, shown_bytes_max)) + " at " + context.client().host;
-  if (!coordinator.must_wait(group_store, group_id, protocol, client)) return {};
+  if (!coordinator.must_wait(group_store, group_id, protocol, member, client)) return {};
   return std::string("the members with group.protocol=") +
          (protocol == GroupProtocol::classic ? "consumer" : "classic") + " have to leave first";
 }

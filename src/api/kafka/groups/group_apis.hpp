@@ -8,6 +8,7 @@
 #include <cstddef>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string_view>
 #include <vector>
 
@@ -47,7 +48,8 @@ bool may_use_group(const service::GrantPtr& grant, const state::ConsumerGroup* s
 bool may_read_topic(const service::GrantPtr& grant, std::string_view name);
 // Returns why the client cannot join the group with this protocol yet (GC8), or an empty text.
 std::string why_join_waits(const RequestContext& context, std::string_view group_id, GroupProtocol protocol,
-                           Coordinator& coordinator, const state::ConsumerGroups& group_store);
+                           const MemberIdentity& member, Coordinator& coordinator,
+                           const state::ConsumerGroups& group_store);
 // Logs the reason, and calls `respond` after a second, since clients would retry without a pause.
 void hold_join(const ContextPtr& context, std::string_view group_id, const std::string& why,
                std::function<void()> respond);
@@ -56,15 +58,29 @@ void remove_duplicates(std::vector<std::string_view>& group_ids);
 // Translates the failure of a store command into Kafka's error code.
 Code group_code_of(const ErrorAnswer& error);
 
+// Returns nullopt if the request identifies the topic by its name.
+template <typename Topic>
+std::optional<Uuid> requested_id_of(const Topic& requested) {
+  if constexpr (requires { requested.topic_id; }) return requested.topic_id;
+  return std::nullopt;
+}
+
+// Returns null if there is no such topic.
+template <typename Topic>
+const state::Topic* find_requested_topic(const state::Topics& topics, const Topic& requested) {
+  const std::optional<Uuid> id = requested_id_of(requested);
+  return id ? find_topic(topics, *id) : topics.find(requested.name);
+}
+
 // A partition is reported as unknown only after a majority has confirmed this node's topic table (KA11).
 // `done` receives Code::none, or the error if the confirmation has failed.
-template <typename Partition>
-void confirm_partitions(const ContextPtr& context, const std::vector<TopicPartitions<Partition>>& topics,
+template <typename Topic>
+void confirm_partitions(const ContextPtr& context, const std::vector<Topic>& topics,
                         std::function<void(Code)> done) {
   service::TopicService& service = *context->service().logs();
-  const auto is_known = [&](const TopicPartitions<Partition>& requested) {
-    const state::Topic* topic = service.logs().find(requested.name);
-    return std::ranges::all_of(requested.partitions, [&](const Partition& partition) {
+  const auto is_known = [&](const Topic& requested) {
+    const state::Topic* topic = find_requested_topic(service.logs(), requested);
+    return std::ranges::all_of(requested.partitions, [&](const auto& partition) {
       return find_partition(topic, partition.partition_index).has_value();
     });
   };

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "api/kafka/cluster_view.hpp"
+#include "api/kafka/groups/commit_queue.hpp"
 #include "api/kafka/groups/group_apis.hpp"
 #include "api/kafka/groups/negative_offsets.hpp"
 #include "api/kafka/groups/offset_messages.hpp"
@@ -21,26 +22,28 @@ namespace {
 
 // ---- shared by OffsetCommit and OffsetDelete
 
-template <typename Partition>
-bool exceeds_cluster_size(const std::vector<TopicPartitions<Partition>>& topics) {
+template <typename Topic>
+bool exceeds_cluster_size(const std::vector<Topic>& topics) {
   return topics.size() > bellwether::limits::logs_max + 1 ||
          count_partitions(topics) > bellwether::limits::parts_max + 1;
 }
 
 // Returns an error code per partition. `take(topic, partition, id)` decides for existing, readable ones.
-template <typename Partition, typename Take>
-TopicErrors check_partitions(const RequestContext& context,
-                             const std::vector<TopicPartitions<Partition>>& topics, const Take& take) {
+template <typename Topic, typename Take>
+TopicErrors check_partitions(const RequestContext& context, const std::vector<Topic>& topics,
+                             const Take& take) {
   TopicErrors codes;
-  for (const auto& [name, partitions] : topics) {
-    const bool may_read = may_read_topic(context.grant(), name);
-    const state::Topic* topic = context.service().logs()->logs().find(name);
-    auto& checked = codes.emplace_back(TopicPartitions<PartitionError>{name}).partitions;
-    for (const Partition& partition : partitions) {
+  for (const Topic& requested : topics) {
+    const state::Topic* topic = find_requested_topic(context.service().logs()->logs(), requested);
+    const std::string_view name = topic != nullptr ? std::string_view(topic->name) : requested.name;
+    Code refusal = may_read_topic(context.grant(), name) ? Code::none : Code::topic_authorization_failed;
+    if (topic == nullptr && requested_id_of(requested)) refusal = Code::unknown_topic_id;
+    auto& checked = codes.emplace_back(TopicPartitions<PartitionError>{requested.name}).partitions;
+    for (const auto& partition : requested.partitions) {
       const auto id = find_partition(topic, partition.partition_index);
-      checked.push_back({partition.partition_index, !may_read ? Code::topic_authorization_failed
-                                                    : !id     ? Code::unknown_topic_or_partition
-                                                              : take(name, partition, *id)});
+      checked.push_back({partition.partition_index, refusal != Code::none ? refusal
+                                                    : !id                 ? Code::unknown_topic_or_partition
+                                                                          : take(name, partition, *id)});
     }
   }
   return codes;
@@ -70,21 +73,21 @@ bool lacks_metadata(const state::ConsumerGroup* stored) { return stored != nullp
 
 // ---- OffsetCommit and TxnOffsetCommit
 
-template <typename Request = OffsetCommitRequest>
-void respond_to_commit(const ContextPtr& context, TopicErrors topics, Code code) {
+void respond_to_staging(const ContextPtr& context, TopicErrors topics, Code code) {
   fill_in(topics, code);
   const Cost cost{.records = topics.size() + count_partitions(topics), .bytes = context->request_bytes()};
-  context->respond(typename Request::Response{std::move(topics)}, cost);
+  context->respond(TxnOffsetCommitRequest::Response{std::move(topics)}, cost);
 }
 
-template <typename Request>
-void refuse_commit(const ContextPtr& context, const std::shared_ptr<const Request>& request, Code code) {
+void refuse_commit(const ContextPtr&, const MergedCommitPtr& request, Code code) {
+  request->respond({}, code);
+}
+
+void refuse_commit(const ContextPtr& context, const std::shared_ptr<const TxnOffsetCommitRequest>& request,
+                   Code code) {
   auto refusal = [request, code, version = context->version()] {
-    typename Request::Response response;
-    for (const auto& [name, partitions] : request->topics) {
-      auto& refused = response.results.emplace_back(TopicPartitions<PartitionError>{name}).partitions;
-      for (const auto& partition : partitions) refused.push_back({partition.partition_index, code});
-    }
+    TxnOffsetCommitRequest::Response response{without_errors(request->topics)};
+    fill_in(response.results, code);
     return encode(response, version);
   };
   const Cost cost{.records = request->topics.size() + count_partitions(request->topics),
@@ -150,6 +153,13 @@ struct CommitBuilder {
     commit.places.push_back(committed);
     return Code::none;
   }
+  // Merged requests usually repeat their partitions, and the log needs only the last offset of each.
+  void drop_overwritten() {
+    constexpr auto partition = &command::CommittedOffset::partition;
+    std::ranges::reverse(commit.places);
+    std::ranges::stable_sort(commit.places, {}, partition);
+    commit.places.erase(std::ranges::unique(commit.places, {}, partition).begin(), commit.places.end());
+  }
   bool is_too_large() const { return metadata_bytes > limits::commit_metadata_bytes_max; }
 
   command::CommitOffsets commit;
@@ -157,30 +167,28 @@ struct CommitBuilder {
   std::size_t metadata_bytes = 0;
 };
 
-// Kafka returns -1 for "no committed offset", so a plain -1 is a deletion.
-void store_commit(const ContextPtr& context, const OffsetCommitRequest& request,
-                  const command::GroupFence& fence, const state::ConsumerGroup* stored,
-                  PauseHandle pause = {}) {
+void store_commit(const ContextPtr& context, const MergedCommit& request, const command::GroupFence& fence,
+                  const state::ConsumerGroup* stored, ConsumerProtocolGroup::Admission admission = {}) {
   CommitBuilder builder(request.group_id, fence);
   command::DeleteOffsets removal{.group = request.group_id, .partitions = {}, .terms = fence};
   const auto take = [&](std::string_view, const auto& partition, PartitionId id) {
-    const auto& [index, offset, metadata] = partition;
-    if (offset == -1 && metadata.empty()) return removal.partitions.push_back(id), Code::none;
-    return builder.add(*context, id, offset, metadata);
+    if (id > admission.known_up_to && !request.topics.front().topic_id)
+      return Code::unknown_topic_or_partition;
+    if (partition.is_deletion()) return removal.partitions.push_back(id), Code::none;
+    return builder.add(*context, id, partition.committed_offset, partition.committed_metadata);
   };
   auto codes = check_partitions(*context, request.topics, take);
-  if (builder.is_too_large())
-    return respond_to_commit(context, std::move(codes), Code::invalid_commit_offset_size);
+  if (builder.is_too_large()) return request.respond(std::move(codes), Code::invalid_commit_offset_size);
+  if (request.request_count > 1) builder.drop_overwritten();
   const command::CommitOffsets& commit = builder.commit;
   const bool needs_metadata =
       commit.places.empty() && !fence.generation && (stored == nullptr || lacks_metadata(stored));
-  auto finish = [context, codes = std::move(codes), removal = std::move(removal), needs_metadata,
-                 pause = std::move(pause)](Code code) mutable {
-    if (code != Code::none || removal.partitions.empty())
-      return respond_to_commit(context, std::move(codes), code);
+  auto finish = [context, respond = request.respond, codes = std::move(codes), removal = std::move(removal),
+                 needs_metadata, pause = std::move(admission.pause)](Code code) mutable {
+    if (code != Code::none || removal.partitions.empty()) return respond(std::move(codes), code);
     remove_offsets(context, std::move(removal), needs_metadata,
-                   [context, codes = std::move(codes), pause](const auto& outcome) mutable {
-                     respond_to_commit(context, std::move(codes), code_of_commit(outcome));
+                   [respond, codes = std::move(codes), pause](const auto& outcome) mutable {
+                     respond(std::move(codes), code_of_commit(outcome));
                    });
   };
   if (commit.places.empty()) return finish(Code::none);
@@ -194,22 +202,24 @@ void store_commit(const ContextPtr& context, const OffsetCommitRequest& request,
 
 // The offsets are staged, and count once the transaction commits (TX7).
 void store_commit(const ContextPtr& context, const TxnOffsetCommitRequest& request,
-                  const command::GroupFence& fence, const state::ConsumerGroup*, PauseHandle pause = {}) {
+                  const command::GroupFence& fence, const state::ConsumerGroup*,
+                  ConsumerProtocolGroup::Admission admission = {}) {
   CommitBuilder builder(request.group_id, fence);
   auto codes = check_partitions(
       *context, request.topics, [&](std::string_view, const auto& partition, PartitionId id) {
+        // A producer would retry after UNKNOWN_TOPIC_OR_PARTITION, but this error makes it abort.
+        if (id > admission.known_up_to) return Code::illegal_generation;
         return builder.add(*context, id, partition.committed_offset, partition.committed_metadata);
       });
   if (builder.is_too_large())
-    return respond_to_commit<TxnOffsetCommitRequest>(context, std::move(codes),
-                                                     Code::invalid_commit_offset_size);
+    return respond_to_staging(context, std::move(codes), Code::invalid_commit_offset_size);
   txn::Request staging = request.producer.request_to(txn::Request::Action::stage, *context);
   staging.is_version_2 = context->version().number >= 5;
   auto respond = [context, codes = std::move(codes),
-                  pause = std::move(pause)](const Transacted& result) mutable {
+                  pause = std::move(admission.pause)](const Transacted& result) mutable {
     const Code code = transaction_code_of(result, false);
-    respond_to_commit<TxnOffsetCommitRequest>(context, std::move(codes),
-                                              code == Code::none ? code_of_commit(result->staging) : code);
+    respond_to_staging(context, std::move(codes),
+                       code == Code::none ? code_of_commit(result->staging) : code);
   };
   context->service().logs()->stage(std::move(staging), builder.commit, context->grant(), std::move(respond));
 }
@@ -243,7 +253,8 @@ void commit_in_turn(const ContextPtr& context, const std::shared_ptr<const Reque
       code = Code::unsupported_version;
     }
     if (code != Code::none) return refuse_commit(context, request, code);
-    store_commit(context, *request, {admission.generation, epoch}, nullptr, std::move(admission.pause));
+    const command::GroupFence fence{admission.generation, epoch};
+    store_commit(context, *request, fence, nullptr, std::move(admission));
   };
   std::vector<PartitionId> partitions;
   check_partitions(*context, request->topics, [&](std::string_view, const auto&, PartitionId id) {
@@ -254,14 +265,10 @@ void commit_in_turn(const ContextPtr& context, const std::shared_ptr<const Reque
 }
 
 template <typename Request>
-void commit_offsets(const RuntimePtr& runtime, const ContextPtr& context, Request decoded) {
-  const auto request = std::make_shared<const Request>(std::move(decoded));
-  if constexpr (std::is_same_v<Request, TxnOffsetCommitRequest>) {
-    if (why_id_is_refused(context->grant(), request->producer.transactional_id))
-      return refuse_commit(context, request, Code::transactional_id_authorization_failed);
-  }
-  if (exceeds_cluster_size(request->topics))
-    return refuse_commit(context, request, Code::invalid_commit_offset_size);
+void commit_offsets(const RuntimePtr& runtime, const ContextPtr& context,
+                    const std::shared_ptr<const Request>& request) {
+  // The node may have left its cluster while the commit was queued.
+  if (context->service().logs() == nullptr) return refuse_commit(context, request, Code::not_coordinator);
   confirm_partitions(context, request->topics, [runtime, context, request](Code known) {
     if (known != Code::none) return refuse_commit(context, request, known);
     runtime->run([context, request](Coordinator* coordinator, const state::ConsumerGroups& groups) {
@@ -279,6 +286,24 @@ void commit_offsets(const RuntimePtr& runtime, const ContextPtr& context, Reques
             : refuse_commit(context, request, fence.error());
     });
   });
+}
+
+void queue_commit(const RuntimePtr& runtime, const ContextPtr& context, OffsetCommitRequest request) {
+  if (exceeds_cluster_size(request.topics))
+    return respond_to_commit(context, std::move(request), {}, Code::invalid_commit_offset_size);
+  auto queue = context->client().commits.lock();
+  if (!queue) queue = std::make_shared<CommitQueue>(std::bind_front(&commit_offsets<MergedCommit>, runtime));
+  context->client().commits = queue;
+  queue->add(context, std::move(request));
+}
+
+void stage_offsets(const RuntimePtr& runtime, const ContextPtr& context, TxnOffsetCommitRequest decoded) {
+  const auto request = std::make_shared<const TxnOffsetCommitRequest>(std::move(decoded));
+  if (why_id_is_refused(context->grant(), request->producer.transactional_id))
+    return refuse_commit(context, request, Code::transactional_id_authorization_failed);
+  if (exceeds_cluster_size(request->topics))
+    return refuse_commit(context, request, Code::invalid_commit_offset_size);
+  commit_offsets(runtime, context, request);
 }
 
 // ---- OffsetDelete
@@ -492,12 +517,16 @@ void fetch_offsets(const ContextPtr& context, OffsetFetchRequest request) {
 }  // namespace
 
 void add_offset_apis(ApiTable& apis, const RuntimePtr& runtime) {
-  apis.add<OffsetCommitRequest>(
-      {.api_key = 8, .name = "OffsetCommit", .min_version = 1, .max_version = 9, .flexible_from = 8},
-      std::bind_front(&commit_offsets<OffsetCommitRequest>, runtime));
+  apis.add<OffsetCommitRequest>({.api_key = 8,
+                                 .name = "OffsetCommit",
+                                 .min_version = 1,
+                                 .max_version = 10,
+                                 .flexible_from = 8,
+                                 .is_pipelined = true},
+                                std::bind_front(&queue_commit, runtime));
   apis.add<TxnOffsetCommitRequest>(
       {.api_key = 28, .name = "TxnOffsetCommit", .max_version = 5, .flexible_from = 3, .updates_seen = true},
-      std::bind_front(&commit_offsets<TxnOffsetCommitRequest>, runtime));
+      std::bind_front(&stage_offsets, runtime));
   apis.add<OffsetFetchRequest>(
       {.api_key = 9, .name = "OffsetFetch", .min_version = 1, .max_version = 9, .flexible_from = 6},
       &fetch_offsets);

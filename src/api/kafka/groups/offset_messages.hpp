@@ -14,13 +14,28 @@
 
 namespace bellwether::kafka {
 
+// From version 10 on, OffsetCommit identifies a topic by its id, so a commit cannot count for a recreated topic.
+template <typename Partition>
+struct CommitTopic {
+  std::string_view name;
+  std::vector<Partition> partitions = {};
+  std::optional<Uuid> topic_id = {};
+
+  void fields(Wire& io) {
+    io.upto(9) ? io.field(name) : io.field(topic_id ? *topic_id : topic_id.emplace());
+    io.field(partitions);
+  }
+};
+
 struct OffsetCommitRequest {
-  using Response = ResultsResponse<TopicPartitions<PartitionError>, 3>;
+  using Response = ResultsResponse<CommitTopic<PartitionError>, 3>;
   struct Partition {
     std::int32_t partition_index = 0;
     std::int64_t committed_offset = 0;
     std::string_view committed_metadata;
 
+    // Kafka returns -1 for "no committed offset", so a plain -1 is a deletion.
+    bool is_deletion() const { return committed_offset == -1 && committed_metadata.empty(); }
     void fields(Wire& io) {
       io.field(partition_index);
       io.field(committed_offset);
@@ -32,7 +47,7 @@ struct OffsetCommitRequest {
   std::string_view group_id;
   std::int32_t generation_id = -1;
   MemberIdentity member;
-  std::vector<TopicPartitions<Partition>> topics;
+  std::vector<CommitTopic<Partition>> topics;
 
   void fields(Wire& io) {
     io.field(group_id);

@@ -17,7 +17,7 @@ tl::expected<RegexMatchPtr, std::string> match_topics(const std::string& regex, 
   if (!compiled.ok())
     return tl::unexpected("the regular expression is not valid in RE2's syntax: " +
                           printable(compiled.error()));
-  RegexMatch match{regex, table.version()};
+  RegexMatch match{regex, table.version(), table.newest_partition()};
   for (const TopicTable::Topic& topic : table.topics()) {
     if (may_read(topic.name) && RE2::FullMatch(topic.name, compiled))
       match.topics.push_back(topic.partitions.front());

@@ -12,6 +12,8 @@ namespace bellwether::kafka {
 struct RegexMatch {
   std::string regex;
   std::uint64_t table_version = 0;
+  // Topics with newer partitions than this one were created after the match.
+  PartitionId newest_partition{};
   // Each topic is represented by its first partition, whose id is small and is never used again.
   std::vector<PartitionId> topics = {};
 };

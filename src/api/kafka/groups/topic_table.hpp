@@ -2,15 +2,20 @@
 // Threads: any.
 #pragma once
 
+#include <limits>
 #include <memory>
 #include <span>
 #include <string>
+#include <type_traits>
 #include <vector>
 
 #include "api/kafka/wire.hpp"
 #include "protocol/topic_ids.hpp"
 
 namespace bellwether::kafka {
+
+// Partition ids rise in the order of creation, so no partition is newer than this bound.
+constexpr PartitionId any_partition{std::numeric_limits<std::underlying_type_t<PartitionId>>::max()};
 
 class TopicTable {
  public:
@@ -37,6 +42,7 @@ class TopicTable {
   std::uint64_t version() const { return version_; }
   const std::vector<Topic>& topics() const { return topics_; }
   std::size_t partition_count() const { return partitions_.size(); }
+  PartitionId newest_partition() const { return partitions_.empty() ? PartitionId{} : partitions_.back().id; }
   // These three return null for what does not exist.
   const Topic* find(std::string_view name) const;
   const Topic* find(const Uuid& id) const;

@@ -567,5 +567,25 @@ TEST_F(Coordinating, TenThousandGroupsAreTakenUpByAndByAndOneMoreWaits) {
   EXPECT_EQ(a.synced.value().error_code, Code::none);
 }
 
+// Static members do not leave, so their partitions once stayed unread for a session after a change of the protocol.
+TEST_F(Coordinating, AWaitingStaticMemberRemovesAndFencesItsPredecessor) {
+  const auto must_wait = [this](std::string_view instance) {
+    const bool waits =
+        coordinator->must_wait(group_store, "g", GroupProtocol::consumer, {"new", instance}, "client");
+    settle();
+    return waits;
+  };
+  a.instance = "one";
+  b.instance = "two";
+  form_group();
+  EXPECT_TRUE(must_wait("three"));
+  EXPECT_EQ(heartbeat(b), Code::none);
+  EXPECT_TRUE(must_wait("one"));
+  EXPECT_EQ(heartbeat(a), Code::fenced_instance_id);
+  EXPECT_EQ(heartbeat(b), Code::rebalance_in_progress);
+  EXPECT_FALSE(must_wait("two"));
+  EXPECT_EQ(group_store.find("g")->members(), 0U);
+}
+
 }  // namespace
 }  // namespace bellwether::kafka::coordinator_test

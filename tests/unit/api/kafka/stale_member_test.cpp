@@ -35,6 +35,15 @@ TEST_F(KafkaStaleMember, ANewClientGetsAnErrorInsteadOfPartitionsAndIsSentAway) 
   expect_closed_without_response();
 }
 
+// After a null name, Java consumers with a pattern never asked for metadata again.
+TEST_F(KafkaStaleMember, AnErrorForATopicIdHasAnEmptyName) {
+  const std::string id(16, 'x');
+  send(3, 12, on_wire(std::int8_t{0}, std::int8_t{2}) + id + std::string(5, '\0'));
+  fail_confirmation();
+  EXPECT_NE(receive().rest().text().find(on_wire(Code::leader_not_available, std::int8_t{1}) + id),
+            std::string::npos);
+}
+
 TEST_F(KafkaStaleMember, ARunningClientKeepsWhatItKnows) {
   ask_for_metadata();
   answer(node_.topic.confirmations, Done{});
