@@ -101,6 +101,16 @@ class ConsumerProtocol(BackupTest):
         member.wait_for(2)
         self.assertEqual([0], commit_all(9, 5))
 
+    def test_a_classic_member_may_commit_for_a_deleted_topic_of_its_subscription(self) -> None:
+        """Java and aiokafka retried such a commit for minutes, while their group read nothing."""
+        self.start()
+        member = Member(self.kafka, "billing", ["orders"]).join_alone()
+        call(self.leader, "DELETE", "topics/orders")
+        self.assertEqual([0, UNKNOWN_TOPIC_OR_PARTITION],
+                         [commit(self.kafka, log=topic, offset=1, **member.name) for topic in ("orders", "other")])
+        call(self.leader, "PUT", "topics/orders", "{}")
+        self.assertEqual({}, places(self.kafka, "billing"))
+
     def test_a_static_member_that_was_restarted_after_the_backup_rejoins(self) -> None:
         self.start()
         before = self.consumer("before", instance="one").wait_for(4)

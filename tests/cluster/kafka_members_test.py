@@ -9,7 +9,7 @@ import small_kafka
 from harness.curl import curl
 from harness.waiting import until
 from kafka_test import Client, WithClients, one_part, part_in
-from small_kafka import METADATA, PRODUCE, batch
+from small_kafka import API_VERSIONS, METADATA, PRODUCE, batch
 
 
 class KafkaAtBusyLeader(WithClients):
@@ -82,6 +82,10 @@ class KafkaMembers(WithClients):
         self.assertEqual({leader.port, other.port}, {port for _, port in self.brokers(client)})
         [part] = client.describe()["parts"]
         self.assertEqual((leader.id, [stopped.id]), (part["replicas"][0], part["offline"]))
+        # A transactional producer of librdkafka hung once its former coordinator was no longer listed.
+        librdkafka = self.connect(other)
+        librdkafka.ask(API_VERSIONS, 3, software="confluent-kafka-python")
+        self.assertEqual(3, len(self.brokers(librdkafka)))
 
         records = batch([bytes(500_000)])
         producer = self.connect(leader, "messages")

@@ -6,11 +6,11 @@ idempotent), the group has handled each, and its commits have reached the end.
 
 A CLIENT is KIND or KIND=PATH, and a kind may be named several times:
 
-    confluent-kafka, kafka-python, aiokafka   PATH is the Python that has the library; by default /usr/bin/python3
+    confluent-kafka, kafka-python             PATH is the Python that has the library; by default /usr/bin/python3
     kcat, rsyslog, syslog-ng                  PATH is where Debian's packages of the last two are; by default /
-    kafkajs, platformatic                     PATH is the folder with node_modules
+    platformatic                              PATH is the folder with node_modules
     java                                      PATH is the class path of kafka-clients and what that needs
-    franz-go, sarama, kafka-go                PATH is the program of that name in kafka_drivers/, compiled
+    sarama, kafka-go                          PATH is the program of that name in kafka_drivers/, compiled
     old-sarama                                PATH is the program sarama, compiled with 1.22, and so not idempotent
 """
 import argparse
@@ -48,15 +48,15 @@ PATIENCE_S = 150
 def command_of(kind: str, path: str) -> list[object]:
     """A driver gets `produce` or `consume`, the addresses and the log behind these words. A producer stores the lines
     of its stdin. A consumer prints the messages that it handles, until SIGTERM. Both fail if their library does."""
-    if kind in ("confluent-kafka", "kafka-python", "aiokafka"):
+    if kind in ("confluent-kafka", "kafka-python"):
         return [path or PYTHON, DRIVERS / "python_driver.py", kind]
     if kind in ("kcat", "rsyslog", "syslog-ng"):
         return [sys.executable, DRIVERS / "shipper_driver.py", path or "/", kind]
-    if kind in ("kafkajs", "platformatic") and path:
-        return ["node", DRIVERS / "node_driver.mjs", path, kind]
+    if kind == "platformatic" and path:
+        return ["node", DRIVERS / "node_driver.mjs", path]
     if kind == "java" and path:
         return ["java", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-cp", path, DRIVERS / "JavaDriver.java"]
-    if kind in ("franz-go", "sarama", "old-sarama", "kafka-go") and path:
+    if kind in ("sarama", "old-sarama", "kafka-go") and path:
         return [path]
     sys.exit(f"{kind} is no kind of client, or needs a path; see --help")
 

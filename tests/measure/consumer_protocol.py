@@ -1,9 +1,6 @@
 #!/usr/bin/python3
 """Java, librdkafka and franz-go share two groups with group.protocol=consumer, through kills of the leader. The group
-`readers` must skip nothing, and `copiers` must copy each order once. Needs what exactly_once.py needs.
-
-A member gets ADDRESSES GROUP NAME [AUTHORITY TOKEN], prints as kafka_programs.py expects, and leaves at the end of its
-input. It handles no error, so it exits at the first one."""
+`readers` must skip nothing, and `copiers` must copy each order once. Needs what exactly_once.py needs."""
 import contextlib
 import itertools
 import json
@@ -16,6 +13,7 @@ from collections.abc import Callable, Iterator
 
 import rig
 import apache_kafka
+from client_drivers import member_command
 from closed import Access
 from confluent_kafka import Producer
 from harness.cluster import Cluster
@@ -23,19 +21,9 @@ from harness.waiting import until
 from kafka_programs import Program, make_log
 from small_kafka import Connection
 from small_kafka_admin import CREATE_TOPICS
-from transaction_programs import DRIVERS, go_program, installed
 
 CLIENTS, GROUPS = ("java", "librdkafka", "franz-go"), ("readers", "copiers")
 PARTITIONS = 42
-
-
-def command_of(client: str) -> list[object]:
-    if client == "java":
-        return [*apache_kafka.JAVA, "-cp", apache_kafka.class_path(), DRIVERS / "Member.java"]
-    if client == "franz-go":
-        return [go_program("member")]
-    folder = installed("confluent-kafka==2.16.2", "pip", "install", "--quiet", "--upgrade", "--target")
-    return ["env", f"PYTHONPATH={folder}", "python3", DRIVERS / "member.py"]
 
 
 @contextlib.contextmanager
@@ -71,7 +59,7 @@ class Failovers:
             self.start(client, group, f"static-{client}")
 
     def start(self, client: str, group: str, name: str) -> None:
-        member = Program(self.cluster, [*command_of(client), self.addresses, group, name, *self.login])
+        member = Program(self.cluster, [*member_command(client), self.addresses, group, name, "consumer", *self.login])
         self.members[client, group, name] = member
         self.readers += [member] * (group == "readers")
 
@@ -151,7 +139,7 @@ class Failovers:
 
 def time_joins(name: str, cluster: Cluster, port: int) -> None:
     def start() -> Program:
-        return Program(cluster, [*command_of("librdkafka"), f"127.0.0.1:{port}", "readers", "any"])
+        return Program(cluster, [*member_command("librdkafka"), f"127.0.0.1:{port}", "readers", "any", "consumer"])
     with Connection(port) as kafka:
         kafka.ask(CREATE_TOPICS, 4, topics=[{"name": "orders", "parts": PARTITIONS}])
     producer, members, took = Producer({"bootstrap.servers": f"127.0.0.1:{port}"}), [start() for _ in range(20)], []

@@ -18,8 +18,7 @@ PROGRAMS: dict[str, tuple[type[Program], str]] = {
     "flink-new": (Flink, "INCREMENTING"), "flink-pooled": (Flink, "POOLING"),
     "librdkafka": (Librdkafka, ""), "franz-go-2": (FranzGo, "2"), "franz-go-1": (FranzGo, "1"),
     "java-4": (Copier, "4.4.0"), "java-3": (Copier, "3.9.1"), "sarama": (Copier, ""),
-    "kafka-python": (Copier, "kafka-python==2.3.0"), "aiokafka": (Copier, "aiokafka==0.10.0"),
-    "kafkajs": (Copier, "kafkajs@2.2.4"), "platformatic": (Copier, "@platformatic/kafka@2.15.0")}
+    "kafka-python": (Copier, "kafka-python==2.3.0"), "platformatic": (Copier, "@platformatic/kafka@2.15.0")}
 
 
 def kill_leader(cluster: Cluster, stage: Stage) -> None:

@@ -13,8 +13,9 @@ from collections.abc import Callable, Iterator
 
 import rig
 import apache_kafka
+from client_drivers import go_program
 from harness.cluster import Cluster
-from transaction_programs import Stage, Streams, go_program, make_topic
+from transaction_programs import Stage, Streams, make_topic
 
 # Each load has a topic of its name, and these are its kind, producers, partitions and topic settings.
 LOADS = {"many": ("small", 100, 3, {}), "one": ("small", 1, 3, {}), "latency": ("latency", 1, 1, {}),

@@ -3,23 +3,21 @@
 The orders are the numbers from 0. Each program writes a topic of its own, whose values end with the order."""
 import collections
 import contextlib
-import functools
 import json
 import os
 import pathlib
-import subprocess
 import sys
 import time
 import urllib.request
 from collections.abc import Callable
 
 import apache_kafka
+from client_drivers import DRIVERS, NPM, PIP, go_program, installed
 from confluent_kafka import OFFSET_BEGINNING, Consumer, Producer, TopicPartition
 from confluent_kafka.admin import AdminClient, NewTopic
 from harness import processes
 from harness.waiting import until
 
-DRIVERS = pathlib.Path(__file__).resolve().with_name("transaction_drivers")
 CONNECT = [f"org.apache.kafka:connect-{name}:4.3.1" for name in ("runtime", "file", "mirror")]
 FLINK = ["org.apache.flink:flink-connector-kafka:5.0.0-2.2",
          *(f"org.apache.flink:flink-{name}:2.2.1" for name in ("clients", "streaming-java", "connector-base"))]
@@ -43,20 +41,6 @@ def make_topic(addresses: str, name: str, partitions: int = PARTITIONS, config: 
 def java(artifacts: list[str], *words: object) -> list[object]:
     return [*apache_kafka.JAVA, "-Dorg.slf4j.simpleLogger.showDateTime=true",
             "-cp", apache_kafka.class_path([*artifacts, apache_kafka.LOGGER]), *words]
-
-
-@functools.cache
-def go_program(name: str) -> pathlib.Path:
-    program = apache_kafka.CACHE / f"go-{name}"
-    subprocess.run(["go", "build", "-buildvcs=false", "-o", program, f"./{name}"], cwd=DRIVERS, check=True)
-    return program
-
-
-@functools.cache
-def installed(package: str, *installer: str) -> pathlib.Path:
-    folder = apache_kafka.CACHE / package
-    subprocess.run([*installer, folder, package], check=True)
-    return folder
 
 
 class Output:
@@ -206,12 +190,10 @@ class Copier(Program):
         return [*self.driver(), self.stage.addresses, ABORTER, self.name]
 
     def driver(self) -> list[object]:
-        if self.name in ("kafka-python", "aiokafka"):
-            folder = installed(self.variant, "pip", "install", "--quiet", "--upgrade", "--target")
-            return ["python3", DRIVERS / "copier.py", folder, self.name]
-        if self.name in ("kafkajs", "platformatic"):
-            folder = installed(self.variant, "npm", "install", "--ignore-scripts", "--prefix")
-            return ["node", DRIVERS / "copier.mjs", folder, self.name]
+        if self.name == "kafka-python":
+            return ["python3", DRIVERS / "copier.py", installed(self.variant, *PIP)]
+        if self.name == "platformatic":
+            return ["node", DRIVERS / "copier.mjs", installed(self.variant, *NPM)]
         if self.name == "sarama":
             return [go_program("sarama")]
         return java([f"org.apache.kafka:kafka-clients:{self.variant}"], DRIVERS / "Copy.java")

@@ -9,8 +9,14 @@ namespace bellwether::kafka {
 namespace {
 
 struct ApiVersionsRequest {
+  std::string_view client_software_name;
+
+  // Confluent's bindings replace the library's name with their own.
+  bool is_from_librdkafka() const {
+    return client_software_name.ends_with("rdkafka") || client_software_name.starts_with("confluent-kafka");
+  }
   void fields(Wire& io) {
-    if (io.from(3)) io.constant(std::string_view());  // client_software_name
+    if (io.from(3)) io.field(client_software_name);
     if (io.from(3)) io.constant(std::string_view());  // client_software_version
   }
 };
@@ -76,7 +82,8 @@ void add_api_versions(ApiTable& apis) {
                            .max_version = 4,
                            .flexible_from = 3,
                            .allows_unauthenticated = true};
-  apis.add<ApiVersionsRequest>(api, [&apis](const ContextPtr& context, ApiVersionsRequest) {
+  apis.add<ApiVersionsRequest>(api, [&apis](const ContextPtr& context, ApiVersionsRequest request) {
+    context->client().is_librdkafka = request.is_from_librdkafka();
     ApiVersionsResponse response;
     for (const auto& [api_key, entry] : apis.all()) response.api_keys.push_back({entry.api});
     if (context->version().number <= api.max_version)

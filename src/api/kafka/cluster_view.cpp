@@ -101,7 +101,7 @@ void write_brokers(Wire& io, const ClusterView& view, bool with_racks) {
   io.field(brokers);
 }
 
-ClusterView view_of(const RequestContext& context) {
+ClusterView view_of(const RequestContext& context, bool lists_absent_members) {
   const service::TopicService& topics = *context.service().logs();
   const auto leadership = topics.leadership();
   const StatusAnswer status = std::get<StatusAnswer>(context.service().status());
@@ -118,7 +118,7 @@ ClusterView view_of(const RequestContext& context) {
     if (!state.rack.empty()) broker.rack = state.rack;
     const bool leads = member.id == leadership.leader;
     if (leads) view.leader = broker;
-    if (leads || is_broker(member, state, leadership) || status.members.size() == 1)
+    if (leads || lists_absent_members || is_broker(member, state, leadership) || status.members.size() == 1)
       view.brokers.push_back(broker);
     if (!member.vote && !leads) continue;
     replica_nodes.insert(leads ? replica_nodes.begin() : replica_nodes.end(), broker.node_id);

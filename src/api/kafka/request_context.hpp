@@ -38,6 +38,8 @@ struct Client {
   bool is_inside = false;
   // The client has received Metadata on this connection, so it knows other brokers to turn to.
   bool knows_brokers = false;
+  // The client has named itself so in ApiVersions.
+  bool is_librdkafka = false;
   transport::Standing standing;
   // Null allows everything, so requests that need authentication are refused until `standing` is known.
   service::GrantPtr grant;

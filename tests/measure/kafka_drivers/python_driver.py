@@ -1,9 +1,7 @@
 """The driver of clients_failover.py for the libraries of Python.
 
-    python_driver.py confluent-kafka|kafka-python|aiokafka produce|consume ADDRESSES LOG
+    python_driver.py confluent-kafka|kafka-python produce|consume ADDRESSES LOG
 """
-import asyncio
-import contextlib
 import functools
 import itertools
 import os
@@ -77,39 +75,9 @@ def kafka_python_consume(addresses: str, log: str) -> None:
     consumer.close()
 
 
-async def aiokafka_produce(addresses: str, log: str) -> None:
-    import aiokafka
-    async with aiokafka.AIOKafkaProducer(bootstrap_servers=addresses.split(","), enable_idempotence=True) as producer:
-        sent = []
-        while line := (await asyncio.to_thread(sys.stdin.buffer.readline)).strip():
-            sent.append(await producer.send(log, line, key=line))
-        await asyncio.gather(*sent)
-
-
-async def aiokafka_consume(addresses: str, log: str) -> None:
-    import aiokafka
-    while True:
-        consumer = aiokafka.AIOKafkaConsumer(log, bootstrap_servers=addresses.split(","), group_id=log,
-                                             auto_offset_reset="earliest")
-        try:
-            await consumer.start()
-            break
-        except aiokafka.errors.KafkaConnectionError:
-            # The library asks one member for its versions, which may be one that has just died.
-            await consumer.stop()
-    while not ended.is_set():
-        for message in itertools.chain(*(await consumer.getmany(timeout_ms=500)).values()):
-            handle(message.value)
-    # A consumer that is stopping looks for no other coordinator, and repeats its last commit for ever.
-    with contextlib.suppress(asyncio.TimeoutError):
-        await asyncio.wait_for(consumer.stop(), 10)
-
-
 def main(library: str, role: str, addresses: str, log: str) -> None:
     signal.signal(signal.SIGTERM, lambda *_: ended.set())
-    work = globals()[f"{library.replace('-', '_')}_{role}"](addresses, log)
-    if asyncio.iscoroutine(work):
-        asyncio.run(work)
+    globals()[f"{library.replace('-', '_')}_{role}"](addresses, log)
 
 
 if __name__ == "__main__":

@@ -1,12 +1,13 @@
-// Kafka's own client as a member for consumer_protocol.py, which describes the arguments.
+// Kafka's own client as a member for client_drivers.py, which describes the arguments.
 import java.time.Duration;
 import java.util.Collection;
 import java.util.HashMap;
-import java.util.List;
 import java.util.Map;
 import java.util.Scanner;
+import java.util.regex.Pattern;
 import org.apache.kafka.clients.consumer.ConsumerRebalanceListener;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.apache.kafka.clients.consumer.SubscriptionPattern;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
@@ -24,13 +25,15 @@ public class Member implements ConsumerRebalanceListener {
 
   private static Map<String, Object> settings(String[] arguments) {
     Map<String, Object> settings = new HashMap<>(Map.of("bootstrap.servers", arguments[0], "group.id", arguments[1],
-        "group.protocol", "consumer", "transactional.id", arguments[2], "auto.offset.reset", "earliest",
-        "enable.auto.commit", arguments[1].equals("readers"), "isolation.level", "read_committed"));
+        "group.protocol", arguments[3], "client.id", arguments[1], "auto.offset.reset", "earliest",
+        "enable.auto.commit", !arguments[1].equals("copiers"), "isolation.level", "read_committed"));
+    if (arguments[1].equals("copiers")) settings.put("transactional.id", arguments[2]);
+    if (arguments[3].equals("classic")) settings.putAll(Map.of("session.timeout.ms", 300_000, "metadata.max.age.ms", 5000));
     if (arguments[2].startsWith("static")) settings.put("group.instance.id", arguments[2]);
-    if (arguments.length > 3) {
+    if (arguments.length > 4) {
       settings.putAll(Map.of("security.protocol", "SASL_SSL", "ssl.truststore.type", "PEM", "ssl.truststore.location",
-          arguments[3], "sasl.mechanism", "PLAIN", "sasl.jaas.config",
-          "org.apache.kafka.common.security.plain.PlainLoginModule required username=any password='" + arguments[4] + "';"));
+          arguments[4], "sasl.mechanism", "PLAIN", "sasl.jaas.config",
+          "org.apache.kafka.common.security.plain.PlainLoginModule required username=any password='" + arguments[5] + "';"));
     }
     return settings;
   }
@@ -43,10 +46,14 @@ public class Member implements ConsumerRebalanceListener {
     try (var producer = new KafkaProducer<>(settings(arguments), new StringSerializer(), new StringSerializer());
         var consumer = new KafkaConsumer<>(settings(arguments), new StringDeserializer(), new StringDeserializer())) {
       if (copies) producer.initTransactions();
-      consumer.subscribe(List.of("orders"), new Member());
+      if (arguments[3].equals("classic")) consumer.subscribe(Pattern.compile("orders.*"), new Member());
+      else consumer.subscribe(new SubscriptionPattern("orders.*"), new Member());
       while (input.isAlive()) {
         var orders = consumer.poll(Duration.ofMillis(100));
         orders.forEach(order -> System.out.println("handled " + order.value()));
+        if (arguments[1].equals("forwarders")) {
+          orders.forEach(order -> producer.send(new ProducerRecord<>("forwarded", arguments[2] + " " + order.value())));
+        }
         if (!copies || orders.isEmpty()) continue;
         producer.beginTransaction();
         orders.forEach(order -> producer.send(new ProducerRecord<>("copies", order.value())));

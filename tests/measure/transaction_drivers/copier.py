@@ -1,14 +1,13 @@
-"""The libraries of Python as a `Copier` of transaction_programs.py.
+"""kafka-python as a `Copier` of transaction_programs.py.
 
-    copier.py FOLDER kafka-python|aiokafka ADDRESSES INPUT NAME
+    copier.py FOLDER ADDRESSES INPUT NAME
 """
-import asyncio
 import itertools
 import logging
 import signal
 import sys
 
-folder, library, addresses, source, name = sys.argv[1:]
+folder, addresses, source, name = sys.argv[1:]
 sys.path.insert(0, folder)
 logging.basicConfig()
 PRODUCER = {"bootstrap_servers": addresses.split(","), "transactional_id": name}
@@ -17,7 +16,7 @@ CONSUMER = {"bootstrap_servers": addresses.split(","), "group_id": name, "auto_o
             "heartbeat_interval_ms": 1000}
 
 
-def with_kafka_python() -> None:
+def main() -> None:
     """The library drops a request if the coordinator refuses the connection. An alarm ends the wait for it."""
     import kafka
     signal.alarm(30)
@@ -36,21 +35,4 @@ def with_kafka_python() -> None:
             signal.alarm(0)
 
 
-async def with_aiokafka() -> None:
-    import aiokafka
-    producer, consumer = aiokafka.AIOKafkaProducer(**PRODUCER), aiokafka.AIOKafkaConsumer(source, **CONSUMER)
-    await producer.start()
-    await consumer.start()
-    async for order in consumer:
-        offsets = {aiokafka.TopicPartition(source, order.partition): order.offset + 1}
-        for end in [producer.abort_transaction] * order.value.endswith(b"0") + [producer.commit_transaction]:
-            await producer.begin_transaction()
-            await producer.send_and_wait(name, order.value)
-            await producer.send_offsets_to_transaction(offsets, name)
-            await end()
-
-
-if library == "aiokafka":
-    asyncio.run(with_aiokafka())
-else:
-    with_kafka_python()
+main()

@@ -1,4 +1,4 @@
-"""librdkafka as a member for consumer_protocol.py, which describes the arguments."""
+"""librdkafka as a member for client_drivers.py, which describes the arguments."""
 import select
 import sys
 from collections.abc import Callable
@@ -10,30 +10,38 @@ def printer(verb: str) -> Callable[[Consumer, list[TopicPartition]], None]:
     return lambda _, partitions: print(verb, *(one.partition for one in partitions), flush=True)
 
 
-def main(addresses: str, group: str, name: str, authority: str = "", token: str = "") -> None:
-    common = {"bootstrap.servers": addresses, "reconnect.backoff.max.ms": 200}
+def main(addresses: str, group: str, name: str, protocol: str, authority: str = "", token: str = "") -> None:
+    common = {"bootstrap.servers": addresses, "reconnect.backoff.max.ms": 200, "client.id": group,
+              "topic.metadata.refresh.interval.ms": 5000}
     if token:
         common |= {"security.protocol": "SASL_SSL", "ssl.ca.location": authority, "sasl.mechanism": "PLAIN",
                    "sasl.username": "any", "sasl.password": token}
     copies = group == "copiers"
+    if group != "readers":
+        producer = Producer({**common, "enable.idempotence": True, "transactional.id": name if copies else None})
     if copies:
-        producer = Producer({**common, "transactional.id": name})
         producer.init_transactions()
-    consumer = Consumer({**common, "group.id": group, "group.protocol": "consumer", "auto.offset.reset": "earliest",
+    if protocol == "classic":
+        common["session.timeout.ms"] = 300_000
+    consumer = Consumer({**common, "group.id": group, "group.protocol": protocol, "auto.offset.reset": "earliest",
                          "enable.auto.commit": not copies, "group.instance.id": name if "static" in name else None})
     try:
-        consumer.subscribe(["^orders"], on_assign=printer("got"), on_revoke=printer("gave"))
+        consumer.subscribe(["^orders.*"], on_assign=printer("got"), on_revoke=printer("gave"))
         while not select.select([sys.stdin], [], [], 0)[0]:
             order = consumer.poll(0.1)
             if order is None or order.error():
                 continue
             print("handled", order.value().decode(), flush=True)
+            if group == "forwarders":
+                producer.produce("forwarded", f"{name} ".encode() + order.value())
             if copies:
                 producer.begin_transaction()
                 producer.produce("copies", order.value())
-                producer.send_offsets_to_transaction([TopicPartition("orders", order.partition(), order.offset() + 1)],
-                                                     consumer.consumer_group_metadata())
+                offsets = [TopicPartition(order.topic(), order.partition(), order.offset() + 1)]
+                producer.send_offsets_to_transaction(offsets, consumer.consumer_group_metadata())
                 producer.commit_transaction()
+        if group == "forwarders":
+            producer.flush()
     finally:
         consumer.close()
 

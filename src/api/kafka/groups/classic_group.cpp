@@ -526,6 +526,11 @@ GroupMetadata ClassicGroup::metadata() const {
   return group;
 }
 
+Bytes ClassicGroup::subscription_of(std::string_view member_id) const {
+  const auto member = members_.find(member_id);
+  return member == members_.end() ? Bytes() : member->second.protocols.front().metadata;
+}
+
 std::map<std::string, std::uint64_t> ClassicGroup::sessions_left_ms() const {
   std::map<std::string, std::uint64_t> left_ms;
   for (const auto& [id, member] : members_) {

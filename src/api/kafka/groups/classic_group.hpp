@@ -78,6 +78,8 @@ class ClassicGroup final : public CoordinatedGroup {
   std::uint64_t liveness_due() const { return is_writing() ? MemberLiveness::never : liveness_.due(); }
   std::size_t bytes() const override;
   GroupMetadata metadata() const;
+  // Returns no bytes for an unknown member.
+  Bytes subscription_of(std::string_view member_id) const;
   std::map<std::string, std::uint64_t> sessions_left_ms() const override;
 
  private:

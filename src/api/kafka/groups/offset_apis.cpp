@@ -167,24 +167,50 @@ struct CommitBuilder {
   std::size_t metadata_bytes = 0;
 };
 
+// The sender's group knows these things about a commit. ConsumerProtocolGroup::Admission explains the first two.
+struct Committer {
+  PauseHandle pause = {};
+  PartitionId known_up_to = any_partition;
+  Bytes classic_subscription = {};
+};
+
+// Java and aiokafka retry the commit for a deleted topic instead of rejoining, which stops their group for minutes.
+// So it succeeds, as if it had come just before the deletion, which removes the topic's offsets.
+void accept_deleted_topics(TopicErrors& codes, const state::Topics& topics, const Bytes& subscription) {
+  const auto is_missing = [&topics](const auto& topic) {
+    return !topic.partitions.empty() &&
+           topic.partitions.front().error_code == Code::unknown_topic_or_partition &&
+           topics.find(topic.name) == nullptr;
+  };
+  if (std::ranges::none_of(codes, is_missing)) return;
+  auto subscribed = subscribed_topics(subscription);
+  if (!subscribed || subscribed->size() > limits::request_topics_max) return;
+  std::ranges::sort(*subscribed);
+  for (auto& topic : codes) {
+    if (!is_missing(topic) || !std::ranges::binary_search(*subscribed, topic.name)) continue;
+    for (PartitionError& partition : topic.partitions) partition.error_code = Code::none;
+  }
+}
+
 void store_commit(const ContextPtr& context, const MergedCommit& request, const command::GroupFence& fence,
-                  const state::ConsumerGroup* stored, ConsumerProtocolGroup::Admission admission = {}) {
+                  const state::ConsumerGroup* stored, Committer committer) {
   CommitBuilder builder(request.group_id, fence);
   command::DeleteOffsets removal{.group = request.group_id, .partitions = {}, .terms = fence};
   const auto take = [&](std::string_view, const auto& partition, PartitionId id) {
-    if (id > admission.known_up_to && !request.topics.front().topic_id)
+    if (id > committer.known_up_to && !request.topics.front().topic_id)
       return Code::unknown_topic_or_partition;
     if (partition.is_deletion()) return removal.partitions.push_back(id), Code::none;
     return builder.add(*context, id, partition.committed_offset, partition.committed_metadata);
   };
   auto codes = check_partitions(*context, request.topics, take);
+  accept_deleted_topics(codes, context->service().logs()->logs(), committer.classic_subscription);
   if (builder.is_too_large()) return request.respond(std::move(codes), Code::invalid_commit_offset_size);
   if (request.request_count > 1) builder.drop_overwritten();
   const command::CommitOffsets& commit = builder.commit;
   const bool needs_metadata =
       commit.places.empty() && !fence.generation && (stored == nullptr || lacks_metadata(stored));
   auto finish = [context, respond = request.respond, codes = std::move(codes), removal = std::move(removal),
-                 needs_metadata, pause = std::move(admission.pause)](Code code) mutable {
+                 needs_metadata, pause = std::move(committer.pause)](Code code) mutable {
     if (code != Code::none || removal.partitions.empty()) return respond(std::move(codes), code);
     remove_offsets(context, std::move(removal), needs_metadata,
                    [respond, codes = std::move(codes), pause](const auto& outcome) mutable {
@@ -202,13 +228,12 @@ void store_commit(const ContextPtr& context, const MergedCommit& request, const 
 
 // The offsets are staged, and count once the transaction commits (TX7).
 void store_commit(const ContextPtr& context, const TxnOffsetCommitRequest& request,
-                  const command::GroupFence& fence, const state::ConsumerGroup*,
-                  ConsumerProtocolGroup::Admission admission = {}) {
+                  const command::GroupFence& fence, const state::ConsumerGroup*, Committer committer) {
   CommitBuilder builder(request.group_id, fence);
   auto codes = check_partitions(
       *context, request.topics, [&](std::string_view, const auto& partition, PartitionId id) {
         // A producer would retry after UNKNOWN_TOPIC_OR_PARTITION, but this error makes it abort.
-        if (id > admission.known_up_to) return Code::illegal_generation;
+        if (id > committer.known_up_to) return Code::illegal_generation;
         return builder.add(*context, id, partition.committed_offset, partition.committed_metadata);
       });
   if (builder.is_too_large())
@@ -216,7 +241,7 @@ void store_commit(const ContextPtr& context, const TxnOffsetCommitRequest& reque
   txn::Request staging = request.producer.request_to(txn::Request::Action::stage, *context);
   staging.is_version_2 = context->version().number >= 5;
   auto respond = [context, codes = std::move(codes),
-                  pause = std::move(admission.pause)](const Transacted& result) mutable {
+                  pause = std::move(committer.pause)](const Transacted& result) mutable {
     const Code code = transaction_code_of(result, false);
     respond_to_staging(context, std::move(codes),
                        code == Code::none ? code_of_commit(result->staging) : code);
@@ -254,7 +279,7 @@ void commit_in_turn(const ContextPtr& context, const std::shared_ptr<const Reque
     }
     if (code != Code::none) return refuse_commit(context, request, code);
     const command::GroupFence fence{admission.generation, epoch};
-    store_commit(context, *request, fence, nullptr, std::move(admission));
+    store_commit(context, *request, fence, nullptr, {std::move(admission.pause), admission.known_up_to});
   };
   std::vector<PartitionId> partitions;
   check_partitions(*context, request->topics, [&](std::string_view, const auto&, PartitionId id) {
@@ -282,8 +307,12 @@ void commit_offsets(const RuntimePtr& runtime, const ContextPtr& context,
       if (group != nullptr && request->generation_id >= 0)
         return commit_in_turn(context, request, *group, coordinator->epoch());
       const auto fence = admit(*request, *coordinator, groups);
-      fence ? store_commit(context, *request, *fence, groups.find(request->group_id))
-            : refuse_commit(context, request, fence.error());
+      if (!fence) return refuse_commit(context, request, fence.error());
+      Committer committer;
+      if (const auto* classic =
+              dynamic_cast<const ClassicGroup*>(coordinator->find_loaded(request->group_id)))
+        committer.classic_subscription = classic->subscription_of(request->member.member_id);
+      store_commit(context, *request, *fence, groups.find(request->group_id), std::move(committer));
     });
   });
 }

@@ -1,4 +1,4 @@
-// franz-go as a member for consumer_protocol.py, which describes the arguments.
+// franz-go as a member for client_drivers.py, which describes the arguments.
 package main
 
 import (
@@ -9,6 +9,7 @@ import (
 	"log"
 	"os"
 	"strings"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/sasl/plain"
@@ -30,16 +31,19 @@ func printer(verb string) func(context.Context, *kgo.Client, map[string][]int32)
 
 func options(ctx context.Context) []kgo.Opt {
 	all := []kgo.Opt{kgo.SeedBrokers(strings.Split(os.Args[1], ",")...), kgo.ConsumerGroup(os.Args[2]),
-		kgo.WithContext(context.WithValue(ctx, "opt_in_kafka_next_gen_balancer_beta", true)),
-		kgo.ConsumeTopics("orders"), kgo.DefaultProduceTopic("copies"), kgo.FetchIsolationLevel(kgo.ReadCommitted()),
+		kgo.ClientID(os.Args[2]), kgo.SessionTimeout(5 * time.Minute), kgo.MetadataMaxAge(5 * time.Second), kgo.ConsumeRegex(),
+		kgo.ConsumeTopics("orders.*"), kgo.DefaultProduceTopic("copies"), kgo.FetchIsolationLevel(kgo.ReadCommitted()),
 		kgo.OnPartitionsAssigned(printer("got")), kgo.OnPartitionsRevoked(printer("gave")),
 		kgo.OnPartitionsLost(printer("gave")), kgo.WithLogger(kgo.BasicLogger(os.Stderr, kgo.LogLevelWarn, nil))}
+	if os.Args[4] == "consumer" {
+		all = append(all, kgo.WithContext(context.WithValue(ctx, "opt_in_kafka_next_gen_balancer_beta", true)))
+	}
 	if strings.HasPrefix(os.Args[3], "static") {
 		all = append(all, kgo.InstanceID(os.Args[3]))
 	}
-	if len(os.Args) > 4 {
-		check(os.Setenv("SSL_CERT_FILE", os.Args[4]))
-		all = append(all, kgo.DialTLSConfig(&tls.Config{}), kgo.SASL(plain.Auth{User: "any", Pass: os.Args[5]}.AsMechanism()))
+	if len(os.Args) > 5 {
+		check(os.Setenv("SSL_CERT_FILE", os.Args[5]))
+		all = append(all, kgo.DialTLSConfig(&tls.Config{}), kgo.SASL(plain.Auth{User: "any", Pass: os.Args[6]}.AsMechanism()))
 	}
 	return all
 }
@@ -59,13 +63,19 @@ func main() {
 		_, _ = io.ReadAll(os.Stdin)
 		stop()
 	}()
-	if os.Args[2] == "readers" {
+	if os.Args[2] != "copiers" {
 		client, err := kgo.NewClient(options(ctx)...)
 		check(err)
 		defer client.Close()
 		for running.Err() == nil {
-			handle(client.PollFetches(running))
+			for _, order := range handle(client.PollFetches(running)) {
+				if os.Args[2] == "forwarders" {
+					record := &kgo.Record{Topic: "forwarded", Value: fmt.Appendf(nil, "%s %s", os.Args[3], order.Value)}
+					client.Produce(ctx, record, func(_ *kgo.Record, err error) { check(err) })
+				}
+			}
 		}
+		check(client.Flush(ctx))
 		return
 	}
 	session, err := kgo.NewGroupTransactSession(append(options(ctx), kgo.TransactionalID(os.Args[3]))...)

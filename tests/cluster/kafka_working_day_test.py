@@ -1,0 +1,245 @@
+"""Real clients go through what a deployment does on an ordinary day, and must make progress after each step.
+
+A group of forwarders and a group of copiers (client_drivers.py) read the same orders. Sessions outlast the test's
+deadlines where the client allows that, so a step fails if a group has to wait for a session to expire."""
+import collections
+import contextlib
+import http.client
+import shutil
+import subprocess
+import threading
+import time
+import unittest
+from collections.abc import Callable
+
+from case import ClusterTest, compiles_go, thorough, with_apache_kafka
+from client_drivers import member_command
+from harness.waiting import DEADLINE_S, until
+from kafka_programs import Program, make_log
+from logs_restored_test import call
+from lossy_proxy import LossyProxy
+from small_kafka import FETCH, PRODUCE, Connection
+from small_kafka_groups import CONSUMER_HEARTBEAT, HEARTBEAT, OFFSET_COMMIT
+from small_kafka_transactions import END_TXN, TXN_OFFSET_COMMIT, Transactor
+
+PARTITIONS, ROUND_S = 4, 1
+FORWARDERS, COPIERS = "forwarders", "copiers"
+# These clients have only the classic protocol. Their transactions name no member (KIP-447), so they get one copier.
+CLASSIC_CLIENTS = ("kafkajs", "aiokafka")
+
+
+@thorough("it downloads the clients, and takes minutes")
+class WorkingDay(ClusterTest):
+    def start_cluster(self) -> None:
+        self.to_lose: set[tuple[str, int]] = set()
+        proxies = [self.enterContext(LossyProxy(self.to_lose)) for _ in range(3)]
+        for proxy in proxies:
+            proxy.node_port = self.cluster.add_node("--quiet", "--consumer-session-timeout", "5m",
+                                                    "--advertise-outside", proxy.address).port
+        self.addresses = ",".join(proxy.address for proxy in proxies)
+        for topic, partitions in (("orders", PARTITIONS), ("forwarded", 1), ("copies", 1)):
+            make_log(self.cluster, topic, partitions)
+
+    def feed(self) -> None:
+        """Each round sends one order to every partition. What the topics hold counts, so a failure is harmless."""
+        while not self.day_ends.wait(ROUND_S):
+            orders = [f"{topic}/{number}/{len(self.rounds)}" for topic in self.topics for number in range(PARTITIONS)]
+            self.rounds.append(orders)
+            with contextlib.suppress(OSError, AssertionError, http.client.HTTPException):
+                for order in orders:
+                    call(self.cluster.running()[0], "POST",
+                         "topics/{}/messages?partition={}".format(*order.split("/")), order)
+
+    def values(self, topic: str) -> list[str]:
+        lines = call(self.cluster.wait_until_serving(), "GET", f"topics/{topic}/messages?from=0")
+        return [line["message"] for line in lines]
+
+    def start(self, group: str, name: str) -> None:
+        member = Program(self.cluster, [*self.command, self.addresses, group, name, self.protocol])
+        self.addCleanup(member.kill)
+        self.members[group, name] = member
+        self.history.append((group, name, member))
+
+    def restart(self, group: str, name: str) -> None:
+        self.members[group, name].end()
+        self.start(group, name)
+
+    def wait(self, condition: Callable[[], object], what: str) -> None:
+        def step() -> object:
+            for (group, name), member in list(self.members.items()):
+                if member.process.poll() is not None:
+                    self.assertTrue(group == COPIERS and self.copier_may_exit, f"{name} of the {group} has exited")
+                    print("the copier has exited, and starts again", flush=True)
+                    self.start(group, name)
+            # The conditions go through all orders, which is too costly for the usual interval.
+            time.sleep(0.1)
+            return condition()
+        until(step, what, 2 * DEADLINE_S)
+
+    def settle(self, after: str, waiting: tuple[str, str] | None = None) -> dict[str, str]:
+        """Waits for a new round in which each member has had an order, and each order one member of each group.
+        Returns the forwarder of each partition in that round."""
+        first, began, owners = len(self.rounds), time.monotonic(), {}
+
+        def is_shared(group: str) -> bool:
+            handled = {key[1]: set(member.said("handled")) for key, member in self.members.items()
+                       if key[0] == group and key != waiting}
+            for orders in reversed(self.rounds[first:]):
+                pairs = [(order, name) for order in orders for name in handled if order in handled[name]]
+                if [order for order, _ in pairs] == orders and {name for _, name in pairs} == set(handled):
+                    owners.update((order.rpartition("/")[0], name) for order, name in pairs)
+                    return True
+            return False
+        for group in (COPIERS, FORWARDERS):
+            self.wait(lambda: is_shared(group), f"the {group} are at work after {after}")
+        print(f"{self.protocol}: at work {time.monotonic() - began:.1f} s after {after}", flush=True)
+        return owners
+
+    def add_and_delete_a_topic(self) -> None:
+        before, topic = self.settle("the start"), f"orders-{self.protocol}"
+        make_log(self.cluster, topic, PARTITIONS)
+        self.topics = ["orders", topic]
+        # kafkajs matches its pattern only when it subscribes.
+        if self.client == "kafkajs":
+            for key in self.members:
+                self.restart(*key)
+        owners = self.settle("a new topic")
+        if self.protocol == "consumer":
+            self.assertLessEqual(before.items(), owners.items(), "old partitions have moved")
+            self.assertEqual({PARTITIONS}, set(collections.Counter(owners.values()).values()))
+        self.topics = ["orders"]
+        self.settle("its last order")
+        self.wait_for_outputs(topic)
+        # The manual says to stop the consumers of kafkajs before a deletion.
+        if self.client != "kafkajs":
+            call(self.cluster.wait_until_serving(), "DELETE", f"topics/{topic}")
+            self.settle("its deletion")
+
+    def scale_out_and_in(self) -> None:
+        groups = [FORWARDERS] if self.client in CLASSIC_CLIENTS else [FORWARDERS, COPIERS]
+        for group in groups:
+            self.start(group, "visitor")
+        self.settle("scaling out")
+        for group in groups:
+            self.members.pop((group, "visitor")).end()
+        self.settle("scaling in")
+        self.restart(FORWARDERS, "static-1")
+        self.settle("the restart of a static member")
+
+    def lose_responses(self, group: str, *api_keys: int) -> None:
+        for api_key in api_keys:
+            self.to_lose.add((group, api_key))
+            self.wait(lambda: not self.to_lose, f"the {group} have lost a response with the API key {api_key}")
+        self.settle(f"lost responses to the {group}")
+
+    def restart_nodes(self) -> None:
+        """Whichever node leads is restarted first, which makes the most changes of the leader."""
+        remaining = list(self.cluster.nodes)
+        while remaining:
+            leader = self.cluster.wait_until_whole(3)
+            remaining.remove(node := leader if leader in remaining else remaining[0])
+            node.stop()
+            node.start()
+        self.settle("a rolling restart")
+        (leader := self.cluster.wait_until_whole(3)).kill()
+        self.settle("a kill of the leader")
+        leader.start()
+        self.cluster.wait_until_whole(3)
+
+    def abort_an_order(self) -> None:
+        with Connection(self.cluster.wait_until_serving().port) as kafka:
+            producer = Transactor(kafka, "aborter")
+            self.assertEqual((0, 0), (producer.produce("orders", [b"aborted"], range(PARTITIONS)), producer.end(False)))
+
+    def work(self) -> None:
+        self.add_and_delete_a_topic()
+        self.abort_an_order()
+        self.scale_out_and_in()
+        heartbeat = HEARTBEAT if self.protocol == "classic" else CONSUMER_HEARTBEAT
+        self.lose_responses(FORWARDERS, PRODUCE.key, FETCH.key, OFFSET_COMMIT.key, heartbeat.key)
+        self.lose_responses(COPIERS, PRODUCE.key)
+        # The manual tells applications of these clients to replace a producer that has lost its coordinator.
+        self.copier_may_exit = self.client in CLASSIC_CLIENTS
+        self.lose_responses(COPIERS, TXN_OFFSET_COMMIT.key, END_TXN.key)
+        self.restart_nodes()
+        self.copier_may_exit = False
+        self.settle("the leader's return")
+
+    def change_protocol(self) -> None:
+        self.protocol = "consumer"
+        for group in (FORWARDERS, COPIERS):
+            self.restart(group, "static-1")
+        self.settle("the first member's change of the protocol", waiting=(FORWARDERS, "static-1"))
+        self.restart(FORWARDERS, "static-2")
+
+    def wait_for_outputs(self, topic: str) -> None:
+        self.orders += self.values(topic)
+        for output in ("forwarded", "copies"):
+            self.wait(lambda: set(self.orders) <= {value.split()[-1] for value in self.values(output)},
+                      f"every order of {topic} is in {output}")
+
+    def check_results(self) -> None:
+        self.wait_for_outputs("orders")
+        for group in (FORWARDERS, COPIERS):
+            self.wait(lambda: call(self.cluster.wait_until_serving(), "GET", f"readers/{group}")[0]["behind"] == 0,
+                      f"the {group} have committed the last offsets")
+        for member in self.members.values():
+            member.end()
+        self.assertCountEqual(self.orders, self.values("copies"))
+        handled = [(name, order) for group, name, member in self.history if group == FORWARDERS
+                   for order in member.said("handled")]
+        forwarded = [tuple(value.split()) for value in self.values("forwarded")]
+        self.assertEqual(set(self.orders), {order for _, order in handled})
+        # The sort is stable, so each member's messages must be stored once and in order.
+        self.assertEqual(*(sorted(pairs, key=lambda pair: pair[0]) for pairs in (handled, forwarded)))
+
+    def run_day(self, client: str) -> None:
+        self.client, self.command, self.protocol = client, member_command(client), "classic"
+        self.members: dict[tuple[str, str], Program] = {}
+        self.history: list[tuple[str, str, Program]] = []
+        self.rounds: list[list[str]] = []
+        self.orders: list[str] = []
+        self.topics, self.copier_may_exit, self.day_ends = ["orders"], False, threading.Event()
+        self.start_cluster()
+        for key in ((FORWARDERS, "static-1"), (FORWARDERS, "static-2"), (COPIERS, "static-1")):
+            self.start(*key)
+        self.addCleanup(self.day_ends.set)
+        (feeder := threading.Thread(target=self.feed)).start()
+        try:
+            self.work()
+            if client not in CLASSIC_CLIENTS:
+                self.change_protocol()
+                self.work()
+            self.day_ends.set()
+            feeder.join()
+            self.check_results()
+        except AssertionError as error:
+            error.add_note(self.members[COPIERS, "static-1"].stderr.read_text()[-5000:])
+            raise
+
+    def needs_pip(self) -> None:
+        if subprocess.run(["python3", "-m", "pip", "--version"], capture_output=True).returncode:
+            self.skipTest("pip is not installed")
+
+    @with_apache_kafka
+    def test_java(self) -> None:
+        self.run_day("java")
+
+    def test_librdkafka(self) -> None:
+        self.needs_pip()
+        self.run_day("librdkafka")
+
+    @compiles_go
+    def test_franz_go(self) -> None:
+        # Newer releases download the toolchain that the client needs.
+        if not shutil.which("go") or not subprocess.check_output(["go", "env", "GOTOOLCHAIN"]).strip():
+            self.skipTest("Go 1.21 or newer is not installed")
+        self.run_day("franz-go")
+
+    @unittest.skipUnless(shutil.which("npm"), "npm is not installed")
+    def test_kafkajs(self) -> None:
+        self.run_day("kafkajs")
+
+    def test_aiokafka(self) -> None:
+        self.needs_pip()
+        self.run_day("aiokafka")

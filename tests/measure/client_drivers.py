@@ -1,0 +1,54 @@
+"""Kafka's clients at pinned versions, from their registries, and the commands that run them as members of a group.
+
+A member gets ADDRESSES GROUP NAME PROTOCOL, and subscribes to `orders.*`. It is static if its name begins with
+`static`, prints as kafka_programs.py expects, and leaves at the end of its input. It handles no error, so it exits at
+the first one. The clients with both protocols also take AUTHORITY TOKEN. The group decides what a member does:
+
+    readers      prints each order
+    forwarders   also sends "NAME ORDER" to the topic `forwarded`, with an idempotent producer
+    copiers      also sends the order to the topic `copies`, in a transaction with its offset
+"""
+import contextlib
+import functools
+import pathlib
+import subprocess
+import tempfile
+
+import apache_kafka
+
+DRIVERS = pathlib.Path(__file__).resolve().with_name("transaction_drivers")
+PIP = ("python3", "-m", "pip", "install", "--quiet", "--target")
+NPM = ("npm", "install", "--ignore-scripts", "--prefix")
+PYTHON_MEMBERS = {"librdkafka": ("confluent-kafka==2.16.2", "member.py"),
+                  "aiokafka": ("aiokafka==0.15.0", "aiokafka_member.py")}
+
+
+@functools.cache
+def go_program(name: str) -> pathlib.Path:
+    program = apache_kafka.CACHE / f"go-{name}"
+    subprocess.run(["go", "build", "-buildvcs=false", "-o", program, f"./{name}"], cwd=DRIVERS, check=True)
+    return program
+
+
+def installed(package: str, *installer: str) -> pathlib.Path:
+    """Returns the folder with the package. The first call downloads it."""
+    folder = apache_kafka.CACHE / package
+    if not folder.exists():
+        folder.parent.mkdir(parents=True, exist_ok=True)
+        with tempfile.TemporaryDirectory(dir=folder.parent) as work:
+            subprocess.run([*installer, f"{work}/package", package], check=True)
+            # The folder appears whole or not at all. The rename fails if another test has been faster.
+            with contextlib.suppress(OSError):
+                pathlib.Path(work, "package").rename(folder)
+    return folder
+
+
+def member_command(client: str) -> list[object]:
+    if client == "java":
+        return [*apache_kafka.JAVA, "-cp", apache_kafka.class_path(), DRIVERS / "Member.java"]
+    if client == "franz-go":
+        return [go_program("member")]
+    if client == "kafkajs":
+        return ["node", DRIVERS / "member.mjs", installed("kafkajs@2.2.4", *NPM)]
+    package, driver = PYTHON_MEMBERS[client]
+    return ["env", f"PYTHONPATH={installed(package, *PIP)}", "python3", DRIVERS / driver]
