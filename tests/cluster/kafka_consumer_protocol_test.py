@@ -109,6 +109,7 @@ class ConsumerProtocol(BackupTest):
         self.assertEqual([0, UNKNOWN_TOPIC_OR_PARTITION],
                          [commit(self.kafka, log=topic, offset=1, **member.name) for topic in ("orders", "other")])
         call(self.leader, "PUT", "topics/orders", "{}")
+        self.assertEqual(0, commit(self.kafka, log="orders", part=3, offset=1, **member.name))
         self.assertEqual({}, places(self.kafka, "billing"))
 
     def test_a_static_member_that_was_restarted_after_the_backup_rejoins(self) -> None:

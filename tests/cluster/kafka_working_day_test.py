@@ -33,8 +33,9 @@ class WorkingDay(ClusterTest):
     def start_cluster(self) -> None:
         self.to_lose: set[tuple[str, int]] = set()
         proxies = [self.enterContext(LossyProxy(self.to_lose)) for _ in range(3)]
+        # A Java producer would create a deleted topic again if it has sent offsets for it.
         for proxy in proxies:
-            proxy.node_port = self.cluster.add_node("--quiet", "--consumer-session-timeout", "5m",
+            proxy.node_port = self.cluster.add_node("--quiet", "--no-new-topics", "--consumer-session-timeout", "5m",
                                                     "--advertise-outside", proxy.address).port
         self.addresses = ",".join(proxy.address for proxy in proxies)
         for topic, partitions in (("orders", PARTITIONS), ("forwarded", 1), ("copies", 1)):

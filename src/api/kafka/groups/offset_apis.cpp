@@ -176,19 +176,23 @@ struct Committer {
 
 // Java and aiokafka retry the commit for a deleted topic instead of rejoining, which stops their group for minutes.
 // So it succeeds, as if it had come just before the deletion, which removes the topic's offsets.
-void accept_deleted_topics(TopicErrors& codes, const state::Topics& topics, const Bytes& subscription) {
-  const auto is_missing = [&topics](const auto& topic) {
-    return !topic.partitions.empty() &&
-           topic.partitions.front().error_code == Code::unknown_topic_or_partition &&
-           topics.find(topic.name) == nullptr;
+// The topic may exist again with fewer partitions, because clients create it by asking for it.
+void accept_deleted_partitions(TopicErrors& codes, const Bytes& subscription) {
+  const auto is_unknown = [](const PartitionError& partition) {
+    return partition.error_code == Code::unknown_topic_or_partition;
   };
-  if (std::ranges::none_of(codes, is_missing)) return;
+  const auto has_unknown = [&](const auto& topic) {
+    return std::ranges::any_of(topic.partitions, is_unknown);
+  };
+  if (std::ranges::none_of(codes, has_unknown)) return;
   auto subscribed = subscribed_topics(subscription);
   if (!subscribed || subscribed->size() > limits::request_topics_max) return;
   std::ranges::sort(*subscribed);
   for (auto& topic : codes) {
-    if (!is_missing(topic) || !std::ranges::binary_search(*subscribed, topic.name)) continue;
-    for (PartitionError& partition : topic.partitions) partition.error_code = Code::none;
+    if (!std::ranges::binary_search(*subscribed, topic.name)) continue;
+    for (PartitionError& partition : topic.partitions) {
+      if (is_unknown(partition)) partition.error_code = Code::none;
+    }
   }
 }
 
@@ -203,7 +207,7 @@ void store_commit(const ContextPtr& context, const MergedCommit& request, const 
     return builder.add(*context, id, partition.committed_offset, partition.committed_metadata);
   };
   auto codes = check_partitions(*context, request.topics, take);
-  accept_deleted_topics(codes, context->service().logs()->logs(), committer.classic_subscription);
+  accept_deleted_partitions(codes, committer.classic_subscription);
   if (builder.is_too_large()) return request.respond(std::move(codes), Code::invalid_commit_offset_size);
   if (request.request_count > 1) builder.drop_overwritten();
   const command::CommitOffsets& commit = builder.commit;
