@@ -172,6 +172,7 @@ class WorkingDay(ClusterTest):
             self.restart(group, "static-1")
         self.settle("the first member's change of the protocol", waiting=(FORWARDERS, "static-1"))
         self.restart(FORWARDERS, "static-2")
+        self.settle("the last member's change of the protocol")
 
     def wait_for_outputs(self, topic: str) -> None:
         self.orders += self.values(topic)

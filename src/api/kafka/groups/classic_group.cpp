@@ -5,34 +5,15 @@
 #include <utility>
 
 #include "api/kafka/groups/member_ids.hpp"
+#include "api/kafka/groups/member_sizes.hpp"
 #include "api/kafka/limits.hpp"
 #include "base/leftovers.hpp"
 
 namespace bellwether::kafka {
 namespace {
 
-// The memory charged for a member and for a pending id, in addition to their strings.
-constexpr std::size_t member_overhead_bytes = 256;
-constexpr std::size_t pending_id_bytes = 512;
 // A group is not notified of closed connections, so it polls at this interval while it waits for members.
 constexpr std::uint64_t disconnect_check_ms = 1'000;
-
-std::size_t bytes_in_memory(const JoinGroupRequest& request) {
-  std::size_t bytes = member_overhead_bytes + request.member.group_instance_id.value_or("").size() +
-                      2 * std::min(request.client_id.size(), limits::identifier_bytes_max);
-  for (const auto& protocol : request.protocols) bytes += protocol.name.size() + protocol.metadata.size();
-  return bytes;
-}
-
-// Clients offer several assignors by default, and repeat their topic list for each one.
-std::size_t bytes_in_store(const JoinGroupRequest& request) {
-  std::size_t all = 0, longest = 0;
-  for (const auto& protocol : request.protocols) {
-    all += protocol.metadata.size();
-    longest = std::max(longest, protocol.metadata.size());
-  }
-  return bytes_in_memory(request) - all + longest;
-}
 
 // The id starts with the client's name, because assignors sort by id and operators look for clients by it.
 std::string new_member_id(GroupEnvironment& environment, const JoinGroupRequest& request) {
