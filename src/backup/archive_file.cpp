@@ -29,16 +29,20 @@ std::string archive_file_name(const ArchiveFile& file) {
   return storage::numbered_name(file.from + 1, archive_suffix);
 }
 
-void count_chunk(ArchiveFile& file, const storage::ArchiveChunk& chunk, const Bytes& encoded) {
+void count_chunk(ArchiveFile& file, const storage::ArchiveChunk& chunk) {
   file.to = chunk.to;
   file.ballot = storage::ballot_in(chunk.ballots, chunk.to).value_or(Ballot());
   file.usable_at = std::max({file.usable_at, chunk.cleaned_at, chunk.cut.index});
-  file.bytes += encoded.size();
-  const auto sum = encoded.span().last(sizeof(std::uint64_t));
-  file.chain = add_to_chain(file.chain, load_little_endian<std::uint64_t>(sum.data()));
   for (const StoredBatch& batch : chunk.batches) {
     if (batch.part == messages_part) file.messages += batch.count;
   }
+}
+
+void count_chunk(ArchiveFile& file, const storage::ArchiveChunk& chunk, const Bytes& encoded) {
+  count_chunk(file, chunk);
+  file.bytes += encoded.size();
+  const auto sum = encoded.span().last(sizeof(std::uint64_t));
+  file.chain = add_to_chain(file.chain, load_little_endian<std::uint64_t>(sum.data()));
 }
 
 Result<void> read_archive_file(storage::Folder& folder, const ArchiveFile& file, const VisitChunk& visit) {

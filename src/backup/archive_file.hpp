@@ -17,7 +17,8 @@ namespace bellwether::backup {
 constexpr std::string_view archive_suffix = ".archive";
 std::string archive_file_name(const ArchiveFile& file);
 
-// Extends the file's description by a chunk, whose bytes are `encoded`.
+// Extends the file's description by a chunk. Only the second function also counts its bytes, which are `encoded`.
+void count_chunk(ArchiveFile& file, const storage::ArchiveChunk& chunk);
 void count_chunk(ArchiveFile& file, const storage::ArchiveChunk& chunk, const Bytes& encoded);
 
 using VisitChunk = std::function<Result<void>(const storage::ArchiveChunk&)>;

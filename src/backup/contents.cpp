@@ -7,6 +7,7 @@
 
 #include "base/checksum.hpp"
 #include "base/little_endian.hpp"
+#include "state/state_encoding.hpp"
 #include "state/tables.hpp"
 #include "storage/directory/sealed_json.hpp"
 
@@ -54,7 +55,39 @@ Result<void> decode_archives(const nlohmann::json& array, std::vector<ArchiveFil
   return {};
 }
 
+// If the gap lacks messages of `messages`, the cluster has deleted all earlier ones, too.
+void close_gap(Contents& contents, const replication::Snapshot& snapshot) {
+  contents.archives.back().snapshot_bytes = snapshot.state_bytes();
+  Offset first = snapshot.next_offset();
+  for (const ArchiveFile& file : contents.archives) {
+    if (file.from >= contents.last) first -= file.messages;
+  }
+  if (first > contents.next_offset) contents.first_offset = first;
+}
+
 }  // namespace
+
+void count_entry(Contents& contents, const Entry& entry) {
+  contents.bytes += entry.encoded_bytes;
+  contents.next_offset += entry.message_count();
+  contents.version = std::max(contents.version, version_for_level(level_raised_by(entry.content)));
+  contents.chain = add_to_chain(contents.chain, entry.sum);
+  contents.last += 1;
+  contents.last_ballot = entry.ballot;
+}
+
+void count_snapshot(Contents& contents, const replication::Snapshot& snapshot) {
+  if (contents.has_open_gap()) {
+    close_gap(contents, snapshot);
+  } else {
+    contents.base = snapshot.index;
+    contents.first_offset = snapshot.next_offset();
+  }
+  contents.last = snapshot.index;
+  contents.last_ballot = snapshot.ballot;
+  contents.next_offset = snapshot.next_offset();
+  contents.version = std::max(contents.version, version_for_level(state::level_in(snapshot.state.span())));
+}
 
 std::vector<Stretch> stretches_of(const Contents& contents) {
   std::vector<Stretch> stretches{{.base = contents.base, .last = contents.last}};

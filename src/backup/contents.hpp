@@ -11,7 +11,9 @@
 
 #include "base/result.hpp"
 #include "protocol/ballot.hpp"
+#include "protocol/entry.hpp"
 #include "protocol/ids.hpp"
+#include "replication/snapshot.hpp"
 
 namespace bellwether::backup {
 
@@ -58,6 +60,10 @@ struct Contents {
   // The next run continues after this entry.
   Index position() const { return has_open_gap() ? archives.back().to : last; }
 };
+
+// These functions extend the contents by the next entry, or by a snapshot that has its bytes in memory.
+void count_entry(Contents& contents, const Entry& entry);
+void count_snapshot(Contents& contents, const replication::Snapshot& snapshot);
 
 // A snapshot, or the cluster's beginning, with the consecutive entries (base, last].
 struct Stretch {

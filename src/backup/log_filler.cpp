@@ -1,7 +1,6 @@
 #include "backup/log_filler.hpp"
 
 #include <chrono>
-#include <future>
 #include <utility>
 
 #include "storage/format/batch_encoder.hpp"
@@ -17,7 +16,11 @@ constexpr std::chrono::milliseconds looks_every{2};
 Result<std::unique_ptr<LogFiller>> LogFiller::create(const std::filesystem::path& log) {
   std::unique_ptr<LogFiller> filler(new LogFiller());
   storage::LogStore::Events events;
-  events.on_durable = [](RecordNumber) {};
+  events.on_durable = [own = filler.get()](RecordNumber upto) {
+    const std::lock_guard lock(own->mutex_);
+    own->durable_ = upto;
+    own->changed_.notify_all();
+  };
   events.on_failure = [own = filler.get()](Error error) { own->tell(std::move(error)); };
   events.on_room_missing = [own = filler.get()](const Error& error, std::uint64_t) { own->tell(error); };
   auto opened = storage::LogStore::open(log, {}, std::move(events));
@@ -52,20 +55,15 @@ Result<void> LogFiller::write(replication::Record record) {
   return {};
 }
 
-// A checkpoint is written once everything before it is durable.
-Result<void> LogFiller::finish(storage::EncodedCheckpoint checkpoint) {
-  const auto outcome = std::make_shared<std::promise<Result<void>>>();
-  auto written = outcome->get_future();
-  store_->write_checkpoint(std::move(checkpoint),
-                           [outcome](Result<void> done) { outcome->set_value(std::move(done)); });
-  while (written.wait_for(looks_every) != std::future_status::ready) {
-    const std::lock_guard lock(mutex_);
+Result<void> LogFiller::finish() {
+  {
+    std::unique_lock lock(mutex_);
+    changed_.wait(lock, [this] { return problem_ || durable_ >= last_; });
     if (problem_) return tl::unexpected(*problem_);
   }
-  auto done = written.get();
   store_->close();
   store_.reset();
-  return done;
+  return {};
 }
 
 }  // namespace bellwether::backup

@@ -12,7 +12,6 @@
 
 #include "base/result.hpp"
 #include "replication/record.hpp"
-#include "storage/checkpoint/checkpoint_file.hpp"
 #include "storage/log_store.hpp"
 
 namespace bellwether::backup {
@@ -24,10 +23,10 @@ class LogFiller {
   LogFiller(const LogFiller&) = delete;
   LogFiller& operator=(const LogFiller&) = delete;
 
-  // Waits while the disk is behind. Entries are handed over in pieces of some megabytes.
+  // Waits while the disk is behind.
   Result<void> write(replication::Record record);
-  // Everything that was written, and this checkpoint of its last entry, are on the disk when it returns.
-  Result<void> finish(storage::EncodedCheckpoint checkpoint);
+  // Everything that was written is on the disk when it returns.
+  Result<void> finish();
 
  private:
   static constexpr std::size_t unsynced_bytes_max = 32 * 1024 * 1024;
@@ -39,6 +38,7 @@ class LogFiller {
   std::mutex mutex_;
   std::condition_variable changed_;
   std::optional<Error> problem_;  // guarded by mutex_
+  RecordNumber durable_ = 0;      // guarded by mutex_
   RecordNumber last_ = 0;
   std::unique_ptr<storage::LogStore> store_;
 };

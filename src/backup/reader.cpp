@@ -1,17 +1,55 @@
 #include "backup/reader.hpp"
 
 #include <algorithm>
+#include <limits>
 #include <string>
 #include <system_error>
 #include <utility>
 #include <vector>
 
 #include "backup/entry_file.hpp"
-#include "storage/archive/manifest.hpp"
 #include "storage/checkpoint/checkpoint_file.hpp"
 #include "storage/files/file_handle.hpp"
 
 namespace bellwether::backup {
+namespace {
+
+// A stream has no files, so each of its gaps counts as one.
+void count_streamed_chunk(Contents& contents, const storage::ArchiveChunk& chunk) {
+  if (!contents.has_open_gap()) contents.archives.push_back({.from = chunk.from});
+  contents.version = std::max(contents.version, version_for_level(state::retention_level));
+  count_chunk(contents.archives.back(), chunk);
+  for (const StoredBatch& batch : chunk.batches) contents.archives.back().bytes += packed_bytes_of(batch);
+}
+
+}  // namespace
+
+Result<Reader> Reader::open(std::shared_ptr<Stream> stream, const Progress& progress) {
+  Reader reader;
+  Contents& contents = reader.contents_;
+  Surveyor surveyor;
+  Visitor visitor;
+  visitor.on_chunk = [&](const storage::ArchiveChunk& chunk) {
+    count_streamed_chunk(contents, chunk);
+    return surveyor.add(chunk);
+  };
+  visitor.on_snapshot = [&](const replication::SnapshotPtr& found) {
+    if (!contents.has_open_gap()) contents.bytes += found->state_bytes();
+    count_snapshot(contents, *found);
+    return surveyor.add(found);
+  };
+  visitor.on_entry = [&](Index index, const EntryPtr& entry) {
+    count_entry(contents, *entry);
+    return surveyor.add(index, *entry);
+  };
+  if (auto done = stream->read(0, std::numeric_limits<Index>::max(), visitor, progress); !done)
+    return tl::unexpected(std::move(done.error()));
+  stream->describe(contents);
+  reader.stream_ = std::move(stream);
+  reader.first_survey_ = std::move(surveyor).finish();
+  return reader;
+}
+
 Result<Reader> Reader::open(const std::filesystem::path& path) {
   Reader reader(path);
   const auto text = storage::read_whole_file(path / contents_name);
@@ -30,10 +68,18 @@ Result<Reader> Reader::open(const std::filesystem::path& path) {
 
 Result<replication::SnapshotPtr> Reader::snapshot(Index base) {
   if (base == 0) return replication::SnapshotPtr();
-  return storage::read_snapshot(*folder_, no_log, base);
+  if (!stream_) return storage::read_snapshot(*folder_, no_log, base);
+  replication::SnapshotPtr found;
+  Visitor visitor;
+  visitor.on_snapshot = [&found](const replication::SnapshotPtr& visited) {
+    found = visited;
+    return Result<void>();
+  };
+  return stream_->read(base == contents_.base ? 0 : base, base, visitor, {}).map([&] { return found; });
 }
 
 Result<void> Reader::for_each_entry(const Stretch& stretch, const VisitEntry& visit) {
+  if (stream_) return stream_->read(stretch.base + 1, stretch.last, {.on_entry = visit}, {});
   const auto files = list_entry_files(*folder_);
   if (!files) return tl::unexpected(files.error());
   for (Index index = stretch.base; index < stretch.last;) {
@@ -56,6 +102,7 @@ Result<void> Reader::for_each_entry(const Stretch& stretch, const VisitEntry& vi
 }
 
 Result<void> Reader::read(Index last, const Visitor& visitor, const Progress& progress) {
+  if (stream_) return stream_->read(0, last, visitor, progress);
   std::uint64_t total_bytes = contents_.bytes;
   for (const ArchiveFile& file : contents_.archives) total_bytes += file.bytes;
   std::uint64_t done_bytes = 0;
@@ -106,7 +153,7 @@ bool Reader::lacks_end() {
 }
 
 bool Reader::keep_complete_part(const Progress& progress) {
-  if (!lacks_end()) return false;
+  if (stream_ || !lacks_end()) return false;
   const Contents listed = contents_;
   const std::vector<Stretch> stretches = stretches_of(listed);
   // Each file is read to its real end from now on.
@@ -161,29 +208,22 @@ std::uint64_t count_kept(const state::Topics& topics, const state::Topic& topic,
   return count;
 }
 
-Result<state::State> check(Reader& reader, const Progress& progress, storage::Cut* cut) {
+Result<Survey> Reader::survey(const Progress& progress) {
+  if (const auto usable = usable_stretches(contents_); !usable) return tl::unexpected(usable.error());
+  if (first_survey_) return *std::exchange(first_survey_, std::nullopt);
+  Surveyor surveyor(stretches_of(contents_).back().base);
+  const Visitor visitor{[&](const storage::ArchiveChunk& chunk) { return surveyor.add(chunk); },
+                        [&](const replication::SnapshotPtr& found) { return surveyor.add(found); },
+                        [&](Index index, const EntryPtr& entry) { return surveyor.add(index, *entry); }};
+  return read(contents_.position(), visitor, progress).map([&] { return std::move(surveyor).finish(); });
+}
+
+Result<Survey> check(Reader& reader, const Progress& progress) {
+  auto survey = reader.survey(progress);
+  if (!survey) return survey;
   const Contents& contents = reader.contents();
-  if (const auto usable = usable_stretches(contents); !usable) return tl::unexpected(usable.error());
-  const Index base = stretches_of(contents).back().base;
-  auto state = reader.snapshot(base).and_then(state_of);
-  if (!state) return state;
-  Reader::Visitor visitor;
-  visitor.on_chunk = [cut](const storage::ArchiveChunk& chunk) {
-    if (cut != nullptr) cut->raise_to(chunk.cut);
-    return Result<void>();
-  };
-  visitor.on_snapshot = [&](const replication::SnapshotPtr& snapshot) {
-    if (cut != nullptr && snapshot->index == contents.base)
-      cut->raise_to(storage::manifest_after(snapshot).cut);
-    return Result<void>();
-  };
-  visitor.on_entry = [&](Index index, const EntryPtr& entry) {
-    if (index > base) state->apply(index, *entry);
-    return Result<void>();
-  };
-  auto read = reader.read(contents.position(), visitor, progress);
-  if (!read) return tl::unexpected(std::move(read.error()));
-  if (state->next_offset() == contents.next_offset && state->cluster() == contents.cluster) return state;
+  if (survey->state.next_offset() == contents.next_offset && survey->state.cluster() == contents.cluster)
+    return survey;
   return failure(std::errc::bad_message, std::string(contents_name) + " does not fit the entries beside it");
 }
 

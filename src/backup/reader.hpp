@@ -1,4 +1,5 @@
-// backup/reader.hpp: reads a backup from its beginning to its end, and checks every byte of it on the way.
+// backup/reader.hpp: reads a backup from its beginning to its end, and checks every byte of it on the way. The backup is a
+// directory, or a stream that is fetched anew for each read.
 // Errors:  a folder that is no backup; damage, with the file and the place.
 // Threads: one for each reader.
 #pragma once
@@ -7,9 +8,11 @@
 #include <filesystem>
 #include <functional>
 #include <memory>
+#include <optional>
 
 #include "backup/archive_file.hpp"
 #include "backup/contents.hpp"
+#include "backup/survey.hpp"
 #include "base/result.hpp"
 #include "protocol/entry.hpp"
 #include "replication/snapshot.hpp"
@@ -41,26 +44,43 @@ class Reader {
   // belong together.
   Result<void> read(Index last, const Visitor& visitor, const Progress& progress);
 
+  class Stream {
+   public:
+    virtual ~Stream() = default;
+    // Visits the entries, snapshots and chunks that end at an index in [first, last]. Unset callbacks are skipped.
+    virtual Result<void> read(Index first, Index last, const Visitor& visitor, const Progress& progress) = 0;
+    // Sets `cluster`, `is_closed` and `complete_to_ms`, once everything has been read.
+    virtual void describe(Contents& contents) const = 0;
+  };
+  // Reads the whole stream once, which yields both the contents and the survey.
+  static Result<Reader> open(std::shared_ptr<Stream> stream, const Progress& progress);
+
+  // Verifies every byte. The first call for a stream returns what open() has found, and reads nothing.
+  Result<Survey> survey(const Progress& progress);
+
   // A copy that was made during a run lacks the end that its `backup.json` lists. For such a copy, this function
   // shortens contents() to what can be restored, and returns true.
   bool keep_complete_part(const Progress& progress);
 
  private:
+  Reader() = default;
   Reader(const std::filesystem::path& path)
       : folder_(std::make_unique<storage::PosixFolder>(path, storage::PosixFolder::Access::read_only)) {}
 
   bool lacks_end();
 
+  // Exactly one of these two is set.
   std::unique_ptr<storage::PosixFolder> folder_;
+  std::shared_ptr<Stream> stream_;
+  std::optional<Survey> first_survey_;
   Contents contents_;
 };
 
 // Returns the size of the entries, archive files and snapshots.
 std::uint64_t stored_bytes(const std::filesystem::path& path, const Contents& contents);
 
-// Verifies the backup, and returns the state after its last entry. Sets `*cut` to what the nodes' retention had
-// deleted before the backup began.
-Result<state::State> check(Reader& reader, const Progress& progress, storage::Cut* cut = nullptr);
+// Surveys the backup, and verifies that it ends as its contents say.
+Result<Survey> check(Reader& reader, const Progress& progress);
 
 // Returns the first offset of the partition that a backup with this cut holds.
 Offset first_kept(const state::Partition& partition, const storage::Cut& cut);

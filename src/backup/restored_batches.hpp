@@ -1,5 +1,5 @@
-// backup/restored_batches.hpp: the steps of a restore that read a backup as batches, whether it has them in entries
-// or in the chunks of a gap (docs/internals/backups.md).
+// backup/restored_batches.hpp: copies the live batches of a backup into the archive of a restored node, whether the
+// backup has them in entries or in the chunks of a gap (docs/internals/backups.md).
 // Errors:  those of the reader and of the file system.
 // Threads: one.
 #pragma once
@@ -13,12 +13,27 @@
 
 namespace bellwether::backup {
 
-// Gives a closed log the archive for its base, of whose state `table` was made. Returns the archive's cut.
-Result<storage::Cut> restore_archive(Reader& from, const std::filesystem::path& log,
-                                     const state::LiveTable& table, const Progress& progress);
+struct ArchivePlan {
+  // The backup is copied up to this entry. If a limit has shortened that entry, `shortened` replaces it.
+  Index last = 0;
+  EntryPtr shortened = {};
+  // The restore's own entries follow with this ballot, up to `table.index`.
+  Ballot ballot = {};
+  state::LiveTable table = {};
+  storage::Cut cut = {};
+  // The oldest batches are dropped until they add up to this size, as --retain-bytes drops them (RT11).
+  std::uint64_t excess_bytes = 0;
+};
 
-// Returns the topics of the restored state that have messages older than their retention.
-Result<std::vector<std::string>> find_expired_topics(Reader& from, const state::Tables& restored,
-                                                     std::uint64_t now_ms, const Progress& progress);
+struct RestoredArchive {
+  storage::Cut cut;
+  // These topics have messages that are older than their retention.
+  std::vector<std::string> expired_topics;
+};
+
+// The log must be closed. `topics` are those of the restored state.
+Result<RestoredArchive> restore_archive(Reader& from, const std::filesystem::path& log,
+                                        const ArchivePlan& plan, const state::Topics& topics,
+                                        const Progress& progress);
 
 }  // namespace bellwether::backup

@@ -17,18 +17,23 @@ constexpr storage::BatchPicker::Limits read_limits{.bytes_max = 8 * limits::mib,
 }  // namespace
 
 Result<TopicReader> TopicReader::open(Reader& from, const std::filesystem::path& scratch, LogLimit limit,
-                                      const Progress& progress) {
+                                      const Progress& progress, RestoreOptions options) {
   TopicReader reader;
-  reader.name_ = limit.log;
+  reader.name_ = options.only_topic = limit.log;
   if (!limit.time_ms) {
-    const auto seen = find_last_seen(from, limit.log);
+    const auto seen =
+        options.last_seen ? Result<LastSeen>(*options.last_seen) : find_last_seen(from, limit.log);
     if (!seen) return tl::unexpected(seen.error());
     limit.last_entry = seen->index;
+    // The caller has searched without this bound.
+    options.point.reset();
     reader.namesake_ms_ = seen->namesake_ms;
   }
-  auto restored = restore(from, scratch, limit, progress);
+  auto restored = restore(from, scratch, limit, progress, options);
   if (!restored) return tl::unexpected(std::move(restored.error()));
   reader.restored_ = *std::move(restored);
+  // The log brings its own copy of the state.
+  reader.restored_.state = state::State();
   auto log = storage::LogStore::open(scratch / "log", {.may_create = false}, {});
   if (!log) return tl::unexpected(std::move(log.error()));
   reader.log_ = *std::move(log);

@@ -1,4 +1,4 @@
-// backup/topic_reader.hpp: reads one topic of a backup as its consumers would have read it. The backup is restored into
+// backup/topic_reader.hpp: reads one topic of a backup as its consumers would have read it. The topic is restored into
 // a scratch directory first, so that storage's own reader decides which batches count.
 // Errors:  those of restore(); a backup without the topic.
 // Threads: one.
@@ -21,7 +21,7 @@ class TopicReader {
   // `limit.log` names the topic. Without a time, the topic is read as the backup last has it, which
   // for a deleted topic is just before the deletion.
   static Result<TopicReader> open(Reader& from, const std::filesystem::path& scratch, LogLimit limit,
-                                  const Progress& progress);
+                                  const Progress& progress, RestoreOptions options = {});
 
   const Restored& restored() const { return restored_; }
   const state::State& state() const { return log_.state.decided_state(); }

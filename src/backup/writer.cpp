@@ -135,31 +135,12 @@ Result<void> Writer::shorten_gap() {
   return commit(contents_.complete_to_ms).and_then([this] { return remove_rest_of_gaps(); });
 }
 
-// If the gap lacks messages of `messages`, the cluster has deleted all earlier ones, too.
-void Writer::close_gap(const Bytes& state) {
-  contents_.archives.back().snapshot_bytes = state.size();
-  Offset first = state::next_offset_in(state.span());
-  for (const ArchiveFile& file : contents_.archives) {
-    if (file.from >= contents_.last) first -= file.messages;
-  }
-  if (first > contents_.next_offset) contents_.first_offset = first;
-}
-
 Result<void> Writer::add_base(const SnapshotName& name, const Bytes& state) {
   const auto base = std::make_shared<const replication::Snapshot>(
       replication::Snapshot{.index = name.index, .ballot = name.last_ballot, .state = state});
   auto written = storage::write_checkpoint(*folder_, no_log, storage::BaseCheckpoint{base});
   if (!written) return written;
-  if (contents_.has_open_gap()) {
-    close_gap(state);
-  } else {
-    contents_.base = name.index;
-    contents_.first_offset = state::next_offset_in(state.span());
-  }
-  contents_.last = name.index;
-  contents_.last_ballot = name.last_ballot;
-  contents_.next_offset = state::next_offset_in(state.span());
-  contents_.version = std::max(contents_.version, version_for_level(state::level_in(state.span())));
+  count_snapshot(contents_, *base);
   return commit(contents_.complete_to_ms);
 }
 
@@ -195,15 +176,10 @@ Result<void> Writer::add(std::span<const EntryPtr> entries) {
   for (const EntryPtr& entry : entries) {
     for (const Bytes& piece : entry->encoded) pieces.push_back(piece.span());
     bytes += entry->encoded_bytes;
-    contents_.next_offset += entry->message_count();
-    contents_.version = std::max(contents_.version, version_for_level(level_raised_by(entry->content)));
-    contents_.chain = add_to_chain(contents_.chain, entry->sum);
   }
   if (auto written = file_->write(contents_.newest_end, pieces); !written) return written;
   contents_.newest_end += bytes;
-  contents_.bytes += bytes;
-  contents_.last += entries.size();
-  contents_.last_ballot = entries.back()->ballot;
+  for (const EntryPtr& entry : entries) count_entry(contents_, *entry);
   return {};
 }
 

@@ -55,7 +55,6 @@ class Writer {
   Result<void> remove_rest();
   Result<void> remove_rest_of_gaps();
   Result<void> begin_file();
-  void close_gap(const Bytes& state);
 
   std::filesystem::path path_;
   std::unique_ptr<storage::PosixFolder> folder_;

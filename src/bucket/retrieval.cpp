@@ -1,6 +1,8 @@
 #include "bucket/retrieval.hpp"
 
-#include <sys/stat.h>
+#include <algorithm>
+#include <map>
+#include <utility>
 
 #include "backup/restore_point.hpp"
 #include "base/printable.hpp"
@@ -11,37 +13,45 @@
 namespace bellwether::bucket {
 namespace {
 
-namespace fs = std::filesystem;
+using FoldersByPath = std::map<std::string, ObjectsByMark>;
 
 constexpr std::uint64_t rolled_back_after_ms = 600'000;
+constexpr const char* remedy_for_lost_object =
+    "\nIf the cluster still runs, bellwetherctl backup --verify-bucket makes it upload a new full copy. If "
+    "the bucket keeps "
+    "versions, bring the object's earlier version back";
 
 tl::unexpected<Error> not_retrieved(std::string why) {
   return failure(std::errc::invalid_argument, std::move(why));
 }
 
-// Returns the nearest directory of the path that exists, with its device.
-std::pair<fs::path, dev_t> existing_part_of(const fs::path& wanted) {
-  std::error_code ignored;
-  fs::path path = fs::absolute(wanted, ignored);
-  struct stat status {};
-  while (::stat(path.c_str(), &status) != 0 && path.has_relative_path()) path = path.parent_path();
-  return {path, status.st_dev};
+// S3 goes on listing an object as archived after it was brought back, so only a GET can tell whether it is lost.
+Result<FoldersByPath> list_for_reading(ObjectStore& store, const std::string& prefix) {
+  auto folders = list_folders(store, prefix);
+  if (!folders) return folders;
+  for (auto& [path, by_mark] : *folders) {
+    for (auto& [mark, objects] : by_mark) {
+      for (ListedObject& object : objects) object.is_lost = false;
+    }
+  }
+  return folders;
 }
 
-Result<void> check_disk_space(const RetrievalRequest& request, std::uint64_t bytes) {
-  std::map<dev_t, std::uint64_t> needed;
-  for (const fs::path& wanted : {request.scratch, request.destination}) {
-    if (wanted.empty()) continue;
-    const auto [path, device] = existing_part_of(wanted);
-    needed[device] += bytes;
-    std::error_code ignored;
-    const std::uint64_t available = fs::space(path, ignored).available;
-    if (available >= needed[device]) continue;
-    return not_retrieved("the backup needs " + size_in_words(needed[device]) + " on the disk of " +
-                         path.string() + ", which has " + size_in_words(available) +
-                         ": free some space, or set TMPDIR to another disk for the download");
+std::uint64_t latest_upload_ms(const ObjectsByMark& by_mark) {
+  std::uint64_t latest_ms = 0;
+  for (const auto& [mark, objects] : by_mark) {
+    for (const ListedObject& object : objects) latest_ms = std::max(latest_ms, object.name.time_ms);
   }
-  return {};
+  return latest_ms;
+}
+
+std::string prefix_of_folder(const std::string& path) {
+  return path.substr(0, path.rfind('/', path.size() - 2) + 1);
+}
+
+bool has_inner_folder(const FoldersByPath& folders, const std::string& path) {
+  const auto next = folders.upper_bound(path);
+  return next != folders.end() && next->first.starts_with(path);
 }
 
 std::string line_of_point(const std::string& url, const ListedObject* point) {
@@ -51,23 +61,70 @@ std::string line_of_point(const std::string& url, const ListedObject* point) {
   return "\n  " + figures + "  " + printable(url);
 }
 
-// The newest folder may belong to an empty cluster that somebody has started by mistake (OS10).
-Result<std::string> choose_folder(const std::map<std::string, ObjectsByMark>& folders,
-                                  const Settings& settings, const std::string& prefix) {
+struct FolderSummary {
+  Origin origin;
+  std::string line;
+};
+
+FolderSummary summarize(ObjectStore& store, const Settings& settings, const FoldersByPath& folders,
+                        const std::string& path) {
+  const auto& [mark, objects] = *folders.at(path).begin();
+  const Listing listing(objects);
+  const ListedObject* point = listing.best(&ListedObject::is_restorable);
+  FolderSummary summary;
+  if (point != nullptr && mark == settings.cipher.mark())
+    summary.origin = origin_of(store, Folder(path, settings.cipher), listing.chain_of(*point));
+  // The URL of a folder with another one inside is ambiguous, unlike that of its restore point.
+  const bool names_point = point != nullptr && has_inner_folder(folders, path);
+  summary.line =
+      line_of_point(settings.url + (names_point ? ObjectKey{path, mark, point->name}.text() : path), point);
+  if (!summary.origin.former.empty())
+    summary.line += "  (restored from " + printable(summary.origin.former) + ")";
+  return summary;
+}
+
+// The newest folder may belong to an empty cluster that somebody has started by mistake, and the nearest one to a
+// former cluster (OS10).
+Result<std::string> choose_folder(ObjectStore& store, const FoldersByPath& folders, const Settings& settings,
+                                  const std::string& prefix) {
   const std::string url = settings.url + prefix;
-  if (folders.empty())
-    return not_retrieved(url + " has no backup: give the URL that the nodes have as --bucket");
-  if (folders.contains(prefix)) return prefix;
-  std::vector<std::string> direct;
-  for (const auto& [path, objects] : folders) {
-    if (path.find('/', prefix.size()) + 1 == path.size()) direct.push_back(path);
+  if (folders.empty()) {
+    return not_retrieved(
+        url +
+        " has no backup: give the URL that the nodes have as --bucket. If the backup was deleted "
+        "from a bucket that keeps versions, remove the delete markers");
   }
-  if (direct.size() == 1) return direct.front();
+  std::vector<std::string> nearest;
+  for (const auto& [path, objects] : folders) {
+    if (path == prefix || prefix_of_folder(path) == prefix) nearest.push_back(path);
+  }
+  if (nearest.size() == 1 && !has_inner_folder(folders, nearest.front())) {
+    const std::uint64_t own_ms = latest_upload_ms(folders.at(nearest.front()));
+    if (std::ranges::none_of(folders,
+                             [own_ms](const auto& other) { return latest_upload_ms(other.second) > own_ms; }))
+      return nearest.front();
+  }
   std::string text = url + " has the backups of these clusters. Give the URL of one:";
-  for (const auto& [path, objects] : folders)
-    text += line_of_point(settings.url + path,
-                          Listing(objects.begin()->second).best(&ListedObject::is_restorable));
+  for (const auto& [path, objects] : folders) text += summarize(store, settings, folders, path).line;
   return not_retrieved(text);
+}
+
+// Clients may hold the numbers of a cluster that was restored earlier, which the new epoch has to exceed even if this
+// machine's clock is slow.
+void note_other_folders(ObjectStore& store, const Settings& settings, const FoldersByPath& folders,
+                        const std::string& own_path, Retrieved& retrieved) {
+  std::uint64_t& written_ms = retrieved.options.written_ms;
+  const std::uint64_t own_ms = written_ms;
+  std::string newer;
+  for (const auto& [path, objects] : folders) {
+    if (path == own_path) continue;
+    const FolderSummary summary = summarize(store, settings, folders, path);
+    const std::uint64_t latest_ms = latest_upload_ms(objects);
+    if (summary.origin.epoch > 0) written_ms = std::max({written_ms, latest_ms, summary.origin.epoch});
+    if (latest_ms > own_ms) newer += summary.line;
+  }
+  if (!newer.empty())
+    retrieved.warnings.push_back("other clusters have newer backups than this one:" + newer);
 }
 
 class Retrieval {
@@ -78,9 +135,7 @@ class Retrieval {
   Result<Retrieved> of_named(const ObjectName& name) {
     const ListedObject* point = listing_.find(name.id);
     if (point == nullptr || !is_restore_point(*point)) return refused("the bucket has no such restore point");
-    return fetch(*point, directory_).map([&](const backup::Reader& reader) {
-      return finish(*point, reader);
-    });
+    return fetch(*point).map([&](backup::Reader reader) { return finish(*point, std::move(reader)); });
   }
 
   Result<Retrieved> of_best() {
@@ -94,10 +149,10 @@ class Retrieval {
     }
     std::string reasons;
     for (const ListedObject* point : points) {
-      auto reader = fetch(*point, directory_);
+      auto reader = fetch(*point);
       if (!reader) return tl::unexpected(reader.error());
       const auto found = find_limit(*reader, point == points.front());
-      if (found) return finish(*point, *reader);
+      if (found) return finish(*point, *std::move(reader));
       if (points.size() == 1 || found.error().code != std::errc::invalid_argument)
         return tl::unexpected(found.error());
       reasons += "\n  series " + std::to_string(point->name.series) + ": " + found.error().what;
@@ -126,21 +181,19 @@ class Retrieval {
     return not_retrieved(std::move(why));
   }
 
-  Result<backup::Reader> fetch(const ListedObject& point, const fs::path& directory) {
-    if (!point.is_whole) {
-      return refused("the restore point of " + rfc3339(point.name.time_ms) +
-                     " needs an object that is missing, or in an archive storage class");
-    }
-    std::error_code ignored;
-    fs::remove_all(directory, ignored);
+  tl::unexpected<Error> refused_for_loss(std::string why) const {
+    return not_retrieved(refused(std::move(why)).value().what + remedy_for_lost_object);
+  }
+
+  Result<backup::Reader> fetch(const ListedObject& point) {
+    if (!point.is_whole)
+      return refused_for_loss("the restore point of " + rfc3339(point.name.time_ms) +
+                              " needs an object that is missing");
     std::set<ObjectId> lost;
-    auto reader = check_disk_space(request_, point.chain.bytes).and_then([&] {
-      return download(request_.open_store, folder_, listing_.chain_of(point), directory, request_.progress,
-                      lost);
-    });
+    auto reader = open_chain(request_.open_store, folder_, listing_.chain_of(point), request_.progress, lost);
     if (lost.empty()) return reader;
     listing_.mark_lost(lost);
-    return refused(reader.error().what);
+    return refused_for_loss(reader.error().what);
   }
 
   // Fails unless the series has the wanted point. Only the best series may end before it (OS11).
@@ -152,6 +205,7 @@ class Retrieval {
       const auto seen = backup::find_last_seen(
           reader, limit.log.empty() ? std::string(messages_log_name) : limit.log, limit.partition);
       if (!seen) return tl::unexpected(seen.error());
+      options_.last_seen = *seen;
       if (!limit.time_ms && !topic_) {
         topic_ = seen->id;
         may_end_before = true;
@@ -161,24 +215,24 @@ class Retrieval {
       reaches = reaches || (limit.offset && *limit.offset <= seen->end);
     }
     if (!reaches && !may_end_before) return not_retrieved("it ends earlier, at " + rfc3339(end_ms));
-    return backup::find_restore_point(reader, limit).map([](const backup::RestorePoint&) {});
+    return backup::find_restore_point(reader, limit).map([this](const backup::RestorePoint& found) {
+      options_.point = found;
+    });
   }
 
-  Retrieved finish(const ListedObject& point, const backup::Reader& reader) {
-    Retrieved retrieved{directory_, request_.settings.url + folder_.path()};
+  Retrieved finish(const ListedObject& point, backup::Reader reader) {
+    Retrieved retrieved{.reader = std::move(reader), .options = options_};
     const ListedObject* best = listing_.best(is_restore_point);
-    if (best == &point || !request_.needs_revocations || !reader.contents().is_closed) return retrieved;
-    const fs::path directory = request_.scratch / "newest";
-    const auto newest = fetch(*best, directory).and_then([&](backup::Reader later) {
-      return backup::check(later, request_.progress);
-    });
-    std::error_code ignored;
-    fs::remove_all(directory, ignored);
+    if (best == &point || !request_.is_for_new_cluster || !retrieved.reader.contents().is_closed)
+      return retrieved;
+    const auto newest =
+        fetch(*best).and_then([&](backup::Reader later) { return backup::check(later, request_.progress); });
     if (newest) {
-      retrieved.revoked_later = newest->store().revoked();
+      retrieved.revoked_later = newest->state.store().revoked();
     } else {
-      retrieved.warning = "the newest restore point cannot be read, so names that were revoked after " +
-                          rfc3339(point.name.time_ms) + " are valid again: revoke them once more";
+      retrieved.warnings.push_back(
+          "the newest restore point cannot be read, so names that were revoked after " +
+          rfc3339(point.name.time_ms) + " are valid again: revoke them once more");
     }
     return retrieved;
   }
@@ -186,10 +240,25 @@ class Retrieval {
   const RetrievalRequest& request_;
   const Folder folder_;
   Listing listing_;
-  const fs::path directory_ = request_.scratch / "backup";
+  backup::RestoreOptions options_;
   // This is the latest topic that had the wanted name.
   std::optional<TopicId> topic_;
 };
+
+Result<Retrieved> retrieve_from(const RetrievalRequest& request, const std::string& path,
+                                ObjectsByMark objects, const std::optional<ObjectKey>& named) {
+  const Settings& settings = request.settings;
+  const std::string& mark = settings.cipher.mark();
+  if (const auto ours = check_marks(objects, mark); !ours && (!named || named->mark != mark)) {
+    const Listing own(objects[mark]);
+    const ListedObject* point = own.best(&ListedObject::is_restorable);
+    if (point == nullptr) return tl::unexpected(ours.error());
+    return not_retrieved("a part of " + ours.error().what + ". To use the other part, give this URL:" +
+                         line_of_point(settings.url + ObjectKey{path, mark, point->name}.text(), point));
+  }
+  Retrieval retrieval(request, Folder(path, settings.cipher), Listing(std::move(objects[mark])));
+  return named ? retrieval.of_named(named->name) : retrieval.of_best();
+}
 
 }  // namespace
 
@@ -197,21 +266,25 @@ Result<Retrieved> retrieve(const RetrievalRequest& request) {
   const Settings& settings = request.settings;
   const auto named = parse_key(settings.prefix.substr(0, settings.prefix.size() - 1));
   const std::string& prefix = named ? named->folder : settings.prefix;
-  auto folders = list_folders(*request.open_store(), prefix);
+  const std::unique_ptr<ObjectStore> store = request.open_store();
+  auto folders = list_for_reading(*store, prefix);
   if (!folders) return tl::unexpected(folders.error());
-  const auto path = choose_folder(*folders, settings, prefix);
+  const auto path = named && folders->contains(prefix) ? Result<std::string>(prefix)
+                                                       : choose_folder(*store, *folders, settings, prefix);
   if (!path) return tl::unexpected(path.error());
-  ObjectsByMark& objects = folders->at(*path);
-  const std::string& mark = settings.cipher.mark();
-  if (const auto ours = check_marks(objects, mark); !ours && (!named || named->mark != mark)) {
-    const Listing own(objects[mark]);
-    const ListedObject* point = own.best(&ListedObject::is_restorable);
-    if (point == nullptr) return tl::unexpected(ours.error());
-    return not_retrieved("a part of " + ours.error().what + ". To use the other part, give this URL:" +
-                         line_of_point(settings.url + ObjectKey{*path, mark, point->name}.text(), point));
+  auto retrieved = retrieve_from(request, *path, folders->at(*path), named);
+  if (!retrieved || !request.is_for_new_cluster) return retrieved;
+
+  if (!has_inner_folder(*folders, *path)) retrieved->removable_url = settings.url + *path;
+  retrieved->options.bucket_url = settings.url + prefix_of_folder(*path);
+  retrieved->options.bucket_url.pop_back();
+  retrieved->options.written_ms = latest_upload_ms(folders->at(*path));
+  // The credentials may be limited to the folder, so a failure to list its neighbours is no error.
+  if (*path == prefix) {
+    if (auto wider = list_for_reading(*store, prefix_of_folder(*path))) folders = std::move(wider);
   }
-  Retrieval retrieval(request, Folder(*path, settings.cipher), Listing(std::move(objects[mark])));
-  return named ? retrieval.of_named(named->name) : retrieval.of_best();
+  note_other_folders(*store, settings, *folders, *path, *retrieved);
+  return retrieved;
 }
 
 }  // namespace bellwether::bucket

@@ -1,10 +1,10 @@
-// bucket/retrieval.hpp: chooses the restore point for a restore or a check, and downloads it
+// bucket/retrieval.hpp: chooses the restore point for a restore or a check, and opens it
 // (docs/internals/bucket.md, OS9 to OS11).
 // Errors:  where the choice is not certain, the message lists the URLs that could be used instead.
 // Threads: one.
 #pragma once
 
-#include "backup/shortened_log.hpp"
+#include "backup/restore.hpp"
 #include "bucket/download.hpp"
 #include "bucket/settings.hpp"
 
@@ -14,20 +14,19 @@ struct RetrievalRequest {
   // The prefix may also name a folder or a restore point.
   Settings settings;
   OpenStore open_store;
-  std::filesystem::path scratch;
-  // The caller goes on to restore into this directory, unless the path is empty.
-  std::filesystem::path destination = {};
   backup::LogLimit limit = {};
-  bool needs_revocations = false;
+  // A new cluster also has to know what happened after its restore point: revocations, and other restores.
+  bool is_for_new_cluster = false;
   backup::Progress progress = [](double) {};
 };
 
 struct Retrieved {
-  // This backup directory is below the scratch directory.
-  std::filesystem::path directory;
-  std::string folder_url;
+  backup::Reader reader;
+  // The URL is empty if the folder contains another cluster's folder, so that it must not be removed.
+  std::string removable_url = {};
+  backup::RestoreOptions options = {};
   state::Revoked revoked_later = {};
-  std::string warning = {};
+  std::vector<std::string> warnings = {};
 };
 
 Result<Retrieved> retrieve(const RetrievalRequest& request);

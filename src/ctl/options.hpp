@@ -173,6 +173,10 @@ struct Options {
   std::string backup;          // backup, check, restore
   backup::LogLimit log_limit;  // restore
   bucket::Files bucket_files;  // check, restore
+
+  std::optional<std::chrono::milliseconds> backup_age_max;  // check
+  std::optional<std::uint64_t> restored_bytes_max;          // restore
+
   std::optional<std::string> restore_as;
   std::string key_format;  // import
 

@@ -158,7 +158,7 @@ struct UpdateMember {
 struct ResetCluster {
   std::string cluster;
   std::string former;       // the cluster whose log it was until then
-  std::uint64_t epoch = 0;  // of the new one: one more than the former's
+  std::uint64_t epoch = 0;  // of the new one (state/epochs.hpp)
   NodeId id = nobody;
   std::string token;
   std::string address;

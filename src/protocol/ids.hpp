@@ -9,7 +9,7 @@
 namespace bellwether {
 
 enum class NodeId : std::uint64_t {};      // 1, 2, 3, ... given out by the log, never reused; 0 = nobody
-enum class ProducerId : std::uint64_t {};  // epoch * 2^40 + index of its reg entry; 0 = no producer
+enum class ProducerId : std::uint64_t {};  // see Tables::id_at(); 0 = no producer
 enum class CallerId : std::uint64_t {};    // drawn at random by whoever sends commands; 0 = the leader itself
 // Neither a log's id nor a part's is ever used again. A log's id is made like a producer's, of the entry that makes the log.
 enum class LogId : std::uint64_t {};

@@ -75,7 +75,7 @@ struct Joined {
   std::string cluster;
   std::string key;
   std::vector<LeaderInfo> members;
-  std::uint64_t epoch = 0;  // how often the cluster was recovered
+  std::uint64_t epoch = 0;  // rises with each recovery
 };
 
 // ---- requests of clients

@@ -30,7 +30,7 @@ std::optional<Cost> run_entry(state::Store& store, const std::optional<Cost>& li
   }
   const Cost cost = store.history().cost_upto(store.revision());
   if (limit && !cost.is_within(*limit)) return std::nullopt;
-  store.pass_over_lost_revisions();
+  store.pass_over_lost_revisions(std::get<ResetCluster>(entry.content));
   return cost;
 }
 

@@ -522,7 +522,7 @@ void Leader::answer_doubtful(const DoubtfulAppend& append) {
 // P10. A reset is a change of the members, too, so nothing was stored under this producer since the cluster was recovered.
 bool Leader::may_have_lost_groups_of(ProducerId producer) const {
   const state::Tables& tail = core_.log.tail_state();
-  const bool is_of_former_cluster = number(producer) / state::producers_per_epoch < tail.epoch();
+  const bool is_of_former_cluster = number(producer) < tail.first_producer_id();
   return is_of_former_cluster && tail.producers().last_activity(producer) < tail.members().changed_at();
 }
 
@@ -549,7 +549,7 @@ void Leader::register_producer(RequestId request, std::string owner) {
     if (!may_be_older) append_entry(RaiseLevel{state::store_level});
   }
   const Index index = core_.log.last() + 1;
-  const ProducerId producer = state::producer_id(core_.log.tail_state().epoch(), index);
+  const ProducerId producer = core_.log.tail_state().id_at(index);
   core_.waiters.add(index, core_.promised, request, RegisterDone{.producer = producer}, core_.now);
   append_entry(RegisterProducer{std::move(owner)});
 }

@@ -5,6 +5,7 @@
 
 #include "protocol/command.hpp"
 #include "protocol/limits.hpp"
+#include "state/epochs.hpp"
 
 namespace bellwether::replication {
 namespace {
@@ -22,12 +23,12 @@ Ballot ballot_of(const ResetCluster& reset, const StableState& log) {
 }
 
 // A place before the old end stays, because its reader has messages to read there.
-command::SetPlaces places_over_gap(const state::Reader& reader, const state::Logs& logs) {
+command::SetPlaces places_over_gap(const state::Reader& reader, const state::Tables& after) {
   command::SetPlaces moving{
       .reader = reader.name(), .places = {}, .terms = {.generation = reader.generation()}};
   reader.visit_places([&](const state::Place& place) {
-    const state::Part* part = place.part == messages_part ? nullptr : logs.find(place.part);
-    if (part != nullptr && place.next < part->next && part->next - place.next <= state::offsets_passed_over)
+    const state::Part* part = place.part == messages_part ? nullptr : after.logs().find(place.part);
+    if (part != nullptr && place.next < part->next && place.next >= after.end_before_reset(*part))
       moving.places.push_back({place.part, part->next, place.text()});
   });
   return moving;
@@ -67,7 +68,7 @@ Result<ResetCluster> reset_for(const StableState& log, NodeId self, const std::s
   }
   if (tail.members().voters() == std::vector{self})
     return refused(name + " is the only voter of its cluster: nothing is lost, just start it");
-  if (tail.epoch() >= state::epoch_max) return refused("a cluster is recovered 8191 times at most");
+  if (tail.epoch() == state::epoch_max) return refused("a cluster is recovered 8191 times at most");
   return ResetCluster{.cluster = cluster,
                       .former = former,
                       .epoch = tail.epoch() + 1,
@@ -78,12 +79,28 @@ Result<ResetCluster> reset_for(const StableState& log, NodeId self, const std::s
                       .level = level_of_reset(tail, has_archive)};
 }
 
+std::uint64_t time_reached_by_counters(const state::Tables& tables, Revision revision) {
+  const std::uint64_t id =
+      std::max(number(tables.id_at(tables.applied())), tables.transactions().last_producer_id());
+  std::uint64_t time_ms =
+      std::max({state::producer_id_rate.time_of(id), state::revision_rate.time_of(revision),
+                state::leader_epoch_rate.time_of(tables.leaderships())});
+  for (const auto& [partition, next] : tables.logs().next_offsets())
+    time_ms = std::max(time_ms, state::offset_rate.time_of(next));
+  return time_ms;
+}
+
+void set_dated_epoch(ResetCluster& reset, std::uint64_t epoch) {
+  reset.epoch = epoch;
+  reset.level = state::dated_epochs_level;
+}
+
 // All places that a cluster may have fit into one entry, unless they have long texts.
 EntryPtr entry_that_moves_places(const state::State& after, const Ballot& ballot, std::uint64_t now_ms) {
   CommandGroup group;
   std::string commands;
   after.store().readers().visit([&](const state::Reader& reader) {
-    const command::SetPlaces moving = places_over_gap(reader, after.logs());
+    const command::SetPlaces moving = places_over_gap(reader, after);
     if (moving.places.empty()) return;
     std::string one;
     command::write(one, moving);

@@ -7,7 +7,7 @@ namespace bellwether::replication {
 
 // A recovery may have lost acknowledged records, so no earlier producer may commit (TX16).
 bool TransactionRules::is_former(const txn::Producer& producer) const {
-  return producer.id / state::producers_per_epoch < tail_.epoch();
+  return producer.id < tail_.first_producer_id();
 }
 
 txn::Status TransactionRules::check(const Id* id, const txn::Producer& producer) const {
@@ -18,7 +18,7 @@ txn::Status TransactionRules::check(const Id* id, const txn::Producer& producer)
 txn::Producer TransactionRules::next_producer(const Id* id) const {
   if (id != nullptr && id->current.epoch < table_.limits().epoch_max && !is_former(id->current))
     return {id->current.id, static_cast<std::uint16_t>(id->current.epoch + 1)};
-  return {std::max(table_.last_producer_id(), tail_.epoch() * state::producers_per_epoch) + 1, 0};
+  return {std::max(table_.last_producer_id(), tail_.first_producer_id()) + 1, 0};
 }
 
 Ruling TransactionRules::judge(const txn::Request& request) const {

@@ -6,10 +6,10 @@
 
 namespace bellwether::state {
 
-void OffsetGaps::add(Offset first, Offset end) {
+void OffsetGaps::add(Offset first, Offset end, std::size_t kept_max) {
   if (gaps_.empty() || gaps_.back().end != first) gaps_.push_back({first, end});
   gaps_.back().end = end;
-  if (gaps_.size() > gaps_max) gaps_.erase(gaps_.begin());
+  if (gaps_.size() > kept_max) gaps_.erase(gaps_.begin());
 }
 
 OffsetGaps::Gap OffsetGaps::around(Offset position) const {

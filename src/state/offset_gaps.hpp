@@ -19,10 +19,12 @@ namespace bellwether::state {
 class OffsetGaps {
  public:
   // Older gaps are forgotten, and count as messages again.
-  static constexpr std::size_t gaps_max = 8;
+  static constexpr std::size_t gaps_max = 64;
+  // Releases before level 7 keep only this many.
+  static constexpr std::size_t undated_gaps_max = 8;
 
   // Adds the gap [first, end) after all others.
-  void add(Offset first, Offset end);
+  void add(Offset first, Offset end, std::size_t kept_max = undated_gaps_max);
 
   // These functions return the lowest and the highest position that precede the same message as `position`.
   Offset lowest(Offset position) const;

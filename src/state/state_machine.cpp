@@ -24,7 +24,7 @@ void State::run(Index index, const Entry& entry, Store::Outcomes* outcomes) {
   } else if (runs_on_store(entry.content)) {
     store_.run(std::get<Batch>(entry.content), outcomes);
   } else if (std::holds_alternative<ResetCluster>(entry.content) && has_store()) {
-    store_.pass_over_lost_revisions();
+    store_.pass_over_lost_revisions(std::get<ResetCluster>(entry.content));
   }
 }
 

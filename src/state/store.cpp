@@ -8,6 +8,7 @@
 
 #include "base/assert.hpp"
 #include "state/command_cost.hpp"
+#include "state/epochs.hpp"
 #include "state/tables.hpp"
 #include "state/transaction.hpp"
 
@@ -297,8 +298,9 @@ Revision Store::last_compacted_deletion(const KeyRange& range) const {
   return std::max(forgotten_deletion_, deletions_.last_in(range));
 }
 
-void Store::pass_over_lost_revisions() {
-  revision_ += revisions_lost_at_most;
+void Store::pass_over_lost_revisions(const ResetCluster& reset) {
+  raise_level(reset.level);
+  revision_ = revision_rate.raised(revision_, reset.epoch, revisions_lost_at_most);
   compact(revision_, command::Compact::Cause::purge);
 }
 

@@ -47,7 +47,7 @@ class Store {
   // Returns the cost of run(batch), or nullopt if it exceeds `limit`.
   std::optional<Cost> cost_within(const Cost& limit, const Batch& batch) const;
   // Skips revisions so that none is reused, because clients may have seen changes that a forced recovery has lost (KV13).
-  void pass_over_lost_revisions();
+  void pass_over_lost_revisions(const ResetCluster& reset = {});
 
   // Returns true if the store remembers that this batch of commands has run.
   bool has_run(const CommandGroup& group) const;

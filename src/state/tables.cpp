@@ -6,6 +6,7 @@
 #include "base/assert.hpp"
 #include "base/checksum.hpp"
 #include "protocol/topic_name.hpp"
+#include "state/epochs.hpp"
 
 namespace bellwether::state {
 namespace {
@@ -17,6 +18,20 @@ constexpr std::uint64_t leaderships_passed_over = 1'000;
 
 ProducerId producer_id(std::uint64_t epoch, Index index) {
   return ProducerId{epoch * producers_per_epoch + index};
+}
+
+std::uint64_t Tables::first_producer_id() const {
+  return is_dated(epoch_) ? producer_id_rate.first_in(epoch_) : epoch_ * producers_per_epoch;
+}
+
+// The entries count from the reset, because a later restore may end at an earlier entry.
+ProducerId Tables::id_at(Index index) const {
+  return is_dated(epoch_) ? ProducerId{first_producer_id() + index - recovered_at_}
+                          : producer_id(epoch_, index);
+}
+
+Offset Tables::end_before_reset(const Partition& partition) const {
+  return is_dated(epoch_) ? partition.gaps.lowest(partition.next) : partition.next - offsets_passed_over;
 }
 
 void Tables::apply(Index index, const Entry& entry) {
@@ -34,7 +49,7 @@ bool Tables::follow(Index index, const Entry& entry) {
     };
     if (!(batch->step ? has_retention() && logs_.copy(*batch) : place_all())) return false;
   } else if (const auto* registration = std::get_if<RegisterProducer>(&entry.content)) {
-    producers_.add(producer_id(epoch_, index), index, registration->owner);
+    producers_.add(id_at(index), index, registration->owner);
   } else if (const auto* raise = std::get_if<RaiseLevel>(&entry.content)) {
     level_ = std::max(level_, raise->level);
   } else if (!std::holds_alternative<Commands>(entry.content)) {
@@ -54,8 +69,7 @@ bool Tables::follow_topics(Index index, const Entry& entry) {
     if (level_ < (needs_configs ? configs_level : logs_level)) return false;
     if (set->name == messages_log_name && set->retain_ms != 0 && !has_retention()) return false;
     const std::uint64_t origin = has_configs() ? Checksum::of(std::as_bytes(std::span(cluster_)), 0) : 0;
-    return logs_.set(*set, TopicId{number(producer_id(epoch_, index))}, origin,
-                     has_retention() ? entry.time_ms : 0);
+    return logs_.set(*set, TopicId{number(id_at(index))}, origin, has_retention() ? entry.time_ms : 0);
   }
   if (const auto* removal = std::get_if<RemoveLog>(&content)) return logs_.remove(*removal);
   if (const auto* trim = std::get_if<TrimLog>(&content))
@@ -73,9 +87,9 @@ void Tables::reset(const ResetCluster& reset) {
   former_.push_back(reset.former);
   if (former_.size() > former_clusters_max) former_.erase(former_.begin());
   level_ = std::max(level_, reset.level);
-  logs_.pass_over_lost_offsets(has_configs());
+  logs_.pass_over_lost_offsets(has_configs(), epoch_);
   if (has_configs()) recovered_at_ = applied_ + 1;
-  if (has_logs()) leaderships_ += leaderships_passed_over;
+  if (has_logs()) leaderships_ = leader_epoch_rate.raised(leaderships_, epoch_, leaderships_passed_over);
 }
 
 Offset Tables::place_group(const Group& group) {

@@ -21,6 +21,8 @@ namespace bellwether::state {
 
 constexpr std::uint64_t producers_per_epoch = std::uint64_t{1} << 40;
 constexpr std::uint64_t epoch_max = (std::uint64_t{1} << 13) - 1;  // so that every producer id is below 2^53
+// At this level an epoch is the time of its restore or forced recovery (state/epochs.hpp).
+constexpr std::uint32_t dated_epochs_level = 7;
 // A member that returns after more recoveries than this is not recognized.
 constexpr std::size_t former_clusters_max = 16;
 
@@ -47,7 +49,7 @@ constexpr std::uint32_t batch_checksums_level = 7;
 // This release understands all levels up to this one.
 constexpr std::uint32_t newest_level = deletion_map_level;
 
-// Returns the id of the producer that the entry at `index` registers. No id is reused, not even after a recovery (P1).
+// Returns the id of the producer that the entry at `index` registers. The epoch must not be dated (P1).
 ProducerId producer_id(std::uint64_t epoch, Index index);
 
 class Tables {
@@ -76,7 +78,7 @@ class Tables {
   const Topics& logs() const { return logs_; }
   const BatchNumbers& batch_numbers() const { return batch_numbers_; }
   const Transactions& transactions() const { return transactions_; }
-  // Counts the leaders since the log has logs_level, and 1,000 more for each forced recovery (docs/internals/kafka.md, KA2).
+  // Counts the leaders since the log has logs_level, and skips ahead at each forced recovery (docs/internals/kafka.md, KA2).
   std::uint64_t leaderships() const { return leaderships_; }
   const Members& members() const { return members_; }
   const Producers& producers() const { return producers_; }
@@ -92,7 +94,14 @@ class Tables {
   // Returns the entry of the last restore or forced recovery since configs_level, or 0.
   Index recovered_at() const { return recovered_at_; }
   const std::string& cluster() const { return cluster_; }
-  std::uint64_t epoch() const { return epoch_; }  // number of recoveries
+  // The epoch is 0 at first, and rises with each restore or forced recovery.
+  std::uint64_t epoch() const { return epoch_; }
+  // All producer ids below this one belong to former clusters.
+  std::uint64_t first_producer_id() const;
+  // Returns the id of the producer or the topic that the entry at `index` of this epoch creates (P1).
+  ProducerId id_at(Index index) const;
+  // Returns where the partition ended before the reset. No message may have followed the reset yet.
+  Offset end_before_reset(const Partition& partition) const;
   // Returns the cluster's name before each recovery, newest last. At most former_clusters_max names are kept.
   const std::vector<std::string>& former() const { return former_; }
 

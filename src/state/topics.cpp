@@ -5,6 +5,7 @@
 #include "protocol/entry_fields.hpp"
 #include "protocol/limits.hpp"
 #include "protocol/topic_name.hpp"
+#include "state/epochs.hpp"
 
 namespace bellwether::state {
 namespace {
@@ -127,14 +128,19 @@ const Partition* Topics::place(const Group& group, bool counts_bytes) {
   return partition;
 }
 
-void Topics::pass_over_lost_offsets(bool records_gaps) {
+void Topics::pass_over_lost_offsets(bool records_gaps, std::uint64_t epoch) {
+  const std::size_t gaps_max = is_dated(epoch) ? OffsetGaps::gaps_max : OffsetGaps::undated_gaps_max;
+  Offset highest = 0;
   for (const auto& [id, next] : next_offsets()) {
     Partition& partition = *partitions_.find(id);
-    if (records_gaps) partition.gaps.add(next, next + offsets_passed_over);
-    partition.next += offsets_passed_over;
-    if (partition.uncommitted_tail > 0) partition.uncommitted_tail += offsets_passed_over;
+    partition.next = offset_rate.raised(next, epoch, offsets_passed_over);
+    if (records_gaps) partition.gaps.add(next, partition.next, gaps_max);
+    if (partition.uncommitted_tail > 0) partition.uncommitted_tail += partition.next - next;
+    highest = std::max(highest, partition.next);
   }
-  total_ += partitions_.size() * offsets_passed_over;
+  // The sum of all dated gaps could overflow, and the total only has to stay above each partition's end.
+  total_ =
+      is_dated(epoch) ? std::max(total_ + 1, highest) : total_ + partitions_.size() * offsets_passed_over;
 }
 
 void Topics::encode(FieldWriter& out) const {

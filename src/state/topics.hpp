@@ -26,7 +26,7 @@ class FieldWriter;
 
 namespace bellwether::state {
 
-// A forced recovery advances each partition by this many offsets, except that of `messages` (LG13).
+// A reset with an undated epoch advances each partition by this many offsets, except that of `messages` (LG13).
 constexpr Offset offsets_passed_over = 1'000'000;
 
 struct Topic {
@@ -80,7 +80,7 @@ class Topics {
   bool copy(const Batch& batch);
   // Advances the batch's partition past the batch and returns the partition. Returns null if the batch is not at a partition's end.
   const Partition* place(const Group& group, bool counts_bytes);
-  void pass_over_lost_offsets(bool records_gaps);
+  void pass_over_lost_offsets(bool records_gaps, std::uint64_t epoch);
   // Lets Transactions keep its three fields of a partition. Returns null if the topic was deleted.
   Partition* find_for_transactions(PartitionId id) { return partitions_.find(id); }
 

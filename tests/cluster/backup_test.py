@@ -133,6 +133,8 @@ class RestoredCluster(BackupTest):
         self.assertEqual("true", self.kv(self.leader, f"jobs/leader?acquire={session}", "-XPUT", "-d", "me"))
         self.call(self.leader, "agent/service/register", "-XPUT", "-d", '{"Name": "web", "Port": 80}')
         self.back_up()
+        self.assertIn(f"session {session}, with the key jobs/leader",
+                      self.ctl("restore", self.folder, "--data-dir", self.cluster.directory / "unused"))
         restored = self.restore()
         self.assertEqual(session, json.loads(self.kv(restored, "jobs/leader"))[0]["Session"])
         self.assertEqual(session, json.loads(self.call(restored, f"session/renew/{session}", "-XPUT"))[0]["ID"])
@@ -215,6 +217,13 @@ class RestoredCluster(BackupTest):
         for words in (("backup", "s3://bucket/x"), ("backup", "host:/backups"), ("check", "gs://bucket"),
                       ("restore", self.folder, "--data-dir", "s3://bucket/x")):
             self.assertIn("local folders only", self.ctl(*words, status=2))
+
+    def test_check_tells_the_space_and_refuses_an_old_backup(self):
+        self.back_up()
+        self.assertIn("a restore needs about 128", self.ctl("check", self.folder, "--max-age", "1h"))
+        complete_to_ms = json.loads(self.ctl("check", self.folder, "--json"))["complete_to_ms"]
+        until(lambda: time.time() * 1000 > complete_to_ms + 1001, "the backup is a second old")
+        self.assertIn("more than --max-age", self.ctl("check", self.folder, "--max-age", "1s", status=1))
 
     def test_refuses_what_does_not_fit(self):
         self.append(self.leader, "message")

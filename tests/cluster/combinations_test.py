@@ -3,6 +3,7 @@
 A feature joins with one method whose name begins with write_, event_ or read_. BELLWETHER_SEED and BELLWETHER_STEPS
 choose another run.
 """
+import datetime
 import http.client
 import itertools
 import json
@@ -270,13 +271,46 @@ class Combinations(BackupTest):
         self.connect()
         return False
 
-    def event_restore(self, _: Topic) -> bool:
+    def event_restore(self, topic: Topic) -> bool:
         self.back_up()
+        return self.undo_by_restore(topic, self.take_numbers(topic))
+
+    def event_restore_to_a_time(self, topic: Topic) -> bool:
+        limit_ms = now_ms() + 2
+        until(lambda: now_ms() > limit_ms, "the limit has passed")
+        held = self.take_numbers(topic)
+        self.back_up()
+        limit = datetime.datetime.fromtimestamp(limit_ms / 1000, datetime.UTC).isoformat(timespec="milliseconds")
+        return self.undo_by_restore(topic, held, "--to-time", limit)
+
+    def event_second_restore(self, topic: Topic) -> bool:
+        self.back_up()
+        self.erase_and_restore()
+        return self.undo_by_restore(topic, self.take_numbers(topic))
+
+    def take_numbers(self, topic: Topic) -> dict[str, int]:
+        """Returns what clients hold after writes that the model lacks, because a restore will undo them."""
+        self.write_http(topic.name, 0, [("a", "undone")] * 3)
+        return {**self.new_ids(), "offset": self.offsets(topic, "next")[0]}
+
+    def new_ids(self) -> dict[str, int]:
+        self.request("PUT", "kv/fence", str(next(self.numbers)))
+        with Connection(self.leader.port) as kafka:
+            transactional = Transactor(kafka, f"id-{next(self.numbers)}").name["producer"]
+        return {"revision": json.loads(self.get("kv/fence")[1])[0]["ModifyIndex"], "transactional": transactional,
+                "producer": self.request("POST", "producers")[0]["producer"]}
+
+    def erase_and_restore(self, *flags: str) -> None:
         for node in self.cluster.running():
             node.kill()
             node.id = None
             shutil.rmtree(node.data)
-        self.restore(start=self.cluster.flags)
+        self.restore(*flags, start=self.cluster.flags)
+        self.leader = self.cluster.wait_until_serving()
+
+    def undo_by_restore(self, topic: Topic, held: dict[str, int], *flags: str) -> bool:
+        """Clients keep the numbers in `held`. None is handed out again, and a consumer misses no new message."""
+        self.erase_and_restore(*flags)
         shutil.rmtree(self.folder)
         self.member = None
         self.cluster.start(2)
@@ -284,6 +318,14 @@ class Combinations(BackupTest):
         while self.producers:
             self.producers.pop().transaction.is_open = False
         self.connect()
+        for name, number in self.new_ids().items():
+            self.assertIn(number, range(held[name] + 1, 2 ** 53), name)
+        self.assert_error("unknown-producer", self.leader.ask(
+            {"type": "append", "message": "late", "producer": held["producer"], "sequence": 1}))
+        self.record("write_http", topic, 0, [("a", value := f"v{next(self.numbers)}")])
+        self.assertEqual([value], subprocess.check_output(
+            ["kcat", "-b", self.leader.address, "-t", topic.name, "-Ceqp0", "-o", str(held["offset"]), "-X",
+             "auto.offset.reset=error", "-X", "fetch.wait.max.ms=5"], text=True, timeout=30).split())
         return True
 
     def export_during(self, event: str, topic: Topic) -> None:
@@ -296,7 +338,7 @@ class Combinations(BackupTest):
         before, old = topic.committed(), Topic(topic.name, topic.cleanup, topic.partitions)
         members = ",".join(node.address for node in (self.leader, *self.cluster.running()))
         export = processes.start([self.cluster.program("bellwetherctl"), "export", "--topic", topic.name, "--clusterip",
-                                  members, "--timeout", "1" if event == "event_restore" else "60"],
+                                  members, "--timeout", "1" if "restore" in event else "60"],
                                  stdout=subprocess.PIPE, stderr=subprocess.PIPE, bufsize=0)
         self.addCleanup(processes.kill, export)
         export.stdout.readline()

@@ -10,8 +10,6 @@ from kafka_test import OUT_OF_ORDER, Client, part_in
 from small_kafka import batch
 from small_kafka_groups import OFFSET_FETCH
 
-PASSED_OVER = 1_000_000
-
 
 def call(node: Node, method: str, path: str, body: str = "") -> list[Any]:
     """Returns the lines of the answer, each of which is JSON."""
@@ -24,6 +22,11 @@ def call(node: Node, method: str, path: str, body: str = "") -> list[Any]:
         connection.close()
     assert answer.status == 200, (path, answer.status, text)
     return [json.loads(line) for line in text.splitlines()]
+
+
+def end_of_gap(node: Node) -> int:
+    """Returns the offset at which the partitions of a restored or recovered node continue (src/state/epochs.hpp)."""
+    return int(json.loads((node.data / "identity.json").read_text())["epoch"] - 1_735_689_600_000) * 4_000
 
 
 def orders(node: Node, query: str = "") -> list[tuple[int, int, str]]:
@@ -44,13 +47,13 @@ class LogsRestored(BackupTest):
         call(node, "PUT", "readers/resting/orders", '{"next": [3, 1]}')
 
     def check_counts(self, node: Node, new: int) -> None:
-        """The million offsets that are skipped once counted as messages, and hid the last ones."""
+        """The offsets that are skipped once counted as messages, and hid the last ones."""
         self.assertEqual(4 + new, call(node, "GET", "logs/orders")[0]["messages"])
         self.assertEqual(2 + new, call(node, "GET", "readers/billing")[0]["behind"])
         self.assertEqual(orders(node)[-3:], orders(node, "?from=-3"))
         with Client(node, "orders") as client:
             end = client.offset_at(-1)["offset"]
-            self.assertEqual(4 + PASSED_OVER if new else 3, end)
+            self.assertEqual(end_of_gap(node) + 1 if new else 3, end)
             committed = client.ask(OFFSET_FETCH, 6, group="resting", topics=[{"name": "orders", "parts": [0]}])
             self.assertEqual(new, end - part_in(committed)["offset"])
             self.assertEqual(0, client.fetch(500)["error"])
@@ -60,8 +63,8 @@ class LogsRestored(BackupTest):
         self.assertEqual(self.STORED, orders(node))
         self.assertEqual(0, call(node, "GET", "readers/resting")[0]["behind"])
         self.assertEqual(1, call(node, "POST", "messages", "next")[0]["offset"])
-        self.assertEqual(3 + PASSED_OVER, call(node, "POST", "logs/orders/messages?part=0", "e")[0]["offset"])
-        rest = [(0, 2, "d"), (0, 3 + PASSED_OVER, "e")]
+        self.assertEqual(end_of_gap(node), call(node, "POST", "logs/orders/messages?part=0", "e")[0]["offset"])
+        rest = [(0, 2, "d"), (0, end_of_gap(node), "e")]
         self.assertEqual(rest, orders(node, "?part=0&reader=billing"))
         self.assertEqual(rest[1:], orders(node, "?reader=resting"))
         # A client that had read more than is left misses nothing new.
@@ -79,7 +82,7 @@ class LogsRestored(BackupTest):
         restored = self.restore()
         self.goes_on(restored)
         joined = self.cluster.add_node(through=restored)
-        self.assertEqual(self.STORED + [(0, 3 + PASSED_OVER, "e")], orders(joined))
+        self.assertEqual(self.STORED + [(0, end_of_gap(restored), "e")], orders(joined))
         self.assertEqual(self.STORED[:2], orders(self.restore("--log", "orders", "--part", "1", "--to-offset", "0")))
 
     def test_an_idempotent_producer_goes_on_after_each_restore_and_is_still_checked(self) -> None:
@@ -97,7 +100,7 @@ class LogsRestored(BackupTest):
         for sequence in (10, 20):
             self.back_up(node, folder=self.folder.with_name(f"before-{sequence}"))
             node = self.restore(folder=self.folder.with_name(f"before-{sequence}"))
-            ends["orders"] += PASSED_OVER
+            ends["orders"] = end_of_gap(node)
             for topic, end in ends.items():
                 self.assertEqual([end, end + 1, end, -OUT_OF_ORDER],
                                  produce(node, topic, sequence, sequence + 1, sequence, sequence + 3))
@@ -111,9 +114,12 @@ class LogsRestored(BackupTest):
         for node in self.cluster.nodes:
             node.kill()
         self.ctl("recover", "--data-dir", survivor.data, "--accept-loss", "--confirm", cluster[:8])
+        # A release before level 7 once started on this directory, and computed other offsets.
+        self.assertEqual(2, json.loads((survivor.data / "identity.json").read_text())["format"])
         survivor.start("--join-timeout", "1")
         until(lambda: survivor.leader_id() == survivor.id, "the survivor leads")
         self.goes_on(survivor)
+        self.assertEqual(orders(survivor), orders(self.cluster.add_node(through=survivor)))
 
     def test_a_reader_that_had_read_everything_goes_on_when_retention_has_passed_the_gap(self) -> None:
         """Its place once stayed before the gap, and it got 410 although it had missed nothing."""
@@ -123,12 +129,12 @@ class LogsRestored(BackupTest):
         node = self.restore()
         call(node, "PUT", "readers/billing/orders", '{"next": [3, 1]}')
         call(node, "PUT", "logs/orders", '{"retain_ms": 1}')
-        until(lambda: all(part["first"] > PASSED_OVER for part in call(node, "GET", "logs/orders")[0]["offsets"]),
+        until(lambda: all(part["first"] >= end_of_gap(node) for part in call(node, "GET", "logs/orders")[0]["offsets"]),
               "retention has passed the gaps")
         call(node, "PUT", "logs/orders", '{"retain_ms": 3600000}')
         call(node, "POST", "logs/orders/messages?part=1", "new")
         for reader in ("resting", "billing"):
-            self.assertEqual([(1, 1 + PASSED_OVER, "new")], orders(node, f"?reader={reader}"))
+            self.assertEqual([(1, end_of_gap(node), "new")], orders(node, f"?reader={reader}"))
 
     def test_retention_does_not_pass_the_gap_of_a_part_without_old_messages(self) -> None:
         """The leader once trimmed up to the end of the gap, and a reader that had read everything lost its place."""
@@ -140,5 +146,5 @@ class LogsRestored(BackupTest):
 
         def firsts() -> list[int]:
             return [part["first"] for part in call(node, "GET", "logs/orders")[0]["offsets"]]
-        until(lambda: firsts()[1] == PASSED_OVER + 1, "the message is given up")
+        until(lambda: firsts()[1] == end_of_gap(node) + 1, "the message is given up")
         self.assertEqual(0, firsts()[0])

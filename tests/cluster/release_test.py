@@ -16,6 +16,7 @@ from closed import ctl
 from harness import packets
 from harness.curl import curl
 from harness.waiting import until
+from logs_restored_test import end_of_gap
 from small_kafka import Connection
 from small_kafka_groups import CONSUMER_DESCRIBE
 
@@ -227,7 +228,7 @@ class Release(ClusterTest):
         # This restore leaves a gap after the last offset of each partition, which does not count as lag.
         for group, offsets in expected["groups"].items():
             [topic] = curl(node, f"/v1/readers/{group}").json()["logs"]
-            self.assertEqual([(one["part"], one["behind"], one["end"] + 1_000_000) for one in offsets],
+            self.assertEqual([(one["part"], one["behind"], end_of_gap(node)) for one in offsets],
                              [(one["part"], one["behind"], one["end"]) for one in topic["places"]])
         self.assertEqual([b"0"], self.consume(node, "late", "%o"))
 

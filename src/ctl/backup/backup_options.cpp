@@ -56,6 +56,12 @@ settings::Command define_check(Options& options) {
   settings::Command check{.name = name_of(Command::check),
                           .what = "verify a backup offline",
                           .flags = backup_source_flags(options)};
+  check.flags.push_back(
+      {.names = "--max-age",
+       .value = "DURATION",
+       .help = "fail if the backup is older than this, such as 2h",
+       .reader = settings::into_duration(options.backup_age_max, std::nullopt, std::chrono::seconds(1),
+                                         std::chrono::days(3650))});
   check.flags.push_back(json_flag(options));
   return check;
 }
@@ -115,6 +121,12 @@ settings::Command define_restore(Options& options) {
         .help = "restore the topic without the offsets of its consumer groups",
         .reader = settings::into_switch(options.no_groups),
         .excludes = {"--data-dir"}},
+       {.names = "--retain-bytes",
+        .value = "SIZE",
+        .help =
+            "restore only the newest messages up to this size, as the nodes' flag of this name keeps them",
+        .reader = settings::into_size(options.restored_bytes_max, 1),
+        .needs = "--data-dir"},
        {.names = "--no-retention",
         .help = "remove the retention of all topics, so that no restored message expires",
         .reader = settings::into_switch(options.no_retention)}});

@@ -15,45 +15,40 @@ constexpr int download_attempts = 8;
 
 }  // namespace
 
-Result<backup::Reader> BackupSource::open(const std::filesystem::path& destination) {
-  if (bucket::is_url(options_.backup)) {
-    if (const auto downloaded = download(destination); !downloaded) return tl::unexpected(downloaded.error());
-  }
-  auto reader = backup::Reader::open(directory_);
+Result<backup::Reader> BackupSource::open() {
+  auto reader = bucket::is_url(options_.backup) ? open_bucket() : backup::Reader::open(options_.backup);
   if (!reader) return reader;
   return check_end(*reader).map([&] { return *std::move(reader); });
 }
 
-Result<void> BackupSource::download(const std::filesystem::path& destination) {
-  if (auto unused = backup::check_unused(destination); !unused) return unused;
-  const auto scratch = scratch_.create("bellwetherctl");
-  if (!scratch) return tl::unexpected(scratch.error());
+Result<backup::Reader> BackupSource::open_bucket() {
+  if (auto unused = backup::check_unused(options_.directory); !unused) return tl::unexpected(unused.error());
   const auto bucket =
       bucket::read_settings(options_.backup, options_.bucket_files, settings::environment_of_process());
   if (!bucket) return tl::unexpected(bucket.error());
-  const auto retrieved = [&] {
-    ProgressLine line("downloading the backup");
-    int attempts = listing_attempts;
-    return bucket::retrieve(
-        {.settings = *bucket,
-         .open_store = [&] { return bucket::open_s3(*bucket, std::exchange(attempts, download_attempts)); },
-         .scratch = *scratch,
-         .destination = destination,
-         .limit = limit_,
-         .needs_revocations = !options_.directory.empty(),
-         .progress = [&line](double share) { line.show(share); }});
+  // The reader outlives this call, so the function owns its settings.
+  const auto open_store = [where = *bucket, attempts = std::make_shared<int>(listing_attempts)] {
+    return bucket::open_s3(where, std::exchange(*attempts, download_attempts));
+  };
+  auto retrieved = [&] {
+    ProgressLine line("reading the backup");
+    return bucket::retrieve({.settings = *bucket,
+                             .open_store = open_store,
+                             .limit = limit_,
+                             .is_for_new_cluster = !options_.directory.empty(),
+                             .progress = [&line](double share) { line.show(share); }});
   }();
   if (!retrieved) return tl::unexpected(retrieved.error());
-  if (!retrieved->warning.empty()) warn(retrieved->warning);
-  directory_ = retrieved->directory;
-  folder_url_ = retrieved->folder_url;
+  for (const std::string& warning : retrieved->warnings) warn(warning);
+  removable_url_ = retrieved->removable_url;
+  restore_options_ = retrieved->options;
   limit_.revoked_later = retrieved->revoked_later;
-  return {};
+  return std::move(retrieved->reader);
 }
 
 Result<void> BackupSource::check_end(backup::Reader& reader) const {
   const bool is_partial = [&] {
-    ProgressLine line("reading " + directory_);
+    ProgressLine line("reading " + options_.backup);
     return reader.keep_complete_part([&line](double share) { line.show(share); });
   }();
   const std::uint64_t end_ms = reader.contents().complete_to_ms;
@@ -63,7 +58,7 @@ Result<void> BackupSource::check_end(backup::Reader& reader) const {
            ", before --to-time, so later changes are missing");
     return {};
   }
-  const std::string what = directory_ +
+  const std::string what = options_.backup +
                            " is incomplete: its newest file is missing or too short, as in a copy that was "
                            "made during a backup run";
   if (!limit_.time_ms || *limit_.time_ms > end_ms)

@@ -4,31 +4,28 @@
 
 #include "backup/restore.hpp"
 #include "ctl/options.hpp"
-#include "storage/files/scratch_directory.hpp"
 
 namespace bellwether::ctl {
 
 class BackupSource {
  public:
-  explicit BackupSource(const Options& options)
-      : options_(options), directory_(options.backup), limit_(options.log_limit) {}
+  explicit BackupSource(const Options& options) : options_(options), limit_(options.log_limit) {}
 
-  // A bucket's backup is downloaded first, if `destination`, where the caller restores to, has space for it, too.
-  Result<backup::Reader> open(const std::filesystem::path& destination = {});
+  // A bucket's backup is read once to verify it, but is not stored.
+  Result<backup::Reader> open();
 
-  const std::string& directory() const { return directory_; }
-  // The URL is empty for a backup in a directory.
-  const std::string& folder_url() const { return folder_url_; }
+  // The URL names the bucket's folder, if the operator can remove that after a restore. Otherwise it is empty.
+  const std::string& removable_url() const { return removable_url_; }
   const backup::LogLimit& limit() const { return limit_; }
+  const backup::RestoreOptions& restore_options() const { return restore_options_; }
 
  private:
-  Result<void> download(const std::filesystem::path& destination);
+  Result<backup::Reader> open_bucket();
   Result<void> check_end(backup::Reader& reader) const;
 
   const Options& options_;
-  storage::ScratchDirectory scratch_;
-  std::string directory_;
-  std::string folder_url_;
+  std::string removable_url_;
+  backup::RestoreOptions restore_options_;
   backup::LogLimit limit_;
 };
 

@@ -51,30 +51,36 @@ std::string bucket_lines(const StatusAnswer& status) {
 }
 
 std::string backup_json(const std::string& path, const backup::Contents& contents,
-                        std::uint64_t fetched_bytes) {
-  const nlohmann::ordered_json object = {{"cluster", contents.cluster},
-                                         {"first_offset", contents.first_offset},
-                                         {"next_offset", contents.next_offset},
-                                         {"last_entry", contents.last},
-                                         {"bytes", backup::stored_bytes(path, contents)},
-                                         {"fetched_bytes", fetched_bytes},
-                                         {"complete_to_ms", contents.complete_to_ms}};
+                        std::uint64_t fetched_bytes, std::optional<std::uint64_t> restore_bytes) {
+  nlohmann::ordered_json object = {{"cluster", contents.cluster},
+                                   {"first_offset", contents.first_offset},
+                                   {"next_offset", contents.next_offset},
+                                   {"last_entry", contents.last},
+                                   {"bytes", backup::stored_bytes(path, contents)},
+                                   {"fetched_bytes", fetched_bytes},
+                                   {"complete_to_ms", contents.complete_to_ms}};
+  if (restore_bytes) object["restore_bytes"] = *restore_bytes;
   return object.dump() + "\n";
 }
 
-Result<std::string> check_and_list_topics(backup::Reader& reader, const std::string& path) {
+Result<backup::Survey> check_with_progress(backup::Reader& reader, const std::string& path) {
   ProgressLine line("checking " + path);
-  storage::Cut cut;
-  const auto state = backup::check(
-      reader, [&line](double share) { line.show(share); }, &cut);
-  if (!state) return tl::unexpected(state.error());
+  return backup::check(reader, [&line](double share) { line.show(share); });
+}
+
+Result<std::string> check_and_list_topics(backup::Reader& reader, const std::string& path) {
+  const auto survey = check_with_progress(reader, path);
+  if (!survey) return tl::unexpected(survey.error());
   // The first version has only `messages`, which show_backup() describes.
-  if (reader.contents().version == 1) return "";
+  return reader.contents().version == 1 ? "" : table_of_backed_up_topics(survey->state.logs(), survey->cut);
+}
+
+std::string table_of_backed_up_topics(const state::Topics& topics, const storage::Cut& cut) {
   std::vector<TableRow> rows = {{"topic", "partitions", "messages"}};
-  for (const auto& [name, topic] : state->logs().all()) {
-    rows.push_back({name, std::to_string(topic.partitions.size()),
-                    (topic.policy.compacts ? "up to " : "") +
-                        std::to_string(backup::count_kept(state->logs(), topic, cut))});
+  for (const auto& [name, topic] : topics.all()) {
+    rows.push_back(
+        {name, std::to_string(topic.partitions.size()),
+         (topic.policy.compacts ? "up to " : "") + std::to_string(backup::count_kept(topics, topic, cut))});
   }
   return as_table(rows);
 }

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 
 #include "backup/contents.hpp"
@@ -14,12 +15,14 @@ namespace bellwether::ctl {
 std::string show_backup(const std::string& name, const std::string& path, const backup::Contents& contents,
                         std::uint64_t now_ms);
 std::string backup_json(const std::string& path, const backup::Contents& contents,
-                        std::uint64_t fetched_bytes);
+                        std::uint64_t fetched_bytes, std::optional<std::uint64_t> restore_bytes = {});
 
 std::string extent_in_words(std::uint64_t complete_to_ms, std::uint64_t now_ms);
 // Returns the age of the continuous backup, or nothing for a member without --bucket.
 std::string bucket_lines(const StatusAnswer& status);
 
+Result<backup::Survey> check_with_progress(backup::Reader& reader, const std::string& path);
+std::string table_of_backed_up_topics(const state::Topics& topics, const storage::Cut& cut);
 // Verifies the backup, and returns a table of its topics.
 Result<std::string> check_and_list_topics(backup::Reader& reader, const std::string& path);
 

@@ -4,12 +4,14 @@
 #include <filesystem>
 #include <string>
 
+#include "backup/new_epoch.hpp"
 #include "base/random_name.hpp"
 #include "base/wall_clock.hpp"
 #include "ctl/commands.hpp"
 #include "ctl/confirmation.hpp"
 #include "ctl/disk/ownership.hpp"
 #include "ctl/output.hpp"
+#include "replication/reset.hpp"
 #include "storage/directory/data_directory.hpp"
 #include "storage/recovery/forced_reset.hpp"
 
@@ -82,10 +84,18 @@ std::string what_was_done(const Survivor& survivor) {
   const std::string id = std::to_string(number(survivor.identity.id));
   return "\nnode " + id + " is the only member of the new cluster " + survivor.reset.cluster +
          " now. Start it as before; then the others with --rejoin --clusterip " + survivor.reset.address +
-         (survivor.identity.is_closed ? " --secret FILE" : "") + "\n";
+         (survivor.identity.is_closed ? " --secret FILE" : "") + "\n" +
+         "first stop every client that uses locks or elections: it may hold a lock that this node does not "
+         "know\n";
 }
 
-int carry_out(storage::DataDirectory& directory, const Survivor& survivor) {
+int carry_out(storage::DataDirectory& directory, Survivor survivor) {
+  if (!survivor.is_begun) {
+    const auto chosen = backup::choose_epoch(survivor.reached_ms);
+    if (!chosen) return not_done(chosen.error().what + ". Nothing was changed");
+    if (chosen->doubts_clock) warn(backup::doubtful_clock_warning);
+    replication::set_dated_epoch(survivor.reset, chosen->epoch);
+  }
   const auto done = storage::force_reset(directory, survivor, random_name(), wall_clock_ms());
   if (!done) {
     return not_done(

@@ -205,17 +205,18 @@ int run_topic_restore(const Options& options) {
   const auto directory = scratch.create("bellwetherctl");
   if (!directory) return not_done(directory.error().what);
   BackupSource from(options);
-  auto reader = from.open(*directory);
+  auto reader = from.open();
   if (!reader) return not_done(reader.error().what);
   const auto source = check_never_written(options, name).and_then([&] {
     ProgressLine line("reading " + options.backup);
-    return backup::TopicReader::open(*reader, *directory, options.log_limit,
-                                     [&line](double share) { line.show(share); });
+    return backup::TopicReader::open(
+        *reader, *directory, options.log_limit, [&line](double share) { line.show(share); },
+        from.restore_options());
   });
   if (!source) {
     const bool is_full = source.error().code == std::errc::no_space_on_device;
     return not_done(source.error().what +
-                    (is_full ? "; set TMPDIR to a place with space for the whole backup" : ""));
+                    (is_full ? "; set TMPDIR to a place with space for the topic" : ""));
   }
   warn_of_unreached_limit(options.log_limit, source->restored());
   if (reader->contents().complete_to_ms == 0)

@@ -45,8 +45,8 @@ void lower_cut(Cut& cut, const state::Tables& after) {
   cut.index = std::min(cut.index, after.applied());
   std::map<PartitionId, Offset> ends{{messages_part, after.next_offset()}};
   for (const auto& [id, next] : after.logs().next_offsets()) {
-    ends[id] = next - state::offsets_passed_over;
     const state::Partition& partition = *after.logs().find(id);
+    ends[id] = after.end_before_reset(partition);
     for (const state::Generation& copy : {partition.new_copy, partition.old_copy}) {
       if (copy.exists()) ends[copy.id] = copy.end;
     }

@@ -5,12 +5,15 @@
 #include <optional>
 #include <utility>
 
+#include "state/epochs.hpp"
 #include "storage/directory/sealed_json.hpp"
 
 namespace bellwether::storage {
 namespace {
 
 constexpr std::uint64_t format_version = 1;
+// The fields are the same. The version keeps out older releases, which would apply a dated reset with other offsets.
+constexpr std::uint64_t format_version_with_dated_epoch = 2;
 constexpr std::array<std::pair<Membership, std::string_view>, 4> membership_names{{
     {Membership::member, "member"},
     {Membership::leaving, "leaving"},
@@ -43,11 +46,13 @@ std::string encode_identity(const Identity& identity) {
                     {"membership", name_of(identity.membership)},
                     {"contacts", contacts_json(identity.contacts)},
                     {"closed", identity.is_closed}},
-                   format_version);
+                   state::is_dated(identity.epoch) ? format_version_with_dated_epoch : format_version);
 }
 
 Result<Identity> decode_identity(std::string_view text) {
-  const auto object = open_sealed_json(text, format_version);
+  auto object = open_sealed_json(text, format_version);
+  if (!object && object.error().code == std::errc::not_supported)
+    object = open_sealed_json(text, format_version_with_dated_epoch);
   if (!object) return tl::unexpected(object.error());
   JsonFields fields(*object);
   Identity identity{.cluster = fields.text("cluster"),

@@ -109,6 +109,7 @@ Result<Survivor> examine_survivor(const DataDirectory& directory, const std::str
   survivor.first_offset = found.first_offset();
   survivor.decided_offset = log.decided_state().next_offset();
   survivor.next_offset = tail.next_offset();
+  survivor.reached_ms = replication::time_reached_by_counters(tail, log.decided_state().store().revision());
   survivor.damage = found.problem;
   return survivor;
 }

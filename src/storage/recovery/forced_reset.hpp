@@ -34,6 +34,8 @@ struct Survivor {
   Offset decided_offset = 0;  // those from there on may be decided or not: they stay
   Offset next_offset = 0;
   std::string damage;  // what a start would go on after, and say
+  // The new epoch has to be later than this time (state/epochs.hpp).
+  std::uint64_t reached_ms = 0;
   bool has_archive = false;
   // The cleaner has deleted messages because of entries that this log lacks (RT9).
   bool is_cleaned_beyond_log = false;

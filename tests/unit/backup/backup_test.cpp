@@ -17,9 +17,9 @@ class Backup : public test::OwlsTest {
   std::string check_it() const {
     auto reader = Reader::open(folder());
     if (!reader) return reader.error().what;
-    const auto state = check(*reader, {});
-    if (!state) return state.error().what;
-    EXPECT_EQ(state::encode(*state), state::encode(test::state_behind(log_of_owls())));
+    const auto survey = check(*reader, {});
+    if (!survey) return survey.error().what;
+    EXPECT_EQ(state::encode(survey->state), state::encode(test::state_behind(log_of_owls())));
     return "whole";
   }
 
@@ -152,9 +152,9 @@ TEST_F(Backup, TheFirstFormatIsReadForEver) {
       });
   ASSERT_TRUE(read) << read.error().what;
   EXPECT_EQ(messages, std::string("\5\0\0\0hello", 9));
-  const auto state = check(*reader, {});
-  ASSERT_TRUE(state) << state.error().what;
-  EXPECT_EQ(state->cluster(), "439cf120b9723e70b2b110c104746262");
+  const auto survey = check(*reader, {});
+  ASSERT_TRUE(survey) << survey.error().what;
+  EXPECT_EQ(survey->state.cluster(), "439cf120b9723e70b2b110c104746262");
 }
 
 TEST_F(Backup, OnlyOneRunIsAtWorkAtATime) {

@@ -17,6 +17,7 @@ using testing::HasSubstr;
 using testing::IsEmpty;
 
 constexpr PartitionId metrics{1};
+constexpr std::uint64_t batch_bytes = storage::packed_header_bytes + 5;
 
 // Entry N has the time N * 10 s. Each batch has one message for `messages` and one for `metrics`.
 class Gaps : public test::OwlsTest {
@@ -76,10 +77,10 @@ class Gaps : public test::OwlsTest {
     back_up(entries(8, 12));
   }
 
-  Result<Restored> restore_to(const LogLimit& limit = {}, TopicRetention retention = TopicRetention::keep) {
+  Result<Restored> restore_to(const LogLimit& limit = {}, const RestoreOptions& options = {}) {
     fs::remove_all(data());
     Reader reader = Reader::open(folder()).value();
-    return restore(reader, data(), limit, {}, retention);
+    return restore(reader, data(), limit, {}, options);
   }
 
   std::string end_for(const LogLimit& limit) {
@@ -111,19 +112,44 @@ class Gaps : public test::OwlsTest {
   Offset offset_ = 0;
 };
 
-TEST_F(Gaps, AllThatIsLiveBeforeTheLastSnapshotBecomesTheArchive) {
+TEST_F(Gaps, AllThatIsLiveBecomesTheArchive) {
   add_gap(0, 4, 5);
   back_up(entries(4, 5));
   add_gap(5, 8, 10);
   back_up(entries(8, 12));
   EXPECT_TRUE(is_whole());
   ASSERT_EQ(end_for({}), "7");
-  EXPECT_THAT(archived(messages_part), ElementsAre(0, 1, 2));
-  EXPECT_THAT(archived(metrics), ElementsAre(1, 2));
+  EXPECT_THAT(archived(messages_part), ElementsAre(0, 1, 2, 3, 4, 5, 6));
+  EXPECT_THAT(archived(metrics), ElementsAre(1, 2, 3, 4, 5, 6));
   const auto manifest = storage::inspect_log(log_).archive;
-  EXPECT_EQ(manifest->end, 8u);
-  EXPECT_EQ(manifest->cleaned_at, 10u);
+  EXPECT_EQ(manifest->end, 13u);
+  EXPECT_EQ(manifest->cleaned_at, 13u);
   EXPECT_EQ(storage::ballot_in(manifest->ballots, 8), test::ballot);
+}
+
+// A restore once wrote every entry, and so needed twenty times the disk of its node.
+TEST_F(Gaps, WhatHadExpiredAtTheRestorePointIsNeitherWrittenNorCounted) {
+  append(TrimLog{TopicId{3}, {6}});
+  back_up(entries_);
+  ASSERT_TRUE(restore_to());
+  EXPECT_THAT(archived(metrics), ElementsAre(6));
+  ASSERT_TRUE(restore_to({3, {}, "metrics"}));
+  EXPECT_THAT(archived(metrics), ElementsAre(1, 2));
+  EXPECT_THAT(archived(messages_part), ElementsAre(0, 1, 2, 3));
+
+  const Survey survey = Reader::open(folder()).value().survey({}).value();
+  EXPECT_NEAR(static_cast<double>(survey.sizes.live_bytes(state::live_table_of(survey.state), {})),
+              8 * batch_bytes, 1);
+}
+
+TEST_F(Gaps, ASizeLimitLeavesOutTheOldestMessagesExceptOfCompactedTopics) {
+  back_up_with_gap();
+  EXPECT_EQ(restore_to({}, {.retain_bytes = 4 * batch_bytes + 5}).value().first_offset, 5u);
+  EXPECT_THAT(archived(metrics), ElementsAre(5, 6));
+  append(SetLog{"metrics", 1, 0, "cleanup.policy=compact\n"});
+  back_up(entries(12, 13));
+  EXPECT_EQ(restore_to({}, {.retain_bytes = 4 * batch_bytes + 5}).value().first_offset, 3u);
+  EXPECT_THAT(archived(metrics), ElementsAre(1, 2, 3, 4, 5, 6));
 }
 
 TEST_F(Gaps, ASnapshotIsUsedOnlyOnceTheEntriesReachTheStateThatCleanedItsGap) {
@@ -168,7 +194,7 @@ TEST_F(Gaps, OnlyAFirstRunTakesTheSendersCut) {
   ASSERT_FALSE(added);
   EXPECT_EQ(added.error().code, std::errc::result_out_of_range);
   EXPECT_EQ(restore_to().value().first_offset, 1u);
-  EXPECT_THAT(archived(messages_part), ElementsAre(1, 2));
+  EXPECT_THAT(archived(messages_part), ElementsAre(1, 2, 3));
 }
 
 TEST_F(Gaps, AnInterruptedGapIsContinuedOrGivenUp) {
@@ -187,7 +213,7 @@ TEST_F(Gaps, AnInterruptedGapIsContinuedOrGivenUp) {
   add_gap(5, 8, 10);
   back_up(entries(8, 12));
   ASSERT_EQ(end_for({}), "7");
-  EXPECT_THAT(archived(messages_part), ElementsAre(0, 1, 2));
+  EXPECT_THAT(archived(messages_part), ElementsAre(0, 1, 2, 3, 4, 5, 6));
 }
 
 TEST_F(Gaps, ADamagedOrForeignArchiveFileIsFound) {
@@ -210,7 +236,8 @@ TEST_F(Gaps, TopicsWithExpiredMessagesAreNamedOrLoseTheirRetention) {
   back_up_with_gap();
   EXPECT_THAT(restore_to().value().expired_topics, ElementsAre("metrics"));
   EXPECT_THAT(restore_to({0, {}}).value().expired_topics, IsEmpty());
-  EXPECT_THAT(restore_to({}, TopicRetention::remove).value().removed_retentions, ElementsAre("metrics"));
+  EXPECT_THAT(restore_to({}, {.retention = TopicRetention::remove}).value().removed_retentions,
+              ElementsAre("metrics"));
   const state::Topic topic = *restored_state().logs().find("metrics");
   EXPECT_EQ(topic.retain_ms, 0u);
   EXPECT_EQ(topic.configs, "segment.ms=5\n");

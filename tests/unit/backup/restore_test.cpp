@@ -3,6 +3,7 @@
 #include <fstream>
 
 #include "log_of_owls.hpp"
+#include "state/epochs.hpp"
 #include "storage/checkpoint/checkpoint_file.hpp"
 #include "storage/directory/data_directory.hpp"
 #include "storage/write_once.hpp"
@@ -46,14 +47,14 @@ TEST_F(Restore, MakesAClusterOfOneNewMemberWithAllThatThereWas) {
   EXPECT_EQ(state.next_offset(), 6u);
   EXPECT_EQ(state.cluster(), restored->cluster);
   EXPECT_EQ(state.former(), std::vector<std::string>{"owls"});
-  EXPECT_EQ(state.epoch(), 1u);
+  EXPECT_TRUE(state::is_dated(state.epoch()));
   EXPECT_EQ(state.members().voters(), std::vector{NodeId{2}});
   EXPECT_TRUE(state.store().revoked().has("02865e billing"));
   const auto identity = storage::DataDirectory::open(data())->read_identity();
   ASSERT_TRUE(identity && *identity);
   EXPECT_EQ((*identity)->id, NodeId{2});
   EXPECT_EQ((*identity)->cluster, restored->cluster);
-  EXPECT_EQ((*identity)->epoch, 1u);
+  EXPECT_EQ((*identity)->epoch, state.epoch());
 }
 
 TEST_F(Restore, EndsBeforeAMessageAndKeepsLaterRevocations) {
@@ -117,7 +118,7 @@ class RestoreWithLogs : public Restore {
     const state::Topics& topics = found.decided_state().logs();
     std::vector<Offset> ends{topics.messages().next};
     for (const PartitionId partition : topics.find("orders")->partitions)
-      ends.push_back(topics.find(partition)->next - state::offsets_passed_over);
+      ends.push_back(found.decided_state().end_before_reset(*topics.find(partition)));
     return ends;
   }
 };
@@ -128,6 +129,13 @@ TEST_F(RestoreWithLogs, AllLogsEndAtTheSameMomentAndNoBatchIsCut) {
   EXPECT_EQ(ends_for({.offset = 2, .time_ms = {}, .log = "orders"}), (std::vector<Offset>{9, 2, 1}));
   EXPECT_EQ(ends_for({.offset = 0, .time_ms = {}, .log = "orders", .partition = 1}),
             (std::vector<Offset>{7, 2, 0}));
+}
+
+TEST_F(RestoreWithLogs, NamesTheTopicsWhoseOffsetsNoGapProtects) {
+  EXPECT_TRUE(restore_to({}).value().topics_that_repeat_offsets.empty());
+  fs::remove_all(data());
+  EXPECT_EQ(restore_to({.offset = {}, .time_ms = 1'007}).value().topics_that_repeat_offsets,
+            (std::vector<std::string>{"messages", "orders"}));
 }
 
 TEST_F(RestoreWithLogs, ALimitInALogOrPartThatIsNotThereIsRefused) {
@@ -192,7 +200,7 @@ TEST_F(RestoreWithABase, ALogThatDoesNotBeginWithTheClusterBeginsWithItsState) {
   EXPECT_EQ(restored->first_offset, 2u);
   const auto found = log();
   ASSERT_TRUE(found.base());
-  EXPECT_EQ(found.base()->index, 2u);
+  EXPECT_EQ(found.base()->index, found.last());
   EXPECT_EQ(found.decided_state().next_offset(), 6u);
 }
 

@@ -125,13 +125,21 @@ class Life {
       return point.is_restorable() && expected_.at(point.name.id) == log_;
     }));
     for (const ListedObject* point : listing.best_of_each_series(&ListedObject::is_restorable)) {
-      const storage::test::TemporaryDirectory scratch;
       std::set<ObjectId> lost;
-      const auto state = download([&] { return std::make_unique<MemoryStore>(world_); }, world_.folder(),
-                                  listing.chain_of(*point), scratch.path() / "backup", [](double) {}, lost)
-                             .and_then([](backup::Reader reader) { return backup::check(reader, {}); });
-      ASSERT_TRUE(state) << state.error().what;
-      EXPECT_EQ(state::encode(*state), state_after(expected_.at(point->name.id)));
+      auto reader = open_chain([&] { return std::make_unique<MemoryStore>(world_); }, world_.folder(),
+                               listing.chain_of(*point), {}, lost);
+      ASSERT_TRUE(reader) << reader.error().what;
+      const Log& expected = expected_.at(point->name.id);
+      EXPECT_EQ(state::encode(backup::check(*reader, {}).value().state), state_after(expected));
+      // A restore to an earlier point downloads a single stretch again.
+      for (const backup::Stretch& stretch : backup::stretches_of(reader->contents())) {
+        state::State state = reader->snapshot(stretch.base).and_then(backup::state_of).value();
+        ASSERT_TRUE(reader->for_each_entry(stretch, [&state](Index index, const EntryPtr& entry) {
+          state.apply(index, *entry);
+          return Result<void>();
+        }));
+        EXPECT_EQ(state::encode(state), state_after(first_of(expected, stretch.last)));
+      }
     }
   }
 

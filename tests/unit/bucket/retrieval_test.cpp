@@ -15,14 +15,13 @@ class Retrieval : public BucketTest {
 
   // Returns the last entry of the chosen restore point, or the error.
   std::string chosen(const backup::LogLimit& limit = {}, const std::string& prefix = "prod") {
-    const auto found = retrieve({.settings = {{}, "s3://acme/", prefix + "/", "", {}, world_.cipher},
-                                 .open_store = [&] { return std::make_unique<MemoryStore>(world_); },
-                                 .scratch = scratch_.path(),
-                                 .limit = limit,
-                                 .needs_revocations = true});
+    auto found = retrieve({.settings = {{}, "s3://acme/", prefix + "/", "", {}, world_.cipher},
+                           .open_store = [&] { return std::make_unique<MemoryStore>(world_); },
+                           .limit = limit,
+                           .is_for_new_cluster = true});
     if (!found) return found.error().what;
-    retrieved_ = *found;
-    return std::to_string(backup::Reader::open(found->directory).value().contents().last);
+    retrieved_ = *std::move(found);
+    return std::to_string(retrieved_->reader.contents().last);
   }
   std::string last() const { return std::to_string(log_.size()); }
   // The new series has nothing of what was written until now but its result.
@@ -32,7 +31,7 @@ class Retrieval : public BucketTest {
   }
 
   storage::test::TemporaryDirectory scratch_;
-  Retrieved retrieved_;
+  std::optional<Retrieved> retrieved_;
 };
 
 // These objects have a chunk, a snapshot and entries, encrypted with a secret of zeros.
@@ -60,8 +59,7 @@ TEST_F(Retrieval, TheFirstFormatStaysReadable) {
                      "UQsq9tC50oURomE8OmARii3Py7jAVd81vvbKKm96DfvZ1KlM5BTSwA=="}};
   for (auto& [key, body] : world_.objects) body = from_base64(body).value();
   ASSERT_EQ(chosen(), "4");
-  backup::Reader reader = backup::Reader::open(retrieved_.directory).value();
-  EXPECT_EQ(backup::restore(reader, scratch_.path() / "data", {}, {}).value().next_offset, 2U);
+  EXPECT_EQ(backup::restore(retrieved_->reader, scratch_.path() / "data", {}, {}).value().next_offset, 2U);
 }
 
 TEST_F(Retrieval, TakesTheHighestEntryEvenIfAnotherPointHasALaterTime) {
@@ -80,6 +78,34 @@ TEST_F(Retrieval, AsksWhichOfSeveralClustersIsMeant) {
   EXPECT_THAT(chosen({}, "pro"), HasSubstr("has no backup"));
 }
 
+// A restored node once got its former folder as --bucket, and the next restore took the former cluster.
+TEST_F(Retrieval, PassesOverNoNewerBackupBelowItsUrl) {
+  const std::string own = best_key();
+  ObjectKey newer = parse_key(own).value();
+  newer.name.time_ms += minute;
+  newer.folder = "prod/new/hens/";
+  world_.objects[newer.text()] = "x";
+  EXPECT_THAT(chosen(), HasSubstr("s3://acme/prod/new/hens/"));
+  ASSERT_EQ(chosen({}, "prod/owls"), last());
+  EXPECT_THAT(retrieved_->warnings, testing::ElementsAre(HasSubstr("s3://acme/prod/new/hens/")));
+  EXPECT_EQ(retrieved_->removable_url, "s3://acme/prod/owls/");
+  EXPECT_EQ(retrieved_->options.bucket_url, "s3://acme/prod");
+
+  newer.folder = "prod/owls/hens/";
+  world_.objects[newer.text()] = "x";
+  EXPECT_THAT(chosen({}, "prod/owls"), AllOf(HasSubstr("s3://acme/prod/owls/hens/"), HasSubstr(own)));
+  ASSERT_EQ(chosen({}, own), last());
+  EXPECT_EQ(retrieved_->removable_url, "");
+}
+
+TEST_F(Retrieval, TellsFromWhichClusterAFolderWasRestored) {
+  const std::string other = "prod/hens" + best_key().substr(9);
+  append(world_, log_, ResetCluster{"owls", "hens", 1, NodeId{1}, "token", "127.0.0.1:1"});
+  begin_series();
+  world_.objects[other] = "x";
+  EXPECT_THAT(chosen(), HasSubstr("s3://acme/prod/owls/  (restored from hens)"));
+}
+
 TEST_F(Retrieval, NamesAnOlderPointInsteadOfTakingIt) {
   const std::string older = best_key();
   pass(minute);
@@ -88,9 +114,10 @@ TEST_F(Retrieval, NamesAnOlderPointInsteadOfTakingIt) {
   world_.objects[middle].pop_back();
   EXPECT_THAT(chosen(), AllOf(HasSubstr(middle + " is damaged"), HasSubstr("s3://acme/" + older)));
   world_.objects.erase(middle);
-  EXPECT_THAT(chosen(), AllOf(HasSubstr("missing"), HasSubstr("s3://acme/" + older)));
+  EXPECT_THAT(chosen(), AllOf(HasSubstr("missing"), HasSubstr("backup --verify-bucket"),
+                              HasSubstr("s3://acme/" + older)));
   EXPECT_EQ(chosen({}, older), "13");
-  EXPECT_THAT(retrieved_.warning, HasSubstr("valid again"));
+  EXPECT_THAT(retrieved_->warnings, testing::ElementsAre(HasSubstr("valid again")));
 }
 
 TEST_F(Retrieval, AsksWhichHistoryIsMeantAfterARollback) {
@@ -124,9 +151,9 @@ TEST_F(Retrieval, FindsAPointInAnOlderSeriesButNoneBetweenTwo) {
   EXPECT_EQ(chosen({{}, end_ms}), "13");
 
   backup::LogLimit limit;
-  limit.revoked_later = retrieved_.revoked_later;
-  backup::Reader reader = backup::Reader::open(retrieved_.directory).value();
-  EXPECT_EQ(backup::restore(reader, scratch_.path() / "data", limit, {}).value().later_revocations, 1U);
+  limit.revoked_later = retrieved_->revoked_later;
+  EXPECT_EQ(
+      backup::restore(retrieved_->reader, scratch_.path() / "data", limit, {}).value().later_revocations, 1U);
 }
 
 TEST_F(Retrieval, FindsADeletedTopicInAnOlderSeries) {

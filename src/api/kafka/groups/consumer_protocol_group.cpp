@@ -11,8 +11,6 @@ namespace {
 
 constexpr std::int32_t report_awaited_ms = 10'000;
 constexpr std::int32_t match_awaited_ms = 5 * ConsumerHeartbeatResponse::heartbeat_interval_ms;
-// Clients still have the epochs that a restore has lost, so epochs skip ahead (GC4).
-constexpr std::size_t epochs_skipped_by_restore = 100'000;
 
 std::optional<std::vector<PartitionId>> report_of(const ConsumerHeartbeatRequest& request,
                                                   const TopicTable& topics) {
@@ -89,9 +87,7 @@ bool has_same_subscription(const MemberRecord& one, const MemberRecord& other) {
 
 ConsumerProtocolGroup::ConsumerProtocolGroup(GroupEnvironment& environment, std::string group_id,
                                              const state::GroupAssignment* stored)
-    : environment_(environment),
-      group_id_(std::move(group_id)),
-      epoch_(static_cast<std::int32_t>(environment.restores * epochs_skipped_by_restore)) {
+    : environment_(environment), group_id_(std::move(group_id)), epoch_(environment.first_group_epoch) {
   if (stored == nullptr) return;
   stored_ = {stored->generation, decode_group_record(stored->encoded_members)};
   // After a restore the stored members are outdated, and a static consumer would take itself for replaced.

@@ -29,8 +29,8 @@ struct GroupEnvironment {
   CountPartitions count_partitions = {};
   // Only groups of the consumer protocol use the next five.
   std::string cluster_id = {};
-  // The cluster was restored or recovered so many times.
-  std::size_t restores = 0;
+  // Clients still have the epochs that a restore has lost, so a group's epochs begin here (GC4).
+  std::int32_t first_group_epoch = 0;
   std::int32_t consumer_session_ms = 0;
   std::function<TopicTablePtr()> topics = {};
   // A group's last commit in flight has ended, so the runtime has to call Coordinator::resume_writing() soon.

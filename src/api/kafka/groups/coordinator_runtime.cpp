@@ -67,6 +67,14 @@ std::vector<service::GroupMember> consumer_members(const state::GroupAssignment&
   return members;
 }
 
+// A restore raises the leader epoch by the clock (state/epochs.hpp). After one by an older release, only the number of
+// restores tells how far to skip.
+std::int32_t first_group_epoch(std::size_t restores, std::uint32_t leader_epoch) {
+  constexpr std::size_t epochs_skipped_by_restore = 100'000;
+  if (restores == 0) return 0;
+  return static_cast<std::int32_t>(std::max<std::size_t>(restores * epochs_skipped_by_restore, leader_epoch));
+}
+
 }  // namespace
 
 CoordinatorRuntime::CoordinatorRuntime(service::Service& service, const asio::any_io_executor& executor,
@@ -174,7 +182,7 @@ void CoordinatorRuntime::start_coordinator(std::uint32_t epoch) {
       .initial_rebalance_delay_ms = static_cast<std::uint64_t>(initial_rebalance_delay_.count()),
       .count_partitions = count_partitions,
       .cluster_id = status.cluster,
-      .restores = status.former.size(),
+      .first_group_epoch = first_group_epoch(status.former.size(), epoch),
       .consumer_session_ms = static_cast<std::int32_t>(consumer_session_timeout_.count()),
       .topics = [this] { return topics(); },
       .on_commits_done = std::move(on_commits_done)};

@@ -157,7 +157,7 @@ class Life {
     }
     GroupEnvironment environment;
     environment.cluster_id = std::to_string(restores_);
-    environment.restores = restores_;
+    environment.first_group_epoch = static_cast<std::int32_t>(restores_ * 100'000);
     environment.consumer_session_ms = session_ms;
     environment.topics = [this] { return topics_; };
     environment.on_commits_done = [this](const std::string& id) {
