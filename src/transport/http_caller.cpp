@@ -16,8 +16,8 @@ constexpr std::size_t response_read_bytes = 64 * 1024UL;
 constexpr int unsent_request_bytes_max = 256 * 1024;
 
 // Trusts the system's authorities, or those of the file that SSL_CERT_FILE names (SSL_CTX_load_verify_locations(3)).
-TlsContext context_for_other_servers() {
-  auto context = new_tls_context(TLS_client_method(), TLS1_2_VERSION);
+TlsContext verifying_context() {
+  auto context = new_tls_context_for_other_servers();
   SSL_CTX_set_verify(context.get(), SSL_VERIFY_PEER, nullptr);
   SSL_CTX_set_default_verify_paths(context.get());
   return context;
@@ -64,7 +64,7 @@ asio::awaitable<Result<void>> HttpCaller::connect() {
                sizeof(int));
   stream_ = Stream(*std::move(dialled));
   if (!server_.uses_tls) co_return Result<void>();
-  if (!tls_) tls_ = context_for_other_servers();
+  if (!tls_) tls_ = verifying_context();
   auto session = std::make_unique<TlsSession>(*tls_, stream_.socket().native_handle());
   session->dials();
   session->expect_host(server_.address.host);
@@ -72,10 +72,13 @@ asio::awaitable<Result<void>> HttpCaller::connect() {
   const std::error_code error = co_await stream_.shake_hands();
   if (!error) co_return Result<void>();
   const std::string& problem = stream_.tls()->problem;
+  const char* advice =
+      stream_.tls()->verify_result() == X509_V_OK
+          ? "The port has to offer TLS 1.2 or later, and must not demand a client certificate"
+          : "Its certificate has to name that host, and to come from an authority that this "
+            "machine trusts or that the file in SSL_CERT_FILE has";
   co_return failure(std::errc::protocol_error,
-                    "TLS fails (" + (problem.empty() ? error.message() : problem) +
-                        "). Its certificate has to name that host, and to come from an authority that this "
-                        "machine trusts or that the file in SSL_CERT_FILE has");
+                    "TLS fails (" + (problem.empty() ? error.message() : problem) + "). " + advice);
 }
 
 // A server that refuses a request by its head may close before it has the body. Its response then says more than the

@@ -25,4 +25,12 @@ TlsContext new_tls_context(const SSL_METHOD* side, int oldest_version) {
   return context;
 }
 
+TlsContext new_tls_context_for_other_servers() {
+  auto context = new_tls_context(TLS_client_method(), TLS1_2_VERSION);
+  // TLS 1.2 also refuses a certificate whose curve the client has not offered.
+  SSL_CTX_set1_groups_list(context.get(), "X25519:P-256:P-384:P-521");
+  SSL_CTX_set_cipher_list(context.get(), "DEFAULT");
+  return context;
+}
+
 }  // namespace bellwether::transport

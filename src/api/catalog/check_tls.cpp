@@ -22,11 +22,7 @@ X509_STORE* system_authorities() {
 }
 
 std::unique_ptr<TlsSession> new_session(const Check& check, const std::string& host, int descriptor) {
-  const auto context = transport::new_tls_context(TLS_client_method(), TLS1_2_VERSION);
-  // TLS 1.2 refuses a certificate whose curve the client has not offered.
-  SSL_CTX_set1_groups_list(context.get(), "X25519:P-256:P-384:P-521");
-  // A service with older ciphers than a node's own is still healthy.
-  SSL_CTX_set_cipher_list(context.get(), "DEFAULT");
+  const auto context = transport::new_tls_context_for_other_servers();
   if (!check.tls_skips_verify) {
     SSL_CTX_set_verify(context.get(), SSL_VERIFY_PEER, nullptr);
     SSL_CTX_set1_cert_store(context.get(), system_authorities());
