@@ -7,12 +7,19 @@ std::string Folder::cluster() const {
   return path.substr(path.rfind('/') + 1);
 }
 
+Result<void> Folder::check_mark(const std::string& found) const {
+  const auto ours = check_marks({{found, {}}}, cipher_.mark());
+  if (ours) return {};
+  return failure(other_key, ours.error().what + ", or choose a new prefix for a new key");
+}
+
 Result<Listing> Folder::list(ObjectStore& store) const {
   auto folders = list_folders(store, path_);
   if (!folders) return tl::unexpected(folders.error());
   ObjectsByMark& objects = (*folders)[path_];
-  if (const auto ours = check_marks(objects, cipher_.mark()); !ours)
-    return failure(other_key, ours.error().what + ", or choose a new prefix for a new key");
+  for (const auto& [found, listed] : objects) {
+    if (const auto ours = check_mark(found); !ours) return tl::unexpected(ours.error());
+  }
   return Listing(std::move(objects[cipher_.mark()]));
 }
 
@@ -29,6 +36,11 @@ Result<ObjectBody> Folder::get(ObjectStore& store, const ObjectName& name) const
   Result<ObjectBody> body = plain ? decode_body(name.id, *plain) : failure(damaged, "it cannot be decrypted");
   if (body || body.error().code != damaged) return body;
   return failure(damaged, "the object " + key_of(name) + " is damaged: " + body.error().what);
+}
+
+std::string Folder::describe_loss(const ObjectName& name, std::error_code code) const {
+  if (code == in_archive) return key_of(name) + " is in an archive storage class";
+  return key_of(name) + (code == missing ? " is missing" : " is damaged");
 }
 
 Result<std::map<std::string, ObjectsByMark>> list_folders(ObjectStore& store, const std::string& prefix) {

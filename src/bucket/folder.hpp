@@ -20,12 +20,17 @@ class Folder {
 
   const std::string& path() const { return path_; }
   std::string cluster() const;
+  const std::string& mark() const { return cipher_.mark(); }
   std::string key_of(const ObjectName& name) const { return ObjectKey{path_, cipher_.mark(), name}.text(); }
 
+  // Fails if an object with this mark has another key.
+  Result<void> check_mark(const std::string& found) const;
   Result<Listing> list(ObjectStore& store) const;
   Bytes encrypt(const ObjectName& name, std::string body) const;
   // Downloads, decrypts and verifies an object.
   Result<ObjectBody> get(ObjectStore& store, const ObjectName& name) const;
+  // Returns a clause that names the object and says what has happened to it. See is_loss().
+  std::string describe_loss(const ObjectName& name, std::error_code code) const;
 
  private:
   std::string label_of(const ObjectName& name) const {

@@ -1,10 +1,11 @@
-// bucket/object_store.hpp: the four calls that a backup needs of object storage (docs/internals/bucket.md, OS1).
+// bucket/object_store.hpp: the calls that a backup needs of object storage (docs/internals/bucket.md, OS1).
 // Errors:  each has the form "what has happened; what to do".
 // Threads: one for each store. Every call blocks.
 #pragma once
 
 #include <functional>
 #include <string>
+#include <vector>
 
 #include "base/bytes.hpp"
 #include "base/result.hpp"
@@ -15,6 +16,12 @@ namespace bellwether::bucket {
 constexpr std::errc unavailable = std::errc::resource_unavailable_try_again;
 constexpr std::errc missing = std::errc::no_such_file_or_directory;
 constexpr std::errc damaged = std::errc::bad_message;
+constexpr std::errc in_archive = std::errc::no_such_device;
+
+// Returns true if the error says that a restore could not read the object.
+inline bool is_loss(const Error& error) {
+  return error.code == missing || error.code == damaged || error.code == in_archive;
+}
 
 constexpr std::size_t object_bytes_max = 40UL * 1024 * 1024;
 
@@ -25,6 +32,22 @@ struct ListedKey {
   bool is_archived = false;
 };
 
+struct PageRequest {
+  std::string prefix;
+  // The page begins after this key, which need not exist.
+  std::string after = {};
+  std::size_t keys_max = 1000;
+  // Keys with a slash after the prefix are listed only by their folders.
+  bool lists_folders = false;
+};
+
+struct ListingPage {
+  std::vector<ListedKey> keys;
+  std::vector<std::string> folders;
+  // The token is empty on the last page.
+  std::string next_token;
+};
+
 class ObjectStore {
  public:
   using Visit = std::function<void(const ListedKey&)>;
@@ -32,9 +55,12 @@ class ObjectStore {
   virtual ~ObjectStore() = default;
   virtual Result<void> put(const std::string& key, const Bytes& body) = 0;
   virtual Result<std::string> get(const std::string& key) = 0;
+  // Fails as get() would, but downloads only the first byte.
+  virtual Result<void> probe(const std::string& key) = 0;
   virtual Result<void> remove(const std::string& key) = 0;
   // The visited keys count only if the call succeeds (OS2).
   virtual Result<void> list(const std::string& prefix, const Visit& visit) = 0;
+  virtual Result<ListingPage> list_page(const PageRequest& request) = 0;
   // Fails the call in flight and all later ones. Any thread may call this function.
   virtual void cancel() {}
 };

@@ -2,15 +2,20 @@
 
 #include <expat.h>
 
+#include <algorithm>
 #include <cstdlib>
 #include <memory>
 
+#include "base/ascii.hpp"
 #include "base/printable.hpp"
 
 namespace bellwether::bucket {
 namespace {
 
 constexpr std::size_t shown_code_bytes_max = 64;
+constexpr std::size_t shown_message_bytes_max = 400;
+// A secret key has 40 characters. Signatures and session tokens have more.
+constexpr std::ptrdiff_t secret_word_bytes_min = 40;
 
 struct XmlWalk {
   // The visitor gets each element at its end, with a path such as "/Error/Code".
@@ -41,7 +46,45 @@ bool walk_xml(std::string_view xml, XmlWalk walk) {
   return XML_Parse(parser.get(), xml.data(), static_cast<int>(xml.size()), 1) == XML_STATUS_OK;
 }
 
-std::string remedy_for(int status, const std::string& code) {
+std::string with_replaced(std::string_view text, std::string_view part, std::string_view replacement) {
+  std::string result;
+  for (auto at = text.find(part); !part.empty() && at != std::string_view::npos; at = text.find(part)) {
+    result.append(text.substr(0, at)).append(replacement);
+    text.remove_prefix(at + part.size());
+  }
+  return result.append(text);
+}
+
+// A server may repeat the request's credentials in its message, also in part or percent-encoded.
+std::string shown_message(std::string message, const AccessKey& key) {
+  for (const std::string& secret : {key.session_token, key.secret})
+    message = with_replaced(message, secret, "[hidden]");
+  const auto is_in_word = [](char letter) {
+    return ascii::is_alphanumeric(letter) || std::string_view("+/=%").find(letter) != std::string_view::npos;
+  };
+  std::string shown;
+  for (auto at = message.begin(); at != message.end();) {
+    const auto end = std::max(at + 1, std::find_if_not(at, message.end(), is_in_word));
+    shown += end - at < secret_word_bytes_min ? std::string(at, end) : "[hidden]";
+    at = end;
+    if (shown.size() > shown_message_bytes_max && at != message.end()) {
+      shown += "...";
+      break;
+    }
+  }
+  // A semicolon separates the remedy from the rest of an error.
+  std::ranges::replace(shown, ';', ',');
+  return printable(ascii::trim(shown, " \t\r\n"));
+}
+
+std::errc kind_of_refusal(const std::string& code) {
+  if (code == "NoSuchKey") return missing;
+  if (code == "InvalidObjectState") return in_archive;
+  // A probe asks for the first byte, which only an emptied object lacks.
+  return code == "InvalidRange" ? damaged : std::errc::permission_denied;
+}
+
+std::string remedy_for(int status, const std::string& code, const std::string& message) {
   if (code == "NoSuchBucket") return "create the bucket, or correct its name in the URL";
   if (code == "RequestTimeTooSkewed") return "correct this machine's clock";
   if (code == "ExpiredToken" || code == "InvalidToken") return "renew the credentials";
@@ -49,10 +92,13 @@ std::string remedy_for(int status, const std::string& code) {
   if (code == "InvalidAccessKeyId" || code == "SignatureDoesNotMatch")
     return "correct the credentials in --bucket-credentials, or in AWS_ACCESS_KEY_ID and "
            "AWS_SECRET_ACCESS_KEY";
+  if (code.starts_with("KMS.") || message.find("kms:") != std::string::npos)
+    return "check the bucket's KMS key, for which the credentials need kms:GenerateDataKey and kms:Decrypt";
   if (status == 401 || status == 403)
     return "check the credentials, the bucket's quota, and the permissions ListBucket, GetObject, PutObject "
            "and DeleteObject";
-  return "check AWS_REGION, and that the URL has the form s3://BUCKET/PREFIX or https://HOST/BUCKET/PREFIX";
+  return "check --bucket-region, and that the URL has the form s3://BUCKET/PREFIX or "
+         "https://HOST/BUCKET/PREFIX";
 }
 
 }  // namespace
@@ -67,6 +113,7 @@ std::optional<ListingPage> parse_listing(std::string_view xml) {
     if (path == "/ListBucketResult/Contents/StorageClass")
       key.is_archived = text == "GLACIER" || text == "DEEP_ARCHIVE";
     if (path == "/ListBucketResult/Contents") page.keys.push_back(std::exchange(key, {}));
+    if (path == "/ListBucketResult/CommonPrefixes/Prefix") page.folders.push_back(text);
     if (path == "/ListBucketResult/IsTruncated") is_truncated = text;
     if (path == "/ListBucketResult/NextContinuationToken") page.next_token = text;
   };
@@ -75,22 +122,32 @@ std::optional<ListingPage> parse_listing(std::string_view xml) {
   return page;
 }
 
-Error error_in(const transport::HttpResponse& response, const std::string& region) {
+bool is_error(const transport::HttpResponse& response) {
+  if (response.status >= 300) return true;
+  std::string_view body = ascii::trim(response.body, " \t\r\n\xef\xbb\xbf");
+  if (body.starts_with("<?xml")) body.remove_prefix(std::min(body.find('<', 1), body.size()));
+  return body.starts_with("<Error>") || body.starts_with("<Error ");
+}
+
+Error error_in(const transport::HttpResponse& response, const std::string& region, const AccessKey& key) {
+  std::string message;
   std::string code;
   std::string its_region = header_of(response, "x-amz-bucket-region");
-  walk_xml(response.body, {[&](const std::string& path, const std::string& text) {
+  walk_xml(ascii::trim(response.body, " \t\r\n"), {[&](const std::string& path, const std::string& text) {
              if (path == "/Error/Code") code = printable(text.substr(0, shown_code_bytes_max));
+             if (path == "/Error/Message") message = shown_message(text, key);
              if (path == "/Error/Region") its_region = text;
            }});
   const int status = response.status;
-  const std::string what = "it answers " + std::to_string(status) + (code.empty() ? "" : " ") + code + "; ";
-  if (status >= 500 || status == 408 || status == 429 || code == "RequestTimeout" || code == "BadDigest")
+  const std::string what = "it answers " + std::to_string(status) + (code.empty() ? "" : " ") + code +
+                           (message.empty() ? "" : " (" + message + ")") + "; ";
+  if (status < 300 || (status >= 500 && status != 501) || status == 408 || status == 429 ||
+      code == "RequestTimeout" || code == "BadDigest")
     return {std::make_error_code(unavailable), what + "if that lasts, check the bucket's server"};
-  const std::error_code kind =
-      std::make_error_code(code == "NoSuchKey" ? missing : std::errc::permission_denied);
+  const std::error_code kind = std::make_error_code(kind_of_refusal(code));
   if (status <= 400 && !its_region.empty() && its_region != region)
-    return {kind, what + "set AWS_REGION=" + printable(its_region.substr(0, shown_code_bytes_max))};
-  return {kind, what + remedy_for(status, code)};
+    return {kind, what + "set --bucket-region " + printable(its_region.substr(0, shown_code_bytes_max))};
+  return {kind, what + remedy_for(status, code, message)};
 }
 
 }  // namespace bellwether::bucket

@@ -4,22 +4,18 @@
 #pragma once
 
 #include <optional>
-#include <vector>
 
 #include "bucket/object_store.hpp"
+#include "bucket/signer.hpp"
 #include "transport/http_response.hpp"
 
 namespace bellwether::bucket {
 
-struct ListingPage {
-  std::vector<ListedKey> keys;
-  // The token is empty on the last page.
-  std::string next_token;
-};
-
 // Returns nullopt unless the text is a whole page. S3 may send invalid XML with the status 200 (OS2).
 std::optional<ListingPage> parse_listing(std::string_view xml);
-// Returns S3's code and the remedy. The server's own message is left out, because it may repeat a session token.
-Error error_in(const transport::HttpResponse& response, const std::string& region);
+// S3 may also send an error with the status 200.
+bool is_error(const transport::HttpResponse& response);
+// Returns S3's code, its message and the remedy. The message is shortened, and has no part of `key`.
+Error error_in(const transport::HttpResponse& response, const std::string& region, const AccessKey& key = {});
 
 }  // namespace bellwether::bucket

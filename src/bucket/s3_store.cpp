@@ -3,7 +3,6 @@
 #include <asio/io_context.hpp>
 #include <atomic>
 
-#include "base/wall_clock.hpp"
 #include "bucket/s3_responses.hpp"
 #include "transport/http_caller.hpp"
 
@@ -17,7 +16,8 @@ constexpr std::size_t listing_pages_max = 5000;
 
 class S3Store final : public ObjectStore {
  public:
-  S3Store(Settings settings, int attempts) : settings_(std::move(settings)), attempts_(attempts) {}
+  S3Store(Settings settings, int attempts, std::function<std::uint64_t()> now_ms)
+      : settings_(std::move(settings)), attempts_(attempts), now_ms_(std::move(now_ms)) {}
 
   Result<void> put(const std::string& key, const Bytes& body) override {
     S3Request request = request_for("PUT", key);
@@ -30,6 +30,12 @@ class S3Store final : public ObjectStore {
     return perform("read from", request_for("GET", key), object_bytes_max);
   }
 
+  Result<void> probe(const std::string& key) override {
+    S3Request request = request_for("GET", key);
+    request.headers["range"] = "bytes=0-0";
+    return perform("read from", request, object_bytes_max).map([](const std::string&) {});
+  }
+
   Result<void> remove(const std::string& key) override {
     const auto removed = perform("delete from", request_for("DELETE", key), xml_bytes_max);
     if (removed || removed.error().code == missing) return {};
@@ -40,19 +46,23 @@ class S3Store final : public ObjectStore {
     S3Request request = request_for("GET", "");
     request.query = {{"list-type", "2"}, {"prefix", prefix}};
     for (std::size_t pages = 0; pages < listing_pages_max; ++pages) {
-      const auto xml = perform("list", request, xml_bytes_max);
-      if (!xml) return tl::unexpected(xml.error());
-      const auto page = parse_listing(*xml);
-      if (!page)
-        return failure(
-            unavailable,
-            cannot("list") + "its response is not a listing; check that the URL names an S3 server's API");
+      const auto page = fetch_page(request);
+      if (!page) return tl::unexpected(page.error());
       for (const ListedKey& key : page->keys) visit(key);
       if (page->next_token.empty()) return {};
       request.query["continuation-token"] = page->next_token;
     }
     return failure(std::errc::value_too_large,
                    cannot("list") + "it has millions of objects; use a prefix of its own for the backup");
+  }
+
+  Result<ListingPage> list_page(const PageRequest& wanted) override {
+    S3Request request = request_for("GET", "");
+    request.query = {
+        {"list-type", "2"}, {"prefix", wanted.prefix}, {"max-keys", std::to_string(wanted.keys_max)}};
+    if (!wanted.after.empty()) request.query.emplace("start-after", wanted.after);
+    if (wanted.lists_folders) request.query.emplace("delimiter", "/");
+    return fetch_page(request);
   }
 
   void cancel() override {
@@ -63,6 +73,15 @@ class S3Store final : public ObjectStore {
  private:
   S3Request request_for(const char* method, const std::string& key) const {
     return {method, settings_.server.authority, settings_.server.path + "/" + key};
+  }
+
+  Result<ListingPage> fetch_page(const S3Request& request) {
+    const auto xml = perform("list", request, xml_bytes_max);
+    if (!xml) return tl::unexpected(xml.error());
+    if (auto page = parse_listing(*xml)) return *std::move(page);
+    return failure(
+        unavailable,
+        cannot("list") + "its response is not a listing; check that the URL names an S3 server's API");
   }
 
   std::string cannot(const std::string& verb) const {
@@ -86,7 +105,7 @@ class S3Store final : public ObjectStore {
   Result<std::string> perform_once(const S3Request& request, std::size_t bytes_max, const Bytes& body) {
     const auto key = settings_.access_key();
     if (!key) return tl::unexpected(key.error());
-    const std::string headers = signed_headers(request, *key, settings_.region, wall_clock_ms());
+    const std::string headers = signed_headers(request, *key, settings_.region, now_ms_());
     outcome_ = failure(unavailable, "the request was cancelled");
     transport::start_coroutine(io_.get_executor(),
                                call({request.method, target_of(request), headers, body, bytes_max}),
@@ -96,7 +115,7 @@ class S3Store final : public ObjectStore {
       return failure(unavailable,
                      outcome_.error().what + "; check the URL, the network and the bucket's server");
     transport::HttpResponse& response = outcome_->response();
-    if (response.status >= 300) return tl::unexpected(error_in(response, settings_.region));
+    if (is_error(response)) return tl::unexpected(error_in(response, settings_.region, *key));
     if (!outcome_->is_complete())
       return failure(unavailable,
                      "it sends no complete HTTP response; check the URL's scheme and port, and the network");
@@ -115,6 +134,7 @@ class S3Store final : public ObjectStore {
 
   const Settings settings_;
   const int attempts_;
+  const std::function<std::uint64_t()> now_ms_;
   std::atomic<bool> is_cancelled_ = false;
   bool is_done_ = false;
   Result<transport::HttpResponseParser> outcome_;
@@ -124,8 +144,9 @@ class S3Store final : public ObjectStore {
 
 }  // namespace
 
-std::unique_ptr<ObjectStore> open_s3(const Settings& settings, int attempts) {
-  return std::make_unique<S3Store>(settings, attempts);
+std::unique_ptr<ObjectStore> open_s3(const Settings& settings, int attempts,
+                                     std::function<std::uint64_t()> now_ms) {
+  return std::make_unique<S3Store>(settings, attempts, std::move(now_ms));
 }
 
 }  // namespace bellwether::bucket

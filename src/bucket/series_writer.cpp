@@ -3,6 +3,8 @@
 namespace bellwether::bucket {
 namespace {
 
+constexpr std::size_t probed_objects_max = 16;
+
 tl::unexpected<Error> unreadable_log(const std::string& why) {
   return failure(unavailable,
                  "the backup cannot read the log: " + why + "; if that lasts, see the leader's log");
@@ -50,6 +52,33 @@ Result<void> SeriesWriter::upload(const LogState& state) {
   return {};
 }
 
+Result<void> SeriesWriter::probe() {
+  if (tip().chain.objects == 0) return {};
+  std::vector<ObjectName> names = unprobed_;
+  if (names.front().id != tip().first.id) names.push_back(tip().first);
+  for (const ObjectName& name : names) {
+    auto found = around_.store.probe(around_.folder.key_of(name));
+    if (found) continue;
+    if (is_loss(found.error())) found.error().what = around_.folder.describe_loss(name, found.error().code);
+    return found;
+  }
+  unprobed_ = {tip().name};
+  return {};
+}
+
+// Until now the figures have taken the restore point from which this leader has continued for the whole first run.
+void SeriesWriter::set_origin(const ChainOrigin& origin) {
+  const auto correct = [&](Tip& known) {
+    const ChainFigures own = std::exchange(known.chain, origin.figures);
+    known.chain.objects += own.objects - 1;
+    known.chain.bytes += own.bytes - own.first_run_bytes;
+    known.first = origin.first;
+  };
+  std::ranges::for_each(tips_, correct);
+  correct(point_);
+  if (upload_) correct(upload_->tip);
+}
+
 // The first tip could be continued when it was chosen, and the base never moves back.
 SeriesWriter::Run SeriesWriter::begin_run(const LogState& state) {
   while (tips_.size() > 1 && !can_continue(tip().name, state.base)) tips_.pop_back();
@@ -71,7 +100,8 @@ Result<SeriesWriter::Upload> SeriesWriter::next_object(Run& run) const {
                             sum.value_or(0)};
   const ObjectName name{number_, run.end.last(), run.time_ms, *has_ended ? Ending::run : run.end.ending(),
                         id,      tip().name.id};
-  Upload next{{name, header.ballot, tip().chain}, around_.folder.encrypt(name, body.finish(header))};
+  Upload next{{name, header.ballot, tip().chain, name.parent == no_parent ? name : tip().first},
+              around_.folder.encrypt(name, body.finish(header))};
   next.tip.chain.add(name, next.body.size());
   return next;
 }
@@ -100,7 +130,9 @@ Result<bool> SeriesWriter::fill(Run& run, BodyWriter& body) const {
 void SeriesWriter::push(const Tip& tip) {
   if (can_continue(tip.name, 0)) tips_.clear();
   tips_.push_back(tip);
-  if (tip.name.is_restore_point()) point_ = {tip.name.last, tip.name.time_ms, tip.chain.bytes};
+  if (tip.name.is_restore_point()) point_ = tip;
+  if (unprobed_.size() == probed_objects_max) unprobed_.erase(unprobed_.begin() + 1);
+  if (tip.chain.objects > 0) unprobed_.push_back(tip.name);
 }
 
 }  // namespace bellwether::bucket

@@ -16,6 +16,10 @@ class SeriesWriter {
     ObjectName name = {.ending = Ending::entry};
     Ballot ballot = {};
     ChainFigures chain = {};
+    // The figures count from this object, which is the oldest one of the chain that this leader has seen.
+    ObjectName first = {};
+
+    bool knows_origin() const { return first.parent == no_parent; }
   };
 
   SeriesWriter(const Surroundings& around, std::uint64_t number, const Tip& tip);
@@ -24,10 +28,15 @@ class SeriesWriter {
   bool is_due(const LogState& state, bool hurries) const;
   // Uploads the next object. After a failed PUT, that is the same object again (OS1).
   Result<void> upload(const LogState& state);
+  // Checks that the bucket has the chain's first object and its latest ones (OS13).
+  Result<void> probe();
+  void set_origin(const ChainOrigin& origin);
 
   std::uint64_t number() const { return number_; }
   const Tip& tip() const { return tips_.back(); }
-  const RestorePoint& point() const { return point_; }
+  RestorePoint point() const {
+    return {point_.name.last, point_.name.time_ms, point_.knows_origin() ? point_.chain.bytes : 0};
+  }
   // Returns true if the last run was short, so that the series before this one is no longer needed.
   bool has_caught_up() const { return has_caught_up_; }
 
@@ -53,7 +62,9 @@ class SeriesWriter {
   const std::uint64_t number_;
   // These are the chain's objects since the last one that every leader can continue.
   std::vector<Tip> tips_;
-  RestorePoint point_;
+  Tip point_;
+  // These are the tip at the last probe, and the latest uploads since then.
+  std::vector<ObjectName> unprobed_;
   std::optional<Run> run_;
   std::optional<Upload> upload_;
   std::optional<std::uint64_t> run_began_ms_;

@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <filesystem>
 #include <mutex>
-#include <nlohmann/json.hpp>
 
+#include "bucket/credentials_text.hpp"
 #include "settings/credentials.hpp"
 #include "settings/plain_text.hpp"
 #include "settings/readers.hpp"
@@ -37,17 +37,10 @@ std::string variable_among(const settings::Environment& environment,
   return {};
 }
 
-// The id and the token become parts of headers.
-bool is_usable(const AccessKey& key) {
-  return !key.id.empty() && !key.secret.empty() &&
-         std::ranges::all_of(key.id + key.session_token,
-                             [](char letter) { return letter > ' ' && letter <= '~'; });
-}
-
-// The format is that of `credential_process` in the AWS SDKs and Tools Reference Guide.
 class CredentialsFile {
  public:
-  explicit CredentialsFile(std::string path) : path_(std::move(path)) {}
+  CredentialsFile(std::string path, std::string profile)
+      : path_(std::move(path)), profile_(std::move(profile)) {}
 
   // A file that is gone or half written leaves the last key in use. A pipe can be read only once.
   Result<AccessKey> read() {
@@ -61,32 +54,28 @@ class CredentialsFile {
 
  private:
   Result<void> take(std::string_view text) {
-    const auto json = nlohmann::json::parse(text, nullptr, false);
-    const auto field = [&](const char* name) {
-      return json.contains(name) && json[name].is_string() ? json[name].get<std::string>() : std::string();
-    };
-    AccessKey key{field("AccessKeyId"), field("SecretAccessKey"), field("SessionToken")};
-    if (!is_usable(key))
-      return bad_setting(R"(is not JSON like {"AccessKeyId": "...", "SecretAccessKey": "..."})");
-    key_ = std::move(key);
-    return {};
+    return parse_credentials(text, profile_).map([this](AccessKey key) { key_ = std::move(key); });
   }
 
   const std::string path_;
+  const std::string profile_;
   std::mutex mutex_;
   std::optional<AccessKey> key_;
 };
 
-Result<void> read_access_key(const std::string& path, const settings::Environment& environment,
-                             Settings& to) {
-  if (!path.empty()) {
-    to.access_key = [file = std::make_shared<CredentialsFile>(path)] { return file->read(); };
+Result<void> read_access_key(const Files& files, const settings::Environment& environment, Settings& to) {
+  if (!files.credentials.empty()) {
+    const std::string profile =
+        files.profile.empty() ? variable_among(environment, {"AWS_PROFILE"}) : files.profile;
+    to.access_key = [file = std::make_shared<CredentialsFile>(files.credentials, profile)] {
+      return file->read();
+    };
     return {};
   }
   const AccessKey key{variable_among(environment, {"AWS_ACCESS_KEY_ID"}),
                       variable_among(environment, {"AWS_SECRET_ACCESS_KEY"}),
                       variable_among(environment, {"AWS_SESSION_TOKEN"})};
-  if (!is_usable(key))
+  if (!checked_key(key))
     return bad_setting(
         "the bucket needs credentials: set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or give "
         "--bucket-credentials FILE");
@@ -164,9 +153,19 @@ std::vector<settings::Flag> file_flags(Files& files) {
        .has_variable = true},
       {.names = "--bucket-credentials",
        .value = "FILE",
-       .help =
-           "JSON with AccessKeyId and SecretAccessKey (default: AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY)",
+       .help = "AWS's credentials as INI, CSV or JSON (default: AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY)",
        .reader = settings::into_path(files.credentials),
+       .has_variable = true},
+      {.names = "--bucket-profile",
+       .value = "NAME",
+       .help = "the profile in that file (default: AWS_PROFILE, or `default`, or the only one)",
+       .reader = settings::into_text(files.profile),
+       .has_variable = true,
+       .needs = "--bucket-credentials"},
+      {.names = "--bucket-region",
+       .value = "NAME",
+       .help = "the bucket's region (default: AWS_REGION, or us-east-1)",
+       .reader = settings::into_text(files.region),
        .has_variable = true}};
 }
 
@@ -177,13 +176,15 @@ bool is_url(std::string_view text) {
 Result<Settings> read_settings(std::string_view url, const Files& files,
                                const settings::Environment& environment) {
   Settings read;
-  read.region = variable_among(environment, {"AWS_REGION", "AWS_DEFAULT_REGION"});
+  read.region = settings::unquoted(files.region);
+  if (read.region.empty()) read.region = variable_among(environment, {"AWS_REGION", "AWS_DEFAULT_REGION"});
   if (read.region.empty()) read.region = "us-east-1";
   if (!is_plain_name(read.region))
-    return bad_setting("AWS_REGION is not the name of a region, such as eu-west-1");
+    return bad_setting(std::string(files.region.empty() ? "AWS_REGION" : "--bucket-region") +
+                       " is not the name of a region, such as eu-west-1");
   return read_location(settings::trimmed(url), environment, read)
       .and_then([&] { return read_cipher(files.key, read.cipher); })
-      .and_then([&] { return read_access_key(files.credentials, environment, read); })
+      .and_then([&] { return read_access_key(files, environment, read); })
       .map([&] { return read; });
 }
 

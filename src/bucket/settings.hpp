@@ -32,9 +32,12 @@ struct Files {
   // Without a key file, or with "none", the objects are not encrypted.
   std::string key;
   std::string credentials;
+  // These two take precedence over AWS_PROFILE and AWS_REGION.
+  std::string profile = {};
+  std::string region = {};
 };
 
-// Returns --bucket-key and --bucket-credentials.
+// Returns --bucket-key, --bucket-credentials, --bucket-profile and --bucket-region.
 std::vector<settings::Flag> file_flags(Files& files);
 bool is_url(std::string_view text);
 Result<Settings> read_settings(std::string_view url, const Files& files,

@@ -4,6 +4,7 @@
 
 #include <list>
 
+#include "bucket/series_ends.hpp"
 #include "bucket/series_writer.hpp"
 
 namespace bellwether::bucket {
@@ -23,11 +24,16 @@ class Uploader {
 
   Result<bool> work(bool hurries);
   Result<void> resume();
-  Result<Tip> find_tip(const Listing& listing, std::uint64_t series);
+  Result<Tip> find_tip(const SeriesEnd& end);
+  void count_upload(const SeriesWriter& writer, const LogState& state);
+  void probe_if_due();
+  void note_loss(std::uint64_t series, const std::string& why);
+  // Ends the series that have lost an object, and completes the figures of the others.
+  void apply_findings();
   bool needs_renewal(const LogState& state) const;
   void begin_series_if_due(const LogState& state);
   void end_series(std::uint64_t series, const std::string& why);
-  void publish(const std::optional<Error>& error);
+  void publish();
 
   const Surroundings around_;
   std::uint64_t term_ = 0;
@@ -35,11 +41,15 @@ class Uploader {
   // These series are being written, the older one first.
   std::list<SeriesWriter> writers_;
   std::uint64_t newest_series_ = 0;
-  // The newest series replaces one that has ended, rather than one that is merely old or large.
-  bool is_replacement_ = false;
+  // This is the latest series that this leader has begun because another one had ended.
+  std::uint64_t replacement_ = 0;
   // This process has uploaded this object, maybe in an earlier term, so its history needs no proof.
   Tip own_tip_;
-  // These times are by the steady clock.
+  std::optional<Error> error_;
+  std::optional<Error> probe_error_;
+  // These times are by the steady clock. The first are those at which the last hour's replacements began.
+  std::vector<std::uint64_t> replacements_ms_;
+  std::uint64_t next_probe_ms_ = 0;
   std::uint64_t next_replacement_ms_ = 0;
   std::uint64_t next_renewal_ms_ = 0;
   std::uint64_t retry_ms_ = 0;

@@ -46,6 +46,7 @@ int run_jobs(const Options& options);
 int run_inspect(const Options& options);
 int run_recover(const Options& options);
 int run_backup(const Options& options);
+int run_verify_bucket(const Options& options);
 int run_check(const Options& options);
 int run_restore(const Options& options);
 int run_secret(const Options& options);

@@ -452,6 +452,9 @@ std::string mistake_among_flags(const Options& options) {
   if (options.command == Command::reader && options.log.is_named && !options.log.to && !options.log.shift &&
       !options.log.removes)
     return "--topic needs --to, --shift or --remove";
+  if (options.command == Command::backup && options.verify != options.backup.empty())
+    return options.verify ? "--verify-bucket takes no PATH, because the leader knows its bucket"
+                          : "PATH is required: the folder, which only its owner can read";
   if (options.command != Command::restore) return mistake_in(options.service);
   const bool has_topic = !options.log_limit.log.empty();
   if (options.directory.empty())

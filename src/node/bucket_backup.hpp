@@ -24,6 +24,8 @@ class BucketBackup {
   // Calls `done` when the leader has uploaded what is committed now, or after a few seconds (OS4).
   void finish(std::function<void()> done);
 
+  // Only the leader calls this function (OS14).
+  VerifyBucketAnswer verify(const VerifyBucketRequest& request);
   BucketStatus status() const;
   void add_to(MemberReport& report) const;
   void tell_metrics(metrics::Exposition& exposition) const;
@@ -32,6 +34,10 @@ class BucketBackup {
   using Clock = std::chrono::steady_clock;
 
   void refresh();
+  void choose_point(bucket::Findings& findings, const MemberReport& leaders);
+  void choose_problems(const bucket::Findings& findings, const MemberReport& leaders);
+  std::string overdue_text() const;
+  std::unique_ptr<bucket::ObjectStore> open_store(const Options& options) const;
   bool is_overdue();
   void log_changes(const BucketStatus& before) const;
 
@@ -41,6 +47,8 @@ class BucketBackup {
   const bucket::Periods periods_;
   BucketMember member_;
   bucket::SharedFindings findings_;
+  // The majority's time is so far ahead of this machine's clock, modulo 2^64.
+  std::atomic<std::uint64_t> clock_offset_ms_ = 0;
   const std::unique_ptr<bucket::ObjectStore> uploaders_store_;
   const std::unique_ptr<bucket::ObjectStore> checkers_store_;
 

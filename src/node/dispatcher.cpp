@@ -52,6 +52,7 @@ auto steps_of_packets() {
   name(RevokeRequest{}, "revoke");
   name(SnapshotRequest{}, "snapshot");
   name(PurgeRequest{}, "purge");
+  name(VerifyBucketRequest{}, "verify-bucket");
   name(BackupRequest{}, "backup");
   name(StatusRequest{}, "status");
   name(MembersRequest{}, "members");
@@ -282,6 +283,10 @@ void Dispatcher::take(const Asker& asker, const PurgeRequest& request) {
                           : packet_for(given, engine_.replica()));
   };
   engine_.step()->purge_history(engine_.requests().add(std::move(waiting)));
+}
+
+void Dispatcher::take(const Asker& asker, const VerifyBucketRequest& request) {
+  answer(asker, service_.verify_bucket(request));
 }
 
 // ---- questions

@@ -43,6 +43,18 @@ service::Service::LogMetrics MemberService::log_metrics(const service::GrantPtr&
 Packet MemberService::purge_topics(Index index) {
   const replication::Replica& replica = engine_.replica();
   if (logs_.leadership().is_here() && index <= replica.decided()) return compaction_.purge(index);
+  return refer_to_leader();
+}
+
+Packet MemberService::verify_bucket(const VerifyBucketRequest& request) {
+  if (!logs_.leadership().is_here()) return refer_to_leader();
+  if (backup_) return backup_->verify(request);
+  return refusal(ErrorCode::refused, "the leader has no --bucket",
+                 "start every member with --bucket and --bucket-key");
+}
+
+Packet MemberService::refer_to_leader() const {
+  const replication::Replica& replica = engine_.replica();
   const NodeId leader = replica.leader().value_or(status_.self);
   return explain({leader == status_.self ? ErrorCode::retry : ErrorCode::not_leader, leader, {}, {}},
                  replica);

@@ -115,6 +115,7 @@ class MemberService : public service::Service {
   service::StoreService* store() override { return &store_; }
   service::LogService* logs() override { return &logs_; }
   Packet purge_topics(Index index);
+  Packet verify_bucket(const VerifyBucketRequest& request);
   void tell_capacity(metrics::Exposition& exposition) const;
   std::size_t store_watches() const { return store_.watches(); }
 
@@ -123,6 +124,7 @@ class MemberService : public service::Service {
     return id == status_.self ? own_report() : members_.report_of(id);
   }
   void add_reports(std::vector<MemberStatus>& members) const;
+  Packet refer_to_leader() const;
   void watch_commits();
   void notify_waits();
   // Returns an empty text unless this node leads and cannot commit.

@@ -163,6 +163,17 @@ void fields(auto& io, Is<DiskStatus> auto& disk) {
   io.optional("fastest_bytes_per_second", disk.fastest_bytes_per_second);
 }
 
+void fields(auto& io, Is<VerifyBucketAnswer> auto& answer) {
+  io.field("term", answer.term);
+  io.field("ticket", answer.ticket);
+  io.field("done", answer.is_done);
+  io.field("objects", answer.objects);
+  io.field("read_bytes", answer.bytes);
+  io.field("total_bytes", answer.total_bytes);
+  io.optional("losses", answer.losses);
+  io.optional("problem", answer.error);
+}
+
 void fields(auto& io, Is<BucketStatus> auto& bucket) {
   io.field("restore_point_ms", bucket.restore_point_ms);
   io.field("bytes", bucket.bytes);
@@ -235,6 +246,7 @@ std::span<const PacketRow> answer_rows() {
       packet_row<MembersAnswer>("members", {.known_by = "members"}),
       packet_row<BackupAnswer>("backup", {.known_by = "upto"}),
       packet_row<PurgeAnswer>("purging"),
+      packet_row<VerifyBucketAnswer>("verifying-bucket"),
       packet_row<Registered>("registered"),
       packet_row<Appended>("appended"),
       packet_row<Ran>("ran", {.takes_body = true}),

@@ -126,6 +126,7 @@ void fields(auto& io, Is<HeartbeatRequest> auto& request) {
   io.optional("backup", request.report.restore_point_index);
   io.optional("backup_ms", request.report.restore_point_ms);
   io.optional("backup_bytes", request.report.restore_point_bytes);
+  io.optional("backup_problem", request.report.backup_problem);
   io.optional("paced_by", request.report.paced_by);
   io.optional("scarce", request.report.is_space_scarce);
 }

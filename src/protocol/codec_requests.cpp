@@ -271,6 +271,11 @@ void fields(auto& io, Is<PurgeRequest> auto& purge) {
   io.optional("files", purge.files);
 }
 
+void fields(auto& io, Is<VerifyBucketRequest> auto& verify) {
+  io.optional("term", verify.term);
+  io.optional("ticket", verify.ticket);
+}
+
 void fields(auto& io, Is<BackupRequest> auto& backup) {
   if (io.has("level", backup.level != BackupRequest().level)) io.field("level", backup.level);
   // An empty copy sends neither of the next two fields, and any other sends both.
@@ -316,6 +321,7 @@ std::span<const PacketRow> request_rows() {
       packet_row<RevokeRequest>("revoke"),
       packet_row<SnapshotRequest>("snapshot"),
       packet_row<PurgeRequest>("purge"),
+      packet_row<VerifyBucketRequest>("verify-bucket"),
       packet_row<BackupRequest>("backup"),
       packet_row<ArticlePacket>(""),  // the only packet without a "type"
   };

@@ -59,6 +59,8 @@ struct MemberReport {
   std::optional<NodeId> paced_by = {};
   // See DiskSpace::is_scarce().
   bool is_space_scarce = false;
+  // A leader with --bucket reports its first problem with the backup, which the followers repeat.
+  std::string backup_problem = {};
 };
 
 struct HeartbeatRequest {

@@ -178,6 +178,12 @@ struct BackupRequest {
   // The greatest level of a log that the program understands (KV11). Releases that do not say it understand level 2.
   std::uint32_t level = 2;
 };
+// Makes the leader read its backup back from the bucket, or asks how far it has come (docs/internals/bucket.md, OS14).
+struct VerifyBucketRequest {
+  // Both fields repeat the last response. A leader of another term begins a new verification.
+  std::uint64_t term = 0;
+  std::uint64_t ticket = 0;
+};
 struct StatusRequest {};
 struct MembersRequest {};
 // The packet of the article that this project grew out of: {"source":{...},"dest":{...},"message":"..."}.
@@ -314,6 +320,19 @@ struct BucketStatus {
   // Each text has the form "what is wrong; what to do".
   std::vector<std::string> problems = {};
 };
+struct VerifyBucketAnswer {
+  std::uint64_t term = 0;
+  std::uint64_t ticket = 0;
+  // The leader has read a whole chain back since the first request.
+  bool is_done = false;
+  std::uint64_t objects = 0;
+  std::uint64_t bytes = 0;
+  std::uint64_t total_bytes = 0;
+  // Each text says why a series has been replaced.
+  std::vector<std::string> losses = {};
+  // The last request to the bucket has failed for this reason, unless the text is empty.
+  std::string error = {};
+};
 struct StatusAnswer {
   std::string cluster;
   NodeId id = nobody;
@@ -357,7 +376,8 @@ using PacketVariant =
                  SnapshotRequest, BackupRequest, StatusRequest, MembersRequest, ArticlePacket, LeaderAnswer,
                  Registered, Appended, Ran, Renewed, Messages, TextMessage, End, Done, BackupAnswer,
                  StatusAnswer, MembersAnswer, ErrorAnswer, ReadRequest, LogMessages, ReadPlace,
-                 AbortTransactionRequest, PurgeRequest, PurgeAnswer, Message>;
+                 AbortTransactionRequest, PurgeRequest, PurgeAnswer, VerifyBucketRequest, VerifyBucketAnswer,
+                 Message>;
 
 // The functions that copy, move and destroy a variant of so many types take the compiler about four seconds, so they are
 // compiled once, in packets.cpp, and not in every file that handles a packet.

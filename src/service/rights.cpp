@@ -191,14 +191,14 @@ constexpr Right right_of_kind() {
   if (is_one_of<Kind, RegisterRequest, AppendRequest, ChangeTopicRequest>) return Right::append;
   if (is_one_of<Kind, TailRequest, ReadRequest>) return Right::read;
   if (is_one_of<Kind, RunRequest>) return Right::keys;
-  if (is_one_of<Kind, BackupRequest>) return Right::backup;
+  if (is_one_of<Kind, BackupRequest, VerifyBucketRequest>) return Right::backup;
   if (is_one_of<Kind, RemoveRequest, MoveLeaderRequest, RevokeRequest, SnapshotRequest, PurgeRequest>)
     return Right::operate;
   if (is_one_of<Kind, LeaderRequest, StatusRequest, MembersRequest, ArticlePacket>) return Right::token;
   // These packets are not requests, and their senders get an error that says so.
   if (is_one_of<Kind, Login, Joined, LeaderAnswer, Registered, Appended, Ran, Renewed, Messages, TextMessage,
                 End, Done, PurgeAnswer, BackupAnswer, StatusAnswer, MembersAnswer, ErrorAnswer, LogMessages,
-                ReadPlace>)
+                ReadPlace, VerifyBucketAnswer>)
     return Right::token;
   // Hello, Join, Message and RenewRequest are only for members, and so is any new packet that this function
   // does not list.

@@ -128,7 +128,7 @@ class BucketBackup(BucketTest):
         for url, variables, remedy in (
                 ("s3://other/prod", {}, "create the bucket"),
                 (f"http://127.0.0.1:{processes.free_port()}/acme", {}, "check the URL"),
-                (URL, {"AWS_REGION": "eu-west-1"}, "set AWS_REGION=us-east-1"),
+                (URL, {"BELLWETHER_BUCKET_REGION": "eu-west-1"}, "set --bucket-region us-east-1"),
                 (URL, {"AWS_SECRET_ACCESS_KEY": "wrong"}, "the credentials"),
                 (URL, {"BELLWETHER_BUCKET_KEY": str(other_key)}, "needs the key with the mark"),
                 (URL, {"BELLWETHER_BUCKET_CREDENTIALS": str(credentials)}, "correct --bucket-credentials")):
@@ -147,17 +147,30 @@ class BucketBackup(BucketTest):
         flags, self.cluster.flags = self.cluster.flags, []
         self.cluster.add_node("--priority", "9")
         self.wait_for_problem(self.cluster.add_node(*flags), "check that the leader has --bucket")
+        self.assertIn(b"the leader has no --bucket", self.cluster.ctl("backup", "--verify-bucket").stderr)
 
-    def test_a_damaged_object_is_named_and_its_deletion_begins_a_new_series(self) -> None:
-        node = self.cluster.add_node()
+    def test_a_follower_repeats_the_cause_that_only_the_leader_sees(self) -> None:
+        self.cluster.add_node("--priority", "9", "--bucket-region", "eu-west-1")
+        follower = self.cluster.add_node()
+        expected = re.compile("have not reached the bucket for .*; set --bucket-region us-east-1")
+        until(lambda: expected.search(str(follower.status()["bucket"])), "the follower names the cause")
+        self.assertEqual(1, len(follower.status()["bucket"]["problems"]))
+        failed = self.cluster.ctl("backup", "--verify-bucket", "--timeout", "1s", at=follower)
+        self.assertEqual((1, True), (failed.returncode, b"set --bucket-region" in failed.stderr))
+
+    def test_a_damaged_object_is_named_and_a_verification_replaces_its_series(self) -> None:
+        node = self.cluster.add_node("--bucket-verify-bytes", "0")
         self.wait_for_backup(node)
         self.append(node, "kept")
         self.wait_for_backup(node)
         first = min(self.server.objects())
         self.server.request("PUT", first, b"x" * 200).check_returncode()
         self.assertIn(f"{first} is damaged", self.ctl("check", URL, status=1))
-        self.server.request("DELETE", first).check_returncode()
-        until(lambda: "lost an object" in node.said() and f"/{2:020}-" in max(self.server.objects()), "a series begins")
+        verified = self.cluster.ctl("backup", "--verify-bucket", "--json")
+        self.assertEqual([f"{first} is damaged"], json.loads(verified.stdout)["losses"])
+        self.ctl("check", URL)
+        self.server.request("DELETE", min(key for key in self.server.objects() if f"/{2:020}-" in key))
+        until(lambda: f"/{3:020}-" in max(self.server.objects()), "the leader replaces a series by itself")
         self.assertEqual(["kept"], values(self.lose_everything(), "messages"))
 
     def test_a_rolled_back_node_does_not_continue_the_chain(self) -> None:

@@ -232,6 +232,22 @@ class Release(ClusterTest):
                              [(one["part"], one["behind"], one["end"]) for one in topic["places"]])
         self.assertEqual([b"0"], self.consume(node, "late", "%o"))
 
+    @s3_server.needs_s3_server
+    def test_bucket_of_528fc75d_is_continued(self):
+        self.unpack("528fc75d")
+        server = self.enterContext(s3_server.garage())
+        objects, key = self.data / "bucket", self.data / "bucket.key"
+        for path in filter(pathlib.Path.is_file, objects.rglob("*")):
+            server.request("PUT", str(path.relative_to(objects)), path.read_bytes()).check_returncode()
+        former = server.objects()
+        self.enterContext(mock.patch.dict(os.environ, server.environment, BELLWETHER_BUCKET_KEY=str(key)))
+        leader = self.start_on([21821, 21822, 21823], "--bucket", "s3://acme/prod")
+        # A name ends with the object's id and that of its parent.
+        tip = max(former).split("-")[-2]
+        until(lambda: any(name.endswith(tip) for name in server.objects()), "the chain has a new object")
+        verified = self.cluster.ctl("backup", "--verify-bucket", "--json", at=leader)
+        self.assertEqual([], json.loads(verified.stdout)["losses"])
+
     # ---- secured clusters
 
     def test_of_0ea03a2_that_was_closed_stays_closed_and_knows_its_tokens(self):

@@ -146,7 +146,8 @@ class Rights(ClusterTest):
             packet = {name: value for name, value in packet.items() if name != "body"} | {"bytes": len(body)}
         with self.log_in_and_say(json.dumps(packet).encode() + b"\n" + body, token) as connection:
             answer = json.loads(connection.makefile("rb").readline())
-        if answer.get("type") != "error" or "there never was a node 99" in answer["message"]:
+        # These two errors come only after the permission was granted.
+        if answer.get("type") != "error" or re.search("there never was a node 99|has no --bucket", answer["message"]):
             return True
         self.assert_error("refused", answer)
         return False

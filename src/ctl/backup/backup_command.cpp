@@ -211,6 +211,7 @@ Result<std::string> list_topics_if_small(const std::string& path, const backup::
 }  // namespace
 
 int run_backup(const Options& options) {
+  if (options.verify) return run_verify_bucket(options);
   auto writer = backup::Writer::open(options.backup);
   if (!writer) return not_done(writer.error().what);
   Result<void> done;

@@ -49,6 +49,11 @@ settings::Command define_backup(Options& options) {
   auto backup =
       talking(Command::backup, "back up a running cluster to a folder; later runs are incremental", options);
   backup.flags.push_back(backup_path(options, "the folder, which only its owner can read"));
+  backup.flags.back().is_required = false;
+  backup.flags.push_back(
+      {.names = "--verify-bucket",
+       .help = "instead, make the leader read its backup in the bucket back, and replace it if it is damaged",
+       .reader = settings::into_switch(options.verify)});
   return backup;
 }
 

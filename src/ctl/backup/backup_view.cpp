@@ -46,7 +46,8 @@ std::string bucket_lines(const StatusAnswer& status) {
            " old" + (bucket.is_current ? " and has every write" : "") + " (" + size_in_words(bucket.bytes) +
            ")\n";
   }
-  const bool is_told = bucket.error.empty() || std::ranges::count(bucket.problems, bucket.error) > 0;
+  const auto has_error = [&](const std::string& problem) { return problem.ends_with(bucket.error); };
+  const bool is_told = bucket.error.empty() || std::ranges::any_of(bucket.problems, has_error);
   return is_told ? text : text + "backup: " + printable(bucket.error) + "\n";
 }
 

@@ -21,6 +21,12 @@ void BucketFlags::define(std::vector<settings::Flag>& flags, Options& options) {
                    .help = "how far back a restore from the bucket can go",
                    .reader = settings::into_duration(options.bucket_history, std::nullopt,
                                                      std::chrono::seconds(12), std::chrono::days(35))});
+  flags.push_back(
+      {.names = "--bucket-verify-bytes",
+       .value = "SIZE",
+       .usual = "1G",
+       .help = "how much of the backup the leader reads back each day to find damage; 0 turns that off",
+       .reader = settings::into_size(options.bucket_verify_bytes)});
 }
 
 Result<void> BucketFlags::apply(const settings::Environment& environment, Options& options) const {

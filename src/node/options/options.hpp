@@ -87,6 +87,7 @@ struct Options {
   // Without a bucket the node makes no continuous backup.
   std::shared_ptr<const bucket::Settings> bucket;
   std::chrono::milliseconds bucket_history = std::chrono::days(7);
+  std::uint64_t bucket_verify_bytes = 1024UL * 1024 * 1024;
   // The node makes spans only if it has a collector.
   std::optional<tracing::Collector> traces;
   std::string log_level = "info";

@@ -46,11 +46,28 @@ TEST(S3Responses, OnlyAWholePageIsAListing) {
   EXPECT_FALSE(parse_listing("<ListBucketResult><IsTruncated>true</IsTruncated></ListBucketResult>"));
 }
 
-TEST(S3Responses, AnErrorHasTheCodeAndTheRemedyButNotTheMessage) {
-  EXPECT_EQ(
-      error_in({400, "", "<Error><Code>ExpiredToken</Code><Message>secret</Message></Error>"}, "a").what,
-      "it answers 400 ExpiredToken; renew the credentials");
-  EXPECT_EQ(error_in({301, "x-amz-bucket-region: b\r\n", ""}, "a").what, "it answers 301; set AWS_REGION=b");
+TEST(S3Responses, AnErrorInTheBodyCountsWithAnyStatus) {
+  for (const char* body :
+       {"<Error><Code>SlowDown</Code></Error>", " \n<?xml version='1.0'?>\n <Error xmlns='x'><Co"}) {
+    EXPECT_TRUE(is_error({200, "", body}));
+    EXPECT_EQ(error_in({200, "", body}, "a").code, unavailable);
+  }
+  for (const char* body : {"", "<", "<?xml", "a message with <Error>"})
+    EXPECT_FALSE(is_error({200, "", body}));
+}
+
+TEST(S3Responses, AnErrorHasTheCodeTheMessageAndTheRemedyButNoSecret) {
+  const auto shown = [](const std::string& code, const std::string& message) {
+    const std::string body = "<Error><Code>" + code + "</Code><Message>" + message + "</Message></Error>";
+    return error_in({400, "", body}, "a", {"id", "secret", "t-1"}).what;
+  };
+  EXPECT_EQ(shown("ExpiredToken", "t-1; secret\n" + std::string(64, 'f')),
+            "it answers 400 ExpiredToken ([hidden], [hidden]\\n[hidden]); renew the credentials");
+  EXPECT_THAT(shown("AccessDenied", "no kms:Decrypt"),
+              HasSubstr("(no kms:Decrypt); check the bucket's KMS key"));
+  EXPECT_LT(shown("ExpiredToken", std::string(9000, '-')).size(), 500U);
+  EXPECT_EQ(error_in({301, "x-amz-bucket-region: b\r\n", ""}, "a").what,
+            "it answers 301; set --bucket-region b");
   EXPECT_EQ(error_in({503, "", ""}, "a").code, unavailable);
 }
 
@@ -58,6 +75,11 @@ std::string location_of(const std::string& url, settings::Environment environmen
   environment.insert({{"AWS_ACCESS_KEY_ID", "id"}, {"AWS_SECRET_ACCESS_KEY", "secret"}});
   const auto read = read_settings(url, {}, environment);
   return read ? read->server.text() + " " + read->prefix : read.error().what;
+}
+
+TEST(BucketSettings, TheFlagForTheRegionOverridesTheVariable) {
+  const auto read = read_settings("s3://acme", {"", "file", "", "eu-west-1"}, {{"AWS_REGION", "us-west-2"}});
+  EXPECT_EQ(read.value().server.text(), "https://acme.s3.eu-west-1.amazonaws.com");
 }
 
 TEST(BucketSettings, AUrlNamesTheServerAndThePrefix) {

@@ -13,6 +13,8 @@ class Life {
   explicit Life(std::uint64_t seed) {
     world_.random.seed(seed);
     world_.fault_percent = 8;
+    // With small pages, a new leader sees only the end of a series.
+    if (seed % 2 == 0) world_.page_keys = 6;
     world_.on_put = [this](const std::string& key) {
       const ObjectName name = parse_key(key).value().name;
       endings.insert(name.ending);

@@ -79,17 +79,26 @@ TEST_F(Series, ALeaderContinuesItsOwnObjectWithoutAWitness) {
   EXPECT_THAT(series(), ElementsAre(1));
 }
 
-TEST_F(Series, DeletedMessagesEndASeriesButAtMostOnceAnHour) {
-  pass(0);
-  for (int cuts = 0; cuts < 2; ++cuts) {
+// Two bursts in one topic once stopped the backup of everything for an hour.
+TEST_F(Series, DeletedMessagesEndASeriesAndThePauseDoublesEachTime) {
+  const auto overtake = [&] {
     append_messages(world_, log_, 3);
     leader_->base = leader_->cut = log_.size();
-    pass(minute);
-    EXPECT_THAT(series(), ElementsAre(1, 2));
+    pass(10'000);
+  };
+  pass(0);
+  for (std::uint64_t number = 2; number <= 6; ++number) {
+    overtake();
+    EXPECT_EQ(last_of(number), log_.size());
   }
-  EXPECT_THAT(leader_->problems(), HasSubstr("within an hour"));
+  overtake();
+  EXPECT_THAT(leader_->problems(), HasSubstr("the next one begins 16 s after the last"));
+  EXPECT_EQ(series().size(), 6U);
+  pass(6000);
+  EXPECT_EQ(last_of(7), log_.size());
   pass(hour);
-  EXPECT_EQ(last_of(3), log_.size());
+  for (int cuts = 0; cuts < 2; ++cuts) overtake();
+  EXPECT_EQ(last_of(9), log_.size());
 }
 
 TEST_F(Series, TheOldSeriesGoesOnUntilTheNewOneHasCaughtUp) {
@@ -126,35 +135,40 @@ TEST_F(Series, OnlyAnOldSeriesWithTwoWholeSuccessorsIsDeleted) {
 
 TEST_F(Series, AnObjectIsLostWhenTwoListingsLackIt) {
   pass(0);
-  Process follower(world_, log_);
   world_.unlisted = {world_.objects.begin()->first};
   pass(hour);
   world_.unlisted.clear();
   pass(minute);
   EXPECT_THAT(series(), ElementsAre(1));
-  world_.objects.erase(world_.objects.begin());
-  for (const std::uint64_t time_ms : {hour, minute}) {
-    world_.now_ms += time_ms;
-    follower.work();
-    pass(0);
-  }
-  EXPECT_THAT(follower.problems(), HasSubstr("series 1 of the backup has lost an object"));
+  world_.objects.erase(std::next(world_.objects.begin()));
+  for (int listings = 0; listings < 2; ++listings) pass(minute);
+  ASSERT_THAT(leader_->warnings, HasSubstr("lost an object (two listings lack"));
   pass(5 * minute);
   EXPECT_EQ(last_of(2), log_.size());
   EXPECT_EQ(leader_->problems(), "");
 }
 
-TEST_F(Series, ADamagedObjectIsAProblemUntilItIsDeleted) {
+TEST_F(Series, ADamagedObjectIsAProblemUntilANewSeriesIsWhole) {
   pass(0);
   const std::string key = best_key();
   world_.objects[key][20] ^= 1;
   elect();
-  pass(hour);
+  for (int steps = 0; steps < 2; ++steps) leader_->uploader.step();
+  EXPECT_THAT(leader_->problems(), HasSubstr(key + " is damaged"));
+  pass(minute);
   EXPECT_EQ(last_of(2), log_.size());
-  EXPECT_THAT(leader_->problems(), HasSubstr(key + " in the bucket is damaged"));
-  world_.objects.erase(key);
-  pass(5 * minute);
   EXPECT_EQ(leader_->problems(), "");
+}
+
+TEST_F(Series, ANewClusterNamesAnotherBackupBelowItsPrefix) {
+  pass(0);
+  world_.objects = {{"prod/hens" + best_key().substr(9), "x"}, {"prod/archive/notes.txt", "x"}};
+  elect();
+  pass(0);
+  EXPECT_THAT(leader_->warnings, HasSubstr("another cluster's backup in prod/hens/"));
+  elect();
+  pass(0);
+  EXPECT_EQ(leader_->warnings, "");
 }
 
 TEST_F(Series, ALeaderWithAnotherKeyChangesNothing) {

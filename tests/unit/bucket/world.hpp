@@ -3,6 +3,7 @@
 
 #include <gmock/gmock.h>
 
+#include <atomic>
 #include <random>
 
 #include "../backup/log_of_owls.hpp"
@@ -20,6 +21,15 @@ constexpr std::uint64_t minute = 60'000;
 constexpr std::uint64_t hour = 60 * minute;
 constexpr std::uint64_t day = 24 * hour;
 
+struct Traffic {
+  std::uint64_t puts = 0;
+  // A restore reads on several threads.
+  std::atomic<std::uint64_t> gets = 0;
+  std::atomic<std::uint64_t> read_bytes = 0;
+  std::uint64_t pages = 0;
+  std::uint64_t listed_keys = 0;
+};
+
 struct World {
   std::mt19937_64 random{1};
   std::uint64_t now_ms = 1000 * day;
@@ -29,6 +39,11 @@ struct World {
   std::set<std::string> archived;
   bool is_down = false;
   bool refuses_deletes = false;
+  bool refuses_reads = false;
+  // The server knows neither `start-after` nor `delimiter`.
+  bool refuses_pages = false;
+  std::size_t page_keys = 100;
+  Traffic traffic;
   // So many of a hundred writes lose their response, and as many arrive only later.
   std::size_t fault_percent = 0;
   std::vector<std::function<void()>> delayed;
@@ -45,6 +60,7 @@ class MemoryStore final : public ObjectStore {
 
   Result<void> put(const std::string& key, const Bytes& body) override {
     world_.on_put(key);
+    ++world_.traffic.puts;
     return write([&world = world_, key, body] {
       const auto [stored, is_new] = world.objects.emplace(key, body.text());
       EXPECT_EQ(stored->second, body.text()) << "OS1";
@@ -52,7 +68,8 @@ class MemoryStore final : public ObjectStore {
     });
   }
   Result<std::string> get(const std::string& key) override {
-    if (!world_.objects.contains(key)) return failure(missing, "404");
+    if (const auto found = probe(key); !found) return tl::unexpected(found.error());
+    world_.traffic.read_bytes += world_.objects.at(key).size();
     return world_.objects.at(key);
   }
   Result<void> remove(const std::string& key) override {
@@ -61,14 +78,51 @@ class MemoryStore final : public ObjectStore {
   }
   Result<void> list(const std::string& prefix, const Visit& visit) override {
     if (world_.is_down) return failure(unavailable, "down; wait");
-    for (const auto& [key, body] : world_.objects) {
-      if (key.starts_with(prefix) && !world_.unlisted.contains(key))
-        visit({key, body.size(), world_.archived.contains(key)});
+    for (PageRequest request{prefix};;) {
+      const ListingPage page = page_for(request);
+      std::ranges::for_each(page.keys, visit);
+      if (page.next_token.empty()) return {};
+      request.after = page.next_token;
     }
+  }
+  Result<ListingPage> list_page(const PageRequest& request) override {
+    if (world_.is_down) return failure(unavailable, "down; wait");
+    if (world_.refuses_pages) return failure(std::errc::permission_denied, "501");
+    return page_for(request);
+  }
+  Result<void> probe(const std::string& key) override {
+    ++world_.traffic.gets;
+    if (world_.refuses_reads) return failure(std::errc::permission_denied, "cannot read; allow it");
+    if (!world_.objects.contains(key)) return failure(missing, "404");
     return {};
   }
 
  private:
+  ListingPage page_for(const PageRequest& request) {
+    ListingPage page;
+    std::string last = std::max(request.prefix, request.after);
+    for (auto at = world_.objects.upper_bound(last);
+         at != world_.objects.end() && at->first.starts_with(request.prefix);) {
+      if (page.keys.size() + page.folders.size() == request.keys_max) {
+        page.next_token = last;
+        break;
+      }
+      const auto& [key, body] = *at++;
+      if (world_.unlisted.contains(key)) continue;
+      last = key;
+      const std::size_t slash = key.find('/', request.prefix.size());
+      if (request.lists_folders && slash != std::string::npos) {
+        page.folders.push_back(key.substr(0, slash + 1));
+        at = world_.objects.upper_bound(page.folders.back() + "~");
+      } else {
+        page.keys.push_back({key, body.size(), world_.archived.contains(key)});
+      }
+    }
+    ++world_.traffic.pages;
+    world_.traffic.listed_keys += page.keys.size() + page.folders.size();
+    return page;
+  }
+
   Result<void> write(const std::function<void()>& change) {
     if (world_.is_down) return failure(unavailable, "down; wait");
     const bool is_delayed = world_.happens(world_.fault_percent);
@@ -161,8 +215,9 @@ struct Process final : Member {
   }
   std::string problems() {
     return findings.with([](const Findings& found) {
-      std::string text = found.check_error.value_or(Error()).what + found.upload_error.value_or(Error()).what;
-      for (const std::string& problem : found.problems) text += problem;
+      std::string text =
+          found.failed_check().value_or(Error()).what + found.upload_error.value_or(Error()).what;
+      for (const std::string& problem : found.problems()) text += problem;
       return text;
     });
   }
@@ -176,7 +231,7 @@ struct Process final : Member {
   std::string warnings;
   MemoryStore store{world};
   SharedFindings findings;
-  const Surroundings around{*this, store, findings, world.folder(), {7 * day}, 400};
+  const Surroundings around{*this, store, findings, world.folder(), {7 * day}, 400, world.page_keys};
   Uploader uploader{around};
   Checker checker{around};
 };

@@ -127,7 +127,8 @@ bool is_optional(const std::string& type, const std::string& field, bool is_arti
       "renewed.left_ms", "tail.details", "read.log_id", "read.part", "read.from", "read.offsets",
       "read.reader", "read.limit", "read.follow", "read.local", "place.leader", "place.end", "backup.level",
       "append-to.count", "append-to.hash", "appended.part", "change-log.log_id", "change-log.firsts",
-      "purge.files", "purging.problem",
+      "purge.files", "purging.problem", "verify-bucket.term", "verify-bucket.ticket",
+      "verifying-bucket.losses", "verifying-bucket.problem",
       // without it the packet is another one
       "promise.snap", "suffix.snap", "pull.sp", "accepted.sp", "snapshot.b", "leader.leader",
       "status.cluster", "members.members", "readindex.idx", "backup.upto"};

@@ -117,6 +117,10 @@ void add_requests(std::vector<Sample>& all) {
   all.push_back({PurgeRequest{.files = 9}, R"({"type":"purge","files":9})"});
   all.push_back({PurgeAnswer{false, 9, 70, "slow"},
                  R"({"type":"purging","done":false,"index":9,"left":70,"problem":"slow"})"});
+  all.push_back({VerifyBucketRequest{3, 1}, R"({"type":"verify-bucket","term":3,"ticket":1})"});
+  all.push_back({VerifyBucketAnswer{3, 1, false, 2, 70, 90, {"gone"}, "slow"},
+                 R"({"type":"verifying-bucket","term":3,"ticket":1,"done":false,"objects":2,"read_bytes":70,)"
+                 R"("total_bytes":90,"losses":["gone"],"problem":"slow"})"});
   all.push_back({BackupRequest{}, R"({"type":"backup"})"});
   all.push_back({BackupRequest{.level = 3}, R"({"type":"backup","level":3})"});
   all.push_back({BackupRequest{.after = 99, .ballot = {4, 0, NodeId{3}}},
