@@ -104,6 +104,11 @@ spec:
             - --dns-from=192.168.0.0/16
             - --dns-from=100.64.0.0/10
             - --quiet
+            # README.md has the steps for a continuous backup.
+            # - --bucket=s3://acme/prod
+            # - --bucket-region=eu-west-1
+            # - --bucket-key=/etc/bellwether-secret/backup.key
+            # - --bucket-credentials=/etc/bellwether-secret/aws-credentials
           env:
             - name: POD
               valueFrom: {fieldRef: {fieldPath: metadata.name}}
